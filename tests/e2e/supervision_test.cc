@@ -28,16 +28,23 @@ TEST(Supervision, WhatRestartsDoNotHealEndsTheProcessWithStatus5) {
   ASSERT_TRUE(cluster.eventually_put(0, "k", "v"));
   ActorClient actors(cluster.processes());
   std::optional<int> status;
-  int killed = 0;
+  int asked = 0;
+  int answered = 0;
   // Its own failure each time; between two there is the back-off, in which it cannot fail.
   ASSERT_TRUE(eventually([&] {
     ActorTree tree;
-    if (actors.whole_tree(0, tree) && actors.fail(0, id_of(tree, "raft"))) ++killed;
+    if (actors.whole_tree(0, tree)) {
+      ++asked;
+      if (actors.fail(0, id_of(tree, "raft"))) ++answered;
+    }
     status = cluster.processes().wait_end(0, milliseconds(1));
     return status.has_value();
   }));
   EXPECT_EQ(*status, status_supervision);
-  EXPECT_GE(killed, 6);  // five restarts within ten seconds are admitted
+  // Five restarts within ten seconds are admitted. The sixth failure may end the process before the
+  // call that caused it is answered.
+  EXPECT_GE(answered, 5);
+  EXPECT_GE(asked, 6);
   EXPECT_TRUE(cluster.logged(0, "an actor is restarted"));
   EXPECT_TRUE(cluster.logged(0, "a supervisor gave up"));
   cluster.processes().start(0);
