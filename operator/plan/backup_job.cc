@@ -16,7 +16,7 @@ using api::Json;
 
 namespace {
 
-constexpr const char* component = "backup";
+constexpr const char* backup_component = "backup";
 constexpr const char* backups_dir = "/backups";
 constexpr const char* key_dir = "/etc/aspen/backup-key";
 
@@ -40,7 +40,7 @@ Json job_on_volume(const api::Cluster& cluster, const std::string& member, const
                    Json pod) {
   mount_claim("data-" + member, {"data", volume_dir(cluster.spec)}, pod);
   const std::string wish = to_hex(checksum64(pod.dump()));
-  Json object = client_job(cluster, name, client_labels(cluster, component), std::move(pod));
+  Json object = client_job(cluster, name, client_labels(cluster, backup_component), std::move(pod));
   object.at("metadata")["annotations"] = {{wish_annotation, wish}};
   return object;
 }
@@ -88,7 +88,8 @@ Json backup_job(const api::Cluster& cluster, const api::Backup& backup, const De
   Json pod = client_pod(cluster, work, defaults);
   give_access(place, pod);
   let_in(cluster, pod);
-  Json object = client_job(cluster, work.name, client_labels(cluster, component), std::move(pod));
+  Json object =
+      client_job(cluster, work.name, client_labels(cluster, backup_component), std::move(pod));
   object.at("metadata")["ownerReferences"] = Json::array({{{"apiVersion", api::group_version},
                                                            {"kind", api::backup_kind},
                                                            {"name", backup.name},

@@ -18,7 +18,7 @@ constexpr std::size_t line_digits = 64;  // a shorter line ends a stanza's body
 
 constexpr Error malformed{Code::corrupt, "it is no encrypted file that anybody wrote whole"};
 
-constexpr std::size_t front = end_mark.size() + 1;  // of the last line, before the code
+constexpr std::size_t code_at = end_mark.size() + 1;  // in the last line
 
 std::string base64(std::string_view bytes) {
   std::string text;
@@ -98,7 +98,7 @@ std::optional<Parsed> parse(std::string_view text) {
       continue;
     }
     if (!line->starts_with(end_mark)) return std::nullopt;
-    auto code = json::decode_base64(std::string(line->substr(std::min(line->size(), front))));
+    auto code = json::decode_base64(std::string(line->substr(std::min(line->size(), code_at))));
     const bool sound =
         code && code->size() == key_bytes && *line == std::string(end_mark) + " " + base64(*code);
     if (!sound) return std::nullopt;
