@@ -13,15 +13,14 @@ namespace {
 
 enum Kind : int { call, answer, data, end, reset };
 
-struct Piece {
-  int kind = data;
-  std::string bytes;
-};
-
 }  // namespace
 
 // Both ends of one connection. End 0 called, end 1 was called.
 struct Connection {
+  struct Piece {
+    int kind = data;
+    std::string bytes;
+  };
   struct End {
     std::string host;
     std::string address;
@@ -282,7 +281,7 @@ void SimNetwork::accept(const std::shared_ptr<Connection>& connection) {
 void SimNetwork::deliver(const std::shared_ptr<Connection>& connection, int to) {
   Connection::End& target = connection->ends[static_cast<std::size_t>(to)];
   if (target.under_way.empty()) return;  // a cut took it
-  Piece piece = std::move(target.under_way.front());
+  Connection::Piece piece = std::move(target.under_way.front());
   target.under_way.pop_front();
   if (piece.kind == call) return accept(connection);
   if (!target.held || target.error.code != Code::ok) return;
@@ -326,7 +325,7 @@ void SimNetwork::cut(const std::string& a, const std::string& b) {
     for (int to = 0; to < 2; ++to) {
       Connection::End& target = connection->ends[static_cast<std::size_t>(to)];
       const bool called = std::any_of(target.under_way.begin(), target.under_way.end(),
-                                      [](const Piece& piece) { return piece.kind == call; });
+                                      [](const auto& piece) { return piece.kind == call; });
       if (called) continue;
       // Part of what was under way arrives: the cut falls into the middle of a frame.
       if (!target.under_way.empty() && target.under_way.front().kind == data) {
