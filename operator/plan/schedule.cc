@@ -13,8 +13,8 @@ namespace aspen::plan {
 namespace {
 
 constexpr std::int64_t day_seconds = 86'400;
-// A 29 February may be eight years away.
-constexpr std::int64_t search_days = 8 * 366 + 1;
+// The rarest schedule asks for a 29 February that is a Sunday: the next may be forty years away.
+constexpr std::int64_t search_days = 40 * 366 + 1;
 
 constexpr std::array<std::pair<std::string_view, std::string_view>, 6> shorthands{{
     {"@hourly", "0 * * * *"},
