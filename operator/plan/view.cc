@@ -289,7 +289,7 @@ std::optional<std::int64_t> View::under_way(const std::string& type,
                                             const std::string& subject) const {
   const auto& operation = cluster().status.operation;
   if (!operation || operation->type != type || operation->subject != subject) return std::nullopt;
-  return operation->started_at;
+  return std::min(operation->started_at, facts_.now);
 }
 
 bool View::stranger(const api::NodeReport& report) const {

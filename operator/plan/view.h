@@ -95,7 +95,8 @@ class View {
   // It has the disk of a cluster that was lost, and that this one was made of.
   [[nodiscard]] bool given_up(const api::NodeReport& report) const;
 
-  // Since when the status has named this operation; nothing if it names another one.
+  // Since when the status has named this operation; nothing if it names another one. Never later
+  // than now: a clock that was ahead would otherwise hold up what waits for some seconds.
   [[nodiscard]] std::optional<std::int64_t> under_way(const std::string& type,
                                                       const std::string& subject) const;
   // For so long that people should know of it.

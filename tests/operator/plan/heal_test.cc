@@ -191,6 +191,21 @@ TEST(LostDisk, OfAMemberThatIsToGoIsNotReplaced) {
   EXPECT_EQ(as<ChangeVoters>(sample.decide())->voters.size(), 3U);
 }
 
+// Goal: a time in the status that a wrong clock wrote holds up no replacement until it has come.
+TEST(LostDisk, FirstSeenInTheFutureCountsFromNow) {
+  for (const std::int64_t ahead : {3'600LL, 100LL * 365 * 86'400}) {
+    Sample sample = Sample::healthy(3);
+    sample.lose_disk(1);
+    sample.facts.cluster.status = sample.decide().status;
+    sample.facts.cluster.status.operation->started_at += ahead;
+    const Plan plan = sample.decide();
+    EXPECT_EQ(plan.again_seconds, confirm_seconds);
+    sample.facts.cluster.status = plan.status;
+    sample.facts.now += confirm_seconds;
+    EXPECT_NE(as<AddLearner>(sample.decide()), nullptr) << ahead;
+  }
+}
+
 // Goal: a machine so busy that a node misses every other question holds up no replacement for ever.
 TEST(LostDisk, AMomentOfSilenceDoesNotBeginAnew) {
   Sample sample = Sample::healthy(3);
