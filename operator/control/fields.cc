@@ -1,11 +1,6 @@
 #include "operator/control/fields.h"
 
 namespace aspen::control {
-namespace {
-
-constexpr int depth_max = 100;
-
-}  // namespace
 
 const Json* field(const Json& object, Path path) {
   const Json* at = &object;
@@ -37,17 +32,6 @@ std::optional<std::int64_t> number_field(const Json& object, Path path) {
 bool is_true(const Json& object, Path path) {
   const Json* found = field(object, path);
   return found != nullptr && found->is_boolean() && found->get<bool>();
-}
-
-std::optional<Json> parse_json(std::string_view text) {
-  bool deep = false;
-  const Json::parser_callback_t check = [&deep](int depth, Json::parse_event_t, Json&) {
-    deep = deep || depth > depth_max;
-    return !deep;
-  };
-  Json value = Json::parse(text, check, /*allow_exceptions=*/false);
-  if (deep || value.is_discarded()) return std::nullopt;
-  return value;
 }
 
 std::string to_text(const Json& value) {

@@ -8,8 +8,11 @@
 #include <string>
 #include <string_view>
 
+#include "operator/api/json_text.h"
+
 namespace aspen::control {
 
+using api::parse_json;
 using Json = nlohmann::json;
 using Path = std::initializer_list<std::string_view>;
 
@@ -21,8 +24,6 @@ using Path = std::initializer_list<std::string_view>;
 [[nodiscard]] std::string version_of(const Json& object);
 [[nodiscard]] std::optional<std::int64_t> number_field(const Json& object, Path path);
 [[nodiscard]] bool is_true(const Json& object, Path path);
-// Null if it is no JSON, or nested too deep to be ours.
-[[nodiscard]] std::optional<Json> parse_json(std::string_view text);
 // Never fails: what is no UTF-8 is replaced.
 [[nodiscard]] std::string to_text(const Json& value);
 

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "node/base/assert.h"
+#include "operator/api/json_text.h"
 #include "operator/plan/release.h"
 
 namespace aspen::plan {
@@ -23,15 +24,30 @@ const Json* look(const Json* object, std::initializer_list<const char*> path) {
   return object;
 }
 
+// Of the first container of a pod's specification; empty if it has no such text.
+std::string of_container(const Json* pod, const char* name) {
+  const Json* const containers = look(pod, {"containers"});
+  const bool some = containers != nullptr && containers->is_array() && !containers->empty();
+  const Json* const text = some ? look(&containers->front(), {name}) : nullptr;
+  return text != nullptr && text->is_string() ? text->get<std::string>() : std::string();
+}
+
+std::string image_in(const Json& pod) {
+  return of_container(&pod, "image");
+}
+
+// No schema checks an annotation: whoever may edit the ConfigMap may have written anything there.
 std::optional<PodDesign> read_design(const Json* config_map) {
   const Json* const text = look(config_map, {"metadata", "annotations", design_annotation});
   if (text == nullptr || !text->is_string()) return std::nullopt;
-  const Json written = Json::parse(text->get_ref<const std::string&>(), nullptr, false);
+  const Json written = api::parse_json(text->get_ref<const std::string&>()).value_or(Json());
   const Json* const asked = look(&written, {"asked"});
   const Json* const config = look(&written, {"config"});
   const Json* const pod = look(&written, {"pod"});
-  const bool whole = asked != nullptr && asked->is_object() && config != nullptr &&
-                     config->is_string() && look(pod, {"spec", "containers"}) != nullptr;
+  const Json* const spec = look(pod, {"spec"});
+  const bool runs = !of_container(spec, "name").empty() && !of_container(spec, "image").empty();
+  const bool whole =
+      runs && asked != nullptr && asked->is_object() && config != nullptr && config->is_string();
   if (!whole) return std::nullopt;
   return PodDesign{*asked, config->get<std::string>(), *pod};
 }
@@ -50,13 +66,6 @@ bool serves(const PodDesign& written, const api::Cluster& cluster, const Default
   return before.config == now.config && before.pod == now.pod;
 }
 
-std::string image_in(const Json& pod) {
-  const Json* const containers = look(&pod, {"containers"});
-  const bool some = containers != nullptr && containers->is_array() && !containers->empty();
-  const Json* const image = some ? look(&containers->front(), {"image"}) : nullptr;
-  return image != nullptr && image->is_string() ? image->get<std::string>() : std::string();
-}
-
 // Pods that end by themselves meanwhile must not begin with a release that the others do not
 // understand: the design waits until somebody asks for one between them.
 bool skips_release(const PodDesign& written, const api::Spec& spec) {
@@ -71,7 +80,7 @@ Defaults defaults_in(const Json& pod, const api::Spec& spec, Defaults defaults) 
   const std::size_t colon = image.rfind(':');
   const std::string version = spec.version.empty() ? defaults.version : spec.version;
   ASPEN_ASSERT(!version.empty());
-  if (colon != std::string::npos && image.substr(colon + 1) == version) {
+  if (colon != std::string::npos && colon > 0 && image.substr(colon + 1) == version) {
     defaults.image_repository = image.substr(0, colon);
   }
   defaults.pull_secrets.clear();

@@ -34,7 +34,7 @@ void log_files(std::string& text, const api::Spec& spec) {
   const std::string& asked = spec.settings.segment_bytes;  // 32MiB, as Kubernetes' 32Mi
   if (!asked.empty()) {
     const auto bytes = api::parse_quantity(std::string_view(asked).substr(0, asked.size() - 1));
-    file = (bytes.value_or(64 * mib) + mib - 1) / mib;
+    file = std::max<std::uint64_t>((bytes.value_or(64 * mib) + mib - 1) / mib, 1);
   }
   ASPEN_ASSERT(file > 0);
   const std::uint64_t kept = std::clamp(volume / 8, 2 * file, 8 * file);
@@ -134,7 +134,9 @@ Json affinity(const api::Cluster& cluster) {
   const bool required = placement.anti_affinity == api::AntiAffinity::required;
   const char* const list = required ? "requiredDuringSchedulingIgnoredDuringExecution"
                                     : "preferredDuringSchedulingIgnoredDuringExecution";
-  Json& terms = rules["podAntiAffinity"][list];
+  Json& own = rules["podAntiAffinity"];
+  if (!own.is_object()) own = Json::object();
+  Json& terms = own[list];
   if (!terms.is_array()) terms = Json::array();
   terms.insert(terms.begin(),
                required ? apart : Json({{"weight", 100}, {"podAffinityTerm", apart}}));

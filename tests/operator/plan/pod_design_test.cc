@@ -147,5 +147,37 @@ TEST(PodDesign, OfNobodyOrInPiecesIsDrawnAnew) {
   }
 }
 
+// Goal: whoever may edit a ConfigMap cannot end the operator, which serves other namespaces too.
+TEST(PodDesign, ThatSomebodyHasDamagedIsDrawnAnew) {
+  const api::Cluster cluster = decode(resource({{"version", "0.1.0"}}));
+  const PodDesign fresh = draw_pods(cluster, newer_operator);
+  const PodDesign sound = draw_pods(cluster, released);
+  Json written = config_map(cluster, sound);
+  const auto read = [&](const std::string& text) {
+    written["metadata"]["annotations"][design_annotation] = text;
+    return design_pods(cluster, newer_operator, {&written, nullptr});
+  };
+  for (const char* const containers :
+       {"7", "[]", "[7]", R"([{"name": "aspen"}])", R"([{"image": "node:1"}])"}) {
+    PodDesign damaged = sound;
+    damaged.pod["spec"]["containers"] = Json::parse(containers);
+    EXPECT_EQ(read(to_text(damaged)), fresh) << containers;
+  }
+  PodDesign no_size = sound;
+  no_size.asked["settings"]["segmentBytes"] = "0MiB";
+  EXPECT_EQ(read(to_text(no_size)), fresh);
+  PodDesign no_rules = sound;
+  no_rules.asked["placement"]["affinity"]["podAntiAffinity"] = 7;
+  EXPECT_EQ(read(to_text(no_rules)).pod, sound.pod) << "it asks for the same pods";
+  constexpr std::size_t depth = 120'000;  // what fits into annotations
+  const std::string deep = std::string(depth, '[') + std::string(depth, ']');
+  std::string text = to_text(sound);
+  text.insert(text.size() - 2, R"(,"deep":)" + deep);
+  EXPECT_TRUE(read(text) == fresh);
+  Json workload = workload_of(cluster, sound, {3, "1Gi"}).object;
+  workload["spec"]["template"]["spec"]["containers"][0]["image"] = ":0.1.0";
+  EXPECT_EQ(design_pods(cluster, newer_operator, {nullptr, &workload}), fresh);
+}
+
 }  // namespace
 }  // namespace aspen::plan
