@@ -121,7 +121,9 @@ void ClusterObserver::observe_volume_of(plan::Claim& claim) {
 void ClusterObserver::observe_refusals() {
   if (!facts_.workload || !facts_.workload->observed) return;
   bool missing = false;
-  for (int ordinal = 0; ordinal < facts_.workload->replicas; ++ordinal) {
+  // Somebody may have asked for any number of them by hand.
+  const int replicas = std::min(facts_.workload->replicas, api::replicas_max);
+  for (int ordinal = 0; ordinal < replicas; ++ordinal) {
     const auto pod = facts_.pods.find(ordinal);
     const auto claim = facts_.claims.find(ordinal);
     missing = missing || pod == facts_.pods.end();

@@ -118,7 +118,8 @@ plan::Workload observe_workload(const Json& stateful_set) {
   plan::Workload out;
   out.uid = text_field(stateful_set, {"metadata", "uid"});
   out.version = text_field(stateful_set, {"metadata", "resourceVersion"});
-  out.replicas = static_cast<int>(number_field(stateful_set, {"spec", "replicas"}).value_or(1));
+  const std::int64_t replicas = number_field(stateful_set, {"spec", "replicas"}).value_or(1);
+  out.replicas = static_cast<int>(std::clamp<std::int64_t>(replicas, 0, INT32_MAX));
   out.update_revision = text_field(stateful_set, {"status", "updateRevision"});
   const auto generation = number_field(stateful_set, {"metadata", "generation"});
   const auto seen = number_field(stateful_set, {"status", "observedGeneration"});

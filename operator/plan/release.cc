@@ -1,6 +1,7 @@
 #include "operator/plan/release.h"
 
 #include <charconv>
+#include <cstdint>
 #include <cstdlib>
 
 namespace aspen::plan {
@@ -8,8 +9,8 @@ namespace aspen::plan {
 namespace {
 
 struct Release {
-  int major = 0;
-  int minor = 0;
+  std::int64_t major = 0;
+  std::int64_t minor = 0;
 };
 
 std::optional<Release> release_of(const std::string& version) {
@@ -18,7 +19,8 @@ std::optional<Release> release_of(const std::string& version) {
   const auto major = std::from_chars(version.data(), end, release.major);
   if (major.ec != std::errc() || major.ptr == end || *major.ptr != '.') return std::nullopt;
   const auto minor = std::from_chars(major.ptr + 1, end, release.minor);
-  return minor.ec == std::errc() ? std::optional(release) : std::nullopt;
+  if (minor.ec != std::errc() || release.major < 0 || release.minor < 0) return std::nullopt;
+  return release;
 }
 
 }  // namespace
@@ -33,7 +35,7 @@ std::string release_between(const std::string& from, const std::string& to) {
     if (std::abs(first->major - last->major) == 1) return {};
     return std::to_string(first->major + (first->major < last->major ? 1 : -1)) + ".0";
   }
-  const int steps = last->minor - first->minor;
+  const std::int64_t steps = last->minor - first->minor;
   if (std::abs(steps) <= 1) return {};
   return std::to_string(first->major) + "." + std::to_string(first->minor + (steps > 0 ? 1 : -1));
 }

@@ -58,6 +58,8 @@ TEST(ObserveWorkload, IsObservedOnceItsControllerHasSeenThePresentTemplate) {
 TEST(ObserveWorkload, OfNonsenseIsNoNumberOfItsOwn) {
   EXPECT_EQ(observe_workload(Json::object()).replicas, 1);
   EXPECT_EQ(observe_workload({{"spec", {{"replicas", "5"}}}}).replicas, 1);
+  EXPECT_EQ(observe_workload({{"spec", {{"replicas", -1}}}}).replicas, 0);
+  EXPECT_EQ(observe_workload({{"spec", {{"replicas", 1LL << 32U}}}}).replicas, INT32_MAX);
 }
 
 TEST(ObservePod, IsReadyByItsConditionAndSinceThen) {

@@ -58,6 +58,7 @@ TEST(Roll, ARefusalNamesTheReleaseBetween) {
   EXPECT_NE(refusal("0.3.0").find("c-0 runs 0.1.0"), std::string::npos);
   EXPECT_NE(refusal("0.3.0").find("one of 0.2 before 0.3.0"), std::string::npos);
   EXPECT_NE(refusal("2.0.0").find("one of 1.0 before 2.0.0"), std::string::npos);
+  EXPECT_NE(refusal("0.4294967297.0").find("one of 0.2 before"), std::string::npos);
   for (const char* version : {"0.2.0", "0.2.7-rc.1", "0.1.9", "1.0.0", "0.1.0"}) {
     EXPECT_EQ(refusal(version), "") << version;
   }
