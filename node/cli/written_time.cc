@@ -8,6 +8,8 @@
 namespace aspen::cli {
 namespace {
 
+constexpr UnixSeconds time_max = 253'402'300'799;  // the last with a year of four digits
+
 std::string formatted(UnixSeconds time, const char* format) {
   const std::time_t seconds = time;
   std::tm parts{};
@@ -37,7 +39,8 @@ std::optional<UnixSeconds> parse_time(const std::string& text) {
     const int day = parts.tm_mday;
     const std::time_t local = ::timegm(&parts);
     // The 31st of a shorter month would be a day of the next.
-    if (parts.tm_mday != day || local < offset_s) return std::nullopt;
+    if (parts.tm_mday != day || local < offset_s || local - offset_s > time_max)
+      return std::nullopt;
     return local - offset_s;
   }
   return std::nullopt;

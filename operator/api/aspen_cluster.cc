@@ -513,7 +513,8 @@ std::optional<std::int64_t> from_timestamp(std::string_view text) {
                                          std::chrono::month(*month), std::chrono::day(*day)};
   if (!date.ok()) return std::nullopt;
   if (*hour > 23 || *minute > 59 || *second > 60) return std::nullopt;
-  const std::int64_t of_day = static_cast<std::int64_t>(*hour) * 3600 + *minute * 60 + *second;
+  // A leap second stays in its day, so that what is read can be written again.
+  const std::int64_t of_day = std::int64_t{*hour} * 3600 + *minute * 60 + std::min(*second, 59U);
   return days_of(*year, *month, *day) * 86'400 + of_day;
 }
 

@@ -44,8 +44,9 @@ TEST(WrittenTime, IsReadAsPeopleWriteIt) {
                                  "2031-04-01T14:30:00+02:00", "20310401T123000Z"}) {
     EXPECT_EQ(parse_time(text), noon) << text;
   }
-  for (const char* const text : {"", "12:30", "2031-04-01", "2031-04-01T12:30:00", "tomorrow",
-                                 "2031-02-31T12:30:00Z", "2031-04-01T12:30:00Z "}) {
+  for (const char* const text :
+       {"", "12:30", "2031-04-01", "2031-04-01T12:30:00", "tomorrow", "2031-02-31T12:30:00Z",
+        "2031-04-01T12:30:00Z ", "9999-12-31T23:30-01:00"}) {
     EXPECT_FALSE(parse_time(text).has_value()) << text;
   }
 }
