@@ -94,8 +94,14 @@ Result<std::unique_ptr<File>> SealedFiles::open(const std::string& path, OpenMod
   const std::uint64_t begin = header->size_bytes + payload_nonce_bytes;
   const auto plain = *size < begin ? std::nullopt : plain_bytes(*size - begin);
   if (!plain || nonce->size() != payload_nonce_bytes) return fail(Code::corrupt, changed, *size);
-  return std::make_unique<SealedFile>(*std::move(opened), Payload(header->key, *nonce), begin,
-                                      *plain);
+  const Payload payload(header->key, *nonce);
+  // Nobody reads from an empty file, so its one piece is looked at here.
+  if (*plain == 0) {
+    const auto piece = read_some(**opened, begin, tag_bytes);
+    if (!piece) return tl::unexpected<Error>(piece.error());
+    if (!payload.unseal(0, Place::last, *piece)) return fail(Code::corrupt, changed, begin);
+  }
+  return std::make_unique<SealedFile>(*std::move(opened), payload, begin, *plain);
 }
 
 }  // namespace aspen::adapter::age

@@ -123,6 +123,9 @@ TEST_F(AgeFiles, AreWholeOrRefused) {
     write(sealed.substr(0, sealed.size() - cut));
     EXPECT_FALSE(read(own).has_value()) << cut;
   }
+  // What is left then has the size of an empty file.
+  write(sealed.substr(0, seal_whole(own, entropy, "").size()));
+  EXPECT_FALSE(read(own).has_value());
   write(sealed + sealed.substr(sealed.size() - piece_bytes - tag_bytes));
   EXPECT_FALSE(read(own).has_value());
 }
