@@ -1,3 +1,5 @@
-file(GLOB control_tests CONFIGURE_DEPENDS *_test.cc)
-aspen_test(operator_control_test COMPUTES LABEL unit SOURCES ${control_tests} memory_kube.cc
-           DEPS aspen_operator_control)
+add_library(aspen_memory_kube STATIC memory_kube.cc)
+target_link_libraries(aspen_memory_kube PUBLIC aspen_operator_control)
+target_compile_options(aspen_memory_kube PRIVATE ${ASPEN_WARNINGS} -O1)
+
+aspen_test(operator_control_test COMPUTES LABEL unit DEPS aspen_memory_kube)

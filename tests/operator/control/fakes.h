@@ -3,8 +3,6 @@
 // Owner: the test. Thread: one, but the clock, which any thread may read.
 #pragma once
 
-#include <gtest/gtest.h>
-
 #include <atomic>
 #include <deque>
 #include <functional>

@@ -58,13 +58,11 @@ class TextAuthority final : public CertificateAuthority {
   KeyPair make_below(const std::string& issuer, const std::string& common_name,
                      std::int64_t not_before, std::int64_t not_after) {
     const std::string key = fresh_key();
-    return KeyPair{Json{{"cn", common_name},
-                        {"from", not_before},
-                        {"to", not_after},
-                        {"key", key},
-                        {"issuer", issuer.empty() ? key : issuer}}
-                           .dump() +
-                       "\n",
+    return KeyPair{line_of({{"cn", common_name},
+                            {"from", not_before},
+                            {"to", not_after},
+                            {"key", key},
+                            {"issuer", issuer.empty() ? key : issuer}}),
                    key};
   }
   const char* unfit(const KeyPair& authority, const std::string& bundle, std::int64_t at) override {
@@ -73,22 +71,20 @@ class TextAuthority final : public CertificateAuthority {
     if (!read || !read->is_object()) return "no certificate";
     if (text_field(*read, {"key"}) != authority.key) return "the key of another one";
     if (bundle.find(own) == std::string::npos) return "not in the bundle";
-    return read->at("to").get<std::int64_t>() > at ? nullptr : "it has run out";
+    return time_in(*read, "to") > at ? nullptr : "it has run out";
   }
   Result<KeyPair> issue(const KeyPair& authority, const CertificateRequest& request) override {
     if (broken) return fail(Code::invalid_argument, "the authority is broken");
     const std::string key = fresh_key();
-    const std::int64_t end = parse_json(first(authority.certificate))->at("to").get<std::int64_t>();
-    return KeyPair{Json{{"cn", request.common_name},
-                        {"dns", request.dns_names},
-                        {"ip", request.ip_addresses},
-                        {"server", request.usage == CertificateUsage::server_and_client},
-                        {"from", request.not_before},
-                        {"to", std::min(request.not_after, end)},
-                        {"key", key},
-                        {"issuer", authority.key}}
-                           .dump() +
-                       "\n",
+    const std::int64_t end = time_in(parse_json(first(authority.certificate)).value_or(0), "to");
+    return KeyPair{line_of({{"cn", request.common_name},
+                            {"dns", request.dns_names},
+                            {"ip", request.ip_addresses},
+                            {"server", request.usage == CertificateUsage::server_and_client},
+                            {"from", request.not_before},
+                            {"to", std::min(request.not_after, end)},
+                            {"key", key},
+                            {"issuer", authority.key}}),
                    key};
   }
   Result<CertificateFacts> inspect(const std::string& pem) override {
@@ -96,12 +92,10 @@ class TextAuthority final : public CertificateAuthority {
     if (!read || !read->is_object()) return fail(Code::corrupt, "no certificate");
     CertificateFacts facts;
     facts.common_name = text_field(*read, {"cn"});
-    facts.not_before = read->at("from").get<std::int64_t>();
-    facts.not_after = read->at("to").get<std::int64_t>();
-    if (read->contains("dns")) {
-      facts.dns_names = read->at("dns").get<std::vector<std::string>>();
-      facts.ip_addresses = read->at("ip").get<std::vector<std::string>>();
-    }
+    facts.not_before = time_in(*read, "from");
+    facts.not_after = time_in(*read, "to");
+    facts.dns_names = names_in(*read, "dns");
+    facts.ip_addresses = names_in(*read, "ip");
     if (is_true(*read, {"server"})) facts.usage = CertificateUsage::server_and_client;
     return facts;
   }
@@ -118,10 +112,10 @@ class TextAuthority final : public CertificateAuthority {
                                  const CertificateRequest&, std::int64_t at) override {
     auto own = parse_json(first(issued.certificate));
     if (!own || !own->is_object()) return fail(Code::invalid_argument, "no certificate");
-    if (own->at("to").get<std::int64_t>() <= at) return fail(Code::invalid_argument, "it ended");
+    if (time_in(*own, "to") <= at) return fail(Code::invalid_argument, "it ended");
     if (limit != nullptr) return fail(Code::invalid_argument, limit);
     (*own)["issuer"] = issued.key;
-    return AdoptedAuthority{{own->dump() + "\n", issued.key}, issued.certificate};
+    return AdoptedAuthority{{line_of(*own), issued.key}, issued.certificate};
   }
   std::string shown_with(const std::string& authority) override {
     const std::string own = first(authority);
@@ -137,6 +131,17 @@ class TextAuthority final : public CertificateAuthority {
 
  private:
   static std::string first(const std::string& pem) { return pem.substr(0, pem.find('\n')); }
+  static std::string line_of(const Json& facts) { return to_text(facts) + "\n"; }
+  // A Secret may have been damaged.
+  static std::int64_t time_in(const Json& facts, std::string_view name) {
+    constexpr std::int64_t last_of_x509 = 253'402'300'799;
+    return std::clamp<std::int64_t>(number_field(facts, {name}).value_or(0), 0, last_of_x509);
+  }
+  static std::vector<std::string> names_in(const Json& facts, const char* name) {
+    std::vector<std::string> names;
+    for (const Json& each : facts.value(name, Json::array())) names.push_back(text_field(each, {}));
+    return names;
+  }
   std::string fresh_key() { return "key-" + std::to_string(++keys_); }
   int keys_ = 0;
 };
