@@ -66,6 +66,11 @@ if(ASPEN_SANITIZE)
   endif()
 endif()
 
+if(ASPEN_FUZZ)
+  add_compile_options(-ffunction-sections -fdata-sections
+                      -fsanitize-coverage-ignorelist=${CMAKE_SOURCE_DIR}/tests/fuzz/libraries.txt)
+endif()
+
 set(ASPEN_INSTALLED aspen-node aspenctl aspen-operator)
 set(ASPEN_JEMALLOC aspen-node aspen-bench aspen-sim aspen-sim-node)
 

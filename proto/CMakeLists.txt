@@ -13,9 +13,9 @@ set(messages
     etcd/kv.proto
     grpc/reflection/v1/reflection.proto)
 if(ASPEN_FUZZ)
-  # What the fuzz targets use: all else takes its time to compile.
+  # Fuzz targets need no stubs of clients, which take their time to compile.
+  list(APPEND messages ${services})
   set(services)
-  set(messages etcd/auth.proto etcd/kv.proto etcd/rpc.proto)
 endif()
 
 set(generated_dir ${CMAKE_CURRENT_BINARY_DIR}/generated)

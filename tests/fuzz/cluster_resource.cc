@@ -39,7 +39,16 @@ std::vector<std::string> seeds() {
       R"("clusterId":"00000000000000ab","leader":"c-0","term":12,"readyMembers":"1/1",)"
       R"("members":[{"name":"c-0","nodeId":"00000000000000a1","role":"Voter","ready":true}],)"
       R"("selector":"a=b","operation":{"type":"Replace","step":"Adding","subject":"c-0",)"
-      R"("startedAt":"2026-11-25T09:00:00.123456Z"}}})"};
+      R"("startedAt":"2026-11-25T09:00:00.123456Z"}}})",
+      R"({"metadata":{"name":"c","namespace":"n","uid":"u"},"spec":{"replaceAfter":"10m",)"
+      R"("backup":{"schedule":"@daily","keep":3,"to":{"s3":{"bucket":"b","secret":"s"}}},)"
+      R"("bootstrap":{"backup":{"from":{"claim":"c"},"until":"2026-11-25T09:00:00Z"}},)"
+      R"("recovery":{"survivor":"c-0","clusterId":"00000000000000ab"},"peerTransport":"quic"},)"
+      R"("status":{"backup":{"scheduledAt":"2026-11-25T09:00:00Z","revision":7,"file":"f"}}})",
+      R"({"metadata":{"name":"c","namespace":"n","uid":"u"},"spec":{"clientNamespaces":["*"],)"
+      R"("bootstrap":{"etcd":{"endpoints":["a:1"],"switch":true}},"tls":{"issuerRef":{"name":)"
+      R"("i","kind":"k"},"extraNames":["a"]},"clientService":{"type":"NodePort"},"storage":{)"
+      R"("log":{"size":"1Gi"}}},"status":{"etcd":{"phase":"Switched","revision":7}}})"};
 }
 
 void attempt(std::string_view input) {

@@ -1,9 +1,11 @@
 // Requests that one node sends on to the leader, and the answers: changes of the membership,
-// transfers of the leadership, and clients' proposals. The first byte chooses the decoder.
+// transfers of the leadership, and clients' proposals; also the leader's questions for a digest of
+// the data. The first byte chooses the decoder.
 #include "node/wire/control_codec.h"
 
 #include <array>
 
+#include "node/wire/digest_codec.h"
 #include "node/wire/forward_codec.h"
 #include "tests/fuzz/target.h"
 
@@ -24,10 +26,11 @@ void check_reply(const Bytes& bytes) {
   if (refusal != nullptr) ASPEN_ASSERT(membership::error_of(*refusal).code != Code::ok);
 }
 
-constexpr std::array<void (*)(const Bytes&), 4> checks{
+constexpr std::array<void (*)(const Bytes&), 5> checks{
     [](const Bytes& bytes) { check(wire::decode_control, bytes); }, check_reply,
     [](const Bytes& bytes) { check(wire::decode_forward, bytes); },
-    [](const Bytes& bytes) { check(wire::decode_forward_reply, bytes); }};
+    [](const Bytes& bytes) { check(wire::decode_forward_reply, bytes); },
+    [](const Bytes& bytes) { check(wire::decode_digest, bytes); }};
 
 std::vector<std::string> control_seeds() {
   const std::vector<std::string> clients{"host:2379", "[::1]:2379"};
@@ -69,6 +72,12 @@ std::vector<std::string> seeds() {
   }
   made.push_back(input_of({2}, encode(wire::Forward{Term(2), 3, 4, Bytes("request")}).view()));
   made.push_back(input_of({3}, encode(wire::ForwardReply{Term(2), 3, 4, Code::no_space}).view()));
+  wire::DigestQuestion question;
+  question.part.from = "key";
+  for (const wire::DigestMessage& message : std::vector<wire::DigestMessage>{
+           question, wire::DigestAnswer{1, 2, kv::Digest{3, 4, "next"}}}) {
+    made.push_back(input_of({4}, encode(message).view()));
+  }
   return made;
 }
 

@@ -1,13 +1,12 @@
 // Frames as a link cuts them out of a stream. Choices: what is done, and how many bytes a read
 // gives. The laws: however the stream is cut, the same frames come out; each is, byte for byte, the
 // one that its parts make.
-#include <algorithm>
 #include <cstring>
-#include <span>
 
 #include "node/base/limits.h"
 #include "node/cluster/frame_reader.h"
 #include "node/wire/frame.h"
+#include "tests/fuzz/pieces.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::frame {
@@ -16,26 +15,6 @@ namespace {
 constexpr int sealed = 1;    // each frame gets the checksum that it should have
 constexpr int admitted = 2;  // the peer may send large frames
 constexpr std::size_t checksum_offset = 16;
-
-class Pieces final : public Stream {
- public:
-  Pieces(std::string_view bytes, std::size_t piece_bytes)
-      : rest_(bytes), piece_bytes_(piece_bytes) {}
-
-  void set_sink(StreamSink* /*sink*/) override {}
-  Result<std::size_t> read(std::span<char> space) override {
-    const std::size_t count = std::min({space.size(), piece_bytes_, rest_.size()});
-    std::copy_n(rest_.begin(), count, space.begin());
-    rest_.remove_prefix(count);
-    return count;
-  }
-  Result<std::size_t> write(std::span<const std::string_view> /*parts*/) override { return 0; }
-  [[nodiscard]] std::string peer_address() const override { return "peer:1"; }
-
- private:
-  std::string_view rest_;
-  const std::size_t piece_bytes_;
-};
 
 std::string encoded(const wire::FrameParts& parts) {
   std::string frame;

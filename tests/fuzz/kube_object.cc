@@ -1,10 +1,16 @@
 // Pods, claims, volumes, Nodes and others as the API server gives them: each is looked at in every
-// way that the operator has. Nothing in them can be relied on.
+// way that the operator has, also as a list, as an event of a watch and as a refusal. Nothing in
+// them can be relied on.
 #include "operator/control/observe.h"
 
+#include "operator/api/client.h"
+#include "operator/control/claims.h"
 #include "operator/control/fields.h"
+#include "operator/control/informer.h"
+#include "operator/control/job_words.h"
 #include "operator/control/secrets.h"
 #include "tests/fuzz/target.h"
+#include "tests/operator/control/fakes.h"
 
 namespace aspen::fuzz::kube_object {
 namespace {
@@ -15,13 +21,42 @@ void check(const control::Json& object) {
   ASPEN_ASSERT(!pod.ready || pod.waiting.empty());
   plan::Claim claim = control::observe_claim(object);
   control::observe_volume(object, claim);
-  ASPEN_ASSERT(control::observe_host(object).state != plan::HostState::gone);
+  const plan::Host host = control::observe_host(object);
+  ASPEN_ASSERT(host.state != plan::HostState::gone);
+  ASPEN_MAYBE(plan::matches(claim.nodes, "host", host.labels));
+  ASPEN_MAYBE(control::size_of_new_claims(object).empty());
+  ASPEN_MAYBE(control::condition_that_holds(object, "Failed"));
+  ASPEN_MAYBE(control::newest_message({object}).empty());
   ASPEN_MAYBE(control::newest_refusal({object, object}, 0).empty());
   ASPEN_ASSERT(!control::is_controlled_by(object, "u") || control::is_owned_by(object, "u"));
   ASPEN_MAYBE(control::is_owned_by_another(object, "u"));
   ASPEN_ASSERT(!control::controller_of(object).empty());
   ASPEN_MAYBE(control::read_secret(object).has_value());
   ASPEN_MAYBE(control::read_exchange(object).granted.empty());
+}
+
+// Aspen's smaller resources: each is taken, or something is said against it.
+void check_own(const control::Json& object) {
+  const auto client = api::decode_client(object);
+  ASPEN_ASSERT(client ? !client->cluster.empty() : !client.error().empty());
+  const auto backup = api::decode_backup(object);
+  ASPEN_ASSERT(backup ? !api::encode(backup->status).empty() : !backup.error().empty());
+}
+
+// The text is the first page of a list, and then the line of a watch.
+void check_followed(const std::string& text) {
+  control::World world;
+  KubeReply page = control::reply_of(200);
+  page.body = text;
+  world.transport.answer(page);
+  world.transport.answer(control::reply_of(200, control::list_of("1", {})));
+  world.transport.watch({text});
+  NullLog log;
+  control::Store store(control::resources::pods);
+  control::Informer informer({world.api, world.clock, world.sleeper, log, world.telemetry, Prng(1)},
+                             store, {}, nullptr);
+  for (int i = 0; i < 3; ++i) ASPEN_ASSERT(informer.step({}) >= Duration(0));
+  ASPEN_ASSERT(store.all().size() == store.size());
 }
 
 std::vector<std::string> seeds() {
@@ -36,11 +71,24 @@ std::vector<std::string> seeds() {
           R"("key":"kubernetes.io/hostname","operator":"In","values":["host"]}]}]}}}})",
           R"({"spec":{"taints":[{"key":"node.kubernetes.io/out-of-service"}]}})",
           R"({"metadata":{"annotations":{}},"data":{"ca.crt":"YQ==","tls.crt":"Yg==",)"
-          R"("tls.key":"Yw==","next.crt":"YQ==","next.key":"YQ==","previous.crt":"YQ=="}})"};
+          R"("tls.key":"Yw==","next.crt":"YQ==","next.key":"YQ==","previous.crt":"YQ=="}})",
+          R"({"metadata":{"name":"b","namespace":"n","uid":"u"},"spec":{"cluster":"c","to":{"s3":)"
+          R"({"bucket":"b","secret":"s"}},"secretName":"s"},"status":{"phase":"Failed","ready":)"
+          R"(true,"startedAt":"2026-11-25T09:00:00Z","revision":7,"containerStatuses":[{"state":)"
+          R"({"terminated":{"finishedAt":"2026-11-25T09:00:00Z","message":"why"}}}]}})",
+          R"({"metadata":{"resourceVersion":"7","continue":"a"},"items":[{"metadata":{"name":"p",)"
+          R"("namespace":"n","resourceVersion":"6","labels":{"aspen.io/cluster":"c"}}}]})",
+          R"({"type":"MODIFIED","object":{"metadata":{"name":"p","resourceVersion":"8"}}})",
+          R"({"type":"ERROR","object":{"code":429,"reason":"Expired","message":"why","details":{)"
+          R"("retryAfterSeconds":1,"causes":[{"reason":"DisruptionBudget","message":"why"}]}}})"};
 }
 
 void attempt(std::string_view input) {
-  if (const auto object = control::parse_json(input)) check(*object);
+  const auto object = control::parse_json(input);
+  if (!object) return;
+  check(*object);
+  check_own(*object);
+  if (object->contains("items") || object->contains("type")) check_followed(std::string(input));
 }
 
 const Target target{"kube_object", seeds, attempt, {256, 64 * 1024}};

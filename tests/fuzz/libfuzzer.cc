@@ -1,7 +1,6 @@
-// Lets libFuzzer drive the target that ASPEN_FUZZ_TARGET names. With ASPEN_FUZZ_SEEDS=FOLDER the
-// program writes the target's seeds there, one a file, and ends.
+// Lets libFuzzer drive the one target of a program. With ASPEN_FUZZ_SEEDS=FOLDER the program writes
+// the target's seeds there, one a file, and ends.
 #include <cstdint>
-#include <cstdio>
 #include <cstdlib>
 #include <fstream>
 
@@ -15,13 +14,8 @@ const aspen::fuzz::Target* chosen = nullptr;
 }  // namespace
 
 int LLVMFuzzerInitialize(int* /*count*/, char*** /*arguments*/) {
-  const char* const name = std::getenv("ASPEN_FUZZ_TARGET");
-  chosen = aspen::fuzz::find_target(name == nullptr ? "" : name);
-  if (chosen == nullptr) {
-    std::fprintf(stderr, "ASPEN_FUZZ_TARGET names none of:%s\n",
-                 aspen::fuzz::target_names().c_str());
-    std::exit(2);
-  }
+  ASPEN_ASSERT(aspen::fuzz::all_targets().size() == 1);
+  chosen = aspen::fuzz::all_targets().front();
   const char* const folder = std::getenv("ASPEN_FUZZ_SEEDS");
   if (folder == nullptr) {
     chosen->warm_up();

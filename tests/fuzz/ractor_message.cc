@@ -1,10 +1,15 @@
 // What ractor nodes say. Choices: what becomes of the messages that follow, each with its length in
 // front. The laws: what is accepted comes back; a handshake ends well for the right digest alone;
-// of the actors that a peer tells of only those can be found that it has not ended.
+// of the actors that a peer tells of only those can be found that it has not ended; however a
+// stream is cut, the same frames come out; the arguments of a call come back.
 #include <algorithm>
 
+#include "node/base/limits.h"
+#include "node/ractor/arguments.h"
+#include "node/ractor/frame_reader.h"
 #include "node/ractor/handshake.h"
 #include "node/ractor/peer_actors.h"
+#include "tests/fuzz/pieces.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::ractor_message {
@@ -21,6 +26,9 @@ constexpr int comes_back_alone = 0;
 constexpr int dials = 1;
 constexpr int accepts = 2;
 constexpr int tells_of_actors = 3;
+constexpr int is_a_stream = 4;
+constexpr int are_arguments = 5;
+constexpr int choices = 6;
 
 std::string body_of(const wire::Message& message) {
   std::string frame;
@@ -81,9 +89,39 @@ void keep_actors(Reader& in) {
   }
 }
 
+std::vector<std::string> frames_of(std::string_view bytes, std::size_t piece_bytes) {
+  constexpr std::size_t body_bytes_max = 1024;
+  ractor::FrameReader reader(body_bytes_max);
+  Pieces stream(bytes, piece_bytes);
+  std::vector<std::string> bodies;
+  for (auto body = reader.front(); body.has_value(); body = reader.front()) {
+    if (body->has_value()) {
+      bodies.emplace_back(**body);
+      reader.pop();
+    } else if (reader.fill(stream).value().bytes == 0) {
+      break;
+    }
+  }
+  return bodies;
+}
+
+void check_stream(Reader& in) {
+  const std::size_t piece_bytes = std::size_t{in.u8()} + 1;
+  ASPEN_ASSERT(frames_of(in.rest(), piece_bytes) == frames_of(in.rest(), SIZE_MAX));
+}
+
+void check_arguments(std::string_view bytes) {
+  ractor::ArgumentReader in(bytes);
+  const auto number = in.number<std::uint32_t>();
+  const std::string_view text = in.text();
+  if (in.done()) ASPEN_ASSERT(ractor::ArgumentWriter().number(number).text(text).take() == bytes);
+}
+
 void attempt(std::string_view text) {
   Reader in(text);
-  const int choice = in.u8() % 4;
+  const int choice = in.u8() % choices;
+  if (choice == is_a_stream) return check_stream(in);
+  if (choice == are_arguments) return check_arguments(in.rest());
   if (choice == comes_back_alone) {
     comes_back(
         in.rest(), [](std::string_view body) { return wire::decode(body); }, body_of);
@@ -106,7 +144,11 @@ std::vector<std::string> seeds() {
       "\x14\x3e\x00\xd9\xd3\xb3\x1d\x9d\x24\x45\x2f\x85\xac\x04\x44\x89"
       "\x53\x08\x1a\x02\xed\x02\x27\x2e\x59\x2c\x5b\x13\xcd\x42\x2e\xf7"s;
   const std::vector<wire::Actor> actors{{1, "echo"}, {300, std::nullopt}};
+  // Arguments have their lengths in front as frames have.
+  const std::string arguments = ractor::ArgumentWriter().number(7U).text("name").take();
   return {
+      input_of({is_a_stream, 2}, arguments),
+      input_of({are_arguments}, arguments),
       input_of({comes_back_alone}, body_of(wire::Call{1, "what", 2, 1000, "Echo", "metadata"})),
       input_of({comes_back_alone}, body_of(wire::Nodes{{{"a@host", {}, "host:1"}}})),
       input_of({dials}, listed({wire::ServerStatus{0}, wire::Challenge{"a@host", {}, 9, "host:1"},
@@ -118,8 +160,8 @@ std::vector<std::string> seeds() {
                        wire::Leave{"group", {{1, "echo"}}, "scope"}, wire::Terminate{{1, 300}}}))};
 }
 
-// An actor of two bytes is an entry of a list.
-const Target target{"ractor_message", seeds, attempt, {256}};
+// An actor of two bytes is an entry of a list; a stream is read into a buffer.
+const Target target{"ractor_message", seeds, attempt, {256, 2 * limits::link_read_bytes}};
 
 }  // namespace
 }  // namespace aspen::fuzz::ractor_message

@@ -27,6 +27,10 @@ void Target::operator()(std::string_view input) const {
   trial_.attempt(input);
 }
 
+const std::vector<const Target*>& all_targets() {
+  return targets();
+}
+
 const Target* find_target(std::string_view name) {
   for (const Target* const each : targets()) {
     if (each->name == name) return each;

@@ -50,6 +50,8 @@ struct Target {
   const MemoryBound::Law memory_;
 };
 
+// Those of this program.
+[[nodiscard]] const std::vector<const Target*>& all_targets();
 // Null if there is none.
 [[nodiscard]] const Target* find_target(std::string_view name);
 // For messages: all names, with a space before each.

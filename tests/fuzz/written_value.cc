@@ -1,10 +1,18 @@
-// What people write by hand: text in any encoding, addresses, durations and sizes. The first byte
-// chooses the decoder.
+// What people write by hand: text in any encoding, addresses, durations, sizes, times, schedules,
+// versions and the names of backups. The first byte chooses the decoder.
 #include <array>
 
+#include "node/adapter/quic/node_key.h"
+#include "node/adapter/s3/place.h"
 #include "node/base/quantity.h"
 #include "node/base/written_address.h"
 #include "node/base/written_text.h"
+#include "node/cli/changes_name.h"
+#include "node/client/endpoint.h"
+#include "operator/api/aspen_cluster.h"
+#include "operator/api/quantity.h"
+#include "operator/plan/release.h"
+#include "operator/plan/schedule.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::written_value {
@@ -38,10 +46,70 @@ void check_quantity(std::string_view text) {
   check_refusal(duration);
   ASPEN_ASSERT(!duration || duration->count() >= 0);
   check_refusal(parse_size(text));
+  ASPEN_MAYBE(api::parse_quantity(text).has_value());
 }
 
-constexpr std::array<void (*)(std::string_view), 3> checks{check_text, check_address,
-                                                           check_quantity};
+// Written again, they are the same.
+void check_endpoints(std::string_view text) {
+  const auto endpoints = client::read_endpoints(text);
+  ASPEN_ASSERT(endpoints || !endpoints.error().empty());
+  if (!endpoints) return;
+  for (const std::string& each : *endpoints) {
+    ASPEN_ASSERT(client::parse_endpoint(each).value().text() == each);
+  }
+}
+
+// Whatever time is accepted can be written, and is read as the same again.
+void check_time(std::string_view text) {
+  if (const auto time = cli::parse_time(std::string(text))) {
+    ASPEN_ASSERT(cli::parse_time(cli::time_text(*time)) == time);
+    ASPEN_ASSERT(cli::parse_time(cli::time_in_name(*time)) == time);
+  }
+  if (const auto time = api::from_timestamp(text)) {
+    ASPEN_ASSERT(api::from_timestamp(api::to_timestamp(*time)) == time);
+  }
+}
+
+// The first bytes are a time. A schedule was due before it, is due after it, and not between.
+void check_schedule(std::string_view text) {
+  Reader in(text);
+  const std::int64_t time = std::int64_t{in.u32()} * 4;
+  const auto schedule = plan::Schedule::parse(in.rest());
+  ASPEN_ASSERT(schedule || !schedule.error().empty());
+  if (!schedule) return;
+  const std::int64_t last = schedule->until(time);
+  const std::int64_t next = schedule->after(time);
+  ASPEN_ASSERT(last <= time && time < next);
+  ASPEN_ASSERT(schedule->after(last) == next && schedule->until(next - 1) == last);
+}
+
+// Two of them, with a blank between. Neighbours are so in both directions.
+void check_releases(std::string_view text) {
+  const std::string one(text.substr(0, text.find(' ')));
+  const std::string other(text.substr(std::min(one.size() + 1, text.size())));
+  ASPEN_ASSERT(plan::release_between(one, other).empty() ==
+               plan::release_between(other, one).empty());
+}
+
+void check_backup_name(std::string_view text) {
+  if (const auto changes = cli::parse_changes_name(text)) {
+    const auto again = cli::parse_changes_name(cli::changes_name(*changes));
+    ASPEN_ASSERT(again && again->last == changes->last && again->until == changes->until);
+  }
+  if (!adapter::s3::is_place(text)) return;
+  const auto place = adapter::s3::parse_place(text);
+  ASPEN_ASSERT(place ? !adapter::s3::url_of_bucket({}, place->bucket).empty()
+                     : !place.error().empty());
+}
+
+void check_public_key(std::string_view text) {
+  comes_back(text, adapter::quic::parse_public_key,
+             [](const adapter::quic::PublicKey& key) { return adapter::quic::to_hex(key); });
+}
+
+constexpr std::array<void (*)(std::string_view), 9> checks{
+    check_text,     check_address,  check_quantity,    check_endpoints, check_time,
+    check_schedule, check_releases, check_backup_name, check_public_key};
 
 std::vector<std::string> seeds() {
   return {input_of({0}, "\xef\xbb\xbfone\r\ntwo\rthree\n"),
@@ -50,7 +118,18 @@ std::vector<std::string> seeds() {
           input_of({1}, "host:2379"),
           input_of({1}, "::1:2379"),
           input_of({2}, "1h30m 1.5 sec"),
-          input_of({2}, "64 MiB")};
+          input_of({2}, "64 MiB"),
+          input_of({2}, "1.5Gi"),
+          input_of({3}, "HTTPS://[::1]:2379/, unix:a\ndns:2379"),
+          input_of({4}, "2031-04-01T12:30:00.5Z"),
+          input_of({4}, "9999-12-31T12:30-01:00"),
+          input_of({4}, "20310401T123000Z"),
+          input_of({5}, "abc\x1a*/20 22-23 1,15 FEB-jul */2"),
+          input_of({5}, "abc\x1a@weekly"),
+          input_of({6}, "0.1.0 2147483647.3.0-rc.1"),
+          input_of({7}, cli::changes_name({{}, 2000, 3000, 1'900'000'000})),
+          input_of({7}, "s3://bucket/path/name"),
+          input_of({8}, std::string(64, 'a'))};
 }
 
 void attempt(std::string_view input) {
