@@ -119,6 +119,14 @@ def busy_servers_are_waited_for(cluster, server):
     check(server.uploads == {}, f"nothing is left behind: {list(server.uploads)}")
 
 
+def a_list_without_its_end_is_none(cluster, server):
+    """The newest backups stand last: a restore would take an older one for the newest."""
+    for token in ("", "0"):
+        server.token = token
+        told(cluster.aspenctl("backup", "list", PLACE), 1, "names no next page")
+    server.token = None
+
+
 def all_cases(cluster, damage):
     a_row_of_backups(cluster)
     what_is_wrong_is_said(cluster)
@@ -137,6 +145,7 @@ def on_our_server(cluster):
             server.objects[key] = bytes(content)
         all_cases(cluster, damage)
         busy_servers_are_waited_for(cluster, server)
+        a_list_without_its_end_is_none(cluster, server)
 
 
 def on_versitygw(cluster, binary):

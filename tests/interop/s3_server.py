@@ -93,7 +93,7 @@ class Handler(BaseHTTPRequestHandler):
         xml.etree.ElementTree.SubElement(answer, "IsTruncated").text = str(more).lower()
         if more:
             token = xml.etree.ElementTree.SubElement(answer, "NextContinuationToken")
-            token.text = str(begin + len(page))
+            token.text = str(begin + len(page)) if store.token is None else store.token
         for name in page:
             entry = xml.etree.ElementTree.SubElement(answer, "Contents")
             xml.etree.ElementTree.SubElement(entry, "Key").text = name
@@ -138,6 +138,7 @@ class S3Server:
         self.uploads = {}
         self.requests = collections.Counter()
         self.busy = 0  # so many requests are refused for now
+        self.token = None  # what it names as the next page of every list; None: the right one
         self.server = ThreadingHTTPServer(("127.0.0.1", free_ports(1)[0]), Handler)
         self.server.store = self
         self.thread = threading.Thread(target=self.server.serve_forever)

@@ -44,7 +44,7 @@ tl::unexpected<Error> Bucket::bad_answer(const char* what) {
 Result<std::vector<Object>> Bucket::list(const std::string& prefix) {
   std::vector<Object> objects;
   std::string next;
-  do {
+  while (true) {
     Request request{"GET", url_ + "/"};
     if (!next.empty()) {
       request.query = "continuation-token=" + percent_encoded(next, Slashes::encoded) + "&";
@@ -59,9 +59,15 @@ Result<std::vector<Object>> Bucket::list(const std::string& prefix) {
     for (const pugi::xml_node entry : result.children("Contents")) {
       objects.push_back({entry.child_value("Key"), entry.child("Size").text().as_ullong()});
     }
-    const bool more = result.child("IsTruncated").text().as_bool();
-    next = more ? result.child_value("NextContinuationToken") : "";
-  } while (!next.empty());
+    if (!result.child("IsTruncated").text().as_bool()) break;
+    const std::string asked = std::exchange(next, result.child_value("NextContinuationToken"));
+    // Taken for the whole list, its beginning would hide the newest backups.
+    if (next.empty() || next == asked) {
+      return bad_answer(
+          "the server's list of objects is not whole, and it names no next page: it has to serve "
+          "ListObjectsV2");
+    }
+  }
   std::ranges::sort(objects, {}, &Object::key);
   return objects;
 }
