@@ -60,27 +60,37 @@ void check_followed(const std::string& text) {
 }
 
 std::vector<std::string> seeds() {
-  return {R"({"metadata":{"name":"c-1","uid":"u","resourceVersion":"7","generation":4,)"
-          R"("ownerReferences":[{"kind":"AspenCluster","name":"c","uid":"u","controller":true}],)"
-          R"("labels":{"controller-revision-hash":"r2"}},"spec":{"nodeName":"host","replicas":3},)"
-          R"("status":{"observedGeneration":4,"updateRevision":"r1","conditions":[{"type":"Ready",)"
-          R"("status":"True","lastTransitionTime":"2026-11-25T09:00:00Z"}]}})",
-          R"({"status":{"containerStatuses":[{"state":{"waiting":{"reason":"ImagePullBackOff",)"
-          R"("message":"why"}}}],"conditions":[{"type":"PodScheduled","status":"False"}]}})",
-          R"({"spec":{"nodeAffinity":{"required":{"nodeSelectorTerms":[{"matchExpressions":[{)"
-          R"("key":"kubernetes.io/hostname","operator":"In","values":["host"]}]}]}}}})",
-          R"({"spec":{"taints":[{"key":"node.kubernetes.io/out-of-service"}]}})",
-          R"({"metadata":{"annotations":{}},"data":{"ca.crt":"YQ==","tls.crt":"Yg==",)"
-          R"("tls.key":"Yw==","next.crt":"YQ==","next.key":"YQ==","previous.crt":"YQ=="}})",
-          R"({"metadata":{"name":"b","namespace":"n","uid":"u"},"spec":{"cluster":"c","to":{"s3":)"
-          R"({"bucket":"b","secret":"s"}},"secretName":"s"},"status":{"phase":"Failed","ready":)"
-          R"(true,"startedAt":"2026-11-25T09:00:00Z","revision":7,"containerStatuses":[{"state":)"
-          R"({"terminated":{"finishedAt":"2026-11-25T09:00:00Z","message":"why"}}}]}})",
-          R"({"metadata":{"resourceVersion":"7","continue":"a"},"items":[{"metadata":{"name":"p",)"
-          R"("namespace":"n","resourceVersion":"6","labels":{"aspen.io/cluster":"c"}}}]})",
-          R"({"type":"MODIFIED","object":{"metadata":{"name":"p","resourceVersion":"8"}}})",
-          R"({"type":"ERROR","object":{"code":429,"reason":"Expired","message":"why","details":{)"
-          R"("retryAfterSeconds":1,"causes":[{"reason":"DisruptionBudget","message":"why"}]}}})"};
+  std::vector<std::string> made;
+  made.emplace_back(
+      R"({"metadata":{"name":"c-1","uid":"u","resourceVersion":"7","generation":4,)"
+      R"("ownerReferences":[{"kind":"AspenCluster","name":"c","uid":"u","controller":true}],)"
+      R"("labels":{"controller-revision-hash":"r2"}},"spec":{"nodeName":"host","replicas":3},)"
+      R"("status":{"observedGeneration":4,"updateRevision":"r1","conditions":[{"type":"Ready",)"
+      R"("status":"True","lastTransitionTime":"2026-11-25T09:00:00Z"}]}})");
+  made.emplace_back(
+      R"({"status":{"containerStatuses":[{"state":{"waiting":{"reason":"ImagePullBackOff",)"
+      R"("message":"why"}}}],"conditions":[{"type":"PodScheduled","status":"False"}]}})");
+  made.emplace_back(
+      R"({"spec":{"nodeAffinity":{"required":{"nodeSelectorTerms":[{"matchExpressions":[{)"
+      R"("key":"kubernetes.io/hostname","operator":"In","values":["host"]}]}]}}}})");
+  made.emplace_back(R"({"spec":{"taints":[{"key":"node.kubernetes.io/out-of-service"}]}})");
+  made.emplace_back(
+      R"({"metadata":{"annotations":{}},"data":{"ca.crt":"YQ==","tls.crt":"Yg==",)"
+      R"("tls.key":"Yw==","next.crt":"YQ==","next.key":"YQ==","previous.crt":"YQ=="}})");
+  made.emplace_back(
+      R"({"metadata":{"name":"b","namespace":"n","uid":"u"},"spec":{"cluster":"c","to":{"s3":)"
+      R"({"bucket":"b","secret":"s"}},"secretName":"s"},"status":{"phase":"Failed","ready":)"
+      R"(true,"startedAt":"2026-11-25T09:00:00Z","revision":7,"containerStatuses":[{"state":)"
+      R"({"terminated":{"finishedAt":"2026-11-25T09:00:00Z","message":"why"}}}]}})");
+  made.emplace_back(
+      R"({"metadata":{"resourceVersion":"7","continue":"a"},"items":[{"metadata":{"name":"p",)"
+      R"("namespace":"n","resourceVersion":"6","labels":{"aspen.io/cluster":"c"}}}]})");
+  made.emplace_back(
+      R"({"type":"MODIFIED","object":{"metadata":{"name":"p","resourceVersion":"8"}}})");
+  made.emplace_back(
+      R"({"type":"ERROR","object":{"code":429,"reason":"Expired","message":"why","details":{)"
+      R"("retryAfterSeconds":1,"causes":[{"reason":"DisruptionBudget","message":"why"}]}}})");
+  return made;
 }
 
 void attempt(std::string_view input) {
