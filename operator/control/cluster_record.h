@@ -1,6 +1,6 @@
 // All that this operator remembers of a cluster from one pass to the next. An operator that begins
-// anew does without it: it makes some calls once more, and looks after the cluster whoever did so
-// before.
+// anew does without it: it makes some calls once more, looks after the cluster whoever did so
+// before, and draws pods anew if it finds no StatefulSet.
 #pragma once
 
 #include <map>
@@ -11,6 +11,7 @@
 #include "operator/control/names.h"
 #include "operator/control/own_writes.h"
 #include "operator/control/step_failure.h"
+#include "operator/control/workload_writer.h"
 
 namespace aspen::control {
 
@@ -21,6 +22,7 @@ struct ClusterRecord {
   StepFailure children;  // an object that follows from the specification
   StepFailure issuer;    // the CA that cert-manager is asked for
   IssuanceRecord issuance;
+  DesignRecord pods;
   bool held = false;  // it was seen to be this operator's
 };
 

@@ -56,7 +56,7 @@ Pass::Pass(const Context& context, api::Cluster cluster, Object resource,
       children_(api_, facts_.cluster, context.record.applied),
       certificates_({api_, children_, events_, ports_.authority, context.record.issuance},
                     facts_.cluster, facts_.now),
-      workload_({api_, children_, events_, context.defaults}, facts_) {}
+      workload_({api_, children_, events_, context.defaults, context.record.pods}, facts_) {}
 
 Reconciler::Outcome Pass::run() {
   ClusterObserver observer(api_, facts_);

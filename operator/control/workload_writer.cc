@@ -82,14 +82,13 @@ int WorkloadWriter::replicas_of_pods() const {
 }
 
 void WorkloadWriter::design_pods() {
-  const auto own = [this](const ApiResource& resource, const std::string& name) {
-    Object object = ports_.api.seen(resource, name);
-    const bool ours = object != nullptr && is_controlled_by(*object, facts_.cluster.uid);
-    return ours ? object : Object();
-  };
-  const Object config = own(resources::config_maps, facts_.cluster.name + "-config");
-  const Object workload = own(resources::stateful_sets, facts_.cluster.name);
-  design_ = plan::design_pods(facts_.cluster, ports_.defaults, {config.get(), workload.get()});
+  const api::Cluster& cluster = facts_.cluster;
+  const Object live = ports_.api.seen(resources::stateful_sets, cluster.name);
+  plan::Present present;
+  if (live != nullptr && is_controlled_by(*live, cluster.uid)) present.stateful_set = live.get();
+  if (ports_.record.cluster_uid == cluster.uid) present.remembered = &ports_.record.design;
+  design_ = plan::design_pods(cluster, ports_.defaults, present);
+  ports_.record = {cluster.uid, design_};
 }
 
 // A StatefulSet keeps the size that it was made with.

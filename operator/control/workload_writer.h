@@ -14,6 +14,13 @@
 
 namespace aspen::control {
 
+// How pods were made in the last pass. It carries their design from one StatefulSet to the next. An
+// operator that starts between the two draws pods anew, which may restart them one by one.
+struct DesignRecord {
+  std::string cluster_uid;  // empty: none yet
+  plan::PodDesign design;
+};
+
 class WorkloadWriter {
  public:
   struct Ports {
@@ -21,6 +28,7 @@ class WorkloadWriter {
     ChildWriter& children;
     ClusterEvents& events;
     const plan::Defaults& defaults;
+    DesignRecord& record;
   };
   // `facts` gets the StatefulSet as it is after a write, the pods where there is none, and why
   // volumes are smaller than is asked for.

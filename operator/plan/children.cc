@@ -17,11 +17,9 @@ Json port_of(const char* name, int port, const char* protocol = "TCP") {
 }
 
 Json config_map(const api::Cluster& cluster, const PodDesign& design) {
-  Json metadata = metadata_of(cluster, cluster.name + "-config");
-  metadata["annotations"] = {{design_annotation, to_text(design)}};
   return {{"apiVersion", "v1"},
           {"kind", "ConfigMap"},
-          {"metadata", std::move(metadata)},
+          {"metadata", metadata_of(cluster, cluster.name + "-config")},
           {"data", {{"aspen.toml", design.config}}}};
 }
 
@@ -139,6 +137,7 @@ Child workload_of(const api::Cluster& cluster, const PodDesign& design, const Ex
   Json metadata = metadata_of(cluster, cluster.name);
   const int wanted = cluster.spec.hibernated ? 0 : cluster.spec.replicas;
   metadata["annotations"] = {{"aspen.io/replicas", std::to_string(wanted)}};
+  metadata["annotations"][design_annotation] = to_text(design);
   if (!extent.lease.empty()) metadata["annotations"][operator_annotation] = extent.lease;
   return {"statefulsets",
           {{"apiVersion", "apps/v1"},

@@ -36,9 +36,9 @@ std::string image_in(const Json& pod) {
   return of_container(&pod, "image");
 }
 
-// No schema checks an annotation: whoever may edit the ConfigMap may have written anything there.
-std::optional<PodDesign> read_design(const Json* config_map) {
-  const Json* const text = look(config_map, {"metadata", "annotations", design_annotation});
+// No schema checks an annotation: whoever may edit the StatefulSet may have written anything.
+std::optional<PodDesign> read_design(const Json* stateful_set) {
+  const Json* const text = look(stateful_set, {"metadata", "annotations", design_annotation});
   if (text == nullptr || !text->is_string()) return std::nullopt;
   const Json written = api::parse_json(text->get_ref<const std::string&>()).value_or(Json());
   const Json* const asked = look(&written, {"asked"});
@@ -50,6 +50,11 @@ std::optional<PodDesign> read_design(const Json* config_map) {
       runs && asked != nullptr && asked->is_object() && config != nullptr && config->is_string();
   if (!whole) return std::nullopt;
   return PodDesign{*asked, config->get<std::string>(), *pod};
+}
+
+std::optional<PodDesign> last_design(const Present& present) {
+  const bool between = present.stateful_set == nullptr && present.remembered != nullptr;
+  return between ? *present.remembered : read_design(present.stateful_set);
 }
 
 // Whether today's pods would be the same for what was asked for then. The volume's size is a wish
@@ -115,7 +120,7 @@ void add_scratch(Json& pod) {
 
 PodDesign design_pods(const api::Cluster& cluster, const Defaults& defaults,
                       const Present& present) {
-  if (auto written = read_design(present.config_map)) {
+  if (auto written = last_design(present)) {
     const bool stays = serves(*written, cluster, defaults) || skips_release(*written, cluster.spec);
     return stays ? *std::move(written) : draw_pods(cluster, defaults);
   }

@@ -2,7 +2,8 @@
 // design stays as it was written, so that a newer operator, or one with other defaults, restarts
 // nobody.
 //
-// The design stands in an annotation of the ConfigMap, which outlives the StatefulSet. The first
+// The design stands in an annotation of the StatefulSet. Safety: it decides what pods run, so it is
+// read from no object that people with fewer rights may edit, such as the ConfigMap. The first
 // release wrote none: its pods stay as it made them.
 #pragma once
 
@@ -14,10 +15,10 @@ namespace aspen::plan {
 
 inline constexpr const char* design_annotation = "aspen.io/pods";
 
-// Objects of this cluster as the API server has them; null: there is none.
+// Null: there is none.
 struct Present {
-  const api::Json* config_map = nullptr;
-  const api::Json* stateful_set = nullptr;
+  const api::Json* stateful_set = nullptr;  // of this cluster, as the API server has it
+  const PodDesign* remembered = nullptr;    // counts only between one StatefulSet and the next
 };
 
 [[nodiscard]] PodDesign design_pods(const api::Cluster& cluster, const Defaults& defaults,

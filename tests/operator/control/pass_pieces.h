@@ -22,7 +22,7 @@ struct PassPieces {
         children(api, facts.cluster, record.applied),
         certificates({api, children, events, world.authority, record.issuance}, facts.cluster,
                      facts.now),
-        workload({api, children, events, world.defaults}, facts) {}
+        workload({api, children, events, world.defaults, record.pods}, facts) {}
 
   plan::Facts facts;
   ClusterApi api;

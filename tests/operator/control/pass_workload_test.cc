@@ -1,6 +1,7 @@
 // The StatefulSet and the volumes of a cluster: what restarts pods and what does not.
 #include <gtest/gtest.h>
 
+#include "operator/plan/pod_design.h"
 #include "tests/operator/control/pass_world.h"
 
 namespace aspen::control {
@@ -65,6 +66,10 @@ class WorkloadTest : public testing::Test {
     world_.control();
     for (int i = 0; i < 2; ++i) static_cast<void>(world_.pass());
   }
+  void exchange_operator() {
+    world_.defaults = {"other/node", "9.9.9", 86'400, {"secret"}, "", std::nullopt};
+    world_.begin_anew();
+  }
   [[nodiscard]] std::size_t pods_ended() const {
     return count(world_.kube.writes(), "DELETE /api/v1/namespaces/blue/pods") +
            count(world_.kube.writes(), "/eviction");
@@ -77,13 +82,60 @@ class WorkloadTest : public testing::Test {
 
 TEST_F(WorkloadTest, ANewerOperatorRestartsNoPod) {
   const Json before = workload()["spec"]["template"];
-  world_.defaults = {"other/node", "9.9.9", 86'400, {"secret"}, "", std::nullopt};
-  world_.begin_anew();
+  exchange_operator();
   for (int i = 0; i < 3; ++i) static_cast<void>(world_.pass());
   EXPECT_EQ(workload()["spec"]["template"], before);
   world_.ask_for(3, {{"version", "0.2.0"}});
   static_cast<void>(world_.pass());
   EXPECT_EQ(workload()["spec"]["template"]["spec"]["containers"][0]["image"], "other/node:0.2.0");
+}
+
+TEST_F(WorkloadTest, TheNextStatefulSetOfANewerOperatorHasTheSamePods) {
+  const Json before = workload()["spec"]["template"];
+  exchange_operator();
+  ask_for_size("20Gi");
+  exchange_workload();
+  EXPECT_EQ(workload()["spec"]["template"], before);
+  world_.begin_anew();
+  static_cast<void>(world_.pass());
+  EXPECT_EQ(workload()["spec"]["template"], before);
+}
+
+TEST_F(WorkloadTest, ANewClusterOfTheSameNameDoesNotInheritThePods) {
+  exchange_operator();
+  static_cast<void>(world_.pass());
+  for (const ApiResource* const resource :
+       {&resources::aspen_clusters, &resources::stateful_sets, &resources::pods, &resources::claims,
+        &resources::config_maps, &resources::services, &resources::secrets,
+        &resources::disruption_budgets}) {
+    for (const Json& each : world_.kube.all(*resource)) {
+      world_.kube.erase(*resource, name_of(text_field(each, {"metadata", "name"})));
+    }
+  }
+  world_.form(3);
+  EXPECT_EQ(workload()["spec"]["template"]["spec"]["containers"][0]["image"], "other/node:9.9.9");
+}
+
+// Goal: the right to edit ConfigMaps is not the right to run pods of one's choice.
+TEST_F(WorkloadTest, NothingInTheConfigMapDecidesWhatPodsRun) {
+  const Json before = workload()["spec"]["template"];
+  plan::PodDesign other = plan::draw_pods(world_.cluster(), world_.defaults);
+  other.pod["spec"]["containers"][0]["securityContext"] = {{"privileged", true}};
+  const auto edit = [&] {
+    Json config = world_.kube.get(resources::config_maps, name_of("c-config"));
+    config["metadata"]["annotations"][plan::design_annotation] = plan::to_text(other);
+    world_.kube.put(resources::config_maps, config);
+  };
+  edit();
+  static_cast<void>(world_.pass());
+  EXPECT_EQ(workload()["spec"]["template"], before);
+  // Not even where the operator has nothing else to go by.
+  edit();
+  world_.kube.erase(resources::stateful_sets, world_.key);
+  set_owner(Json::array());
+  world_.begin_anew();
+  static_cast<void>(world_.pass());
+  EXPECT_EQ(workload()["spec"]["template"], before);
 }
 
 TEST_F(WorkloadTest, VolumesGrowAndNewOnesAreAsLargeWithoutARestart) {

@@ -130,7 +130,7 @@ TEST(BareWorkload, HasNoPodsAndNothingThatTheWholeLacks) {
   const Json bare = bare_workload_of(cluster, design_of(cluster), {0, "10Gi"}).object;
   EXPECT_EQ(bare["spec"]["replicas"], 0);
   EXPECT_FALSE(bare["spec"]["template"]["metadata"]["labels"].contains("team"));
-  Json whole = workload(cluster_of(3));
+  Json whole = workload(cluster);
   const Json before = whole;
   whole.merge_patch(bare);
   whole["spec"]["replicas"] = before["spec"]["replicas"];

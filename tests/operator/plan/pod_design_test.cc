@@ -40,15 +40,16 @@ Json of_kind(const std::vector<Json>& children, const std::string& kind) {
   return found == children.end() ? Json() : *found;
 }
 
-// The ConfigMap that a design is written to.
-Json config_map(const api::Cluster& cluster, const PodDesign& design) {
-  return children_of(cluster, design, cluster.spec.replicas).front().object;
+// The object that a design is written to.
+Json stateful_set(const api::Cluster& cluster, const PodDesign& design) {
+  const Extent extent{cluster.spec.replicas, cluster.spec.storage.size, released.lease};
+  return workload_of(cluster, design, extent).object;
 }
 
 PodDesign after(const Json& before, const Json& wish) {
   const api::Cluster then = decode(resource(before));
-  const Json written = config_map(then, draw_pods(then, released));
-  return design_pods(decode(resource(wish)), newer_operator, {&written, nullptr});
+  const Json written = stateful_set(then, draw_pods(then, released));
+  return design_pods(decode(resource(wish)), newer_operator, {&written});
 }
 
 // Goal: an upgrade of the operator restarts no pod of the release before.
@@ -58,15 +59,14 @@ TEST(FirstRelease, KeepsItsPodsAndItsFileUnderANewerOperator) {
     const auto children = made.at("children").get<std::vector<Json>>();
     const Json config = of_kind(children, "ConfigMap");
     const Json workload = of_kind(children, "StatefulSet");
-    PodDesign design = design_pods(cluster, newer_operator, {&config, &workload});
+    PodDesign design = design_pods(cluster, newer_operator, {&workload});
     EXPECT_EQ(design.pod, workload.at("spec").at("template"));
     EXPECT_EQ(design.config, config.at("data").at("aspen.toml"));
     // And so it stays, once it is written down.
-    const Json written = config_map(cluster, design);
-    design = design_pods(cluster, newer_operator, {&written, &workload});
-    EXPECT_EQ(design.pod, workload.at("spec").at("template"));
-    const Extent extent{cluster.spec.replicas, cluster.spec.storage.size, released.lease};
-    EXPECT_EQ(workload_of(cluster, design, extent).object, workload);
+    Json written = stateful_set(cluster, design);
+    EXPECT_EQ(design_pods(cluster, newer_operator, {&written}), design);
+    written["metadata"]["annotations"].erase(design_annotation);
+    EXPECT_EQ(written, workload);
   }
 }
 
@@ -91,7 +91,7 @@ TEST(FirstRelease, FollowsAWishThatItsOperatorDidNotSee) {
   const Json workload = of_kind(made.at("children").get<std::vector<Json>>(), "StatefulSet");
   Json object = made.at("cluster");
   object["spec"]["version"] = "0.2.0";
-  const PodDesign design = design_pods(decode(object), newer_operator, {nullptr, &workload});
+  const PodDesign design = design_pods(decode(object), newer_operator, {&workload});
   EXPECT_EQ(design.pod["spec"]["containers"][0]["image"], "other/node:0.2.0");
 }
 
@@ -133,29 +133,41 @@ TEST(PodDesign, IsDrawnAsAWholeWhenItIs) {
   EXPECT_FALSE(design.pod["spec"]["securityContext"].contains("runAsUser"));
 }
 
+TEST(PodDesign, PassesFromOneStatefulSetToTheNext) {
+  const api::Cluster cluster = decode(resource({{"version", "0.1.0"}}));
+  const PodDesign before = draw_pods(cluster, released);
+  EXPECT_EQ(design_pods(cluster, newer_operator, {nullptr, &before}), before);
+  const Json bare = bare_workload_of(cluster, before, {3, "1Gi"}).object;
+  EXPECT_EQ(design_pods(cluster, newer_operator, {&bare}), before);
+  // Another operator may have written it meanwhile.
+  const PodDesign outdated = draw_pods(cluster, newer_operator);
+  EXPECT_EQ(design_pods(cluster, newer_operator, {&bare, &outdated}), before);
+  const api::Cluster changed = decode(resource({{"version", "0.2.0"}}));
+  EXPECT_EQ(design_pods(changed, newer_operator, {nullptr, &before}),
+            draw_pods(changed, newer_operator));
+}
+
 TEST(PodDesign, OfNobodyOrInPiecesIsDrawnAnew) {
   const api::Cluster cluster = decode(resource({{"version", "0.1.0"}}));
   const PodDesign fresh = draw_pods(cluster, newer_operator);
   EXPECT_EQ(design_pods(cluster, newer_operator, {}), fresh);
-  const Json bare = bare_workload_of(cluster, fresh, {0, "1Gi"}).object;
-  EXPECT_EQ(design_pods(cluster, newer_operator, {nullptr, &bare}), fresh);
-  Json written = config_map(cluster, draw_pods(cluster, released));
+  Json written = bare_workload_of(cluster, draw_pods(cluster, released), {0, "1Gi"}).object;
   for (const char* const text : {"", "{", "[]", "{}", R"({"asked": {}, "config": 3, "pod": {}})",
                                  R"({"asked": {}, "config": "", "pod": []})"}) {
     written["metadata"]["annotations"][design_annotation] = text;
-    EXPECT_EQ(design_pods(cluster, newer_operator, {&written, nullptr}), fresh) << text;
+    EXPECT_EQ(design_pods(cluster, newer_operator, {&written}), fresh) << text;
   }
 }
 
-// Goal: whoever may edit a ConfigMap cannot end the operator, which serves other namespaces too.
+// Goal: whoever may edit a StatefulSet cannot end the operator, which serves other namespaces too.
 TEST(PodDesign, ThatSomebodyHasDamagedIsDrawnAnew) {
   const api::Cluster cluster = decode(resource({{"version", "0.1.0"}}));
   const PodDesign fresh = draw_pods(cluster, newer_operator);
   const PodDesign sound = draw_pods(cluster, released);
-  Json written = config_map(cluster, sound);
+  Json written = bare_workload_of(cluster, sound, {3, "1Gi"}).object;
   const auto read = [&](const std::string& text) {
     written["metadata"]["annotations"][design_annotation] = text;
-    return design_pods(cluster, newer_operator, {&written, nullptr});
+    return design_pods(cluster, newer_operator, {&written});
   };
   for (const char* const containers :
        {"7", "[]", "[7]", R"([{"name": "aspen"}])", R"([{"image": "node:1"}])"}) {
@@ -174,9 +186,10 @@ TEST(PodDesign, ThatSomebodyHasDamagedIsDrawnAnew) {
   std::string text = to_text(sound);
   text.insert(text.size() - 2, R"(,"deep":)" + deep);
   EXPECT_TRUE(read(text) == fresh);
-  Json workload = workload_of(cluster, sound, {3, "1Gi"}).object;
+  Json workload = stateful_set(cluster, sound);
+  workload["metadata"].erase("annotations");
   workload["spec"]["template"]["spec"]["containers"][0]["image"] = ":0.1.0";
-  EXPECT_EQ(design_pods(cluster, newer_operator, {nullptr, &workload}), fresh);
+  EXPECT_EQ(design_pods(cluster, newer_operator, {&workload}), fresh);
 }
 
 }  // namespace
