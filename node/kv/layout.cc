@@ -133,6 +133,7 @@ RowRange lease_rows() {
 RowRange attached_rows(LeaseId id) {
   RowRange rows{std::string(1, 'a'), std::string(1, 'a')};
   append_be64(rows.lower, bits(id));
+  rows.lower.push_back('\0');  // the least key: none is empty
   if (bits(id) == UINT64_MAX) return {std::move(rows.lower), "b"};
   append_be64(rows.upper, bits(id) + 1);
   return rows;
@@ -292,9 +293,9 @@ Result<Change> decode_change(std::string_view text) {
   change.superseded = (flags & flag_superseded) != 0;
   change.previous = signed_of(in.varint());
   change.key = in.rest();
-  if (!in.ok() || flags > (flag_tombstone | flag_superseded) || change.previous < 0) {
-    return fail(Code::corrupt, "state store: malformed change");
-  }
+  const bool sound = in.ok() && flags <= (flag_tombstone | flag_superseded) &&
+                     change.previous >= 0 && !change.key.empty();
+  if (!sound) return fail(Code::corrupt, "state store: malformed change");
   ASPEN_ASSERT(change.key.size() < text.size());
   return change;
 }
@@ -353,7 +354,8 @@ Result<Lease> decode_lease(std::string_view text) {
   Lease lease;
   lease.ttl_s = signed_of(in.varint());
   lease.ends_ms = in.varint();
-  if (!in.done() || lease.ttl_s <= 0) return fail(Code::corrupt, "state store: malformed lease");
+  const bool sound = in.done() && lease.ttl_s > 0 && lease.ttl_s <= limits::lease_seconds_max;
+  if (!sound) return fail(Code::corrupt, "state store: malformed lease");
   return lease;
 }
 

@@ -30,7 +30,8 @@ Result<AppliedConfig> decode_config_row(std::string_view text) {
   AppliedConfig config;
   config.id.term = Term(in.varint());
   config.id.index = Index(in.varint());
-  if (!in.ok()) return fail(Code::corrupt, "state store: malformed configuration row");
+  const bool sound = in.ok() && config.id.index.value > 0;
+  if (!sound) return fail(Code::corrupt, "state store: malformed configuration row");
   config.payload = Bytes(in.rest());
   ASPEN_ASSERT(config.payload.size() <= text.size());
   return config;

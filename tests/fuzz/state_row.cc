@@ -1,9 +1,12 @@
-// Rows of the state store, one by one. The first byte chooses the decoder. The law: what is
-// accepted comes back.
+// Rows of the state store, one by one. The first byte chooses the decoder. The laws: what is
+// accepted comes back, and is within the bounds that the store asserts of it.
 #include <array>
 
+#include "node/base/limits.h"
 #include "node/kv/layout.h"
 #include "node/kv/read_state.h"
+#include "node/kv/store.h"
+#include "tests/contract/memory_state_store.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::state_row {
@@ -51,25 +54,63 @@ void check_erased_keys(std::string_view text) {
   });
 }
 
-constexpr std::array<void (*)(std::string_view), 10> checks{
+void check_change(std::string_view text) {
+  if (comes_back(text, decode_change, [](const Change& change) { return encode(change); })) {
+    ASPEN_ASSERT(!decode_change(text)->key.empty());
+  }
+}
+
+void check_lease(std::string_view text) {
+  if (comes_back(text, decode_lease, [](const Lease& lease) { return encode(lease); })) {
+    ASPEN_ASSERT(decode_lease(text)->ttl_s <= limits::lease_seconds_max);
+  }
+}
+
+void check_erased_range_row(std::string_view row) {
+  const auto revision = revision_of_erased_range_row(row);
+  if (revision) ASPEN_ASSERT(erased_range_row(*revision) == row);
+}
+
+// The lease, and then a row that may lie among its keys.
+void check_attached_row(std::string_view text) {
+  Reader in(text);
+  const auto id = static_cast<kv::LeaseId>(in.u64());
+  const std::string_view row = in.rest();
+  const RowRange rows = attached_rows(id);
+  if (row < rows.lower || row >= rows.upper) return;
+  ASPEN_ASSERT(attached_row(id, key_of_attached_row(row)) == row);
+}
+
+void check_config(std::string_view text) {
+  contract::MemoryStateStore state;
+  StateBatch batch;
+  batch.put(config_row, text);
+  ASPEN_ASSERT(state.write(batch).has_value());
+  const auto config = kv::read_config(state);
+  ASPEN_ASSERT(config ? config->has_value() : config.error().code == Code::corrupt);
+  if (!config) return;
+  ASPEN_ASSERT(kv::replace_config(state, **config).has_value());
+  ASPEN_ASSERT(kv::read_config(state) == config);
+}
+
+constexpr std::array<void (*)(std::string_view), 13> checks{
     check_version_row,
     check_change_row,
     [](std::string_view text) {
       comes_back(text, decode_meta, [](const Meta& meta) { return encode(meta); });
     },
     check_version,
-    [](std::string_view text) {
-      comes_back(text, decode_change, [](const Change& change) { return encode(change); });
-    },
+    check_change,
     check_state,
     check_lease_row,
-    [](std::string_view text) {
-      comes_back(text, decode_lease, [](const Lease& lease) { return encode(lease); });
-    },
+    check_lease,
     check_erased_keys,
     [](std::string_view text) {
       comes_back(text, decode_row_range, [](const RowRange& range) { return encode(range); });
-    }};
+    },
+    check_erased_range_row,
+    check_attached_row,
+    check_config};
 
 std::vector<std::string> seeds() {
   const Meta meta{3, mod, 4, -7};
@@ -91,7 +132,10 @@ std::vector<std::string> seeds() {
           input_of({4}, encode(Change{true, false, 8, "key"})),
           input_of({5}, encode(plain)),
           input_of({8}, erased.view()),
-          input_of({9}, encode(version_rows("a", "b")))};
+          input_of({9}, encode(version_rows("a", "b"))),
+          input_of({10}, erased_range_row(mod)),
+          input_of({11}, Writer().u64(7).raw(attached_row(7, "key")).view()),
+          input_of({12}, Writer().varint(2).varint(9).raw("members").view())};
 }
 
 void attempt(std::string_view input) {

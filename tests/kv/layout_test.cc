@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "node/base/limits.h"
 #include "node/base/prng.h"
 
 namespace aspen::kv::layout {
@@ -75,6 +76,26 @@ TEST(Layout, TheKeysOfALargeDeleteComeBackAndAreNoSingleChange) {
   EXPECT_EQ(keys->at(1).previous, 300);
   EXPECT_EQ(keys->at(1).key, std::string_view("b\0", 2));
   EXPECT_FALSE(decode_erased_keys(row.view().substr(0, row.size() - 1)).has_value());
+}
+
+// Goal: a row that no command can have written is an error, and does not reach an assertion.
+TEST(Layout, RowsBeyondWhatCommandsWriteAreRefused) {
+  std::string change = encode(Change{false, false, 8, "k"});
+  change.pop_back();
+  EXPECT_FALSE(decode_change(change).has_value()) << "it has no key";
+  EXPECT_TRUE(decode_lease(encode(Lease{limits::lease_seconds_max, 1})).has_value());
+  EXPECT_FALSE(decode_lease(encode(Lease{limits::lease_seconds_max + 1, 1})).has_value());
+}
+
+TEST(Layout, TheRowsOfALeaseAreThoseThatNameAKey) {
+  for (const LeaseId id : {LeaseId{7}, LeaseId{255}, LeaseId{-1}}) {
+    const RowRange rows = attached_rows(id);
+    std::string least = attached_row(id, std::string(1, '\0'));
+    EXPECT_LE(rows.lower, least);
+    EXPECT_LT(attached_row(id, "\xff\xff"), rows.upper);
+    least.pop_back();
+    EXPECT_LT(least, rows.lower);
+  }
 }
 
 TEST(Layout, DamagedRowsAreRefused) {

@@ -383,6 +383,14 @@ TEST_F(StoreTest, ACommandOfANewerFormatIsNotSkipped) {
   EXPECT_EQ(machine.store().applied(), LogId{});
 }
 
+TEST_F(StoreTest, AConfigurationOfNoEntryIsDamage) {
+  must_put(put("a", "1"));
+  StateBatch batch;
+  batch.put(layout::config_row, Writer().varint(1).varint(0).raw("members").view());
+  ASSERT_TRUE(state.write(batch).has_value());
+  EXPECT_EQ(Store::open(state).error().code, Code::corrupt);
+}
+
 TEST_F(StoreTest, ADamagedCommandIsNotSkipped) {
   machine.append(Entry{{}, EntryKind::command, Bytes("\x01")});
   EXPECT_EQ(machine.apply_some(1).error().code, Code::corrupt);
