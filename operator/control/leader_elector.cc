@@ -28,6 +28,18 @@ Duration call_limit(Duration left, const LeaseTerms& terms) {
   return std::max(std::min(left, std::max(left / 2, terms.retry)), call_min);
 }
 
+// A lease to write back, from whatever the server gave: it has its name, and `record` where its own
+// is missing.
+Json writable(Json lease, const NamespacedName& name, const Json& record) {
+  ASPEN_ASSERT(lease.is_object());
+  Json& metadata = lease["metadata"];
+  if (!metadata.is_object()) metadata = Json::object();
+  metadata["name"] = name.name;
+  metadata["namespace"] = name.space;
+  if (!lease["spec"].is_object()) lease["spec"] = record;
+  return lease;
+}
+
 }  // namespace
 
 bool LeaseTerms::sound() const noexcept {
@@ -138,8 +150,11 @@ bool LeaderElector::create(Instant began, const std::stop_token& stop) {
 bool LeaderElector::take_over(Json lease, Instant began, const std::stop_token& stop) {
   const std::string before = holder_of(lease);
   const auto transitions = number_field(lease, {"spec", "leaseTransitions"}).value_or(0);
+  // The API server takes no count beyond 32 bits.
+  const std::int64_t counted = std::clamp<std::int64_t>(transitions, 0, INT32_MAX - 1);
   Json next = record();
-  next["leaseTransitions"] = before == candidate_.identity ? transitions : transitions + 1;
+  next["leaseTransitions"] = before == candidate_.identity ? counted : counted + 1;
+  lease = writable(std::move(lease), candidate_.lease, next);
   lease["spec"] = std::move(next);
   auto taken = ports_.api.within(call_max).replace(resources::leases, lease, stop);
   if (!taken) {
@@ -172,7 +187,7 @@ Duration LeaderElector::renew(const std::stop_token& stop) {
   const Instant began = ports_.clock.now();
   const Duration left = left_at(began);
   if (left <= Duration{0}) return lose("it was not renewed in time");
-  Json lease = held_;
+  Json lease = writable(held_, candidate_.lease, record());
   lease["spec"]["renewTime"] = format_micros(ports_.clock.wall());
   auto renewed =
       ports_.api.within(call_limit(left, candidate_.terms)).replace(resources::leases, lease, stop);
@@ -211,7 +226,7 @@ void LeaderElector::release(const std::stop_token& stop) {
   if (!leading_) return;
   leading_ = false;
   standing_.set(0);
-  Json lease = held_;
+  Json lease = writable(held_, candidate_.lease, record());
   lease["spec"]["holderIdentity"] = "";
   lease["spec"]["leaseDurationSeconds"] = 1;
   lease["spec"]["renewTime"] = format_micros(ports_.clock.wall());

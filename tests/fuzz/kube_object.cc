@@ -1,6 +1,6 @@
 // Pods, claims, volumes, Nodes and others as the API server gives them: each is looked at in every
-// way that the operator has, also as a list, as an event of a watch and as a refusal. Nothing in
-// them can be relied on.
+// way that the operator has, also as a list, as an event of a watch, as a refusal and as the
+// operator's own Lease. Nothing in them can be relied on.
 #include "operator/control/observe.h"
 
 #include "operator/api/client.h"
@@ -8,6 +8,7 @@
 #include "operator/control/fields.h"
 #include "operator/control/informer.h"
 #include "operator/control/job_words.h"
+#include "operator/control/leader_elector.h"
 #include "operator/control/secrets.h"
 #include "tests/fuzz/target.h"
 #include "tests/operator/control/fakes.h"
@@ -59,6 +60,28 @@ void check_followed(const std::string& text) {
   ASPEN_ASSERT(store.all().size() == store.size());
 }
 
+// Every call is answered with this Lease. The laws: whatever it says, it expires, and what is
+// written in its place has a count that the API server takes.
+void check_elected(const control::Json& lease) {
+  control::World world;
+  world.transport.always = [&lease](const KubeRequest&) { return control::reply_of(200, lease); };
+  NullLog log;
+  control::LeaderElector elector(
+      {world.api, world.clock, world.sleeper, log, world.telemetry, Prng(1)},
+      {{"n", "lease"}, "candidate", {}}, {});
+  ASPEN_ASSERT(elector.step({}) > Duration(0));
+  if (!elector.leads()) {
+    world.clock.advance(std::chrono::hours(1));
+    ASPEN_ASSERT(elector.step({}) > Duration(0));
+  }
+  ASPEN_ASSERT(elector.leads());
+  const control::Json written = control::parse_json(world.transport.sent.back().body).value();
+  const std::int64_t count = control::number_field(written, {"spec", "leaseTransitions"}).value();
+  ASPEN_ASSERT(count >= 0 && count <= INT32_MAX);
+  ASPEN_ASSERT(elector.step({}) > Duration(0));  // renews
+  elector.release({});
+}
+
 std::vector<std::string> seeds() {
   std::vector<std::string> made;
   made.emplace_back(
@@ -90,6 +113,10 @@ std::vector<std::string> seeds() {
   made.emplace_back(
       R"({"type":"ERROR","object":{"code":429,"reason":"Expired","message":"why","details":{)"
       R"("retryAfterSeconds":1,"causes":[{"reason":"DisruptionBudget","message":"why"}]}}})");
+  made.emplace_back(
+      R"({"kind":"Lease","metadata":{"name":"lease","namespace":"n","resourceVersion":"7"},)"
+      R"("spec":{"holderIdentity":"other","leaseDurationSeconds":60,)"
+      R"("leaseTransitions":1000000000}})");
   return made;
 }
 
@@ -99,6 +126,7 @@ void attempt(std::string_view input) {
   check(*object);
   check_own(*object);
   if (object->contains("items") || object->contains("type")) check_followed(std::string(input));
+  if (control::text_field(*object, {"kind"}) == "Lease") check_elected(*object);
 }
 
 const Target target{"kube_object", seeds, attempt, {256, 64 * 1024}};

@@ -137,6 +137,30 @@ TEST_F(LeaderElectorTest, AHolderWithLongerTermsHasARightToThem) {
   EXPECT_TRUE(one.elector->leads());
 }
 
+// The API server refuses a larger count, and nobody would ever lead again.
+TEST_F(LeaderElectorTest, TheCountOfTransitionsStaysWithin32Bits) {
+  server_.edit(path, [](Json& lease) {
+    lease = {{"metadata", {{"name", "aspen-operator"}, {"namespace", "aspen-system"}}},
+             {"spec", {{"leaseTransitions", INT32_MAX}}}};
+  });
+  Process one(clock_, server_, "one");
+  pass(seconds(1), {&one});
+  ASSERT_TRUE(one.elector->leads());
+  EXPECT_EQ(server_.find(path)->at("spec").at("leaseTransitions"), INT32_MAX);
+}
+
+TEST_F(LeaderElectorTest, RenewsALeaseWhoseRecordCameBackMalformed) {
+  Process one(clock_, server_, "one");
+  one.transport.always = [](const KubeRequest&) {
+    return reply_of(200, {{"metadata", {{"resourceVersion", "1"}}}, {"spec", 7}});
+  };
+  pass(seconds(30), {&one});
+  EXPECT_TRUE(one.elector->leads());
+  EXPECT_EQ(Json::parse(one.transport.sent.back().body)["spec"]["holderIdentity"], "one");
+  one.elector->release({});
+  EXPECT_EQ(Json::parse(one.transport.sent.back().body)["spec"]["holderIdentity"], "");
+}
+
 TEST_F(LeaderElectorTest, ACutOffHolderLosesBeforeAnotherBegins) {
   Process one(clock_, server_, "one");
   Process second(clock_, server_, "second");
