@@ -73,6 +73,9 @@ void check(const std::string& file, std::size_t piece_bytes) {
   ASPEN_ASSERT(verified.has_value() == in_pieces.has_value());
   const auto restored = restore_container(files, "backup/snap", "fresh");
   ASPEN_ASSERT(verified.has_value() == restored.has_value());
+  // Who reads only the beginning finds no fault that the whole has not.
+  const auto beginning = read_container_manifest(files, "backup/snap");
+  ASPEN_ASSERT(!verified || beginning == verified);
   if (!verified) {
     // Only who has a file can say what else it is.
     const bool foreign = foreign_file(file.substr(0, foreign_head_bytes)) != nullptr;
