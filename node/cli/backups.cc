@@ -1,5 +1,8 @@
 #include "node/cli/backups.h"
 
+#include <algorithm>
+#include <chrono>
+#include <thread>
 #include <utility>
 
 #include "node/adapter/posix/clock.h"
@@ -42,6 +45,42 @@ Cell restorable_until(SnapshotFiles& files, const std::string& path,
   return trail.files.empty() ? Cell(Absent{}) : Cell(time_text(trail.files.back().until));
 }
 
+// Names go by the second: where this one is taken, the next is waited for.
+std::string free_name(const std::vector<StoredBackup>& present) {
+  const adapter::posix::PosixClock clock;
+  const WallTime now = clock.wall();
+  std::string name = backup_name(now);
+  if (std::ranges::count(present, name, &StoredBackup::name) == 0) return name;
+  constexpr std::chrono::nanoseconds second = std::chrono::seconds(1);
+  std::this_thread::sleep_for(second - std::chrono::nanoseconds(now.ns) % second);
+  return backup_name(clock.wall());
+}
+
+// Of the backups up to `made`, the newest `kept` stay. Those with a later name are not counted, or
+// a clock that was ahead once would have every new backup removed. Precondition: kept > 0.
+client::Outcome<void> remove_oldest(BackupPlace& place, const std::string& made, std::size_t kept,
+                                    Facts& facts) {
+  auto stored = place.list();
+  if (!stored) return tl::unexpected(stored.error());
+  std::vector<StoredBackup>& backups = stored->backups;
+  std::erase_if(backups, [&made](const StoredBackup& each) { return each.name > made; });
+  std::vector<std::string> removed;
+  std::size_t first = 0;
+  for (; first + kept < backups.size(); ++first) {
+    const std::string& old = backups[first].name;
+    ASPEN_ASSERT(old < made);
+    if (const auto gone = place.remove(old); !gone) return tl::unexpected(gone.error());
+    removed.push_back(old);
+  }
+  if (first < backups.size()) {
+    const auto changes = remove_needless(place, backups[first], stored->changes);
+    if (!changes) return tl::unexpected(changes.error());
+    facts.emplace_back("removed_changes", *changes);
+  }
+  facts.emplace_back("removed", std::move(removed));
+  return {};
+}
+
 }  // namespace
 
 client::Outcome<Report> backup_create(const client::Options& options,
@@ -49,27 +88,20 @@ client::Outcome<Report> backup_create(const client::Options& options,
   const auto place = BackupPlace::at(arguments.place);
   if (!place) return tl::unexpected(place.error());
   if (const auto ready = (*place)->prepare(); !ready) return tl::unexpected(ready.error());
-  const std::string name = backup_name(adapter::posix::PosixClock().wall());
+  // The right to write a backup is enough for making one.
+  const std::vector<StoredBackup> present = (*place)->list().value_or(Stored()).backups;
+  const std::string name = free_name(present);
   auto report = snapshot_save(options, {(*place)->path_of(name)});
-  if (!report || arguments.keep == 0) return report;
-  const auto stored = (*place)->list();
-  if (!stored) return tl::unexpected(stored.error());
-  const std::vector<StoredBackup>& backups = stored->backups;
-  std::vector<std::string> removed;
-  const std::size_t kept = arguments.keep;
-  std::size_t first = 0;
-  for (; first + kept < backups.size(); ++first) {
-    const std::string& old = backups[first].name;
-    ASPEN_ASSERT(old < name);
-    if (const auto gone = (*place)->remove(old); !gone) return tl::unexpected(gone.error());
-    removed.push_back(old);
+  if (!report) return report;
+  if (!present.empty() && present.back().name > name) {
+    report->facts.emplace_back("named_later", present.back().name);
+    report->note = present.back().name +
+                   " is named after a later time than this backup, and a restore would take it "
+                   "for the newest: correct the clock that is wrong, or remove that backup";
   }
-  if (first < backups.size()) {
-    const auto changes = remove_needless(**place, backups[first], stored->changes);
-    if (!changes) return tl::unexpected(changes.error());
-    report->facts.emplace_back("removed_changes", *changes);
-  }
-  report->facts.emplace_back("removed", std::move(removed));
+  if (arguments.keep == 0) return report;
+  const auto removed = remove_oldest(**place, name, arguments.keep, report->facts);
+  if (!removed) return tl::unexpected(removed.error());
   return report;
 }
 

@@ -9,7 +9,6 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import urllib.request
 
 from aspenctl import Running
@@ -46,10 +45,6 @@ def backups(cluster):
 
 
 def create(cluster, *flags):
-    """Names go by the second."""
-    before = backups(cluster)
-    wait_until(lambda: time.strftime("aspen-%Y%m%dT%H%M%SZ.db", time.gmtime()) not in before,
-               "the next second")
     return answer(cluster, "backup", "create", PLACE, *flags)
 
 
@@ -60,6 +55,21 @@ def a_row_of_backups(cluster):
     last = f"{PLACE}/{made[-1]}"
     told(cluster.aspenctl("snapshot", "verify", last), 0, "revision")
     told(cluster.aspenctl("snapshot", "save", last), 1, last, "there is such an object")
+
+
+def names_of_the_future_displace_nothing(cluster):
+    """As a machine leaves them whose clock is ahead."""
+    place = os.path.join(cluster.dir, "ahead")
+    first = answer(cluster, "backup", "create", place)
+    check("named_later" not in first, f"nothing is ahead: {first}")
+    ahead = ["aspen-29990101T000000Z.db", "aspen-29990102T000000Z.db"]
+    for name in ahead:
+        shutil.copy(first["file"], os.path.join(place, name))
+    made = answer(cluster, "backup", "create", place, "--keep", "1")
+    check(made["named_later"] == ahead[-1], f"the one that a restore would take: {made}")
+    left = sorted(os.listdir(place))
+    check(left == [os.path.basename(made["file"]), *ahead], f"the new one stays: {left}")
+    told(cluster.aspenctl("backup", "create", place), 0, ahead[-1], "clock")
 
 
 def what_is_wrong_is_said(cluster):
@@ -179,6 +189,7 @@ def main():
         cluster.start(0)
         cluster.init()
         cluster.wait_ready([0])
+        names_of_the_future_displace_nothing(cluster)
         on_our_server(cluster)
         print("our server: done", flush=True)
         versitygw = shutil.which("versitygw")

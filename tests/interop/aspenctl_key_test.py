@@ -6,7 +6,6 @@ import os
 import shutil
 import subprocess
 import sys
-import time
 
 from aspenctl import Running, expect
 from cluster import Cluster, wait_until
@@ -62,7 +61,6 @@ def the_public_key_is_enough_for_backups(cluster, key, place):
         file.write(public)
     answer(cluster, "backup", "create", place)
     os.environ[KEY_FILE] = key + ".public"
-    wait_until(lambda: time.time() % 1 < 0.1, "another second")  # the next one's name
     made = answer(cluster, "backup", "create", place, "--keep", "1")
     expect(len(made["removed"]), 1, "backups that were let go")
     told(cluster.aspenctl("backup", "follow", place), 1, KEY_FILE, "secret key")
