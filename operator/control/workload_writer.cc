@@ -124,7 +124,7 @@ StepResult<> WorkloadWriter::release_pods(const Json& stateful_set) {
   if (size.empty() || !is_larger(wanted, size)) return {};
   ASPEN_ASSERT(facts_.workload.has_value());
   const RemoveOptions only{facts_.workload->uid, facts_.workload->version, Propagation::orphan};
-  const StepResult<> removed =
+  StepResult<> removed =
       end_of_removal(ports_.api.remove(resources::stateful_sets, facts_.cluster.name, only));
   if (removed) {
     ports_.events.tell("VolumeSizeChanged", "Resize", "New volumes have " + wanted);
