@@ -131,12 +131,12 @@ RowRange lease_rows() {
 }
 
 RowRange attached_rows(LeaseId id) {
-  RowRange rows{std::string(1, 'a'), std::string(1, 'a')};
-  append_be64(rows.lower, bits(id));
-  rows.lower.push_back('\0');  // the least key: none is empty
-  if (bits(id) == UINT64_MAX) return {std::move(rows.lower), "b"};
-  append_be64(rows.upper, bits(id) + 1);
-  return rows;
+  std::string prefix(1, 'a');
+  append_be64(prefix, bits(id));
+  // Both bounds are tight, so that a row that is cut short lies among the rows of no lease.
+  std::string upper = prefix.substr(0, prefix.find_last_not_of('\xff') + 1);
+  upper.back() = static_cast<char>(static_cast<unsigned char>(upper.back()) + 1);
+  return {prefix + '\0', std::move(upper)};  // the least key: none is empty
 }
 
 RowRange key_rows(std::string_view lower, std::string_view upper) {

@@ -98,6 +98,17 @@ TEST(Layout, TheRowsOfALeaseAreThoseThatNameAKey) {
   }
 }
 
+TEST(Layout, NoRowOfTheNextLeaseLiesAmongThoseOfALeaseHoweverShortItIsCut) {
+  for (const LeaseId id :
+       {LeaseId{7}, LeaseId{0xff}, LeaseId{0x7fff}, LeaseId{0x0dff'ffff'ffff'ffff}, LeaseId{-2}}) {
+    const RowRange rows = attached_rows(id);
+    EXPECT_LT(attached_row(id, "\xff\xff"), rows.upper);
+    for (std::string row = attached_row(id + 1, "key"); !row.empty(); row.pop_back()) {
+      EXPECT_TRUE(row < rows.lower || row >= rows.upper) << id << ", " << row.size() << " bytes";
+    }
+  }
+}
+
 TEST(Layout, DamagedRowsAreRefused) {
   Prng prng(3);
   for (int i = 0; i < 20'000; ++i) {
