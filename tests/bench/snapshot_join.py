@@ -148,7 +148,7 @@ def measure(cluster, options):
         calm = [calm_rate(cluster, leader, options.seconds)]
         print(f"{calm[0]:.0f} writes/s without a transfer", flush=True)
         cluster.start(JOINER)
-        cluster.wait_live(JOINER)
+        cluster.wait_started(JOINER)
         rss_before = {node: rss_mib(cluster, node) for node in (leader, JOINER)}
         command = join(cluster)
         busy = Watch(cluster, leader)

@@ -57,7 +57,7 @@ def refusals_of_one(cluster):
 def grows(cluster):
     for node in range(1, 4):
         cluster.start(node)
-        cluster.wait_live(node)
+        cluster.wait_started(node)
     expect(add(cluster, 1), 0, "n2 is a learner", "n2 votes")
     expect(add(cluster, 2), 0, "n3 votes")
     # The same again changes nothing.
@@ -73,7 +73,7 @@ def grows(cluster):
 
 def a_lagging_learner_is_not_promoted(cluster):
     cluster.start(4)
-    cluster.wait_live(4)
+    cluster.wait_started(4)
     expect(add(cluster, 4, "--learner"), 0)
     # It is told who it is when that is decided, a moment later.
     log = os.path.join(cluster.data_dir(4), "log")
@@ -84,7 +84,7 @@ def a_lagging_learner_is_not_promoted(cluster):
     expect(cluster.aspenctl("member", "remove", "n5"), 0, "n5 is no member any more")
     # Its address is taken by the node that missed its own end: an empty directory is asked for.
     cluster.start(4)
-    cluster.wait_live(4)
+    cluster.wait_started(4)
     expect(add(cluster, 4), 1, "belongs to")
 
 
@@ -144,7 +144,7 @@ def a_lost_disk_is_replaced(cluster):
     cluster.kill(lost)
     cluster.wipe(lost)
     cluster.start(lost)
-    cluster.wait_live(lost)
+    cluster.wait_started(lost)
     expect(cluster.aspenctl("member", "remove", cluster.name(lost)), 0)
     expect(add(cluster, lost), 0, "votes")
     cluster.wait_ready(range(4))
@@ -170,7 +170,7 @@ def shrinks(cluster):
     expect(done, 1, "removed from the cluster")
     # Started again it is a new node, beside what it left, and can be added.
     cluster.restart(leader)
-    cluster.wait_live(leader)
+    cluster.wait_started(leader)
     status, body = health(cluster, leader)
     # Others that were removed may still take it for the member that it was.
     fresh = "uninitialised" in body or "its identity is lost" in body

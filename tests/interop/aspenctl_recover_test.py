@@ -92,7 +92,7 @@ def main():
         cluster.kill(other)
         cluster.wipe(other)
         cluster.start(other)
-        cluster.wait_live(other)
+        cluster.wait_started(other)
         added = cluster.aspenctl("member", "add", "--member", cluster.member_argument(other),
                                  endpoints=endpoint, limit_s=120)
         check(added.returncode == 0, f"it grows again: {added.stderr}")

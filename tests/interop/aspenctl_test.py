@@ -26,7 +26,7 @@ def expect(done, status, text=""):
 
 def before_init(cluster):
     for i in range(len(cluster)):
-        cluster.wait_live(i)
+        cluster.wait_started(i)
         status, body = http_get(cluster.http[i], "/readyz")
         check(status == 503 and "failed: " in body, f"/readyz before Init: {status} {body}")
     expect(cluster.aspenctl("put", "a", "1"), 1, "aspenctl cluster init")

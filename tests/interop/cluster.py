@@ -184,7 +184,7 @@ class Cluster(_Processes):
     def init(self, cluster_id=None):
         """Makes the nodes a cluster; returns what aspenctl printed as JSON."""
         for i in range(self.founders):
-            self.wait_live(i)
+            self.wait_started(i)
         extra = [] if cluster_id is None else ["--cluster-id", str(cluster_id)]
 
         def made():
@@ -197,11 +197,13 @@ class Cluster(_Processes):
 
         return wait_until(made, "the nodes are a cluster")
 
-    def wait_live(self, i):
-        def live():
+    def wait_started(self, i):
+        """Until it is live and knows whether it has a cluster, which it learns a moment later."""
+        def started():
             self.must_live(i)
-            return http_get(self.http[i], "/livez")[0] == 200
-        wait_until(live, f"{self.name(i)} is live")
+            return (http_get(self.http[i], "/livez")[0] == 200
+                    and "the node is starting\n" not in http_get(self.http[i], "/readyz")[1])
+        wait_until(started, f"{self.name(i)} has started")
 
     def ready(self, i):
         self.must_live(i)

@@ -99,7 +99,7 @@ class Rolling:
         assert "is not a member of this cluster" not in cluster.log(node), cluster.log(node)
         self.writes_after(f"{name} is stopped")
         cluster.start(node)
-        cluster.wait_live(node)
+        cluster.wait_started(node)
         self.writes_after(f"{name} runs and has no cluster")
         self.expect("--timeout", "60", "member", "add", "--member", cluster.member_argument(node))
         cluster.wait_ready([node])

@@ -18,7 +18,7 @@ class Nodes(Cluster):
 
     def init_alone(self, node):
         self.start(node)
-        self.wait_live(node)
+        self.wait_started(node)
         told(self, node, 0, "cluster", "init", "--member", self.member_argument(node), quiet=True)
         self.wait_ready([node])
 
@@ -83,7 +83,7 @@ def init_twice(cluster):
 
 def init_with_a_node_that_has_data(cluster):
     cluster.start(1)
-    cluster.wait_live(1)
+    cluster.wait_started(1)
     told(cluster, 1, 1, *cluster.init_of(1, 0),
          says=["belongs to a cluster already", "start it with an empty data directory", "(n1)"])
     status = json.loads(told(cluster, 1, 0, "-o", "json", "cluster", "status", quiet=True).stdout)
@@ -140,7 +140,7 @@ def a_node_with_another_secret(cluster):
     with open(os.open(cluster.secret, os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
         file.write("another secret of a test's cluster\n")
     cluster.start(1)
-    cluster.wait_live(1)
+    cluster.wait_started(1)
     told(cluster, 0, 1, "member", "add", "--member", cluster.member_argument(1),
          says=["the peer secrets differ: give all nodes the same --peer-secret-file"])
     logged(cluster, 1, "--peer-secret-file")
@@ -160,7 +160,7 @@ def the_last_voter(cluster):
 
 def a_member_under_another_name(cluster):
     cluster.start(1)
-    cluster.wait_live(1)
+    cluster.wait_started(1)
     told(cluster, 0, 1, "member", "add", "--member",
          cluster.member_argument(1).replace("name=n2", "name=db2"),
          says=["has another name, nothing was changed: names must equal --name"])
@@ -170,7 +170,7 @@ def a_member_under_another_name(cluster):
 
 def a_lagging_learner(cluster):
     cluster.start(1)
-    cluster.wait_live(1)
+    cluster.wait_started(1)
     told(cluster, 0, 0, "member", "add", "--learner", "--member", cluster.member_argument(1),
          quiet=True)
     cluster.kill(1)

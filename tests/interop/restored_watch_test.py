@@ -97,7 +97,7 @@ class Story:
 
     def grow(self):
         self.cluster.start(1)
-        self.cluster.wait_live(1)
+        self.cluster.wait_started(1)
         done = self.cluster.aspenctl("--timeout", "60", "member", "add", "--member",
                                      self.cluster.member_argument(1), endpoints=self.alone,
                                      limit_s=90)

@@ -111,7 +111,7 @@ def restore(cluster, file, saved):
     cluster.restart(0)
     cluster.wait_ready([0])
     cluster.start(1)
-    cluster.wait_live(1)
+    cluster.wait_started(1)
     done(cluster.aspenctl("member", "add", "--learner", "--member", cluster.member_argument(1),
                           endpoints=alone, limit_s=60))
 
