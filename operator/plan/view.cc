@@ -19,6 +19,33 @@ const typename Map::mapped_type* at(const Map& map, int ordinal) {
   const auto found = map.find(ordinal);
   return found == map.end() ? nullptr : &found->second;
 }
+
+bool answers(const api::NodeReport* report) {
+  return report != nullptr && report->condition != api::NodeCondition::unreachable;
+}
+
+// A label that the volume asks of a Node that cannot use it; empty: it can, or no label is why.
+std::string unmet_label(const Claim& claim, const std::string& node, const Labels& labels) {
+  if (!claim.local || matches(claim.nodes, node, labels)) return {};
+  for (const SelectorTerm& term : claim.nodes) {
+    const auto unmet = std::ranges::find_if(term.labels, [&](const Requirement& requirement) {
+      return !matches({SelectorTerm{{requirement}, {}}}, node, labels);
+    });
+    if (unmet != term.labels.end()) return unmet->key;
+  }
+  return {};
+}
+
+// Why the kubelet does not mount a member's volume; empty: no reason is known.
+std::string refused_mount(const Facts& facts, const Pod& pod, const Claim& claim) {
+  const auto host = facts.hosts.find(pod.host);
+  if (host == facts.hosts.end() || host->second.state != HostState::ready) return {};
+  const std::string label = unmet_label(claim, pod.host, host->second.labels);
+  if (label.empty()) return {};
+  return "the volume of the claim " + claim.name + " cannot be mounted on the Node " + pod.host +
+         ", which does not meet its node affinity: set the Node's label " + label +
+         " as the volume asks";
+}
 }  // namespace
 
 View::View(const Facts& facts)
@@ -209,15 +236,18 @@ std::string View::obstruction(int ordinal) const {
                                : " of the storage class " + claim->storage_class;
     return "the claim " + claim->name + of + " has no volume: " + claim->refused;
   }
-  if (pod->waiting.empty()) return {};
-  return pod->waiting + (pod->message.empty() ? "" : ": " + pod->message);
+  if (!pod->waiting.empty()) {
+    return pod->waiting + (pod->message.empty() ? "" : ": " + pod->message);
+  }
+  const bool runs = pod->ready || answers(report(ordinal));
+  return runs || claim == nullptr ? std::string() : refused_mount(facts_, *pod, *claim);
 }
 
 bool View::ready(int ordinal) const noexcept {
   const Pod* const pod = this->pod(ordinal);
   const api::NodeReport* const report = this->report(ordinal);
-  const bool answers = report != nullptr && report->condition != api::NodeCondition::unreachable;
-  return pod != nullptr && pod->ready && !pod->terminating && (!answers || report->reason.empty());
+  return pod != nullptr && pod->ready && !pod->terminating &&
+         (!answers(report) || report->reason.empty());
 }
 
 bool View::all_ready() const noexcept {

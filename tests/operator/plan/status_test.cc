@@ -170,6 +170,24 @@ TEST(Status, NamesClaimAndClassOfAVolumeThatCannotBeMade) {
   EXPECT_EQ(condition(plan, "Ready").message, words);
 }
 
+// Kubernetes says it in an event of the pod alone, and the claim stays as long as the Node does.
+TEST(Status, NamesTheLabelThatANodeLacksToMountItsVolume) {
+  Sample sample = Sample::healthy(3);
+  sample.silence(1);
+  sample.set_host(1, HostState::ready);
+  const auto said = [&sample] { return condition(sample.decide(), "Degraded").message; };
+  EXPECT_EQ(said().find("label"), std::string::npos) << said();
+  sample.facts.hosts["node-1"].labels["kubernetes.io/hostname"] = "another";
+  EXPECT_EQ(said(),
+            "c-1: the volume of the claim data-c-1 cannot be mounted on the Node node-1, which "
+            "does not meet its node affinity: set the Node's label kubernetes.io/hostname as the "
+            "volume asks");
+  // A volume that was mounted before stays so.
+  sample.facts.reports[1] = running_report(1);
+  sample.facts.reports[1].reason = "no leader is known";
+  EXPECT_EQ(said(), "c-1: no leader is known");
+}
+
 TEST(Status, HasTheWordsOfAQuotaThatRefusesPods) {
   for (Sample sample : {Sample::unformed(3), Sample::healthy(3)}) {
     sample.facts.pods.erase(1);
