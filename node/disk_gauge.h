@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <mutex>
 #include <string>
+#include <utility>
 
 #include "node/base/time.h"
 #include "node/port/disk_space.h"

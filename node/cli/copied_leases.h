@@ -5,6 +5,7 @@
 // looks what has ended there, which may take long when nobody answers there.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <mutex>
 #include <set>

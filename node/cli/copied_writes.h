@@ -5,6 +5,7 @@
 // some megabytes wait.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <set>
 #include <string>

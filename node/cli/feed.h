@@ -2,6 +2,7 @@
 // a line.
 #pragma once
 
+#include <cstddef>
 #include <iosfwd>
 #include <vector>
 

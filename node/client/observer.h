@@ -10,6 +10,7 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <utility>
 
 #include "etcd/kv.pb.h"
 #include "node/client/client.h"

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 
 #include "node/port/file_system.h"
 #include "node/port/identity_store.h"

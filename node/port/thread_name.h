@@ -6,6 +6,7 @@
 
 #include <pthread.h>
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <thread>

@@ -12,6 +12,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "node/base/prng.h"
 #include "node/base/time.h"

@@ -5,6 +5,7 @@
 // change. Bound: limits::kube_objects_max, beyond which objects are refused.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>

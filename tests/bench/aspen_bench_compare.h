@@ -1,6 +1,7 @@
 // Aspen and etcd side by side: three nodes each on one machine, driven in alternation.
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>

@@ -4,6 +4,7 @@
 // Thread: the caller's, who waits. Bound: `clients` requests outstanding.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>

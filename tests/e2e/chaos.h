@@ -1,6 +1,7 @@
 // What a run of aspen-chaos is told, and its runs.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 

@@ -6,6 +6,7 @@
 // and allocates; updating a handle does neither. Bound: limits::metric_series_max series.
 #pragma once
 
+#include <cstddef>
 #include <map>
 #include <memory>
 #include <mutex>

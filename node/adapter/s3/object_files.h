@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "node/adapter/s3/bucket.h"
 #include "node/port/file_system.h"

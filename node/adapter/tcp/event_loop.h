@@ -6,6 +6,7 @@
 // wake() is for any thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <vector>

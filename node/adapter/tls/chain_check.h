@@ -8,6 +8,7 @@
 #include <memory>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include "node/adapter/tls/openssl.h"
 #include "node/base/error.h"

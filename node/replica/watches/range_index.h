@@ -4,6 +4,7 @@
 // A range is [begin, end); an absent end means no bound. Not thread-safe.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>

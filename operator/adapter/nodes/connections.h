@@ -5,6 +5,7 @@
 // limits::node_connections_max; the one that was not used for the longest time gives way.
 #pragma once
 
+#include <cstddef>
 #include <map>
 #include <memory>
 #include <mutex>

@@ -4,6 +4,7 @@
 // limits::members_max endpoints of a report, limits::node_connections_max connections.
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <vector>
 

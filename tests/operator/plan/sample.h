@@ -2,6 +2,7 @@
 // thing is wrong.
 #pragma once
 
+#include <cstdlib>
 #include <string>
 #include <variant>
 
