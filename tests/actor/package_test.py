@@ -39,8 +39,8 @@ def build(folder, *options, targets=()):
     environment.update(CCACHE_BASEDIR=str(folder.parent), CCACHE_NOHASHDIR="1")
     launcher = run("sh", "-c", "command -v ccache || true").strip()
     run("cmake", "-S", EXAMPLES, "-B", folder, "-G", "Ninja",
-        f"-DCMAKE_CXX_COMPILER_LAUNCHER={launcher}", "-DCMAKE_BUILD_TYPE=Debug", *options,
-        env=environment)
+        f"-DCMAKE_CXX_COMPILER_LAUNCHER={launcher}", "-DCMAKE_BUILD_TYPE=Debug",
+        "-DCMAKE_CXX_FLAGS_DEBUG=-O0", *options, env=environment)
     run("cmake", "--build", folder, "--target", *(targets or ("all",)), env=environment)
 
 
