@@ -67,3 +67,7 @@ foreach(folder IN LISTS tested)
   endif()
 endforeach()
 aspen_compile_together(${CMAKE_SOURCE_DIR})
+# The other builds stay without, and show what a source lacks.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT ASPEN_SANITIZE AND NOT CMAKE_CROSSCOMPILING)
+  aspen_precompile(${CMAKE_SOURCE_DIR})
+endif()

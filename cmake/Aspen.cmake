@@ -28,10 +28,11 @@ include(GNUInstallDirs)
 
 # The cache is shared between checkouts: paths below the source folder count relative to it. What a
 # file includes is learnt from the compiler itself (DEPEND), which spares a second preprocessor.
+# Without that SLOPPINESS it keeps nothing that has precompiled headers; no source names the time.
 find_program(ASPEN_CCACHE ccache)
 if(ASPEN_CCACHE)
   set(launcher env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
-               ${ASPEN_CCACHE})
+               CCACHE_SLOPPINESS=pch_defines,time_macros ${ASPEN_CCACHE})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
 endif()
@@ -43,12 +44,14 @@ endif()
 # Who works on a few files may prefer -DCMAKE_UNITY_BUILD=OFF.
 set(CMAKE_UNITY_BUILD ON CACHE BOOL "compile the files of a target together")
 include(Together)
+include(Precompiled)
 
 set(ASPEN_SANITIZE "" CACHE STRING "sanitizers, as in -fsanitize=")
 option(ASPEN_FUZZ "drive the fuzz targets by libFuzzer: see tests/fuzz" OFF)
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g1")
-add_compile_options(-fno-omit-frame-pointer)
+# Some libraries ask for -pthread; all have it, so that the same precompiled headers fit all.
+add_compile_options(-fno-omit-frame-pointer -pthread)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   add_compile_options(-march=x86-64-v2)
 endif()
@@ -212,7 +215,11 @@ function(aspen_test name)
   endif()
   add_executable(${name} ${ARG_SOURCES})
   # What they test is compiled as in the product; most tests themselves only have to be built fast.
-  target_compile_options(${name} PRIVATE ${ASPEN_WARNINGS} $<IF:$<BOOL:${ARG_COMPUTES}>,-O1,-O0>)
+  set(level -O0)
+  if(ARG_COMPUTES)
+    set(level -O1)
+  endif()
+  target_compile_options(${name} PRIVATE ${ASPEN_WARNINGS} ${level})
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} aspen_test_main)
   aspen_needed_by_tests(${ARG_LABEL} ${name})
   set(others "")

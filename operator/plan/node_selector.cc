@@ -67,7 +67,7 @@ bool is_of_one_node(const Requirement& requirement) {
   if (requirement.is != Requirement::Operator::in) return false;
   std::string part = last_part(requirement.key);
   for (const std::string_view end : {"name", "id", "-", "_"}) {
-    if (part.ends_with(end)) part.resize(part.size() - end.size());
+    if (part.ends_with(end)) part.erase(part.size() - end.size());
   }
   return part.ends_with("node") || part.ends_with("host");
 }

@@ -80,7 +80,7 @@ bool MessageReader::unpack(std::string_view packed) {
     stream.next_out = reinterpret_cast<Bytef*>(unpacked_.data() + before);
     stream.avail_out = static_cast<uInt>(unpacked_.size() - before);
     result = ::inflate(&stream, Z_NO_FLUSH);
-    unpacked_.resize(unpacked_.size() - stream.avail_out);
+    unpacked_.erase(unpacked_.size() - stream.avail_out);
   }
   ::inflateEnd(&stream);
   if (unpacked_.size() > limits::grpc_message_bytes_max) {

@@ -2,6 +2,8 @@
 the same as without the ones before them."""
 import re
 
+from .standard import is_standard
+
 WORD = re.compile(r"[A-Za-z_]\w*")
 MACRO = re.compile(r"#\s*define\s+(\w+)")
 TYPE = re.compile(r"(?:template <.*> )?(?:class|struct|union|enum|enum class|using) "
@@ -41,8 +43,10 @@ def chained(headers, closure, files):
 
 
 def reached_outside(reached, files):
-    """The headers of libraries, and generated ones, that these include."""
-    return {name for path in reached for _, name in files[path].includes if name[1:-1] not in files}
+    """The headers of libraries, and generated ones, that these include. The standard ones are left
+    to standard.py."""
+    return {name for path in reached for _, name in files[path].includes
+            if name[1:-1] not in files and not is_standard(name)}
 
 
 def declared(code):

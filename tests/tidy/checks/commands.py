@@ -5,6 +5,7 @@ import re
 import shlex
 
 INCLUDED = re.compile(r'^#include "([^"]+)"', re.M)
+PRECOMPILED = re.compile(r" -Winvalid-pch -include (?:\"[^\"]*|\S*)/cmake_pch\.hxx\"?")
 SOURCE = pathlib.Path(__file__).resolve().parents[3]
 
 
@@ -16,19 +17,30 @@ def together(file):
 
 
 def read(build):
-    """Entries as in compile_commands.json, one for each file that was written by hand."""
+    """Entries as in compile_commands.json, one for each file that was written by hand; without the
+    precompiled headers, which only the build's compiler reads."""
     path = build / "compile_commands.json"
     entries = json.loads(path.read_text()) if path.is_file() else []
     for entry in entries:
         for source in together(pathlib.Path(entry["file"])):
             command = entry["command"].replace(entry["file"], shlex.quote(source))
+            command = PRECOMPILED.sub("", command)
             yield {"file": source, "directory": entry["directory"], "command": command}
 
 
+def standard_headers(build):
+    """The flags for those that the build has precompiled (cmake/Precompiled.cmake), if it has."""
+    header = build / "CMakeFiles" / "aspen_headers_standard.dir" / "cmake_pch.hxx"
+    return ["-include", str(header)] if header.is_file() else []
+
+
 def first_sources(build):
-    """Each object that was built, with the source that its compiler read first."""
+    """Each object that was built, with the source that its compiler read first, but for the
+    standard headers."""
     path = build / "compile_commands.json"
     for entry in json.loads(path.read_text()) if path.is_file() else []:
+        if "/aspen_headers_gtest" in entry["command"]:
+            continue
         file = pathlib.Path(together(pathlib.Path(entry["file"]))[0])
         words = shlex.split(entry["command"])
         built = pathlib.Path(entry["directory"], words[words.index("-o") + 1])

@@ -10,6 +10,7 @@ import shutil
 import subprocess
 
 from . import commands as compile_commands
+from . import standard
 from .chains import chained
 
 
@@ -21,7 +22,7 @@ class Headers:
         self.commands = self.read_commands()
         # As the build has it: other checkouts have the same paths below their own folder.
         self.launcher = ["env", f"CCACHE_BASEDIR={root}", "CCACHE_NOHASHDIR=1", "CCACHE_DEPEND=1",
-                         "ccache"]
+                         "CCACHE_SLOPPINESS=pch_defines,time_macros", "ccache"]
         if not shutil.which("ccache"):
             self.launcher = []
         self.closures = {}
@@ -60,6 +61,10 @@ class Headers:
             return
         self.cache.mkdir(parents=True, exist_ok=True)
         headers = [path for path, file in self.files.items() if file.is_header]
+        for path in headers:
+            included = {i for name in self.closure(path) for _, i in self.files[name].includes}
+            for line, said in standard.check(self.files[path], included):
+                yield path, line, "header-alone", said
         built = self.built()
         chains = chained([path for path in headers
                           if path not in built and not self.is_known(path)],
@@ -105,10 +110,10 @@ class Headers:
         arguments = stub_arguments(shlex.split(command), stub)
         # The one with the most flags may not look everywhere where the others do.
         arguments += sorted({folder for other, _ in commands for folder in folders(other)})
+        arguments += compile_commands.standard_headers(self.build)
         result = subprocess.run(self.launcher + arguments, cwd=directory, capture_output=True,
                                 text=True)
-        for made in (".o", ".d"):
-            stub.with_suffix(made).unlink(missing_ok=True)
+        stub.with_suffix(".d").unlink(missing_ok=True)
         if result.returncode != 0:
             errors = [line for line in result.stderr.splitlines() if "error" in line]
             return (errors or result.stderr.splitlines() or ["it does not compile"])[0]
@@ -160,14 +165,16 @@ def folders(command):
 
 
 def stub_arguments(words, stub):
-    """The compiler's words for another file: no optimisation, no debug information."""
+    """The compiler's words for another file, of which no code is made. The first level of
+    optimisation stays: it is the whole build's, and that of its precompiled headers."""
     kept, skip = [], False
     for word in words[:-1]:
         if skip:
             skip = False
         elif word in ("-o", "-MF", "-MT", "-MQ", "-c"):
             skip = word != "-c"
-        elif not word.startswith(("-O", "-g", "-M")) and not word.endswith(".cc"):
+        elif not word.startswith(("-O", "-M")) and not word.endswith(".cc"):
             kept.append(word)
-    return kept + ["-O0", "-g0", "-MD", "-MF", str(stub.with_suffix(".d")),
-                   "-c", str(stub), "-o", str(stub.with_suffix(".o"))]
+    level = [word for word in words if word.startswith("-O")][:1]
+    return kept + level + ["-fsyntax-only", "-MD", "-MF", str(stub.with_suffix(".d")),
+                           "-c", str(stub)]
