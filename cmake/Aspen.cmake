@@ -215,9 +215,10 @@ function(aspen_test name)
   endif()
   add_executable(${name} ${ARG_SOURCES})
   # What they test is compiled as in the product; most tests themselves only have to be built fast.
+  # -Og compiles nearly as fast as -O0 does, and runs several times faster.
   set(level -O0)
   if(ARG_COMPUTES)
-    set(level -O1)
+    set(level -Og)
   endif()
   target_compile_options(${name} PRIVATE ${ASPEN_WARNINGS} ${level})
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} aspen_test_main)

@@ -3,6 +3,7 @@ if(TARGET aspen-node)
     SOURCES chaos.cc chaos_checks.cc chaos_clients.cc chaos_members.cc actor_client.cc
             cluster_client.cc processes.cc
     DEPS aspen_base aspen_test_support aspen_wgl aspen_proto fmt::fmt CLI11::CLI11)
+  target_compile_options(aspen-chaos PRIVATE -Og)  # what computes is in aspen_wgl
 
   # A small share; the full count is run by hand, with other seeds.
   aspen_script_test(chaos_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspen-chaos

@@ -46,7 +46,7 @@ endif()
 
 list(TRANSFORM targets APPEND .cc OUTPUT_VARIABLE sources)
 add_executable(fuzz ${sources} ${helpers} replay_main.cc mutation.cc target.cc memory_bound.cc)
-target_compile_options(fuzz PRIVATE ${ASPEN_WARNINGS} -O1)
+target_compile_options(fuzz PRIVATE ${ASPEN_WARNINGS} -Og)
 target_link_libraries(fuzz PRIVATE ${modules})
 
 aspen_needed_by_tests(unit fuzz)

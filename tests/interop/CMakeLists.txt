@@ -2,7 +2,7 @@ aspen_program(etcd-diff
   SOURCES differential.cc differential_answers.cc differential_history.cc differential_leases.cc
           differential_requests.cc differential_server.cc differential_watches.cc
   DEPS aspen_base aspen_proto CLI11::CLI11 fmt::fmt)
-target_compile_options(etcd-diff PRIVATE -O1)  # it waits for the servers most of its time
+target_compile_options(etcd-diff PRIVATE -Og)  # it waits for the servers most of its time
 
 find_package(Python3 COMPONENTS Interpreter)
 if(Python3_Interpreter_FOUND)

@@ -1,5 +1,6 @@
 if(TARGET aspen_client)
   aspen_program(aspen-writers SOURCES writers.cc DEPS aspen_client aspen_base CLI11::CLI11)
+  target_compile_options(aspen-writers PRIVATE -Og)  # it waits for the nodes most of its time
 endif()
 
 find_package(Python3 COMPONENTS Interpreter)
