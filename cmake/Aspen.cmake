@@ -18,9 +18,12 @@
 #       any other program as a ctest; exit status 77 means skipped. Made when all of NEEDS are
 #       targets. Its environment has ASPEN_BIN, the folder of the built programs, and ASPEN_SOURCE,
 #       the checkout
+#   aspen_tests_give_way(TEST...)
+#       these compute under `nice`, and no clock decides whether they pass. They run beside the
+#       others, on what those leave of the processors. All of label sim do
 # What may take longest starts first (COST), so that nothing long is left for the end.
-# Tests of real processes (interop) mostly wait: any other test weighs as two of them (PROCESSORS),
-# and tests/run lets twice as many run as there are processors.
+# For each processor tests/run has two `places`, and a `spare` one for the tests that give way.
+# Tests of real processes (interop) mostly wait, and take one place; the rest take two.
 # All that the tests need is the target aspen_tests, but for those of label kube and bench.
 # Each module with sources also gets a link test: the whole archive against only what it declares.
 
@@ -199,7 +202,17 @@ function(aspen_test_properties name label timeout)
     set(cost 1)
   endif()
   set_tests_properties(${name} PROPERTIES LABELS ${label} SKIP_RETURN_CODE 77 TIMEOUT ${timeout}
-                       COST ${cost} PROCESSORS ${weight})
+                       COST ${cost} PROCESSORS ${weight} RESOURCE_GROUPS places:${weight})
+endfunction()
+
+function(aspen_tests_give_way)
+  set(others_seconds 1500)  # for so long the others may leave them next to nothing
+  foreach(test IN LISTS ARGN)
+    get_test_property(${test} TIMEOUT timeout)
+    math(EXPR timeout "${timeout} + ${others_seconds}")
+    set_tests_properties(${test} PROPERTIES TIMEOUT ${timeout} COST ${timeout} PROCESSORS 1
+                         RESOURCE_GROUPS spare:1)
+  endforeach()
 endfunction()
 
 function(aspen_test name)
@@ -223,18 +236,22 @@ function(aspen_test name)
   target_compile_options(${name} PRIVATE ${ASPEN_WARNINGS} ${level})
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} aspen_test_main)
   aspen_needed_by_tests(${ARG_LABEL} ${name})
+  set(program $<TARGET_FILE:${name}>)
+  if(ARG_LABEL STREQUAL "sim")
+    list(PREPEND program nice)
+  endif()
   set(others "")
   set(tests ${name})
   foreach(part ${ARG_PARTS})
     string(REPLACE "=" ";" part ${part})
     list(GET part 0 test)
     list(GET part 1 suites)
-    add_test(NAME ${test} COMMAND ${name} --gtest_filter=${suites})
+    add_test(NAME ${test} COMMAND ${program} --gtest_filter=${suites})
     list(APPEND tests ${test})
     list(APPEND others ${suites})
   endforeach()
   list(JOIN others ":" others)
-  add_test(NAME ${name} COMMAND ${name} --gtest_filter=-${others})
+  add_test(NAME ${name} COMMAND ${program} --gtest_filter=-${others})
   foreach(test ${tests})
     aspen_test_properties(${test} ${ARG_LABEL} ${ARG_TIMEOUT})
     if(ASPEN_SANITIZE MATCHES "thread")
@@ -242,6 +259,9 @@ function(aspen_test name)
                    TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp)
     endif()
   endforeach()
+  if(ARG_LABEL STREQUAL "sim")
+    aspen_tests_give_way(${tests})
+  endif()
 endfunction()
 
 function(aspen_script_test name)

@@ -7,4 +7,5 @@ if(Python3_Interpreter_FOUND AND NOT ASPEN_SANITIZE)
             ${CMAKE_BINARY_DIR})
   aspen_script_test(actor_fetched_test LABEL unit
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/package_test.py fetched)
+  aspen_tests_give_way(actor_installed_test actor_fetched_test)
 endif()

@@ -34,14 +34,15 @@ def run(*command, **options):
 
 def build(folder, *options, targets=()):
     """With the compiler's cache, if there is one, as the sources hardly change. It is the build
-    that is tried, so it may be the quickest kind."""
+    that is tried, so it may be the quickest kind. It gives way to other tests; the programs do not,
+    as some have timeouts."""
     environment = dict(os.environ)
     environment.update(CCACHE_BASEDIR=str(folder.parent), CCACHE_NOHASHDIR="1")
     launcher = run("sh", "-c", "command -v ccache || true").strip()
     run("cmake", "-S", EXAMPLES, "-B", folder, "-G", "Ninja",
         f"-DCMAKE_CXX_COMPILER_LAUNCHER={launcher}", "-DCMAKE_BUILD_TYPE=Debug",
         "-DCMAKE_CXX_FLAGS_DEBUG=-O0", *options, env=environment)
-    run("cmake", "--build", folder, "--target", *(targets or ("all",)), env=environment)
+    run("nice", "cmake", "--build", folder, "--target", *(targets or ("all",)), env=environment)
 
 
 def check_program(folder, name):
