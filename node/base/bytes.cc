@@ -179,4 +179,10 @@ std::string_view Reader::bytes() noexcept {
   return raw(size_bytes);
 }
 
+std::string_view Reader::bytes_up_to(std::size_t bytes_max) noexcept {
+  const std::string_view text = bytes();
+  if (text.size() > bytes_max) fail();
+  return ok() ? text : std::string_view();
+}
+
 }  // namespace aspen

@@ -113,6 +113,8 @@ class Reader {
   }
   // A view into the input.
   [[nodiscard]] std::string_view bytes() noexcept;
+  // The same; more than `bytes_max` of them are a failure.
+  [[nodiscard]] std::string_view bytes_up_to(std::size_t bytes_max) noexcept;
   [[nodiscard]] std::string_view raw(std::size_t size_bytes) noexcept;
 
   void fail() noexcept;

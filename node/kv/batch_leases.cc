@@ -15,14 +15,13 @@
 namespace aspen::kv {
 namespace {
 
-constexpr std::uint64_t ms_per_second = 1000;
 // One revision of a lease's end. A lease with more keys loses them in several: whoever attaches so
 // many to one lease wants them gone rather than kept until all fit.
 constexpr std::size_t end_bytes_max = limits::change_bytes_max / 2;
 
 layout::Lease lasting(std::int64_t ttl_s, std::uint64_t now_ms) {
   ASPEN_ASSERT(ttl_s > 0 && ttl_s <= limits::lease_seconds_max);
-  return {ttl_s, now_ms + static_cast<std::uint64_t>(ttl_s) * ms_per_second};
+  return {ttl_s, now_ms + static_cast<std::uint64_t>(ttl_s) * layout::ms_per_second};
 }
 
 }  // namespace

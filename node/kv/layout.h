@@ -64,6 +64,8 @@ struct ErasedKey {
   std::string_view key;   // a view into the row
 };
 
+inline constexpr std::uint64_t ms_per_second = 1000;
+
 struct Lease {
   std::int64_t ttl_s = 0;
   std::uint64_t ends_ms = 0;  // by the lease clock; 0: it has, and only its last keys are left

@@ -18,10 +18,6 @@ bool passes_filters(const RangeRequest& request, const layout::Meta& meta) {
   return true;
 }
 
-int order_of(std::int64_t a, std::int64_t b) {
-  return a < b ? -1 : static_cast<int>(a > b);
-}
-
 int order_by(SortTarget target, const FoundKey& a, const FoundKey& b) {
   switch (target) {
     case SortTarget::version:

@@ -12,8 +12,6 @@
 namespace aspen::kv {
 namespace {
 
-constexpr std::uint64_t ms_per_second = 1000;
-
 Result<std::vector<std::string>> attached_keys(const StateView& view, LeaseId id) {
   const layout::RowRange range = layout::attached_rows(id);
   const auto rows = view.iterator(range.lower, range.upper);
@@ -41,7 +39,7 @@ Result<LeaseView> Snapshot::lease(LeaseId id, std::uint64_t now_ms, bool with_ke
   if (!found) return tl::unexpected(found.error());
   const std::uint64_t clock_ms = std::max(now_ms, state_.lease_clock_ms);
   if (found->ends_ms <= clock_ms) return lease;  // only its removal is left
-  lease.left_s = static_cast<std::int64_t>((found->ends_ms - clock_ms) / ms_per_second);
+  lease.left_s = static_cast<std::int64_t>((found->ends_ms - clock_ms) / layout::ms_per_second);
   lease.granted_s = found->ttl_s;
   ASPEN_ASSERT(lease.granted_s > 0);
   ASPEN_ASSERT(lease.left_s <= lease.granted_s);

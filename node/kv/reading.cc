@@ -25,10 +25,6 @@ KeyValue pair_of(FoundKey&& found) {
           std::move(*found.value), meta.lease};
 }
 
-int order_of(std::int64_t a, std::int64_t b) {
-  return a < b ? -1 : static_cast<int>(a > b);
-}
-
 bool holds(CompareResult result, int order) {
   switch (result) {
     case CompareResult::equal:

@@ -40,6 +40,11 @@ class ByteBudget {
   std::size_t size_;
 };
 
+// Below zero if `a` comes first, zero if they are equal.
+[[nodiscard]] constexpr int order_of(std::int64_t a, std::int64_t b) noexcept {
+  return a < b ? -1 : static_cast<int>(a > b);
+}
+
 // A live key, and where its value is.
 struct Found {
   layout::Meta meta;

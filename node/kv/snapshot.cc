@@ -57,7 +57,7 @@ Result<TxnResponse> Snapshot::txn(const TxnRequest& request) const {
   for (const RequestOp& operation : operations) {
     auto one = reading.range(std::get<RangeRequest>(operation.request), budget);
     if (!one) return tl::unexpected(one.error());
-    response.responses.push_back({std::move(*one)});
+    response.responses.emplace_back().response = std::move(*one);
   }
   ASPEN_ASSERT(response.responses.size() == operations.size());
   return response;

@@ -13,7 +13,6 @@ namespace {
 
 constexpr std::size_t batch_bytes_wanted = 4 * 1024 * 1024;
 constexpr std::uint64_t lease_clock_ms = 1;  // 0 would say that there never was a lease
-constexpr std::uint64_t ms_per_second = 1000;
 
 constexpr Error impossible{Code::corrupt, "the changes are no history that a store can have"};
 
@@ -36,7 +35,7 @@ Result<StateCopy> StateCopy::behind(StateStore& store) {
 Result<void> StateCopy::add_lease(LeaseId id, std::int64_t ttl_s) {
   if (id == 0) return tl::unexpected(impossible);
   const std::int64_t lasts_s = std::clamp<std::int64_t>(ttl_s, 1, limits::lease_seconds_max);
-  const std::uint64_t lasts_ms = static_cast<std::uint64_t>(lasts_s) * ms_per_second;
+  const std::uint64_t lasts_ms = static_cast<std::uint64_t>(lasts_s) * layout::ms_per_second;
   state_.lease_clock_ms = std::max(state_.lease_clock_ms, lease_clock_ms);
   batch_.put(layout::lease_row(id),
              layout::encode(layout::Lease{lasts_s, state_.lease_clock_ms + lasts_ms}));

@@ -22,12 +22,6 @@ PeerId take_peer(Reader& in) {
   return peer;
 }
 
-std::string_view take_text(Reader& in, std::size_t bytes_max) {
-  const std::string_view text = in.bytes();
-  if (text.size() > bytes_max) in.fail();
-  return in.ok() ? text : std::string_view();
-}
-
 LinkError take_link_error(Reader& in) {
   const std::uint8_t v = in.u8();
   // A reason of a newer node is still a reason to end the link.
@@ -116,7 +110,7 @@ Result<Hello> decode_hello(std::string_view meta) {
   hello.cluster = ClusterId(in.u64());
   hello.self = take_peer(in);
   hello.nonce = take_array<32>(in);
-  hello.name = take_text(in, limits::node_name_bytes_max);
+  hello.name = in.bytes_up_to(limits::node_name_bytes_max);
   // A node with a cluster has an id in it, and one without has none.
   const bool placed = hello.self.id.value != 0;
   if (hello.cluster.value == 0 ? placed : !placed) in.fail();
@@ -221,8 +215,8 @@ Result<ProbeReply> decode_probe_reply(std::string_view meta) {
   ProbeReply reply;
   reply.cluster = ClusterId(in.u64());
   reply.self = take_peer(in);
-  reply.name = take_text(in, limits::node_name_bytes_max);
-  if (in.left() > 0) reply.client_address = take_text(in, limits::address_bytes_max);
+  reply.name = in.bytes_up_to(limits::node_name_bytes_max);
+  if (in.left() > 0) reply.client_address = in.bytes_up_to(limits::address_bytes_max);
   if (!in.done() || reply.self.incarnation.empty()) {
     return fail(Code::invalid_argument, "probe reply: malformed");
   }

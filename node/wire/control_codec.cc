@@ -63,17 +63,12 @@ LogId take_log_id(Reader& in) {
   id.index = Index(in.u64());
   return id;
 }
-std::string take_text(Reader& in, std::size_t bytes_max) {
-  const std::string_view text = in.bytes();
-  if (text.size() > bytes_max) in.fail();
-  return in.ok() ? std::string(text) : std::string();
-}
 std::vector<std::string> take_addresses(Reader& in) {
   const std::uint64_t count = in.varint();
   if (count > limits::member_addresses_max) in.fail();
   std::vector<std::string> addresses;
   for (std::uint64_t i = 0; in.ok() && i < count; ++i) {
-    addresses.push_back(take_text(in, limits::address_bytes_max));
+    addresses.emplace_back(in.bytes_up_to(limits::address_bytes_max));
   }
   return addresses;
 }
@@ -123,8 +118,8 @@ struct PutChange {
 
 AddMember take_add(Reader& in) {
   AddMember add;
-  add.name = take_text(in, limits::node_name_bytes_max);
-  add.peer_address = take_text(in, limits::address_bytes_max);
+  add.name = in.bytes_up_to(limits::node_name_bytes_max);
+  add.peer_address = in.bytes_up_to(limits::address_bytes_max);
   add.client_addresses = take_addresses(in);
   add.role = take_enum(in, Role::learner);
   add.binding = take_enum(in, Binding::later);
@@ -151,7 +146,7 @@ ChangeVoters take_change_voters(Reader& in) {
 UpdateMember take_update(Reader& in) {
   UpdateMember update;
   update.id = NodeId(in.u64());
-  update.peer_address = take_text(in, limits::address_bytes_max);
+  update.peer_address = in.bytes_up_to(limits::address_bytes_max);
   update.client_addresses = take_addresses(in);
   return update;
 }
@@ -160,8 +155,8 @@ BindMember take_bind(Reader& in) {
   BindMember bind;
   bind.id = NodeId(in.u64());
   bind.incarnation = take_incarnation(in);
-  bind.name = take_text(in, limits::node_name_bytes_max);
-  bind.client_address = take_text(in, limits::address_bytes_max);
+  bind.name = in.bytes_up_to(limits::node_name_bytes_max);
+  bind.client_address = in.bytes_up_to(limits::address_bytes_max);
   return bind;
 }
 

@@ -11,9 +11,15 @@ namespace {
 
 constexpr std::uint8_t snapshot_format = 1;
 // Numbers of the format; a number is never given to another message.
-enum class Kind : std::uint8_t { offer = 1, want = 2, piece = 3, verdict = 4, withdrawn = 5 };
+enum class SnapshotKind : std::uint8_t {
+  offer = 1,
+  want = 2,
+  piece = 3,
+  verdict = 4,
+  withdrawn = 5
+};
 
-void begin(Writer& out, Kind kind, snapshot::TransferId transfer) {
+void begin(Writer& out, SnapshotKind kind, snapshot::TransferId transfer) {
   out.u8(snapshot_format).u8(static_cast<std::uint8_t>(kind)).u64(transfer.value);
 }
 
@@ -21,26 +27,28 @@ struct Encode {
   Writer& out;
 
   void operator()(const snapshot::Offer& m) const {
-    begin(out, Kind::offer, m.transfer);
+    begin(out, SnapshotKind::offer, m.transfer);
     out.u64(m.term.value).u64(m.id.term.value).u64(m.id.index.value);
     out.raw(snapshot::view(m.digest)).u64(m.manifest_bytes);
   }
   void operator()(const snapshot::Want& m) const {
     ASPEN_ASSERT(m.numbers.size() <= limits::snapshot_window_chunks);
-    begin(out, Kind::want, m.transfer);
+    begin(out, SnapshotKind::want, m.transfer);
     out.u8(static_cast<std::uint8_t>(m.part)).u8(static_cast<std::uint8_t>(m.numbers.size()));
     for (const std::uint32_t number : m.numbers) out.u32(number);
   }
   void operator()(const snapshot::Piece& m) const {
     ASPEN_ASSERT(m.content.size() <= limits::snapshot_chunk_bytes);
-    begin(out, Kind::piece, m.transfer);
+    begin(out, SnapshotKind::piece, m.transfer);
     out.u8(static_cast<std::uint8_t>(m.part)).u32(m.number);
   }
   void operator()(const snapshot::Verdict& m) const {
-    begin(out, Kind::verdict, m.transfer);
+    begin(out, SnapshotKind::verdict, m.transfer);
     out.u8(static_cast<std::uint8_t>(m.outcome));
   }
-  void operator()(const snapshot::Withdrawn& m) const { begin(out, Kind::withdrawn, m.transfer); }
+  void operator()(const snapshot::Withdrawn& m) const {
+    begin(out, SnapshotKind::withdrawn, m.transfer);
+  }
 };
 
 snapshot::Part get_part(Reader& in) {
@@ -115,23 +123,23 @@ Result<snapshot::Message> decode_snapshot(const Bytes& bytes) {
   if (in.ok() && format > snapshot_format) {
     return fail(Code::unsupported, "snapshot message: a newer format", format);
   }
-  const auto kind = static_cast<Kind>(in.u8());
+  const auto kind = static_cast<SnapshotKind>(in.u8());
   const snapshot::TransferId transfer(in.u64());
   snapshot::Message message;
   switch (kind) {
-    case Kind::offer:
+    case SnapshotKind::offer:
       message = named(get_offer(in), transfer);
       break;
-    case Kind::want:
+    case SnapshotKind::want:
       message = named(get_want(in), transfer);
       break;
-    case Kind::piece:
+    case SnapshotKind::piece:
       message = named(get_piece(in, bytes), transfer);
       break;
-    case Kind::verdict:
+    case SnapshotKind::verdict:
       message = named(get_verdict(in), transfer);
       break;
-    case Kind::withdrawn:
+    case SnapshotKind::withdrawn:
       message = named(snapshot::Withdrawn{}, transfer);
       break;
     default:

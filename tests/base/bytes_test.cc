@@ -43,6 +43,17 @@ TEST(Codec, ReadsBackAndFailsOnEveryCut) {
   }
 }
 
+TEST(Codec, RefusesMoreBytesThanAreWanted) {
+  Writer out;
+  out.bytes("value").bytes("value");
+  const std::string text = out.take();
+  Reader in(text);
+  EXPECT_EQ(in.bytes_up_to(5), "value");
+  EXPECT_TRUE(in.ok());
+  EXPECT_EQ(in.bytes_up_to(4), "");
+  EXPECT_FALSE(in.ok());
+}
+
 TEST(Codec, RefusesAnOverlongVarint) {
   Reader in("\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02");
   EXPECT_EQ(in.varint(), 0U);
