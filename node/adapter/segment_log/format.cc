@@ -258,6 +258,13 @@ std::optional<RecordHeader> find_record(std::string_view bytes, std::uint64_t of
   return header;
 }
 
+std::uint64_t next_record_start(std::string_view segment, std::uint64_t offset) noexcept {
+  for (; offset + record_header_bytes <= segment.size(); offset += record_alignment) {
+    if (Reader(segment.substr(offset, sizeof(record_magic))).u32() == record_magic) return offset;
+  }
+  return segment.size();
+}
+
 bool record_intact(const RecordHeader& header, std::string_view record,
                    std::uint64_t salt) noexcept {
   if (record.size() != header.record_bytes()) return false;

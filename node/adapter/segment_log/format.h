@@ -121,6 +121,9 @@ class RecordEncoder {
 [[nodiscard]] std::optional<RecordHeader> find_record(std::string_view bytes, std::uint64_t offset,
                                                       std::uint64_t generation,
                                                       std::uint64_t salt) noexcept;
+// The first place from `offset` on that begins as a record does; the segment's size if none.
+[[nodiscard]] std::uint64_t next_record_start(std::string_view segment,
+                                              std::uint64_t offset) noexcept;
 // `record` holds header.record_bytes() bytes.
 [[nodiscard]] bool record_intact(const RecordHeader& header, std::string_view record,
                                  std::uint64_t salt) noexcept;

@@ -271,7 +271,8 @@ Result<void> Scanner::replay_batch(const RecordHeader& header, const Bytes& reco
 Result<void> Scanner::check_tail(const Found& found, std::string_view bytes) {
   const std::uint64_t salt = segment_salt(options_.self, found.header.generation);
   const std::uint64_t tail = recovery_.tail;
-  for (std::uint64_t at = tail; at < bytes.size(); at += record_alignment) {
+  for (std::uint64_t at = next_record_start(bytes, tail); at < bytes.size();
+       at = next_record_start(bytes, at + record_alignment)) {
     const auto header = find_record(bytes.substr(at), at, found.header.generation, salt);
     if (!header) continue;
     if (header->synced > tail) {

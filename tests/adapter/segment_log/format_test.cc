@@ -51,6 +51,19 @@ TEST(Format, ABatchDecodesToWhatWasEncoded) {
   EXPECT_EQ(body->entries[2].id, (LogId{Term(3), Index(7)}));
 }
 
+TEST(Format, ARecordIsLookedForAtAlignedPlacesThatHaveRoomForItsHeader) {
+  const std::string header = sample_record().substr(0, record_header_bytes);
+  const std::string segment = header + std::string(4096, '\0') + header;
+  const std::uint64_t last = segment.size() - record_header_bytes;
+  EXPECT_EQ(next_record_start(segment, 0), 0U);
+  EXPECT_EQ(next_record_start(segment, record_alignment), last);
+  EXPECT_EQ(next_record_start(segment, last + record_alignment), segment.size());
+  const std::string cut = segment.substr(0, segment.size() - 1);
+  EXPECT_EQ(next_record_start(cut, record_alignment), cut.size());
+  const std::string shifted = '\0' + segment;
+  EXPECT_EQ(next_record_start(shifted, 0), shifted.size());
+}
+
 TEST(Format, EveryFlippedBitOfARecordIsSeen) {
   const std::string bytes = sample_record();
   for (std::size_t bit = 0; bit < bytes.size() * 8; bit += bit < 4096 ? 1 : 61) {
