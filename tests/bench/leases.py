@@ -79,7 +79,7 @@ def main():
     parser.add_argument("--together", type=int, default=50_000)
     arguments = parser.parse_args()
     good = True
-    with Cluster(3) as cluster:
+    with Cluster(3, segment=None) as cluster:
         cluster.start_all()
         cluster.init()
         cluster.wait_ready()

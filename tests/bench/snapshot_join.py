@@ -197,7 +197,7 @@ def main():
     parser.add_argument("--limit", type=float, default=600, help="seconds that a step may take")
     parser.add_argument("--dir", help="where the nodes keep their data; removed unless given")
     options = parser.parse_args()
-    with Cluster(JOINER + 1, dir=options.dir, founders=JOINER) as cluster:
+    with Cluster(JOINER + 1, dir=options.dir, founders=JOINER, segment=None) as cluster:
         rows = measure(cluster, options)
     missed = False
     for name, value, held in rows:

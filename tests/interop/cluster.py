@@ -136,12 +136,17 @@ class _Processes:
 
 
 class Cluster(_Processes):
-    """aspen-node. `binaries` is the folder of aspen-node and aspenctl (default: $ASPEN_BIN)."""
+    """aspen-node. `binaries` is the folder of aspen-node and aspenctl (default: $ASPEN_BIN).
+    `segment`: the smallest by default, as a node fills two with zeros when it first starts; None:
+    the node's own default."""
 
-    def __init__(self, nodes=3, dir=None, binaries=None, flags=(), founders=None, tls=False):
+    def __init__(self, nodes=3, dir=None, binaries=None, flags=(), founders=None, tls=False,
+                 segment="16MiB"):
         super().__init__(nodes, dir, founders, tls)
         self.binaries = binaries or os.environ["ASPEN_BIN"]
         self.flags = list(flags)
+        if segment:
+            self.flags += ["--segment-bytes", segment]
         if tls:
             self.flags += ["--client-tls-cert", self.certificates.cert,
                            "--client-tls-key", self.certificates.key,

@@ -55,7 +55,7 @@ def is_worth_nothing_alone(cluster):
 
 
 def main():
-    with Cluster(1, flags=["--segment-bytes", "16MiB"]) as cluster:
+    with Cluster(1, segment="16MiB") as cluster:
         if not mounted(cluster):
             print("nothing can be mounted: run it as root")
             return EXIT_SKIPPED

@@ -35,7 +35,7 @@ class ReleasedCluster(clusters.Cluster):
         with tarfile.open(archive) as tar:
             tar.extractall(folder)
         super().__init__(NODES, os.path.join(folder, "data"),
-                         flags=["--segment-bytes", "16MiB", "--memory-limit", "300MiB"])
+                         segment="16MiB", flags=["--memory-limit", "300MiB"])
         self.client, self.peer, self.http = (
             [f"127.0.0.1:170{node}{port}" for node in range(1, NODES + 1)] for port in range(3))
         self.programs = [self.binaries] * NODES

@@ -58,11 +58,13 @@ def go_program(work):
 
 def built_by_go(module, package, program):
     """No other toolchain is fetched, and no compiler of C is needed. The programs do little, so
-    they are built the quickest way: neither optimised nor for a debugger."""
+    they are built the quickest way: neither optimised nor for a debugger, by a compiler that seldom
+    collects garbage."""
     if shutil.which("go") is None:
         raise Missing("there is no go")
     folder = os.path.join(HERE, module)
-    settings = {"GOTOOLCHAIN": "local", "CGO_ENABLED": "0", "GOFLAGS": "-mod=readonly"}
+    settings = {"GOTOOLCHAIN": "local", "CGO_ENABLED": "0", "GOFLAGS": "-mod=readonly",
+                "GOGC": "400"}
     fetched("go's modules", ["go", "mod", "download"], folder, **settings)
     built(["go", "build", "-buildvcs=false", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s -w",
            "-o", program, package], folder, **settings)
