@@ -94,9 +94,9 @@ class Headers:
 
     def check_chain(self, chain):
         complaint = self.compile(chain)
-        if complaint and len(chain) > 1:  # whose fault is it?
-            complaints = [(path, self.compile([path])) for path in chain]
-            return [(path, complaint) for path, complaint in complaints if complaint]
+        if complaint and len(chain) > 1:  # whose fault is it? Any part of a chain is one, too
+            half = len(chain) // 2
+            return self.check_chain(chain[:half]) + self.check_chain(chain[half:])
         return [(chain[0], complaint)] if complaint else []
 
     def compile(self, chain):
