@@ -1,11 +1,10 @@
 # What every module and test shares: flags, libraries, and the functions that declare them.
-#   aspen_module(NAME [ROOMS folder...] [DEPS target...] [SYSTEM_DEPS target...]
-#                [APART | MUTANTS_APART])
+#   aspen_module(NAME [ROOMS folder...] [DEPS target...] [SYSTEM_DEPS target...] [MUTANTS] [WAITS])
 #       the static library aspen_NAME from the *.cc files of the current folder and of its ROOMS;
-#       APART: each is compiled by itself, as they use the same names for different things, or as
-#       gcc 12 sees uninitialised reads where they stand together;
-#       MUTANTS_APART: those that know mistakes (mutants.h) are, as a program has others in their
-#       place (tests/sim/node)
+#       MUTANTS: those that know mistakes (mutants.h) are compiled apart from the rest and named in
+#       its property ASPEN_MUTANTS, as a program has others in their place (tests/sim/node);
+#       WAITS: its programs wait for a network most of their time, so it is made small, not fast,
+#       which takes a fifth less to compile
 #   aspen_program(NAME SOURCES file... DEPS target...)
 #       a program in bin/; those of ASPEN_INSTALLED are installed, those of ASPEN_JEMALLOC allocate
 #       with jemalloc
@@ -53,6 +52,14 @@ set(ASPEN_SANITIZE "" CACHE STRING "sanitizers, as in -fsanitize=")
 option(ASPEN_FUZZ "drive the fuzz targets by libFuzzer: see tests/fuzz" OFF)
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g1")
+set(ASPEN_SMALL "")
+if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND NOT ASPEN_SANITIZE)
+  set(ASPEN_SMALL -Os)
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # It collects its garbage at twice as many KiB, which few files reach.
+  add_compile_options(--param=ggc-min-heapsize=524288)
+endif()
 # Some libraries ask for -pthread; all have it, so that the same precompiled headers fit all.
 add_compile_options(-fno-omit-frame-pointer -pthread)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
@@ -128,6 +135,12 @@ else()
                  "GoogleTest found: '${GTest_FOUND}', benchmark found: '${benchmark_FOUND}'")
 endif()
 if(ASPEN_BUILD_TESTS)
+  # What PATH has may be a script that chooses a version, and takes longer than many a test.
+  find_package(Python3 COMPONENTS Interpreter)
+  if(Python3_Interpreter_FOUND)
+    execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executable)"
+                    OUTPUT_VARIABLE Python3_EXECUTABLE OUTPUT_STRIP_TRAILING_WHITESPACE)
+  endif()
   add_library(aspen_test_main STATIC ${CMAKE_SOURCE_DIR}/cmake/test_main.cc)
   target_link_libraries(aspen_test_main PUBLIC GTest::gtest GTest::gmock)
   target_compile_options(aspen_test_main PRIVATE ${ASPEN_WARNINGS})
@@ -144,7 +157,7 @@ function(aspen_link_test name)
 endfunction()
 
 function(aspen_module name)
-  cmake_parse_arguments(ARG "APART;MUTANTS_APART" "" "ROOMS;DEPS;SYSTEM_DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "MUTANTS;WAITS" "" "ROOMS;DEPS;SYSTEM_DEPS" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS *.cc)
   foreach(room ${ARG_ROOMS})
     file(GLOB room_sources CONFIGURE_DEPENDS ${room}/*.cc)
@@ -160,13 +173,15 @@ function(aspen_module name)
   target_include_directories(aspen_${name} PUBLIC ${CMAKE_SOURCE_DIR})
   target_link_libraries(aspen_${name} PUBLIC ${ARG_DEPS} ${ARG_SYSTEM_DEPS})
   target_compile_options(aspen_${name} PRIVATE ${ASPEN_WARNINGS})
-  if(ARG_APART)
-    set_target_properties(aspen_${name} PROPERTIES UNITY_BUILD OFF)
-  elseif(ARG_MUTANTS_APART)
+  if(ARG_WAITS)
+    target_compile_options(aspen_${name} PRIVATE ${ASPEN_SMALL})
+  endif()
+  if(ARG_MUTANTS)
     foreach(source ${sources})
       file(STRINGS ${source} mutants REGEX "^#include .*mutants\\.h" LIMIT_COUNT 1)
       if(mutants)
-        set_source_files_properties(${source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+        set_source_files_properties(${source} PROPERTIES UNITY_GROUP mutants)
+        set_property(TARGET aspen_${name} APPEND PROPERTY ASPEN_MUTANTS ${source})
       endif()
     endforeach()
   endif()
@@ -234,6 +249,9 @@ function(aspen_test name)
     set(level -Og)
   endif()
   target_compile_options(${name} PRIVATE ${ASPEN_WARNINGS} ${level})
+  if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND NOT ASPEN_SANITIZE)
+    target_compile_options(${name} PRIVATE -g0)  # a test that fails names its line itself
+  endif()
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} aspen_test_main)
   aspen_needed_by_tests(${ARG_LABEL} ${name})
   set(program $<TARGET_FILE:${name}>)

@@ -1,7 +1,7 @@
 # What main.cc is made of and tests can link.
 add_library(aspen_operator_options STATIC options.cc selfcheck.cc)
 target_include_directories(aspen_operator_options PUBLIC ${CMAKE_SOURCE_DIR})
-target_compile_options(aspen_operator_options PRIVATE ${ASPEN_WARNINGS})
+target_compile_options(aspen_operator_options PRIVATE ${ASPEN_WARNINGS} ${ASPEN_SMALL})
 target_link_libraries(aspen_operator_options
   PUBLIC aspen_base aspen_version aspen_operator_port
   PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json)

@@ -1,6 +1,5 @@
 aspen_test(actor_test LABEL unit DEPS aspen_actor)
 
-find_package(Python3 COMPONENTS Interpreter)
 if(Python3_Interpreter_FOUND AND NOT ASPEN_SANITIZE)
   aspen_script_test(actor_installed_test LABEL unit NEEDS aspen_actor_library
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/package_test.py installed

@@ -1,4 +1,3 @@
-find_package(Python3 COMPONENTS Interpreter)
 if(Python3_Interpreter_FOUND)
   foreach(helm helm3 helm4)
     aspen_script_test(chart_${helm}_test LABEL interop

@@ -21,7 +21,6 @@ if(TARGET aspen-node)
     COMMAND $<TARGET_FILE:aspen-chaos> --node $<TARGET_FILE:aspen-node> --seed 1
             --cycles 1 --actors)
 
-  find_package(Python3 COMPONENTS Interpreter)
   if(Python3_Interpreter_FOUND)
     aspen_script_test(quickstart_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl
       COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/quickstart_test.py)

@@ -4,7 +4,6 @@ aspen_program(etcd-diff
   DEPS aspen_base aspen_proto CLI11::CLI11 fmt::fmt)
 target_compile_options(etcd-diff PRIVATE -Og)  # it waits for the servers most of its time
 
-find_package(Python3 COMPONENTS Interpreter)
 if(Python3_Interpreter_FOUND)
   set(etcdctl_test ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/etcdctl_test.py)
   aspen_script_test(aspenctl_test LABEL interop TIMEOUT 600 NEEDS aspen-node aspenctl

@@ -1,5 +1,4 @@
 aspen_test(operator_test LABEL unit DEPS aspen_operator_options)
-find_package(Python3 COMPONENTS Interpreter)
 if(Python3_Interpreter_FOUND)
   aspen_script_test(operator_program_test LABEL interop NEEDS aspen-operator
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/program_test.py)

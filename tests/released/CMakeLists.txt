@@ -1,4 +1,3 @@
-find_package(Python3 COMPONENTS Interpreter)
 if(Python3_Interpreter_FOUND)
   foreach(part data roll)
     aspen_script_test(released_${part}_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl

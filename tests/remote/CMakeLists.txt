@@ -5,7 +5,6 @@ aspen_test(remote_world_test LABEL sim SOURCES world_test.cc DEPS aspen_remote)
 aspen_test(remote_many_nodes_test LABEL sim SOURCES many_nodes_test.cc DEPS aspen_remote)
 aspen_test(remote_tcp_test LABEL contract SOURCES tcp_test.cc
            DEPS aspen_tcp_node aspen_test_support)
-find_package(Python3 COMPONENTS Interpreter)
 if(Python3_Interpreter_FOUND)
   aspen_script_test(remote_example_test LABEL contract NEEDS two-nodes child-node partition
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/example_test.py)

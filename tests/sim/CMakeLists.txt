@@ -32,8 +32,6 @@ foreach(core aspen_raft aspen_raft_mutants)
               ${CMAKE_SOURCE_DIR}/node/wire/event_codec.cc)
   target_link_libraries(${core}_and_clients PUBLIC ${core} aspen_kv)
   target_compile_options(${core}_and_clients PRIVATE ${ASPEN_WARNINGS})
-  # Compiled as in their modules, so that a compiler cache has them.
-  set_target_properties(${core}_and_clients PROPERTIES UNITY_BUILD OFF)
 endforeach()
 
 aspen_program(aspen-sim SOURCES main.cc

@@ -1,4 +1,3 @@
-find_package(Python3 COMPONENTS Interpreter)
 if(Python3_Interpreter_FOUND)
   aspen_script_test(operator_fake_test LABEL unit
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/fake_test.py)

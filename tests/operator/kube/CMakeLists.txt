@@ -3,7 +3,6 @@ if(TARGET aspen_client)
   target_compile_options(aspen-writers PRIVATE -Og)  # it waits for the nodes most of its time
 endif()
 
-find_package(Python3 COMPONENTS Interpreter)
 if(Python3_Interpreter_FOUND)
   aspen_script_test(kube_life_test LABEL kube TIMEOUT 900
     NEEDS aspen-node aspenctl aspen-operator aspen-writers

@@ -1,8 +1,3 @@
-set(replica_mutants state/applier.cc state/applier_install.cc log/boot_state.cc log/log_opener.cc
-    driver/raft_actor.cc driver/raft_actor_snapshots.cc
-    requests/proposals.cc requests/reads.cc state/lease_clock.cc watches/watches.cc
-    snapshots/snapshot_exporter.cc snapshots/snapshot_importer.cc)
-
 # The product as it is, over simulated ports.
 add_library(aspen_sim_node STATIC border.cc coverage.cc faults.cc history.cc holders.cc host.cc
             laggard.cc minimise.cc operator.cc plan.cc runner.cc trace.cc transfers.cc watchers.cc
@@ -18,9 +13,10 @@ target_compile_options(aspen_sim_node PRIVATE ${ASPEN_WARNINGS}
 aspen_program(aspen-sim-node SOURCES main.cc DEPS aspen_sim_node aspen_sim_command_line)
 # The objects with mistakes come before the libraries without: the core, and of other modules the
 # sources that have any.
-list(TRANSFORM replica_mutants PREPEND ${CMAKE_SOURCE_DIR}/node/replica/)
+get_target_property(replica_mutants aspen_replica ASPEN_MUTANTS)
+get_target_property(cluster_mutants aspen_cluster ASPEN_MUTANTS)
 aspen_program(aspen-sim-node-mutants
-              SOURCES main.cc ${replica_mutants} ${CMAKE_SOURCE_DIR}/node/cluster/handshake.cc
+              SOURCES main.cc ${replica_mutants} ${cluster_mutants}
                       $<TARGET_OBJECTS:aspen_raft_mutants>
               DEPS aspen_sim_node aspen_sim_command_line)
 target_compile_definitions(aspen-sim-node-mutants PRIVATE ASPEN_MUTANTS=1)

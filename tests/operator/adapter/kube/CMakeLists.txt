@@ -9,7 +9,6 @@ aspen_test(operator_kube_test LABEL contract
 
 aspen_program(real_api_server_test SOURCES real_api_server_test.cc
               DEPS aspen_operator_kube aspen_operator_control aspen_posix aspen_test_main)
-find_package(Python3 COMPONENTS Interpreter)
 if(Python3_Interpreter_FOUND)
   aspen_script_test(operator_api_server_test LABEL kube TIMEOUT 400
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/real_api_server_test.py
