@@ -120,6 +120,15 @@ class StateView {
   // Keys in [lower, upper); an empty upper means no bound.
   [[nodiscard]] virtual std::unique_ptr<StateIterator> iterator(std::string_view lower,
                                                                 std::string_view upper) const = 0;
+
+  // Reads the first file whose name sorts after `name` from the disk and verifies its checksums.
+  // Returns that file's name; empty if none is left. Possible errors: io_error, corrupt.
+  [[nodiscard]] virtual Result<std::string> verify_file_after(std::string_view /*name*/) const {
+    return std::string();
+  }
+  // The first damage that was found in this store or checkpoint, for people, with the file if it is
+  // known. Every read that fails with `corrupt` sets it; only install() clears it.
+  [[nodiscard]] virtual std::optional<std::string> damage() const { return std::nullopt; }
 };
 
 struct StateSizes {
@@ -141,13 +150,20 @@ class StateStore : public StateView {
   [[nodiscard]] virtual Result<void> flush() = 0;
   [[nodiscard]] virtual StateSizes sizes() const = 0;
 
+  // Sets damage() for what only a reader can see, such as rows that contradict each other. Any
+  // thread.
+  virtual void mark_damaged(std::string_view what) const = 0;
+  // Frees the space of a damaged state; every read fails until install(). Called by the writer.
+  // Precondition: damage() is set.
+  virtual void discard() = 0;
+
   // ---- snapshots: a directory with a copy of the state, whose files travel as they are
   // Makes one with everything that was written before the call, durable when it returns. It costs
   // a flush and links, not a copy. Any thread. Precondition: `directory` does not exist, its parent
   // does and lies on the store's file system. Possible errors: no_space, io_error.
   [[nodiscard]] virtual Result<void> checkpoint(const std::string& directory) = 0;
   // Reads such a directory, made here or elsewhere, and changes nothing in it. Any thread. Possible
-  // errors: corrupt (no sound copy).
+  // errors: corrupt (no sound copy), io_error.
   [[nodiscard]] virtual Result<std::unique_ptr<StateView>> view_checkpoint(
       const std::string& directory) const = 0;
   // Takes over such a directory, made here or elsewhere, in place of all that is stored: durable

@@ -11,6 +11,7 @@ namespace aspen::contract {
 namespace {
 
 using Rows = MemoryStateStore::Rows;
+using SharedRot = std::shared_ptr<MemoryStateStore::Rot>;
 
 constexpr const char* rows_file = "/rows";
 constexpr std::string_view end_of_rows = "the end";
@@ -41,8 +42,12 @@ std::string file_name(const std::string& directory, std::size_t number) {
 
 class MemoryIterator final : public StateIterator {
  public:
-  MemoryIterator(std::shared_ptr<const Rows> rows, std::string lower, std::string upper)
-      : rows_(std::move(rows)), lower_(std::move(lower)), upper_(std::move(upper)) {
+  MemoryIterator(std::shared_ptr<const Rows> rows, SharedRot rot, std::string lower,
+                 std::string upper)
+      : rows_(std::move(rows)),
+        rot_(std::move(rot)),
+        lower_(std::move(lower)),
+        upper_(std::move(upper)) {
     at_ = rows_->end();
   }
 
@@ -72,11 +77,13 @@ class MemoryIterator final : public StateIterator {
     ASPEN_ASSERT(valid_);
     return at_->second;
   }
-  Result<void> status() const override { return {}; }
+  Result<void> status() const override { return status_; }
 
  private:
   void settle() {
     valid_ = at_ != rows_->end() && at_->first >= lower_ && (upper_.empty() || at_->first < upper_);
+    if (valid_ && status_) status_ = rot_->read(at_->first);
+    valid_ = valid_ && status_.has_value();
   }
   void step_back() {
     valid_ = at_ != rows_->begin();
@@ -86,6 +93,8 @@ class MemoryIterator final : public StateIterator {
   }
 
   std::shared_ptr<const Rows> rows_;
+  SharedRot rot_;
+  Result<void> status_;
   std::string lower_;
   std::string upper_;
   Rows::const_iterator at_;
@@ -117,21 +126,40 @@ std::optional<std::string> find(const Rows& rows, std::string_view key) {
 
 class MemorySnapshot final : public StateView {
  public:
-  explicit MemorySnapshot(std::shared_ptr<const Rows> rows) : rows_(std::move(rows)) {}
+  MemorySnapshot(std::shared_ptr<const Rows> rows, SharedRot rot)
+      : rows_(std::move(rows)), rot_(std::move(rot)) {}
 
   Result<std::optional<std::string>> get(std::string_view key) const override {
-    return find(*rows_, key);
+    return rot_->read(key).map([&] { return find(*rows_, key); });
+  }
+  Result<std::string> verify_file_after(std::string_view /*name*/) const override {
+    return rot_->read(rot_->prefix.value_or("")).map([] { return std::string(); });
   }
   std::unique_ptr<StateIterator> iterator(std::string_view lower,
                                           std::string_view upper) const override {
-    return std::make_unique<MemoryIterator>(rows_, std::string(lower), std::string(upper));
+    return std::make_unique<MemoryIterator>(rows_, rot_, std::string(lower), std::string(upper));
   }
 
  private:
   std::shared_ptr<const Rows> rows_;
+  SharedRot rot_;
 };
 
 }  // namespace
+
+Result<void> MemoryStateStore::Rot::read(std::string_view key) {
+  if (!prefix || !key.starts_with(*prefix)) return {};
+  if (!found) found = "the file of the rows '" + *prefix + "'";
+  return fail(Code::corrupt, "state store: damaged data");
+}
+
+Result<std::string> MemoryStateStore::verify_file_after(std::string_view name) const {
+  return snapshot()->verify_file_after(name);
+}
+
+void MemoryStateStore::mark_damaged(std::string_view what) const {
+  if (!rot_->found) rot_->found = what;
+}
 
 MemoryStateStore::MemoryStateStore() : rows_(std::make_shared<Rows>()) {}
 
@@ -140,13 +168,13 @@ MemoryStateStore::MemoryStateStore(FileSystem& files)
 
 Result<std::optional<std::string>> MemoryStateStore::get(std::string_view key) const {
   if (read_error_) return tl::unexpected(*read_error_);
-  return find(*rows_, key);
+  return rot_->read(key).map([&] { return find(*rows_, key); });
 }
 
 std::unique_ptr<StateIterator> MemoryStateStore::iterator(std::string_view lower,
                                                           std::string_view upper) const {
   if (read_error_) return std::make_unique<BrokenIterator>(*read_error_);
-  return std::make_unique<MemoryIterator>(rows_, std::string(lower), std::string(upper));
+  return std::make_unique<MemoryIterator>(rows_, rot_, std::string(lower), std::string(upper));
 }
 
 Result<void> MemoryStateStore::write(const StateBatch& batch) {
@@ -179,7 +207,7 @@ Rows& MemoryStateStore::own_rows() {
 }
 
 std::unique_ptr<StateView> MemoryStateStore::snapshot() const {
-  return std::make_unique<MemorySnapshot>(rows_);
+  return std::make_unique<MemorySnapshot>(rows_, rot_);
 }
 
 Result<std::optional<std::string>> MemoryStateStore::get_durable(std::string_view key) const {
@@ -208,7 +236,7 @@ Result<void> MemoryStateStore::checkpoint(const std::string& directory) {
   if (files_ == nullptr) return fail(Code::unsupported, "this store has no file system");
   Writer out;
   for (const auto& [key, value] : *rows_) out.bytes(key).bytes(value);
-  const std::string text = out.take() + std::string(end_of_rows);
+  const std::string text = out.take() + std::string(rotten() ? "rotten" : end_of_rows);
   if (auto made = files_->create_directory(directory); !made) return made;
   const std::size_t size =
       std::clamp<std::uint64_t>(file_bytes_, text.size() / checkpoint_files_max + 1, text.size());
@@ -264,8 +292,8 @@ Result<std::unique_ptr<StateView>> MemoryStateStore::view_checkpoint(
     const std::string& directory) const {
   auto rows = read_rows(directory);
   if (!rows) return tl::unexpected(rows.error());
-  return std::unique_ptr<StateView>(
-      std::make_unique<MemorySnapshot>(std::make_shared<const Rows>(std::move(*rows))));
+  return std::unique_ptr<StateView>(std::make_unique<MemorySnapshot>(
+      std::make_shared<const Rows>(std::move(*rows)), std::make_shared<Rot>()));
 }
 
 Result<void> MemoryStateStore::install(const std::string& directory) {
@@ -279,6 +307,7 @@ Result<void> MemoryStateStore::install(const std::string& directory) {
   }
   if (auto removed = files_->remove_directory(directory); !removed) return removed;
   rows_ = std::make_shared<Rows>(std::move(*rows));
+  rot_ = std::make_shared<Rot>();
   unflushed_.clear();
   if (installed_told_) installed_told_();
   return {};
@@ -291,6 +320,7 @@ void MemoryStateStore::flush_some(std::size_t batches) {
 
 void MemoryStateStore::crash(std::size_t batches) {
   flush_some(batches);
+  rot_->found.reset();
   Rows& rows = own_rows();
   for (; !unflushed_.empty(); unflushed_.pop_back()) {
     Undo& undo = unflushed_.back();

@@ -26,6 +26,13 @@ inline constexpr std::size_t checkpoint_files_max = 40;
 class MemoryStateStore final : public StateStore {
  public:
   using Rows = std::map<std::string, std::string, std::less<>>;
+  // Shared with views.
+  struct Rot {
+    std::optional<std::string> prefix;
+    std::optional<std::string> found;
+
+    [[nodiscard]] Result<void> read(std::string_view key);
+  };
 
   MemoryStateStore();
   // Checkpoints are directories there, with one file unless split_checkpoints() was called. It
@@ -35,6 +42,10 @@ class MemoryStateStore final : public StateStore {
   Result<std::optional<std::string>> get(std::string_view key) const override;
   std::unique_ptr<StateIterator> iterator(std::string_view lower,
                                           std::string_view upper) const override;
+  Result<std::string> verify_file_after(std::string_view name) const override;
+  std::optional<std::string> damage() const override { return rot_->found; }
+  void mark_damaged(std::string_view what) const override;
+  void discard() override { rot(""); }
   Result<void> write(const StateBatch& batch) override;
   std::unique_ptr<StateView> snapshot() const override;
   Result<std::optional<std::string>> get_durable(std::string_view key) const override;
@@ -63,6 +74,10 @@ class MemoryStateStore final : public StateStore {
   void set_write_error(std::optional<Error> error) { write_error_ = error; }
   // Every read fails with it until it is reset.
   void set_read_error(std::optional<Error> error) { read_error_ = error; }
+  // The rows whose keys begin with `prefix` are damaged until the next install(), as by a flipped
+  // bit under a checksum: reads that meet one fail, and a checkpoint is no sound copy.
+  void rot(std::string prefix) { rot_->prefix = std::move(prefix); }
+  [[nodiscard]] bool rotten() const noexcept { return rot_->prefix.has_value(); }
   [[nodiscard]] const Rows& rows() const noexcept { return *rows_; }
   [[nodiscard]] std::uint64_t writes() const noexcept { return writes_; }
 
@@ -81,6 +96,7 @@ class MemoryStateStore final : public StateStore {
 
   // Shared with snapshots; copied before a write while one is alive.
   std::shared_ptr<Rows> rows_;
+  std::shared_ptr<Rot> rot_ = std::make_shared<Rot>();
   std::deque<Undo> unflushed_;  // what makes the durable rows of them
   std::optional<Error> write_error_;
   std::optional<Error> read_error_;

@@ -1,8 +1,10 @@
 #include "node/adapter/rocksdb/format_file.h"
 
+#include <cerrno>
 #include <charconv>
 #include <memory>
 #include <string_view>
+#include <system_error>
 
 #include <rocksdb/env.h>
 #include <rocksdb/status.h>
@@ -28,16 +30,6 @@ Result<std::uint64_t> parse(std::string_view text) {
   return number;
 }
 
-::rocksdb::Status write_format(::rocksdb::Env& env, const std::string& directory) {
-  const std::string path = directory + "/FORMAT";
-  const std::string text = std::string(prefix) + std::to_string(state_format) + "\n";
-  constexpr bool synced = true;
-  auto status = ::rocksdb::WriteStringToFile(&env, text, path + ".new", synced);
-  if (status.ok()) status = env.RenameFile(path + ".new", path);
-  if (status.ok()) status = sync_directory(env, directory);
-  return status;
-}
-
 // A write that is held back until tables are merged ends when they cannot be; it gets the reason as
 // a text only.
 bool waits_for_space(const ::rocksdb::Status& status) noexcept {
@@ -55,11 +47,32 @@ bool waits_for_space(const ::rocksdb::Status& status) noexcept {
   return status;
 }
 
+Result<void> write_format(::rocksdb::Env& env, const std::string& directory) {
+  const std::string path = directory + "/FORMAT";
+  const std::string text = std::string(prefix) + std::to_string(state_format) + "\n";
+  constexpr bool synced = true;
+  auto status = ::rocksdb::WriteStringToFile(&env, text, path + ".new", synced);
+  if (status.ok()) status = env.RenameFile(path + ".new", path);
+  if (status.ok()) status = sync_directory(env, directory);
+  if (!status.ok()) return tl::unexpected(error_of(status));
+  return {};
+}
+
+bool is_damage(const ::rocksdb::Status& status) {
+  // The footer of a table has no checksum: a flipped bit there names an unknown version or type.
+  if (status.IsCorruption() || status.IsNotSupported() || status.IsNotFound()) return true;
+  // The library keeps the system's words and drops the number.
+  const auto says = [&status](int number) {
+    return status.ToString().find(std::generic_category().message(number)) != std::string::npos;
+  };
+  return status.IsPathNotFound() || (status.IsIOError() && (says(EIO) || says(EBADMSG)));
+}
+
 Error error_of(const ::rocksdb::Status& status) noexcept {
   ASPEN_ASSERT(!status.ok());
   if (status.IsNoSpace() || waits_for_space(status))
     return {Code::no_space, "state store: the disk is full"};
-  if (status.IsCorruption()) return {Code::corrupt, "state store: damaged data"};
+  if (status.IsCorruption()) return error_damaged;
   return {Code::io_error, "state store: I/O failed"};
 }
 
@@ -73,10 +86,7 @@ Result<void> prepare_directory(::rocksdb::Env& env, const std::string& directory
     if (env.FileExists(directory + "/db").ok() || env.FileExists(directory + "/LIVE").ok()) {
       return fail(Code::corrupt, "state directory: a database without a FORMAT file");
     }
-    if (const auto written = write_format(env, directory); !written.ok()) {
-      return tl::unexpected(error_of(written));
-    }
-    return {};
+    return write_format(env, directory);
   }
   if (!read.ok()) return tl::unexpected(error_of(read));
   const auto format = parse(text);

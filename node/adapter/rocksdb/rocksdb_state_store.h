@@ -7,9 +7,9 @@
 // seconds, and then writes succeed as if nothing had happened; reads go on. Every other failure in
 // the background is found by the next write() as io_error or corrupt.
 //
-// Owner: one writer; everything but write(), flush() and install() may be called from any thread.
-// Snapshots and iterators keep the database open; one that another has replaced is removed when the
-// last of them is gone.
+// Owner: one writer; everything but write(), flush(), install() and discard() may be called from
+// any thread. Snapshots and iterators keep the database open; one that another has replaced is
+// removed when the last of them is gone.
 #pragma once
 
 #include <cstdint>
@@ -37,6 +37,11 @@ struct RocksdbOptions {
     abandon,  // as a crash: what is not on the disk yet is lost
   };
   OnClose on_close = OnClose::flush;
+  enum class IfDamaged : std::uint8_t {
+    refuse,         // open() fails
+    await_install,  // open() succeeds, damage() says what is wrong, and every read fails
+  };
+  IfDamaged if_damaged = IfDamaged::refuse;
   // Compaction and flush together; 0: no limit. Leaves the disk to the log's fsync.
   std::uint64_t background_bytes_per_second = 128ULL * 1024 * 1024;
   // Above it erased rows give their space back at once, not in due time; 0: no quota.
@@ -45,6 +50,7 @@ struct RocksdbOptions {
   ::rocksdb::Env* env = nullptr;  // null: the real one; outlives the store
 };
 
+class Database;
 struct RocksdbSettings;
 
 class RocksdbStateStore final : public StateStore {
@@ -60,6 +66,10 @@ class RocksdbStateStore final : public StateStore {
       std::span<const std::string> keys, std::size_t bytes_max) const override;
   [[nodiscard]] std::unique_ptr<StateIterator> iterator(std::string_view lower,
                                                         std::string_view upper) const override;
+  [[nodiscard]] Result<std::string> verify_file_after(std::string_view name) const override;
+  [[nodiscard]] std::optional<std::string> damage() const override;
+  void mark_damaged(std::string_view what) const override;
+  void discard() override;
   [[nodiscard]] Result<void> write(const StateBatch& batch) override;
   [[nodiscard]] std::unique_ptr<StateView> snapshot() const override;
   [[nodiscard]] Result<std::optional<std::string>> get_durable(std::string_view key) const override;
@@ -71,13 +81,14 @@ class RocksdbStateStore final : public StateStore {
   [[nodiscard]] Result<void> install(const std::string& directory) override;
 
  private:
-  struct Database;
-  class Iterator;
-  class Snapshot;
-
   RocksdbStateStore(std::string directory, std::unique_ptr<RocksdbSettings> settings);
 
-  [[nodiscard]] Result<std::shared_ptr<Database>> open_database(const std::string& path) const;
+  // `finding`: the library's message if it fails, which names the file.
+  [[nodiscard]] Result<void> open_live(std::string& finding);
+  [[nodiscard]] Result<std::shared_ptr<Database>> open_database(const std::string& path,
+                                                                std::string& finding) const;
+  void close_as_damaged(std::string what);
+  void switch_to(std::shared_ptr<Database> database);
   [[nodiscard]] std::shared_ptr<Database> live() const;
 
   const std::string directory_;

@@ -10,6 +10,7 @@
 #include <rocksdb/utilities/table_properties_collectors.h>
 #include <rocksdb/write_buffer_manager.h>
 
+#include "node/adapter/rocksdb/failed_loads.h"
 #include "node/adapter/rocksdb/quota_file_system.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
@@ -22,6 +23,7 @@ constexpr double index_share = 0.3;  // of the cache, kept for indexes and filte
 constexpr double bloom_bits = 10;
 constexpr double memtable_bloom_share = 0.02;
 constexpr std::size_t protection_bytes = 8;
+constexpr std::size_t checkpoint_cache_bytes = 16 * mib;
 
 // A run of deletions this dense makes a file worth compacting by itself: what physical deletion
 // leaves behind goes before it is in the way of scans.
@@ -55,17 +57,19 @@ void set_memory(RocksdbSettings& out, std::uint64_t memory_bytes) {
   ASPEN_ASSERT(2 * buffer < memory_bytes);
 }
 
-void set_tables(RocksdbSettings& out) {
+// `cache` null: every block is read from the file.
+void set_tables(::rocksdb::Options& options, const std::shared_ptr<::rocksdb::Cache>& cache) {
   ::rocksdb::BlockBasedTableOptions table;
-  table.block_cache = out.cache;
-  table.cache_index_and_filter_blocks = true;
+  table.block_cache = cache;
+  table.no_block_cache = cache == nullptr;
+  table.cache_index_and_filter_blocks = cache != nullptr;
   table.cache_index_and_filter_blocks_with_high_priority = true;
   table.pin_l0_filter_and_index_blocks_in_cache = true;
   table.filter_policy.reset(::rocksdb::NewBloomFilterPolicy(bloom_bits));
   table.whole_key_filtering = true;
   table.checksum = ::rocksdb::kXXH3;
   table.format_version = 5;
-  out.options.table_factory.reset(::rocksdb::NewBlockBasedTableFactory(table));
+  options.table_factory.reset(::rocksdb::NewBlockBasedTableFactory(table));
 }
 
 void set_compaction(::rocksdb::Options& o, std::uint64_t bytes_per_second) {
@@ -103,7 +107,8 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
   o.enable_pipelined_write = false;
   o.allow_concurrent_memtable_write = false;
 
-  // A flipped bit stops the node instead of spreading.
+  // A flipped bit fails the operation instead of spreading.
+  o.statistics = count_failed_loads();
   o.paranoid_checks = true;
   o.force_consistency_checks = true;
   o.memtable_protection_bytes_per_key = protection_bytes;
@@ -112,7 +117,7 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
 
   o.max_open_files = static_cast<int>(options.open_files_max);
   set_memory(out, options.memory_bytes);
-  set_tables(out);
+  set_tables(o, out.cache);
   set_compaction(o, options.background_bytes_per_second);
 
   // The library's own log and manifest stay small.
@@ -122,7 +127,18 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
   o.max_manifest_file_size = 16 * mib;
   o.stats_dump_period_sec = 0;
   o.stats_persist_period_sec = 0;
+
+  out.uncached.env = o.env;
+  set_tables(out.uncached, nullptr);
   return out;
+}
+
+::rocksdb::Options options_for_checkpoint(const RocksdbSettings& settings) {
+  ::rocksdb::Options options = settings.options;
+  options.create_if_missing = false;
+  constexpr int one_shard = 0;
+  set_tables(options, ::rocksdb::NewLRUCache(checkpoint_cache_bytes, one_shard));
+  return options;
 }
 
 }  // namespace aspen::adapter::rocksdb

@@ -16,6 +16,7 @@ namespace aspen::adapter::rocksdb {
 struct RocksdbSettings {
   std::shared_ptr<::rocksdb::Env> env;  // that of `options`: whoever uses those keeps it
   ::rocksdb::Options options;
+  ::rocksdb::Options uncached;  // to verify a table by what the disk has
   std::shared_ptr<::rocksdb::Cache> cache;
   std::shared_ptr<InsertHints> hints;  // those of `options`
   std::uint64_t quota_bytes = 0;       // see RocksdbOptions
@@ -23,5 +24,8 @@ struct RocksdbSettings {
 
 // Precondition: options.memory_bytes >= limits::state_store_memory_bytes_min.
 [[nodiscard]] RocksdbSettings make_settings(const RocksdbOptions& options);
+
+// With a small cache of its own: a checkpoint is read whole, which would empty the store's.
+[[nodiscard]] ::rocksdb::Options options_for_checkpoint(const RocksdbSettings& settings);
 
 }  // namespace aspen::adapter::rocksdb

@@ -1,4 +1,4 @@
 aspen_test(rocksdb_state_store_test LABEL contract
-           SOURCES rocksdb_state_store_test.cc install_crash_test.cc
+           SOURCES rocksdb_state_store_test.cc install_crash_test.cc damage_test.cc
                    ${CMAKE_SOURCE_DIR}/tests/contract/state_store_contract.cc
            DEPS aspen_rocksdb)
