@@ -145,7 +145,7 @@ Result<PutResponse> BatchBuilder::put(const PutRequest& request) {
   if (known->live && (request.prev_kv || request.ignore_value)) {
     auto pair = reading().get(request.key, responses_);
     if (!pair) return tl::unexpected(pair.error());
-    ASPEN_ASSERT(pair->has_value());
+    if (!*pair) return fail(Code::corrupt, "state store: the row of a live key is missing");
     old = std::move(*pair);
   }
   layout::Meta meta;
@@ -174,7 +174,7 @@ Result<BatchBuilder::Before> BatchBuilder::before(std::string_view key) const {
   const auto found = reading().find(key);
   if (!found) return tl::unexpected(found.error());
   if (!*found) return Before{};
-  ASPEN_ASSERT((*found)->meta.mod <= state_.revision);
+  if ((*found)->meta.mod > state_.revision) return tl::unexpected(errors::row_from_future);
   return Before{true, (*found)->meta};
 }
 

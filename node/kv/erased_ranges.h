@@ -5,6 +5,7 @@
 // single command can.
 #pragma once
 
+#include <cstddef>
 #include <string_view>
 #include <vector>
 
@@ -22,6 +23,11 @@ class ErasedRanges {
   // When the version under this row was taken, if no later one of its key came before; 0: it was
   // not. Precondition: `mod` is the row's.
   [[nodiscard]] Revision erased_at(std::string_view version_row, Revision mod) const noexcept;
+  [[nodiscard]] std::size_t size() const noexcept { return ranges_.size(); }
+  // 0 if there is none.
+  [[nodiscard]] Revision newest() const noexcept {
+    return ranges_.empty() ? 0 : ranges_.back().revision;
+  }
 
  private:
   struct Range {

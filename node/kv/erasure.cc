@@ -5,6 +5,7 @@
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/kv/cursor.h"
+#include "node/kv/errors.h"
 
 namespace aspen::kv {
 namespace {
@@ -74,7 +75,8 @@ Result<bool> Erasure::step(const StateView& view, StateBatch& batch) {
 Result<void> Erasure::erase(StateBatch& batch, std::string_view key, std::string_view row) {
   const auto meta = layout::decode_meta(row);
   if (!meta) return tl::unexpected(meta.error());
-  ASPEN_ASSERT(meta->mod < revision_);
+  if (meta->mod >= revision_) return tl::unexpected(errors::row_from_future);
+  if (key.empty()) return fail(Code::corrupt, "state store: malformed key row");
   layout::append(noted_, layout::ErasedKey{meta->mod, key});
   detach(batch, meta->lease, key);
   ++erased_;

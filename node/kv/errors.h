@@ -44,4 +44,14 @@ inline constexpr Error response_too_large{
 inline constexpr Error change_too_large{
     Code::overloaded, "etcdserver: change is too large, delete the range in smaller parts"};
 
+// Rows that contradict each other.
+inline constexpr Error row_from_future{Code::corrupt,
+                                       "state store: a row is newer than the state's revision"};
+inline constexpr Error supersedes_itself{Code::corrupt,
+                                         "state store: a change that supersedes itself"};
+inline constexpr Error deletes_miscounted{
+    Code::corrupt, "state store: the state row and the rows of large deletes disagree"};
+inline constexpr Error lease_outlasts{Code::corrupt,
+                                      "state store: a lease ends after its time to live"};
+
 }  // namespace aspen::kv::errors

@@ -215,6 +215,13 @@ Result<LeaseId> id_of_lease_row(std::string_view row) {
   return signed_of(read_be(row.substr(1)));
 }
 
+Result<LeaseId> id_of_attached_row(std::string_view row) {
+  if (row.size() <= attached_prefix_bytes || row[0] != 'a') {
+    return fail(Code::corrupt, "state store: malformed row of a key with a lease");
+  }
+  return signed_of(read_be(row.substr(1, 8)));
+}
+
 std::string_view key_of_attached_row(std::string_view row) {
   ASPEN_ASSERT(row.size() > attached_prefix_bytes);
   return row.substr(attached_prefix_bytes);

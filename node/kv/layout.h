@@ -69,6 +69,11 @@ inline constexpr std::uint64_t ms_per_second = 1000;
 struct Lease {
   std::int64_t ttl_s = 0;
   std::uint64_t ends_ms = 0;  // by the lease clock; 0: it has, and only its last keys are left
+  // No grant or renewal up to this time of the lease clock can have written it.
+  [[nodiscard]] bool outlasts_ttl(std::uint64_t clock_ms) const noexcept {
+    return ends_ms > clock_ms &&
+           ends_ms - clock_ms > static_cast<std::uint64_t>(ttl_s) * ms_per_second;
+  }
   friend bool operator==(const Lease&, const Lease&) noexcept = default;
 };
 
@@ -116,6 +121,7 @@ void append_inverted(std::string& row, Revision mod);
 [[nodiscard]] Result<ChangeId> id_of_change_row(std::string_view row);
 [[nodiscard]] Result<Revision> revision_of_erased_range_row(std::string_view row);
 [[nodiscard]] Result<LeaseId> id_of_lease_row(std::string_view row);
+[[nodiscard]] Result<LeaseId> id_of_attached_row(std::string_view row);
 // Precondition: a row of attached_rows().
 [[nodiscard]] std::string_view key_of_attached_row(std::string_view row);
 

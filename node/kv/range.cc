@@ -193,7 +193,7 @@ Result<void> Reading::select_latest(const RangeRequest& request, Selection& out)
     if (out.counts_only()) continue;
     const auto meta = cursor.meta();
     if (!meta) return tl::unexpected(meta.error());
-    ASPEN_ASSERT(meta->mod <= revisions_.current);
+    if (meta->mod > revisions_.current) return tl::unexpected(errors::row_from_future);
     const Pending* pending = cursor.pending();
     const Found found{*meta,
                       pending ? std::optional<std::size_t>(pending->operation) : std::nullopt};

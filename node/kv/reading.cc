@@ -75,7 +75,7 @@ Result<std::optional<Found>> Reading::find(std::string_view key) const {
   if (!*row) return std::nullopt;
   const auto meta = layout::decode_meta(**row);
   if (!meta) return tl::unexpected(meta.error());
-  ASPEN_ASSERT(meta->mod <= revisions_.current);
+  if (meta->mod > revisions_.current) return tl::unexpected(errors::row_from_future);
   return Found{*meta, std::nullopt};
 }
 
@@ -134,6 +134,7 @@ Result<std::vector<FoundKey>> Reading::keys(std::string_view key, std::string_vi
   for (; cursor.valid(); cursor.next()) {
     const auto meta = cursor.meta();
     if (!meta) return tl::unexpected(meta.error());
+    if (meta->mod > revisions_.current) return tl::unexpected(errors::row_from_future);
     ASPEN_ASSERT(cursor.key() >= key);
     const Pending* pending = cursor.pending();
     const Found found{*meta,
@@ -268,7 +269,7 @@ Result<bool> Reading::satisfies(const Compare& compare) const {
       const auto meta = cursor.meta();
       if (!meta) return tl::unexpected(meta.error());
       ASPEN_ASSERT(cursor.key() >= compare.key);
-      ASPEN_ASSERT(meta->mod <= revisions_.current);
+      if (meta->mod > revisions_.current) return tl::unexpected(errors::row_from_future);
       const Pending* pending = cursor.pending();
       const Found found{*meta,
                         pending ? std::optional<std::size_t>(pending->operation) : std::nullopt};

@@ -8,6 +8,7 @@
 #include "node/base/bytes.h"
 #include "node/base/limits.h"
 #include "node/kv/batch_builder.h"
+#include "node/kv/errors.h"
 #include "node/kv/layout.h"
 #include "node/kv/read_state.h"
 #include "node/kv/reading.h"
@@ -291,7 +292,7 @@ Result<void> Store::forget_erased_ranges(StateBatch& batch, State& next) const {
   const auto rows = store_->iterator(range.lower, range.upper);
   for (rows->seek(range.lower); rows->valid(); rows->next()) {
     batch.erase(rows->key());
-    ASPEN_ASSERT(next.large_deletes > 0);
+    if (next.large_deletes == 0) return tl::unexpected(errors::deletes_miscounted);
     --next.large_deletes;
   }
   return rows->status();
@@ -304,7 +305,7 @@ Result<std::size_t> Store::clean_erased_keys(StateBatch& batch, const layout::Ch
   // At the floor the row stays; then its versions went when the floor came there.
   const bool gone = id.revision <= state_.cleaned_revision;
   for (const layout::ErasedKey& erased : *keys) {
-    ASPEN_ASSERT(erased.previous < id.revision);
+    if (erased.previous >= id.revision) return tl::unexpected(errors::supersedes_itself);
     if (!gone) batch.erase(layout::version_row(erased.key, erased.previous));
   }
   if (id.revision < state_.compact_revision) batch.erase(rows.key());
@@ -317,9 +318,7 @@ Result<std::size_t> Store::clean_row(StateBatch& batch, const layout::ChangeId& 
   if (layout::holds_erased_keys(rows.value())) return clean_erased_keys(batch, id, rows);
   const auto change = layout::decode_change(rows.value());
   if (!change) return tl::unexpected(change.error());
-  if (change->previous >= id.revision) {
-    return fail(Code::corrupt, "state store: a change that supersedes itself");
-  }
+  if (change->previous >= id.revision) return tl::unexpected(errors::supersedes_itself);
   if (change->previous > 0) batch.erase(layout::version_row(change->key, change->previous));
   if (change->tombstone && !change->superseded) {
     batch.erase(layout::version_row(change->key, id.revision));
