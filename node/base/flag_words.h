@@ -17,4 +17,10 @@ using Words = std::vector<std::string>;
 // takes any word behind a flag for its value. Keys are without dashes.
 [[nodiscard]] std::optional<std::string> flag_without_value(const Words& words, const Words& keys);
 
+// CLI11 transforms for numeric options: each replaces a duration or size by a bare number in the
+// option's unit, and returns an error message or an empty string. A bare number keeps its value.
+[[nodiscard]] std::string convert_to_seconds(std::string& value);
+[[nodiscard]] std::string convert_to_milliseconds(std::string& value);
+[[nodiscard]] std::string convert_to_bytes(std::string& value);
+
 }  // namespace aspen

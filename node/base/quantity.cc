@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
 #include <optional>
 #include <string>
 
@@ -35,10 +36,14 @@ constexpr Unit size_units[] = {
     {" m mi mib ", kib* kib},
     {" g gi gib ", kib* kib* kib},
     {" t ti tib ", kib* kib* kib* kib},
+    {" p pi pib ", 0x1p50},
+    {" e ei eib ", 0x1p60},
 };
 
-bool blank(char c) {
-  return c == ' ' || c == '\t';
+constexpr std::string_view quantity_blanks = " \t\r\n";
+
+void skip_quantity_blanks(std::string_view& text) {
+  text.remove_prefix(std::min(text.find_first_not_of(quantity_blanks), text.size()));
 }
 
 struct Part {
@@ -46,23 +51,24 @@ struct Part {
   std::string_view unit;  // may be empty
 };
 
-// A decimal number that is not negative, and the letters behind it. `text` loses both.
+// Consumes a non-negative number (5, +5, .5, 5e3, 0x10) and its unit. Expects lower case.
 std::optional<Part> take_part(std::string_view& text) {
   Part part;
-  const char* const end = text.data() + text.size();
-  const bool digit = !text.empty() && text.front() >= '0' && text.front() <= '9';
+  skip_quantity_blanks(text);
+  if (text.starts_with('+')) text.remove_prefix(1);
+  const bool hex = text.starts_with("0x");
+  if (hex) text.remove_prefix(2);
+  // from_chars also accepts a minus sign, "inf" and "nan".
+  if (text.find_first_of("-in") == 0) return std::nullopt;
   const auto [stop, code] =
-      std::from_chars(text.data(), end, part.number, std::chars_format::fixed);
-  if (!digit || code != std::errc()) return std::nullopt;
+      std::from_chars(text.data(), text.data() + text.size(), part.number,
+                      hex ? std::chars_format::hex : std::chars_format::general);
+  if (code != std::errc()) return std::nullopt;
   text.remove_prefix(static_cast<std::size_t>(stop - text.data()));
-  const auto skip_blanks = [&text] {
-    while (!text.empty() && blank(text.front())) text.remove_prefix(1);
-  };
-  skip_blanks();
-  const std::size_t unit_bytes = std::min(text.find_first_of("0123456789.+- \t"), text.size());
-  part.unit = text.substr(0, unit_bytes);
-  text.remove_prefix(unit_bytes);
-  skip_blanks();
+  skip_quantity_blanks(text);
+  part.unit = text.substr(0, text.find_first_of("0123456789.+- \t\r\n"));
+  text.remove_prefix(part.unit.size());
+  skip_quantity_blanks(text);
   ASPEN_ASSERT(part.number >= 0);
   return part;
 }
@@ -84,9 +90,17 @@ std::string lower(std::string_view text) {
   return result;
 }
 
+Result<Duration> duration_of_nanoseconds(double nanoseconds) {
+  ASPEN_ASSERT(nanoseconds >= 0);
+  if (nanoseconds <= value_max) return Duration(std::llround(nanoseconds));
+  return fail(Code::invalid_argument, "expected a duration below 285 years");
+}
+
 }  // namespace
 
 Result<Duration> parse_duration(std::string_view text) {
+  const std::string lower_case = lower(text);
+  text = lower_case;
   double sum = 0;
   do {
     const std::optional<Part> part = take_part(text);
@@ -102,17 +116,29 @@ Result<Duration> parse_duration(std::string_view text) {
     }
     sum += part->number * *factor;
   } while (!text.empty());
-  if (sum >= value_max) return fail(Code::invalid_argument, "expected a duration below 290 years");
-  ASPEN_ASSERT(sum >= 0);
-  return Duration(static_cast<std::int64_t>(sum));
+  return duration_of_nanoseconds(sum);
+}
+
+Result<Duration> parse_duration_or_number(std::string_view text, Duration unit) {
+  const std::string lower_case = lower(text);
+  // Released versions of aspenctl read these units without a number as one unit.
+  for (const char* const alone : {"ms", "s", "m", "h"}) {
+    if (lower_case == alone) return parse_duration("1" + lower_case);
+  }
+  std::string_view rest = lower_case;
+  const std::optional<Part> part = take_part(rest);
+  if (!part || !part->unit.empty() || !rest.empty()) return parse_duration(text);
+  return duration_of_nanoseconds(part->number * static_cast<double>(unit.count()));
 }
 
 Result<std::uint64_t> parse_size(std::string_view text) {
+  const std::string lower_case = lower(text);
+  text = lower_case;
   const std::optional<Part> part = take_part(text);
   if (!part || !text.empty()) {
     return fail(Code::invalid_argument, "expected a size, such as 64MiB");
   }
-  const std::string unit = lower(part->unit);
+  const std::string_view unit = part->unit;
   if (unit == "kb" || unit == "mb" || unit == "gb" || unit == "tb") {
     return fail(Code::invalid_argument,
                 "KB, MB and GB mean powers of 1000 to some and of 1024 to others: expected a size "

@@ -1,8 +1,8 @@
 #include "node/cli/grammar.h"
 
 #include <chrono>
-#include <map>
 
+#include "node/base/flag_words.h"
 #include "node/cli/control_socket.h"
 
 namespace aspen::cli {
@@ -200,7 +200,8 @@ void add_actor_commands(CLI::App& app, Parsed& parsed) {
   top->add_option("--limit", parsed.top.limit, "how many to show")
       ->check(CLI::Range(1, 100'000))
       ->capture_default_str();
-  top->add_option("--interval", parsed.top.seconds, "for how long to look, in seconds")
+  top->add_option("--interval", parsed.top.seconds, "for how long to look, in seconds or as 500ms")
+      ->transform(as_seconds())
       ->check(CLI::Range(0.01, 10.0))
       ->capture_default_str();
   top->callback([&parsed] {
@@ -292,9 +293,8 @@ Duration duration_of(double seconds) {
   return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
 }
 
-CLI::AsNumberWithUnit as_seconds() {
-  const std::map<std::string, double> units{{"ms", 0.001}, {"s", 1}, {"m", 60}, {"h", 3600}};
-  return CLI::AsNumberWithUnit(units);
+CLI::Validator as_seconds() {
+  return {convert_to_seconds, "DURATION"};
 }
 
 Command with_client(const Parsed& parsed,

@@ -92,7 +92,7 @@ struct Parsed {
 
 [[nodiscard]] Duration duration_of(double seconds);
 // Of an option: seconds, or with a unit, as the node's flags take them.
-[[nodiscard]] CLI::AsNumberWithUnit as_seconds();
+[[nodiscard]] CLI::Validator as_seconds();
 
 // Runs `verb` with a connected client.
 [[nodiscard]] Command with_client(const Parsed& parsed,

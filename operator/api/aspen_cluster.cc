@@ -3,12 +3,13 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
-#include <cstdio>
 
 #include "node/base/assert.h"
 #include "node/base/ids.h"
 #include "node/base/limits.h"
 #include "node/base/quantity.h"
+#include "node/base/timestamp.h"
+#include "operator/api/node_settings.h"
 
 namespace aspen::api {
 
@@ -63,10 +64,10 @@ std::optional<Complaint> check_settings(const Json& settings) {
     if (!value.is_string()) continue;
     const auto& text = value.get_ref<const std::string&>();
     const bool plain = std::ranges::all_of(
-        text, [](char c) { return c > ' ' && c < '\x7f' && c != '"' && c != '\\'; });
+        text, [](char c) { return c >= ' ' && c < '\x7f' && c != '"' && c != '\\'; });
     if (!plain || text.size() > setting_bytes_max) {
       return "spec.settings." + key + ": expected at most " + std::to_string(setting_bytes_max) +
-             " characters without spaces, quotes and backslashes";
+             " ASCII characters without quotes and backslashes";
     }
   }
   return std::nullopt;
@@ -233,6 +234,7 @@ std::optional<Complaint> read_spec(const Json& spec, Spec& out) {
   out.resources = child_of(spec, "resources");
   if (auto wrong = check_settings(child_of(spec, "settings"))) return wrong;
   out.settings = read_settings(child_of(spec, "settings"));
+  if (auto wrong = normalize_settings(out.settings)) return wrong;
   out.placement = read_placement(child_of(spec, "placement"));
   out.paused = flag_of(spec, "paused");
   out.hibernated = flag_of(spec, "hibernated");
@@ -360,36 +362,6 @@ Json encode(const MemberStatus& member) {
   return object;
 }
 
-// Days since 1970-01-01 of a civil date (proleptic Gregorian), and back.
-std::int64_t days_of(std::int64_t year, unsigned month, unsigned day) {
-  ASPEN_ASSERT(month >= 1 && month <= 12);
-  year -= month <= 2 ? 1 : 0;
-  const std::int64_t era = (year >= 0 ? year : year - 399) / 400;
-  const auto year_of_era = static_cast<unsigned>(year - era * 400);
-  const unsigned day_of_year = (153 * (month > 2 ? month - 3 : month + 9) + 2) / 5 + day - 1;
-  const unsigned day_of_era = year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year;
-  return era * 146'097 + static_cast<std::int64_t>(day_of_era) - 719'468;
-}
-
-// Nothing, or a point and up to nine digits.
-bool is_fraction(std::string_view text) {
-  if (text.empty()) return true;
-  const std::string_view digits = text.substr(1);
-  return text.front() == '.' && !digits.empty() && digits.size() <= 9 &&
-         std::ranges::all_of(digits, [](char c) { return c >= '0' && c <= '9'; });
-}
-
-// Exactly `width` digits at `at`.
-std::optional<unsigned> digits(std::string_view text, std::size_t at, std::size_t width) {
-  ASPEN_ASSERT(width > 0 && width <= 9);
-  unsigned value = 0;
-  if (at + width > text.size()) return std::nullopt;
-  const char* const begin = text.data() + at;
-  const auto [end, error] = std::from_chars(begin, begin + width, value);
-  if (error != std::errc() || end != begin + width) return std::nullopt;
-  return value;
-}
-
 }  // namespace
 
 const Condition* Status::condition(std::string_view type) const noexcept {
@@ -474,48 +446,11 @@ int voters_of(int replicas) noexcept {
 }
 
 std::string to_timestamp(std::int64_t seconds) {
-  const std::int64_t day_seconds = ((seconds % 86'400) + 86'400) % 86'400;
-  ASPEN_ASSERT(day_seconds >= 0 && day_seconds < 86'400);
-  const std::int64_t days = (seconds - day_seconds) / 86'400 + 719'468;
-  const std::int64_t era = (days >= 0 ? days : days - 146'096) / 146'097;
-  const auto day_of_era = static_cast<unsigned>(days - era * 146'097);
-  const unsigned year_of_era =
-      (day_of_era - day_of_era / 1460 + day_of_era / 36'524 - day_of_era / 146'096) / 365;
-  const unsigned day_of_year =
-      day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-  const unsigned shifted = (5 * day_of_year + 2) / 153;
-  const unsigned day = day_of_year - (153 * shifted + 2) / 5 + 1;
-  const unsigned month = shifted < 10 ? shifted + 3 : shifted - 9;
-  const std::int64_t year =
-      static_cast<std::int64_t>(year_of_era) + era * 400 + (month <= 2 ? 1 : 0);
-  ASPEN_ASSERT(month >= 1 && month <= 12 && day >= 1 && day <= 31);
-  char text[64];
-  std::snprintf(text, sizeof text, "%04d-%02u-%02uT%02d:%02d:%02dZ", static_cast<int>(year), month,
-                day, static_cast<int>(day_seconds / 3600), static_cast<int>(day_seconds / 60 % 60),
-                static_cast<int>(day_seconds % 60));
-  return text;
+  return time_text(seconds);
 }
 
 std::optional<std::int64_t> from_timestamp(std::string_view text) {
-  // Fractions of a second, as in MicroTime, are dropped.
-  if (text.size() < 20 || text.back() != 'Z') return std::nullopt;
-  const auto year = digits(text, 0, 4);
-  const auto month = digits(text, 5, 2);
-  const auto day = digits(text, 8, 2);
-  const auto hour = digits(text, 11, 2);
-  const auto minute = digits(text, 14, 2);
-  const auto second = digits(text, 17, 2);
-  if (!year || !month || !day || !hour || !minute || !second) return std::nullopt;
-  const bool separated = text[4] == '-' && text[7] == '-' && text[10] == 'T' && text[13] == ':' &&
-                         text[16] == ':' && is_fraction(text.substr(19, text.size() - 20));
-  if (!separated) return std::nullopt;
-  const std::chrono::year_month_day date{std::chrono::year(static_cast<int>(*year)),
-                                         std::chrono::month(*month), std::chrono::day(*day)};
-  if (!date.ok()) return std::nullopt;
-  if (*hour > 23 || *minute > 59 || *second > 60) return std::nullopt;
-  // A leap second stays in its day, so that what is read can be written again.
-  const std::int64_t of_day = std::int64_t{*hour} * 3600 + *minute * 60 + std::min(*second, 59U);
-  return days_of(*year, *month, *day) * 86'400 + of_day;
+  return parse_time(text);
 }
 
 std::uint64_t parse_id(std::string_view hex) noexcept {

@@ -114,6 +114,9 @@ tl::expected<RestoreWish, std::string> decode_restore_wish(const Json& wish) {
     return tl::unexpected(
         std::string("spec.bootstrap.backup.until: expected a time such as 2031-04-01T12:30:00Z"));
   }
+  // The restore may run an older aspenctl, which accepts fewer spellings.
+  if (const auto until = from_timestamp(out.until)) out.until = to_timestamp(*until);
+  ASPEN_ASSERT(out.until.empty() || out.until.ends_with('Z'));
   return out;
 }
 

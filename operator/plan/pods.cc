@@ -6,6 +6,7 @@
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
+#include "node/base/quantity.h"
 #include "operator/api/quantity.h"
 
 namespace aspen::plan {
@@ -31,9 +32,9 @@ void log_files(std::string& text, const api::Spec& spec) {
   const std::uint64_t volume = api::parse_quantity(size).value_or(UINT64_MAX) / mib;
   std::uint64_t file = 64;
   while (file > 16 && file * 32 > volume) file /= 2;
-  const std::string& asked = spec.settings.segment_bytes;  // 32MiB, as Kubernetes' 32Mi
+  const std::string& asked = spec.settings.segment_bytes;
   if (!asked.empty()) {
-    const auto bytes = api::parse_quantity(std::string_view(asked).substr(0, asked.size() - 1));
+    const auto bytes = parse_size(asked);
     file = std::max<std::uint64_t>((bytes.value_or(64 * mib) + mib - 1) / mib, 1);
   }
   ASPEN_ASSERT(file > 0);

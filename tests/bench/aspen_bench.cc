@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "node/base/flag_words.h"
 #include "node/client/client.h"
 #include "node/version.h"
 #include "tests/bench/aspen_bench_compare.h"
@@ -48,15 +49,23 @@ double milliseconds(Duration duration) {
   return std::chrono::duration<double, std::milli>(duration).count();
 }
 
+CLI::Validator as_seconds() {
+  return {aspen::convert_to_seconds, "DURATION"};
+}
+
 void add_load_flags(CLI::App& app, Arguments& arguments) {
   bench::Load& load = arguments.load;
   app.add_option("--seconds", arguments.seconds, "how long to count")
+      ->transform(as_seconds())
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
   app.add_option("--warmup", arguments.warmup_seconds, "seconds before that")
+      ->transform(as_seconds())
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
-  app.add_option("--value-bytes", load.value_bytes, "size of a value")->capture_default_str();
+  app.add_option("--value-bytes", load.value_bytes, "size of a value")
+      ->transform(CLI::Validator(aspen::convert_to_bytes, "SIZE"))
+      ->capture_default_str();
   app.add_option("--keys", load.keys, "number of keys")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
@@ -80,9 +89,11 @@ void add_lease_flags(CLI::App& app, Arguments& arguments) {
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
   app.add_option("--ttl", arguments.ttl_seconds, "their time, in seconds")
+      ->transform(as_seconds())
       ->check(CLI::Range(1.0, 1e6))
       ->capture_default_str();
   app.add_option("--renewed", arguments.renewed_seconds, "seconds that they are renewed for")
+      ->transform(as_seconds())
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
   app.add_flag("--together", arguments.leases.together, "let all end in one second");
@@ -104,6 +115,7 @@ void add_watch_flags(CLI::App& app, Arguments& arguments) {
   app.add_option("--stalled", load.stalled, "streams that watch all keys and are not read")
       ->capture_default_str();
   app.add_option("--seconds", arguments.seconds, "how long to write")
+      ->transform(as_seconds())
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
 }

@@ -187,6 +187,7 @@ class Rendering(unittest.TestCase):
         self.assertIn("--watch-namespaces=a,b", arguments("--set", "watchNamespaces={a,b}"))
         self.assertIn("--log-level=debug", arguments("--set", "log.level=debug"))
         self.assertIn("--ca-grace=7d", arguments("--set", "ca.grace=7d"))
+        self.assertIn("--ca-grace=1h 30min", arguments("--set", "ca.grace=1h 30min"))
         self.assertIn(f"--node-image=aspen/node:{VERSION}", arguments())
         self.assertIn(f"--node-image=registry.example/node:{VERSION}", arguments(
             "--set", "nodeImage.repository=registry.example/node"))

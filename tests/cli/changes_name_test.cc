@@ -38,17 +38,9 @@ TEST(ChangesName, IsNobodyElses) {
   }
 }
 
-TEST(WrittenTime, IsReadAsPeopleWriteIt) {
-  EXPECT_EQ(time_text(noon), "2031-04-01T12:30:00Z");
-  for (const char* const text : {"2031-04-01T12:30:00Z", "2031-04-01T12:30Z",
-                                 "2031-04-01T14:30:00+02:00", "20310401T123000Z"}) {
-    EXPECT_EQ(parse_time(text), noon) << text;
-  }
-  for (const char* const text :
-       {"", "12:30", "2031-04-01", "2031-04-01T12:30:00", "tomorrow", "2031-02-31T12:30:00Z",
-        "2031-04-01T12:30:00Z ", "9999-12-31T23:30-01:00"}) {
-    EXPECT_FALSE(parse_time(text).has_value()) << text;
-  }
+TEST(WrittenTime, UsesTheBasicFormatInFileNames) {
+  EXPECT_EQ(time_in_name(noon), "20310401T123000Z");
+  EXPECT_EQ(parse_time(time_in_name(noon)), noon);
 }
 
 }  // namespace

@@ -4,12 +4,13 @@
 
 #include "node/adapter/quic/node_key.h"
 #include "node/adapter/s3/place.h"
+#include "node/base/flag_words.h"
 #include "node/base/quantity.h"
+#include "node/base/timestamp.h"
 #include "node/base/written_address.h"
 #include "node/base/written_text.h"
 #include "node/cli/changes_name.h"
 #include "node/client/endpoint.h"
-#include "operator/api/aspen_cluster.h"
 #include "operator/api/quantity.h"
 #include "operator/plan/release.h"
 #include "operator/plan/schedule.h"
@@ -45,6 +46,9 @@ void check_quantity(std::string_view text) {
   const auto duration = parse_duration(text);
   check_refusal(duration);
   ASPEN_ASSERT(!duration || duration->count() >= 0);
+  ASPEN_ASSERT(!duration || parse_duration_or_number(text, Duration(1)) == duration);
+  std::string seconds(text);
+  ASPEN_ASSERT(convert_to_seconds(seconds).empty() || !duration);
   check_refusal(parse_size(text));
   ASPEN_MAYBE(api::parse_quantity(text).has_value());
 }
@@ -61,13 +65,10 @@ void check_endpoints(std::string_view text) {
 
 // Whatever time is accepted can be written, and is read as the same again.
 void check_time(std::string_view text) {
-  if (const auto time = cli::parse_time(std::string(text))) {
-    ASPEN_ASSERT(cli::parse_time(cli::time_text(*time)) == time);
-    ASPEN_ASSERT(cli::parse_time(cli::time_in_name(*time)) == time);
-  }
-  if (const auto time = api::from_timestamp(text)) {
-    ASPEN_ASSERT(api::from_timestamp(api::to_timestamp(*time)) == time);
-  }
+  const auto time = parse_time(text);
+  if (!time) return;
+  ASPEN_ASSERT(parse_time(time_text(*time)) == time);
+  ASPEN_ASSERT(parse_time(cli::time_in_name(*time)) == time);
 }
 
 // The first bytes are a time. A schedule was due before it, is due after it, and not between.
@@ -118,10 +119,13 @@ std::vector<std::string> seeds() {
           input_of({1}, "host:2379"),
           input_of({1}, "::1:2379"),
           input_of({2}, "1h30m 1.5 sec"),
+          input_of({2}, "+.5e1S 0x1p4ms"),
           input_of({2}, "64 MiB"),
           input_of({2}, "1.5Gi"),
           input_of({3}, "HTTPS://[::1]:2379/, unix:a\ndns:2379"),
           input_of({4}, "2031-04-01T12:30:00.5Z"),
+          input_of({4}, "1990-12-31 15:59:60.25-08:00"),
+          input_of({4}, "0000-1-1t0:0z"),
           input_of({4}, "9999-12-31T12:30-01:00"),
           input_of({4}, "20310401T123000Z"),
           input_of({5}, "abc\x1a*/20 22-23 1,15 FEB-jul */2"),

@@ -19,6 +19,10 @@ struct Seeds {
 // `traced`: what --trace prints.
 void declare_seeds(CLI::App& run, Seeds& seeds, Batch& batch, const std::string& traced);
 
+// Transforms that let a numeric option accept a duration, such as 2m.
+[[nodiscard]] CLI::Validator as_seconds();
+[[nodiscard]] CLI::Validator as_milliseconds();
+
 // The exit status if the words end the program: they are wrong, or ask for help.
 [[nodiscard]] std::optional<int> parse(CLI::App& app, int argc, char** argv);
 

@@ -26,8 +26,9 @@ struct Arguments {
 // What a run is, beside its seed.
 void declare_common(CLI::App& app, Arguments& a) {
   app.add_option("--seconds", a.seconds, "simulated seconds of a run, before all heals")
+      ->transform(as_seconds())
       ->check(CLI::Range(1U, 100'000U));
-  app.add_option("--millis", a.millis, "the same in milliseconds");
+  app.add_option("--millis", a.millis, "the same in milliseconds")->transform(as_milliseconds());
   app.add_option("--profile", a.profile, "swarm, storm or calm; node: the whole node");
   app.add_option("--without", a.without, "leave out families of faults, such as pause,disk-slow");
   app.add_flag("--outside", a.outside, "without the checks that look at single messages");

@@ -89,19 +89,19 @@ spec:
               x-kubernetes-validations:
                 - rule: >-
                     !has(self.settings) || !has(self.settings.memoryLimit) ||
-                    !self.settings.memoryLimit.matches('^[0-9]{1,9}([.][0-9]{1,3})?(KiB|MiB|GiB)$') ||
+                    !self.settings.memoryLimit.matches('(?i)^[0-9]{1,9}([.][0-9]{1,3})?[KMGT](iB?)?$') ||
                     !has(self.resources) || !has(self.resources.limits) ||
                     !has(self.resources.limits.memory) ||
                     !isQuantity(string(self.resources.limits.memory)) ||
-                    quantity(self.settings.memoryLimit.replace('B', '')).compareTo(
+                    quantity(self.settings.memoryLimit.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(
                     quantity(string(self.resources.limits.memory))) <= 0
                   message: settings.memoryLimit may be at most resources.limits.memory
                   fieldPath: .settings
                 - rule: >-
                     !has(self.settings) || !has(self.settings.segmentBytes) || !has(self.storage) ||
-                    !self.settings.segmentBytes.matches('^[0-9]{1,9}([.][0-9]{1,3})?(KiB|MiB|GiB)$') ||
+                    !self.settings.segmentBytes.matches('(?i)^[0-9]{1,9}([.][0-9]{1,3})?[KMGT](iB?)?$') ||
                     !isQuantity(self.storage.size) ||
-                    quantity(self.settings.segmentBytes.replace('B', '')).asApproximateFloat() * 16.0 <=
+                    quantity(self.settings.segmentBytes.upperAscii().find('[0-9.]+[KMGT]') + 'i').asApproximateFloat() * 16.0 <=
                     quantity(self.storage.size).asApproximateFloat()
                   message: settings.segmentBytes may be at most a 16th of storage.size
                   fieldPath: .settings
@@ -406,9 +406,9 @@ spec:
                   x-kubernetes-validations:
                     - rule: >-
                         !has(self.heartbeatInterval) ||
-                        !self.heartbeatInterval.matches('^[0-9]{1,6}([.][0-9]{1,3})?(ms|s)$') ||
+                        !self.heartbeatInterval.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
                         (has(self.electionTimeout) &&
-                        !self.electionTimeout.matches('^[0-9]{1,6}([.][0-9]{1,3})?(ms|s)$')) ||
+                        !self.electionTimeout.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')) ||
                         duration(self.heartbeatInterval) + duration(self.heartbeatInterval) +
                         duration(self.heartbeatInterval) <=
                         duration(has(self.electionTimeout) ? self.electionTimeout : '1s')
@@ -426,8 +426,9 @@ spec:
                         50s, 1s if it is left out.
                       x-kubernetes-validations:
                         - rule: >-
-                            self.matches('^[0-9]{1,6}([.][0-9]{1,3})?(ms|s)$') &&
-                            duration(self) >= duration('100ms') && duration(self) <= duration('50s')
+                            self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$') &&
+                            (!self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
+                            duration(self) >= duration('100ms') && duration(self) <= duration('50s'))
                           message: expected a duration from 100ms to 50s, such as 500ms or 1s
                     heartbeatInterval:
                       type: string
@@ -438,32 +439,37 @@ spec:
                         timeout, a tenth of it if it is left out.
                       x-kubernetes-validations:
                         - rule: >-
-                            self.matches('^[0-9]{1,6}([.][0-9]{1,3})?(ms|s)$') &&
-                            duration(self) >= duration('10ms')
+                            self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$') &&
+                            (!self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
+                            duration(self) >= duration('10ms'))
                           message: expected a duration of at least 10ms, such as 100ms
                     memoryLimit:
                       type: string
-                      minLength: 4
+                      minLength: 2
                       maxLength: 16
                       description: >-
                         What a member may use of memory, at least 256MiB; if it is left out, what its
                         container may use.
                       x-kubernetes-validations:
                         - rule: >-
-                            self.matches('^[0-9]{1,9}([.][0-9]{1,3})?(KiB|MiB|GiB)$') &&
-                            quantity(self.replace('B', '')).compareTo(quantity('256Mi')) >= 0
+                            self.matches('(?i)^[+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[+]?[0-9]+)? *(b|bytes?|[kmgtpe](ib?)?)?$') &&
+                            !self.matches('^[0-9.]{1,7}$') &&
+                            (!self.matches('(?i)^[0-9]{1,9}([.][0-9]{1,3})?[KMGT](iB?)?$') ||
+                            quantity(self.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(quantity('256Mi')) >= 0)
                           message: expected a size of at least 256MiB, such as 512MiB or 2GiB
                     quotaBytes:
                       type: string
-                      minLength: 4
+                      minLength: 2
                       maxLength: 16
                       description: >-
                         What the data of a member may take, at least 16MiB; if it is left out, what
                         the volume has. Above it writes are refused, but for those that make room.
                       x-kubernetes-validations:
                         - rule: >-
-                            self.matches('^[0-9]{1,9}([.][0-9]{1,3})?(KiB|MiB|GiB)$') &&
-                            quantity(self.replace('B', '')).compareTo(quantity('16Mi')) >= 0
+                            self.matches('(?i)^[+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[+]?[0-9]+)? *(b|bytes?|[kmgtpe](ib?)?)?$') &&
+                            !self.matches('^[0-9.]{1,7}$') &&
+                            (!self.matches('(?i)^[0-9]{1,9}([.][0-9]{1,3})?[KMGT](iB?)?$') ||
+                            quantity(self.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(quantity('16Mi')) >= 0)
                           message: expected a size of at least 16MiB, such as 512MiB or 2GiB
                     autoCompaction:
                       type: string
@@ -473,20 +479,24 @@ spec:
                         History that stays: an age such as 1h, or a number of revisions such as
                         10000; all of it if this is left out.
                       x-kubernetes-validations:
-                        - rule: self.matches('^[1-9][0-9]{0,8}(s|m|h)?$')
+                        - rule: >-
+                            self.matches('^[1-9][0-9]{0,8}$') || self.matches('[1-9]') &&
+                            self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$')
                           message: expected an age such as 1h, or a number of revisions such as "10000"
                     segmentBytes:
                       type: string
-                      minLength: 4
+                      minLength: 2
                       maxLength: 16
                       description: >-
                         The size of one file of the log, from 16MiB to 256MiB and at most a 16th of
                         the volume; if it is left out 64MiB, or less for a volume under 2Gi.
                       x-kubernetes-validations:
                         - rule: >-
-                            self.matches('^[0-9]{1,9}([.][0-9]{1,3})?(KiB|MiB|GiB)$') &&
-                            quantity(self.replace('B', '')).compareTo(quantity('16Mi')) >= 0 &&
-                            quantity(self.replace('B', '')).compareTo(quantity('256Mi')) <= 0
+                            self.matches('(?i)^[+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[+]?[0-9]+)? *(b|bytes?|[kmgtpe](ib?)?)?$') &&
+                            !self.matches('^[0-9.]{1,7}$') &&
+                            (!self.matches('(?i)^[0-9]{1,9}([.][0-9]{1,3})?[KMGT](iB?)?$') ||
+                            quantity(self.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(quantity('16Mi')) >= 0 &&
+                            quantity(self.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(quantity('256Mi')) <= 0)
                           message: expected a size from 16MiB to 256MiB, such as 64MiB
                     logLevel:
                       type: string
@@ -1454,14 +1464,14 @@ spec:
                                   message: expected a path such as team/shop, without a slash at its ends
                         until:
                           type: string
-                          minLength: 20
-                          maxLength: 40
+                          minLength: 12
+                          maxLength: 64
                           description: >-
                             What the former cluster had at this time, such as 2031-04-01T12:30:00Z. Its changes must have
                             been kept (spec.backup.changes).
                           x-kubernetes-validations:
-                            - rule: self.matches('^[0-9]{4}-[01][0-9]-[0-3][0-9]T[0-2][0-9]:[0-5][0-9]:[0-6][0-9]([.][0-9]+)?Z$')
-                              message: expected a time in UTC such as 2031-04-01T12:30:00Z
+                            - rule: self.matches('^[0-9]{4}-?[01]?[0-9]-?[0-3]?[0-9][Tt ][0-2]?[0-9]:?[0-5]?[0-9](:?[0-6]?[0-9]([.,][0-9]+)?)? *([Zz]|[-+][0-2][0-9](:?[0-5][0-9])?)$')
+                              message: expected a time with a zone, such as 2031-04-01T12:30:00Z
                         name:
                           type: string
                           minLength: 1
@@ -1519,8 +1529,10 @@ spec:
                     members of Nodes that were deleted or taken out of service are.
                   x-kubernetes-validations:
                     - rule: >-
-                        self.matches('^[1-9][0-9]{0,6}(s|m|h)$') && duration(self) >= duration('1m') &&
-                        duration(self) <= duration('168h')
+                        self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$') &&
+                        !self.matches('^([89]|[1-9][0-9]+) *d') &&
+                        (!self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
+                        duration(self) >= duration('1m') && duration(self) <= duration('168h'))
                       message: expected a duration from 1m to 168h, such as 10m
                 hibernated:
                   type: boolean

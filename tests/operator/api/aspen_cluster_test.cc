@@ -186,7 +186,7 @@ TEST(Spec, OfAnOlderSchemaIsRefusedByTheNameOfItsField) {
       {{{"placement", {{"antiAffinity", "No"}}}}, "none of Preferred, Required"},
       {{{"settings", {{"logLevel", "info\"\nx=\""}}}}, "spec.settings.logLevel"},
       {{{"settings", {{"memoryLimit", "1\\GiB"}}}}, "spec.settings.memoryLimit"},
-      {{{"settings", {{"segmentBytes", "64 MiB"}}}}, "spec.settings.segmentBytes"},
+      {{{"settings", {{"segmentBytes", "64\tMiB"}}}}, "spec.settings.segmentBytes"},
       {{{"settings", {{"electionTimeout", std::string(17, '1')}}}}, "spec.settings.electionTim"},
   };
   for (const auto& [spec, text] : bad) {
@@ -363,33 +363,40 @@ TEST(Timestamp, OfALeapSecondStaysInItsYear) {
   EXPECT_EQ(to_timestamp(from_timestamp("9999-12-31T23:59:60Z").value()), "9999-12-31T23:59:59Z");
 }
 
-TEST(Timestamp, OfAnotherFormIsNone) {
-  for (const char* text : {"",
-                           "Z",
-                           "1970-01-01",
-                           "1970-01-01T00:00:00",
-                           "1970-01-01T00:00:00+01:00",
-                           "1970-13-01T00:00:00Z",
-                           "1970-00-01T00:00:00Z",
-                           "1970-01-32T00:00:00Z",
-                           "1970-01-00T00:00:00Z",
-                           "1970-01-01T24:00:00Z",
-                           "1970-01-01T00:60:00Z",
-                           "1970-01-01T00:00:61Z",
-                           "1970/01/01T00:00:00Z",
-                           "1970-01-01 00:00:00Z",
-                           "1970-01-01T00.00.00Z",
-                           "197 -01-01T00:00:00Z",
-                           "1970-+1-01T00:00:00Z",
-                           "1970-01-01T00:00:00xZ",
-                           "yyyy-01-01T00:00:00Z",
-                           "2026-02-30T00:00:00Z",
-                           "2026-11-25T10:05:05.Z",
-                           "2026-11-25T10:05:05.x5Z",
-                           "2026-11-25T10:05:05.1234567890Z",
-                           "-026-11-25T10:05:05Z",
-                           "2026-11-25T10:05:-5Z"}) {
-    EXPECT_EQ(from_timestamp(text), std::nullopt) << text;
+TEST(Timestamp, OfARestoreIsNormalizedToUtc) {
+  const auto restore = [](const char* until) {
+    return Json{{"bootstrap", {{"backup", {{"from", {{"claim", "b"}}}, {"until", until}}}}}};
+  };
+  EXPECT_EQ(spec_of(restore("2031-04-01 14:30:00.5+02:00")).restore->until, "2031-04-01T12:30:00Z");
+  EXPECT_NE(complaint_of(restore("2031-02-30T00:00:00Z")).find("until"), std::string::npos);
+}
+
+TEST(Spec, SettingsAcceptTheSpellingsOfTheNodeAndAreNormalized) {
+  const Settings settings = spec_of({{"settings",
+                                      {{"electionTimeout", "1s500ms"},
+                                       {"heartbeatInterval", ".1S"},
+                                       {"memoryLimit", "1Gi"},
+                                       {"quotaBytes", "0.5GiB"},
+                                       {"segmentBytes", "32 M"},
+                                       {"autoCompaction", "2 days"}}}})
+                                .settings;
+  EXPECT_EQ(settings.election_timeout, "1500ms");
+  EXPECT_EQ(settings.heartbeat_interval, "100ms");
+  EXPECT_EQ(settings.memory_limit, "1048576KiB");
+  EXPECT_EQ(settings.quota_bytes, "0.5GiB");
+  EXPECT_EQ(settings.segment_bytes, "32768KiB");
+  EXPECT_EQ(settings.auto_compaction, "172800000ms");
+  EXPECT_EQ(spec_of({{"settings", {{"autoCompaction", "100"}}}}).settings.auto_compaction, "100");
+}
+
+TEST(Spec, SettingsThatANodeWouldRefuseAreRefused) {
+  const std::pair<const char*, const char*> refused[] = {
+      {"electionTimeout", "1 minute"}, {"electionTimeout", "1000"}, {"heartbeatInterval", "1 sec"},
+      {"memoryLimit", "1e6"},          {"quotaBytes", "2GB"},       {"segmentBytes", "1 g"},
+      {"autoCompaction", "500d"}};
+  for (const auto& [key, value] : refused) {
+    const std::string complaint = complaint_of({{"settings", {{key, value}}}});
+    EXPECT_TRUE(complaint.starts_with(std::string("spec.settings.") + key)) << key << complaint;
   }
 }
 

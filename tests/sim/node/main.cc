@@ -29,8 +29,10 @@ struct Arguments {
 
 void declare_common(CLI::App& app, Arguments& a) {
   app.add_option("--profile", a.profile, "node, node-storm or node-calm");
-  app.add_option("--seconds", a.seconds, "simulated seconds of faults, before all heals");
-  app.add_option("--millis", a.millis, "the same in milliseconds");
+  app.add_option("--seconds", a.seconds, "simulated seconds of faults, before all heals")
+      ->transform(aspen::sim::as_seconds());
+  app.add_option("--millis", a.millis, "the same in milliseconds")
+      ->transform(aspen::sim::as_milliseconds());
   app.add_option("--without-faults", a.without_faults, "leave out these, such as 3,7-12");
   app.add_option("--without-operations", a.without_operations, "leave out these of clients");
   app.add_option("--salt", a.salt, "another order of turns and other delays");
@@ -74,7 +76,8 @@ int main(int argc, char** argv) {
   CLI::App* minimise_command = app.add_subcommand("minimise", "make the failure of a seed smaller");
   declare_common(*minimise_command, a);
   minimise_command->add_option("--seed", a.seeds.one, "which fails")->required();
-  minimise_command->add_option("--budget", a.batch.budget_s, "real seconds");
+  minimise_command->add_option("--budget", a.batch.budget_s, "real seconds")
+      ->transform(aspen::sim::as_seconds());
   CLI::App* mutants = app.add_subcommand("mutants", "which seed notices which known mistake");
   declare_common(*mutants, a);
   mutants->add_option("--seeds", a.mutant_seeds, "at most as many for each");
