@@ -8,6 +8,7 @@
 #include "node/base/quantity.h"
 #include "node/base/written_address.h"
 #include "node/config/config_flags.h"
+#include "node/config/foreign_flags.h"
 
 namespace aspen::config {
 
@@ -93,9 +94,19 @@ Wrong check_tls(const Settings& settings, NodeConfig& config) {
   return std::nullopt;
 }
 
+// etcd has flags with the same names, and reads a bare number as milliseconds.
+std::string refuse_raft_time(const Settings& settings, const char* key, const Error& error) {
+  const std::string& text = settings[key];
+  if (text.empty() || text.find_first_not_of("0123456789") != std::string::npos) {
+    return settings.refuse(key, error.what);
+  }
+  return settings.refuse(key,
+                         std::string(error.what) + "; if it comes from etcd, write " + text + "ms");
+}
+
 Wrong check_times(const Settings& settings, NodeConfig& config) {
   const Result<Duration> election = parse_duration(settings["election-timeout"]);
-  if (!election) return settings.refuse("election-timeout", election.error().what);
+  if (!election) return refuse_raft_time(settings, "election-timeout", election.error());
   if (*election < milliseconds(100) || *election > seconds(50)) {
     return settings.refuse("election-timeout",
                            "expected a duration from 100ms to 50s, such as 500ms or 1s");
@@ -110,7 +121,7 @@ Wrong check_times(const Settings& settings, NodeConfig& config) {
   config.heartbeat_interval = *election / 10;
   if (settings["heartbeat-interval"].empty()) return std::nullopt;
   const Result<Duration> heartbeat = parse_duration(settings["heartbeat-interval"]);
-  if (!heartbeat) return settings.refuse("heartbeat-interval", heartbeat.error().what);
+  if (!heartbeat) return refuse_raft_time(settings, "heartbeat-interval", heartbeat.error());
   if (*heartbeat < milliseconds(10) || *heartbeat * 3 > *election) {
     return settings.refuse("heartbeat-interval",
                            "expected a duration from 10ms to a third of the election timeout");
@@ -246,7 +257,13 @@ CommandLine parse_command_line(const std::vector<std::string>& arguments,
     warnings.insert(warnings.end(), warned->begin(), warned->end());
   }
   NodeConfig config;
-  if (auto wrong = check(settings, config)) return refused(*wrong);
+  const std::vector<std::string> ignored = etcd_variable_warnings(environment);
+  if (auto wrong = check(settings, config)) {
+    // A user who has set ETCD_NAME needs to learn why the name is missing.
+    for (const std::string& warning : ignored) wrong->append("\n").append(warning);
+    return refused(*wrong);
+  }
+  warnings.insert(warnings.end(), ignored.begin(), ignored.end());
   const std::vector<std::string> doubts = doubtful_addresses(settings);
   warnings.insert(warnings.end(), doubts.begin(), doubts.end());
   return CommandLine{config, "", warnings, 0};

@@ -83,9 +83,10 @@ bool known(std::string_view key) {
   return std::ranges::find(keys, key) != keys.end();
 }
 
-std::string unknown_key(const std::string& where, const std::string& key) {
+std::string unknown_key(const std::string& where, const std::string& key,
+                        const GivenValues& given) {
   std::string text = where + "unknown key '" + key + "'";
-  const std::string foreign = about_foreign_flag(key);
+  const std::string foreign = about_foreign_flag(key, given);
   const std::string near = foreign.empty() ? nearest(key, known_keys()) : std::string();
   if (!foreign.empty()) text += ": " + foreign;
   if (!near.empty()) text += "; did you mean '" + near + "'?";
@@ -130,6 +131,22 @@ std::string stray_word(const std::string& word) {
   return "'" + word + "' belongs to no flag: expected --KEY VALUE (--help lists all)";
 }
 
+// Collects --key=value and --key value, for known and unknown keys.
+GivenValues values_in(const std::vector<std::string>& arguments) {
+  GivenValues given;
+  for (std::size_t i = 0; i < arguments.size(); ++i) {
+    const std::string& argument = arguments[i];
+    if (!argument.starts_with("--")) continue;
+    const std::size_t equals = argument.find('=');
+    if (equals != std::string::npos) {
+      given[argument.substr(2, equals - 2)] = argument.substr(equals + 1);
+    } else if (i + 1 < arguments.size() && !arguments[i + 1].starts_with("--")) {
+      given[argument.substr(2)] = arguments[i + 1];
+    }
+  }
+  return given;
+}
+
 // What the parser stumbled over, in our words; it has no other reason than these.
 std::string stumbled_over(const std::vector<std::string>& arguments) {
   for (std::size_t i = 0; i < arguments.size(); ++i) {
@@ -139,7 +156,7 @@ std::string stumbled_over(const std::vector<std::string>& arguments) {
     if (argument == std::string("--") + reflection_key + "=")
       return argument + ": " + switch_values;
     if (key == "help" || key == "version" || key == reflection_key) continue;
-    if (!known(key)) return unknown_key("command line: ", key);
+    if (!known(key)) return unknown_key("command line: ", key, values_in(arguments));
     if (argument.find('=') != std::string::npos) continue;
     if (++i == arguments.size()) return "--" + key + ": expected a value behind it";
   }
@@ -232,10 +249,12 @@ tl::expected<std::vector<std::string>, std::string> read_config_file(const std::
   if (!text) return tl::unexpected(where + ": " + text.error().what);
   tl::expected<ConfigText, std::string> parsed = parse_config_text(*text);
   if (!parsed) return tl::unexpected(where + ", " + parsed.error());
+  GivenValues given;
+  for (const FileSetting& setting : parsed->settings) given[setting.key] = setting.value;
   for (FileSetting& setting : parsed->settings) {
     const std::string place = where + ", line " + std::to_string(setting.line) + ": ";
     if (!known(setting.key) || setting.key == "config") {
-      return tl::unexpected(unknown_key(place, setting.key));
+      return tl::unexpected(unknown_key(place, setting.key, given));
     }
     settings.offer(setting.key, {std::move(setting.value), place + setting.key});
   }
