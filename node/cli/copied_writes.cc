@@ -1,13 +1,48 @@
 #include "node/cli/copied_writes.h"
 
+#include <grpcpp/support/status_code_enum.h>
+
+#include <utility>
+
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/cli/patience.h"
+#include "node/cli/report.h"
 
 namespace aspen::cli {
 namespace {
 
 constexpr std::size_t bytes_wanted = 512 * 1024;
+
+// Whether one operation, or the size of the transaction, may have caused the refusal.
+bool depends_on_content(const client::Failure& failure) {
+  return !client::may_pass(failure) && (failure.status == ::grpc::StatusCode::INVALID_ARGUMENT ||
+                                        failure.status == ::grpc::StatusCode::PERMISSION_DENIED ||
+                                        failure.status == ::grpc::StatusCode::RESOURCE_EXHAUSTED);
+}
+
+// Writes one transaction. A failure names its first key.
+client::Outcome<void> write_copied(client::Client& to, const etcdserverpb::TxnRequest& txn) {
+  auto written = patiently([&] { return to.txn(txn, client::Repeat::freely); });
+  if (written) return {};
+  const etcdserverpb::RequestOp& first = txn.success(0);
+  std::string what = first.has_request_put()
+                         ? "copy key " + text_of(Bytes{first.request_put().key()}) + " (value of " +
+                               std::to_string(first.request_put().value().size()) + " bytes)"
+                         : "delete key " + text_of(Bytes{first.request_delete_range().key()});
+  if (txn.success_size() > 1) what += " and " + std::to_string(txn.success_size() - 1) + " more";
+  written.error().message.insert(0, "cannot " + what + ": ");
+  return tl::unexpected(std::move(written.error()));
+}
+
+client::Outcome<void> write_one_by_one(client::Client& to, const etcdserverpb::TxnRequest& txn) {
+  for (const etcdserverpb::RequestOp& operation : txn.success()) {
+    etcdserverpb::TxnRequest single;
+    *single.add_success() = operation;
+    if (auto written = write_copied(to, single); !written) return written;
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -45,8 +80,12 @@ client::Outcome<etcdserverpb::RequestOp*> CopiedWrites::add(const std::string& k
 
 client::Outcome<void> CopiedWrites::flush() {
   if (keys_.empty()) return {};
-  const auto written = patiently([&] { return to_.txn(waiting_, client::Repeat::freely); });
-  if (!written) return tl::unexpected(written.error());
+  auto written = write_copied(to_, waiting_);
+  // The server does not say which operation it refuses. Single writes find the key.
+  if (!written && keys_.size() > 1 && depends_on_content(written.error())) {
+    written = write_one_by_one(to_, waiting_);
+  }
+  if (!written) return written;
   drop();
   return {};
 }

@@ -39,6 +39,11 @@ auto may_pass_until(const std::stop_token& stop) {
   };
 }
 
+client::Failure lease_failure(const mvccpb::KeyValue& pair, client::Failure failure) {
+  failure.message.insert(0, "cannot copy the lease of key " + text_of(Bytes{pair.key()}) + ": ");
+  return failure;
+}
+
 bool differ(const mvccpb::KeyValue& a, const mvccpb::KeyValue& b) {
   return a.value() != b.value() || a.lease() != b.lease();
 }
@@ -187,7 +192,7 @@ Outcome<void> Import::copy(const mvccpb::KeyValue* there, const mvccpb::KeyValue
   ASPEN_ASSERT(there != nullptr || here != nullptr);
   if (there != nullptr && there->lease() != 0) {
     const auto lives = leases_.copy(there->lease());
-    if (!lives) return tl::unexpected(lives.error());
+    if (!lives) return tl::unexpected(lease_failure(*there, lives.error()));
     if (!*lives) there = nullptr;  // gone since the page was read
   }
   if (there == nullptr) return here == nullptr ? Outcome<void>() : writes_.erase(here->key());
@@ -229,7 +234,7 @@ Outcome<void> Import::repeat(const mvccpb::Event& change) {
   if (change.type() == mvccpb::Event::DELETE) return writes_.erase(pair.key());
   if (pair.lease() != 0) {
     const auto lives = leases_.copy(pair.lease());
-    if (!lives) return tl::unexpected(lives.error());
+    if (!lives) return tl::unexpected(lease_failure(pair, lives.error()));
     if (!*lives) return writes_.erase(pair.key());
   }
   return writes_.put(pair);

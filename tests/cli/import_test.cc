@@ -34,17 +34,23 @@ class RestlessCluster final : public etcdserverpb::KV::Service {
   }
   ::grpc::Status Txn(::grpc::ServerContext* /*context*/, const etcdserverpb::TxnRequest* request,
                      etcdserverpb::TxnResponse* response) override {
+    for (const auto& operation : request->success()) {
+      if (operation.request_put().key() != refused_key_) continue;
+      return {::grpc::StatusCode::INVALID_ARGUMENT, "etcdserver: request is too large"};
+    }
     response->set_succeeded(true);
     written_ += request->success_size();
     return ::grpc::Status::OK;
   }
   [[nodiscard]] int written() const noexcept { return written_; }
+  void refuse(const std::string& key) { refused_key_ = key; }
 
  private:
   const std::uint64_t id_;
   const int pairs_;
   bool refused_ = false;
   int written_ = 0;
+  std::string refused_key_;
 };
 
 TEST(Import, GoesOnWhenTheEtcdHasALeaderAgain) {
@@ -59,6 +65,21 @@ TEST(Import, GoesOnWhenTheEtcdHasALeaderAgain) {
   const auto report = import_from(*from, *to, {}, {quiet});
   ASSERT_TRUE(report) << report.error().message;
   EXPECT_EQ(aspen.written(), pairs);
+}
+
+TEST(Import, NamesTheRefusedKeyOfABatch) {
+  RestlessCluster etcd(1, 20);
+  RestlessCluster aspen(2, 0);
+  aspen.refuse("27");
+  const client::FakeMember from_member(etcd);
+  const client::FakeMember to_member(aspen);
+  const auto from = client::client_of_members({from_member.address()});
+  const auto to = client::client_of_members({to_member.address()});
+  const Progress quiet = [](const std::string&) {};
+  const auto report = import_from(*from, *to, {}, {quiet});
+  ASSERT_FALSE(report);
+  EXPECT_EQ(report.error().message,
+            "cannot copy key 27 (value of 0 bytes): etcdserver: request is too large");
 }
 
 }  // namespace
