@@ -8,6 +8,7 @@
 #include "node/adapter/posix/clock.h"
 #include "node/adapter/tls/client_certificates.h"
 #include "node/base/assert.h"
+#include "node/cli/empty_values.h"
 #include "node/cli/grammar.h"
 #include "node/cli/manual.h"
 #include "node/cli/usage_error.h"
@@ -166,6 +167,10 @@ int run(std::vector<std::string> arguments, Environment environment) {
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() == 0) return app.exit(error, environment.out, environment.err);
     environment.err << usage_error(app, error, arguments);
+    return exit_usage;
+  }
+  if (const std::string error = empty_selector_error(app, arguments); !error.empty()) {
+    environment.err << error;
     return exit_usage;
   }
   try {

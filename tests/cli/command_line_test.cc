@@ -155,6 +155,43 @@ TEST(CommandLine, CoordinationCommandsWithoutANodeAreRefused) {
   }
 }
 
+TEST(CommandLine, AnEmptyValueNeverSelectsWhatIsDeleted) {
+  const std::string spec = "name=n4,peer=h:1,client=h:2";
+  const std::string other = "127.0.0.1:2";
+  const std::pair<std::vector<std::string>, std::string> refused[] = {
+      {{"del", "", "--prefix"}, "key"},
+      {{"del", "k", "--prefix="}, "--prefix"},
+      {{"del", "--all="}, "--all"},
+      {{"--endpoints", "", "--endpoints", other, "del", "k"}, "--endpoints"},
+      {{"member", "remove", ""}, "member"},
+      {{"member", "add", "--member", spec, "--replaces", ""}, "--replaces"},
+      {{"import", "etcd", "--from", ""}, "--from"},
+      {{"import", "etcd", "--from", other, "--prefix", "", "--replace"}, "--prefix"},
+      {{"import", "etcd", "--from", other, "--prefix=", "--replace"}, "--prefix"},
+      {{"import", "etcd", "--from", other, "--replace="}, "--replace"},
+      {{"import", "etcd", "--from", other, "--follow", "--copied-file", ""}, "--copied-file"},
+      {{"mirror", "--to", other, "--prefix", "", "--replace"}, "--prefix"},
+      {{"mirror", "--to", ""}, "--to"}};
+  for (const auto& [arguments, option] : refused) {
+    const Ran ran = run_with(arguments);
+    EXPECT_EQ(ran.status, 2) << ran.err;
+    EXPECT_TRUE(ran.err.starts_with("aspenctl: " + option + " is empty")) << ran.err;
+  }
+  EXPECT_EQ(run_with({"del"}).status, 2);
+  EXPECT_EQ(run_with({"del", "k", "--all"}).status, 2);
+  EXPECT_EQ(run_with({"del", "--all"}).err, nobody_there);
+  EXPECT_EQ(run_with({"del", "--", "--prefix="}).err, nobody_there);
+  EXPECT_EQ(run_with({"get", "", "--prefix"}).err, nobody_there);
+}
+
+TEST(CommandLine, DurationsAcceptTheSpellingsOfTheNode) {
+  for (const char* ttl : {"60", "5M", "1h30m", "7d", "10 minutes", "1e3"}) {
+    EXPECT_EQ(run_with({"lease", "grant", ttl}).err, nobody_there) << ttl;
+  }
+  EXPECT_EQ(run_with({"actors", "top", "--interval", "500ms"}).err, nobody_there);
+  EXPECT_EQ(run_with({"--timeout", "1d", "get", "k"}).status, 2);
+}
+
 // Before a wait for the lock, which may take hours.
 TEST(CommandLine, ACommandThatIsNotThereIsNamedAtOnce) {
   const Ran ran = run_with({"lock", "n", "--", "no-such-program"});
