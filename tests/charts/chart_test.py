@@ -320,6 +320,17 @@ class Values(unittest.TestCase):
                              "ServiceMonitor")
             self.assertEqual(monitor["spec"]["endpoints"][0]["interval"], interval)
 
+    def test_an_upgrade_may_reuse_the_values_of_a_release(self):
+        """`helm upgrade --reuse-values` replaces the chart's defaults by the old ones."""
+        released = sorted((SOURCE / "tests" / "released").glob("*-values.yaml"))
+        self.assertTrue(released)
+        for values in released:
+            with self.subTest(values.name), tempfile.TemporaryDirectory() as folder:
+                chart = shutil.copytree(CHART, f"{folder}/aspen")
+                shutil.copy(values, f"{chart}/values.yaml")
+                done = run("template", "demo", chart, "--kube-version", "1.31.0", *MONITORING)
+                self.assertEqual(done.returncode, 0, done.stderr)
+
     def test_values_and_schema_name_the_same_keys(self):
         schema = yaml.load((CHART / "values.schema.json").read_text(), LOADER)
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""The promises to users of released builds: their data opens whole, their snapshots are restored,
-and a cluster rolls from their programs to today's without losing a write.
+"""The promises to users of released builds: their data opens whole, their snapshots and backups are
+restored, and a cluster rolls from their programs to today's without losing a write.
 
 usage: released_test.py data|roll. ASPEN_BIN: the folder of today's programs; ASPEN_RELEASED: that
 of the released ones. Exit status 77: etcdctl or the released programs are missing.
@@ -14,6 +14,7 @@ import sys
 import tarfile
 import tempfile
 import threading
+from unittest import mock
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
@@ -76,7 +77,41 @@ def check_data(binary, cluster):
               f"{cluster.name(i)} has the data that was written")
         check(content(binary, address, "--rev", str(HISTORY_AT)) ==
               cluster.written("content-at-20.json"), f"{cluster.name(i)} has its history")
+    check_lease(binary, cluster, cluster.endpoints())
     say("data and history are whole at every member")
+
+
+def check_lease(binary, cluster, endpoints):
+    """Archives from a351925 on hold a lease with one key."""
+    file = pathlib.Path(cluster.dir, "lease")
+    if not file.exists():
+        return
+    done = etcdctl.run(binary, endpoints,
+                       ["lease", "timetolive", "--keys", file.read_text().strip()])
+    check("held/by-a-lease" in done.stdout,
+          f"the lease lives and holds its key: {done.stdout}{done.stderr}")
+
+
+def check_backup(binary, cluster):
+    """Restores the encrypted backup and its change log. Precondition: the nodes are stopped."""
+    backups = os.path.join(cluster.dir, "backups")
+    if not os.path.isdir(backups):
+        return
+    cluster.wipe(0)
+    with mock.patch.dict(os.environ, ASPEN_BACKUP_KEY_FILE=os.path.join(cluster.dir, "backup.key")):
+        restored = cluster.aspenctl("backup", "restore", backups, "--data-dir", cluster.data_dir(0),
+                                    "--member", cluster.member_argument(0), "--bump-revision", "0")
+    check(restored.returncode == 0, f"the backup is restored: {restored.stderr}")
+    if restored.returncode != 0:
+        return
+    cluster.start(0)
+    cluster.wait_ready([0])
+    check(content(binary, cluster.client[0]) == cluster.written("content.json"),
+          "the backup and its change log have the data")
+    check(content(binary, cluster.client[0], "--rev", str(HISTORY_AT)) ==
+          cluster.written("content-at-20.json"), "the backup has the history")
+    check_lease(binary, cluster, cluster.client[0])
+    say("the encrypted backup and its change log are whole")
 
 
 def check_snapshot(binary, cluster):
@@ -93,6 +128,7 @@ def check_snapshot(binary, cluster):
     written = cluster.written("content.json")
     del written[b"after-the-snapshot"]
     check(content(binary, cluster.client[0]) == written, "the snapshot has the data")
+    check_lease(binary, cluster, cluster.client[0])
     say("the snapshot is whole")
 
 
@@ -167,6 +203,9 @@ def check_roll(binary, cluster, released):
     there = content(binary, cluster.endpoints())
     lost = [key for key in writer.acknowledged if key not in there]
     check(not lost, f"{len(lost)} acknowledged writes are lost, such as {lost[:3]}")
+    check(all(there.get(key) == pair for key, pair in cluster.written("content.json").items()),
+          "the released data is unchanged after the roll")
+    check_lease(binary, cluster, cluster.endpoints())
     say(f"rolled under {len(writer.acknowledged)} writes; {writer.refused} were refused")
 
 
@@ -187,6 +226,8 @@ def run(part, binary, archive):
                 check_data(binary, cluster)
                 cluster.stop_all()
                 check_snapshot(binary, cluster)
+                cluster.stop_all()
+                check_backup(binary, cluster)
     return True
 
 

@@ -5,7 +5,7 @@ aspen_test(operator_plan_test LABEL unit
           status_test.cc takeover_test.cc view_test.cc
   DEPS aspen_operator_plan)
 target_compile_definitions(operator_plan_test PRIVATE
-  ASPEN_FIRST_RELEASE="${CMAKE_CURRENT_SOURCE_DIR}/first_release.json")
+  ASPEN_RELEASE_OBJECTS="${CMAKE_CURRENT_SOURCE_DIR}")
 file(GLOB worlds_sources CONFIGURE_DEPENDS world*.cc errands.cc *_model.cc)
 list(FILTER worlds_sources EXCLUDE REGEX "worlds_(test|main)")
 aspen_program(operator-worlds SOURCES worlds_main.cc ${worlds_sources}

@@ -28,10 +28,17 @@ Json resource(const Json& spec) {
   return {{"metadata", {{"name", "c"}, {"namespace", "n"}, {"uid", "u"}}}, {"spec", spec}};
 }
 
-// What the release 0.1.0 made: resources, and their objects.
-std::vector<Json> first_release() {
-  std::ifstream file(ASPEN_FIRST_RELEASE);
+// Resources, and the objects that the operator of a release created for them.
+std::vector<Json> release_objects(const std::string& release) {
+  std::ifstream file(ASPEN_RELEASE_OBJECTS "/" + release + "_release.json");
   return Json::parse(file).get<std::vector<Json>>();
+}
+
+// The operators of 794bb6d and a351925.
+std::vector<Json> all_releases() {
+  std::vector<Json> all = release_objects("first");
+  for (Json& made : release_objects("second")) all.push_back(std::move(made));
+  return all;
 }
 
 Json of_kind(const std::vector<Json>& children, const std::string& kind) {
@@ -53,8 +60,8 @@ PodDesign after(const Json& before, const Json& wish) {
 }
 
 // Goal: an upgrade of the operator restarts no pod of the release before.
-TEST(FirstRelease, KeepsItsPodsAndItsFileUnderANewerOperator) {
-  for (const Json& made : first_release()) {
+TEST(EachRelease, KeepsItsPodsAndItsFileUnderANewerOperator) {
+  for (const Json& made : all_releases()) {
     const api::Cluster cluster = decode(made.at("cluster"));
     const auto children = made.at("children").get<std::vector<Json>>();
     const Json config = of_kind(children, "ConfigMap");
@@ -65,14 +72,16 @@ TEST(FirstRelease, KeepsItsPodsAndItsFileUnderANewerOperator) {
     // And so it stays, once it is written down.
     Json written = stateful_set(cluster, design);
     EXPECT_EQ(design_pods(cluster, newer_operator, {&written}), design);
-    written["metadata"]["annotations"].erase(design_annotation);
+    if (!workload.at("metadata").value("annotations", Json::object()).contains(design_annotation)) {
+      written["metadata"]["annotations"].erase(design_annotation);
+    }
     EXPECT_EQ(written, workload);
   }
 }
 
 // Goal: what is new in the resource changes nothing for those who ask for nothing new.
-TEST(FirstRelease, ItsServicesBudgetAndNamesAreThoseOfToday) {
-  for (const Json& made : first_release()) {
+TEST(EachRelease, ItsServicesBudgetAndNamesAreThoseOfToday) {
+  for (const Json& made : all_releases()) {
     const api::Cluster cluster = decode(made.at("cluster"));
     const auto before = made.at("children").get<std::vector<Json>>();
     for (const Child& child : children_of(cluster, draw_pods(cluster, newer_operator), 5)) {
@@ -87,7 +96,7 @@ TEST(FirstRelease, ItsServicesBudgetAndNamesAreThoseOfToday) {
 
 // Goal: a wish that came while the operator was exchanged is heard.
 TEST(FirstRelease, FollowsAWishThatItsOperatorDidNotSee) {
-  const Json made = first_release().front();
+  const Json made = release_objects("first").front();
   const Json workload = of_kind(made.at("children").get<std::vector<Json>>(), "StatefulSet");
   Json object = made.at("cluster");
   object["spec"]["version"] = "0.2.0";
