@@ -232,6 +232,7 @@ Effects Core::State::flush() {
   effects.reads = std::exchange(grants, {});
   effects.completions = std::exchange(completions, {});
   effects.snapshots = std::exchange(snapshots, {});
+  effects.rollbacks = std::exchange(rollbacks, {});
   if (std::exchange(config_changed, false)) {
     effects.config = configs.empty() ? LoggedConfig{} : configs.back();
   }

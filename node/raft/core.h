@@ -249,6 +249,14 @@ struct SnapshotRequest {
   friend bool operator==(const SnapshotRequest&, const SnapshotRequest&) noexcept = default;
 };
 
+// The leader found that a peer lost entries it had acknowledged (P15), and replicates them again.
+struct Rollback {
+  NodeId peer;
+  Index acknowledged;
+  Index last;  // of the peer's log
+  friend bool operator==(const Rollback&, const Rollback&) noexcept = default;
+};
+
 struct Effects {
   std::optional<LogIo> io;
   std::vector<Send> sends;
@@ -256,6 +264,7 @@ struct Effects {
   std::vector<ReadGrant> reads;
   std::vector<Completion> completions;
   std::vector<SnapshotRequest> snapshots;
+  std::vector<Rollback> rollbacks;
   std::optional<LoggedConfig> config;  // set when the configuration in force changed
   std::optional<SoftState> soft;       // set when it changed
   std::optional<Index> purge;          // the log may be purged up to here (P9)
@@ -295,7 +304,7 @@ struct PeerMetrics {
   Index match;
   Index next;
   bool active = false;  // heard from within an election timeout
-  // It lost what it had acknowledged: it counts for nothing any more and has to be replaced.
+  // It lost entries that it had acknowledged, and counts in no quorum until it holds them again.
   bool lost_data = false;
   std::uint64_t in_flight_bytes = 0;
   Epoch epoch;  // of the stream to it

@@ -27,8 +27,8 @@ Metrics Core::State::metrics() const {
   m.reads_pending = leader_reads.size() + follower_reads.size();
   for (const Progress& peer : peers) {
     const bool active = peer.silent_ticks < tuning.election_ticks_min;
-    m.peers.push_back({peer.peer, peer.match, peer.next, active, peer.lost_data, peer.window_bytes,
-                       peer.epoch, peer.state, caught_up(peer), peer.leaving()});
+    m.peers.push_back({peer.peer, peer.match, peer.next, active, peer.lost_data(),
+                       peer.window_bytes, peer.epoch, peer.state, caught_up(peer), peer.leaving()});
   }
   ASPEN_ASSERT(m.stable <= m.last.index);
   ASPEN_ASSERT(m.applied <= m.commit);
@@ -57,8 +57,8 @@ void add(Hasher& h, const Disk& disk) {
 
 void add(Hasher& h, const Progress& peer) {
   h.add(peer.peer).add(static_cast<std::uint64_t>(peer.state));
-  h.add(peer.waiting).add(std::uint64_t{peer.verify}).add(std::uint64_t{peer.lost_data});
-  h.add(peer.match_at_start);
+  h.add(peer.waiting).add(std::uint64_t{peer.verify}).add(std::uint64_t{peer.anchored});
+  h.add(peer.match_at_start).add(peer.lost_through);
   h.add(peer.round_end).add(peer.round_ticks).add(std::uint64_t{peer.keeps_pace});
   h.add(peer.snapshot_from).add(peer.farewell).add(peer.farewell_ticks);
   h.add(peer.match).add(peer.next).add(peer.epoch).add(peer.told_commit).add(peer.read);
@@ -193,6 +193,7 @@ std::uint64_t Core::State::hash() const noexcept {
   add_all(h, grants);
   add_all(h, completions);
   add_all(h, snapshots);
+  for (const Rollback& each : rollbacks) h.add(each.peer).add(each.acknowledged).add(each.last);
   add_all(h, lost);
   h.add(malformed);
   h.add(std::uint64_t{soft_told.removed});

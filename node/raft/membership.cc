@@ -105,7 +105,7 @@ void Core::State::append_config(const Config& config) {
 bool Core::State::caught_up(const Progress& peer) const noexcept {
   ASPEN_ASSERT(role == RoleState::leader);
   const bool heard = peer.silent_ticks < tuning.election_ticks_min;
-  return heard && peer.keeps_pace && !peer.lost_data && !peer.leaving() &&
+  return heard && peer.keeps_pace && !peer.lost_data() && !peer.leaving() &&
          peer.match + tuning.promotion_lag >= commit;
 }
 

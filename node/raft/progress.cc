@@ -29,6 +29,7 @@ bool Progress::acknowledged(Index index) noexcept {
   }
   if (index <= match) return false;
   match = index;
+  anchored = false;
   waiting = 0;
   next = std::max(next, match + 1);
   return true;
@@ -44,6 +45,7 @@ void Progress::accepted(Index index) noexcept {
   // One that says nothing new does not end the wait of a later probe: a peer with a slow disk would
   // be sent the same entries once per round trip, and once per duplicate of its answer.
   state = ProgressState::replicate;
+  anchored = false;
   next = match + 1;
 }
 
@@ -56,7 +58,15 @@ void Progress::restart(Index at, Epoch stream) noexcept {
   verify = false;
   match_at_start = match;
   next = std::max(at, match + 1);
+  anchored = proven();
   epoch = stream;
+}
+
+void Progress::roll_back() noexcept {
+  ASPEN_ASSERT(match.value > 0);
+  lost_through = std::max(lost_through, match);
+  match = Index();
+  told_commit = Index();
 }
 
 void Progress::tick_round(Index last, std::uint32_t election_ticks) noexcept {
@@ -96,6 +106,7 @@ void Progress::invariants(Index last_index) const noexcept {
   ASPEN_ASSERT(state == ProgressState::replicate || window.empty());
   ASPEN_ASSERT(epoch.value > 0);
   ASPEN_ASSERT(match_at_start <= match);
+  if (anchored) ASPEN_ASSERT(proven() && state == ProgressState::probe);
   std::uint64_t sum = 0;
   Index previous = match;
   for (std::size_t i = 0; i < window.size(); ++i) {

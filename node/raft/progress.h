@@ -34,11 +34,12 @@ struct Progress {
   // probe: one is under way, or nothing new came; so many heartbeats leave before it counts as
   // lost.
   std::uint32_t waiting = 0;
-  bool verify = false;     // replicate: ask whether what was sent has arrived, with an empty append
-  Index match;             // durable at the peer and equal; never falls
-  Index match_at_start;    // of the stream
-  bool lost_data = false;  // its disk forgot what it had acknowledged: it counts no more
-  Index next;              // match < next <= last + 1
+  bool verify = false;    // replicate: ask whether what was sent has arrived, with an empty append
+  Index match;            // durable at the peer and equal; falls only in roll_back()
+  Index match_at_start;   // of the stream
+  bool anchored = false;  // every append of this stream so far had `match` as its prev
+  Index lost_through;     // the peer acknowledged the log up to here, and then lost entries
+  Index next;             // match < next <= last + 1
   Epoch epoch;
   Index told_commit;
   ReadId read;         // the newest round that the peer has answered
@@ -64,8 +65,10 @@ struct Progress {
 
   // An append up to `last` leaves; the window counts it. Precondition: replicate.
   void sent(Index last, std::uint64_t size_bytes);
+  // True from a rollback until the peer again holds all that it had acknowledged.
+  [[nodiscard]] bool lost_data() const noexcept { return match < lost_through; }
   // What it is known to hold, for the arithmetic of majorities.
-  [[nodiscard]] Index counted() const noexcept { return lost_data ? Index() : match; }
+  [[nodiscard]] Index counted() const noexcept { return lost_data() ? Index() : match; }
   [[nodiscard]] bool leaving() const noexcept { return farewell.value != 0; }
   // One tick of a round of catching up. Precondition: last >= match.
   void tick_round(Index last, std::uint32_t election_ticks) noexcept;
@@ -77,6 +80,8 @@ struct Progress {
   void accepted(Index index) noexcept;
   // Starts over behind `match` or at `at`, whichever is higher, as a new stream.
   void restart(Index at, Epoch stream) noexcept;
+  // Discards all acknowledgements of the peer. The caller must start a new stream next.
+  void roll_back() noexcept;
   // A heartbeat leaves: what got lost is noticed and sent again (B8).
   void heartbeat() noexcept;
 

@@ -57,7 +57,7 @@ void Core::State::ask_quickest() noexcept {
   for (std::size_t missing = quorum.needed_beside(self.id); missing > 0; --missing) {
     Progress* quickest = nullptr;
     for (Progress& peer : peers) {
-      if (peer.asked || peer.lost_data || !quorum.contains(peer.peer.id)) continue;
+      if (peer.asked || peer.lost_data() || !quorum.contains(peer.peer.id)) continue;
       if (quickest == nullptr || quickest->quick < peer.quick) quickest = &peer;
     }
     if (quickest == nullptr) return;
@@ -71,7 +71,7 @@ void Core::State::grant_reads() {
   ReadId proven(quorum.reached([this](NodeId voter) {
     if (voter == self.id) return last_round.value;
     const Progress* peer = find_peer(voter);
-    return peer->lost_data ? 0 : peer->read.value;
+    return peer->lost_data() ? 0 : peer->read.value;
   }));
   if (mutant_active(Mutant::read_without_quorum)) proven = last_round;
   while (!rounds.empty() && rounds.front().id <= proven) {

@@ -51,7 +51,7 @@ bool Core::State::heard_by_quorum() const noexcept {
   heard.push_back({self.id, true});
   for (const Progress& peer : peers) {
     const bool recently = peer.silent_ticks < tuning.election_ticks_min;
-    heard.push_back({peer.peer.id, recently && !peer.lost_data});
+    heard.push_back({peer.peer.id, recently});
   }
   return quorum.tally(heard) == VoteResult::won;
 }
@@ -113,7 +113,7 @@ void Core::State::replicate() {
 }
 
 void Core::State::replicate_to(Progress& peer) {
-  if (peer.lost_data || peer.state == ProgressState::snapshot) return;
+  if (peer.state == ProgressState::snapshot) return;
   // Each turn sends at least one entry or stops.
   for (std::size_t sent = 0; sent <= limits::window_appends_max; ++sent) {
     const bool more = peer.state == ProgressState::probe ? probe_once(peer) : send_entries(peer);
@@ -256,14 +256,24 @@ void Core::State::take_acceptance(Progress& peer, Index match) {
   }
 }
 
-// Two kinds prove nothing but themselves. A refusal by a log that ends before what it had
-// acknowledged when the stream began: the peer's disk forgot, so neither its acknowledgements nor
-// its vote can be relied on, and it has to be replaced. A stale refusal is one whose hint is not
-// below the position that is being tried.
+// Safety: the refusal answers an append of the current stream, so the peer sent it after it had
+// acknowledged `match_at_start`; a delayed or duplicated refusal cannot pass for a rollback. The
+// new epoch keeps acknowledgements from before the rollback out of `match`. The commit index stays.
+bool Core::State::maybe_roll_back(Progress& peer, const AppendReply& m) {
+  ASPEN_ASSERT(!m.accepted && m.epoch == peer.epoch);
+  const bool refused_match = peer.anchored && peer.match.value > 0;
+  if (!refused_match && m.last >= peer.match_at_start) return false;
+  const Index at = std::min(m.match + 1, peer.match);
+  rollbacks.push_back({peer.peer.id, peer.match, m.last});
+  peer.roll_back();
+  restart_stream(peer, at);
+  return true;
+}
+
+// A refusal is stale if its hint is not below the position that is being tried.
 void Core::State::on_refused(Progress& peer, const AppendReply& m) {
-  if (m.last < peer.match_at_start) peer.lost_data = true;
-  if (peer.state == ProgressState::snapshot) return;
-  if (peer.lost_data || m.match + 1 >= peer.next) return;
+  if (maybe_roll_back(peer, m)) return;
+  if (peer.state == ProgressState::snapshot || m.match + 1 >= peer.next) return;
   const Index agreement = log.agreement_at_most(LogId{m.conflict_term, m.match});
   const Index at = std::max(agreement, peer.match) + 1;
   ASPEN_ASSERT(at <= log.last().index + 1);
@@ -272,7 +282,8 @@ void Core::State::on_refused(Progress& peer, const AppendReply& m) {
     if (at >= peer.next && peer.next == log.purged().index + 1 && peer.match < peer.next - 1) {
       return need_snapshot(peer);
     }
-    if (at >= peer.next) return;
+    // Liveness: a refusal at `match` is stale or a rollback. Only a new stream can tell which.
+    if (at >= peer.next && (!peer.proven() || peer.match.value == 0)) return;
   }
   // Later refusals of the same break, and acknowledgements from before it, belong to the old
   // stream.

@@ -133,6 +133,7 @@ struct Core::State {
   std::vector<ReadGrant> grants;
   std::vector<Completion> completions;
   std::vector<SnapshotRequest> snapshots;
+  std::vector<Rollback> rollbacks;
   Ring<Proposal> lost;  // of a leadership that ended
   bool config_changed = false;
   SoftState soft_told;
@@ -251,6 +252,9 @@ struct Core::State {
   void on_message(const PeerId& from, const HeartbeatReply& m);
   // The peer holds the log up to here.
   void take_acceptance(Progress& peer, Index match);
+  // True if the refusal proves that the peer lost acknowledged entries; a new stream has begun
+  // then.
+  [[nodiscard]] bool maybe_roll_back(Progress& peer, const AppendReply& m);
   // The peer's log differs or ends before: the stream starts over further back.
   void on_refused(Progress& peer, const AppendReply& m);
 

@@ -12,7 +12,7 @@ namespace aspen::raft {
 bool Core::State::can_succeed(const Progress& peer) const noexcept {
   const Member* member = config().find(peer.peer.id);
   const bool heard = peer.silent_ticks < tuning.election_ticks_min;
-  return heard && !peer.lost_data && member != nullptr && member->role == Role::voter;
+  return heard && !peer.lost_data() && member != nullptr && member->role == Role::voter;
 }
 
 const Progress* Core::State::best_successor() const noexcept {

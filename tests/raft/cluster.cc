@@ -123,6 +123,7 @@ void Cluster::perform(Node& node, Effects effects) {
   apply(node, effects.commit);
   for (const Completion& done : effects.completions) node.completions.push_back(done);
   for (const ReadGrant& grant : effects.reads) node.grants.push_back(grant);
+  rollbacks += effects.rollbacks.size();
   if (effects.purge) purge(node, *effects.purge);
 }
 

@@ -93,6 +93,7 @@ class Cluster {
   // What was committed anywhere, by index.
   std::map<std::uint64_t, Entry> committed;
   std::map<std::uint64_t, NodeId> leader_of_term;
+  std::size_t rollbacks = 0;  // reported by any leader
 
  private:
   void boot(Node& node);

@@ -45,6 +45,7 @@ class Run {
     if (!testing::Test::HasFailure()) isolate_the_leader_at_last();
     if (!testing::Test::HasFailure()) heal();
     if (!testing::Test::HasFailure()) check_clients();
+    EXPECT_EQ(cluster_.rollbacks, 0U) << "a stale refusal was taken for a rollback";
   }
   [[nodiscard]] std::size_t committed() const { return cluster_.committed.size(); }
 

@@ -292,25 +292,6 @@ TEST(Replication, ALeaderWhoseDiskHangsTakesNoMoreThanItsCap) {
   EXPECT_EQ(s.out.commit.through, s.last());
 }
 
-// A peer whose disk forgot what it had acknowledged counts for nothing any more: an entry that only
-// it and the leader hold is not committed, and it is shown.
-TEST(Replication, APeerThatLostItsAcknowledgedLogCountsNoMore) {
-  Solo s = settled_leader();
-  s.turn({PeerLink{peer_id(2), true}});
-  const Epoch epoch = s.core.metrics().peers[0].epoch;
-  s.propose(7);
-  s.durable();
-  // From before the loss, or about a tail that was never acknowledged: no proof.
-  s.from(2, AppendReply{Term(2), epoch, false, Index(1), Term(1), Index(2)});
-  EXPECT_FALSE(s.core.metrics().peers[0].lost_data);
-  s.from(2, AppendReply{Term(2), epoch, false, Index(1), Term(1), Index(1)});
-  EXPECT_TRUE(s.core.metrics().peers[0].lost_data);
-  s.from(2, AppendReply{Term(2), epoch, true, Index(3), Term()});
-  EXPECT_EQ(s.commit(), Index(2));
-  s.propose(8);
-  EXPECT_EQ(appends_to(s, 2), 0U);
-}
-
 // What a peer with a bug may say: it is dropped and counted, and ends nothing.
 TEST(Replication, ContradictoryAnswersAreCountedAndDropped) {
   Solo s = settled_leader();

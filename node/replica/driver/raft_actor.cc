@@ -195,10 +195,22 @@ void RaftActor::dispatch(raft::Effects&& effects) noexcept {
   if (effects.soft && effects.soft->leader.value != 0) route_waiting();
   if (effects.soft && effects.soft->removed) seal();
   request_snapshots(effects.snapshots);
+  for (const raft::Rollback& each : effects.rollbacks) log_rollback(each);
   if (effects.purge) {
     // A permission that is lost is given again with the next.
     ASPEN_MAYBE(children_.log_writer.tell(PurgeLog{*effects.purge}).has_value());
   }
+}
+
+void RaftActor::log_rollback(const raft::Rollback& rollback) noexcept {
+  const Member* member = consensus_.core->config().find(rollback.peer);
+  ports_.log.error("raft",
+                   "a member lost log entries that it had acknowledged: it runs on an older copy "
+                   "of its data directory, or its disk ignores fsync; the leader sends them again",
+                   {{"member", rollback.peer},
+                    {"name", member != nullptr ? member->name : std::string()},
+                    {"acknowledged", rollback.acknowledged},
+                    {"last", rollback.last}});
 }
 
 void RaftActor::send(raft::Send&& each) noexcept {

@@ -145,6 +145,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   // Whether a child of this boot says so; counts the others.
   [[nodiscard]] bool is_current(std::uint64_t boot) noexcept;
   void dispatch(raft::Effects&& effects) noexcept;
+  void log_rollback(const raft::Rollback& rollback) noexcept;
   void send(raft::Send&& send) noexcept;
   void write(raft::LogIo&& io) noexcept;
   void feed(raft::CommitRange&& range) noexcept;
