@@ -122,7 +122,9 @@ Row absent(const aspen::v1::Member& member, const std::vector<Answer>& answers) 
     row.answer = nullptr;
     row.condition = "another node answers there, of cluster " + to_hex(other);
   } else if (there->state->state() == aspen::v1::NODE_STATE_UNINITIALISED) {
-    row.condition = "not ready: it has no data of this cluster; if it had, replace this member";
+    row.condition =
+        "not ready: it has no data of this cluster; if it had, check its data directory, and if "
+        "that is gone, replace this member";
   }
   return row;
 }

@@ -21,6 +21,11 @@ constexpr std::string_view dialler_label = "aspen link 1 dialler ";
 constexpr std::string_view acceptor_label = "aspen link 1 acceptor";
 static_assert(dialler_label.size() == acceptor_label.size());
 
+// A wrong path or a missing mount is far more likely than a lost disk, and costs nothing to fix.
+constexpr const char* check_directory =
+    "check that --data-dir is this member's data directory and that its volume is mounted; if the "
+    "directory is gone, its identity is lost, replace this member";
+
 void append_frame(FrameType type, std::string_view meta, std::string& out) {
   ASPEN_ASSERT(!meta.empty());
   wire::encode_frame_head({.type = type, .group = GroupId(), .meta = meta, .payload = {}}, out);
@@ -41,7 +46,8 @@ Refusal identity_lost(const Member& member, const std::string& address) {
   ASPEN_ASSERT(!member.peer.incarnation.empty());
   return refused(LinkError::wrong_incarnation, member.peer.id,
                  "the identity of member " + member_text(member) + " is lost: " + address +
-                     " has another data directory: replace this member");
+                     " has another data directory: check its --data-dir and that its volume is "
+                     "mounted; if the directory is gone, replace this member");
 }
 
 // Of "host:port" and "[::1]:port".
@@ -75,18 +81,18 @@ Refusal refusal_of(const wire::ErrorFrame& frame, const std::string& address,
     refusal.by = Refusal::By::peer;
   } else if (frame.error == LinkError::wrong_incarnation) {
     refusal.text = "a peer at " + address + " refuses this node as member " + to_hex(frame.detail) +
-                   ": its identity is lost, replace this member";
+                   ": " + check_directory;
     refusal.about = Refusal::About::self;
   } else if (frame.error == LinkError::wrong_member) {
-    refusal.text = "a peer at " + address + " expects member " + to_hex(frame.detail) +
-                   " here: the data directory or the address is another member's: its identity is "
-                   "lost, replace this member";
+    refusal.text =
+        "a peer at " + address + " expects member " + to_hex(frame.detail) +
+        " here: the data directory or the address is another member's: " + check_directory;
     refusal.about = Refusal::About::self;
   } else if (frame.error == LinkError::wrong_cluster) {
     refusal.text = "the peer at " + address +
                    " is of another cluster: correct its address, or start it with an empty data "
-                   "directory; if it is right, this node has another cluster's data directory: its "
-                   "identity is lost, replace this member";
+                   "directory; if it is right, this node has another cluster's data directory: " +
+                   check_directory;
     refusal.about = Refusal::About::self;
   } else if (frame.error == LinkError::unknown_member && expected != nullptr &&
              frame.detail == expected->peer.id.value) {
@@ -363,7 +369,8 @@ Refusal Handshake::check_dialled(const wire::Hello& peer) const {
     return refused(LinkError::wrong_member, expected->peer.id,
                    "the address " + setup_.address + " of member " + member_text(*expected) +
                        " answers as " + to_hex(peer.self.id.value) +
-                       ": exchanged data directories or addresses: replace this member");
+                       ": exchanged data directories or addresses: check them; if its directory is "
+                       "gone, replace this member");
   }
   return {};
 }
@@ -415,7 +422,9 @@ Refusal Handshake::check_unexpected(const wire::Hello& peer) const {
   if (!world_.open && other_name(*member, peer)) {
     return refused(LinkError::wrong_member, peer.self.id,
                    setup_.address + " calls itself " + peer.name + " but has the identity of " +
-                       member_text(*member) + ": exchanged data directories: replace this member");
+                       member_text(*member) +
+                       ": exchanged data directories: check them; if its directory is gone, "
+                       "replace this member");
   }
   return {};
 }

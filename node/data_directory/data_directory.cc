@@ -112,9 +112,11 @@ std::unique_ptr<StartFailure> DataDirectory::be_born(const std::string& name) {
       if (const Result<void> moved = leave_log(); !moved) return failure("log", moved.error());
       continue;
     }
-    return refuse(exit_identity, " has a '" + std::string(folder) +
-                                     "' folder but no identity file: its identity is lost, "
-                                     "replace this member");
+    return refuse(
+        exit_identity,
+        " has a '" + std::string(folder) +
+            "' folder but no identity file: check that this is the node's data directory and that "
+            "its volume is mounted; otherwise its identity is lost, replace this member");
   }
   identity_ = {};
   identity_.name = name;

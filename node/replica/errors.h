@@ -10,7 +10,8 @@ inline constexpr Error error_uninitialised{
 // A restart with an empty directory, where the others know a member.
 inline constexpr Error error_disk_lost{
     Code::uninitialised,
-    "etcdserver: the data directory of this member is lost: ask another one, and replace this one"};
+    "etcdserver: this member runs without its data: ask another one; check this member's data "
+    "directory, and replace the member if that is lost"};
 inline constexpr Error error_starting{Code::unavailable,
                                       "etcdserver: the node is starting, its log is being read"};
 inline constexpr Error error_overloaded{Code::overloaded, "etcdserver: too many requests"};

@@ -70,8 +70,10 @@ Standing standing_of(const StandingFacts& facts) {
     return not_ready(NodePhase::identity_lost, facts.doubt);
   }
   if (!facts.initialised) {
-    return not_ready(NodePhase::uninitialised,
-                     "uninitialised: no cluster yet, run aspenctl cluster init");
+    return not_ready(
+        NodePhase::uninitialised,
+        "uninitialised: if this node was a member, check that --data-dir is its data "
+        "directory and is mounted; if it has no cluster yet, run aspenctl cluster init");
   }
   if (!facts.replica) {
     return not_ready(NodePhase::starting, facts.waits_for_room
