@@ -389,6 +389,7 @@ replica::ReplicaOptions Assembly::Parts::replica_options() const {
   options.quota_bytes = config.quota_bytes;
   options.recent_keys_bytes = recent_keys_memory(memory_limit());
   options.history = {config.history_age, config.history_revisions};
+  options.watch.progress_interval = config.watch_progress_interval;
   return options;
 }
 

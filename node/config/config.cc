@@ -118,6 +118,13 @@ Wrong check_times(const Settings& settings, NodeConfig& config) {
     return settings.refuse("hang-after", "expected a duration from 1s to 24h, such as 1m");
   }
   config.hang_after = *hang;
+  const Result<Duration> progress = parse_duration(settings["watch-progress-interval"]);
+  if (!progress) return settings.refuse("watch-progress-interval", progress.error().what);
+  if (*progress < milliseconds(100) || *progress > std::chrono::hours(24)) {
+    return settings.refuse("watch-progress-interval",
+                           "expected a duration from 100ms to 24h, such as 5s");
+  }
+  config.watch_progress_interval = *progress;
   config.heartbeat_interval = *election / 10;
   if (settings["heartbeat-interval"].empty()) return std::nullopt;
   const Result<Duration> heartbeat = parse_duration(settings["heartbeat-interval"]);

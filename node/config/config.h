@@ -47,6 +47,7 @@ struct NodeConfig {
   // History that stays when it is compacted by itself; neither: nothing is.
   Duration history_age{0};
   std::int64_t history_revisions = 0;
+  Duration watch_progress_interval = std::chrono::minutes(10);
   std::uint64_t segment_bytes = 64 * 1024 * 1024;
   // Of the log, for a member that lags; one that needs more gets a snapshot. A whole number of
   // segments is kept, and four times as much while a snapshot is on its way.

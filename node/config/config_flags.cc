@@ -57,6 +57,8 @@ constexpr Flag flags[] = {
     {"quota-bytes", "SIZE", "What the data may take; default: what the disk has", ""},
     {"auto-compaction", "TIME|COUNT",
      "History that stays, such as 1h, or 10000 revisions; default: all", ""},
+    {"watch-progress-interval", "TIME",
+     "How often an idle watch gets a progress notification, if it asked for them", "10m"},
     {"segment-bytes", "SIZE", "One segment of the log", "64MiB"},
     {"log-keep-bytes", "SIZE",
      "Log that is kept for a member that lags, before it needs a snapshot; default: 8 segments",

@@ -36,6 +36,8 @@ constexpr Pair counterparts[] = {
     {"peer-client-cert-auth", "--peer-tls-ca"},
     {"config-file", "--config, which takes Aspen's keys in TOML, not etcd's YAML"},
     {"quota-backend-bytes", "--quota-bytes"},
+    {"watch-progress-notify-interval", "--watch-progress-interval"},
+    {"experimental-watch-progress-notify-interval", "--watch-progress-interval"},
     {"logger", "--log-format json"},
     {"initial-cluster", "'aspenctl cluster init', which tells the nodes of each other"},
     {"initial-cluster-state", "'aspenctl cluster init', or 'aspenctl member add' for a new member"},

@@ -62,6 +62,7 @@ struct Settings {
   std::string log_level;
   std::string quota_bytes{};
   std::string auto_compaction{};
+  std::string watch_progress_interval{};
 };
 
 struct Placement {

@@ -80,6 +80,8 @@ std::optional<Complaint> normalize_settings(Settings& settings) {
   if (auto wrong = normalize_size(settings.segment_bytes, {"segmentBytes", "16MiB", "256MiB"})) {
     return wrong;
   }
+  const SettingRange progress{"watchProgressInterval", "100ms", "24h"};
+  if (auto wrong = normalize_duration(settings.watch_progress_interval, progress)) return wrong;
   // A bare number counts revisions.
   if (settings.auto_compaction.find_first_not_of("0123456789") == std::string::npos) {
     return std::nullopt;

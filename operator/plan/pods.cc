@@ -52,6 +52,7 @@ std::string config_file(const api::Spec& spec) {
   line(text, "memory-limit", spec.settings.memory_limit);
   line(text, "quota-bytes", spec.settings.quota_bytes);
   line(text, "auto-compaction", spec.settings.auto_compaction);
+  line(text, "watch-progress-interval", spec.settings.watch_progress_interval);
   log_files(text, spec);
   line(text, "log-level", spec.settings.log_level);
   line(text, "log-format", "json");

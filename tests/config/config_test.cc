@@ -60,6 +60,7 @@ TEST(Config, DefaultsAreThoseOfTheContract) {
   EXPECT_EQ(line.config->election_timeout, seconds(1));
   EXPECT_EQ(line.config->heartbeat_interval, milliseconds(100));
   EXPECT_EQ(line.config->hang_after, seconds(60));
+  EXPECT_EQ(line.config->watch_progress_interval, seconds(600));
   EXPECT_EQ(line.config->segment_bytes, 64U << 20U);
   EXPECT_EQ(line.config->log_keep_bytes, 512U << 20U);
 }
@@ -154,6 +155,9 @@ TEST(Config, BadValuesNameTheFlagAndWhatIsAccepted) {
   } cases[] = {
       {"--election-timeout=5", "expected a duration"},
       {"--hang-after=100ms", "from 1s to 24h"},
+      {"--watch-progress-interval=10ms", "from 100ms to 24h"},
+      {"--watch-progress-notify-interval=5s", "--watch-progress-interval"},
+      {"--experimental-watch-progress-notify-interval=5s", "--watch-progress-interval"},
       {"--election-timeout=1ms", "from 100ms to 50s"},
       {"--heartbeat-interval=900ms", "a third of the election timeout"},
       {"--segment-bytes=64MB", "expected a size"},

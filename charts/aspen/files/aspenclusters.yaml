@@ -483,6 +483,19 @@ spec:
                             self.matches('^[1-9][0-9]{0,8}$') || self.matches('[1-9]') &&
                             self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$')
                           message: expected an age such as 1h, or a number of revisions such as "10000"
+                    watchProgressInterval:
+                      type: string
+                      minLength: 2
+                      maxLength: 16
+                      description: >-
+                        How often an idle watch gets a progress notification, if it asked for them:
+                        from 100ms to 24h, 10m if it is left out. Use 5s for a kube-apiserver.
+                      x-kubernetes-validations:
+                        - rule: >-
+                            self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$') &&
+                            (!self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
+                            duration(self) >= duration('100ms') && duration(self) <= duration('24h'))
+                          message: expected a duration from 100ms to 24h, such as 5s
                     segmentBytes:
                       type: string
                       minLength: 2

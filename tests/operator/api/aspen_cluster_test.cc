@@ -96,6 +96,7 @@ TEST(Spec, IsReadWhole) {
                  {"segmentBytes", "64MiB"},
                  {"quotaBytes", "2GiB"},
                  {"autoCompaction", "1h"},
+                 {"watchProgressInterval", "5s"},
                  {"logLevel", "warn"}}},
                {"placement",
                 {{"antiAffinity", "Required"},
@@ -115,6 +116,7 @@ TEST(Spec, IsReadWhole) {
   EXPECT_EQ(spec.settings.memory_limit, "1GiB");
   EXPECT_EQ(spec.settings.quota_bytes, "2GiB");
   EXPECT_EQ(spec.settings.auto_compaction, "1h");
+  EXPECT_EQ(spec.settings.watch_progress_interval, "5s");
   EXPECT_EQ(spec.settings.segment_bytes, "64MiB");
   EXPECT_EQ(spec.settings.log_level, "warn");
   EXPECT_EQ(spec.placement.anti_affinity, AntiAffinity::required);

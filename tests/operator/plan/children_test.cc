@@ -428,6 +428,13 @@ TEST(Config, TheLogFitsIntoTheVolume) {
   }
 }
 
+TEST(Config, HasTheWatchProgressIntervalOnlyIfItIsSet) {
+  api::Cluster cluster = cluster_of(3);
+  EXPECT_EQ(config_text(cluster).find("watch-progress"), std::string::npos);
+  cluster.spec.settings.watch_progress_interval = "5s";
+  EXPECT_NE(config_text(cluster).find("watch-progress-interval = \"5s\"\n"), std::string::npos);
+}
+
 TEST(Config, KeepsRoomAsTheClusterAsks) {
   api::Cluster cluster = cluster_of(3);
   EXPECT_EQ(config_text(cluster).find("auto-compaction"), std::string::npos);
