@@ -145,13 +145,18 @@ void NodeServer::name_metrics(const Config& members) {
     if (id == deps_.memory.identity.self.id || metrics_.count(id) > 0) continue;
     const std::vector<std::pair<std::string, std::string>> peer{{"peer", member.name}};
     metrics_.emplace(
-        id, PeerMetrics{deps_.telemetry.histogram({"aspen_peer_round_trip_seconds",
-                                                   "Round trips of heartbeats to a peer.", peer},
-                                                  Buckets::disk_seconds),
-                        deps_.telemetry.counter({"aspen_peer_sent_failures_total",
-                                                 "Messages to a peer that were not sent: no link, "
-                                                 "or its queue was full.",
-                                                 peer})});
+        id,
+        PeerMetrics{
+            deps_.telemetry.histogram(
+                {"aspen_peer_round_trip_seconds", "Round trips of heartbeats to a peer.", peer},
+                Buckets::disk_seconds),
+            deps_.telemetry.counter({"aspen_peer_sent_failures_total",
+                                     "Messages to a peer that were not sent: no link, "
+                                     "or its queue was full.",
+                                     peer}),
+            deps_.telemetry.counter({"aspen_peer_sent_bytes_total", "Bytes sent to a peer.", peer}),
+            deps_.telemetry.counter(
+                {"aspen_peer_received_bytes_total", "Bytes received from a peer.", peer})});
   }
 }
 
@@ -224,6 +229,23 @@ void NodeServer::on(Tick&&, Ctx& context) noexcept {
   check_links();
   check_requests();
   dial_members();
+  count_traffic();
+}
+
+// Once a tick, so that reads and writes pay nothing for the metrics.
+void NodeServer::count_traffic() {
+  const auto raise = [](Counter& counter, std::uint64_t& counted, std::uint64_t total) {
+    if (total > counted) counter.add(static_cast<double>(total - std::exchange(counted, total)));
+  };
+  for (const auto& [id, peer] : peers_.all()) {
+    const auto found = metrics_.find(id);
+    if (found == metrics_.end()) continue;
+    LinkFigures figures = peer.figures;
+    const Link* link = peer.current.has_value() ? find_link(*peer.current) : nullptr;
+    if (link != nullptr) figures.add(link->figures());
+    raise(found->second.sent_bytes, found->second.bytes_out, figures.bytes_out);
+    raise(found->second.received_bytes, found->second.bytes_in, figures.bytes_in);
+  }
 }
 
 void NodeServer::check_links() {

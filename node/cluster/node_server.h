@@ -102,6 +102,10 @@ class NodeServer final : public actor::Actor<NodeServer, NodeProtocol>,
   struct PeerMetrics {
     Histogram& round_trip_seconds;
     Counter& sent_failures;
+    Counter& sent_bytes;
+    Counter& received_bytes;
+    std::uint64_t bytes_out = 0;  // added to the counters so far
+    std::uint64_t bytes_in = 0;
   };
   struct Dial {
     std::string address;
@@ -115,6 +119,7 @@ class NodeServer final : public actor::Actor<NodeServer, NodeProtocol>,
   void take_members(Config config);
   // Heartbeats, deadlines and silence of every link.
   void check_links();
+  void count_traffic();
   void check_link(Link& link);
   // Dials members without a link whose time has come.
   void dial_members();

@@ -21,7 +21,12 @@ Labels labels_of(const gateway::MethodName& name) {
 
 MethodMetrics::MethodMetrics(Telemetry& telemetry, const gateway::Method& method)
     : started_(&telemetry.counter({"aspen_grpc_server_started_total",
-                                   "Calls that reached a handler.", labels_of(method.name)})) {
+                                   "Calls that reached a handler.", labels_of(method.name)})),
+      received_bytes_(&telemetry.counter({"aspen_grpc_server_received_bytes_total",
+                                          "Bytes of messages received from clients.",
+                                          {}})),
+      sent_bytes_(&telemetry.counter(
+          {"aspen_grpc_server_sent_bytes_total", "Bytes of messages sent to clients.", {}})) {
   const bool served = !std::holds_alternative<gateway::Unserved>(method.serve);
   for (std::size_t i = 0; i < handled_.size(); ++i) {
     const auto code = static_cast<gateway::StatusCode>(i);

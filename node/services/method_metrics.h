@@ -5,6 +5,7 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 
 #include "node/base/time.h"
 #include "node/gateway/method.h"
@@ -17,10 +18,15 @@ class MethodMetrics {
   MethodMetrics(Telemetry& telemetry, const gateway::Method& method);
 
   void on_started() noexcept { started_->add(1); }
+  // Sizes of protobuf messages; all methods share the two counters.
+  void on_received(std::size_t bytes) noexcept { received_bytes_->add(static_cast<double>(bytes)); }
+  void on_sent(std::size_t bytes) noexcept { sent_bytes_->add(static_cast<double>(bytes)); }
   void on_handled(gateway::StatusCode code, Duration took) noexcept;
 
  private:
   Counter* started_;
+  Counter* received_bytes_;
+  Counter* sent_bytes_;
   std::array<Counter*, gateway::status_codes> handled_{};
   Histogram* seconds_ = nullptr;
 };

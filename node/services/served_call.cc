@@ -23,6 +23,9 @@ ServedCall::ServedCall(ServedMethod& method, const CallHead& head)
 // ---- from the server
 
 void ServedCall::start(gateway::MessageParts request) {
+  std::size_t bytes = 0;
+  for (const std::string_view part : request) bytes += part.size();
+  method_.metrics.on_received(bytes);
   if (requires_leader_) return serve_with_leader(request);
   serve(request);
 }
@@ -67,6 +70,7 @@ void ServedCall::answer(std::size_t size_bytes, const Write& write) {
   if (claim()) {
     if (method_.shared.answers.take(size_bytes)) {
       held_bytes_ = size_bytes;
+      method_.metrics.on_sent(size_bytes);
       count_end(gateway::StatusCode::ok);
       send_answer(size_bytes, write);
     } else {

@@ -23,6 +23,7 @@ ServedStream::ServedStream(ServedMethod& method, const CallHead& head)
 void ServedStream::begin(std::string_view request) {
   self_ = shared_from_this();
   method_.metrics.on_started();
+  method_.metrics.on_received(request.size());
   const auto* make = std::get_if<gateway::MakeStreamHandler>(&method_.method.serve);
   if (make == nullptr) return refuse_unserved();
   if (const std::optional<Error> refused = method_.shared.streams.add(self_, leader_)) {
@@ -45,6 +46,7 @@ void ServedStream::refuse_unserved() {
 }
 
 void ServedStream::received(std::string_view request) {
+  method_.metrics.on_received(request.size());
   handler_->on_request(request);
 }
 
@@ -69,7 +71,9 @@ void ServedStream::written(bool ok) {
       finish_with(*end_);
     }
   }
-  if (ok) handler_->on_sent(bytes);
+  if (!ok) return;
+  method_.metrics.on_sent(bytes);
+  handler_->on_sent(bytes);
 }
 
 void ServedStream::closed() {
