@@ -24,6 +24,7 @@ Health LockedHealthBoard::current(Instant now) const {
   if (stopping_) {
     health.ready = false;
     health.reason = "the node is stopping";
+    health.member.in_service = false;
   }
   return health;
 }

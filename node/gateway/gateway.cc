@@ -329,6 +329,20 @@ void Gateway::set_alarm(kv::AlarmRequest request, Caller caller, Done<kv::Alarms
   propose<kv::AlarmsResponse>(request, caller, std::move(done));
 }
 
+// A follower may not have applied the compaction that its client has just seen: a linearizable read
+// waits for that. Without a quorum the member defragments what it has.
+void Gateway::defragment(Caller caller, Done<DefragmentResult> done) {
+  auto start = [raft = parts_.raft, done = std::move(done)] {
+    raft.ask_from_outside(replica::Defragment{}, [done](Result<replica::Defragmented>&& answer) {
+      if (!answer) return done(tl::unexpected<Error>(answer.error()));
+      done(Reply<DefragmentResult>{answer->header, {}});
+    });
+  };
+  if (!health(caller).member.linearizable) return start();
+  read<Config>(replica::MembersRead{}, Consistency::linearizable, caller,
+               [start = std::move(start)](Result<Reply<Config>>&&) { start(); });
+}
+
 Health Gateway::health(Caller) const {
   return parts_.health.current(parts_.clock.now());
 }

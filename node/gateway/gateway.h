@@ -62,6 +62,7 @@ class Gateway final : public Service {
   void leases(Caller caller, Done<kv::LeaseList> done) override;
   void alarms(Caller caller, Done<kv::AlarmsResponse> done) override;
   void set_alarm(kv::AlarmRequest request, Caller caller, Done<kv::AlarmsResponse> done) override;
+  void defragment(Caller caller, Done<DefragmentResult> done) override;
   [[nodiscard]] Health health(Caller caller) const override;
 
  private:

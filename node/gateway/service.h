@@ -82,6 +82,7 @@ struct InitResult {
 // ---- changes of the membership and of the leadership
 
 struct DrainResult {};
+struct DefragmentResult {};
 
 // ---- snapshots
 
@@ -186,6 +187,10 @@ class Service {
   virtual void alarms(Caller caller, Done<kv::AlarmsResponse> done) = 0;
   virtual void set_alarm(kv::AlarmRequest request, Caller caller,
                          Done<kv::AlarmsResponse> done) = 0;
+
+  // Gives back the space of compacted history on this member, and answers when that is done; the
+  // member serves meanwhile. Possible errors: overloaded, shutting_down.
+  virtual void defragment(Caller caller, Done<DefragmentResult> done) = 0;
 
   // Of /livez, /readyz and grpc.health.v1. Cheap: what the actors published last.
   [[nodiscard]] virtual Health health(Caller caller) const = 0;

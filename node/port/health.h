@@ -10,10 +10,22 @@
 
 namespace aspen {
 
+// The facts behind etcd's health checks. A process that is no member leaves them false.
+struct MemberHealth {
+  bool in_service = false;    // a running member that is not drained or stopping
+  bool leaderless = false;    // a running member that knows no leader
+  bool serializable = false;  // the state has caught up since the start, and serves local reads
+  bool linearizable = false;  // a leader is known, and the state keeps up with it
+  bool learner = false;
+  bool corrupt = false;   // a CORRUPT alarm names this member
+  bool no_space = false;  // a NOSPACE alarm makes this member refuse writes
+};
+
 struct Health {
   bool live = true;    // not "has a leader": the process makes progress
   bool ready = false;  // a leader is known and the state has caught up with it
   std::string reason;  // what is missing, for people; empty if ready
+  MemberHealth member{};
 };
 
 class HealthBoard {

@@ -149,6 +149,10 @@ class StateStore : public StateView {
   // Starts to make the current state durable, in the background; get_durable() shows when.
   [[nodiscard]] virtual Result<void> flush() = 0;
   [[nodiscard]] virtual StateSizes sizes() const = 0;
+  // Starts to give back the space of all erased rows, in the background; reclaiming() is true until
+  // that ends. A store that frees space as it erases has nothing to do.
+  virtual void reclaim() {}
+  [[nodiscard]] virtual bool reclaiming() const { return false; }
 
   // Sets damage() for what only a reader can see, such as rows that contradict each other. Any
   // thread.

@@ -44,6 +44,7 @@ struct WatchMessage {
   std::int64_t compact_revision = 0;  // cancelled: the history that it wanted begins here
   const char* reason = "";            // cancelled, for people
   std::vector<Bytes> events{};        // pieces of etcd's WatchResponse, each of one event or more
+  Term term{};                        // this member's when the message was made
 
   // What it counts as outstanding.
   [[nodiscard]] std::size_t size_bytes() const noexcept {

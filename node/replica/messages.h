@@ -160,6 +160,16 @@ struct HandOver {
   static constexpr actor::Priority priority = actor::Priority::high;
   AfterHandOver after = AfterHandOver::may_lead;
 };
+// Answered when this member has given back the space of all compacted history, and its quota and
+// disk checks have seen the result. The RaftActor hands it to the Applier. Possible errors:
+// overloaded, shutting_down.
+struct Defragmented {
+  ReplyHeader header;
+};
+struct Defragment {
+  using Reply = Defragmented;
+  static constexpr actor::Priority priority = actor::Priority::normal;
+};
 struct GetView {
   using Reply = ReplicaView;
   static constexpr actor::Priority priority = actor::Priority::high;
@@ -454,6 +464,9 @@ enum class WhichStreams : std::uint8_t { all, those_that_need_a_leader };
 struct EndStreams {
   WhichStreams which = WhichStreams::all;
   Error why;
+};
+struct TermChanged {
+  Term term;
 };
 struct WatchTick {};
 struct CatchUpMore {

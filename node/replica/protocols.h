@@ -6,7 +6,7 @@
 namespace aspen::replica {
 
 using RaftProtocol =
-    actor::Protocol<Propose, Read, LocalRead, GetView, PeerMessage, PeerLinkChanged,
+    actor::Protocol<Propose, Read, LocalRead, GetView, Defragment, PeerMessage, PeerLinkChanged,
                     ForwardReceived, ForwardRefused, Initialised, IdentityDoubted, LogDone,
                     LogStalled, AppliedUpTo, LogRead, RaftTick, OpenAgain, Control, HandOver,
                     ControlReceived, ControlAnswered, AddressProbed, MemberFound, MemberPlaced,
@@ -16,7 +16,7 @@ using RaftProtocol =
 using LogOpenerProtocol = actor::Protocol<OpenLog>;
 using LogWriterProtocol = actor::Protocol<WriteLog, PurgeLog, RetryWrite>;
 using ApplierProtocol = actor::Protocol<ApplyCommitted, ExecuteReads, ApplierTick, ApplyMore,
-                                        CleanStep, InstallState, TellWatches>;
+                                        CleanStep, InstallState, TellWatches, Defragment>;
 using ReaderProtocol = actor::Protocol<ScanRead>;
 using LogReaderProtocol = actor::Protocol<ReadLog>;
 using SnapshotExporterProtocol = actor::Protocol<SendSnapshot, StopSending, TakeSnapshot,
@@ -24,8 +24,8 @@ using SnapshotExporterProtocol = actor::Protocol<SendSnapshot, StopSending, Take
 using SnapshotImporterProtocol =
     actor::Protocol<SnapshotReceived, PeerLinkChanged, ArrivalSettled, ImporterTick, CheckMore>;
 
-using WatchProtocol =
-    actor::Protocol<OpenWatches, StateChanged, StreamRequest, EndStreams, WatchTick, CatchUpMore>;
+using WatchProtocol = actor::Protocol<OpenWatches, StateChanged, StreamRequest, EndStreams,
+                                      TermChanged, WatchTick, CatchUpMore>;
 using ScrubProtocol = actor::Protocol<DigestReceived, ScrubTick>;
 using HistoryReaderProtocol = actor::Protocol<ReadHistory>;
 

@@ -76,6 +76,7 @@ void ElectionObserver::on_looked(kv::Revision revision, gateway::Reply<kv::Range
   const kv::Revision at = revision != 0 ? revision : found.header.revision;
   const std::lock_guard lock(mutex_);
   if (watches_ == nullptr) return;
+  header_.term = std::max(header_.term, found.header.term);
   if (found.body.kvs.empty()) return watch_candidates(at + 1);
   const std::string key = found.body.kvs[0].key;
   v3electionpb::LeaderResponse response;
@@ -136,6 +137,7 @@ void ElectionObserver::deliver(std::vector<WatchMessage>&& messages) noexcept {
 }
 
 kv::Revision ElectionObserver::take(const WatchMessage& message) {
+  header_.term = std::max(header_.term, message.term);
   // Of a watch that was given up, perhaps.
   if (watched_ == Watched::nothing || message.id != watch_) return look_for_nothing;
   if (message.compact_revision != 0) {

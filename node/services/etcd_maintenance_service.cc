@@ -112,12 +112,13 @@ gateway::ServeCall alarm(gateway::Service& service) {
   });
 }
 
-// Space is given back in the background: there is nothing to do.
 gateway::ServeCall defragment(gateway::Service& service) {
   using etcdserverpb::DefragmentRequest;
   return on<DefragmentRequest>([&service](Call& call, DefragmentRequest&&) {
-    const auto fill = [](NodeView&&, auto&) {};
-    service.view(call.caller(), etcd_done<etcdserverpb::DefragmentResponse, NodeView>(call, fill));
+    using gateway::DefragmentResult;
+    const auto fill = [](DefragmentResult&&, auto&) {};
+    service.defragment(call.caller(),
+                       etcd_done<etcdserverpb::DefragmentResponse, DefragmentResult>(call, fill));
   });
 }
 

@@ -1,5 +1,6 @@
 #include "node/services/watch_call.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "etcd/rpc.pb.h"
@@ -36,6 +37,7 @@ gateway::StreamMessage encode_watch(const gateway::Header& header, const WatchMe
   etcdserverpb::WatchResponse head;
   gateway::Header own = header;
   own.revision = message.revision;
+  own.term = std::max(header.term, message.term);
   set_header(own, *head.mutable_header());
   head.set_watch_id(message.id);
   head.set_created(message.created);

@@ -36,6 +36,12 @@ if(Python3_Interpreter_FOUND)
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/refusals_test.py)
   aspen_script_test(endpoints_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/endpoints_test.py)
+  aspen_script_test(monitoring_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/monitoring_test.py)
+  aspen_script_test(other_directory_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/other_directory_test.py)
+  aspen_script_test(watch_header_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/watch_header_test.py)
   aspen_script_test(room_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/room_test.py)
   aspen_script_test(watch_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl

@@ -58,6 +58,15 @@ class Store:
                             f"writes return: {what}", RETURN_S)
         print(f"{what}: writes returned after {time.monotonic() - begun:.1f} s", flush=True)
 
+    def a_write_follows_etcds_recipe_at_once(self):
+        """Every member accepts it, with no pause after the three commands."""
+        read = must(self.etcdctl("get", "key", "-w", "json"))
+        must(self.etcdctl("compaction", "--physical", str(json.loads(read)["header"]["revision"])))
+        must(self.etcdctl("--command-timeout=60s", "defrag"))
+        must(self.etcdctl("alarm", "disarm"))
+        for endpoint in self.cluster.client:
+            must(etcdctl.run(self.binary, endpoint, ["put", "key", "1"]))
+
 
 def versions_of_few_keys(store):
     store.fill_up("version", LARGE, keys=20)
@@ -86,6 +95,9 @@ def writes_return_when_there_is_room(binary, full_of):
         store = Store(cluster, binary)
         full_of(store)
         store.writes_return_after_a_compaction(full_of.__name__)
+        if full_of is versions_of_few_keys:
+            full_of(store)
+            store.a_write_follows_etcds_recipe_at_once()
 
 
 def history_goes_by_itself():

@@ -31,6 +31,9 @@ class Probe final : public actor::Actor<Probe, RaftProtocol> {
   void on(Read&&, ReadResponder&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
   void on(LocalRead&&, ReadResponder&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
   void on(GetView&&, actor::Responder<ReplicaView>&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
+  void on(Defragment&&, actor::Responder<Defragmented>&&, Context&) noexcept {
+    ASPEN_UNREACHABLE();
+  }
   void on(PeerMessage&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
   void on(PeerLinkChanged&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
   void on(ForwardReceived&&, Context&) noexcept { ASPEN_UNREACHABLE(); }

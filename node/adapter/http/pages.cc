@@ -1,11 +1,9 @@
 #include "node/adapter/http/pages.h"
 
-#include <algorithm>
-#include <iterator>
 #include <nlohmann/json.hpp>
 
 #include "node/adapter/http/actors_page.h"
-#include "node/base/assert.h"
+#include "node/adapter/http/health_pages.h"
 #include "node/wire/etcd_names.h"
 
 namespace aspen::adapter {
@@ -17,11 +15,10 @@ constexpr const char* json_type = "application/json";
 constexpr std::string_view metrics_path = "/metrics";
 constexpr std::string_view actors_path = "/actors";
 constexpr std::string_view actors_json_path = "/actors.json";
-constexpr std::string_view paths[] = {metrics_path, "/livez", "/readyz", "/health", "/version"};
 
 bool is_page(std::string_view path, const PageSources& sources) {
   if (path == actors_path || path == actors_json_path) return sources.actors != nullptr;
-  return std::ranges::find(paths, path) != std::end(paths);
+  return path == metrics_path || path == "/version" || is_health_page(path, sources.versions);
 }
 
 HttpResponse nothing_there(const PageSources& sources) {
@@ -29,43 +26,6 @@ HttpResponse nothing_there(const PageSources& sources) {
           sources.actors != nullptr
               ? "there are /metrics, /livez, /readyz, /health, /version and /actors\n"
               : "there are /metrics, /livez, /readyz, /health and /version\n"};
-}
-
-struct Check {
-  std::string_view name;
-  bool passed;
-};
-
-bool has_parameter(std::string_view query, std::string_view name) {
-  while (!query.empty()) {
-    const std::size_t end = query.find('&');
-    const std::string_view part = query.substr(0, end);
-    if (part.substr(0, part.find('=')) == name) return true;
-    query = end == std::string_view::npos ? std::string_view() : query.substr(end + 1);
-  }
-  return false;
-}
-
-// The checks are listed when asked for, and always when one of them failed, as etcd does.
-HttpResponse checked(std::initializer_list<Check> checks, const std::string& reason,
-                     std::string_view query) {
-  bool all = true;
-  std::string lines;
-  for (const Check& check : checks) {
-    all = all && check.passed;
-    lines.append(check.passed ? "[+]" : "[-]").append(check.name);
-    lines.append(check.passed ? " ok" : " failed: " + reason).append("\n");
-  }
-  if (!all) return {503, plain, lines};
-  return {200, plain, has_parameter(query, "verbose") ? lines + "ok\n" : "ok\n"};
-}
-
-HttpResponse etcd_health(const Health& health) {
-  const bool healthy = health.live && health.ready;
-  const nlohmann::ordered_json body{{"health", healthy ? "true" : "false"},
-                                    {"reason", healthy ? "" : health.reason}};
-  constexpr auto lossy = nlohmann::ordered_json::error_handler_t::replace;
-  return {healthy ? 200 : 503, json_type, body.dump(-1, ' ', false, lossy) + "\n"};
 }
 
 HttpResponse version(const std::string& own, Versions versions) {
@@ -112,15 +72,7 @@ HttpResponse page(const HttpRequest& request, const PageSources& sources) {
   }
   if (request.path == actors_json_path) return {200, json_type, sources.actors()};
   if (request.path == "/version") return version(sources.version, sources.versions);
-  const Health health = sources.health();
-  if (request.path == "/livez") {
-    return checked({{"live", health.live}}, health.reason, request.query);
-  }
-  if (request.path == "/readyz") {
-    return checked({{"live", health.live}, {"ready", health.ready}}, health.reason, request.query);
-  }
-  ASPEN_ASSERT(request.path == "/health");
-  return etcd_health(health);
+  return health_page(request, sources.health(), sources.versions);
 }
 
 }  // namespace aspen::adapter

@@ -16,6 +16,7 @@ using Type = ::prometheus::MetricType;
 struct Name {
   std::string_view ours;
   const char* etcds;
+  const char* peer_label = "To";
 };
 
 constexpr std::array<Name, etcd_names_count> names{{
@@ -27,10 +28,15 @@ constexpr std::array<Name, etcd_names_count> names{{
     {"aspen_proposals_applied_total", "etcd_server_proposals_applied_total"},
     {"aspen_proposals_pending", "etcd_server_proposals_pending"},
     {"aspen_proposals_failed_total", "etcd_server_proposals_failed_total"},
-    {"aspen_quota_bytes", "etcd_server_quota_backend_bytes"},
+    {"aspen_db_capacity_bytes", "etcd_server_quota_backend_bytes"},
     {"aspen_db_size_bytes", "etcd_mvcc_db_total_size_in_bytes"},
     {"aspen_db_in_use_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes"},
     {"aspen_wal_fsync_seconds", "etcd_disk_wal_fsync_duration_seconds"},
+    {"aspen_apply_seconds", "etcd_disk_backend_commit_duration_seconds"},
+    {"aspen_grpc_server_received_bytes_total", "etcd_network_client_grpc_received_bytes_total"},
+    {"aspen_grpc_server_sent_bytes_total", "etcd_network_client_grpc_sent_bytes_total"},
+    {"aspen_peer_received_bytes_total", "etcd_network_peer_received_bytes_total", "From"},
+    {"aspen_peer_sent_bytes_total", "etcd_network_peer_sent_bytes_total"},
     {"aspen_peer_round_trip_seconds", "etcd_network_peer_round_trip_time_seconds"},
     {"aspen_peer_sent_failures_total", "etcd_network_peer_sent_failures_total"},
     {"aspen_watch_streams", "etcd_debugging_mvcc_watch_stream_total"},
@@ -60,16 +66,16 @@ constexpr std::array<Stream, 8> streams{{
     {"aspen.v1.Kv", "Scan", "server_stream"},
 }};
 
-// etcd always has a quota, and alerts divide by it.
+// Alerts divide by the quota, and a node has none before its replica runs.
 bool is_no_quota(const ::prometheus::MetricFamily& family) {
-  return family.name == "aspen_quota_bytes" && family.metric.front().gauge.value == 0;
+  return family.name == "aspen_db_capacity_bytes" && family.metric.front().gauge.value == 0;
 }
 
-void rename_labels(::prometheus::ClientMetric& metric) {
+void rename_labels(::prometheus::ClientMetric& metric, const Name& name) {
   std::string_view service;
   std::string_view method;
   for (auto& label : metric.label) {
-    if (label.name == "peer") label.name = "To";
+    if (label.name == "peer") label.name = name.peer_label;
     if (label.name == "grpc_service") service = label.value;
     if (label.name == "grpc_method") method = label.value;
   }
@@ -94,7 +100,7 @@ void append_etcd_names(std::vector<::prometheus::MetricFamily>& families) {
     if (copy.type == Type::Gauge && named_like_counter) copy.type = Type::Untyped;
     for (auto& metric : copy.metric) {
       metric.untyped.value = metric.gauge.value;
-      rename_labels(metric);
+      rename_labels(metric, *name);
     }
     families.push_back(std::move(copy));
   }

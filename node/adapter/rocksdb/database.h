@@ -35,6 +35,8 @@ class Database {
   // Null if it is not open.
   [[nodiscard]] ::rocksdb::DB* db() const noexcept { return db_.get(); }
   void start_reclaiming(std::uint64_t quota_bytes);
+  // Null if it is only read.
+  [[nodiscard]] Reclaimer* reclaimer() const noexcept { return reclaimer_.get(); }
   // Ends its background work; its files are removed with its last owner.
   void retire();
 

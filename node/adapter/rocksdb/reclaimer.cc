@@ -40,19 +40,45 @@ Reclaimer::~Reclaimer() {
     const std::lock_guard lock(mutex_);
     ends_ = true;
   }
-  end_.notify_one();
+  wake_.notify_one();
   database_.DisableManualCompaction();
   thread_.join();
+}
+
+void Reclaimer::request() {
+  const std::lock_guard lock(mutex_);
+  ++requests_;
+  wake_.notify_one();
+}
+
+bool Reclaimer::busy() const {
+  const std::lock_guard lock(mutex_);
+  return requests_done_ != requests_;
 }
 
 void Reclaimer::run() {
   name_this_thread("rocksdb:reclaim");
   std::unique_lock lock(mutex_);
-  while (!end_.wait_for(lock, look_interval, [this] { return ends_; })) {
+  for (;;) {
+    const bool woken = wake_.wait_for(lock, look_interval,
+                                      [this] { return ends_ || requests_done_ != requests_; });
+    if (ends_) return;
+    const std::uint64_t requests = requests_;
     lock.unlock();
-    look();
+    woken ? serve_request() : look();
     lock.lock();
+    requests_done_ = requests;
   }
+}
+
+void Reclaimer::serve_request() {
+  const std::uint64_t used = bytes_in_use(database_);
+  // The flush puts the newest erasures into a table, where worth_it() counts them.
+  if (!has_room(used) || !database_.Flush({}).ok() || !worth_it(true)) return;
+  // The last level too: it keeps erased rows that a snapshot still read at the last compaction.
+  ::rocksdb::CompactRangeOptions options;
+  options.bottommost_level_compaction = ::rocksdb::BottommostLevelCompaction::kForceOptimized;
+  rewrite(used, options);
 }
 
 void Reclaimer::look() {
@@ -91,11 +117,11 @@ bool Reclaimer::worth_it(bool room_is_scarce) const {
   return room_is_scarce ? erasures > 0 : ranges > 0 || erasures >= entries / 3 + 1;
 }
 
-void Reclaimer::rewrite(std::uint64_t used_bytes) {
+void Reclaimer::rewrite(std::uint64_t used_bytes, const ::rocksdb::CompactRangeOptions& options) {
   const Clock::time_point begun = Clock::now();
   // Beside what RocksDB does by itself, and never so that writes have to wait. What fails is found
   // by the next write.
-  database_.CompactRange(::rocksdb::CompactRangeOptions(), nullptr, nullptr).PermitUncheckedError();
+  database_.CompactRange(options, nullptr, nullptr).PermitUncheckedError();
   urgent_ = false;
   const Clock::time_point now = Clock::now();
   urgent_from_ = now + (now - begun);

@@ -1,7 +1,7 @@
 // Gives the space of erased rows back. RocksDB drops them whenever it happens to rewrite the tables
 // that hold them, which may be never; this asks it to rewrite all tables once that is worth its
 // price:
-// - above the quota, as soon as anything was erased;
+// - on request and above the quota, as soon as anything was erased;
 // - otherwise when about half of the rows were, or anything and the quota is near, and not more
 //   often than the disk can bear.
 //
@@ -35,6 +35,12 @@ class Reclaimer {
   Reclaimer(const Reclaimer&) = delete;
   Reclaimer& operator=(const Reclaimer&) = delete;
 
+  // Reclaims all that was erased before the call, if the disk has room for the new tables. Any
+  // thread may call both; neither blocks.
+  void request();
+  // True until every request is done.
+  [[nodiscard]] bool busy() const;
+
  private:
   using Clock = std::chrono::steady_clock;
   // Which tables there are, and whether the quota was exceeded.
@@ -46,9 +52,10 @@ class Reclaimer {
 
   void run();
   void look();
+  void serve_request();
   [[nodiscard]] bool has_room(std::uint64_t used_bytes) const;
   [[nodiscard]] bool worth_it(bool room_is_scarce) const;
-  void rewrite(std::uint64_t used_bytes);
+  void rewrite(std::uint64_t used_bytes, const ::rocksdb::CompactRangeOptions& options = {});
 
   ::rocksdb::DB& database_;
   const std::uint64_t quota_bytes_;
@@ -56,9 +63,11 @@ class Reclaimer {
   Situation judged_;
   Clock::time_point urgent_from_;  // not again before, if the quota is exceeded
   Clock::time_point from_;         // and if it is not
-  std::mutex mutex_;               // of `ends_`
-  std::condition_variable end_;
+  mutable std::mutex mutex_;       // of `ends_` and the requests
+  std::condition_variable wake_;
   bool ends_ = false;
+  std::uint64_t requests_ = 0;
+  std::uint64_t requests_done_ = 0;
   std::thread thread_;  // last: it uses the others
 };
 

@@ -196,6 +196,16 @@ StateSizes RocksdbStateStore::sizes() const {
   return sizes;
 }
 
+void RocksdbStateStore::reclaim() {
+  const std::shared_ptr<Database> database = live();
+  if (database->reclaimer() != nullptr) database->reclaimer()->request();
+}
+
+bool RocksdbStateStore::reclaiming() const {
+  const std::shared_ptr<Database> database = live();
+  return database->reclaimer() != nullptr && database->reclaimer()->busy();
+}
+
 // ---- snapshots
 
 Result<void> RocksdbStateStore::checkpoint(const std::string& directory) {

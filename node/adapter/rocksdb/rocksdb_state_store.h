@@ -75,6 +75,8 @@ class RocksdbStateStore final : public StateStore {
   [[nodiscard]] Result<std::optional<std::string>> get_durable(std::string_view key) const override;
   [[nodiscard]] Result<void> flush() override;
   [[nodiscard]] StateSizes sizes() const override;
+  void reclaim() override;
+  [[nodiscard]] bool reclaiming() const override;
   [[nodiscard]] Result<void> checkpoint(const std::string& directory) override;
   [[nodiscard]] Result<std::unique_ptr<StateView>> view_checkpoint(
       const std::string& directory) const override;

@@ -1,6 +1,9 @@
 // The replica's metrics.
 #pragma once
 
+#include <algorithm>
+#include <cstdint>
+
 #include "node/base/assert.h"
 #include "node/port/telemetry.h"
 #include "node/replica/driver/raft_actor.h"
@@ -36,12 +39,19 @@ struct RaftActor::Gauges {
             {"aspen_stable_index", "The last index that is durable on the own disk.", {}})),
         proposals_pending(telemetry.gauge(
             {"aspen_proposals_pending", "Proposals of this node's clients in flight.", {}})),
-        db_size(telemetry.gauge({"aspen_db_size_bytes", "Bytes of the state store on disk.", {}})),
+        db_size(
+            telemetry.gauge({"aspen_db_size_bytes",
+                             "Bytes of the state store: its files, and at least what is in use.",
+                             {}})),
         db_in_use(telemetry.gauge(
             {"aspen_db_in_use_bytes", "Bytes of live data in the state store, estimated.", {}})),
         slow_reads(slow_reads_of(telemetry)),
         quota(telemetry.gauge(
             {"aspen_quota_bytes", "Size the state store may have; 0: no quota.", {}})),
+        capacity(telemetry.gauge({"aspen_db_capacity_bytes",
+                                  "Size of the state store at which writes are refused: the quota, "
+                                  "or what the disk allows.",
+                                  {}})),
         quota_exceeded(telemetry.gauge(
             {"aspen_quota_exceeded", "1 while proposals are refused because of the quota.", {}})),
         disk_full(telemetry.gauge(
@@ -76,7 +86,7 @@ struct RaftActor::Gauges {
                                {}})) {}
 
   // What a running replica says of itself to everybody.
-  void show(const ReplicaView& view, NodeId own) const {
+  void show(const ReplicaView& view, NodeId own, std::uint64_t disk_headroom_bytes) const {
     const auto value = [](std::uint64_t v) { return static_cast<double>(v); };
     const raft::SoftState& soft = view.raft.soft;
     const Member* self = view.config.find(own);
@@ -87,7 +97,11 @@ struct RaftActor::Gauges {
     commit_index.set(value(view.raft.commit.index.value));
     applied_index.set(value(view.applied.value));
     stable_index.set(value(view.raft.stable.value));
-    db_size.set(value(view.sizes.on_disk_bytes));
+    // The quota counts write buffers too, so the size must, or an alert would stay silent.
+    const double size = value(std::max(view.sizes.on_disk_bytes, view.sizes.in_use_bytes));
+    const double by_disk = size + value(disk_headroom_bytes);
+    db_size.set(size);
+    capacity.set(view.quota_bytes == 0 ? by_disk : std::min(value(view.quota_bytes), by_disk));
     db_in_use.set(value(view.sizes.in_use_bytes));
     quota.set(value(view.quota_bytes));
   }
@@ -104,6 +118,7 @@ struct RaftActor::Gauges {
   Gauge& db_in_use;
   Counter& slow_reads;
   Gauge& quota;
+  Gauge& capacity;
   Gauge& quota_exceeded;
   Gauge& disk_full;
   Gauge& corrupt;

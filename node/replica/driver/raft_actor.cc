@@ -112,6 +112,11 @@ void RaftActor::on(AppliedUpTo&& message, Context&) noexcept {
   }
   reads_.freshness().applied(message.applied);
   consensus_.core->step(raft::Applied{message.applied, message.durable});
+  // A write that follows a defragmentation must find the space that it freed.
+  if (message.sizes && full()) {
+    measure_disk();
+    publish_health();
+  }
 }
 
 void RaftActor::on(LogRead&& message, Context&) noexcept {
@@ -185,6 +190,9 @@ void RaftActor::dispatch(raft::Effects&& effects) noexcept {
   }
   if (effects.config) on_config(effects.config->config);
   if (effects.soft) on_soft(*effects.soft);
+  // Before the Applier gets entries of a new term, so that their events carry that term.
+  const Term term = consensus_.soft.term;
+  if (term != watch_term_ && children_.watches.tell(TermChanged{term})) watch_term_ = term;
   for (const raft::Completion& completion : effects.completions) complete(completion);
   if (effects.commit.after < effects.commit.through) feed(std::move(effects.commit));
   std::optional<ApplyCommitted>& apply = feed_.next();
@@ -250,6 +258,7 @@ void RaftActor::feed(raft::CommitRange&& range) noexcept {
   const std::optional<Term> term = consensus_.core->term_at(range.through);
   ASPEN_ASSERT(term.has_value());
   std::vector<Waiting> waiting = proposals_.take_committed(range.entries);
+  if (!waiting.empty()) reads_.freshness().answers_at(waiting.front().index);
   feed_.add(std::move(range), std::move(waiting), consensus_.core->soft().term);
   proposals_.overtaken_by(*term);
 }
@@ -328,7 +337,7 @@ void RaftActor::every_tenth_tick() noexcept {
     gauges_->corrupt.set(place_.corrupt() ? 1 : 0);
     gauges_->disk_full.set(disk_.full() ? 1 : 0);
     gauges_->quota_exceeded.set(quota_.exceeded() ? 1 : 0);
-    gauges_->show(view(), place_.identity.self.id);
+    gauges_->show(view(), place_.identity.self.id, disk_.headroom_bytes());
   }
   publish_health();
 }
@@ -379,7 +388,18 @@ Standing RaftActor::standing() const noexcept {
 
 void RaftActor::publish_health() noexcept {
   Standing now = standing();
-  ports_.health.publish(Health{true, now.ready, std::move(now.reason)}, consensus_.now());
+  const NodeId self = place_.identity.self.id;
+  const bool runs = consensus_.core.has_value() && !place_.identity.removed;
+  const Member* own = runs ? consensus_.core->config().find(self) : nullptr;
+  const MemberHealth member{
+      .in_service = now.phase == NodePhase::running,
+      .leaderless = runs && consensus_.soft.leader.value == 0,
+      .serializable = runs && reads_.freshness().caught_up(),
+      .linearizable = now.current,
+      .learner = own != nullptr && own->role == Role::learner,
+      .corrupt = place_.corrupt(),
+      .no_space = full() || any_raised(place_.alarms, kv::AlarmKind::no_space)};
+  ports_.health.publish(Health{true, now.ready, std::move(now.reason), member}, consensus_.now());
 }
 
 std::optional<NodeId> RaftActor::full() const noexcept {

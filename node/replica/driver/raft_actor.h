@@ -67,6 +67,8 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   void on(OpenWatches&& message, actor::Responder<WatchesOpened>&& responder,
           Context& context) noexcept;
   void on(GetView&& message, actor::Responder<ReplicaView>&& responder, Context& context) noexcept;
+  void on(Defragment&& message, actor::Responder<Defragmented>&& responder,
+          Context& context) noexcept;
   void on(ForwardReceived&& message, Context& context) noexcept;
   void on(ForwardRefused&& message, Context& context) noexcept;
   void on(ControlReceived&& message, Context& context) noexcept;
@@ -176,6 +178,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   std::uint64_t ticks_ = 0;
   Opening opening_;
   Children children_;
+  Term watch_term_;  // the WatchActor was told of it
 
   Place place_;
   Consensus consensus_;

@@ -71,6 +71,13 @@ void RaftActor::on(Control&& message, actor::Responder<ControlAnswer>&& responde
   controls_.add(std::move(message), std::move(responder));
 }
 
+void RaftActor::on(Defragment&& message, actor::Responder<Defragmented>&& responder,
+                   Context&) noexcept {
+  if (!children_.applier) return responder.reply(Defragmented{place_.header(consensus_.soft.term)});
+  const Result<void> sent = children_.applier.request(message, std::move(responder));
+  if (!sent) responder.fail(error_overloaded);  // NOLINT(bugprone-use-after-move): it was not taken
+}
+
 void RaftActor::compact_history() noexcept {
   const Instant now = consensus_.now();
   auto_compaction_.look(now, feed_.revision());

@@ -81,6 +81,7 @@ Standing standing_of(const StandingFacts& facts) {
                                               : "the node is starting: the log is being read");
   }
   Standing standing = standing_of_replica(facts);
+  standing.current = has_leader && lag_of(facts).empty();
   if (!facts.full_disk.empty()) {
     standing.warning = facts.full_disk + "; writes are refused, other than deletes and compactions";
   }

@@ -29,6 +29,7 @@ struct Standing {
   std::string reason;               // why it is not ready, for people; empty if it is
   std::string warning;              // what else they should look after; empty: nothing
   std::vector<kv::Alarm> alarms{};  // of the cluster, and of this node for want of room
+  bool current = false;             // a leader is known, and the state keeps up with it
 };
 
 // What it follows from. Texts are for people; an empty one: there is no such thing.

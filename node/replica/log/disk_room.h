@@ -34,6 +34,10 @@ class DiskRoom {
   // True if the disk became full, or has room again.
   bool measured(const Found& found) noexcept;
   [[nodiscard]] bool full() const noexcept { return full_; }
+  // How much more may be written before the disk counts as full.
+  [[nodiscard]] std::uint64_t headroom_bytes() const noexcept {
+    return full_ || found_.free_bytes < reserve_bytes_ ? 0 : found_.free_bytes - reserve_bytes_;
+  }
   // Whether the log takes a client's request (an encoded kv::Request), or what a peer sends: with
   // room on the disk any, otherwise what makes room, and part of what was under way. Votes pass.
   [[nodiscard]] bool takes(const Bytes& request) noexcept;

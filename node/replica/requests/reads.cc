@@ -102,6 +102,7 @@ ExecuteReads Reads::take_granted(const std::vector<raft::ReadGrant>& grants) noe
     if (!request.has_value()) continue;  // it timed out
     Linearizable& read = request->what;
     if (consensus_.now() - read.arrived > slow_read) slow_.add(1);
+    freshness_.answers_at(each.index);
     granted.index = std::max(granted.index, each.index);
     granted.reads.push_back(
         {std::move(read.operation), std::move(read.responder), request->deadline});

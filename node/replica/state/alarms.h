@@ -20,6 +20,11 @@ namespace aspen::replica {
   });
 }
 
+[[nodiscard]] inline bool any_raised(const std::vector<kv::Alarm>& alarms,
+                                     kv::AlarmKind kind) noexcept {
+  return std::ranges::find(alarms, kind, &kv::Alarm::kind) != alarms.end();
+}
+
 // `full`: this node, if it has no room. Each alarm is there once.
 [[nodiscard]] inline std::vector<kv::Alarm> with_own(std::vector<kv::Alarm> stored,
                                                      std::optional<NodeId> full) {

@@ -154,6 +154,9 @@ bool Applier::apply_once(Context& context) noexcept {
   }
   // First, so that whoever is answered and then begins to watch is not told his own change.
   tell_watches(std::move(applied->history));
+  if (!waiting_.empty() && waiting_.front().index <= store_->applied().index) {
+    report_before_first_answer(context);
+  }
   answer(applied->results);
   apply_seconds_.observe(std::chrono::duration<double>(parts_.clock.now() - start).count());
   return true;
@@ -241,7 +244,7 @@ void Applier::expire(Instant now) noexcept {
   ASPEN_ASSERT(reads_.size() <= reads_waiting_);
 }
 
-void Applier::serve_reads(Context&) noexcept {
+void Applier::serve_reads(Context& context) noexcept {
   if (reads_.empty()) return;
   const Index applied = store_->applied().index;
   // Indexes nearly ascend; the few that wait for longer keep their place.
@@ -255,6 +258,7 @@ void Applier::serve_reads(Context&) noexcept {
       std::vector<PendingRead> reads = std::move(asked.reads);
       ASPEN_ASSERT(reads.size() <= reads_waiting_);
       reads_waiting_ -= reads.size();
+      if (asked.index.value != 0) report_before_first_answer(context);
       serve(reads, asked);
     }
   }
@@ -301,6 +305,7 @@ void Applier::on(ApplierTick&&, Context& context) noexcept {
   durable_ = std::max(durable_, durable->index);
   if (mutant_active(Mutant::state_reported_durable)) durable_ = store_->applied().index;
   maybe_flush(context);
+  defragment(context);
   report(context);
 }
 
@@ -325,6 +330,27 @@ void Applier::report(Context& context) noexcept {
   sizes_.reset();
 }
 
+// The client may open a watch next, and the RaftActor must know by then that the state has caught
+// up (Freshness::answers_at). The report is urgent, so no request overtakes it.
+void Applier::report_before_first_answer(Context& context) noexcept {
+  if (!std::exchange(answered_, true)) report(context);
+}
+
+void Applier::on(Defragment&&, actor::Responder<Defragmented>&& responder,
+                 Context& context) noexcept {
+  if (ended_) return responder.fail(error_stopping);
+  defragmenter_.add(store_->compact_revision(), std::move(responder));
+  defragment(context);
+}
+
+void Applier::defragment(Context& context) noexcept {
+  Defragmenter::Responders done = defragmenter_.advance(*store_, parts_.state);
+  if (done.empty()) return;
+  sizes_ = parts_.state.sizes();
+  report(context);  // before the answers, so that the next write finds the new sizes
+  for (auto& responder : done) responder.reply(Defragmented{header(term_)});
+}
+
 void Applier::schedule_clean(Context& context) noexcept {
   if (ended_ || stalled_ || clean_scheduled_ || !store_->clean_pending()) return;
   clean_scheduled_ = context.self().tell(CleanStep{}).has_value();
@@ -343,6 +369,7 @@ void Applier::post_stop(Context&) noexcept {
   // Committed, so it takes effect; when, the caller cannot know.
   for (Waiting& waiting : waiting_) waiting.responder.fail(error_ended);
   for (auto& [revision, wait] : physical_) wait.responder.reply(std::move(wait.reply));
+  defragmenter_.fail(error_stopping);
   for (ExecuteReads& asked : reads_) {
     for (PendingRead& read : asked.reads) read.responder.fail(error_stopping);
   }

@@ -24,6 +24,7 @@
 #include "node/port/log_store.h"
 #include "node/port/telemetry.h"
 #include "node/replica/protocols.h"
+#include "node/replica/state/defragmenter.h"
 #include "node/replica/state/flush_pace.h"
 #include "node/replica/state/lease_metrics.h"
 
@@ -57,6 +58,8 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   void on(CleanStep&& message, Context& context) noexcept;
   void on(TellWatches&& message, Context& context) noexcept;
   void on(InstallState&& message, Context& context) noexcept;
+  void on(Defragment&& message, actor::Responder<Defragmented>&& responder,
+          Context& context) noexcept;
   void batch_end(Context& context) noexcept;
   void post_stop(Context& context) noexcept;
   void describe(actor::Description& of) const;
@@ -93,6 +96,8 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   void delegate(PendingRead&& read, Term term) noexcept;
   void maybe_flush(Context& context) noexcept;
   void report(Context& context) noexcept;
+  void report_before_first_answer(Context& context) noexcept;
+  void defragment(Context& context) noexcept;
   void schedule_clean(Context& context) noexcept;
   [[nodiscard]] ReplyHeader header(Term term) const noexcept;
   // False if the process ends.
@@ -114,6 +119,8 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   std::multimap<kv::Revision, PhysicalWait> physical_;
   Term term_;
   FlushPace flush_pace_;
+  Defragmenter defragmenter_;
+  bool answered_ = false;  // a write or a linearizable read
   Reported reported_;
   Index durable_;
   std::optional<StateSizes> sizes_;

@@ -11,6 +11,7 @@ constexpr Duration ask_interval = std::chrono::seconds(1);
 void Freshness::start(Index applied) noexcept {
   open_.reset();
   as_of_.reset();
+  first_answer_.reset();
   if (applied < memory_.applied) memory_ = Memory{};
   memory_.applied = applied;
 }
@@ -36,9 +37,15 @@ void Freshness::granted(std::uint64_t question, Index committed) noexcept {
   applied(memory_.applied);
 }
 
+void Freshness::answers_at(Index index) noexcept {
+  if (!first_answer_ || index < *first_answer_) first_answer_ = index;
+  applied(memory_.applied);
+}
+
 void Freshness::applied(Index index) noexcept {
   ASPEN_ASSERT(memory_.applied <= index);
   memory_.applied = index;
+  if (first_answer_ && *first_answer_ <= index) memory_.caught_up = true;
   if (!open_ || !open_->committed || index < *open_->committed) return;
   as_of_ = open_->asked;
   open_.reset();

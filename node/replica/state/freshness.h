@@ -36,6 +36,9 @@ class Freshness {
   void refused(std::uint64_t question) noexcept;
   void granted(std::uint64_t question, Index committed) noexcept;
 
+  // A write or a linearizable read that began in this process is answered at `index`. All that was
+  // committed before the process began lies at or below it.
+  void answers_at(Index index) noexcept;
   void applied(Index index) noexcept;
 
   // The state holds what was committed when this process began.
@@ -56,6 +59,7 @@ class Freshness {
   std::uint64_t asked_ = 0;
   std::optional<Question> open_;
   std::optional<Instant> as_of_;
+  std::optional<Index> first_answer_;  // the lowest index given to answers_at()
 };
 
 }  // namespace aspen::replica

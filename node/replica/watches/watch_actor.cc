@@ -1,5 +1,7 @@
 #include "node/replica/watches/watch_actor.h"
 
+#include <algorithm>
+
 #include "node/base/assert.h"
 #include "node/kv/errors.h"
 #include "node/kv/read_state.h"
@@ -9,7 +11,8 @@ namespace aspen::replica {
 
 namespace {
 
-constexpr Duration watch_tick_interval = std::chrono::seconds(1);
+constexpr Duration watch_tick_min = std::chrono::milliseconds(20);
+constexpr Duration watch_tick_max = std::chrono::seconds(1);
 constexpr std::size_t page_bytes = 1024 * 1024;
 // For ever: a disk is as slow as it is.
 constexpr Duration read_timeout = std::chrono::hours(24);
@@ -59,7 +62,9 @@ WatchActor::WatchActor(Parts parts)
 
 Result<void> WatchActor::pre_start(Context& context) noexcept {
   numbers_from_ = context.prng().next();
-  tick_ = context.every(watch_tick_interval, WatchTick{});
+  // A progress notification is late by at most one tick.
+  const Duration tenth = parts_.tuning.progress_interval / 10;
+  tick_ = context.every(std::clamp(tenth, watch_tick_min, watch_tick_max), WatchTick{});
   return {};
 }
 
@@ -76,6 +81,7 @@ void WatchActor::on(OpenWatches&& message, actor::Responder<WatchesOpened>&& res
 
 void WatchActor::open(Opening&& opening, Context& context) noexcept {
   OpenWatches& message = opening.message;
+  watches_.raise_term(message.term);
   const std::uint64_t id = numbers_from_ + watches_.open(message.sink, message.needs_leader);
   opening.responder.reply(
       WatchesOpened{{parts_.cluster, parts_.self, 0, message.term},

@@ -54,6 +54,7 @@ class WatchActor final : public actor::Actor<WatchActor, WatchProtocol> {
   void on(StateChanged&& message, Context& context) noexcept;
   void on(StreamRequest&& message, Context& context) noexcept;
   void on(EndStreams&& message, Context& context) noexcept;
+  void on(TermChanged&& message, Context&) noexcept { watches_.raise_term(message.term); }
   void on(WatchTick&& message, Context& context) noexcept;
   void on(CatchUpMore&& message, Context& context) noexcept;
   void batch_end(Context& context) noexcept;

@@ -94,6 +94,7 @@ void Watches::end_for_want_of_leader(const Error& error) {
 }
 
 void Watches::send(Stream& stream, WatchMessage&& message) {
+  message.term = term_;
   stream.outstanding_bytes += message.size_bytes();
   std::vector<WatchMessage> messages;
   messages.push_back(std::move(message));
@@ -358,7 +359,8 @@ void Watches::flush(Revision revision) {
     Stream& stream = watch->stream;
     if (stream.messages.empty()) continue;
     // What the events take is counted already.
-    for (const WatchMessage& message : stream.messages) {
+    for (WatchMessage& message : stream.messages) {
+      message.term = term_;
       stream.outstanding_bytes += WatchMessage{message.id}.size_bytes();
     }
     stream.sink->deliver(std::exchange(stream.messages, {}));

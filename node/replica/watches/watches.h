@@ -13,6 +13,7 @@
 // pages_held pages from the disk while somebody lags.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -43,6 +44,9 @@ class Watches {
   // What the applier has done. `history`: the changes of its last batch. If revisions are missing
   // before them, whoever watches reads those from the disk. Possible errors: those of the state.
   [[nodiscard]] Result<void> changed(kv::History&& history, Revision revision, Revision compacted);
+
+  // Every message from now on carries this term, or a higher one that was set before.
+  void raise_term(Term term) noexcept { term_ = std::max(term_, term); }
 
   // `needs_leader`: it ends when this node knows no leader any more.
   [[nodiscard]] StreamId open(std::shared_ptr<WatchSink> sink, bool needs_leader = false);
@@ -147,6 +151,7 @@ class Watches {
 
   Revision revision_ = 0;  // told to all that keep up
   Revision compacted_ = 0;
+  Term term_;
   std::deque<std::shared_ptr<const kv::History>> recent_;  // without gaps, up to revision_
   std::size_t recent_bytes_ = 0;
   // From the disk, oldest first: whose window is smaller than a page takes the rest from here.

@@ -187,6 +187,10 @@ class FakeService final : public gateway::Service {
                  gateway::Done<kv::AlarmsResponse> done) override {
     pass(on_set_alarm, request, std::move(caller), std::move(done));
   }
+  void defragment(gateway::Caller caller, gateway::Done<gateway::DefragmentResult> done) override {
+    note(std::move(caller));
+    done(reply(gateway::DefragmentResult{}));
+  }
   [[nodiscard]] Health health(gateway::Caller caller) const override {
     note(std::move(caller));
     return node_health;

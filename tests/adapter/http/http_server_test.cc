@@ -71,7 +71,7 @@ TEST(HttpServer, CarriesAPage) {
   const std::uint16_t port = (*server)->listening_ports().at(0);
   const std::string ready = get(port, "/readyz?verbose");
   EXPECT_TRUE(ready.starts_with("HTTP/1.1 200 OK\r\n")) << ready;
-  EXPECT_TRUE(ready.ends_with("\r\n\r\n[+]live ok\n[+]ready ok\nok\n")) << ready;
+  EXPECT_TRUE(ready.ends_with("[+]ready ok\nok\n")) << ready;
   EXPECT_GT(get(port, "/metrics").size(), 100'000U);
   EXPECT_TRUE(get(port, "/../../etc/passwd").find("root:") == std::string::npos);
   EXPECT_TRUE(get(port, "/nothing").starts_with("HTTP/1.1 404 Not Found\r\n"));

@@ -20,7 +20,8 @@ TEST_F(Pages, BeforeInitTheNodeIsLiveAndNotReady) {
   EXPECT_EQ(get("/livez").status, 200);
   const HttpResponse ready = get("/readyz");
   EXPECT_EQ(ready.status, 503);
-  EXPECT_EQ(ready.body, "[+]live ok\n[-]ready failed: no cluster yet\n");
+  EXPECT_TRUE(ready.body.starts_with("[+]live ok\n")) << ready.body;
+  EXPECT_TRUE(ready.body.ends_with("[-]ready failed: no cluster yet\n")) << ready.body;
   EXPECT_EQ(get("/health").status, 503);
   EXPECT_EQ(get("/health").body, "{\"health\":\"false\",\"reason\":\"no cluster yet\"}\n");
 }
@@ -29,7 +30,9 @@ TEST_F(Pages, AReadyNodeIsHealthy) {
   health = {true, true, ""};
   EXPECT_EQ(get("/livez").body, "ok\n");
   EXPECT_EQ(get("/readyz").body, "ok\n");
-  EXPECT_EQ(get("/readyz", "a=b&verbose").body, "[+]live ok\n[+]ready ok\nok\n");
+  EXPECT_EQ(get("/readyz", "a=b&verbose").body,
+            "[+]live ok\n[+]data_corruption ok\n[+]serializable_read ok\n"
+            "[+]linearizable_read ok\n[+]ready ok\nok\n");
   EXPECT_EQ(get("/readyz", "verbosely").body, "ok\n");
   EXPECT_EQ(get("/health").body, "{\"health\":\"true\",\"reason\":\"\"}\n");
 }
@@ -38,6 +41,64 @@ TEST_F(Pages, ASilentNodeIsNotLive) {
   health = {false, true, "nothing heard from the replica"};
   EXPECT_EQ(get("/livez").status, 503);
   EXPECT_EQ(get("/readyz").status, 503);
+}
+
+constexpr MemberHealth sound_member{.in_service = true, .serializable = true, .linearizable = true};
+
+TEST_F(Pages, NoSpaceFailsHealthUnlessExcludedAndNoProbe) {
+  health = {true, true, "", sound_member};
+  health.member.no_space = true;
+  EXPECT_EQ(get("/health").body, "{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}\n");
+  for (const char* query : {"", "exclude", "exclude=", "exclude=CORRUPT", "serializable=true"}) {
+    EXPECT_EQ(get("/health", query).status, 503) << query;
+  }
+  EXPECT_EQ(get("/health", "exclude=CORRUPT&exclude=NOSPACE").status, 200);
+  EXPECT_EQ(get("/readyz").status, 200);
+  EXPECT_EQ(get("/livez").status, 200);
+}
+
+TEST_F(Pages, CorruptionFailsItsCheckUnlessExcluded) {
+  health = {true, false, "the data differs", sound_member};
+  health.member.corrupt = true;
+  EXPECT_EQ(get("/health").body, "{\"health\":\"false\",\"reason\":\"ALARM CORRUPT\"}\n");
+  EXPECT_EQ(get("/health", "exclude=CORRUPT").status, 200);
+  EXPECT_EQ(get("/readyz").status, 503);
+  EXPECT_EQ(get("/readyz", "exclude=data_corruption&exclude=unknown").status, 200);
+  EXPECT_EQ(get("/readyz/data_corruption", "exclude=data_corruption").body,
+            "[-]data_corruption failed: alarm activated: CORRUPT\n");
+  EXPECT_EQ(get("/readyz/linearizable_read").status, 200);
+  EXPECT_EQ(get("/livez").status, 200);
+}
+
+TEST_F(Pages, WithoutALeaderOnlyLinearizableChecksFail) {
+  health = {true, false, "no leader is known", sound_member};
+  health.member.leaderless = true;
+  health.member.linearizable = false;
+  EXPECT_EQ(get("/health").body, "{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n");
+  EXPECT_EQ(get("/health", "serializable=false").status, 503);
+  EXPECT_EQ(get("/health", "exclude=NOSPACE&serializable=true").status, 200);
+  EXPECT_EQ(get("/readyz/linearizable_read").status, 503);
+  EXPECT_EQ(get("/readyz/serializable_read").status, 200);
+  EXPECT_EQ(get("/livez/serializable_read", "verbose").body, "[+]serializable_read ok\nok\n");
+  EXPECT_EQ(get("/readyz", "exclude=data_corruption").status, 503);
+  EXPECT_EQ(get("/readyz", "exclude=linearizable_read").status, 200);
+  health.member.in_service = false;
+  EXPECT_EQ(get("/readyz", "exclude=linearizable_read").status, 503) << "it is drained as well";
+}
+
+TEST_F(Pages, ALearnerIsReadyAndFailsOnlyItsOwnCheck) {
+  health = {true, true, "", sound_member};
+  EXPECT_EQ(get("/readyz/non_learner").status, 200);
+  health.member.learner = true;
+  EXPECT_EQ(get("/readyz/non_learner").status, 503);
+  EXPECT_EQ(get("/readyz").status, 200);
+}
+
+TEST_F(Pages, UnknownChecksAreNotFound) {
+  for (const char* path :
+       {"/readyz/", "/readyz/x", "/readyzx", "/livez/non_learner", "/health/x"}) {
+    EXPECT_EQ(get(path).status, 404) << path;
+  }
 }
 
 TEST_F(Pages, AReasonIsEscaped) {
@@ -60,6 +121,9 @@ TEST_F(Pages, VersionNamesEtcdsAndOurs) {
 TEST_F(Pages, AnOperatorServesNoEtcdAndSaysSo) {
   sources.versions = Versions::own_alone;
   EXPECT_EQ(get("/version").body, "{\"aspen\":\"1.2.3\"}\n");
+  health = {true, true, ""};
+  EXPECT_EQ(get("/readyz", "verbose").body, "[+]live ok\n[+]ready ok\nok\n");
+  EXPECT_EQ(get("/readyz/linearizable_read").status, 404);
 }
 
 TEST_F(Pages, TheActorsAreShownWhereThereAreAny) {

@@ -112,7 +112,7 @@ TEST(PrometheusTelemetry, WhatEtcdHasTooIsServedUnderItsNamesAndLabels) {
 
 TEST(PrometheusTelemetry, AnAlertOfEtcdDividesByNoQuotaOfZero) {
   PrometheusTelemetry telemetry;
-  Gauge& quota = telemetry.gauge({"aspen_quota_bytes", "help", {}});
+  Gauge& quota = telemetry.gauge({"aspen_db_capacity_bytes", "help", {}});
   EXPECT_EQ(telemetry.serialize().find("etcd_server_quota_backend_bytes"), std::string::npos);
   quota.set(1000);
   EXPECT_NE(telemetry.serialize().find("\netcd_server_quota_backend_bytes 1000\n"),

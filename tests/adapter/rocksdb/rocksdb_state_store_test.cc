@@ -179,6 +179,25 @@ TEST(RocksdbStateStore, OverItsQuotaItGivesBackWhateverWasErased) {
   EXPECT_EQ(**store->get("small1"), "1");
 }
 
+// Too few rows are erased for the store to reclaim them by itself.
+TEST(RocksdbStateStore, ReclaimGivesBackAllThatWasErased) {
+  const support::TemporaryFolder directory;
+  const auto store = must_open(options_for(directory.path()));
+  StateBatch rows;
+  for (int i = 0; i < 1000; ++i) rows.put("small" + std::to_string(i), "1");
+  rows.put("large", std::string(2 * mib, 'x'));
+  ASSERT_TRUE(store->write(rows).has_value());
+  ASSERT_TRUE(store->checkpoint(directory.path() + "/flushed").has_value());
+  StateBatch erased;
+  erased.erase("large");
+  ASSERT_TRUE(store->write(erased).has_value());
+  ASSERT_GT(store->sizes().in_use_bytes, mib);
+  store->reclaim();
+  ASSERT_TRUE(support::eventually([&] { return !store->reclaiming(); }));
+  EXPECT_LT(store->sizes().in_use_bytes, mib / 4);
+  EXPECT_EQ(**store->get("small1"), "1");
+}
+
 // ---- a full disk
 
 // What the system says of a disk without room, and of a quota that is used up.

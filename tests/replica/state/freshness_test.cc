@@ -49,6 +49,15 @@ TEST_F(FreshnessTest, ARefusedQuestionIsAskedAgainAndItsAnswerMeansNothing) {
   EXPECT_TRUE(state.caught_up());
 }
 
+TEST_F(FreshnessTest, CatchesUpWhenARequestOfThisProcessIsApplied) {
+  state.answers_at(Index(7));
+  state.answers_at(Index(9));
+  state.applied(Index(6));
+  EXPECT_FALSE(state.caught_up());
+  state.applied(Index(7));
+  EXPECT_TRUE(state.caught_up());
+}
+
 // The actor starts again in the same process.
 TEST_F(FreshnessTest, AStateThatDidNotGoBackGoesOnAnswering) {
   state.granted(state.ask(now), Index(5));

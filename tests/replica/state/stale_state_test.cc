@@ -2,6 +2,7 @@
 // clients take another one.
 #include <gtest/gtest.h>
 
+#include "node/kv/command.h"
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/errors.h"
 #include "tests/replica/sim_cluster.h"
@@ -80,6 +81,38 @@ TEST_F(StaleState, ARestartOfTheReplicaAloneKeepsTheState) {
   member().log_faults.full = false;
   ASSERT_TRUE(cluster.run_until([this] { return member().view().running; }));
   EXPECT_TRUE(member().get_local("key").has_value());
+}
+
+class IgnoredEvents final : public WatchSink {
+ public:
+  void deliver(std::vector<WatchMessage>&&) noexcept override {}
+  void end(const Error&) noexcept override {}
+};
+
+// Method: the request waits for the restarted member's leader, and the watch is opened in the very
+// call that delivers its answer.
+template <class Request>
+void expect_watch_after(SimCluster& cluster, SimNode& node, Request request) {
+  node.crash(0);
+  node.start();
+  std::optional<Code> opened;
+  node.raft.ask_from_outside(std::move(request), [&](Result<typename Request::Reply>&& answer) {
+    EXPECT_TRUE(answer.has_value());
+    node.raft.ask_from_outside(
+        OpenWatches{std::make_shared<IgnoredEvents>()},
+        [&](Result<WatchesOpened>&& watch) { opened = watch ? Code::ok : watch.error().code; });
+  });
+  ASSERT_TRUE(cluster.run_until([&] { return opened.has_value(); }));
+  EXPECT_EQ(opened, Code::ok);
+}
+
+TEST_F(StaleState, AMemberThatAcknowledgedAWriteAcceptsAWatch) {
+  const Bytes put(kv::encode_request(kv::PutRequest{"key", "new"}));
+  expect_watch_after(cluster, member(), Propose{put, cluster.world.now() + seconds(10)});
+}
+
+TEST_F(StaleState, AMemberThatAnsweredALinearizableReadAcceptsAWatch) {
+  expect_watch_after(cluster, member(), Read{MembersRead{}, cluster.world.now() + seconds(10)});
 }
 
 TEST_F(StaleState, ALoneVoterCatchesUpWithItself) {
