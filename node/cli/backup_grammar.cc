@@ -115,8 +115,11 @@ void add_backup_commands(CLI::App& app, Parsed& parsed) {
     parsed.command = [&parsed] { return make_backup_key(parsed.file); };
   });
   create->callback([&parsed] {
-    parsed.command =
-        reported(parsed, [&parsed] { return backup_create(parsed.options, parsed.backup); });
+    parsed.command = reported(parsed, [&parsed] {
+      const CleanupOnSignal cleanup;
+      parsed.backup.stop = cleanup.token();
+      return backup_create(parsed.options, parsed.backup);
+    });
   });
   list->callback([&parsed] {
     parsed.asks = Asks::this_machine;

@@ -1,8 +1,10 @@
 // A backup as an object of a bucket. What is sent is checked on the way, and read back once the
-// object is there.
+// object is there. When `Access::stop` is requested, the requesting thread aborts the upload.
 #pragma once
 
+#include <functional>
 #include <optional>
+#include <stop_token>
 #include <string>
 
 #include "node/adapter/age/sealer.h"
@@ -29,7 +31,10 @@ class BackupObject final : public BackupTarget {
 
  private:
   [[nodiscard]] Result<void> must_be_free();
-  [[nodiscard]] Result<void> send_part();
+  // Sends parts while at least `bytes_min` are buffered.
+  [[nodiscard]] Result<void> send_parts(std::size_t bytes_min);
+  [[nodiscard]] Result<void> read_back();
+  void abort_stale_uploads() const;
 
   FileSystem& local_;
   std::optional<adapter::age::Sealer> sealer_;
@@ -38,6 +43,9 @@ class BackupObject final : public BackupTarget {
   const adapter::s3::Place place_;
   adapter::s3::Bucket bucket_;
   std::optional<adapter::s3::Bucket::Upload> upload_;
+  std::optional<std::stop_callback<std::function<void()>>> abort_on_stop_;
+  bool may_exist_ = false;    // the store refused to say whether the name is free
+  std::string read_failure_;  // why the stored object could not be read back
   std::string part_;
   snapshot::ContainerSink sink_;
   Result<void> sound_;  // what was sent so far

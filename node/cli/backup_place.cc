@@ -140,7 +140,9 @@ class BucketPart final : public BackupPlace {
 
  private:
   [[nodiscard]] client::Failure failure() const {
-    return refusal(path_of("") + ": " + bucket_.words());
+    client::Failure failure = refusal(path_of("") + ": " + bucket_.words());
+    if (bucket_.needs_restart()) failure.code = Code::unauthenticated;
+    return failure;
   }
 
   const adapter::s3::Place place_;

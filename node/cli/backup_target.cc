@@ -21,6 +21,7 @@ client::Outcome<std::unique_ptr<BackupTarget>> backup_target(Machine& machine,
   }
   auto access = bucket_access();
   if (!access) return tl::unexpected(access.error());
+  access->stop = machine.stop;
   return std::make_unique<BackupObject>(machine, *std::move(access), path, *keys);
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
@@ -40,6 +41,7 @@ class BackupTarget {
 struct Machine {
   adapter::posix::PosixFileSystem files{};
   adapter::posix::PosixEntropy entropy{};
+  std::stop_token stop{};  // aborts an upload
 };
 
 // `path`: a file's, or s3://BUCKET/NAME. `machine` outlives it. Nothing is written yet.

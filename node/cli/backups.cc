@@ -91,7 +91,7 @@ client::Outcome<Report> backup_create(const client::Options& options,
   // The right to write a backup is enough for making one.
   const std::vector<StoredBackup> present = (*place)->list().value_or(Stored()).backups;
   const std::string name = free_name(present);
-  auto report = snapshot_save(options, {(*place)->path_of(name)});
+  auto report = snapshot_save(options, {(*place)->path_of(name), Backup::current, arguments.stop});
   if (!report) return report;
   if (!present.empty() && present.back().name > name) {
     report->facts.emplace_back("named_later", present.back().name);

@@ -3,6 +3,7 @@
 // Thread: one; calls block.
 #pragma once
 
+#include <stop_token>
 #include <string>
 
 #include "node/cli/report.h"
@@ -15,6 +16,7 @@ namespace aspen::cli {
 struct BackupArguments {
   std::string place;
   std::uint32_t keep = 0;  // with the new one; 0: all of them
+  std::stop_token stop{};  // as in SaveArguments
 };
 // The older ones that are too many go when the new one is whole, and so do changes that no restore
 // from those that stay needs.

@@ -268,7 +268,8 @@ Outcome<void> Follower::store() {
   while (true) {
     auto stored = store_once(file, content);
     if (stored) break;
-    if (stop_.stop_requested()) return stored;
+    // Only a restart can bring a new key from the environment.
+    if (stop_.stop_requested() || stored.error().code == Code::unauthenticated) return stored;
     live_.progress(stored.error().message + ": trying again every " + std::to_string(pause_s) +
                    " s");
     for (int s = 0; s < pause_s && client::wait(stop_, std::chrono::seconds(1)); ++s) {

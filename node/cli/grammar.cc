@@ -173,7 +173,8 @@ void add_snapshot_commands(CLI::App& app, Parsed& parsed) {
   save->callback([&parsed] {
     parsed.command = [&parsed] {
       const Backup backup = parsed.allow_stale ? Backup::newest_left : Backup::current;
-      return snapshot_save(parsed.options, {parsed.file, backup});
+      const CleanupOnSignal cleanup;
+      return snapshot_save(parsed.options, {parsed.file, backup, cleanup.token()});
     };
   });
   verify->callback([&parsed] {

@@ -75,4 +75,18 @@ void Interruption::receive_signal() {
   }
 }
 
+CleanupOnSignal::CleanupOnSignal() {
+  const auto end = [this](int number) {
+    stop_.request_stop();
+    sigset_t signals;
+    sigemptyset(&signals);
+    sigaddset(&signals, number);
+    ::pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+    ::raise(number);
+    ::_exit(128 + number);  // process 1 of a container is immune to its own signals
+  };
+  interruption_.pass_to([end](Interruption::Signal signal) { end(signal.number); });
+  if (interruption_.token().stop_requested()) end(SIGTERM);
+}
+
 }  // namespace aspen::cli

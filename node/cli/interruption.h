@@ -48,4 +48,17 @@ class Interruption {
   std::thread thread_;
 };
 
+// For a command that a signal ends at once, whatever it is blocked on: runs the stop callbacks of
+// token() first, and then lets the signal end the process. Made before the first thread starts.
+class CleanupOnSignal {
+ public:
+  CleanupOnSignal();
+
+  [[nodiscard]] std::stop_token token() const noexcept { return stop_.get_token(); }
+
+ private:
+  std::stop_source stop_;
+  Interruption interruption_{-1};
+};
+
 }  // namespace aspen::cli

@@ -45,7 +45,9 @@ constexpr std::array<Page, 36> pages{{
     {"backup create",
      "AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=... AWS_REGION=eu-central-1 \\\n"
      "      aspenctl --endpoints 10.0.0.1:2379 backup create s3://backups/shop --keep 30\n\n"
-     "AWS_ENDPOINT_URL=https://HOST:PORT names another server than Amazon's.",
+     "AWS_ENDPOINT_URL=https://HOST:PORT names another server than Amazon's. Credentials also "
+     "come\n"
+     "from a profile (AWS_PROFILE), a web identity token or a container endpoint: docs/s3.md.",
      "as snapshot save, and removed[] (names), removed_changes (files)"},
     {"backup follow", "aspenctl --endpoints 10.0.0.1:2379 backup follow /srv/backups/shop",
      "a line for each file: revision, until (the changes are complete up to both), changes,\n"

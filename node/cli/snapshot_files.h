@@ -17,7 +17,7 @@ namespace aspen::cli {
 
 [[nodiscard]] client::Failure refusal(std::string message);
 
-// By the variables that the tools of AWS know: node/adapter/s3/place.h.
+// By the variables that the tools of AWS know: node/adapter/s3/access.h.
 [[nodiscard]] client::Outcome<adapter::s3::Access> bucket_access();
 
 // Owner: the command. Thread: one.

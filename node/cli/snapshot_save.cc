@@ -78,8 +78,8 @@ Report report_of_backup(const std::string& file, const Source& source,
 }
 
 // What is wrong with the path is said before anybody is asked.
-Attempt<void> try_to_write(const std::string& path) {
-  Machine machine;
+Attempt<void> try_to_write(const std::string& path, const std::stop_token& stop) {
+  Machine machine{.stop = stop};
   const auto target = backup_target(machine, path);
   if (!target) return of_file(target.error());
   const auto opened = (*target)->open();
@@ -89,7 +89,7 @@ Attempt<void> try_to_write(const std::string& path) {
 
 Attempt<Report> save_from(const Source& source, const SaveArguments& arguments) {
   const std::string& path = arguments.file;
-  Machine machine;
+  Machine machine{.stop = arguments.stop};
   const auto target = backup_target(machine, path);
   if (!target) return of_file(target.error());
   BackupTarget& file = **target;
@@ -164,7 +164,7 @@ client::Failure none_is_current(const std::vector<client::Failure>& refusals) {
 
 client::Outcome<Report> snapshot_save(const client::Options& options,
                                       const SaveArguments& arguments) {
-  if (const auto possible = try_to_write(arguments.file); !possible) {
+  if (const auto possible = try_to_write(arguments.file, arguments.stop); !possible) {
     return tl::unexpected(possible.error().failure);
   }
   std::vector<client::Failure> refusals;

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "node/adapter/quic/node_key.h"
+#include "node/adapter/s3/credentials.h"
 #include "node/adapter/s3/place.h"
 #include "node/base/flag_words.h"
 #include "node/base/quantity.h"
@@ -92,7 +93,18 @@ void check_releases(std::string_view text) {
                plan::release_between(other, one).empty());
 }
 
+void check_aws_text(std::string_view text) {
+  namespace s3 = adapter::s3;
+  const auto sections = s3::parse_sections(text);
+  ASPEN_ASSERT(sections || !sections.error().empty());
+  for (const auto& loaded : {s3::parse_sts_response(text), s3::parse_container_response(text)}) {
+    ASPEN_ASSERT(!(loaded ? loaded->key_id : loaded.error()).empty());
+  }
+  if (s3::is_allowed_container_url(text)) ASPEN_ASSERT(text.starts_with("http"));
+}
+
 void check_backup_name(std::string_view text) {
+  check_aws_text(text);
   if (const auto changes = cli::parse_changes_name(text)) {
     const auto again = cli::parse_changes_name(cli::changes_name(*changes));
     ASPEN_ASSERT(again && again->last == changes->last && again->until == changes->until);
@@ -133,6 +145,11 @@ std::vector<std::string> seeds() {
           input_of({6}, "0.1.0 2147483647.3.0-rc.1"),
           input_of({7}, cli::changes_name({{}, 2000, 3000, 1'900'000'000})),
           input_of({7}, "s3://bucket/path/name"),
+          input_of({7}, "[profile a]\nregion = b # c\ns3 =\n  addressing_style = path\n"),
+          input_of(
+              {7},
+              R"({"AccessKeyId":"a","SecretAccessKey":"b","Expiration":"2031-04-01T12:30:00.5Z"})"),
+          input_of({7}, "http://[::1]:80/credentials"),
           input_of({8}, std::string(64, 'a'))};
 }
 

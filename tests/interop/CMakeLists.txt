@@ -16,6 +16,8 @@ if(Python3_Interpreter_FOUND)
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/aspenctl_recover_test.py)
   aspen_script_test(aspenctl_bucket_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/aspenctl_bucket_test.py)
+  aspen_script_test(aspenctl_s3_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/aspenctl_s3_test.py)
   aspen_script_test(aspenctl_follow_test LABEL interop TIMEOUT 600 NEEDS aspen-node aspenctl
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/aspenctl_follow_test.py)
   aspen_script_test(aspenctl_key_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl

@@ -154,6 +154,7 @@ def on_our_server(cluster):
             content[len(content) // 2] ^= 1
             server.objects[key] = bytes(content)
         all_cases(cluster, damage)
+        check(max(server.part_sizes) == 32 << 20, f"full parts have 32 MiB: {server.part_sizes}")
         busy_servers_are_waited_for(cluster, server)
         a_list_without_its_end_is_none(cluster, server)
 

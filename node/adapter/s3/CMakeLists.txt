@@ -1,2 +1,3 @@
 aspen_module(s3 DEPS aspen_base aspen_port aspen_snapshot
-             SYSTEM_DEPS CURL::libcurl pugixml::pugixml)
+             SYSTEM_DEPS CURL::libcurl pugixml::pugixml nlohmann_json::nlohmann_json
+                         OpenSSL::Crypto)

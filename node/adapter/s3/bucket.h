@@ -6,6 +6,8 @@
 // Owner: the caller. Thread: one; calls block.
 #pragma once
 
+#include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <string>
@@ -13,6 +15,7 @@
 #include <vector>
 
 #include "node/adapter/s3/exchange.h"
+#include "node/adapter/s3/place.h"
 #include "node/base/error.h"
 
 namespace aspen::adapter::s3 {
@@ -29,9 +32,12 @@ class Bucket {
 
   // Of the last error, for people.
   [[nodiscard]] const std::string& words() const noexcept { return words_; }
+  // The last request failed because the store rejects credentials that cannot be renewed.
+  [[nodiscard]] bool needs_restart() const noexcept { return needs_restart_; }
 
   // Those whose keys begin with `prefix`, ascending.
   [[nodiscard]] Result<std::vector<Object>> list(const std::string& prefix);
+  // A key without the permission to list gets permission_denied for a missing object.
   [[nodiscard]] Result<std::uint64_t> size_bytes(const std::string& key);
   // Precondition: so much is there, and it is not nothing.
   [[nodiscard]] Result<void> read(const std::string& key, std::uint64_t offset,
@@ -41,24 +47,40 @@ class Bucket {
 
   // An object in parts: it is there, whole, when the upload was completed.
   struct Upload {
+    struct Part {
+      std::string etag;
+      std::string md5;  // base64
+      std::size_t size_bytes = 0;
+    };
     std::string key;
     std::string id;
-    std::vector<std::string> parts{};  // their tags
+    std::vector<Part> parts{};
+    // complete() fails with already_exists instead of replacing an object, if the store has
+    // conditional writes.
+    bool exclusive = false;
   };
   [[nodiscard]] Result<Upload> begin(const std::string& key);
-  // At least part_bytes_min, but for the last one.
+  // All parts have one length of at least 5 MiB; only the last may be shorter.
   [[nodiscard]] Result<void> add_part(Upload& upload, std::string_view content);
+  // If the response is lost, compares the stored object with the parts to learn the outcome.
   [[nodiscard]] Result<void> complete(const Upload& upload);
   [[nodiscard]] Result<void> abandon(const Upload& upload);
+  // Incomplete uploads whose keys begin with `prefix` and that began at least `age` ago.
+  [[nodiscard]] Result<std::vector<Upload>> uploads_older_than(const std::string& prefix,
+                                                               std::chrono::seconds age);
 
  private:
   [[nodiscard]] std::string url_of(const std::string& key) const;
-  [[nodiscard]] Result<Answer> ask(const Request& request);
+  // `permission`: the IAM action that the request needs, for the error message.
+  [[nodiscard]] Result<Answer> ask(const Request& request, const char* permission);
+  [[nodiscard]] Result<Answer> result_of(Answer answer, const char* permission);
+  [[nodiscard]] Result<bool> holds(const Upload& upload);
   [[nodiscard]] tl::unexpected<Error> bad_answer(const char* what);
 
   Exchange exchange_;
   const std::string url_;
   std::string words_;
+  bool needs_restart_ = false;
 };
 
 }  // namespace aspen::adapter::s3

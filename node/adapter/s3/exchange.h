@@ -1,26 +1,31 @@
-// Requests of S3's protocol and their answers: libcurl signs them (AWS Signature Version 4) and
-// carries them. What passes by itself, such as a server that is busy, is tried again for some
-// seconds; a server that was never reached is not.
+// HTTP requests to S3 and to credential endpoints. libcurl signs (AWS Signature Version 4) and
+// sends them. Transient errors are retried with exponential backoff and jitter, as the AWS SDKs do.
 //
 // Thread: one; calls block.
 #pragma once
 
+#include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "node/adapter/s3/place.h"
+#include "node/adapter/s3/access.h"
 
 namespace aspen::adapter::s3 {
+
+struct Credentials;
 
 struct Request {
   std::string method = "GET";
   std::string url;
   std::string query{};                 // encoded, its parameters in ascending order
-  std::vector<std::string> headers{};  // "name: value"
+  std::vector<std::string> headers{};  // "name: value"; a PUT or POST needs a Content-Type
   std::string_view body{};
+  std::size_t answer_bytes_max = std::size_t{16} * 1024 * 1024;
+  bool direct = false;  // ignores the proxy variables
 };
 
 struct Answer {
@@ -30,7 +35,16 @@ struct Answer {
   std::uint64_t length_bytes = 0;  // of the object, also where only its head was asked for
   std::string trouble;             // what the way there or the server said; empty: all is well
   std::string word;                // the server's code, such as NoSuchBucket
+  std::chrono::seconds retry_after{0};
+  bool network_error = false;  // there is no status, and another attempt may get one
 };
+
+[[nodiscard]] bool is_transient(const Answer& answer) noexcept;
+// The key is expired, revoked or wrong, as opposed to lacking a permission.
+[[nodiscard]] bool rejects_credentials(const Answer& answer) noexcept;
+// The pause after the failed attempt number `attempt`, counted from 1. `jitter` is in [0, 1].
+[[nodiscard]] std::chrono::milliseconds retry_pause(const Answer& answer, int attempt,
+                                                    double jitter) noexcept;
 
 class Exchange {
  public:
@@ -46,11 +60,12 @@ class Exchange {
  private:
   struct Transfer;
 
-  [[nodiscard]] Answer send_once(const Request& request);
+  [[nodiscard]] Answer send_signed(const Request& request);
+  // `credentials`: null for an unsigned request.
+  [[nodiscard]] Answer send_once(const Request& request, const Credentials* credentials);
 
   const Access access_;
   const std::unique_ptr<Transfer> transfer_;
-  bool reached_ = false;  // some answer came
 };
 
 }  // namespace aspen::adapter::s3

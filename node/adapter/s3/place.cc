@@ -46,44 +46,6 @@ tl::expected<Place, std::string> parse_place(std::string_view url) {
   return place;
 }
 
-tl::expected<Access, std::string> access_of(
-    const std::function<std::string(const char*)>& variable) {
-  const auto first_of = [&variable](const char* one, const char* other) {
-    std::string value = variable(one);
-    return value.empty() ? variable(other) : value;
-  };
-  Access access;
-  access.endpoint = first_of("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
-  while (access.endpoint.ends_with('/')) access.endpoint.pop_back();
-  const bool has_scheme =
-      access.endpoint.starts_with("http://") || access.endpoint.starts_with("https://");
-  if (!access.endpoint.empty() && !has_scheme) {
-    return tl::unexpected("AWS_ENDPOINT_URL: expected http://HOST:PORT or https://HOST:PORT, not " +
-                          access.endpoint);
-  }
-  if (std::string region = first_of("AWS_REGION", "AWS_DEFAULT_REGION"); !region.empty()) {
-    access.region = std::move(region);
-  }
-  access.key_id = variable("AWS_ACCESS_KEY_ID");
-  access.secret = variable("AWS_SECRET_ACCESS_KEY");
-  access.session_token = variable("AWS_SESSION_TOKEN");
-  access.ca_file = variable("AWS_CA_BUNDLE");
-  if (access.key_id.empty() || access.secret.empty()) {
-    return tl::unexpected(
-        std::string("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must be set for s3://"));
-  }
-  return access;
-}
-
-std::string url_of_bucket(const Access& access, const std::string& bucket) {
-  ASPEN_ASSERT(valid_bucket(bucket));
-  if (!access.endpoint.empty()) return access.endpoint + "/" + bucket;
-  const std::string host = "s3." + access.region + ".amazonaws.com";
-  // A wildcard certificate does not cover names with dots.
-  if (bucket.find('.') != std::string::npos) return "https://" + host + "/" + bucket;
-  return "https://" + bucket + "." + host;
-}
-
 std::string percent_encoded(std::string_view text, Slashes slashes) {
   constexpr std::string_view digits = "0123456789ABCDEF";
   std::string out;

@@ -1,21 +1,12 @@
-// What names of buckets, and the variables of AWS's tools, come to.
+// Names of buckets and objects.
 #include "node/adapter/s3/place.h"
 
 #include <gtest/gtest.h>
 
-#include <map>
 #include <string>
 
 namespace aspen::adapter::s3 {
 namespace {
-
-using Variables = std::map<std::string, std::string>;
-
-tl::expected<Access, std::string> access_with(Variables variables) {
-  variables.emplace("AWS_ACCESS_KEY_ID", "who");
-  variables.emplace("AWS_SECRET_ACCESS_KEY", "secret");
-  return access_of([&variables](const char* name) { return variables[name]; });
-}
 
 TEST(Place, IsABucketAndAName) {
   const auto place = parse_place("s3://backups/team a/shop.db");
@@ -36,27 +27,6 @@ TEST(Place, SaysWhatIsAccepted) {
     EXPECT_NE(place.error().find("expected s3://BUCKET/NAME"), std::string::npos) << place.error();
   }
   EXPECT_FALSE(parse_place("s3://backups/" + std::string(1025, 'x')));
-}
-
-TEST(Access, GoesByTheVariablesOfAws) {
-  const auto plain = access_with({});
-  ASSERT_TRUE(plain) << plain.error();
-  EXPECT_EQ(plain->region, "us-east-1");
-  EXPECT_EQ(access_with({{"AWS_DEFAULT_REGION", "b"}, {"AWS_REGION", "a"}})->region, "a");
-  EXPECT_EQ(access_with({{"AWS_ENDPOINT_URL", "http://other:9000"},
-                         {"AWS_ENDPOINT_URL_S3", "https://store:9000/"}})
-                ->endpoint,
-            "https://store:9000");
-  EXPECT_FALSE(access_with({{"AWS_ENDPOINT_URL", "store:9000"}}));
-  EXPECT_FALSE(access_with({{"AWS_SECRET_ACCESS_KEY", ""}}));
-}
-
-TEST(Access, FindsTheBucketsHost) {
-  Access access = *access_with({{"AWS_REGION", "eu-central-1"}});
-  EXPECT_EQ(url_of_bucket(access, "backups"), "https://backups.s3.eu-central-1.amazonaws.com");
-  EXPECT_EQ(url_of_bucket(access, "a.b"), "https://s3.eu-central-1.amazonaws.com/a.b");
-  access.endpoint = "http://store:9000";
-  EXPECT_EQ(url_of_bucket(access, "backups"), "http://store:9000/backups");
 }
 
 TEST(PercentEncoded, LeavesWhatUrlsMayHold) {
