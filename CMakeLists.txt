@@ -43,7 +43,7 @@ foreach(folder
     node/config node/data_directory node/adapter/tcp_node examples/remote node/client node/cli node
     examples/replicated
     operator/api operator/plan operator/port operator/control operator/adapter/kube
-    operator/adapter/x509 operator/adapter/nodes operator)
+    operator/adapter/x509 operator/adapter/nodes operator/adapter/zoneinfo operator)
   if(EXISTS ${CMAKE_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()
@@ -58,7 +58,8 @@ if(ASPEN_BUILD_TESTS)
     adapter/tls adapter/quic adapter/http adapter/prometheus adapter/log adapter/json adapter/s3
     adapter/age adapter/http2 adapter/grpc
     adapter/interop config data_directory client cli node operator/control operator/adapter/kube
-    operator/adapter/x509 operator/adapter/nodes operator contract linearizability sim fuzz bench
+    operator/adapter/x509 operator/adapter/nodes operator/adapter/zoneinfo
+    operator contract linearizability sim fuzz bench
     interop e2e tidy docker charts)
 endif()
 foreach(folder IN LISTS tested)

@@ -49,4 +49,5 @@ if(TARGET aspen-node)
       "${folder}/postinst;${folder}/prerm;${folder}/postrm")
 endif()
 
+set(CPACK_DEBIAN_ASPEN-OPERATOR_PACKAGE_RECOMMENDS tzdata)
 include(CPack)

@@ -9,4 +9,5 @@ target_link_libraries(aspen_operator_options
 aspen_program(aspen-operator
   SOURCES main.cc assembly.cc
   DEPS aspen_operator_options aspen_operator_control aspen_operator_kube aspen_operator_nodes
-       aspen_operator_x509 aspen_http aspen_prometheus aspen_log aspen_posix)
+       aspen_operator_x509 aspen_operator_zoneinfo aspen_http aspen_prometheus aspen_log
+       aspen_posix)

@@ -13,6 +13,7 @@
 #include "operator/adapter/nodes/grpc_node_control.h"
 #include "operator/adapter/x509/remembering_authority.h"
 #include "operator/adapter/x509/x509_authority.h"
+#include "operator/adapter/zoneinfo/zoneinfo.h"
 #include "operator/control/controller.h"
 
 namespace aspen {
@@ -41,7 +42,8 @@ control::Controller::Options controller_options(const OperatorOptions& options) 
 struct OperatorAssembly::Parts {
   Parts(const OperatorOptions& wanted, KubeTransport& transport, LogSink& log)
       : options(wanted),
-        controller({transport, nodes, authority, clock, sleeper, entropy, log, telemetry},
+        controller({transport, nodes, authority, clock, sleeper, entropy, log, telemetry,
+                    adapter::zoneinfo::system_time_zones()},
                    controller_options(wanted)) {}
 
   [[nodiscard]] Health health() const {

@@ -159,6 +159,8 @@ const std::vector<Right>& rights_at(Where where) {
       {"aspen.io", "aspenclients/status", {"patch"}, clients},
       {"aspen.io", "aspenbackups", {"list", "create", "delete"}, backups},
       {"aspen.io", "aspenbackups/status", {"patch"}, backups},
+      {"aspen.io", "aspenbackups", {"patch"}, "copies of finished AspenBackups run again"},
+      {"", "pods/log", {"get"}, "the status does not follow continuous backup"},
       {"batch", "jobs", {"list", "create", "delete"}, backups},
       {"apps",
        "deployments",

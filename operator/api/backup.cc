@@ -1,11 +1,15 @@
 #include "operator/api/backup.h"
 
+#include <algorithm>
 #include <array>
+#include <chrono>
 #include <string_view>
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/quantity.h"
 #include "operator/api/aspen_cluster.h"
+#include "operator/api/json_text.h"
 
 namespace aspen::api {
 
@@ -49,17 +53,22 @@ std::int64_t time_of(const Json& object, const char* name) {
 tl::expected<BackupPlace, std::string> read_place(const Json& place, const std::string& path) {
   BackupPlace out;
   const Json& s3 = part_of(place, "s3");
+  out.service_account = word_of(place, "serviceAccountName");
   if (!s3.empty()) {
-    out.bucket = BackupPlace::Bucket{word_of(s3, "bucket"), word_of(s3, "endpoint"),
-                                     word_of(s3, "region"), word_of(s3, "secret")};
-    if (out.bucket->name.empty() || out.bucket->secret.empty()) {
-      return tl::unexpected(path + ".s3: bucket and secret are needed");
+    out.bucket =
+        BackupPlace::Bucket{word_of(s3, "bucket"), word_of(s3, "endpoint"), word_of(s3, "region"),
+                            word_of(s3, "secret"), word_of(s3, "caSecret")};
+    const std::string style = word_of(s3, "addressingStyle");
+    if (!style.empty()) out.bucket->addressing = style == "Virtual" ? "virtual" : "path";
+    if (out.bucket->name.empty() || (out.bucket->secret.empty() && out.service_account.empty())) {
+      return tl::unexpected(path + ": s3.bucket is needed, and s3.secret or serviceAccountName");
     }
   }
   out.claim = word_of(place, "claim");
   out.path = word_of(place, "path");
   out.encryption_secret = word_of(place, "encryptionSecret");
-  ASPEN_ASSERT(!out.bucket || !out.bucket->secret.empty());
+  ASPEN_ASSERT(!out.bucket || !out.bucket->name.empty());
+  ASPEN_ASSERT(!out.bucket || !out.bucket->secret.empty() || !out.service_account.empty());
   if (out.bucket.has_value() == out.claim.empty()) return out;
   return tl::unexpected(path + ": expected either s3 or claim");
 }
@@ -77,7 +86,31 @@ Backup::Status read_backup_status(const Json& status) {
   out.size_bytes = count_of(status, "sizeBytes");
   out.member = word_of(status, "member");
   out.message = word_of(status, "message");
+  out.cluster_id = word_of(status, "clusterId");
+  out.restorable_from = time_of(status, "restorableFrom");
+  out.restorable_until = time_of(status, "restorableUntil");
   return out;
+}
+
+// A copy under another name is a new request.
+std::optional<Backup::Status> read_result(const Json& metadata) {
+  const std::string text = word_of(part_of(metadata, "annotations"), result_annotation);
+  const Json result = parse_json(text).value_or(Json());
+  if (word_of(result, "name") != word_of(metadata, "name")) return std::nullopt;
+  Backup backup;
+  backup.status = read_backup_status(result);
+  return backup.finished() ? std::optional(backup.status) : std::nullopt;
+}
+
+// By the labels and annotations with which these tools track their resources.
+bool is_declared(const Json& metadata) {
+  constexpr std::array marks{"argocd.argoproj.io/tracking-id", "argocd.argoproj.io/instance",
+                             "app.kubernetes.io/instance", "kustomize.toolkit.fluxcd.io/name",
+                             "meta.helm.sh/release-name"};
+  return std::ranges::any_of(marks, [&metadata](const char* mark) {
+    return part_of(metadata, "labels").contains(mark) ||
+           part_of(metadata, "annotations").contains(mark);
+  });
 }
 
 // What there is not is null, which takes it away: both are written as merge patches.
@@ -101,7 +134,16 @@ tl::expected<BackupWish, std::string> decode_backup_wish(const Json& wish) {
   BackupWish out{word_of(wish, "schedule"), backups_kept, *std::move(to), is_set(wish, "changes")};
   const std::int64_t keep = count_of(wish, "keep");
   if (keep > 0 && keep <= 100'000) out.keep = static_cast<int>(keep);
+  out.time_zone = word_of(wish, "timeZone");
+  if (wish.contains("keepFor")) {
+    const Duration age = parse_duration(word_of(wish, "keepFor")).value_or(Duration());
+    out.keep_for_seconds = std::chrono::ceil<std::chrono::seconds>(age).count();
+    if (out.keep_for_seconds == 0) {
+      return tl::unexpected(std::string("spec.backup.keepFor: expected a duration such as 30d"));
+    }
+  }
   ASPEN_ASSERT(out.keep > 0);
+  ASPEN_ASSERT(out.keep_for_seconds >= 0);
   return out;
 }
 
@@ -109,7 +151,8 @@ tl::expected<RestoreWish, std::string> decode_restore_wish(const Json& wish) {
   auto from = read_place(part_of(wish, "from"), "spec.bootstrap.backup.from");
   if (!from) return tl::unexpected(from.error());
   ASPEN_ASSERT(from->bucket.has_value() == from->claim.empty());
-  RestoreWish out{*std::move(from), word_of(wish, "name"), word_of(wish, "until")};
+  RestoreWish out{*std::move(from), word_of(wish, "name"), word_of(wish, "until"),
+                  count_of(wish, "revision")};
   if (!out.until.empty() && !from_timestamp(out.until)) {
     return tl::unexpected(
         std::string("spec.bootstrap.backup.until: expected a time such as 2031-04-01T12:30:00Z"));
@@ -139,6 +182,9 @@ tl::expected<Backup, std::string> decode_backup(const Json& object) {
     out.to = *std::move(to);
   }
   out.status = read_backup_status(part_of(object, "status"));
+  out.created_at = time_of(metadata, "creationTimestamp");
+  out.result = read_result(metadata);
+  out.declared = is_declared(metadata);
   ASPEN_ASSERT(!out.uid.empty() && !out.cluster.empty());
   ASPEN_ASSERT(!out.to || out.to->bucket.has_value() == out.to->claim.empty());
   return out;
@@ -151,12 +197,16 @@ void read_report(const std::string& text, Backup::Status& status) {
   status.member = word_of(report, "member");
   status.revision = count_of(report, "revision");
   status.size_bytes = count_of(report, "state_bytes");
+  status.restorable_from = time_of(report, "restorable_from");
+  status.restorable_until = time_of(report, "restorable_until");
 }
 
 BackupRecord decode_backup_record(const Json& record) {
   if (!record.is_object()) return {};
-  return {time_of(record, "scheduledAt"), time_of(record, "succeededAt"), word_of(record, "file"),
-          count_of(record, "revision"), word_of(record, "message")};
+  return {time_of(record, "scheduledAt"),    time_of(record, "succeededAt"),
+          word_of(record, "file"),           count_of(record, "revision"),
+          word_of(record, "message"),        time_of(record, "restorableFrom"),
+          time_of(record, "restorableUntil")};
 }
 
 Json encode(const BackupRecord& record) {
@@ -166,7 +216,9 @@ Json encode(const BackupRecord& record) {
   put_text(object, "file", record.file);
   put_count(object, "revision", record.revision);
   put_text(object, "message", record.message);
-  ASPEN_ASSERT(object.size() == 5);
+  put_time(object, "restorableFrom", record.restorable_from);
+  put_time(object, "restorableUntil", record.restorable_until);
+  ASPEN_ASSERT(object.size() == 7);
   return object;
 }
 
@@ -181,8 +233,19 @@ Json encode(const Backup::Status& status) {
   put_count(object, "sizeBytes", status.size_bytes);
   put_text(object, "member", status.member);
   put_text(object, "message", status.message);
-  ASPEN_ASSERT(object.size() == 8);
+  put_text(object, "clusterId", status.cluster_id);
+  put_time(object, "restorableFrom", status.restorable_from);
+  put_time(object, "restorableUntil", status.restorable_until);
+  ASPEN_ASSERT(object.size() == 11);
   return object;
+}
+
+std::string encode_result(const Backup& backup) {
+  ASPEN_ASSERT(backup.finished());
+  ASPEN_ASSERT(!backup.name.empty());
+  Json result = {{"name", backup.name}};
+  result.merge_patch(encode(backup.status));  // drops the nulls
+  return result.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
 }  // namespace aspen::api

@@ -20,6 +20,11 @@ namespace {
 constexpr Duration pause = std::chrono::seconds(10);
 constexpr Duration pause_busy = std::chrono::seconds(1);
 constexpr std::int64_t nanoseconds_in_second = 1'000'000'000;
+constexpr std::int64_t changes_look_seconds = 30;
+
+std::string hash_of(const Json& object) {
+  return text_field(object, {"metadata", "annotations", plan::wish_annotation});
+}
 
 std::vector<MetricSpec> specs_of(const NamespacedName& cluster) {
   const std::vector<std::pair<std::string, std::string>> labels{{"namespace", cluster.space},
@@ -100,6 +105,10 @@ bool BackupKeeper::round(const std::stop_token& stop) {
   const std::vector<Object> clusters = ports_.caches.store(resources::aspen_clusters).all();
   std::optional<Found> found = look(stop);
   if (!found || !ports_.leads()) return false;
+  // Entries that are still in use are renewed well before this.
+  const std::int64_t expired = now() - 2 * plan::job_start_seconds_max;
+  std::erase_if(refused_, [&](const auto& each) { return each.second.waiting_since < expired; });
+  std::erase_if(changes_, [&](const auto& each) { return each.second.at < expired; });
   const std::set<NamespacedName> before = std::exchange(measured_, {});
   for (const Object& resource : clusters) {
     if (stop.stop_requested()) return false;
@@ -129,28 +138,102 @@ void BackupKeeper::tell_orphans(const Found& found, const std::stop_token& stop)
   }
 }
 
-std::string BackupKeeper::last_words(const Json& job, const std::stop_token& stop) {
-  const std::string name = text_field(job, {"metadata", "name"});
-  const auto pods = ports_.api.list(
-      resources::pods, {text_field(job, {"metadata", "namespace"}), "job-name=" + name, {}}, stop);
-  return pods ? newest_message(pods->items) : std::string();
+std::int64_t BackupKeeper::now() const {
+  return ports_.clock.wall().ns / nanoseconds_in_second;
 }
 
-plan::BackupJob BackupKeeper::observe_job(const Json& job, const std::stop_token& stop) {
-  plan::BackupJob out;
-  out.uid = text_field(job, {"metadata", "uid"});
-  const Json* const failed = condition_that_holds(job, "Failed");
-  if (condition_that_holds(job, "Complete") != nullptr) {
-    out.state = plan::BackupJob::State::succeeded;
-  } else if (failed != nullptr) {
-    out.state = plan::BackupJob::State::failed;
-  } else {
-    busy_ = true;
-    return out;
+std::string BackupKeeper::refusal_of(const Json& object, const std::stop_token& stop) {
+  const Selection own{text_field(object, {"metadata", "namespace"}),
+                      {},
+                      "regarding.uid=" + text_field(object, {"metadata", "uid"})};
+  const ApiResult<ObjectList> events = ports_.api.list(resources::events, own, stop);
+  return events ? newest_refusal(events->items, now()) : std::string();
+}
+
+std::optional<plan::BackupJob> BackupKeeper::observe_job(const Json& job,
+                                                         const std::stop_token& stop) {
+  const NamespacedName name{text_field(job, {"metadata", "namespace"}),
+                            text_field(job, {"metadata", "name"})};
+  auto pods = ports_.api.list(resources::pods, {name.space, "job-name=" + name.name, {}}, stop);
+  complain("pods in " + name.space, pods ? "" : to_string(pods.error()));
+  const std::string uid = text_field(job, {"metadata", "uid"});
+  if (!pods || uid.empty()) return std::nullopt;
+  // The pods of a former Job of this name may not be gone yet.
+  std::erase_if(pods->items, [&uid](const Json& pod) { return !is_controlled_by(pod, uid); });
+  plan::BackupJob out = observe_backup_job(job, pods->items);
+  if (!out.stuck(now())) {
+    busy_ = busy_ || out.state == plan::BackupJob::State::running;
+  } else if (out.obstacle.empty()) {
+    const Json* const pod = pending_pod(pods->items);
+    out.obstacle = refusal_of(pod == nullptr ? job : *pod, stop);
   }
-  out.report = last_words(job, stop);
-  if (out.report.empty() && failed != nullptr) out.report = text_field(*failed, {"message"});
   return out;
+}
+
+bool BackupKeeper::add_job(const api::Backup& backup, const Found& found, plan::BackupFacts& facts,
+                           const std::stop_token& stop) {
+  const api::Cluster& cluster = facts.cluster;
+  const bool startable =
+      (backup.to || cluster.spec.backup) && !cluster.spec.paused && cluster.status.is("Available");
+  const auto job = found.jobs.find({backup.space, backup.name});
+  const bool exists = job != found.jobs.end() && is_controlled_by(job->second, backup.uid);
+  if (exists || backup.finished() || backup.result || !startable) refused_.erase(backup.uid);
+  if (!exists) {
+    if (!refused_.contains(backup.uid)) return true;
+    plan::BackupJob refused = refused_.at(backup.uid);
+    start_job(cluster, backup, stop);
+    // If the Job was created now, it stands in for this round.
+    if (!refused_.contains(backup.uid)) refused = {};
+    facts.jobs[backup.name] = std::move(refused);
+    return true;
+  }
+  // The pods of a Job that was seen to fail are not read again in each round.
+  if (backup.finished() && condition_that_holds(job->second, "Failed") != nullptr) {
+    facts.jobs[backup.name] = observe_backup_job(job->second, {});
+    return true;
+  }
+  std::optional<plan::BackupJob> seen = observe_job(job->second, stop);
+  if (!seen) return false;
+  seen->outdated = startable && seen->stuck(facts.now) &&
+                   hash_of(job->second) != hash_of(plan::backup_job(cluster, backup, defaults_));
+  facts.jobs[backup.name] = *std::move(seen);
+  return true;
+}
+
+// A Job that cannot be created counts as one whose pod cannot start.
+void BackupKeeper::start_job(const api::Cluster& cluster, const api::Backup& backup,
+                             const std::stop_token& stop) {
+  const ApiResult<Json> created =
+      ports_.api.create(resources::jobs, plan::backup_job(cluster, backup, defaults_), stop);
+  if (created) {
+    refused_.erase(backup.uid);
+    return;
+  }
+  plan::BackupJob& refused = refused_[backup.uid];
+  if (refused.waiting_since == 0) refused.waiting_since = now();
+  refused.obstacle = "the Job cannot be created: " + to_string(created.error());
+}
+
+// A failure is only logged: the chart of an older release does not allow this patch.
+void BackupKeeper::record_result(const api::Backup& backup, const std::stop_token& stop) {
+  if (!backup.finished() || backup.result) return;
+  Patch patch;
+  patch.body["metadata"] = {
+      {"uid", backup.uid}, {"annotations", {{api::result_annotation, api::encode_result(backup)}}}};
+  const ApiResult<Json> written =
+      ports_.api.patch(resources::aspen_backups, {backup.space, backup.name}, patch, stop);
+  complain("results in " + backup.space,
+           written ? "" : "copies of finished AspenBackups would run again: the patch failed");
+}
+
+void BackupKeeper::publish(const api::Cluster& cluster, const Object& resource,
+                           const api::BackupRecord& record, const std::stop_token& stop) {
+  if (record == cluster.backups) return;
+  const auto told = tell(resources::aspen_clusters, {cluster.space, cluster.name},
+                         {{"backup", api::encode(record)}}, stop);
+  if (!told || record.message.empty() || record.message == cluster.backups.message) return;
+  ports_.events.record({EventType::warning, "BackupsFailing", "Backup", record.message,
+                        ObjectReference::of(*resource)});
 }
 
 void BackupKeeper::look_after(const Object& resource, const Found& found,
@@ -160,19 +243,17 @@ void BackupKeeper::look_after(const Object& resource, const Found& found,
   const NamespacedName name{cluster->space, cluster->name};
   restore(*cluster, found, stop);
   recover(*cluster, found, stop);
-  plan::BackupFacts facts{*cluster, ports_.clock.wall().ns / nanoseconds_in_second, {}, {}};
-  facts.changes_lost_since = keep_changes(*cluster, found, stop);
+  plan::BackupFacts facts{*cluster, now(), {}, {}};
+  facts.changes = keep_changes(*cluster, found, stop);
+  if (cluster->spec.backup && !cluster->spec.backup->time_zone.empty() && ports_.time_zones) {
+    facts.zone = ports_.time_zones(cluster->spec.backup->time_zone);
+  }
   if (const auto own = found.backups.find(name); own != found.backups.end()) {
     facts.backups = own->second;
   }
-  if (facts.backups.empty() && !cluster->spec.backup) return measure(name, cluster->backups, 0);
   for (const api::Backup& backup : facts.backups) {
-    const auto job = found.jobs.find({backup.space, backup.name});
-    if (job == found.jobs.end() || !is_controlled_by(job->second, backup.uid)) continue;
-    const bool known = backup.status.completed_at != 0;
-    facts.jobs[backup.name] =
-        known ? plan::BackupJob{{}, text_field(job->second, {"metadata", "uid"}), {}}
-              : observe_job(job->second, stop);
+    record_result(backup, stop);
+    if (!add_job(backup, found, facts, stop)) return;
   }
   const plan::BackupPlan plan = plan::plan_backups(facts);
   for (const plan::BackupStep& step : plan.steps) {
@@ -182,45 +263,79 @@ void BackupKeeper::look_after(const Object& resource, const Found& found,
     if (!taken) return;
     busy_ = true;
   }
-  if (plan.record != cluster->backups) {
-    static_cast<void>(
-        tell(resources::aspen_clusters, name, {{"backup", api::encode(plan.record)}}, stop));
-  }
+  publish(*cluster, resource, plan.record, stop);
   measure(name, plan.record, plan.late_since);
 }
 
-std::int64_t BackupKeeper::keep_changes(const api::Cluster& cluster, const Found& found,
-                                        const std::stop_token& stop) {
+plan::ChangeLog BackupKeeper::keep_changes(const api::Cluster& cluster, const Found& found,
+                                           const std::stop_token& stop) {
   const NamespacedName name{cluster.space, plan::changes_name(cluster)};
   const auto present = found.followers.find(name);
   const bool exists = present != found.followers.end();
   const auto& wish = cluster.spec.backup;
   // A cluster that sleeps changes nothing, and one that has no data yet has nothing to follow.
   const bool wanted = wish && wish->changes && !cluster.spec.hibernated;
-  if (cluster.spec.paused || !cluster.status.is("Initialized") || (!wanted && !exists)) return 0;
+  if (cluster.spec.paused || !cluster.status.is("Initialized") || (!wanted && !exists)) return {};
   const std::string about = "Deployment " + to_string(name);
   if (!wanted) {
     const std::string uid = text_field(present->second, {"metadata", "uid"});
     const auto removed = gone(ports_.api.remove(resources::deployments, name, {uid}, stop));
     complain(about, removed ? "" : to_string(removed.error()));
-    return 0;
+    return {};
   }
   const Json object = plan::changes_deployment(cluster, defaults_);
-  const auto wish_of = [](const Json& each) {
-    return text_field(each, {"metadata", "annotations", plan::wish_annotation});
-  };
-  if (!exists || wish_of(present->second) != wish_of(object)) {
+  if (!exists || hash_of(present->second) != hash_of(object)) {
     const ApiResult<Json> applied = ports_.api.apply(resources::deployments, object, stop);
     complain(about, applied ? "" : to_string(applied.error()));
-    return 0;
+    if (applied) return {};
+    const std::int64_t formed = cluster.status.condition("Initialized")->transition;
+    return {std::max(formed, cluster.backups.restorable_until), 0, to_string(applied.error())};
   }
+  SeenChanges& seen = changes_[text_field(present->second, {"metadata", "uid"})];
+  if (now() - seen.at >= changes_look_seconds) {
+    seen = {now(), observe_changes(cluster, present->second, stop)};
+  }
+  plan::ChangeLog log = seen.log;
   const Json* const available = condition_in(present->second, "Available");
-  if (available == nullptr || text_field(*available, {"status"}) == "True") return 0;
+  if (available == nullptr || text_field(*available, {"status"}) == "True") return log;
   constexpr std::int64_t restart_seconds = 120;
   const std::int64_t since =
       api::from_timestamp(text_field(*available, {"lastTransitionTime"})).value_or(0);
-  const std::int64_t now = ports_.clock.wall().ns / nanoseconds_in_second;
-  return since != 0 && now - since > restart_seconds ? since : 0;
+  if (log.lost_since == 0 && now() - since > restart_seconds) log.lost_since = since;
+  return log;
+}
+
+// The Deployment is available also while its pod retries a store, and between two crashes.
+plan::ChangeLog BackupKeeper::observe_changes(const api::Cluster& cluster, const Json& deployment,
+                                              const std::stop_token& stop) {
+  const std::string selector =
+      std::string(plan::changes_selector) + ",app.kubernetes.io/instance=" + cluster.name;
+  const std::vector<Json> pods =
+      ports_.api.list(resources::pods, {cluster.space, selector, {}}, stop)
+          .value_or(ObjectList())
+          .items;
+  const auto running =
+      std::ranges::find_if(pods, [](const Json& pod) { return observe_pod(pod).ready; });
+  plan::ChangeLog log;
+  if (running != pods.end()) {
+    const NamespacedName name{cluster.space, text_field(*running, {"metadata", "name"})};
+    const auto tail = ports_.api.log_tail(name, plan::client_container, stop);
+    complain("log of " + cluster.space + "/" + plan::changes_name(cluster),
+             tail ? "" : "restorableUntil does not advance: " + to_string(tail.error()));
+    log = read_change_log(tail.value_or(""), now());
+  } else if (const Json* const pending = pending_pod(pods)) {
+    if (now() - creation_time(*pending) >= plan::job_stuck_seconds) {
+      log.error = waiting_reason(*pending);
+      if (log.error.empty()) log.error = refusal_of(*pending, stop);
+    }
+  } else if (const Json* const refused = condition_that_holds(deployment, "ReplicaFailure")) {
+    log.error = text_field(*refused, {"message"});
+  } else {
+    log.error = newest_message(pods);
+  }
+  if (log.error.empty()) return log;
+  const std::int64_t saved = cluster.backups.restorable_until;
+  return {saved != 0 ? saved : creation_time(deployment), 0, log.error};
 }
 
 ApiResult<void> BackupKeeper::tell(const ApiResource& resource, const NamespacedName& name,
@@ -243,14 +358,15 @@ ApiResult<void> BackupKeeper::take(const plan::BackupStep& step, const api::Clus
     return made(ports_.api.create(resources::aspen_backups, object, stop));
   }
   if (const auto* const start = std::get_if<plan::StartJob>(&step)) {
-    const Json job = plan::backup_job(cluster, start->backup, defaults_);
-    return made(ports_.api.create(resources::jobs, job, stop));
+    start_job(cluster, start->backup, stop);
+    return {};
   }
   if (const auto* const told = std::get_if<plan::TellBackup>(&step)) {
     const api::Backup& backup = told->backup;
+    record_result(backup, stop);
     ApiResult<void> written = tell(resources::aspen_backups, {backup.space, backup.name},
                                    api::encode(backup.status), stop);
-    if (written) announce(backup, resource);
+    if (written && !backup.result) announce(backup, resource);
     return written;
   }
   if (const auto* const job = std::get_if<plan::RemoveJob>(&step)) {
@@ -293,6 +409,8 @@ void BackupKeeper::restore(const api::Cluster& cluster, const Found& found,
   const ApiResult<Json> claim = ports_.api.get(resources::claims, name, stop);
   if (!claim) {
     const bool missing = claim.error().kind == ApiErrorKind::not_found;
+    // Safety: the status may be lost, and the first member's claim in the middle of a replacement.
+    if (missing && may_have_data(cluster, name.name, stop)) return;
     busy_ = busy_ || missing;
     const ApiResult<void> done = missing ? made(ports_.api.create(resources::claims, wanted, stop))
                                          : ApiResult<void>(tl::unexpected(claim.error()));
@@ -302,8 +420,22 @@ void BackupKeeper::restore(const api::Cluster& cluster, const Found& found,
       text_field(*claim, {"metadata", "annotations", plan::restore_annotation});
   if (state.starts_with(plan::restore_done)) return let_go(job, found, stop);
   if (state.empty()) return;
-  work_on({about, name, plan::restore_annotation, state, plan::restore_job(cluster, defaults_)},
+  if (!found.jobs.contains(job) && may_have_data(cluster, name.name, stop)) return;
+  work_on({about, name, plan::restore_annotation, state, plan::restore_job(cluster, defaults_),
+           cluster.uid},
           found, stop);
+}
+
+bool BackupKeeper::may_have_data(const api::Cluster& cluster, const std::string& own,
+                                 const std::stop_token& stop) {
+  const Selection members{cluster.space, std::string(cluster_label) + "=" + cluster.name, {}};
+  const auto claims = ports_.api.list(resources::claims, members, stop);
+  const auto workloads = ports_.api.list(resources::stateful_sets, members, stop);
+  if (!claims || !workloads || !workloads->items.empty()) return true;
+  return std::ranges::any_of(claims->items, [&own](const Json& claim) {
+    const std::string name = text_field(claim, {"metadata", "name"});
+    return name.starts_with("data-") && name != own;
+  });
 }
 
 void BackupKeeper::recover(const api::Cluster& cluster, const Found& found,
@@ -319,7 +451,8 @@ void BackupKeeper::recover(const api::Cluster& cluster, const Found& found,
   const std::string state =
       text_field(*claim, {"metadata", "annotations", plan::recovery_annotation});
   if (plan::is_recovered(cluster, state)) return;
-  work_on({about, name, plan::recovery_annotation, state, plan::recovery_job(cluster, defaults_)},
+  work_on({about, name, plan::recovery_annotation, state, plan::recovery_job(cluster, defaults_),
+           cluster.uid},
           found, stop);
 }
 
@@ -333,31 +466,42 @@ void BackupKeeper::let_go(const NamespacedName& name, const Found& found,
   complain("Job " + to_string(name), removed ? "" : to_string(removed.error()));
 }
 
+void BackupKeeper::mark_claim(const VolumeWork& work, const std::string& state,
+                              const std::stop_token& stop) {
+  if (state == work.state) return;
+  Patch patch;
+  patch.body["metadata"]["annotations"][work.annotation] = state;
+  const ApiResult<Json> written = ports_.api.patch(resources::claims, work.claim, patch, stop);
+  complain(work.about, written ? "" : to_string(written.error()));
+}
+
 void BackupKeeper::work_on(const VolumeWork& work, const Found& found,
                            const std::stop_token& stop) {
   busy_ = busy_ || !work.state.starts_with("failed");
   const auto job = found.jobs.find({work.claim.space, text_field(work.job, {"metadata", "name"})});
   if (job == found.jobs.end()) {
     const ApiResult<void> done = made(ports_.api.create(resources::jobs, work.job, stop));
-    return complain(work.about, done ? "" : to_string(done.error()));
+    if (!done) mark_claim(work, "failed: it cannot be created: " + to_string(done.error()), stop);
+    return;
   }
-  const auto wish_of = [](const Json& each) {
-    return text_field(each, {"metadata", "annotations", plan::wish_annotation});
-  };
-  const plan::BackupJob seen = observe_job(job->second, stop);
-  const bool outdated = wish_of(job->second) != wish_of(work.job);
-  if (seen.state == plan::BackupJob::State::running && !outdated) return;
-  const bool succeeded = seen.state == plan::BackupJob::State::succeeded;
-  const std::string after = (succeeded ? plan::restore_done : "failed") + (": " + seen.report);
-  if (after != work.state && !outdated) {
-    Patch patch;
-    patch.body["metadata"]["annotations"][work.annotation] = after;
-    const ApiResult<Json> written = ports_.api.patch(resources::claims, work.claim, patch, stop);
-    return complain(work.about, written ? "" : to_string(written.error()));
-  }
+  const std::optional<plan::BackupJob> seen = observe_job(job->second, stop);
+  if (!seen) return;
+  // A Job of a former cluster of this name did not work on this volume.
+  const bool own = is_controlled_by(job->second, work.owner);
+  const bool outdated = !own || hash_of(job->second) != hash_of(work.job);
+  const bool runs = seen->state == plan::BackupJob::State::running;
+  const bool succeeded = own && seen->state == plan::BackupJob::State::succeeded;
+  // The first failed attempt is reported while the Job still retries.
+  const std::string why = plan::in_field_names(seen->trouble(now()), "spec.bootstrap.backup.from");
+  const std::string after =
+      succeeded ? plan::restore_done + (": " + seen->report) : "failed: " + why;
+  // What a Job has written stays on the volume, even if the specification has changed since.
+  const bool news = succeeded || (!outdated && !(runs && why.empty()));
+  if (news && after != work.state) return mark_claim(work, after, stop);
+  if (runs && !outdated) return;
   // Seen and said: the next one may have another wish, or find what was missing.
   const ApiResult<void> removed =
-      gone(ports_.api.remove(resources::jobs, job->first, {seen.uid}, stop));
+      gone(ports_.api.remove(resources::jobs, job->first, {seen->uid}, stop));
   complain(work.about, removed ? "" : to_string(removed.error()));
 }
 

@@ -43,7 +43,7 @@ Controller::Controller(const Ports& ports, Options options)
                    ports.log, ports.telemetry, [this] { return elector_.leads(); }},
                   options_.defaults),
       backups_({api_, caches_, events_, ports.clock, ports.sleeper, ports.log, ports.telemetry,
-                [this] { return elector_.leads(); }},
+                [this] { return elector_.leads(); }, ports.time_zones},
                options_.namespaces, options_.defaults),
       clients_({api_, caches_, ports.authority, ports.clock, ports.sleeper, ports.log,
                 [this] { return elector_.leads(); }},

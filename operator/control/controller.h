@@ -41,6 +41,7 @@ class Controller {
     Entropy& entropy;
     LogSink& log;
     Telemetry& telemetry;
+    TimeZones time_zones{};
   };
   struct Options {
     std::vector<std::string> namespaces;  // to watch; empty: all

@@ -1,6 +1,10 @@
 #include "operator/control/job_words.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "operator/control/observe.h"
+#include "operator/plan/client_pod.h"
 
 namespace aspen::control {
 
@@ -46,18 +50,98 @@ LastWords last_words_of(const Json& container) {
   return {};
 }
 
+// The status of aspenctl's container; an empty object if there is none yet.
+const Json& client_status(const Json& pod) {
+  static const Json none = Json::object();
+  const Json* const statuses = field(pod, {"status", "containerStatuses"});
+  if (statuses == nullptr || !statuses->is_array() || statuses->empty()) return none;
+  for (const Json& each : *statuses) {
+    if (text_field(each, {"name"}) == plan::client_container) return each;
+  }
+  return statuses->front();
+}
+
+// aspenctl has failed, and a sidecar keeps the Job from noticing.
+bool is_held_by_sidecar(const Json& pod) {
+  const Json* const containers = field(pod, {"spec", "containers"});
+  return containers != nullptr && containers->size() > 1 &&
+         text_field(pod, {"status", "phase"}) == "Running" &&
+         field(client_status(pod), {"state", "terminated"}) != nullptr;
+}
+
 }  // namespace
 
 std::string newest_message(const std::vector<Json>& pods) {
   LastWords newest;
   for (const Json& pod : pods) {
-    const Json* const statuses = field(pod, {"status", "containerStatuses"});
-    if (statuses == nullptr || !statuses->is_array() || statuses->empty()) continue;
-    LastWords words = last_words_of(statuses->front());
+    LastWords words = last_words_of(client_status(pod));
     if (!words.at.empty() && words.at >= newest.at) newest = std::move(words);
   }
   while (newest.message.ends_with('\n')) newest.message.pop_back();
   return newest.message;
+}
+
+bool has_succeeded(const Json& pod) {
+  return text_field(pod, {"status", "phase"}) == "Succeeded" ||
+         number_field(client_status(pod), {"state", "terminated", "exitCode"}) == 0;
+}
+
+std::int64_t creation_time(const Json& object) {
+  return api::from_timestamp(text_field(object, {"metadata", "creationTimestamp"})).value_or(0);
+}
+
+const Json* pending_pod(const std::vector<Json>& pods) {
+  const auto found = std::ranges::find_if(pods, [](const Json& pod) {
+    return text_field(pod, {"status", "phase"}) == "Pending" &&
+           field(pod, {"metadata", "deletionTimestamp"}) == nullptr;
+  });
+  return found == pods.end() ? nullptr : &*found;
+}
+
+std::string waiting_reason(const Json& pod) {
+  const plan::Pod seen = observe_pod(pod);
+  return seen.message.empty() ? seen.waiting : seen.waiting + ": " + seen.message;
+}
+
+plan::BackupJob observe_backup_job(const Json& job, const std::vector<Json>& pods) {
+  plan::BackupJob out;
+  out.uid = text_field(job, {"metadata", "uid"});
+  out.created_at = creation_time(job);
+  out.report = newest_message(pods);
+  const Json* const failed = condition_that_holds(job, "Failed");
+  if (condition_that_holds(job, "Complete") != nullptr ||
+      std::ranges::any_of(pods, has_succeeded)) {
+    out.state = plan::BackupJob::State::succeeded;
+  } else if (failed != nullptr || std::ranges::any_of(pods, is_held_by_sidecar)) {
+    out.state = plan::BackupJob::State::failed;
+    if (out.report.empty() && failed != nullptr) out.report = text_field(*failed, {"message"});
+  } else if (const Json* const pending = pending_pod(pods)) {
+    out.waiting_since = creation_time(*pending);
+    out.obstacle = waiting_reason(*pending);
+  } else if (pods.empty()) {
+    out.waiting_since = out.created_at;
+  }
+  return out;
+}
+
+plan::ChangeLog read_change_log(std::string_view log, std::int64_t now) {
+  constexpr std::int64_t retry_seconds_max = 60;  // aspenctl reports each attempt
+  plan::ChangeLog out;
+  while (!log.empty()) {
+    const std::string_view line = log.substr(0, log.find('\n'));
+    log.remove_prefix(std::min(line.size() + 1, log.size()));
+    const std::size_t blank = line.find(' ');
+    if (blank == std::string_view::npos) continue;
+    const std::string text(line.substr(blank + 1));
+    const auto until =
+        api::from_timestamp(text_field(parse_json(text).value_or(Json()), {"until"}));
+    if (until) out.saved_until = *until;
+    const std::size_t retry = text.rfind(": trying again");
+    const std::int64_t at = api::from_timestamp(line.substr(0, blank)).value_or(0);
+    if (retry != std::string::npos && now - at <= retry_seconds_max)
+      out.error = text.substr(0, retry);
+  }
+  return out;
 }
 
 }  // namespace aspen::control

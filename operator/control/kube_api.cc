@@ -195,6 +195,17 @@ ApiResult<Json> KubeApi::get(const ApiResource& resource, const NamespacedName& 
   return send_for_object(get_request(resource, name), stop);
 }
 
+ApiResult<std::string> KubeApi::log_tail(const NamespacedName& pod, const std::string& container,
+                                         const std::stop_token& stop) {
+  KubeRequest request = get_request(resources::pods, pod);
+  request.path += "/log";
+  request.query = {{"container", container}, {"tailLines", "20"}, {"timestamps", "true"}};
+  request.timeout = std::chrono::seconds(5);  // the kubelet may be unreachable
+  auto reply = send(request, stop);
+  if (!reply) return tl::unexpected(reply.error());
+  return std::move(reply->body);
+}
+
 ApiResult<ObjectList> KubeApi::list(const ApiResource& resource, const Selection& selection,
                                     const std::stop_token& stop) {
   auto list = list_once(resource, selection, stop);

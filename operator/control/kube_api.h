@@ -78,6 +78,10 @@ class KubeApi {
   // A quorum read, past every cache: what an irreversible step looks at.
   [[nodiscard]] ApiResult<Json> get(const ApiResource& resource, const NamespacedName& name,
                                     const std::stop_token& stop);
+  // The last lines of a container's log, each behind its timestamp.
+  [[nodiscard]] ApiResult<std::string> log_tail(const NamespacedName& pod,
+                                                const std::string& container,
+                                                const std::stop_token& stop);
   // All pages of the newest state (resourceVersion is never set), at most
   // limits::kube_objects_max. Begins once more if the server forgot a continuation.
   [[nodiscard]] ApiResult<ObjectList> list(const ApiResource& resource, const Selection& selection,

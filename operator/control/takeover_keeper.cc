@@ -23,11 +23,18 @@ std::string wish_of(const Json& object) {
   return text_field(object, {"metadata", "annotations", plan::wish_annotation});
 }
 
-// The Job's own word comes a second later, in which nobody may write.
-bool has_ended_well(const std::vector<Json>& pods) {
-  return std::ranges::any_of(pods, [](const Json& pod) {
-    return text_field(pod, {"status", "phase"}) == "Succeeded";
-  });
+// `objects`: the cluster's claims.
+plan::TakeoverClaims observe_takeover_claims(const std::vector<Json>& objects) {
+  plan::TakeoverClaims out;
+  for (const Json& claim : objects) {
+    if (!text_field(claim, {"metadata", "name"}).starts_with("data-")) continue;
+    out.exist = true;
+    const std::string mark =
+        text_field(claim, {"metadata", "annotations", plan::takeover_annotation});
+    api::TakeoverRecord record = api::decode_takeover_record(parse_json(mark).value_or(Json()));
+    if (plan::is_final(record.phase)) out.ended = std::move(record);
+  }
+  return out;
 }
 
 bool has_ended(const Json& pod) {
@@ -54,7 +61,10 @@ plan::TakeoverJob observe(const Json& job, const std::vector<Json>& pods) {
   const Json* const failed = condition_that_holds(job, "Failed");
   out.suspended = is_true(job, {"spec", "suspend"});
   out.over = !text_field(job, {"metadata", "annotations", plan::over_annotation}).empty();
-  if (condition_that_holds(job, "Complete") != nullptr || has_ended_well(pods)) {
+  out.orphaned = !has_controller(job);
+  // The Job's own word comes a second later, in which nobody may write.
+  if (condition_that_holds(job, "Complete") != nullptr ||
+      std::ranges::any_of(pods, has_succeeded)) {
     out.state = State::succeeded;
   } else if (failed != nullptr) {
     out.state = State::failed;
@@ -103,7 +113,8 @@ ApiResult<std::optional<TakeoverKeeper::Seen>> TakeoverKeeper::look(const api::C
       ports_.api.list(resources::jobs, {cluster.space, plan::takeover_selector, {}}, stop);
   if (!jobs) return tl::unexpected(jobs.error());
   const auto job = std::ranges::find_if(jobs->items, [&](const Json& each) {
-    return text_field(each, {"metadata", "name"}) == name && is_controlled_by(each, cluster.uid);
+    return text_field(each, {"metadata", "name"}) == name &&
+           (!has_controller(each) || is_controlled_by(each, cluster.uid));
   });
   if (job == jobs->items.end()) return std::optional<Seen>();
   auto pods = ports_.api.list(resources::pods, {cluster.space, "job-name=" + name, {}}, stop);
@@ -116,11 +127,36 @@ ApiResult<std::optional<TakeoverKeeper::Seen>> TakeoverKeeper::look(const api::C
   return std::optional(std::move(seen));
 }
 
+ApiResult<plan::TakeoverClaims> TakeoverKeeper::check_claims(const api::Cluster& cluster,
+                                                             const std::stop_token& stop) {
+  if (!plan::is_final(cluster.takeover.phase)) {
+    // Safety: the cache may not have a claim yet that holds data.
+    const Selection own{cluster.space, std::string(cluster_label) + "=" + cluster.name, {}};
+    const ApiResult<ObjectList> claims = ports_.api.list(resources::claims, own, stop);
+    if (!claims) return tl::unexpected(claims.error());
+    return observe_takeover_claims(claims->items);
+  }
+  if (cluster.status.cluster_id.empty()) return plan::TakeoverClaims();
+  Patch patch;
+  patch.body["metadata"]["annotations"][plan::takeover_annotation] =
+      to_text(api::encode(cluster.takeover));
+  for (const Object& claim :
+       ports_.caches.store(resources::claims).of_cluster({cluster.space, cluster.name})) {
+    const plan::TakeoverClaims seen = observe_takeover_claims(std::vector<Json>(1, *claim));
+    if (!seen.exist || seen.ended) continue;
+    const NamespacedName name{cluster.space, text_field(*claim, {"metadata", "name"})};
+    patch.body["metadata"]["uid"] = text_field(*claim, {"metadata", "uid"});
+    // The next round tries again; a failure must not keep the Job from being suspended.
+    static_cast<void>(ports_.api.patch(resources::claims, name, patch, stop));
+  }
+  return plan::TakeoverClaims();
+}
+
 ApiResult<bool> TakeoverKeeper::look_after(const api::Cluster& cluster, const Object& resource,
                                            const std::stop_token& stop) {
-  const bool begins = cluster.takeover.phase == TakeoverPhase::none;
-  ApiResult<std::optional<Seen>> seen =
-      begins ? ApiResult<std::optional<Seen>>(std::nullopt) : look(cluster, stop);
+  const ApiResult<plan::TakeoverClaims> claims = check_claims(cluster, stop);
+  if (!claims) return tl::unexpected(claims.error());
+  ApiResult<std::optional<Seen>> seen = look(cluster, stop);
   if (!seen) return tl::unexpected(seen.error());
   std::optional<plan::TakeoverJob> job;
   if (*seen) {
@@ -129,7 +165,7 @@ ApiResult<bool> TakeoverKeeper::look_after(const api::Cluster& cluster, const Ob
     job->outdated = cluster.spec.etcd &&
                     wish_of((*seen)->job) != wish_of(plan::takeover_job(cluster, defaults_));
   }
-  const plan::TakeoverPlan plan = plan::plan_takeover(cluster, job);
+  const plan::TakeoverPlan plan = plan::plan_takeover(cluster, job, *claims);
   if (const ApiResult<void> taken = take(plan.step, cluster, *seen, stop); !taken) {
     return tl::unexpected(taken.error());
   }
@@ -199,7 +235,8 @@ ApiResult<void> TakeoverKeeper::tell(const api::Cluster& cluster, const Object& 
       ports_.api.patch(resources::aspen_clusters, {cluster.space, cluster.name}, patch, stop);
   if (!told && told.error().kind == ApiErrorKind::conflict) return {};  // again in the next round
   if (!told) return tl::unexpected(told.error());
-  if (record.phase != TakeoverPhase::switched) return {};
+  const bool restored = cluster.takeover.phase == TakeoverPhase::none;
+  if (record.phase != TakeoverPhase::switched || restored) return {};
   Event event;
   event.reason = "EtcdTakenOver";
   event.action = "TakeOver";

@@ -41,6 +41,9 @@ class TakeoverKeeper {
   // Whether it is worth another look soon.
   [[nodiscard]] ApiResult<bool> look_after(const api::Cluster& cluster, const Object& resource,
                                            const std::stop_token& stop);
+  // Reads the members' claims while the migration may run, and marks them once it is over.
+  [[nodiscard]] ApiResult<plan::TakeoverClaims> check_claims(const api::Cluster& cluster,
+                                                             const std::stop_token& stop);
   // The Job and its pods; nothing: there is none.
   struct Seen {
     Json job;

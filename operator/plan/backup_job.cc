@@ -1,6 +1,8 @@
 #include "operator/plan/backup_job.h"
 
 #include <algorithm>
+#include <array>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -19,14 +21,35 @@ namespace {
 constexpr const char* backup_component = "backup";
 constexpr const char* backups_dir = "/backups";
 constexpr const char* key_dir = "/etc/aspen/backup-key";
+constexpr const char* store_ca_dir = "/etc/aspen/store-ca";
+// Ends a Job that hangs after its pod has started.
+constexpr int backup_seconds_max = 12 * 3600;
+
+void give_bucket_access(const api::BackupPlace::Bucket& bucket, Json& pod) {
+  ASPEN_ASSERT(!bucket.name.empty());
+  if (!bucket.secret.empty()) {
+    pod.at("containers").at(0)["envFrom"] =
+        Json::array({{{"secretRef", {{"name", bucket.secret}}}}});
+  }
+  set_variable("AWS_ENDPOINT_URL", bucket.endpoint, pod);
+  set_variable("AWS_REGION", bucket.region, pod);
+  set_variable("AWS_S3_ADDRESSING_STYLE", bucket.addressing, pod);
+  if (bucket.ca_secret.empty()) return;
+  mount_secret(bucket.ca_secret, {"store-ca", store_ca_dir}, pod);
+  // The Secret may be the store's own, with its private key.
+  pod.at("volumes").back().at("secret")["items"] =
+      Json::array({{{"key", "ca.crt"}, {"path", "ca.crt"}}});
+  set_variable("AWS_CA_BUNDLE", std::string(store_ca_dir) + "/ca.crt", pod);
+}
 
 void give_access(const api::BackupPlace& place, Json& pod) {
   ASPEN_ASSERT(place.bucket.has_value() == place.claim.empty());
+  // aspenctl verifies a backup by unpacking it in /tmp.
+  pod.at("volumes").push_back({{"name", "tmp"}, {"emptyDir", Json::object()}});
+  pod.at("containers").at(0).at("volumeMounts").push_back({{"name", "tmp"}, {"mountPath", "/tmp"}});
+  if (!place.service_account.empty()) pod["serviceAccountName"] = place.service_account;
   if (place.bucket) {
-    pod.at("containers").at(0)["envFrom"] =
-        Json::array({{{"secretRef", {{"name", place.bucket->secret}}}}});
-    set_variable("AWS_ENDPOINT_URL", place.bucket->endpoint, pod);
-    set_variable("AWS_REGION", place.bucket->region, pod);
+    give_bucket_access(*place.bucket, pod);
   } else {
     mount_claim(place.claim, {"backups", backups_dir}, pod);
   }
@@ -39,10 +62,7 @@ void give_access(const api::BackupPlace& place, Json& pod) {
 Json job_on_volume(const api::Cluster& cluster, const std::string& member, const std::string& name,
                    Json pod) {
   mount_claim("data-" + member, {"data", volume_dir(cluster.spec)}, pod);
-  const std::string wish = to_hex(checksum64(pod.dump()));
-  Json object = client_job(cluster, name, client_labels(cluster, backup_component), std::move(pod));
-  object.at("metadata")["annotations"] = {{wish_annotation, wish}};
-  return object;
+  return client_job(cluster, name, client_labels(cluster, backup_component), std::move(pod));
 }
 
 // Whom a backup costs least comes first: learners, followers, the leader.
@@ -70,6 +90,42 @@ std::string place_of(const api::Cluster& cluster, const api::BackupPlace& place)
   return "s3://" + place.bucket->name + "/" + path;
 }
 
+bool is_foreign_location(const std::string& message) {
+  return message.find("belongs to another cluster") != std::string::npos;
+}
+
+std::string in_field_names(std::string message, const std::string& location) {
+  ASPEN_ASSERT(location.starts_with("spec."));
+  if (is_foreign_location(message)) {
+    return "the location in " + location +
+           " belongs to another cluster, so nothing was written or deleted there. To restore from "
+           "it, create the AspenCluster again with that location as spec.bootstrap.backup.from. To "
+           "back up this cluster, set another " +
+           location + ".path";
+  }
+  const std::array<std::pair<std::string_view, std::string>, 11> names{{
+      {"--until", "spec.bootstrap.backup.until"},
+      {"--revision", "spec.bootstrap.backup.revision"},
+      {"--name", "spec.bootstrap.backup.name"},
+      {"--keep-for", "spec.backup.keepFor"},
+      {"--keep", "spec.backup.keep"},
+      {"ASPEN_BACKUP_KEY_FILE", location + ".encryptionSecret"},
+      {"AWS_ENDPOINT_URL", location + ".s3.endpoint"},
+      {"AWS_REGION", location + ".s3.region"},
+      {"AWS_CA_BUNDLE", location + ".s3.caSecret"},
+      {"AWS_S3_ADDRESSING_STYLE", location + ".s3.addressingStyle"},
+      {"AWS_SECRET_ACCESS_KEY", "AWS_SECRET_ACCESS_KEY (in " + location + ".s3.secret)"},
+  }};
+  for (const auto& [name, field] : names) {
+    ASPEN_ASSERT(!name.empty());
+    for (auto at = message.find(name); at != std::string::npos;
+         at = message.find(name, at + field.size())) {
+      message.replace(at, name.size(), field);
+    }
+  }
+  return message;
+}
+
 Json backup_job(const api::Cluster& cluster, const api::Backup& backup, const Defaults& defaults) {
   ASPEN_ASSERT(backup.to || cluster.spec.backup);
   ASPEN_ASSERT(backup.cluster == cluster.name && !backup.uid.empty());
@@ -84,12 +140,21 @@ Json backup_job(const api::Cluster& cluster, const api::Backup& backup, const De
     work.arguments.insert(work.arguments.end(),
                           {"--keep", std::to_string(cluster.spec.backup->keep)});
   }
+  // The aspenctl of an older spec.image does not know this flag.
+  if (const std::int64_t age = elsewhere ? 0 : cluster.spec.backup->keep_for_seconds; age != 0) {
+    work.arguments.insert(work.arguments.end(), {"--keep-for", std::to_string(age) + "s"});
+  }
   work.resources = client_resources();
   Json pod = client_pod(cluster, work, defaults);
   give_access(place, pod);
   let_in(cluster, pod);
   Json object =
       client_job(cluster, work.name, client_labels(cluster, backup_component), std::move(pod));
+  object.at("spec")["activeDeadlineSeconds"] = backup_seconds_max;
+  // The endpoints change with the leader, and no argument keeps a pod from starting.
+  Json hashed = object.at("spec").at("template");
+  hashed.at("spec").at("containers").at(0).erase("args");
+  object.at("metadata").at("annotations")[wish_annotation] = template_hash(hashed);
   object.at("metadata")["ownerReferences"] = Json::array({{{"apiVersion", api::group_version},
                                                            {"kind", api::backup_kind},
                                                            {"name", backup.name},
@@ -108,7 +173,8 @@ Json changes_deployment(const api::Cluster& cluster, const Defaults& defaults) {
   Work work;
   work.name = changes_name(cluster);
   work.arguments = connection_to(cluster, all_endpoints(cluster));
-  work.arguments.insert(work.arguments.end(), {"backup", "follow", place_of(cluster, place)});
+  work.arguments.insert(work.arguments.end(),
+                        {"-o", "json", "backup", "follow", place_of(cluster, place)});
   work.resources = client_resources();
   Json pod = client_pod(cluster, work, defaults);
   give_access(place, pod);
@@ -120,7 +186,8 @@ Json changes_deployment(const api::Cluster& cluster, const Defaults& defaults) {
   Json metadata = metadata_of(cluster, work.name);
   ASPEN_ASSERT(selector != selector_labels(cluster));  // that is the members'
   metadata["labels"] = labels;
-  metadata["annotations"] = {{wish_annotation, to_hex(checksum64(pod.dump()))}};
+  const Json pod_template = client_template(cluster, labels, std::move(pod));
+  metadata["annotations"] = {{wish_annotation, template_hash(pod_template)}};
   return {{"apiVersion", "apps/v1"},
           {"kind", "Deployment"},
           {"metadata", metadata},
@@ -129,7 +196,7 @@ Json changes_deployment(const api::Cluster& cluster, const Defaults& defaults) {
             // Never two: each would write the same files.
             {"strategy", {{"type", "Recreate"}}},
             {"selector", {{"matchLabels", selector}}},
-            {"template", {{"metadata", {{"labels", labels}}}, {"spec", pod}}}}}};
+            {"template", pod_template}}}};
 }
 
 std::string restore_job_name(const api::Cluster& cluster) {
@@ -167,6 +234,9 @@ Json restore_job(const api::Cluster& cluster, const Defaults& defaults) {
                     report_file};
   if (!wish.name.empty()) work.arguments.insert(work.arguments.end(), {"--name", wish.name});
   if (!wish.until.empty()) work.arguments.insert(work.arguments.end(), {"--until", wish.until});
+  if (wish.revision != 0) {
+    work.arguments.insert(work.arguments.end(), {"--revision", std::to_string(wish.revision)});
+  }
   work.resources = cluster.spec.resources;  // where this pod fits, the member will
   Json pod = client_pod(cluster, work, defaults);
   give_access(wish.from, pod);

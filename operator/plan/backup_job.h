@@ -22,6 +22,12 @@ inline constexpr const char* recovery_job_stage = "Recovering";
 // Where the cluster's backups are, as aspenctl takes it.
 [[nodiscard]] std::string place_of(const api::Cluster& cluster, const api::BackupPlace& place);
 
+// An error of aspenctl in the resource's field names. `location` is the field of the location that
+// it worked on, such as spec.backup.to.
+[[nodiscard]] std::string in_field_names(std::string message, const std::string& location);
+// Whether aspenctl refused a location that holds the backups of another cluster.
+[[nodiscard]] bool is_foreign_location(const std::string& message);
+
 // Its pod leaves aspenctl's report, or its last words, as its termination message.
 [[nodiscard]] api::Json backup_job(const api::Cluster& cluster, const api::Backup& backup,
                                    const Defaults& defaults);

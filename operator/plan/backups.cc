@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -17,17 +18,23 @@ using api::BackupPhase;
 
 constexpr int failures_kept = 3;  // of those that nobody asked for by hand
 
+std::string location_field(const Backup& backup) {
+  return backup.to ? "spec.to" : "spec.backup.to";
+}
+
 class Planner {
  public:
-  explicit Planner(const BackupFacts& facts) : facts_(facts) {
+  explicit Planner(const BackupFacts& facts) : facts_(facts), backups_(facts.backups) {
     plan_.record = facts.cluster.backups;
     plan_.record.message.clear();
   }
 
   BackupPlan run() {
     schedule();
-    for (const Backup& backup : facts_.backups) look_after(backup);
+    std::erase_if(backups_, [this](const Backup& backup) { return skip_missed(backup); });
+    for (Backup& backup : backups_) look_after(backup);
     start_next();
+    summarise();
     let_go();
     return std::move(plan_);
   }
@@ -42,12 +49,17 @@ class Planner {
 
   void schedule() {
     if (!spec().backup || spec().backup->schedule.empty()) return;
-    const auto due = Schedule::parse(spec().backup->schedule);
-    if (!due) {
-      plan_.record.message = "spec.backup.schedule: " + due.error();
-      return;
+    const std::string& zone = spec().backup->time_zone;
+    auto due = Schedule::parse(spec().backup->schedule, facts_.zone);
+    if (!due) return refuse_schedule("spec.backup.schedule: " + due.error());
+    if (!zone.empty() && !facts_.zone) {
+      return refuse_schedule("spec.backup.timeZone: '" + zone + "' is unknown, so the schedule " +
+                             "does not run: expected a name such as Europe/Berlin");
     }
+    schedule_ = *due;
     const std::int64_t last = due->until(facts_.now);
+    ASPEN_ASSERT(last <= facts_.now);
+    last_due_ = last;
     // The first one is made at once, so that there is one.
     if (last > plan_.record.scheduled_at && serves()) {
       plan_.steps.emplace_back(MakeBackup{scheduled_name(last)});
@@ -56,8 +68,35 @@ class Planner {
     if (facts_.cluster.backups.scheduled_at == 0) return;
     const std::int64_t since = std::max(plan_.record.succeeded_at, first_wish());
     const std::int64_t missed = due->after(since);
+    ASPEN_ASSERT(missed > since);
     // Whoever sleeps changes nothing.
     if (missed <= facts_.now && !spec().hibernated) plan_.late_since = missed;
+  }
+
+  // No backup will ever be due, so the alert counts from the last one.
+  void refuse_schedule(std::string why) {
+    const api::Condition* const formed = facts_.cluster.status.condition("Initialized");
+    const std::int64_t since =
+        std::max(plan_.record.succeeded_at, formed == nullptr ? 0 : formed->transition);
+    ASPEN_ASSERT(!why.empty());
+    plan_.late_since = std::min(since, facts_.now);
+    plan_.record.message = std::move(why);
+  }
+
+  // A scheduled run that has not started when the next one is due is dropped. A name that only
+  // looks like a scheduled one is somebody's request.
+  bool skip_missed(const Backup& backup) {
+    const bool waits = backup.status.phase == BackupPhase::pending && job_of(backup) == nullptr;
+    if (!schedule_ || !waits || backup.result || backup.to || backup.declared) return false;
+    if (!is_scheduled(backup)) return false;
+    const std::string digits = backup.name.substr(facts_.cluster.name.size() + 1);
+    ASPEN_ASSERT(digits.size() == 12);
+    const auto due = api::from_timestamp(digits.substr(0, 4) + "-" + digits.substr(4, 2) + "-" +
+                                         digits.substr(6, 2) + "T" + digits.substr(8, 2) + ":" +
+                                         digits.substr(10) + ":00Z");
+    if (!due || *due >= last_due_ || schedule_->until(*due) != *due) return false;
+    plan_.steps.emplace_back(RemoveBackup{backup.name, backup.uid});
+    return true;
   }
 
   // Since when the schedule is followed, where no backup has succeeded yet.
@@ -87,71 +126,104 @@ class Planner {
     return found == facts_.jobs.end() ? nullptr : &found->second;
   }
 
-  void tell(Backup backup, const Backup::Status& status) {
+  void tell(Backup& backup, const Backup::Status& status) {
     if (backup.status == status) return;
     backup.status = status;
-    plan_.steps.emplace_back(TellBackup{std::move(backup)});
+    plan_.steps.emplace_back(TellBackup{backup});
   }
 
-  void look_after(const Backup& backup) {
+  void look_after(Backup& backup) {
     ASPEN_ASSERT(backup.cluster == facts_.cluster.name);
     ASPEN_ASSERT(!backup.uid.empty());
     const BackupJob* const job = job_of(backup);
-    const bool ended =
-        backup.status.phase == BackupPhase::succeeded || backup.status.phase == BackupPhase::failed;
-    if (ended) {
-      remember(backup.status);
-      // The log of one that failed is of use; it goes with its backup.
-      const bool done = backup.status.phase == BackupPhase::succeeded && job != nullptr;
-      if (done) plan_.steps.emplace_back(RemoveJob{backup.name, job->uid});
-      return;
-    }
+    // It finished before, and came back without its status.
+    if (!backup.finished() && backup.result) tell(backup, *backup.result);
     if (job == nullptr) return;
-    Backup::Status status = backup.status;
-    if (status.started_at == 0) status.started_at = facts_.now;
-    status.phase = BackupPhase::running;
-    status.message.clear();
-    if (job->state != BackupJob::State::running) conclude(*job, status);
-    remember(status);
-    running_ = running_ || status.phase == BackupPhase::running;
-    tell(backup, status);
-  }
-
-  void conclude(const BackupJob& job, Backup::Status& status) const {
-    status.completed_at = facts_.now;
-    if (job.state == BackupJob::State::failed) {
-      status.phase = BackupPhase::failed;
-      status.message = job.report.empty() ? "the Job failed, see its log" : job.report;
+    if (backup.finished()) {
+      // The log of one that failed is of use; it goes with its backup.
+      const bool kept =
+          backup.status.phase == BackupPhase::failed && job->state == BackupJob::State::failed;
+      if (!kept) plan_.steps.emplace_back(RemoveJob{backup.name, job->uid});
       return;
     }
-    status.phase = BackupPhase::succeeded;
-    api::read_report(job.report, status);
+    tell(backup, status_by(*job, backup));
+    if (backup.finished()) return;
+    const bool stuck = job->stuck(facts_.now);
+    // The user may have corrected what kept its pod from starting.
+    if (stuck && job->outdated) plan_.steps.emplace_back(RemoveJob{backup.name, job->uid});
+    running_ = running_ || !stuck;
+    if (stuck) stuck_.push_back(&backup);
   }
 
-  void remember(const Backup::Status& status) {
-    if (status.phase != BackupPhase::succeeded) return;
-    if (status.started_at <= plan_.record.succeeded_at) return;
-    plan_.record.succeeded_at = status.started_at;
-    plan_.record.file = status.file;
-    plan_.record.revision = status.revision;
+  [[nodiscard]] Backup::Status status_by(const BackupJob& job, const Backup& backup) const {
+    ASPEN_ASSERT(!backup.finished());
+    Backup::Status status = backup.status;
+    if (job.created_at != 0) status.started_at = job.created_at;
+    if (status.started_at == 0) status.started_at = facts_.now;
+    status.phase = BackupPhase::failed;
+    if (job.state == BackupJob::State::succeeded) {
+      status.phase = BackupPhase::succeeded;
+      status.message.clear();
+      api::read_report(job.report, status);
+    } else if (job.state == BackupJob::State::failed || is_foreign_location(job.report)) {
+      status.message = job.report.empty() ? "the Job failed, see its log" : job.report;
+    } else if (job.stuck(facts_.now) && facts_.now - job.waiting_since >= job_start_seconds_max) {
+      status.message = "gave up after " + std::to_string(job_start_seconds_max / 60) +
+                       " minutes: " + job.trouble(facts_.now);
+    } else {
+      status.phase = BackupPhase::running;
+      status.message = job.trouble(facts_.now);
+    }
+    status.message = in_field_names(status.message, location_field(backup));
+    if (status.phase == BackupPhase::running) return status;
+    ASPEN_ASSERT(status.phase == BackupPhase::succeeded || !status.message.empty());
+    status.completed_at = facts_.now;
+    status.cluster_id = facts_.cluster.status.cluster_id;
+    return status;
+  }
+
+  // False if it is of a former cluster of this name.
+  [[nodiscard]] bool is_own(const Backup& backup) const {
+    const std::string& id = backup.status.cluster_id;
+    return id.empty() || id == facts_.cluster.status.cluster_id;
+  }
+
+  // The newest backup of this cluster that has succeeded in spec.backup.to; null if there is none.
+  [[nodiscard]] const Backup* newest_saved() const {
+    const Backup* newest = nullptr;
+    for (const Backup& backup : backups_) {
+      if (backup.status.phase != BackupPhase::succeeded || backup.to || !is_own(backup)) continue;
+      if (newest == nullptr || backup.status.started_at > newest->status.started_at)
+        newest = &backup;
+    }
+    return newest;
   }
 
   // One at a time: each takes a member's disk.
   void start_next() {
     ASPEN_ASSERT(plan_.late_since <= facts_.now);
     ASPEN_ASSERT(!running_ || !facts_.jobs.empty());
-    for (const Backup& backup : facts_.backups) {
-      const bool waits = backup.status.phase == BackupPhase::pending ||
-                         backup.status.phase == BackupPhase::running;
-      if (!waits || job_of(backup) != nullptr) continue;
+    const Backup* const saved = newest_saved();
+    for (Backup& backup : backups_) {
+      if (backup.finished() || job_of(backup) != nullptr) continue;
+      // Its pod would be stuck as well, and both would start at once later.
+      const auto same = std::ranges::find(stuck_, backup.to, [](const Backup* b) { return b->to; });
       Backup::Status status = backup.status;
-      if (!backup.to && !spec().backup) {
+      if (saved != nullptr && !backup.to && backup.created_at != 0 &&
+          backup.created_at < saved->status.started_at) {
+        // That backup has all that this request asked for, so a burst of requests takes one file.
+        status = saved->status;
+        status.message = "shares the backup of AspenBackup " + saved->name;
+      } else if (!backup.to && !spec().backup) {
         status.message =
             "spec.to is missing, and AspenCluster " + facts_.cluster.name + " has no spec.backup";
       } else if (!serves()) {
         status.message = "the cluster does not serve, or is paused";
       } else if (running_) {
         status.message = "another backup of the cluster is being made";
+      } else if (same != stuck_.end()) {
+        status.message = "waits for AspenBackup " + (*same)->name +
+                         " to the same location: " + (*same)->status.message;
       } else {
         plan_.steps.emplace_back(StartJob{backup});
         running_ = true;
@@ -161,46 +233,100 @@ class Planner {
     }
   }
 
-  // Of backups whose files `--keep` has removed, and of old failures, nothing is left to be said.
+  // status.backup: the newest success, the window, and the newest failure since.
+  void summarise() {
+    api::BackupRecord& record = plan_.record;
+    const Backup* const saved = newest_saved();
+    const Backup* failing = nullptr;
+    std::int64_t newest = saved == nullptr ? 0 : saved->status.started_at;
+    for (const Backup& backup : backups_) {
+      const Backup::Status& status = backup.status;
+      if (!is_own(backup) || status.phase == BackupPhase::pending) continue;
+      if (status.phase != BackupPhase::succeeded) {
+        if (backup.to || status.message.empty() || status.started_at <= newest) continue;
+        failing = &backup;
+        newest = status.started_at;
+      } else if (status.started_at > record.succeeded_at) {
+        record.succeeded_at = status.started_at;
+        record.file = status.file;
+        record.revision = status.revision;
+      }
+    }
+    ASPEN_ASSERT(record.succeeded_at >= facts_.cluster.backups.succeeded_at);
+    if (failing != nullptr && record.message.empty()) {
+      ASPEN_ASSERT(!failing->to);
+      record.message = "AspenBackup " + failing->name + ": " + failing->status.message;
+    }
+    if (saved != nullptr && saved->status.restorable_from != 0) {
+      record.restorable_from = saved->status.restorable_from;
+      record.restorable_until = std::max(record.restorable_until, saved->status.restorable_until);
+    }
+    record.restorable_until = std::max(record.restorable_until, facts_.changes.saved_until);
+  }
+
+  // Deletes the AspenBackups whose files retention has deleted, and old failures.
   void let_go() {
     if (!spec().backup) return;
-    std::vector<const Backup*> whole;
-    std::vector<const Backup*> failed;
-    for (const Backup& backup : facts_.backups) {
-      const BackupPhase phase = backup.status.phase;
-      if (phase == BackupPhase::succeeded && !backup.to) whole.push_back(&backup);
-      if (phase == BackupPhase::failed && is_scheduled(backup)) failed.push_back(&backup);
+    std::vector<Backup*> ended;
+    for (Backup& backup : backups_) {
+      if (backup.finished() && !backup.to) ended.push_back(&backup);
     }
-    const auto began = [](const Backup* backup) { return backup->status.started_at; };
-    const auto drop = [&](std::vector<const Backup*>& row, std::size_t kept) {
-      std::ranges::stable_sort(row, std::greater<>(), began);
-      for (std::size_t i = kept; i < row.size(); ++i) {
-        plan_.steps.emplace_back(RemoveBackup{row[i]->name, row[i]->uid});
+    std::ranges::stable_sort(ended, std::greater<>(),
+                             [](const Backup* backup) { return backup->status.started_at; });
+    const api::BackupWish& wish = *spec().backup;
+    ASPEN_ASSERT(wish.keep > 0);
+    std::set<std::int64_t> files;  // by their start: requests may share a file
+    int failures = 0;
+    for (Backup* const backup : ended) {
+      Backup::Status status = backup->status;
+      if (status.phase == BackupPhase::failed) {
+        if (!is_scheduled(*backup) || ++failures <= failures_kept) continue;
+      } else {
+        files.insert(status.started_at);
+        // Retention last ran with the newest backup.
+        const bool young = *files.rbegin() - status.started_at < wish.keep_for_seconds;
+        if (young || files.size() <= static_cast<std::size_t>(wish.keep)) continue;
+        status.message = "retention has deleted this backup";
       }
-    };
-    ASPEN_ASSERT(spec().backup->keep > 0);
-    drop(whole, static_cast<std::size_t>(spec().backup->keep));
-    drop(failed, failures_kept);
+      ASPEN_ASSERT(!backup->uid.empty());
+      // A GitOps tool would create it again, and it would run again.
+      if (backup->declared) {
+        tell(*backup, status);
+      } else {
+        plan_.steps.emplace_back(RemoveBackup{backup->name, backup->uid});
+      }
+    }
   }
 
   const BackupFacts& facts_;
+  std::vector<Backup> backups_;  // with the status that the plan gives them
   BackupPlan plan_;
+  std::optional<Schedule> schedule_;
+  std::int64_t last_due_ = 0;
   bool running_ = false;
+  std::vector<const Backup*> stuck_;  // their pods do not start
 };
 
 }  // namespace
 
+std::string BackupJob::trouble(std::int64_t now) const {
+  if (!stuck(now)) return report;
+  return obstacle.empty() ? "its pod has not started" : "its pod cannot start: " + obstacle;
+}
+
 BackupPlan plan_backups(const BackupFacts& facts) {
   ASPEN_ASSERT(facts.now > 0);
   BackupPlan plan = Planner(facts).run();
-  const std::int64_t lost = facts.changes_lost_since;
+  const std::int64_t lost = facts.changes.lost_since;
   if (lost == 0) return plan;
   if (plan.late_since == 0 || lost < plan.late_since) plan.late_since = lost;
   if (plan.record.message.empty()) {
-    plan.record.message = "what changes between backups is not kept since " +
-                          api::to_timestamp(lost) + ": see the pod of Deployment " +
-                          changes_name(facts.cluster);
+    const std::string& error = facts.changes.error;
+    plan.record.message = "continuous backup (Deployment " + changes_name(facts.cluster) +
+                          ") has saved nothing since " + api::to_timestamp(lost) + ": " +
+                          (error.empty() ? "see its pod" : in_field_names(error, "spec.backup.to"));
   }
+  ASPEN_ASSERT(!plan.record.message.empty());
   return plan;
 }
 

@@ -10,14 +10,39 @@
 #include <vector>
 
 #include "operator/api/aspen_cluster.h"
+#include "operator/plan/schedule.h"
 
 namespace aspen::plan {
+
+// A pod that has not started after this long holds up no backup to another location.
+inline constexpr std::int64_t job_stuck_seconds = 15;
+// After this long its backup fails. An autoscaler has the time to add a Node.
+inline constexpr std::int64_t job_start_seconds_max = 600;
 
 // A Job, by the name of the AspenBackup that it belongs to.
 struct BackupJob {
   enum class State : std::uint8_t { running, succeeded, failed } state = State::running;
   std::string uid;
-  std::string report;  // what its pod left behind: aspenctl's report, or its last words
+  std::string report;           // what its pod left behind: aspenctl's report, or its last words
+  std::int64_t created_at = 0;  // 0: unknown
+  // Since when its pod waits to start, and why, as Kubernetes says; 0: it does not wait.
+  std::int64_t waiting_since = 0;
+  std::string obstacle{};
+  bool outdated = false;  // the specification asks for another pod
+
+  [[nodiscard]] bool stuck(std::int64_t now) const noexcept {
+    return state == State::running && waiting_since != 0 &&
+           now - waiting_since >= job_stuck_seconds;
+  }
+  // Why a Job that still runs has not succeeded so far; empty: nothing has gone wrong.
+  [[nodiscard]] std::string trouble(std::int64_t now) const;
+};
+
+// What is known of continuous backup.
+struct ChangeLog {
+  std::int64_t lost_since = 0;   // changes are not saved since then; 0: they are, or are not wanted
+  std::int64_t saved_until = 0;  // 0: unknown
+  std::string error{};           // why they are not saved; may be empty
 };
 
 struct BackupFacts {
@@ -25,8 +50,8 @@ struct BackupFacts {
   std::int64_t now = 0;              // Unix seconds
   std::vector<api::Backup> backups;  // of this cluster
   std::map<std::string, BackupJob> jobs;
-  // Since when the changes between backups have not been kept although they are to be; 0: they are.
-  std::int64_t changes_lost_since = 0;
+  ChangeLog changes{};
+  UtcOffset zone{};  // of spec.backup.timeZone; empty: there is none of that name
 };
 
 // All may be repeated without harm: names are fixed.

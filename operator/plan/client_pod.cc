@@ -1,8 +1,11 @@
 #include "operator/plan/client_pod.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/checksum.h"
+#include "node/base/ids.h"
 #include "operator/plan/children.h"
 #include "operator/plan/facts.h"
 
@@ -19,6 +22,49 @@ Json& container_of(Json& pod) {
   return pod.at("containers").at(0);
 }
 
+// The member `name` of an object; null if it is absent or `object` is no object.
+Json entry_of(const Json& object, const std::string& name) {
+  return object.is_object() ? object.value(name, Json()) : Json();
+}
+
+bool matches_expression(const Json& expression, const Json& labels) {
+  const Json key = entry_of(expression, "key");
+  const Json value = key.is_string() ? entry_of(labels, key.get<std::string>()) : Json();
+  const Json values = entry_of(expression, "values");
+  const Json is = entry_of(expression, "operator");
+  ASPEN_ASSERT(labels.is_object());
+  if (is == "Exists" || is == "DoesNotExist") return value.is_null() == (is == "DoesNotExist");
+  return (std::find(values.begin(), values.end(), value) != values.end()) == (is == "In");
+}
+
+// Whether a pod affinity term selects pods with these labels.
+bool term_selects(const Json& term, const Json& labels) {
+  const Json selector = entry_of(term, "labelSelector");
+  const Json wanted = entry_of(selector, "matchLabels");
+  const Json expressions = entry_of(selector, "matchExpressions");
+  ASPEN_ASSERT(labels.is_object());
+  for (const auto& [name, value] : wanted.items()) {
+    if (entry_of(labels, name) != value) return false;
+  }
+  return selector.is_object() &&
+         std::all_of(expressions.begin(), expressions.end(),
+                     [&labels](const Json& each) { return matches_expression(each, labels); });
+}
+
+// The user's affinity without the required terms that place members relative to each other: with a
+// member on every Node, or none yet, they would leave no Node for this pod.
+Json client_affinity(const api::Cluster& cluster, const Json& member_labels) {
+  constexpr const char* required = "requiredDuringSchedulingIgnoredDuringExecution";
+  Json affinity = cluster.spec.placement.affinity;
+  ASPEN_ASSERT(affinity.is_object());
+  for (const char* const kind : {"podAffinity", "podAntiAffinity"}) {
+    if (!entry_of(entry_of(affinity, kind), required).is_array()) continue;
+    std::erase_if(affinity.at(kind).at(required).get_ref<Json::array_t&>(),
+                  [&](const Json& term) { return term_selects(term, member_labels); });
+  }
+  return affinity;
+}
+
 }  // namespace
 
 Json client_labels(const api::Cluster& cluster, const char* component) {
@@ -33,19 +79,25 @@ Json client_resources() {
 }
 
 Json client_pod(const api::Cluster& cluster, const Work& work, const Defaults& defaults) {
-  const Json members = draw_pods(cluster, defaults).pod.at("spec");
+  const Json member_template = draw_pods(cluster, defaults).pod;
+  const Json& members = member_template.at("spec");
   Json pod = {{"restartPolicy", "Never"}};
   for (const char* const name :
        {"automountServiceAccountToken", "enableServiceLinks", "securityContext", "imagePullSecrets",
-        "nodeSelector", "tolerations", "priorityClassName"}) {
+        "nodeSelector", "tolerations", "priorityClassName", "terminationGracePeriodSeconds"}) {
     if (members.contains(name)) pod[name] = members.at(name);
+  }
+  Json affinity = client_affinity(cluster, member_template.at("metadata").at("labels"));
+  if (!affinity.empty()) pod["affinity"] = std::move(affinity);
+  if (cluster.spec.placement.spread && members.contains("topologySpreadConstraints")) {
+    pod["topologySpreadConstraints"] = members.at("topologySpreadConstraints");
   }
   const Json& member = members.at("containers").at(0);
   ASPEN_ASSERT(!work.arguments.empty() && !work.name.empty());
   ASPEN_ASSERT(!defaults.version.empty());
   // Its nodes may be of a version whose aspenctl knows less.
   const std::string own = defaults.image_repository + ":" + defaults.version;
-  const Json container = {{"name", "aspenctl"},
+  const Json container = {{"name", client_container},
                           {"image", cluster.spec.image.empty() ? own : cluster.spec.image},
                           {"imagePullPolicy", member.at("imagePullPolicy")},
                           {"command", {"aspenctl"}},
@@ -60,16 +112,28 @@ Json client_pod(const api::Cluster& cluster, const Work& work, const Defaults& d
   return pod;
 }
 
+Json client_template(const api::Cluster& cluster, const Json& labels, Json pod) {
+  ASPEN_ASSERT(labels.is_object());
+  Json metadata = {{"labels", cluster.spec.pod_labels}};
+  metadata.at("labels").update(labels);
+  if (!cluster.spec.pod_annotations.empty()) metadata["annotations"] = cluster.spec.pod_annotations;
+  return {{"metadata", std::move(metadata)}, {"spec", std::move(pod)}};
+}
+
+std::string template_hash(const Json& pod_template) {
+  return to_hex(checksum64(pod_template.dump()));
+}
+
 Json client_job(const api::Cluster& cluster, const std::string& name, const Json& labels,
                 Json pod) {
   Json metadata = metadata_of(cluster, name);
+  Json pod_template = client_template(cluster, labels, std::move(pod));
   metadata["labels"] = labels;
+  metadata["annotations"] = {{wish_annotation, template_hash(pod_template)}};
   return {{"apiVersion", "batch/v1"},
           {"kind", "Job"},
           {"metadata", std::move(metadata)},
-          {"spec",
-           {{"backoffLimit", attempts_max - 1},
-            {"template", {{"metadata", {{"labels", labels}}}, {"spec", std::move(pod)}}}}}};
+          {"spec", {{"backoffLimit", attempts_max - 1}, {"template", std::move(pod_template)}}}};
 }
 
 void mount_claim(const std::string& claim, const Mount& at, Json& pod) {

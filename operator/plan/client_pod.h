@@ -11,6 +11,8 @@ namespace aspen::plan {
 
 // Where aspenctl writes what it did, or its last words stand.
 inline constexpr const char* report_file = "/dev/termination-log";
+// The pod's own container; a service mesh may add others.
+inline constexpr const char* client_container = "aspenctl";
 // On a Job or Deployment: what it was asked for.
 inline constexpr const char* wish_annotation = "aspen.io/wish";
 
@@ -28,6 +30,11 @@ struct Work {
 // The specification of such a pod, which ends with its work.
 [[nodiscard]] api::Json client_pod(const api::Cluster& cluster, const Work& work,
                                    const Defaults& defaults);
+// The pod template: `labels` beside the cluster's pod labels, and its pod annotations.
+[[nodiscard]] api::Json client_template(const api::Cluster& cluster, const api::Json& labels,
+                                        api::Json pod);
+// The value of wish_annotation for a pod template.
+[[nodiscard]] std::string template_hash(const api::Json& pod_template);
 // `labels` are also those of its pods.
 [[nodiscard]] api::Json client_job(const api::Cluster& cluster, const std::string& name,
                                    const api::Json& labels, api::Json pod);

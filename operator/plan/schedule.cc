@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 #include <chrono>
+#include <utility>
 #include <vector>
 
 #include "node/base/assert.h"
@@ -85,12 +86,14 @@ std::optional<std::vector<unsigned>> read_range(const CronField& field, std::str
       return std::nullopt;
     }
   }
-  if (!first || !last || *first > *last) return std::nullopt;
+  if (!first || !last) return std::nullopt;
   ASPEN_ASSERT(step > 0);
   ASPEN_ASSERT(*last <= field.last);
   std::vector<unsigned> values;
-  for (unsigned value = *first; value <= *last; value += std::min(step, 60U)) {
-    values.push_back(value);
+  const unsigned cycle = field.last == 7 ? 7 : field.last - field.first + 1;
+  const unsigned end = *first <= *last ? *last : *last + cycle;
+  for (unsigned value = *first; value <= end; value += std::min(step, 60U)) {
+    values.push_back(field.first + (value - field.first) % cycle);
   }
   return values;
 }
@@ -100,7 +103,7 @@ bool read_field(const CronField& field, std::string_view text, std::bitset<Size>
   for (const std::string_view part : parts_of(text, ',')) {
     const auto values = read_range(field, part);
     if (!values) return false;
-    for (const unsigned value : *values) out.set(value % (field.last == 7 ? 7 : Size));
+    for (const unsigned value : *values) out.set(value);
   }
   return true;
 }
@@ -111,7 +114,7 @@ std::int64_t day_of(std::int64_t time) {
 
 }  // namespace
 
-tl::expected<Schedule, std::string> Schedule::parse(std::string_view text) {
+tl::expected<Schedule, std::string> Schedule::parse(std::string_view text, UtcOffset zone) {
   const std::string wrong = "'" + std::string(text) + "': ";
   const auto shorthand = std::ranges::find(shorthands, text, [](const auto& e) { return e.first; });
   if (shorthand != shorthands.end()) text = shorthand->second;
@@ -122,6 +125,7 @@ tl::expected<Schedule, std::string> Schedule::parse(std::string_view text) {
                           "expected minute, hour, day, month and weekday, such as '0 3 * * *'");
   }
   Schedule out;
+  out.zone_ = zone ? std::move(zone) : UtcOffset([](std::int64_t) { return std::int64_t{0}; });
   const std::array<bool, 5> good{
       read_field(fields[0], words[0], out.minutes_), read_field(fields[1], words[1], out.hours_),
       read_field(fields[2], words[2], out.days_), read_field(fields[3], words[3], out.months_),
@@ -152,31 +156,46 @@ bool Schedule::due_on(std::int64_t day) const {
   return any_day_ || any_weekday_ ? by_day && by_weekday : by_day || by_weekday;
 }
 
+std::vector<std::int64_t> Schedule::times_on(std::int64_t day) const {
+  std::vector<std::int64_t> times;
+  if (!due_on(day)) return times;
+  const std::int64_t before = zone_((day - 1) * day_seconds);
+  const std::int64_t later = zone_((day + 2) * day_seconds);
+  ASPEN_ASSERT(before > -day_seconds && before < day_seconds);
+  ASPEN_ASSERT(later > -day_seconds && later < day_seconds);
+  for (std::size_t minute = 0; minute < day_seconds / 60; ++minute) {
+    if (!hours_[minute / 60] || !minutes_[minute % 60]) continue;
+    const std::int64_t local = day * day_seconds + static_cast<std::int64_t>(minute) * 60;
+    // On a day when the offset changes, a local time exists under one offset, both, or neither.
+    const bool under_old = before == later || zone_(local - before) == before;
+    const bool under_new = before != later && zone_(local - later) == later;
+    if (under_old || !under_new) times.push_back(local - before);
+    if (under_new && (!under_old || hours_.all())) times.push_back(local - later);
+  }
+  return times;
+}
+
+// The times of a local day lie within a day of that UTC day, so neighbouring days are searched too.
 std::int64_t Schedule::after(std::int64_t time) const {
-  const std::int64_t first = time / 60 * 60 + 60;
-  for (std::int64_t day = day_of(first); day <= day_of(first) + search_days; ++day) {
-    if (!due_on(day)) continue;
-    for (std::int64_t minute = 0; minute < day_seconds / 60; ++minute) {
-      const std::int64_t at = day * day_seconds + minute * 60;
-      const bool due = hours_[static_cast<std::size_t>(minute / 60)] &&
-                       minutes_[static_cast<std::size_t>(minute % 60)];
-      if (due && at >= first) return at;
+  std::optional<std::int64_t> next;
+  for (std::int64_t day = day_of(time) - 1; !next || day <= day_of(*next) + 1; ++day) {
+    ASPEN_ASSERT(day <= day_of(time) + search_days + 2);
+    for (const std::int64_t at : times_on(day)) {
+      if (at > time) next = std::min(at, next.value_or(at));
     }
   }
-  ASPEN_UNREACHABLE();
+  return *next;
 }
 
 std::int64_t Schedule::until(std::int64_t time) const {
-  for (std::int64_t day = day_of(time); day >= day_of(time) - search_days; --day) {
-    if (!due_on(day)) continue;
-    for (std::int64_t minute = day_seconds / 60 - 1; minute >= 0; --minute) {
-      const std::int64_t at = day * day_seconds + minute * 60;
-      const bool due = hours_[static_cast<std::size_t>(minute / 60)] &&
-                       minutes_[static_cast<std::size_t>(minute % 60)];
-      if (due && at <= time) return at;
+  std::optional<std::int64_t> last;
+  for (std::int64_t day = day_of(time) + 1; !last || day >= day_of(*last) - 1; --day) {
+    ASPEN_ASSERT(day >= day_of(time) - search_days - 2);
+    for (const std::int64_t at : times_on(day)) {
+      if (at <= time) last = std::max(at, last.value_or(at));
     }
   }
-  ASPEN_UNREACHABLE();
+  return *last;
 }
 
 }  // namespace aspen::plan

@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "node/base/assert.h"
-#include "node/base/checksum.h"
-#include "node/base/ids.h"
 #include "operator/plan/rules.h"
 
 namespace aspen::plan {
@@ -65,19 +63,44 @@ std::int64_t revision_in(const std::string& report) {
   return found != facts.end() && found->is_number_integer() ? found->get<std::int64_t>() : 0;
 }
 
-bool is_over(TakeoverPhase phase) {
-  return phase == TakeoverPhase::switched || phase == TakeoverPhase::stopped;
+// The status has no record of a migration. Safety: only a cluster without data begins one.
+TakeoverPlan without_record(const api::Cluster& cluster, const std::optional<TakeoverJob>& job,
+                            const TakeoverClaims& claims) {
+  TakeoverPlan plan;
+  ASPEN_ASSERT(cluster.takeover.phase == TakeoverPhase::none);
+  if (!cluster.spec.etcd) return plan;
+  const bool own = job && !job->orphaned;
+  if (!has_begun(cluster) && !claims.exist) {
+    plan.record.phase = TakeoverPhase::pending;
+  } else if (job && job->orphaned && !job->over) {
+    plan.step = TakeoverStep::end_job;
+  } else if (cluster.status.cluster_id.empty()) {
+    return plan;  // the claims may be of a former cluster, and be deleted yet
+  } else if (own && job->state == TakeoverJob::State::succeeded) {
+    plan.record = {TakeoverPhase::switched, revision_in(job->report), {}};
+  } else if (own && !job->suspended && !job->over) {
+    plan.record.phase = TakeoverPhase::copying;  // its import never stopped
+  } else if (!job || !job->runs) {
+    plan.record = {TakeoverPhase::stopped, 0,
+                   "spec.bootstrap.etcd is ignored: the cluster already has data"};
+  }
+  ASPEN_ASSERT(plan.record.phase != TakeoverPhase::pending || !claims.exist);
+  return plan;
 }
 
 // Precondition: the etcd is still to be taken over, and the cluster has a leader to write to.
 TakeoverPlan follow(const api::Cluster& cluster, const std::optional<TakeoverJob>& job) {
   TakeoverPlan plan{TakeoverStep::nothing, cluster.takeover};
   ASPEN_ASSERT(cluster.spec.etcd.has_value());
-  ASPEN_ASSERT(!is_over(plan.record.phase) && plan.record.phase != TakeoverPhase::none);
+  ASPEN_ASSERT(!is_final(plan.record.phase) && plan.record.phase != TakeoverPhase::none);
   const bool switches = cluster.spec.etcd->switches;
   if (!job) {
     plan.step = TakeoverStep::make_job;
     plan.record.phase = TakeoverPhase::copying;
+    return plan;
+  }
+  if (job->orphaned) {
+    plan.step = TakeoverStep::remove_job;
     return plan;
   }
   switch (job->state) {
@@ -125,9 +148,7 @@ Json takeover_job(const api::Cluster& cluster, const Defaults& defaults) {
   const std::string& secret = cluster.spec.etcd->secret;
   if (!secret.empty()) mount_secret(secret, {"etcd", source_dir}, pod);
   mount_word(pod);
-  const std::string wish = to_hex(checksum64(pod.dump()));
   Json job = client_job(cluster, work.name, client_labels(cluster, "takeover"), std::move(pod));
-  job.at("metadata")["annotations"] = {{wish_annotation, wish}};
   job.at("spec")["suspend"] = true;
   // It may take weeks, in which machines and networks fail: it goes on from where it was.
   job.at("spec")["backoffLimit"] = std::numeric_limits<std::int32_t>::max();
@@ -136,29 +157,35 @@ Json takeover_job(const api::Cluster& cluster, const Defaults& defaults) {
   return job;
 }
 
-TakeoverPlan plan_takeover(const api::Cluster& cluster, const std::optional<TakeoverJob>& job) {
+bool is_final(TakeoverPhase phase) {
+  return phase == TakeoverPhase::switched || phase == TakeoverPhase::stopped;
+}
+
+TakeoverPlan plan_takeover(const api::Cluster& cluster, const std::optional<TakeoverJob>& job,
+                           const TakeoverClaims& claims) {
   TakeoverPlan plan{TakeoverStep::nothing, cluster.takeover};
   const bool may_run = job && !job->over && job->state != TakeoverJob::State::succeeded;
-  const TakeoverStep end = may_run ? TakeoverStep::end_job : TakeoverStep::nothing;
+  const bool has_id = !cluster.status.cluster_id.empty();
   ASPEN_ASSERT(!cluster.name.empty());
+  ASPEN_ASSERT(!claims.ended || is_final(claims.ended->phase));
   if (cluster.spec.paused) return plan;
-  if (plan.record.phase == TakeoverPhase::none) {
-    // One that has data is not written over, whatever its specification says later.
-    if (cluster.spec.etcd && !has_begun(cluster)) plan.record.phase = TakeoverPhase::pending;
-    return plan;
-  }
-  ASPEN_ASSERT(plan.record == cluster.takeover);
-  if (is_over(plan.record.phase)) {
-    plan.step = end;
+  if (is_final(plan.record.phase) || (claims.ended && has_id)) {
+    if (!is_final(plan.record.phase)) plan.record = *claims.ended;
+    // A Job that succeeded is suspended too: a copy of it without its status would run again.
+    if (job && !job->over) plan.step = TakeoverStep::end_job;
+  } else if (plan.record.phase == TakeoverPhase::none) {
+    return without_record(cluster, job, claims);
+  } else if (plan.record.phase == TakeoverPhase::pending && !has_id && claims.exist) {
+    plan.record = {};  // a new cluster gets its id first, so these claims were there before
   } else if (!cluster.spec.etcd) {
-    plan.step = end;
+    plan.step = may_run ? TakeoverStep::end_job : TakeoverStep::nothing;
     // People write here once they are told.
     if (may_run || (job && job->runs)) return plan;
     plan.record = {TakeoverPhase::stopped, 0,
                    "spec.bootstrap.etcd was taken away: the keys that were copied stay"};
   } else if (cluster.spec.hibernated) {
     if (job) plan.step = TakeoverStep::remove_job;
-  } else if (cluster.status.is("Available")) {
+  } else if (cluster.status.is("Available") && !cluster.status.cluster_id.empty()) {
     return follow(cluster, job);
   }
   return plan;
@@ -166,8 +193,14 @@ TakeoverPlan plan_takeover(const api::Cluster& cluster, const std::optional<Take
 
 Ruling await_takeover(const View& view) {
   const api::Cluster& cluster = view.cluster();
-  const bool begun = has_begun(cluster) || view.leader() != nullptr || view.facts().workload;
+  // Safety: a pending migration must not adopt the cluster id of disks that have data.
+  const bool pending =
+      cluster.takeover.phase == TakeoverPhase::pending && cluster.status.cluster_id.empty();
+  const bool begun =
+      !pending && (has_begun(cluster) || view.leader() != nullptr || view.facts().workload);
   if (!cluster.spec.etcd || begun) return std::nullopt;
+  ASPEN_ASSERT(cluster.status.cluster_id.empty());
+  ASPEN_ASSERT(!cluster.name.empty());
   Decision decision;
   decision.operation = "Bootstrap";
   decision.stage = "TakingOver";

@@ -3,7 +3,9 @@
 //
 // Safety: the import deletes what the etcd does not have, so it must never run again once others
 // write here. So its Job is made suspended, and let run over the version that was seen: a request
-// that comes late, from an operator that is gone, starts nothing.
+// that comes late, from an operator that is gone, starts nothing. The status may be lost or
+// restored from an old copy, so it is not the only evidence: a migration begins only while the
+// cluster has no claims, and its end is also recorded on the claims.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +22,9 @@ inline constexpr const char* switch_annotation = "aspen.io/switch";
 
 // On the Job: it never runs again. A late request to let it run is over an older version.
 inline constexpr const char* over_annotation = "aspen.io/over";
+
+// On the members' claims: status.etcd of a migration that is over, as JSON.
+inline constexpr const char* takeover_annotation = "aspen.io/migration";
 
 [[nodiscard]] std::string takeover_name(const api::Cluster& cluster);
 // Precondition: spec.bootstrap.etcd.
@@ -40,7 +45,14 @@ struct TakeoverJob {
   bool runs = false;       // a pod of it has not ended, whatever the Job says
   // One that is to end and has not, of this Job or of a former one of its name, for people.
   std::string lingers{};
-  std::string report;  // of the attempt that ended last
+  std::string report;     // of the attempt that ended last
+  bool orphaned = false;  // it has no owner: it may be of a former cluster, or a restored copy
+};
+
+// The members' claims, as the API server has them.
+struct TakeoverClaims {
+  bool exist = false;
+  std::optional<api::TakeoverRecord> ended{};  // from takeover_annotation
 };
 
 enum class TakeoverStep : std::uint8_t {
@@ -57,6 +69,9 @@ struct TakeoverPlan {
   api::TakeoverRecord record;
 };
 [[nodiscard]] TakeoverPlan plan_takeover(const api::Cluster& cluster,
-                                         const std::optional<TakeoverJob>& job);
+                                         const std::optional<TakeoverJob>& job,
+                                         const TakeoverClaims& claims = {});
+// Whether the migration has ended for good.
+[[nodiscard]] bool is_final(api::TakeoverPhase phase);
 
 }  // namespace aspen::plan

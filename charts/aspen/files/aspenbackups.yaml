@@ -86,11 +86,14 @@ spec:
                   x-kubernetes-validations:
                     - rule: has(self.s3) != has(self.claim)
                       message: expected either s3 or claim
+                    - rule: "!has(self.s3) || has(self.s3.secret) || has(self.serviceAccountName)"
+                      message: expected a Secret with an access key, or serviceAccountName beside s3
+                      fieldPath: .s3.secret
                   properties:
                     s3:
                       type: object
                       description: A bucket of S3, or of a store that speaks its protocol, such as MinIO or Ceph.
-                      required: [bucket, secret]
+                      required: [bucket]
                       properties:
                         bucket:
                           type: string
@@ -126,6 +129,29 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               message: expected the name of a Secret, such as backup-credentials
+                        caSecret:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: >-
+                            A Secret of this namespace whose entry ca.crt is the CA of the endpoint. Default: the public CAs.
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              message: expected the name of a Secret, such as store-ca
+                        addressingStyle:
+                          type: string
+                          enum: [Path, Virtual]
+                          description: Whether the bucket is in the path or the host name. Default is Path with an endpoint.
+                    serviceAccountName:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      description: >-
+                        The ServiceAccount of the pods that use this location. With IRSA or EKS Pod Identity it
+                        replaces s3.secret.
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                          message: expected the name of a ServiceAccount, such as backups
                     encryptionSecret:
                       type: string
                       minLength: 1
@@ -191,6 +217,20 @@ spec:
                   type: string
                   maxLength: 253
                   description: The member that gave it.
+                clusterId:
+                  type: string
+                  maxLength: 16
+                  description: The id of the cluster that it was made for.
+                restorableFrom:
+                  type: string
+                  format: date-time
+                  maxLength: 64
+                  description: The earliest time that its location could restore when it finished.
+                restorableUntil:
+                  type: string
+                  format: date-time
+                  maxLength: 64
+                  description: The latest time that its location could restore when it finished.
                 message:
                   type: string
                   maxLength: 4096

@@ -74,6 +74,20 @@ spec:
               message: >-
                 the name has to begin with a letter and to consist of lowercase letters, digits and
                 '-'
+            # A schedule that is never due is refused on creation, when there is no status, and on a change. A
+            # rule on the field would block every update of a resource that has one, before Kubernetes 1.30.
+            - rule: >-
+                has(self.status) || !has(self.spec.backup) || !has(self.spec.backup.schedule) ||
+                !self.spec.backup.schedule.matches('(?i)^[^ ]+ [^ ]+ ((30-31|3[01])(/[0-9]+)?(,(30-31|3[01])(/[0-9]+)?)* (0?2|FEB)(,(0?2|FEB))*|31 (0?[2469]|11|FEB|APR|JUN|SEP|NOV)(,(0?[2469]|11|FEB|APR|JUN|SEP|NOV))*) [*]')
+              message: this schedule is never due, because these months do not have these days
+              fieldPath: .spec.backup.schedule
+            - rule: >-
+                !has(self.status) || !has(self.spec.backup) || !has(self.spec.backup.schedule) ||
+                (has(oldSelf.spec.backup) && has(oldSelf.spec.backup.schedule) &&
+                oldSelf.spec.backup.schedule == self.spec.backup.schedule) ||
+                !self.spec.backup.schedule.matches('(?i)^[^ ]+ [^ ]+ ((30-31|3[01])(/[0-9]+)?(,(30-31|3[01])(/[0-9]+)?)* (0?2|FEB)(,(0?2|FEB))*|31 (0?[2469]|11|FEB|APR|JUN|SEP|NOV)(,(0?[2469]|11|FEB|APR|JUN|SEP|NOV))*) [*]')
+              message: this schedule is never due, because these months do not have these days
+              fieldPath: .spec.backup.schedule
           properties:
             apiVersion:
               type: string
@@ -1157,7 +1171,7 @@ spec:
                   type: object
                   maxProperties: 32
                   description: >-
-                    Further labels of the members' pods. A change restarts one member at a time.
+                    Further labels of all pods of the cluster. A change restarts one member at a time.
                   additionalProperties:
                     type: string
                     maxLength: 63
@@ -1181,7 +1195,7 @@ spec:
                   type: object
                   maxProperties: 32
                   description: >-
-                    Further annotations of the members' pods, such as a time at which they are to
+                    Further annotations of all pods of the cluster, such as a time at which members are to
                     restart: a change restarts one member at a time.
                   additionalProperties:
                     type: string
@@ -1248,7 +1262,7 @@ spec:
                       minLength: 6
                       maxLength: 100
                       description: >-
-                        When backups are made, as cron has it and in UTC, such as 0 3 * * * for three o'clock each
+                        When backups are made, as cron has it and in timeZone, such as 0 3 * * * for three o'clock each
                         night, or @hourly. The first one is made at once. Left out: only AspenBackups are.
                       x-kubernetes-validations:
                         - rule: >-
@@ -1262,6 +1276,27 @@ spec:
                           message: >-
                             expected minute, hour, day, month and weekday as cron has them, such as 0 3 * * *, or
                             @hourly, @daily, @weekly, @monthly, @yearly
+                    timeZone:
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                      description: The time zone of the schedule, an IANA name such as Europe/Berlin. Default is UTC.
+                      x-kubernetes-validations:
+                        # getHours() fails with "unknown time zone" for a name that does not exist.
+                        - rule: >-
+                            self.matches('^[A-Z][-+_/A-Za-z0-9]*$') && self != 'Local' &&
+                            timestamp('2030-01-01T00:00:00Z').getHours(self) >= 0
+                          message: expected a time zone such as Europe/Berlin
+                    keepFor:
+                      type: string
+                      minLength: 2
+                      maxLength: 20
+                      description: >-
+                        Backups younger than this stay, such as 30d or 36h. A backup is deleted only if neither keep nor
+                        keepFor keeps it.
+                      x-kubernetes-validations:
+                        - rule: self.matches('^([0-9]{1,4}[dhms]){1,4}$') && self.matches('[1-9]')
+                          message: expected a duration in d, h, m or s, such as 30d
                     changes:
                       type: boolean
                       description: >-
@@ -1281,11 +1316,14 @@ spec:
                       x-kubernetes-validations:
                         - rule: has(self.s3) != has(self.claim)
                           message: expected either s3 or claim
+                        - rule: "!has(self.s3) || has(self.s3.secret) || has(self.serviceAccountName)"
+                          message: expected a Secret with an access key, or serviceAccountName beside s3
+                          fieldPath: .s3.secret
                       properties:
                         s3:
                           type: object
                           description: A bucket of S3, or of a store that speaks its protocol, such as MinIO or Ceph.
-                          required: [bucket, secret]
+                          required: [bucket]
                           properties:
                             bucket:
                               type: string
@@ -1321,6 +1359,29 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                   message: expected the name of a Secret, such as backup-credentials
+                            caSecret:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              description: >-
+                                A Secret of this namespace whose entry ca.crt is the CA of the endpoint. Default: the public CAs.
+                              x-kubernetes-validations:
+                                - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                  message: expected the name of a Secret, such as store-ca
+                            addressingStyle:
+                              type: string
+                              enum: [Path, Virtual]
+                              description: Whether the bucket is in the path or the host name. Default is Path with an endpoint.
+                        serviceAccountName:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: >-
+                            The ServiceAccount of the pods that use this location. With IRSA or EKS Pod Identity it
+                            replaces s3.secret.
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              message: expected the name of a ServiceAccount, such as backups
                         encryptionSecret:
                           type: string
                           minLength: 1
@@ -1398,6 +1459,8 @@ spec:
                       x-kubernetes-validations:
                         - rule: "!has(self.name) || !has(self.until)"
                           message: expected either name or until
+                        - rule: "!has(self.revision) || (!has(self.name) && !has(self.until))"
+                          message: expected only one of name, until and revision
                       properties:
                         from:
                           type: object
@@ -1406,11 +1469,14 @@ spec:
                           x-kubernetes-validations:
                             - rule: has(self.s3) != has(self.claim)
                               message: expected either s3 or claim
+                            - rule: "!has(self.s3) || has(self.s3.secret) || has(self.serviceAccountName)"
+                              message: expected a Secret with an access key, or serviceAccountName beside s3
+                              fieldPath: .s3.secret
                           properties:
                             s3:
                               type: object
                               description: A bucket of S3, or of a store that speaks its protocol, such as MinIO or Ceph.
-                              required: [bucket, secret]
+                              required: [bucket]
                               properties:
                                 bucket:
                                   type: string
@@ -1446,6 +1512,29 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                       message: expected the name of a Secret, such as backup-credentials
+                                caSecret:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  description: >-
+                                    A Secret of this namespace whose entry ca.crt is the CA of the endpoint. Default: the public CAs.
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                      message: expected the name of a Secret, such as store-ca
+                                addressingStyle:
+                                  type: string
+                                  enum: [Path, Virtual]
+                                  description: Whether the bucket is in the path or the host name. Default is Path with an endpoint.
+                            serviceAccountName:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              description: >-
+                                The ServiceAccount of the pods that use this location. With IRSA or EKS Pod Identity it
+                                replaces s3.secret.
+                              x-kubernetes-validations:
+                                - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                  message: expected the name of a ServiceAccount, such as backups
                             encryptionSecret:
                               type: string
                               minLength: 1
@@ -1475,6 +1564,11 @@ spec:
                                 - rule: >-
                                     self.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*(/[A-Za-z0-9_][-A-Za-z0-9_.]*)*$')
                                   message: expected a path such as team/shop, without a slash at its ends
+                        revision:
+                          type: integer
+                          format: int64
+                          minimum: 1
+                          description: What the former cluster had at this revision. Needs its spec.backup.changes.
                         until:
                           type: string
                           minLength: 12
@@ -1723,10 +1817,20 @@ spec:
                       format: int64
                       minimum: 0
                       description: The cluster's revision in it.
+                    restorableFrom:
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                      description: The earliest time that can be restored from spec.backup.to.
+                    restorableUntil:
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                      description: The latest one. With spec.backup.changes it advances between backups.
                     message:
                       type: string
                       maxLength: 4096
-                      description: What is wrong with spec.backup.
+                      description: Why backups fail or do not run.
                 operation:
                   type: object
                   description: What is under way; absent if nothing is.

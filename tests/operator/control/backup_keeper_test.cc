@@ -33,12 +33,31 @@ class BackupKeeperTest : public testing::Test {
     ASSERT_FALSE(job.is_null()) << name;
     job["status"]["conditions"] = Json::array({{{"type", condition}, {"status", "True"}}});
     world_.kube.put(resources::jobs, job);
+    end_pod(name, last_words);
+  }
+  void end_pod(const std::string& job, const std::string& last_words) {
     const Json ended = {{"finishedAt", "2031-04-01T03:00:09Z"}, {"message", last_words}};
+    put_pod(job, {{"containerStatuses", Json::array({{{"state", {{"terminated", ended}}}}})}});
+  }
+  void put_pod(const std::string& job, const Json& status) {
+    const std::string uid =
+        text_field(world_.kube.get(resources::jobs, {"blue", job}), {"metadata", "uid"});
+    const Json metadata = {
+        {"namespace", "blue"},
+        {"name", job + "-x"},
+        {"labels", {{"job-name", job}}},
+        {"creationTimestamp", in(0)},
+        {"ownerReferences", Json::array({{{"uid", uid}, {"controller", true}}})}};
+    world_.kube.put(resources::pods, {{"metadata", metadata}, {"status", status}});
+  }
+  [[nodiscard]] std::string in(std::int64_t seconds) const {
+    return api::to_timestamp(world_.clock.wall().ns / 1'000'000'000 + seconds);
+  }
+  void request(const std::string& name, const Json& annotations = Json::object()) {
     world_.kube.put(
-        resources::pods,
-        {{"metadata",
-          {{"namespace", "blue"}, {"name", name + "-x"}, {"labels", {{"job-name", name}}}}},
-         {"status", {{"containerStatuses", Json::array({{{"state", {{"terminated", ended}}}}})}}}});
+        resources::aspen_backups,
+        {{"metadata", {{"namespace", "blue"}, {"name", name}, {"annotations", annotations}}},
+         {"spec", {{"cluster", "c"}}}});
   }
 
   PassWorld world_;
@@ -85,6 +104,126 @@ TEST_F(BackupKeeperTest, AFailureIsToldInTheWordsOfItsPod) {
   EXPECT_EQ(text_field(backups().front(), {"status", "phase"}), "Failed");
   EXPECT_EQ(text_field(backups().front(), {"status", "message"}), "aspenctl: no room");
   EXPECT_EQ(world_.events_of("BackupFailed").size(), 1U);
+}
+
+TEST_F(BackupKeeperTest, ACopyWithoutStatusGetsItsResultBackAndDoesNotRun) {
+  form();
+  ask({{"backup", {{"to", volume}}}});
+  request("one");
+  round();
+  end_job("one", "Complete", R"({"file": "f.db", "restorable_from": "2026-01-01T00:00:00Z",
+                                 "restorable_until": "2026-01-02T00:00:00Z"})");
+  for (int i = 0; i < 2; ++i) round();
+  EXPECT_EQ(api::to_timestamp(world_.cluster().backups.restorable_from), "2026-01-01T00:00:00Z");
+  EXPECT_EQ(api::to_timestamp(world_.cluster().backups.restorable_until), "2026-01-02T00:00:00Z");
+  const Json saved = backups().front();
+  world_.kube.erase(resources::aspen_backups, {"blue", "one"});
+  request("one", saved.at("metadata").at("annotations"));
+  round();
+  EXPECT_TRUE(jobs().empty());
+  EXPECT_EQ(backups().front().at("status"), saved.at("status"));
+  request("two", saved.at("metadata").at("annotations"));
+  round();
+  EXPECT_EQ(jobs().size(), 1U) << "a copy under another name is a new request";
+}
+
+TEST_F(BackupKeeperTest, AStuckPodIsReportedAndReplacedWhenTheSpecificationIsCorrected) {
+  form();
+  ask({{"backup", {{"to", {{"claim", "misspelt"}}}}}});
+  request("one");
+  round();
+  put_pod("one", Json::parse(R"({"phase": "Pending", "conditions": [
+      {"type": "PodScheduled", "status": "False", "message": "misspelt not found"}]})"));
+  world_.clock.advance(std::chrono::seconds(20));
+  round();
+  EXPECT_TRUE(has(world_.cluster().backups.message, "misspelt not found"));
+  EXPECT_EQ(world_.events_of("BackupsFailing").size(), 1U);
+  ask({{"backup", {{"to", volume}}}});
+  for (int i = 0; i < 2; ++i) round();
+  EXPECT_FALSE(has(jobs().at(0).dump(), "misspelt"));
+}
+
+TEST_F(BackupKeeperTest, AJobThatCannotBeCreatedFailsItsBackupWithTheReason) {
+  form();
+  ask({{"backup", {{"to", volume}}}});
+  request("one");
+  refuse(world_, "/jobs", 403, "exceeded quota");
+  round();
+  world_.clock.advance(std::chrono::seconds(plan::job_start_seconds_max));
+  round();
+  EXPECT_EQ(text_field(backups().front(), {"status", "phase"}), "Failed");
+  EXPECT_TRUE(has(text_field(backups().front(), {"status", "message"}), "exceeded quota"));
+}
+
+TEST_F(BackupKeeperTest, ASidecarDoesNotKeepABackupFromFinishing) {
+  form();
+  ask({{"backup", {{"to", volume}}}});
+  request("one");
+  round();
+  put_pod("one", Json::parse(R"({"phase": "Running", "containerStatuses": [{"name": "a-proxy"},
+      {"name": "aspenctl", "state": {"terminated": {"exitCode": 0}}}]})"));
+  round();
+  EXPECT_EQ(text_field(backups().front(), {"status", "phase"}), "Succeeded");
+}
+
+TEST_F(BackupKeeperTest, TheWindowFollowsContinuousBackupAndItsErrorsAreReported) {
+  form();
+  ask({{"backup", {{"to", volume}, {"changes", true}}}});
+  round();
+  Json pod = world_.kube.get(resources::deployments, {"blue", "c-changes"})["spec"]["template"];
+  pod["metadata"].update({{"namespace", "blue"}, {"name", "follower"}});
+  pod["status"]["conditions"] = Json::array({{{"type", "Ready"}, {"status", "True"}}});
+  world_.kube.put(resources::pods, pod);
+  const std::string saved = in(-5);
+  std::string log = in(-5) + R"( {"revision":7,"until":")" + saved + "\"}\n";
+  world_.kube.fault = [&log](const KubeRequest& call) -> std::optional<Result<KubeReply>> {
+    if (!call.path.ends_with("/follower/log")) return std::nullopt;
+    return KubeReply{200, log};
+  };
+  round();
+  EXPECT_EQ(api::to_timestamp(world_.cluster().backups.restorable_until), saved);
+  log += in(30) + " aspenctl: AccessDenied: trying again every 10 s\n";
+  world_.clock.advance(std::chrono::seconds(31));
+  round();
+  EXPECT_TRUE(has(world_.cluster().backups.message, saved + ": aspenctl: AccessDenied"));
+  world_.clock.advance(std::chrono::seconds(120));
+  round();
+  EXPECT_EQ(world_.cluster().backups.message, "");
+}
+
+TEST_F(BackupKeeperTest, TheFirstFailedAttemptOfARestoreIsReportedInFieldNames) {
+  world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
+  for (int i = 0; i < 2; ++i) round();
+  end_pod("c-restore", "A restore is possible up to --revision 7 or --until noon");
+  for (int i = 0; i < 2; ++i) round();
+  static_cast<void>(world_.pass());
+  EXPECT_TRUE(has(world_.condition("Degraded").message,
+                  "spec.bootstrap.backup.revision 7 or spec.bootstrap.backup.until noon"));
+  EXPECT_EQ(jobs().size(), 1U) << "it goes on trying";
+}
+
+TEST_F(BackupKeeperTest, ALostStatusStartsNoRestoreBesideMembersThatHaveData) {
+  world_.form(3);
+  world_.kube.erase(resources::claims, {"blue", "data-c-0"});
+  world_.ask_for(3, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
+  Json resource = world_.kube.get(resources::aspen_clusters, world_.key);
+  resource.erase("status");
+  world_.kube.put(resources::aspen_clusters, resource);
+  for (int i = 0; i < 3; ++i) round();
+  EXPECT_TRUE(world_.kube.get(resources::claims, {"blue", "data-c-0"}).is_null());
+  EXPECT_TRUE(jobs().empty());
+}
+
+TEST_F(BackupKeeperTest, TheRestoreJobOfAFormerClusterProvesNothing) {
+  world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
+  for (int i = 0; i < 2; ++i) round();
+  end_job("c-restore", "Complete", "{}");
+  Json job = jobs().at(0);
+  job.at("metadata").erase("ownerReferences");
+  world_.kube.put(resources::jobs, job);
+  round();
+  EXPECT_TRUE(jobs().empty());
+  EXPECT_FALSE(has(world_.kube.get(resources::claims, {"blue", "data-c-0"}).dump(), "done"));
 }
 
 TEST_F(BackupKeeperTest, ABackupWithoutItsClusterWaitsAndSaysSo) {

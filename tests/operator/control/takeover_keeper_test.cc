@@ -31,6 +31,11 @@ class TakeoverKeeperTest : public testing::Test {
     return world_.kube.get(resources::jobs, {"blue", "c-takeover"});
   }
 
+  void set_status(const Json& status) {
+    Json resource = world_.kube.get(resources::aspen_clusters, world_.key);
+    resource["status"] = status;
+    world_.kube.put(resources::aspen_clusters, resource);
+  }
   void play_job(const Json& status) {
     Json present = job();
     ASSERT_FALSE(present.is_null());
@@ -83,6 +88,8 @@ TEST_F(TakeoverKeeperTest, IsLedFromTheWishToTheSwitch) {
   play_job({{"conditions", {{{"type", "Complete"}, {"status", "True"}}}}});
   EXPECT_EQ(round(), "Switched");
   EXPECT_EQ(world_.events_of("EtcdTakenOver").size(), 1U);
+  EXPECT_EQ(round(), "Switched");
+  EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << "a copy of the Job would run again";
   world_.kube.forget_calls();
   EXPECT_EQ(round(), "Switched");
   EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
@@ -91,8 +98,52 @@ TEST_F(TakeoverKeeperTest, IsLedFromTheWishToTheSwitch) {
 TEST_F(TakeoverKeeperTest, AClusterThatHasDataIsNotWrittenOver) {
   world_.form(1);
   ask(wish);
-  for (int i = 0; i < 3; ++i) EXPECT_EQ(round(), "");
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(round(), "Stopped");
+  EXPECT_TRUE(has(world_.cluster().takeover.message, "already has data"));
   EXPECT_TRUE(job().is_null());
+}
+
+TEST_F(TakeoverKeeperTest, AResourceWithoutStatusOverOldClaimsBeginsNoMigration) {
+  form();
+  set_status(Json::object());
+  for (int i = 0; i < 4; ++i) {
+    EXPECT_NE(round(), "Pending");
+    static_cast<void>(world_.pass());
+  }
+  EXPECT_TRUE(world_.cluster().status.is("Available"));
+  EXPECT_TRUE(job().is_null());
+}
+
+TEST_F(TakeoverKeeperTest, AFinishedMigrationOutlivesAnOldStatusAndItsJob) {
+  ask(wish);
+  EXPECT_EQ(round(), "Pending");
+  form();
+  EXPECT_EQ(round(), "Copying");
+  const Json old = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
+  play_job({{"conditions", {{{"type", "Complete"}, {"status", "True"}}}}});
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(round(), "Switched");
+  world_.kube.erase(resources::jobs, {"blue", "c-takeover"});
+  set_status(old);
+  EXPECT_EQ(round(), "Switched");
+  EXPECT_TRUE(job().is_null());
+}
+
+TEST_F(TakeoverKeeperTest, WithoutAStatusItsOwnImportGoesOnAndAnOrphanedOneEnds) {
+  ask(wish);
+  EXPECT_EQ(round(), "Pending");
+  form();
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(round(), "Copying");
+  Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
+  status.erase("etcd");
+  set_status(status);
+  EXPECT_EQ(round(), "Copying");
+  Json orphan = job();
+  orphan.at("metadata").erase("ownerReferences");
+  world_.kube.put(resources::jobs, orphan);
+  set_status(status);
+  round();
+  EXPECT_TRUE(is_true(job(), {"spec", "suspend"}));
+  EXPECT_EQ(round(), "Stopped");
 }
 
 TEST_F(TakeoverKeeperTest, WhatGoesWrongIsSaid) {

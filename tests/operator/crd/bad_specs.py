@@ -37,6 +37,14 @@ AT_CREATION = [
     ("an hour that no day has", _schedule("0 24 * * *"), "expected minute, hour"),
     ("a schedule in words", _schedule("every night"), "expected minute, hour"),
     ("an unknown shorthand", _schedule("@nightly"), "expected minute, hour"),
+    ("the 30th of February", _schedule("0 0 30 2 *"), "schedule is never due"),
+    ("the 31st of short months", _schedule("0 0 31 4,jun *"), "schedule is never due"),
+    ("an offset as a time zone", {"backup": {"timeZone": "+01:00", "to": {"claim": "b"}}},
+     "expected a time zone such as"),
+    ("an age without a unit", {"backup": {"keepFor": "30", "to": {"claim": "b"}}}, "such as 30d"),
+    ("an age of zero", {"backup": {"keepFor": "0d", "to": {"claim": "b"}}}, "such as 30d"),
+    ("a beginning with a name and a revision", {"bootstrap": {"backup": {
+        "from": {"claim": "b"}, "revision": 7, "name": "a.db"}}}, "expected only one of"),
     ("no backup to keep", {"backup": {"keep": 0, "to": {"claim": "b"}}},
      "greater than or equal to 1"),
     ("a beginning without a source", {"bootstrap": {"backup": {}}}, "spec.bootstrap.backup.from"),
@@ -292,6 +300,7 @@ NAMES = [
 
 # ---- at a change: title, specification before and after, part of the message
 AT_CHANGE = [
+    ("a first schedule that is never due", {}, _schedule("0 0 30 2 *"), "schedule is never due"),
     ("another class", {"storage": {"className": "fast"}}, {"storage": {"className": "slow"}},
      "storage.className cannot change once the cluster exists"),
     ("a class where there was none", {}, {"storage": {"className": "slow"}},
@@ -314,6 +323,13 @@ AT_CHANGE = [
 GOOD = [
     ("backups each night", _schedule("0 3 * * *")),
     ("backups at odd times", _schedule("*/15 8-18,22 1,15 JAN-jun mon-FRI")),
+    ("ranges that wrap around", _schedule("0 22-2 * NOV-FEB MON-SUN")),
+    ("leap days", _schedule("0 0 29,30 2 *")),
+    ("Mondays in February", _schedule("0 0 30 2 MON")),
+    ("a time zone and an age", {"backup": {"schedule": "@daily", "timeZone": "America/New_York",
+                                           "keepFor": "1d12h", "to": {"claim": "b"}}}),
+    ("a bucket by a service account", _to(serviceAccountName="backups", s3={
+        "bucket": "backups", "caSecret": "store-ca", "addressingStyle": "Virtual"})),
     ("backups in a bucket",
      _to(s3={**S3, "endpoint": "https://minio.example.com:9000"}, path="a/b")),
     ("each change is kept", {"backup": {"to": {"claim": "b"}, "changes": True}}),

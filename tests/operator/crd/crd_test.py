@@ -84,6 +84,40 @@ def tell_bad_ones(server):
     print(f"{count} bad specifications refused", flush=True)
 
 
+def check_schedules(server):
+    """A schedule that an older definition accepted blocks no update; a new bad one is refused."""
+    def backup(**fields):
+        return {"backup": {"to": {"claim": "b"}, **fields}}
+
+    def patch(body, part=""):
+        return server.call("PATCH", f"{CLUSTERS}/old{part}", body, "application/merge-patch+json")
+
+    def set_rules(rules, answer):
+        path = "/spec/versions/0/schema/openAPIV3Schema/x-kubernetes-validations"
+        server.kubectl("patch", "crd/aspenclusters.aspen.io", "--type=json", "-p",
+                       json.dumps([{"op": "replace", "path": path, "value": rules}]))
+        end = time.monotonic() + 60
+        while server.call("POST", f"{CLUSTERS}?dryRun=All", cluster("new", never))[0] != answer:
+            if time.monotonic() > end:
+                sys.exit("the changed definition does not take effect")
+
+    never = backup(schedule="0 0 30 2 *")
+    _, crd = server.call("GET", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
+                         "aspenclusters.aspen.io")
+    set_rules([], 201)
+    server.call("POST", CLUSTERS, cluster("old", never))
+    set_rules(crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["x-kubernetes-validations"],
+              422)
+    for body, part in (({"status": {"leader": "old-0"}}, "/status"),
+                       ({"spec": {"replicas": 5}}, "")):
+        status, answer = patch(body, part)
+        check(status == 200, f"{body} with a stored schedule: {answer.get('message')}")
+    refused("another one", patch({"spec": backup(schedule="0 0 31 2 *")}), "never due")
+    status, answer = patch({"spec": backup(timeZone="Europe/Berlni")})
+    check(status == 422 and "unknown time zone" in answer["message"], f"a misspelt zone: {answer}")
+    check(server.call("DELETE", f"{CLUSTERS}/old")[0] == 200, "it is deleted")
+
+
 def accept_good_ones(server):
     for title, spec in GOOD:
         path = f"{CLUSTERS}{STRICT}&dryRun=All"
@@ -115,7 +149,8 @@ def sample_status():
     return {"observedGeneration": 1, "conditions": conditions, "clusterId": "0123456789abcdef",
             "leader": "c-0", "term": 7, "members": members, "readyMembers": "1/3", "replicas": 2,
             "selector": "app.kubernetes.io/instance=c", "version": "0.1.0",
-            "backup": {"succeededAt": time, "revision": 7, "file": "s3://backups/c/aspen.db"},
+            "backup": {"succeededAt": time, "revision": 7, "file": "s3://backups/c/aspen.db",
+                       "restorableFrom": time, "restorableUntil": time},
             "etcd": {"phase": "Switched", "revision": 9},
             "operation": {"type": "ScaleUp", "step": "CatchingUp", "subject": "c-2",
                           "startedAt": time}}
@@ -282,6 +317,7 @@ def main():
         inspect(server)
         tell_bad_ones(server)
         accept_good_ones(server)
+        check_schedules(server)
         fill_in(server, version)
         show(server)
         scale(server)

@@ -110,7 +110,36 @@ def make_backups(cluster, files):
     check(result["lost"] == 0, f"{result['lost']} acknowledged writes are lost")
     record = cluster.resource()["status"]["backup"]
     check(record["file"] == succeeded()[-1]["status"]["file"], f"the cluster knows it: {record}")
+    wait("the window moves on with continuous backup", lambda: window(cluster)[1] > minute, 120)
+    check(window(cluster)[0] <= succeeded()[0]["status"]["completedAt"], f"{window(cluster)}")
     return good, before, minute
+
+
+def window(cluster):
+    record = cluster.resource()["status"]["backup"]
+    return record["restorableFrom"], record["restorableUntil"]
+
+
+def apply_again(name):
+    """A finished AspenBackup that comes back without its status does not run again."""
+    saved = backup(name)
+    result = saved.pop("status")
+    saved["metadata"] = {key: saved["metadata"][key]
+                         for key in ("name", "namespace", "annotations")}
+    kubectl("-n", NAMESPACE, "delete", "aspenbackup", name)
+    kube.apply([saved])
+    wait("its status is back", lambda: succeeded(name), 60)
+    check(backup(name)["status"] == result, f"it has run again: {backup(name)['status']}")
+
+
+def refuse_another_cluster(cluster, former):
+    """A cluster that was not restored from a location neither writes nor prunes there."""
+    place = {**PLACE, "path": f"{NAMESPACE}/{former.name}"}
+    kube.apply([cluster_of(cluster.name, {
+        "replicas": 1, "backup": {"schedule": "@yearly", "keep": 1, "to": place}})])
+    wait("the status names the way out", lambda: "spec.backup.to.path" in
+         cluster.resource()["status"]["backup"]["message"], 180)
+    kubectl("-n", NAMESPACE, "delete", "aspen", cluster.name, "--wait=true")
 
 
 def damage(folder, file):
@@ -162,6 +191,7 @@ def live(cluster, folder):
     run([os.path.join(kube.BINARIES, "aspenctl"), "backup", "key", key])
     kubectl("-n", NAMESPACE, "create", "secret", "generic", "backup-key", f"--from-file=key={key}")
     kube.apply([cluster_of(cluster.name, {"backup": {"schedule": "* * * * *", "keep": 10,
+                                                     "keepFor": "1d", "timeZone": "Asia/Kathmandu",
                                                      "to": PLACE, "changes": True}})])
     cluster.wait_ready(3, 300)
     files = cluster.credentials(folder)
@@ -170,6 +200,8 @@ def live(cluster, folder):
          lambda: etcdctl(cluster, files, "put", "hello", "world", check_it=False).returncode == 0,
          60)
     good, before, minute = make_backups(cluster, files)
+    apply_again("by-hand")
+    refuse_another_cluster(kube.Cluster(NAMESPACE, "stranger"), cluster)
     revision = json.loads(etcdctl(cluster, files, "get", "x", "-w", "json").stdout)
     for each in reversed(succeeded()):
         if each["status"]["revision"] <= good["status"]["revision"]:

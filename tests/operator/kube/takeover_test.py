@@ -165,6 +165,19 @@ def live(cluster, folder, etcd):
             if here.get(coded(key), ("",))[0] != coded(value)]
     check(not lost, f"accepted by the etcd, and not here: {lost[:5]}")
     etcdctl("https://" + cluster.endpoint(), shown, "put", "new", "1")
+    lose_status(cluster)
+    check(coded("new") in content("https://" + cluster.endpoint(), shown), "the new key is gone")
+
+
+def lose_status(cluster):
+    """Without its status and its Job the migration is still known to be over."""
+    wait("its Job is suspended", lambda: kube.get("jobs", f"{cluster.name}-takeover", NAMESPACE)[
+        "spec"]["suspend"], 60)
+    kubectl("-n", NAMESPACE, "delete", "job", f"{cluster.name}-takeover")
+    kubectl("-n", NAMESPACE, "patch", "aspen", cluster.name, "--subresource=status", "--type=json",
+            "-p", json.dumps([{"op": "replace", "path": "/status", "value": {}}]))
+    wait("the status is back", lambda: phase(cluster) == "Switched", 120)
+    check(not kube.get("jobs", space=NAMESPACE)["items"], "the import runs again")
 
 
 def main():

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "operator/plan/backup_job.h"
+#include "operator/plan/takeover.h"
 #include "tests/operator/plan/sample.h"
 
 namespace aspen::plan {
@@ -43,7 +44,7 @@ class BackupsTest : public testing::Test {
     backups_.push_back(backup);
     return backups_.back();
   }
-  BackupPlan plan() { return plan_backups({cluster_, now_, backups_, jobs_}); }
+  BackupPlan plan() { return plan_backups({cluster_, now_, backups_, jobs_, {}, zone_}); }
 
   template <class Step>
   std::vector<Step> steps(const BackupPlan& plan) {
@@ -59,6 +60,7 @@ class BackupsTest : public testing::Test {
   const std::int64_t due_ = now_ - 22 * hour;
   std::vector<Backup> backups_;
   std::map<std::string, BackupJob> jobs_;
+  UtcOffset zone_;
 };
 
 TEST_F(BackupsTest, TheFirstOneIsMadeAtOnceAndTheOthersWhenTheyAreDue) {
@@ -146,7 +148,130 @@ TEST_F(BackupsTest, AScheduleThatIsWrongIsSaid) {
   EXPECT_TRUE(plan().steps.empty());
 }
 
+TEST_F(BackupsTest, AnUnknownTimeZoneIsReportedAndRaisesTheAlert) {
+  cluster_.spec.backup->time_zone = "Asia/Tokyo";
+  cluster_.backups.succeeded_at = due_;
+  EXPECT_NE(plan().record.message.find("spec.backup.timeZone"), std::string::npos);
+  EXPECT_EQ(plan().late_since, due_);
+  zone_ = [](std::int64_t) { return 9 * hour; };
+  EXPECT_EQ(steps<MakeBackup>(plan()).at(0).name, "c-203104011800");
+}
+
+TEST_F(BackupsTest, MissedRunsAreSkipped) {
+  cluster_.backups.scheduled_at = due_;
+  for (const char* const name : {"c-203103300300", "c-203103310300", "c-203104010300"}) {
+    add(name, BackupPhase::pending);
+  }
+  add("c-203103301234", BackupPhase::pending);  // the schedule did not make it
+  const BackupPlan next = plan();
+  ASSERT_EQ(steps<RemoveBackup>(next).size(), 2U);
+  EXPECT_EQ(steps<RemoveBackup>(next).back().name, "c-203103310300");
+  EXPECT_EQ(steps<StartJob>(next).at(0).backup.name, "c-203104010300");
+}
+
+TEST_F(BackupsTest, ABurstOfRequestsSharesOneBackup) {
+  cluster_.backups.scheduled_at = due_;
+  add("first", BackupPhase::succeeded, now_ - 10).status.file = "f.db";
+  for (const char* const name : {"a", "b", "c"})
+    add(name, BackupPhase::pending).created_at = now_ - 11;
+  add("later", BackupPhase::pending).created_at = now_ - 10;
+  const BackupPlan next = plan();
+  ASSERT_EQ(steps<TellBackup>(next).size(), 3U);
+  for (const TellBackup& told : steps<TellBackup>(next)) EXPECT_EQ(told.backup.status.file, "f.db");
+  EXPECT_EQ(steps<StartJob>(next).at(0).backup.name, "later");
+  EXPECT_TRUE(steps<RemoveBackup>(next).empty()) << "one file is fewer than keep";
+}
+
+TEST_F(BackupsTest, KeepForKeepsYoungBackupsAndADeclaredRequestStays) {
+  cluster_.backups.scheduled_at = due_;
+  cluster_.spec.backup->keep_for_seconds = 3 * hour + 1;
+  for (int i = 0; i < 6; ++i) add("b" + std::to_string(i), BackupPhase::succeeded, due_ - i * hour);
+  backups_.back().declared = true;
+  ASSERT_EQ(steps<RemoveBackup>(plan()).size(), 1U);
+  EXPECT_EQ(steps<RemoveBackup>(plan()).front().name, "b4");
+  EXPECT_EQ(steps<TellBackup>(plan()).at(0).backup.status.message,
+            "retention has deleted this backup");
+}
+
+TEST_F(BackupsTest, APodThatCannotStartIsReportedAndHasADeadline) {
+  cluster_.backups.scheduled_at = due_;
+  add("typo", BackupPhase::running, now_ - 20).to = api::BackupPlace{{}, "misspelt", ""};
+  add("next", BackupPhase::pending);
+  jobs_["typo"] = {BackupJob::State::running, "job", "", now_ - 20, now_ - 20, "no claim misspelt"};
+  EXPECT_EQ(steps<TellBackup>(plan()).at(0).backup.status.message,
+            "its pod cannot start: no claim misspelt");
+  EXPECT_EQ(steps<StartJob>(plan()).at(0).backup.name, "next");
+  backups_.back().to = backups_.front().to;
+  EXPECT_TRUE(steps<StartJob>(plan()).empty()) << "stuck Jobs would pile up and run in a burst";
+  now_ += job_start_seconds_max;
+  backups_.front() = steps<TellBackup>(plan()).at(0).backup;
+  EXPECT_EQ(backups_.front().status.phase, BackupPhase::failed);
+  EXPECT_EQ(steps<RemoveJob>(plan()).at(0).name, "typo");
+}
+
+TEST_F(BackupsTest, AForeignLocationFailsAtOnceAndNamesTheFields) {
+  cluster_.backups.scheduled_at = due_;
+  cluster_.status.cluster_id = "00000000000000c2";
+  add("former", BackupPhase::succeeded, due_).status.cluster_id = "00000000000000c1";
+  add("one", BackupPhase::running, now_);
+  jobs_["one"] = {BackupJob::State::running, "job", "aspenctl: /b belongs to another cluster"};
+  const BackupPlan next = plan();
+  EXPECT_EQ(steps<TellBackup>(next).at(0).backup.status.phase, BackupPhase::failed);
+  EXPECT_NE(next.record.message.find("spec.bootstrap.backup.from"), std::string::npos);
+  EXPECT_NE(next.record.message.find("spec.backup.to.path"), std::string::npos);
+  EXPECT_EQ(next.record.succeeded_at, 0) << "this cluster has no backup";
+}
+
 // ---- the Jobs
+
+TEST_F(BackupsTest, NewFlagsAndVariablesArePassedOnlyWhenTheirFieldsAreSet) {
+  const Backup backup = add("one", BackupPhase::pending);
+  const auto job_of = [&](const char* wish) {
+    cluster_.spec.backup = api::decode_backup_wish(api::Json::parse(wish)).value();
+    return backup_job(cluster_, backup, {"aspen/node", "9"}).dump();
+  };
+  const std::string plain = job_of(R"({"to": {"s3": {"bucket": "b", "secret": "s"}}})");
+  const std::string full = job_of(R"({"keepFor": "1d1s", "to": {"serviceAccountName": "irsa",
+      "s3": {"bucket": "b", "caSecret": "ca", "addressingStyle": "Virtual"}}})");
+  for (const char* const part :
+       {R"("--keep-for","86401s")", R"("serviceAccountName":"irsa")", R"("secretName":"ca")",
+        R"("AWS_S3_ADDRESSING_STYLE","value":"virtual")",
+        R"("AWS_CA_BUNDLE","value":"/etc/aspen/store-ca/ca.crt")"}) {
+    EXPECT_NE(full.find(part), std::string::npos) << part;
+    EXPECT_EQ(plain.find(part), std::string::npos) << part;
+  }
+  EXPECT_EQ(full.find("envFrom"), std::string::npos);
+  EXPECT_NE(plain.find(R"("mountPath":"/tmp")"), std::string::npos);
+}
+
+TEST_F(BackupsTest, EveryPodGetsThePlacementLabelsAndAnnotations) {
+  cluster_.spec.pod_labels = {{"team", "kv"}};
+  cluster_.spec.pod_annotations = {{"mesh", "off"}};
+  cluster_.spec.placement.spread = api::Json::parse(R"([{"topologyKey": "rack"}])");
+  cluster_.spec.placement.affinity = api::Json::parse(R"({"nodeAffinity": {"x": 1},
+      "podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [
+        {"labelSelector": {"matchLabels": {"app": "noisy"}}},
+        {"labelSelector": {"matchLabels": {"app.kubernetes.io/component": "node"}}},
+        {"labelSelector": {"matchExpressions": [
+          {"key": "team", "operator": "In", "values": ["kv"]}]}}
+      ]}})");
+  cluster_.spec.restore = api::RestoreWish{{{}, "volume", ""}, ""};
+  cluster_.spec.recovery = api::RecoveryWish{"c-1", "00000000000000c1"};
+  cluster_.spec.etcd = api::TakeoverWish{{"etcd:2379"}, ""};
+  const Defaults defaults{"aspen/node", "9"};
+  for (const api::Json& object :
+       {backup_job(cluster_, add("one", BackupPhase::pending), defaults),
+        changes_deployment(cluster_, defaults), restore_job(cluster_, defaults),
+        recovery_job(cluster_, defaults), takeover_job(cluster_, defaults)}) {
+    api::Json pod = object.at("spec").at("template");
+    EXPECT_EQ(pod["metadata"]["labels"]["team"], "kv");
+    EXPECT_EQ(pod["metadata"]["annotations"]["mesh"], "off");
+    EXPECT_EQ(pod["spec"]["topologySpreadConstraints"][0]["topologyKey"], "rack");
+    EXPECT_EQ(pod["spec"]["affinity"]["nodeAffinity"]["x"], 1);
+    EXPECT_EQ(pod["spec"]["affinity"]["podAntiAffinity"].front().dump(),
+              R"([{"labelSelector":{"matchLabels":{"app":"noisy"}}}])");
+  }
+}
 
 TEST_F(BackupsTest, AJobAsksLearnersFirstAndTheLeaderLast) {
   const api::Json job = backup_job(cluster_, add("one", BackupPhase::pending), {"aspen/node", "9"});

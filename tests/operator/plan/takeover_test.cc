@@ -44,6 +44,14 @@ TEST_F(TakeoverTest, VolumesOfAFormerClusterAreNotWrittenOver) {
       << degraded.message;
 }
 
+TEST_F(TakeoverTest, APendingMigrationDoesNotAdoptDisksThatHaveData) {
+  facts_.cluster.takeover.phase = api::TakeoverPhase::pending;
+  facts_.claims[0].name = "data-c-0";
+  facts_.workload.emplace();
+  EXPECT_EQ(name_of(plan::plan(facts_).step), "Nothing");
+  EXPECT_EQ(plan_takeover(facts_.cluster, {}, {true}).record.phase, api::TakeoverPhase::none);
+}
+
 // A pod that waits for its word for ever, or ends without it, would lose writes.
 TEST_F(TakeoverTest, ThePodFindsItsWordWhereItLooks) {
   const std::string job = takeover_job(facts_.cluster, {"aspen/node", "1.0.0"}).dump();

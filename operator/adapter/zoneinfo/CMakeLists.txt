@@ -1,0 +1,2 @@
+find_package(absl CONFIG REQUIRED)
+aspen_module(operator_zoneinfo DEPS aspen_operator_port SYSTEM_DEPS absl::time)
