@@ -33,8 +33,9 @@ void append_base64(std::string_view bytes, std::string& output) {
 }
 
 std::optional<std::string> decode_base64(std::string text) {
+  std::erase_if(text, [](char c) { return c == '\r' || c == '\n'; });
   for (int i = 0; i < 2 && text.ends_with('='); ++i) text.pop_back();
-  if (text.find_first_of("= \t\r\n") != std::string::npos) return std::nullopt;
+  if (text.find_first_of("= \t") != std::string::npos) return std::nullopt;
   std::ranges::replace(text, '-', '+');
   std::ranges::replace(text, '_', '/');
   const std::size_t padding = (group_digits - text.size() % group_digits) % group_digits;

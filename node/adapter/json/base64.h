@@ -11,7 +11,7 @@ namespace aspen::adapter::json {
 
 // With padding.
 void append_base64(std::string_view bytes, std::string& output);
-// Of both alphabets, with or without padding. Empty if malformed.
+// Of both alphabets, with or without padding. Line breaks are ignored. Empty if malformed.
 [[nodiscard]] std::optional<std::string> decode_base64(std::string text);
 
 }  // namespace aspen::adapter::json

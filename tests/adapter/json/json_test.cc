@@ -118,6 +118,7 @@ TEST(JsonWriterTest, EveryAnswerHasKnownKindsOfFieldsAlone) {
 TEST(JsonReaderTest, TakesEverySpellingThatEtcdTakes) {
   using Range = etcdserverpb::RangeRequest;
   for (const char* text : {R"({"key":"+/8=","range_end":"AA==","limit":"5"})",
+                           R"({"key":"+/\r\n8=\n","range_end":"AA=\n=","limit":"5"})",
                            R"( {"key":"-_8","rangeEnd":"AA","limit":5} )",
                            R"({"unknown":{"a":[1,{"b":null}]},"key":"+/8","range_end":"AA==",)"
                            R"("revision":null,"limit":5.0}{"more":)"}) {
