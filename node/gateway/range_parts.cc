@@ -32,10 +32,12 @@ std::size_t size_bytes(const kv::RangeResponse& response) {
 
 Result<void> validate_streamed(const kv::RangeRequest& request) {
   if (auto valid = kv::validate(request); !valid) return valid;
-  // No order with another target than the key means ascending by that. etcd takes such a request
-  // and sorts each part by itself, so that keys come twice or never.
+  // etcd accepts any target without an order. As in Range, that means ascending by the target; a
+  // sorted answer is a single part.
   const bool by_key = request.sort_target == kv::SortTarget::key;
-  if (!by_key || request.sort_order == kv::SortOrder::descend) return tl::unexpected(sorted);
+  const bool accepted = request.sort_order == kv::SortOrder::none ||
+                        (request.sort_order == kv::SortOrder::ascend && by_key);
+  if (!accepted) return tl::unexpected(sorted);
   const bool all = request.min_mod_revision == 0 && request.max_mod_revision == 0 &&
                    request.min_create_revision == 0 && request.max_create_revision == 0;
   if (!all) return tl::unexpected(filtered);

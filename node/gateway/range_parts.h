@@ -13,7 +13,7 @@
 
 namespace aspen::gateway {
 
-// What etcd's RangeStream takes: parts come in the order of their keys, and are not filtered.
+// What etcd's RangeStream takes: no explicit order but ascending by key, and no filters.
 // Possible errors: invalid_argument, unsupported.
 [[nodiscard]] Result<void> validate_streamed(const kv::RangeRequest& request);
 

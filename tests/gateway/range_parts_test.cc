@@ -95,6 +95,12 @@ TEST(RangeParts, ALimitEndsTheParts) {
   EXPECT_FALSE(rest_of(*rest, part).has_value());
 }
 
+TEST(RangeParts, AStreamTakesASortTargetWithoutAnOrder) {
+  kv::RangeRequest request = everything();
+  request.sort_target = kv::SortTarget::version;
+  EXPECT_TRUE(validate_streamed(request).has_value());
+}
+
 TEST(RangeParts, AStreamNeitherSortsNorFilters) {
   kv::RangeRequest request = everything();
   EXPECT_TRUE(validate_streamed(request).has_value());
