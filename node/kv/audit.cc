@@ -80,6 +80,7 @@ class Audit::Rows {
     const char kind = row.empty() ? '\0' : row.front();
     if (kind == 'v') return check_version(row, text);
     if (kind == 'r') return check_change(row, text);
+    if (kind == 's') return check_superseded_put(row, text);
     if (kind == 'a') return check_attachment(row);
     if (kind == 'l') return check_lease(row, text);
     if (kind == 'e' || kind == 'm') return {};  // each step reads them
@@ -130,6 +131,24 @@ class Audit::Rows {
     ASPEN_ASSERT(audit_.ledger_.has_value());
     audit_.ledger_->add(id->revision, hash_of_change(change->key, id->revision, change->tombstone));
     return {};
+  }
+
+  // A change may lack this row, and below the floor the row may outlive its change.
+  Result<void> check_superseded_put(std::string_view row, std::string_view text) const {
+    ASPEN_ASSERT(row.starts_with('s'));
+    std::string change_row(row);
+    change_row.front() = 'r';
+    const auto id = layout::id_of_change_row(change_row);
+    if (!id) return tl::unexpected(id.error());
+    ASPEN_ASSERT(layout::superseded_row(*id) == row);
+    const auto version = layout::decode_version(id->revision, text);
+    if (!version) return tl::unexpected(version.error());
+    if (id->revision < state_.compact_revision) return {};
+    const auto stored = view_.get(change_row);
+    if (!stored) return tl::unexpected(stored.error());
+    const auto change = layout::decode_change(*stored ? std::string_view(**stored) : "");
+    if (change && change->superseded && !change->tombstone && !version->tombstone) return {};
+    return contradiction("state store: a superseded version has no change");
   }
 
   static Result<void> check_erased_keys(Revision revision, std::string_view text) {

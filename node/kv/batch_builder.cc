@@ -199,6 +199,13 @@ void BatchBuilder::mark_superseded(std::string_view key) {
   ASPEN_ASSERT(change->key == key);
   change->superseded = true;
   batch_.put(layout::change_row({earlier->meta.mod, earlier->sub}), layout::encode(*change));
+  if (!earlier->live) return;
+  // Safety: this row is not charged. Older releases do not write it, and all members must refuse
+  // the same commands. The size of a request bounds it.
+  const std::size_t bytes_before = batch_.size_bytes();
+  const std::string version(batch_[earlier->operation].value);
+  batch_.put(layout::superseded_row({earlier->meta.mod, earlier->sub}), version);
+  charged_text_bytes_ += batch_.size_bytes() - bytes_before;
 }
 
 Result<void> BatchBuilder::write_change(std::string_view key, const layout::Change& change,

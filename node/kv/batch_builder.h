@@ -96,7 +96,7 @@ class BatchBuilder {
   [[nodiscard]] Result<void> write_version(std::string_view key, const Before& before,
                                            const layout::Meta& meta, std::string_view value);
   [[nodiscard]] Result<void> write_tombstone(std::string_view key, const layout::Meta& meta);
-  // If this command has changed the key before, that change's version is not stored any more.
+  // If this command has changed the key before, that change's version leaves the `v` table.
   void mark_superseded(std::string_view key);
   // Adds the change's row; the version's row was added just before. Possible errors: overloaded.
   [[nodiscard]] Result<void> write_change(std::string_view key, const layout::Change& change,

@@ -74,14 +74,16 @@ class VersionSum {
 
 }  // namespace
 
-Result<HashKvResponse> Snapshot::hash_kv(Revision revision) const {
+Result<HashKvResponse> Snapshot::hash_kv(Revision revision, HashScope scope) const {
   ASPEN_ASSERT(state_.compact_revision <= state_.revision);
   if (revision > state_.revision) return tl::unexpected(errors::future_revision);
   const Revision through = revision > 0 ? revision : state_.revision;
   if (through < state_.compact_revision) return tl::unexpected(errors::compacted);
   auto erased = ErasedRanges::read(*view_);
   if (!erased) return tl::unexpected(erased.error());
-  VersionSum sum(through, state_.compact_revision, std::move(*erased));
+  // A compaction at `through` keeps exactly the keys that exist there.
+  const Revision floor = scope == HashScope::keys ? through : state_.compact_revision;
+  VersionSum sum(through, floor, std::move(*erased));
   const auto rows = view_->iterator("v", "w");
   for (rows->seek("v"); rows->valid(); rows->next()) {
     const auto added = sum.add(rows->key(), rows->value());
@@ -93,7 +95,7 @@ Result<HashKvResponse> Snapshot::hash_kv(Revision revision) const {
 }
 
 Result<HashResponse> Snapshot::hash() const {
-  const auto kv = hash_kv(0);
+  const auto kv = hash_kv(0, HashScope::history);
   if (!kv) return tl::unexpected(kv.error());
   ASPEN_ASSERT(kv->hash_revision == state_.revision);
   Writer text;

@@ -3,6 +3,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -70,19 +71,37 @@ Result<void> add_erased_keys(std::vector<Event>& events, Revision revision, std:
   return {};
 }
 
-// No version belongs to a deletion, nor to a change that a later one of its revision replaced.
-bool has_version(const layout::Change& change) {
-  return !change.tombstone && !change.superseded;
+// The row that holds the version of a put.
+std::string row_of_put(const layout::ChangeId& id, const layout::Change& change) {
+  ASPEN_ASSERT(!change.tombstone);
+  return change.superseded ? layout::superseded_row(id)
+                           : layout::version_row(change.key, id.revision);
+}
+
+// `before` is the row in front of the change. Returns no event for a superseded put that an older
+// release applied: its value was not stored.
+Result<std::optional<Event>> event_of(const layout::ChangeId& id, const layout::Change& change,
+                                      const StateBatch::Operation& before) {
+  ASPEN_ASSERT(id.revision > 0);
+  Event event{change.tombstone, {}, change.previous, change.key, {}};
+  event.meta.mod = id.revision;
+  if (change.tombstone) return event;
+  if (change.superseded && before.key != layout::superseded_row(id)) return std::nullopt;
+  const auto version = layout::decode_version(id.revision, before.value);
+  if (!version) return tl::unexpected(version.error());
+  if (version->tombstone) return fail(Code::corrupt, "state store: a put without its version");
+  event.meta = version->meta;
+  event.value = version->value;
+  return event;
 }
 
 }  // namespace
 
 Result<std::vector<Event>> events_of(const History& history) {
   std::vector<Event> events;
-  std::vector<std::uint32_t> subs;  // of the events
-  // What changes of the newest revision superseded that were replaced themselves.
+  layout::ChangeId last;
+  // For each key that the current revision changes more than once: its version before the revision.
   std::map<std::string_view, Revision> carried;
-  Revision carried_in = 0;
   ASPEN_ASSERT(!history.empty() || history.first == history.last + 1);
   for (std::size_t i = 0; i < history.rows.size(); ++i) {
     const StateBatch::Operation row = history.rows[i];
@@ -92,39 +111,25 @@ Result<std::vector<Event>> events_of(const History& history) {
     if (layout::holds_erased_keys(row.value)) {
       const auto added = add_erased_keys(events, id->revision, row.value);
       if (!added) return tl::unexpected(added.error());
-      subs.resize(events.size(), id->sub);
       continue;
     }
     const auto change = layout::decode_change(row.value);
     if (!change) return tl::unexpected(change.error());
-    if (std::exchange(carried_in, id->revision) != id->revision) carried.clear();
-    if (change->superseded) {
-      carried.emplace(change->key, change->previous);
-      // Written again behind the change that replaces it: that one counts.
-      for (std::size_t e = events.size(); e > 0 && events[e - 1].meta.mod == id->revision; --e) {
-        if (subs[e - 1] != id->sub) continue;
-        events.erase(events.begin() + static_cast<std::ptrdiff_t>(e) - 1);
-        subs.erase(subs.begin() + static_cast<std::ptrdiff_t>(e) - 1);
-        break;
-      }
-      continue;
-    }
-    Event event{change->tombstone, {}, change->previous, change->key, {}};
-    event.meta.mod = id->revision;
-    if (has_version(*change)) {
-      if (i == 0) return fail(Code::corrupt, "state store: a change without its version");
-      const auto version = layout::decode_version(id->revision, history.rows[i - 1].value);
-      if (!version) return tl::unexpected(version.error());
-      event.meta = version->meta;
-      event.value = version->value;
-    }
-    // A key that is made again in this revision has none before it, as with etcd.
+    if (id->revision != last.revision) carried.clear();
+    if (change->superseded) carried.emplace(change->key, change->previous);
+    // A batch writes a change's row a second time to mark it as superseded.
+    if (std::tie(id->revision, id->sub) <= std::tie(last.revision, last.sub)) continue;
+    last = *id;
+    const auto found =
+        event_of(*id, *change, i > 0 ? history.rows[i - 1] : StateBatch::Operation{});
+    if (!found) return tl::unexpected(found.error());
+    if (!*found) continue;
+    Event& event = events.emplace_back(**found);
+    // As in etcd, a put that creates its key has no previous pair.
     const bool made = !event.erased && event.meta.create == id->revision;
     const auto first = carried.find(change->key);
     if (first != carried.end() && !made) event.previous = first->second;
     ASPEN_ASSERT(history.first <= id->revision && id->revision <= history.last);
-    events.push_back(event);
-    subs.push_back(id->sub);
   }
   return events;
 }
@@ -149,12 +154,14 @@ Result<History> read_history(const StateView& view, const HistoryRange& range,
     }
     const auto change = layout::decode_change(page->changes[i]);
     if (!change) return tl::unexpected(change.error());
-    if (has_version(*change)) {
-      const std::string row = layout::version_row(change->key, id.revision);
+    if (!change->tombstone) {
+      const std::string row = row_of_put(id, *change);
       const auto version = view.get(row);
       if (!version) return tl::unexpected(version.error());
-      if (!*version) return fail(Code::corrupt, "state store: a version is missing");
-      history.rows.put(row, **version);
+      if (!*version && !change->superseded) {
+        return fail(Code::corrupt, "state store: a version is missing");
+      }
+      if (*version) history.rows.put(row, **version);
     }
     history.rows.put(layout::change_row(id), page->changes[i]);
   }

@@ -42,8 +42,8 @@ struct Event {
   std::string_view value;  // empty for a deleted key
 };
 
-// In the order of their revisions, and within one in the order of its changes. Possible errors:
-// corrupt.
+// In the order of their revisions, and within one in the order of its changes. A key that a
+// revision deletes and puts, in either order, has an event for each. Possible errors: corrupt.
 [[nodiscard]] Result<std::vector<Event>> events_of(const History& history);
 
 // Reads whole revisions: as many as fit into bytes_max, and at least one. Only a large delete comes

@@ -99,6 +99,12 @@ std::string change_row(ChangeId id) {
   return row;
 }
 
+std::string superseded_row(ChangeId id) {
+  std::string row = change_row(id);
+  row.front() = 's';
+  return row;
+}
+
 std::string erased_range_row(Revision revision) {
   ASPEN_ASSERT(revision >= 0);
   std::string row(1, 'e');
@@ -124,6 +130,10 @@ std::string attached_row(LeaseId id, std::string_view key) {
 
 RowRange erased_range_rows(Revision below) {
   return {"e", below > 0 ? erased_range_row(below) : std::string("f")};
+}
+
+RowRange superseded_rows(Revision below) {
+  return {"s", superseded_row({below, 0})};
 }
 
 RowRange lease_rows() {

@@ -6,6 +6,9 @@
 //   v escaped(key) be64(~mod)           one version: a tombstone, or Meta and value; newest first
 //   r be64(revision) be32(sub)          one change: flags, superseded mod revision, key; or some of
 //                                       the keys that a large delete took
+//   s be64(revision) be32(sub)          the version that a superseded put wrote, for watches.
+//                                       Optional: older releases neither write nor delete it, so
+//                                       members may differ in these rows
 //   e be64(revision)                    one large delete: the versions that it took lie between
 //                                       two rows, and have no tombstones
 //   l be64(lease)                       one lease: its time, and when it ends
@@ -52,7 +55,7 @@ struct Version {
 
 struct Change {
   bool tombstone = false;
-  // A later change of the same revision wrote the key again: no version belongs to this one.
+  // A later change of the same revision wrote the key again: no `v` row belongs to this one.
   bool superseded = false;
   Revision previous = 0;  // the version that this one superseded, 0 if there was none
   std::string_view key;   // a view into the row
@@ -92,6 +95,7 @@ struct RowRange {
 [[nodiscard]] std::string key_row(std::string_view key);
 [[nodiscard]] std::string version_row(std::string_view key, Revision mod);
 [[nodiscard]] std::string change_row(ChangeId id);
+[[nodiscard]] std::string superseded_row(ChangeId id);
 // What the rows of all versions of `key` begin with, and nothing else does.
 [[nodiscard]] std::string version_prefix(std::string_view key);
 void append_inverted(std::string& row, Revision mod);
@@ -102,6 +106,8 @@ void append_inverted(std::string& row, Revision mod);
 
 // Large deletes below a revision; 0: all.
 [[nodiscard]] RowRange erased_range_rows(Revision below);
+// Superseded puts below a revision.
+[[nodiscard]] RowRange superseded_rows(Revision below);
 [[nodiscard]] RowRange lease_rows();
 [[nodiscard]] RowRange attached_rows(LeaseId id);
 

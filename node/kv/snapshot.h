@@ -3,6 +3,7 @@
 // the state store: drop it soon.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <vector>
 
@@ -34,6 +35,11 @@ struct State {
   friend bool operator==(const State&, const State&) = default;
 };
 
+enum class HashScope : std::uint8_t {
+  keys,     // the keys that exist at the revision; no compaction changes this hash
+  history,  // all versions up to the revision that a compaction at the floor keeps
+};
+
 class Snapshot {
  public:
   // Possible errors: io_error, corrupt, unsupported (a newer format).
@@ -55,12 +61,12 @@ class Snapshot {
   // Those that end first come first. Possible errors: io_error, corrupt.
   [[nodiscard]] Result<LeaseList> leases() const;
 
-  // A checksum of every version up to `revision` (<= 0: the newest) that a compaction at the floor
-  // keeps. Equal between members at equal revision and floor, however far their physical deletion
-  // is. Walks the whole store. Possible errors: compacted, future_revision, io_error, corrupt.
-  [[nodiscard]] Result<HashKvResponse> hash_kv(Revision revision) const;
-  // A checksum of the whole state: hash_kv() of the newest revision, revision and floor. Equal
-  // between members at equal applied index. Possible errors: io_error, corrupt.
+  // A checksum as of `revision` (<= 0: the newest), whatever physical deletion has done. Walks the
+  // whole store. Possible errors: compacted, future_revision, io_error, corrupt.
+  [[nodiscard]] Result<HashKvResponse> hash_kv(Revision revision,
+                                               HashScope scope = HashScope::keys) const;
+  // A checksum of the whole state: its history, revision and floor. Equal between members at equal
+  // applied index. Possible errors: io_error, corrupt.
   [[nodiscard]] Result<HashResponse> hash() const;
   // A checksum of a part of the keys, for members that compare it: equal between them whatever each
   // has applied, compacted and deleted since. Possible errors: compacted, future_revision,

@@ -7,6 +7,7 @@
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/kv/read_state.h"
+#include "node/kv/reading.h"
 
 namespace aspen::kv {
 namespace {
@@ -50,15 +51,47 @@ Result<bool> StateCopy::has_lease(LeaseId id) const {
   return row->has_value();
 }
 
-Result<std::optional<layout::Meta>> StateCopy::newest(const std::string& key) const {
+Result<StateCopy::Newest> StateCopy::newest(const std::string& key, Revision revision) const {
+  ASPEN_ASSERT(revision >= last_.revision);
   const auto known = waiting_.find(key);
   if (known != waiting_.end()) return known->second;
   const auto row = store_.get(layout::key_row(key));
   if (!row) return tl::unexpected(row.error());
-  if (!*row) return std::optional<layout::Meta>();
-  const auto meta = layout::decode_meta(**row);
-  if (!meta) return tl::unexpected(meta.error());
-  return std::optional(*meta);
+  if (*row) {
+    const auto meta = layout::decode_meta(**row);
+    if (!meta) return tl::unexpected(meta.error());
+    return Newest{true, *meta};
+  }
+  if (revision > last_.revision) return Newest{};
+  const auto tombstone = store_.get(layout::version_row(key, revision));
+  if (!tombstone) return tl::unexpected(tombstone.error());
+  return Newest{false, {.mod = *tombstone ? revision : 0}};
+}
+
+// Searches the stored changes of the revision: this is rare, and a revision may be too large to be
+// indexed in memory.
+Result<void> StateCopy::supersede(std::string_view key) {
+  ASPEN_ASSERT(last_.revision > 0);
+  if (const auto written = write(); !written) return written;
+  const layout::RowRange range = layout::change_rows({last_.revision, 0});
+  const auto rows = store_.iterator(range.lower, range.upper);
+  for (rows->seek(range.lower); rows->valid(); rows->next()) {
+    auto change = layout::decode_change(rows->value());
+    if (!change) return tl::unexpected(change.error());
+    if (change->key != key || change->superseded) continue;
+    change->superseded = true;
+    ASPEN_ASSERT(batch_.empty());
+    batch_.put(rows->key(), layout::encode(*change));
+    if (change->tombstone) return {};
+    const auto id = layout::id_of_change_row(rows->key());
+    if (!id) return tl::unexpected(id.error());
+    const auto version = store_.get(layout::version_row(key, last_.revision));
+    if (!version) return tl::unexpected(version.error());
+    if (!*version) return tl::unexpected(impossible);
+    batch_.put(layout::superseded_row(*id), **version);
+    return {};
+  }
+  return rows->status();  // a compacted revision has no change rows
 }
 
 Result<void> StateCopy::add(const Change& change) {
@@ -66,21 +99,20 @@ Result<void> StateCopy::add(const Change& change) {
   const bool later = std::tie(last_.revision, last_.sub) < std::tie(revision, change.id.sub);
   const std::string key(change.key);
   if (!later || revision <= 0 || key.empty()) return tl::unexpected(impossible);
-  layout::Meta meta = change.meta;
+  layout::Meta meta = change.tombstone ? layout::Meta{} : change.meta;
   meta.mod = revision;
   const bool sound = meta.create > 0 && meta.create <= revision && meta.version > 0;
   if (!change.tombstone && !sound) return tl::unexpected(impossible);
-  if (meta.lease != 0) {
-    const auto lives = has_lease(meta.lease);
-    if (!lives) return tl::unexpected(lives.error());
-    if (!*lives) meta.lease = 0;  // it has ended, and the key was to go with it
-  }
+  if (meta.lease != 0) named_.insert(meta.lease);
   ASPEN_ASSERT(change.tombstone || meta.version > 0);
-  const auto former = newest(key);
+  const auto former = newest(key, revision);
   if (!former) return tl::unexpected(former.error());
-  const Revision previous = *former ? (*former)->mod : 0;
-  const LeaseId former_lease = *former ? (*former)->lease : 0;
-  if (previous == revision) return tl::unexpected(impossible);
+  const bool again = former->meta.mod == revision;
+  if (again) {
+    if (const auto marked = supersede(key); !marked) return marked;
+  }
+  const Revision previous = former->live && !again ? former->meta.mod : 0;
+  const LeaseId former_lease = former->meta.lease;
   if (former_lease != 0) batch_.erase(layout::attached_row(former_lease, key));
   if (change.tombstone) {
     batch_.erase(layout::key_row(key));
@@ -94,20 +126,62 @@ Result<void> StateCopy::add(const Change& change) {
     const layout::Change row{change.tombstone, false, previous, key};
     batch_.put(layout::change_row(change.id), layout::encode(row));
   }
-  waiting_[key] = change.tombstone ? std::nullopt : std::optional(meta);
+  waiting_[key] = {!change.tombstone, meta};
   last_ = change.id;
   ASPEN_ASSERT(last_.revision > 0);
   return batch_.size_bytes() < batch_bytes_wanted ? Result<void>() : write();
 }
 
 Result<void> StateCopy::write() {
+  if (batch_.empty()) return {};
   const auto written = store_.write(batch_);
   batch_.clear();
   waiting_.clear();
   return written;
 }
 
+Result<bool> StateCopy::detach_some(LeaseId id) {
+  ASPEN_ASSERT(id != 0);
+  ASPEN_ASSERT(waiting_.empty());
+  const Reading reading(store_, {last_.revision});
+  const layout::RowRange range = layout::attached_rows(id);
+  const auto rows = store_.iterator(range.lower, range.upper);
+  rows->seek(range.lower);
+  for (; rows->valid() && batch_.size_bytes() < batch_bytes_wanted; rows->next()) {
+    const std::string key(layout::key_of_attached_row(rows->key()));
+    const auto pair = reading.find(key);
+    if (!pair) return tl::unexpected(pair.error());
+    if (!*pair) return tl::unexpected(impossible);
+    const auto value = reading.value(key, **pair);
+    if (!value) return tl::unexpected(value.error());
+    layout::Meta meta = (*pair)->meta;
+    meta.lease = 0;
+    batch_.erase(rows->key());
+    batch_.put(layout::key_row(key), layout::encode(meta));
+    batch_.put(layout::version_row(key, meta.mod), layout::encode_version(meta, *value));
+  }
+  if (const auto sound = rows->status(); !sound) return tl::unexpected(sound.error());
+  return !batch_.empty();
+}
+
+Result<void> StateCopy::detach_from_missing_leases() {
+  if (const auto written = write(); !written) return written;
+  ASPEN_ASSERT(!named_.contains(0));
+  for (const LeaseId id : named_) {
+    const auto exists = has_lease(id);
+    if (!exists) return tl::unexpected(exists.error());
+    while (!*exists) {
+      const auto detached = detach_some(id);
+      if (!detached) return tl::unexpected(detached.error());
+      if (!*detached) break;
+      if (const auto written = write(); !written) return written;
+    }
+  }
+  return {};
+}
+
 Result<void> StateCopy::finish() {
+  if (const auto detached = detach_from_missing_leases(); !detached) return detached;
   // After a compaction of the newest revisions none of them may be left.
   state_.revision = std::max({last_.revision, state_.compact_revision, revision_initial});
   ASPEN_ASSERT(state_.cleaned_revision <= state_.compact_revision);

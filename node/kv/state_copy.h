@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <limits>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -45,10 +44,11 @@ class StateCopy {
   [[nodiscard]] Result<void> add_lease(LeaseId id, std::int64_t ttl_s);
   // Possible errors: io_error, corrupt.
   [[nodiscard]] Result<bool> has_lease(LeaseId id) const;
-  // In the order of their ids. Possible errors: corrupt (not a history that a store can have),
-  // no_space, io_error.
+  // In the order of their ids; a revision may change a key more than once. Possible errors: corrupt
+  // (not a history that a store can have), no_space, io_error.
   [[nodiscard]] Result<void> add(const Change& change);
-  // The state is at the last change. Possible errors: as add().
+  // The state is at the last change. A live key whose lease does not exist stays, without a lease;
+  // older versions keep naming theirs. Possible errors: as add().
   [[nodiscard]] Result<void> finish();
   // The same, as if `config` had been the last entry.
   [[nodiscard]] Result<void> finish(const AppliedConfig& config);
@@ -59,16 +59,27 @@ class StateCopy {
         state_(std::move(state)),
         last_{state_.revision, std::numeric_limits<std::uint32_t>::max()} {}
 
-  // Of the newest version; absent: it does not live.
-  [[nodiscard]] Result<std::optional<layout::Meta>> newest(const std::string& key) const;
+  struct Newest {
+    bool live = false;
+    layout::Meta meta;  // of a key that is not live: mod only, which may be 0 for older revisions
+  };
+
+  // The newest version of a key, before a change at `revision`.
+  [[nodiscard]] Result<Newest> newest(const std::string& key, Revision revision) const;
+  // Marks the key's earlier change in the current revision as superseded.
+  [[nodiscard]] Result<void> supersede(std::string_view key);
+  // Detaches as many keys from the lease as fit into a batch. Returns false if none was attached.
+  [[nodiscard]] Result<bool> detach_some(LeaseId id);
+  [[nodiscard]] Result<void> detach_from_missing_leases();
   [[nodiscard]] Result<void> write();
 
   StateStore& store_;
   State state_;               // but for its revision, which is that of the last change
   std::set<LeaseId> leases_;  // that were added
+  std::set<LeaseId> named_;   // by changes
   layout::ChangeId last_;
   StateBatch batch_;
-  std::map<std::string, std::optional<layout::Meta>> waiting_;  // keys in the batch
+  std::map<std::string, Newest> waiting_;  // keys in the batch
 };
 
 }  // namespace aspen::kv

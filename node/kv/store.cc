@@ -51,6 +51,16 @@ std::size_t batch_bytes_expected(std::span<const Entry> entries) {
   return std::min(bytes, limits::apply_batch_bytes_max);
 }
 
+// Erases by range, not change by change: an older release compacts the changes and leaves these.
+Result<void> erase_superseded_puts(const StateView& view, Revision floor, StateBatch& batch) {
+  if (floor <= 0) return {};
+  const layout::RowRange range = layout::superseded_rows(floor);
+  const auto rows = view.iterator(range.lower, range.upper);
+  rows->seek(range.lower);
+  if (rows->valid()) batch.erase_range(range.lower, range.upper);
+  return rows->status();
+}
+
 }  // namespace
 
 Result<std::optional<AppliedConfig>> read_config(const StateView& view) {
@@ -283,6 +293,7 @@ Result<void> Store::clean_rows(std::size_t rows_max, StateBatch& batch, State& n
   next.clean_next_sub = 0;
   next.cleaned_revision = floor;
   ASPEN_ASSERT(next.clean_next_revision >= state_.clean_next_revision);
+  if (const auto erased = erase_superseded_puts(*store_, floor, batch); !erased) return erased;
   return forget_erased_ranges(batch, next);
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/checksum.h"
 #include "node/snapshot/sha256.h"
 
 namespace aspen::snapshot {
@@ -104,7 +105,11 @@ void ChangesWriter::add(const Change& change) {
   ASPEN_ASSERT(!change.key.empty());
   const std::uint64_t revisions = unsigned_of(change.revision - revision_);
   changes_.varint(revisions << 1U | (change.deletes ? 1U : 0U)).bytes(change.key);
-  if (!change.deletes) {
+  if (revisions > 0) deleted_.clear();
+  if (change.deletes) {
+    deleted_.push_back(checksum64(change.key));
+  } else {
+    if (std::ranges::count(deleted_, checksum64(change.key)) > 0) format_ = changes_format;
     ASPEN_ASSERT(change.create_revision > 0 && change.version > 0);
     changes_.bytes(change.value).varint(unsigned_of(change.revision - change.create_revision));
     changes_.varint(unsigned_of(change.version)).varint(number_of(change.lease));
@@ -116,7 +121,7 @@ void ChangesWriter::add(const Change& change) {
 std::string ChangesWriter::finish(std::int64_t last, const std::vector<Sighting>& sightings) const {
   ASPEN_ASSERT(last >= revision_);
   Writer head;
-  head.raw(changes_magic).u32(changes_format).u64(cluster_.value);
+  head.raw(changes_magic).u32(format_).u64(cluster_.value);
   head.varint(unsigned_of(after_)).varint(unsigned_of(last)).varint(sightings.size());
   for (const Sighting& sighting : sightings) {
     ASPEN_ASSERT(sighting.revision <= last);

@@ -3,7 +3,7 @@
 //
 //   magic and format    8 and 4 bytes
 //   head                ChangesHead, as encoded below
-//   changes             in the order of their revisions, each key once in a revision
+//   changes             in the order of their revisions; a revision may change a key twice
 //   SHA-256             of all before
 //
 // Integers are little-endian, most of them varints. A file is made and read in one piece of memory.
@@ -26,7 +26,11 @@
 namespace aspen::snapshot {
 
 inline constexpr std::string_view changes_magic = "ASPENCHG";
-inline constexpr std::uint32_t changes_format = 1;
+// Both formats have the same layout. A file has the second only if a revision deletes a key and
+// puts it again: a release that knows only the first would lose that value, and so refuses the
+// file.
+inline constexpr std::uint32_t changes_format_first = 1;
+inline constexpr std::uint32_t changes_format = 2;
 
 // The revision holds nothing that began after this time, and all that had been acknowledged when it
 // was asked for, a moment before.
@@ -69,6 +73,8 @@ class ChangesWriter {
   const std::int64_t after_;
   std::int64_t revision_;  // of the last change
   std::uint64_t count_ = 0;
+  std::uint32_t format_ = changes_format_first;
+  std::vector<std::uint64_t> deleted_;  // checksums of the keys that `revision_` has deleted
   Writer changes_;
   std::vector<Lease> leases_;
   std::map<std::int64_t, std::uint64_t> lease_numbers_;  // from 1 on

@@ -26,7 +26,9 @@ namespace aspen::wire {
 inline constexpr std::uint8_t frame_format = 1;
 // What a node says that it understands, when it links with another: the frames of frame_format,
 // and the commands of kv::command_format.
-inline constexpr std::uint8_t understood_format = 2;
+inline constexpr std::uint8_t understood_format = 3;
+// From this format on, a node's HashKV covers the keys at a revision; before it, their history.
+inline constexpr std::uint8_t hash_of_keys_format = 3;
 inline constexpr std::size_t frame_header_bytes = 24;
 inline constexpr std::size_t frame_bytes_max =
     frame_header_bytes + limits::frame_meta_bytes_max + limits::frame_payload_bytes_max;

@@ -2,6 +2,7 @@
 """`aspenctl backup follow`: while clients write, with leases, deletes and transactions, the
 follower and a member are killed, and history is compacted, also before it was read. Then the
 cluster is restored to revisions and times, and has each key as a reader saw it there."""
+import base64
 import json
 import os
 import random
@@ -12,7 +13,7 @@ import threading
 
 from aspenctl import Running
 from cluster import Cluster, wait_until
-from gateway_client import GatewayClient, coded
+from gateway_client import FIRST, GatewayClient, coded
 from verdict import check, say, status
 
 WRITERS = 4
@@ -59,6 +60,11 @@ class Clients:
         elif kind < 8:
             member.call("kv/txn", success=[{"requestPut": {"key": key, "value": value}},
                                            {"requestDeleteRange": {"key": other}}])
+        elif kind == 19:  # one revision changes a key twice, in either order
+            last = max(key, other, key=base64.b64decode)
+            both = [{"requestPut": {"key": last, "value": value}},
+                    {"requestDeleteRange": {"key": last, "range_end": FIRST}}]
+            member.call("kv/txn", success=dice.sample(both, 2))
         else:
             member.call("kv/put", key=key, value=value, lease=lease if kind < 12 else "0")
         return lease

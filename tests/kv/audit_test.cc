@@ -28,6 +28,7 @@ class AuditedStore {
     if (choice < 2) return LeaseGrantRequest{lease, 60};
     if (choice < 3) return LeaseRevokeRequest{lease};
     if (choice < 4) return EraseRequest{leased.key, requests.range_end()};
+    if (choice == 8) return requests.replacing_txn();
     return choice < 8 ? Request(leased) : requests.any();
   }
   void run(int count) {
@@ -116,6 +117,7 @@ TEST_F(AuditOfRows, FindsARowThatNoOtherAgreesWith) {
       {layout::version_row("d", 2), layout::encode_tombstone()},
       {layout::version_row("a", 99), layout::encode_tombstone()},
       {layout::change_row({2, 1}), layout::encode(layout::Change{false, false, 0, "e"})},
+      {layout::superseded_row({2, 0}), layout::encode_version({2, 2, 1, 0}, "1")},
       {layout::attached_row(7, "a"), ""},
       {layout::attached_row(8, "b"), ""},
       {layout::lease_row(9), layout::encode(layout::Lease{1, 1'000'000})},

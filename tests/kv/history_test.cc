@@ -96,20 +96,60 @@ TEST(History, ADeletionIsToldWithoutItsValueAndThePairBeforeItIsThere) {
   EXPECT_EQ(**before, (KeyValue{"a", 2, 2, 1, "1", 0}));
 }
 
-// etcd lets a delete without an upper bound pass behind a put of the same transaction.
-TEST(History, AKeyThatIsWrittenAndDeletedAtOnceHasThePairBeforeBoth) {
+// etcd lets a delete without an upper bound pass beside a put of the same transaction.
+class KeyChangedTwice : public testing::Test {
+ protected:
+  // Applies the operations as revision 3. The batch and the store give the same events.
+  std::vector<Told> events(std::vector<RequestOp> operations) {
+    EXPECT_TRUE(machine.run(put("a", "1")).has_value());
+    machine.append(TxnRequest{{}, std::move(operations), {}});
+    std::vector<Told> live = told(machine.apply_some(1).value().history);
+    EXPECT_EQ(stored(), live);
+    return live;
+  }
+  std::vector<Told> stored() { return told(read_history(state, {3, 3}, 1).value()); }
+  bool has_superseded_put() { return state.rows().contains(layout::superseded_row({3, 0})); }
+
+  const RequestOp erase{del("a", std::string(1, '\0'))};
+  const RequestOp write{put("a", "2")};
   MemoryStateStore state;
-  Machine machine(state);
-  ASSERT_TRUE(machine.run(put("a", "1")).has_value());
-  TxnRequest txn;
-  txn.success.push_back({put("a", "2")});
-  txn.success.push_back({del("a", std::string(1, '\0'))});
-  machine.append(txn);
-  const auto applied = machine.apply_some(1);
-  ASSERT_TRUE(applied.has_value());
-  const std::vector<Told> live = told(applied->history);
-  EXPECT_EQ(live, (std::vector<Told>{{true, 3, 2, "a", ""}}));
-  EXPECT_EQ(told(*read_history(state, {3, 3}, 1)), live);
+  Machine machine{state};
+};
+
+TEST_F(KeyChangedTwice, DeleteThenPut) {
+  EXPECT_EQ(events({erase, write}),
+            (std::vector<Told>{{true, 3, 2, "a", ""}, {false, 3, 0, "a", "2"}}));
+}
+
+TEST_F(KeyChangedTwice, PutThenDelete) {
+  EXPECT_EQ(events({write, erase}),
+            (std::vector<Told>{{false, 3, 2, "a", "2"}, {true, 3, 2, "a", ""}}));
+}
+
+TEST_F(KeyChangedTwice, DeletePutDelete) {
+  EXPECT_EQ(
+      events({erase, write, erase}),
+      (std::vector<Told>{{true, 3, 2, "a", ""}, {false, 3, 0, "a", "2"}, {true, 3, 2, "a", ""}}));
+}
+
+TEST_F(KeyChangedTwice, APutThatAnOlderReleaseDidNotKeepIsLeftOut) {
+  ASSERT_EQ(events({write, erase}).size(), 2U);
+  StateBatch batch;
+  batch.erase(layout::superseded_row({3, 0}));
+  ASSERT_TRUE(state.write(batch).has_value());
+  EXPECT_EQ(stored(), (std::vector<Told>{{true, 3, 2, "a", ""}}));
+}
+
+TEST_F(KeyChangedTwice, ThePutStaysAtTheFloorAndGoesBelowIt) {
+  const std::vector<Told> live = events({write, erase});
+  ASSERT_TRUE(machine.run(compact(3)).has_value());
+  machine.clean_all();
+  EXPECT_EQ(stored(), live);
+  EXPECT_TRUE(has_superseded_put());
+  ASSERT_TRUE(machine.run(put("b", "1")).has_value());
+  ASSERT_TRUE(machine.run(compact(4)).has_value());
+  machine.clean_all();
+  EXPECT_FALSE(has_superseded_put());
 }
 
 TEST(History, ADeletionAtTheFloorIsStillToldWhenTheRestIsCleaned) {

@@ -83,7 +83,7 @@ class Machine {
   }
   Result<RangeResponse> range(const RangeRequest& request) { return snapshot().range(request); }
   HashKvResponse hash(Revision revision = 0) {
-    const auto hash = snapshot().hash_kv(revision);
+    const auto hash = snapshot().hash_kv(revision, HashScope::history);
     EXPECT_TRUE(hash.has_value()) << hash.error().what;
     return hash.value_or(HashKvResponse{});
   }

@@ -89,6 +89,20 @@ class RandomRequests {
     }
     return m;
   }
+  // Deletes all keys from one on and puts that key, in one of the orders that etcd accepts.
+  TxnRequest replacing_txn() {
+    PutRequest write;
+    write.key = key();
+    write.value = value();
+    if (prng_.chance(1, 3)) write.lease = 5;
+    const DeleteRangeRequest erase{write.key, std::string(1, '\0'), false};
+    const std::uint64_t order = prng_.below(3);
+    TxnRequest m;
+    if (order != 0) m.success.push_back({erase});
+    m.success.push_back({write});
+    if (order != 1) m.success.push_back({erase});
+    return m;
+  }
   RequestOp operation(int depth) {
     switch (prng_.below(depth > 0 ? 8 : 6)) {
       case 0:

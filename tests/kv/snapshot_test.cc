@@ -6,6 +6,7 @@
 #include "node/kv/errors.h"
 #include "tests/contract/memory_state_store.h"
 #include "tests/kv/machine.h"
+#include "tests/kv/random_requests.h"
 
 namespace aspen::kv {
 namespace {
@@ -77,6 +78,25 @@ TEST_F(SnapshotTest, TheChecksumOfARevisionDoesNotChangeLater) {
   EXPECT_EQ(now.hash_revision, 3);
   EXPECT_EQ(now.revision, 5);
   EXPECT_NE(machine.hash().hash, then.hash);
+}
+
+TEST_F(SnapshotTest, HashKvIsTheSameBeforeAndAfterACompactionAtItsRevision) {
+  RandomRequests requests{Prng(1)};
+  const auto hash_at = [this](Revision at) { return machine.snapshot().hash_kv(at).value().hash; };
+  for (int round = 0; round < 40; ++round) {
+    for (int i = 0; i < 10; ++i) static_cast<void>(machine.run(requests.put()));
+    ASSERT_TRUE(machine.run(put("key", std::to_string(round))).has_value());
+    const std::uint32_t with_key = hash_at(0);
+    ASSERT_TRUE(machine.run(round % 2 == 0 ? Request(del("key")) : put("key", "")).has_value());
+    const Revision revision = machine.store().revision();
+    const std::uint32_t before = hash_at(0);
+    EXPECT_NE(before, with_key);
+    ASSERT_TRUE(machine.run(compact(revision)).has_value());
+    EXPECT_EQ(hash_at(revision), before) << round;
+    ASSERT_TRUE(machine.run(put("later", "")).has_value());
+    machine.clean_all();
+    EXPECT_EQ(hash_at(revision), before) << round;
+  }
 }
 
 TEST_F(SnapshotTest, AChecksumBelowTheFloorOrInTheFutureIsRefused) {

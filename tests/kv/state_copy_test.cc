@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "node/kv/audit.h"
 #include "node/kv/history.h"
 #include "tests/contract/memory_state_store.h"
 #include "tests/kv/machine.h"
@@ -37,6 +38,13 @@ Result<void> repeat(Machine& from, Revision behind, StateStore& to) {
   return copy->finish();
 }
 
+// All but the state row, which names the applied entry.
+MemoryStateStore::Rows data_rows(const MemoryStateStore& store) {
+  MemoryStateStore::Rows rows = store.rows();
+  rows.erase(std::string(layout::state_row));
+  return rows;
+}
+
 class StateCopyTest : public testing::TestWithParam<std::uint64_t> {
  protected:
   MemoryStateStore state_, copied_;
@@ -52,6 +60,8 @@ class StateCopyTest : public testing::TestWithParam<std::uint64_t> {
     ASSERT_TRUE(one.has_value() && other.has_value());
     EXPECT_EQ(one->hash, other->hash) << when;
     EXPECT_EQ(one->revision, other->revision) << when;
+    EXPECT_EQ(data_rows(copied_), data_rows(state_)) << when;
+    EXPECT_TRUE(audit(copied_).has_value()) << when;
   }
 };
 
@@ -64,7 +74,7 @@ TEST_P(StateCopyTest, GoesOnBehindAState) {
   }
   const Revision behind = machine_.store().revision();
   for (int i = 0; i < 120; ++i) {
-    const Request request = random.any();
+    const Request request = i % 10 == 9 ? Request(random.replacing_txn()) : random.any();
     if (!std::holds_alternative<CompactRequest>(request)) static_cast<void>(machine_.run(request));
   }
   const auto repeated = repeat(machine_, behind, copied_);
@@ -77,8 +87,6 @@ TEST_P(StateCopyTest, GoesOnBehindAState) {
   machine_.clean_all();
   copy_.clean_all();
   expect_equal("compacted");
-  // Of the newest revision, the original also has what was written and replaced in it.
-  EXPECT_LE(copied_.rows().size(), state_.rows().size()) << "nothing is left behind";
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, StateCopyTest, testing::Range<std::uint64_t>(1, 40));
@@ -103,6 +111,41 @@ TEST(StateCopy, ALeaseThatIsAddedHoldsItsKeys) {
   ASSERT_TRUE(view.has_value());
   EXPECT_EQ(view->granted_s, 30);
   EXPECT_EQ(view->keys, std::vector<std::string>{"b"});
+}
+
+TEST(StateCopy, AKeyIsChangedTwiceInARevisionThatIsLargerThanABatch) {
+  MemoryStateStore state;
+  StateCopy copy(state, StateCopy::Floor{});
+  const std::string large(5 * 1024 * 1024, 'x');
+  ASSERT_TRUE(copy.add({{2, 0}, false, "a", {2, 2, 1, 0}, "1"}).has_value());
+  ASSERT_TRUE(copy.add({{3, 0}, true, "a", {}, ""}).has_value());
+  ASSERT_TRUE(copy.add({{3, 1}, false, "large", {3, 3, 1, 0}, large}).has_value());
+  ASSERT_TRUE(copy.add({{3, 2}, false, "a", {3, 3, 1, 0}, "2"}).has_value());
+  ASSERT_TRUE(copy.finish().has_value());
+  EXPECT_TRUE(audit(state).has_value());
+  Machine machine(state);
+  ASSERT_TRUE(machine.run(compact(3)).has_value());
+  machine.clean_all();
+  EXPECT_EQ(machine.range(get("a")).value().kvs, (std::vector<KeyValue>{{"a", 3, 3, 1, "2", 0}}));
+}
+
+TEST(StateCopy, OldVersionsNameALeaseThatHasEndedAndLiveKeysDoNot) {
+  MemoryStateStore state;
+  StateCopy copy(state, StateCopy::Floor{});
+  ASSERT_TRUE(copy.add({{2, 0}, false, "ended", {2, 2, 1, lease}, "1"}).has_value());
+  ASSERT_TRUE(copy.add({{2, 1}, false, "orphan", {2, 2, 1, lease}, "2"}).has_value());
+  ASSERT_TRUE(copy.add({{3, 0}, true, "ended", {}, ""}).has_value());
+  ASSERT_TRUE(copy.finish().has_value());
+  EXPECT_TRUE(audit(state).has_value());
+  Machine machine(state);
+  RangeRequest past = get("a", "z");
+  past.revision = 2;
+  const KeyValue orphan{"orphan", 2, 2, 1, "2", 0};
+  EXPECT_EQ(machine.range(past).value().kvs,
+            (std::vector<KeyValue>{{"ended", 2, 2, 1, "1", lease}, orphan}));
+  ASSERT_TRUE(machine.run(LeaseGrantRequest{lease, 100}).has_value());
+  ASSERT_TRUE(machine.run(LeaseRevokeRequest{lease}).has_value());
+  EXPECT_EQ(machine.range(get("a", "z")).value().kvs, std::vector<KeyValue>{orphan});
 }
 
 }  // namespace

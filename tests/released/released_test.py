@@ -185,6 +185,17 @@ def check_lead(cluster, i):
     check(done.returncode == 0, f"{cluster.name(i)} takes the lead: {done.stderr}")
 
 
+def check_hashes(binary, cluster):
+    """Members of both releases give one HashKV, so that people can compare them during a roll."""
+    def equal():
+        done = etcdctl.run(binary, cluster.endpoints(), ["endpoint", "hashkv", "-w", "json",
+                                                         "--rev", str(HISTORY_AT)])
+        hashes = [row["HashKV"]["hash"] for row in json.loads(done.stdout)]
+        return len(hashes) == NODES and len(set(hashes)) == 1
+
+    clusters.wait_until(equal, "all members give the same HashKV")
+
+
 def check_roll(binary, cluster, released):
     today = cluster.binaries
     cluster.programs = [released] * NODES
@@ -194,6 +205,7 @@ def check_roll(binary, cluster, released):
     try:
         for i, programs in [(0, today), (0, released), (0, today), (1, today), (2, today)]:
             exchange(cluster, i, programs)
+            check_hashes(binary, cluster)
             writer.wait_for_more()
             for leader in (i, (i + 1) % NODES):
                 check_lead(cluster, leader)

@@ -51,6 +51,19 @@ TEST(ChangesFile, SaysWhatItWasTold) {
   EXPECT_EQ(told_by(*file), expected);
 }
 
+TEST(ChangesFile, HasTheSecondFormatOnlyIfARevisionDeletesAKeyAndPutsItAgain) {
+  ChangesWriter writer(ClusterId(7), 10);
+  const auto format = [&writer] { return writer.finish(12, {})[changes_magic.size()]; };
+  writer.add({11, 0, true, "a", "", 0, 0, 0});
+  writer.add({12, 0, true, "b", "", 0, 0, 0});
+  writer.add({12, 1, false, "a", "1", 12, 1, 0});
+  EXPECT_EQ(format(), 1);
+  writer.add({12, 2, false, "b", "2", 12, 1, 0});
+  EXPECT_EQ(format(), 2);
+  EXPECT_EQ(told_by(ChangesFile::decode(writer.finish(12, {})).value()).back(),
+            Told(12, 2, false, "b", "2", 12, 1, 0));
+}
+
 TEST(ChangesFile, MayHoldNothingButTime) {
   const auto file = ChangesFile::decode(ChangesWriter(ClusterId(7), 10).finish(10, {{1, 10}}));
   ASSERT_TRUE(file.has_value()) << file.error().what;
@@ -74,7 +87,7 @@ TEST(ChangesFile, SaysWhatIsWrong) {
   files.replace("text", "some text");
   EXPECT_EQ(ChangesFile::read(files, "text").error().code, Code::unsupported);
   std::string newer = sample();
-  newer[changes_magic.size()] = 2;
+  newer[changes_magic.size()] = changes_format + 1;
   files.replace("newer", newer);
   EXPECT_EQ(ChangesFile::read(files, "newer").error().code, Code::unsupported);
   files.replace("whole", sample());

@@ -5,6 +5,7 @@
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/errors.h"
 #include "node/replica/requests/request_ids.h"
+#include "node/wire/frame.h"
 
 namespace aspen::replica {
 
@@ -46,6 +47,12 @@ void RaftActor::on(Read&& message, ReadResponder&& responder, Context&) noexcept
 void RaftActor::on(LocalRead&& message, ReadResponder&& responder, Context&) noexcept {
   const std::optional<Error> refused = place_.refusal(message.deadline, consensus_.now());
   if (refused) return responder.fail(*refused);
+  if (auto* hash = std::get_if<HashKvRead>(&message.operation); hash && consensus_.core) {
+    // People compare the hashes of members, so all hash alike during a rolling upgrade.
+    const Understanding::By by = ports_.memory->understanding.members(
+        consensus_.core->config(), place_.identity.self.id, wire::hash_of_keys_format);
+    hash->history = by == Understanding::By::not_all;
+  }
   reads_.add_local(std::move(message), std::move(responder));
 }
 

@@ -27,7 +27,8 @@ struct Execute {
     return widen(snapshot.txn(request));
   }
   Result<ReadResult> operator()(const HashKvRead& read) const {
-    return widen(snapshot.hash_kv(read.revision));
+    const auto scope = read.history ? kv::HashScope::history : kv::HashScope::keys;
+    return widen(snapshot.hash_kv(read.revision, scope));
   }
   Result<ReadResult> operator()(const HashRead&) const { return widen(snapshot.hash()); }
   Result<ReadResult> operator()(const MembersRead&) const { ASPEN_UNREACHABLE(); }
