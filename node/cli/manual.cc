@@ -37,11 +37,12 @@ constexpr std::array<Page, 36> pages{{
      "current (false: --allow-stale took what was left)"},
     {"snapshot verify", "aspenctl snapshot verify backup.db",
      "file, cluster_id, revision, term, index, state_bytes; of a backup of etcd: file, from,\n"
-     "revision, compacted_revision, changes, leases"},
+     "revision, compacted_revision, changes, leases, warning (if it may lack writes)"},
     {"snapshot restore",
      "aspenctl snapshot restore backup.db --data-dir /var/lib/aspen \\\n"
      "      --member name=n1,peer=10.0.0.1:2380,client=10.0.0.1:2379",
-     "cluster_id, node_id, name, revision (of the new cluster), old_revision (as of which it is)"},
+     "cluster_id, node_id, name, revision (of the new cluster), old_revision (as of which it is),\n"
+     "warning (if a database of etcd may lack writes)"},
     {"backup create",
      "AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=... AWS_REGION=eu-central-1 \\\n"
      "      aspenctl --endpoints 10.0.0.1:2379 backup create s3://backups/shop --keep 30\n\n"

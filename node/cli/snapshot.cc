@@ -4,6 +4,7 @@
 
 #include "node/adapter/posix/entropy.h"
 #include "node/base/ids.h"
+#include "node/cli/etcd_warning.h"
 #include "node/cli/file_words.h"
 #include "node/cli/snapshot_files.h"
 #include "node/snapshot/container.h"
@@ -47,6 +48,7 @@ client::Outcome<Report> verify_etcd(SnapshotFiles& files, const std::string& fil
   report.facts = {{"file", file},         {"from", std::string("etcd")},
                   {"revision", revision}, {"compacted_revision", backup->compacted()},
                   {"changes", changes},   {"leases", std::uint64_t{backup->leases().size()}}};
+  add_etcd_warning(files.files(), file, report);
   return report;
 }
 
@@ -92,6 +94,7 @@ client::Outcome<Report> snapshot_restore(const data_directory::RestoreRequest& r
   report.facts.emplace_back("name", request.member.name);
   report.facts.emplace_back("revision", restored->revision);
   report.facts.emplace_back("old_revision", restored->source_revision);
+  add_etcd_warning(files.files(), request.file, report);
   return report;
 }
 

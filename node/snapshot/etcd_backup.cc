@@ -17,6 +17,7 @@ constexpr std::uint64_t whole_page_bytes = 512;
 constexpr std::size_t read_bytes = 1024 * 1024;
 
 constexpr Error damaged_pair{Code::corrupt, "the backup of etcd has a malformed entry"};
+constexpr Error damaged_wal{Code::corrupt, "the WAL of etcd has a malformed record"};
 
 struct Revision {
   std::int64_t main = 0;
@@ -24,17 +25,18 @@ struct Revision {
   bool tombstone = false;
 };
 
+std::int64_t big_endian(std::string_view text) {
+  std::uint64_t value = 0;
+  for (const char c : text.substr(0, 8)) value = value << 8U | static_cast<std::uint8_t>(c);
+  return static_cast<std::int64_t>(value);
+}
+
 // "main_sub", both in 8 bytes, the most significant first; and a t for a delete.
 std::optional<Revision> revision_of(std::string_view text) {
   constexpr std::size_t plain_bytes = 17;
   const bool tombstone = text.size() == plain_bytes + 1 && text.back() == 't';
   if (text.size() != plain_bytes && !tombstone) return std::nullopt;
-  const auto number = [text](std::size_t at) {
-    std::uint64_t value = 0;
-    for (const char c : text.substr(at, 8)) value = value << 8U | static_cast<std::uint8_t>(c);
-    return static_cast<std::int64_t>(value);
-  };
-  const Revision revision{number(0), number(9), tombstone};
+  const Revision revision{big_endian(text), big_endian(text.substr(9)), tombstone};
   const bool sound = text[8] == '_' && revision.main >= 0 && revision.sub >= 0;
   return sound && revision.sub <= UINT32_MAX ? std::optional(revision) : std::nullopt;
 }
@@ -87,6 +89,54 @@ Result<void> check_sum(const File& file, std::uint64_t size_bytes) {
   return fail(Code::corrupt, "the backup of etcd is not what was saved: its sum differs", end);
 }
 
+// The index of the last entry that carries a request in one WAL file; 0 if there is none.
+// A frame is 8 bytes of length (the top byte: a flag and the padding), then a record {1: type,
+// 3: data}. The data of an entry record is {3: index, 4: request}. Zeros end a file.
+Result<std::int64_t> last_request_index(const File& file) {
+  constexpr std::int64_t entry_record = 2;
+  constexpr std::uint64_t length_mask = (std::uint64_t{1} << 56U) - 1;
+  constexpr std::uint64_t record_bytes_max = 1024 * 1024 * 1024;
+  const auto size_bytes = file.size_bytes();
+  if (!size_bytes) return tl::unexpected(size_bytes.error());
+  std::int64_t index = 0;
+  std::string head(sizeof(std::uint64_t), '\0');
+  std::string text;
+  for (std::uint64_t at = 0; at + head.size() <= *size_bytes;) {
+    if (const auto got = file.read(at, head); !got) return tl::unexpected(got.error());
+    at += head.size();
+    ASPEN_ASSERT(at <= *size_bytes);
+    const std::uint64_t frame = Reader(head).u64();
+    const std::uint64_t length = frame & length_mask;
+    if (length == 0) break;
+    if (length > std::min(*size_bytes - at, record_bytes_max)) return tl::unexpected(damaged_wal);
+    text.resize(length);
+    if (const auto got = file.read(at, text); !got) return tl::unexpected(got.error());
+    at += length + (frame >> 56U & 7U);
+    const auto record = fields_of(text);
+    if (!record) return tl::unexpected(damaged_wal);
+    if (record->numbers[1] != entry_record) continue;
+    const auto entry = fields_of(record->texts[3]);
+    if (!entry) return tl::unexpected(damaged_wal);
+    if (!entry->texts[4].empty()) index = entry->numbers[3];
+  }
+  return index;
+}
+
+// The same of a whole WAL. File names begin with a sequence number of fixed width.
+Result<std::int64_t> last_request_index(FileSystem& files, const std::string& directory) {
+  ASPEN_ASSERT(!directory.empty());
+  const auto names = files.list(directory);
+  if (!names) return tl::unexpected(names.error());
+  for (auto name = names->rbegin(); name != names->rend(); ++name) {
+    if (!name->ends_with(".wal")) continue;
+    const auto file = files.open(directory + "/" + *name, OpenMode::existing);
+    if (!file) return tl::unexpected(file.error());
+    const auto index = last_request_index(**file);
+    if (!index || *index > 0) return index;
+  }
+  return fail(Code::not_found, "the WAL of etcd has no entry");
+}
+
 }  // namespace
 
 Result<bool> EtcdBackup::is_one(FileSystem& files, const std::string& path) {
@@ -122,6 +172,30 @@ Result<EtcdBackup> EtcdBackup::open(FileSystem& files, const std::string& path) 
   return backup;
 }
 
+Result<EtcdBackup::Completeness> EtcdBackup::completeness(FileSystem& files,
+                                                          const std::string& path,
+                                                          const std::string& wal_directory) {
+  const auto file = files.open(path, OpenMode::existing);
+  if (!file) return tl::unexpected(file.error());
+  const auto size_bytes = (*file)->size_bytes();
+  if (!size_bytes) return tl::unexpected(size_bytes.error());
+  if (*size_bytes % whole_page_bytes == sizeof(Digest)) return Completeness::complete;
+  if (wal_directory.empty()) return Completeness::unknown;
+  const auto database = BoltFile::open(**file, *size_bytes);
+  if (!database) return tl::unexpected(database.error());
+  std::int64_t applied = 0;
+  const auto read =
+      database->walk("meta", [&applied](std::string_view name, std::string_view value) {
+        if (name == "consistent_index") applied = big_endian(value);
+        return Result<void>();
+      });
+  if (!read) return tl::unexpected(read.error());
+  const auto logged = last_request_index(files, wal_directory);
+  if (!logged) return Completeness::unknown;
+  ASPEN_ASSERT(*logged > 0);
+  return *logged > applied ? Completeness::behind_wal : Completeness::complete;
+}
+
 Result<void> EtcdBackup::read_compaction() {
   std::int64_t begun = 0;
   const auto read = database_.walk("meta", [&](std::string_view name, std::string_view value) {
@@ -148,10 +222,13 @@ Result<void> EtcdBackup::read_leases() {
 Result<void> EtcdBackup::walk(const std::function<Result<void>(const Change&)>& see) const {
   ASPEN_ASSERT(see != nullptr);
   ASPEN_ASSERT(cleaned_ <= compacted_);
-  return database_.walk("key", [&see](std::string_view key, std::string_view value) {
+  return database_.walk("key", [this, &see](std::string_view key, std::string_view value) {
     const auto revision = revision_of(key);
     const auto fields = fields_of(value);
     if (!revision || !fields) return Result<void>(tl::unexpected(damaged_pair));
+    // `etcdutl snapshot restore --bump-revision` leaves an empty entry at the new revision, and
+    // marks that revision as compacted.
+    if (value.empty() && revision->main <= compacted_) return Result<void>();
     Change change;
     change.revision = revision->main;
     change.number = static_cast<std::uint32_t>(revision->sub);

@@ -30,6 +30,16 @@ class EtcdBackup {
   // corrupt, not_found, io_error.
   [[nodiscard]] static Result<EtcdBackup> open(FileSystem& files, const std::string& path);
 
+  // etcd writes to its WAL first and to `member/snap/db` later, so that file may lack writes.
+  enum class Completeness : std::uint8_t {
+    complete,    // a saved snapshot, or a database that has every entry of its WAL
+    behind_wal,  // the WAL has entries that the database lacks
+    unknown,     // a database whose WAL cannot be read
+  };
+  // `wal_directory` is empty if there is none. Possible errors: as open().
+  [[nodiscard]] static Result<Completeness> completeness(FileSystem& files, const std::string& path,
+                                                         const std::string& wal_directory);
+
   // 0: there was none. What it removes is gone up to cleaned().
   [[nodiscard]] std::int64_t compacted() const noexcept { return compacted_; }
   [[nodiscard]] std::int64_t cleaned() const noexcept { return cleaned_; }

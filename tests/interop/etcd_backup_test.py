@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`aspenctl snapshot restore` of a backup of etcd: the new cluster answers as the etcd did, also
-about the past, its watches and its leases; a damaged file is refused. Exit 77: no etcd or etcdctl.
+about the past, its watches and its leases; a damaged file is refused, and the database of a killed
+etcd gets a warning. Exit 77: no etcd or etcdctl.
 """
 import base64
 import json
@@ -40,6 +41,8 @@ def fill(etcd):
         if number == 150:
             ctl(etcd, "compaction", "120")
     ctl(etcd, "txn", text="\n\nput txn/a 1\nput txn/b 2\ndel key/020\n\n\n")
+    ctl(etcd, "txn", text="\ndel txn/b --from-key\nput txn/b 3\n\n\n")
+    ctl(etcd, "txn", text="\nput txn/c 4\ndel txn/c --from-key\n\n\n")
     lease = ctl(etcd, "lease", "grant", "600").split()[1]
     ctl(etcd, "put", "leased", "x", f"--lease={lease}")
     ctl(etcd, "del", "key/021")
@@ -68,6 +71,39 @@ def history(cluster, first, last):
         return watch.rows()
 
 
+class LateEtcd(EtcdCluster):
+    """It writes to its database only when it stops."""
+
+    def command(self, i):
+        return super().command(i) + ["--backend-batch-interval", "1h"]
+
+
+def check_databases():
+    """`member/snap/db` gets a warning unless its WAL shows that it is complete."""
+    with LateEtcd(1) as etcd, Cluster(1) as aspen:
+        database = os.path.join(etcd.data_dir(0), "member", "snap", "db")
+
+        def report(*words):
+            done = aspen.aspenctl("-o", "json", "snapshot", *words)
+            assert done.returncode == 0, done.stderr
+            return json.loads(done.stdout)
+
+        etcd.start_all()
+        etcd.init()
+        put(etcd, "key", "only in the WAL")
+        etcd.kill(0)
+        assert "lacks the last entries" in report("verify", database)["warning"]
+        restored = report("restore", database, "--data-dir", aspen.data_dir(0), "--member",
+                          aspen.member_argument(0))
+        assert "lacks the last entries" in restored["warning"], restored
+        etcd.start_all()
+        etcd.init()
+        etcd.terminate(0)
+        stopped = report("verify", database)
+        assert stopped["revision"] == 2 and "warning" not in stopped, stopped
+        assert "could not be read" in report("verify", shutil.copy(database, aspen.dir))["warning"]
+
+
 def main():
     etcdctl.command_line(against_etcd=False)
     if shutil.which(os.environ.get("ASPEN_ETCD", "etcd")) is None:
@@ -85,6 +121,7 @@ def main():
 
         verified = json.loads(aspen.aspenctl("-o", "json", "snapshot", "verify", file).stdout)
         assert verified["revision"] == revision and verified["compacted_revision"] == 120, verified
+        assert "warning" not in verified, verified
         with open(file, "rb") as source:
             content = bytearray(source.read())
         content[len(content) // 2] ^= 1
@@ -107,6 +144,7 @@ def main():
         ctl(aspen, "compaction", str(revision))
         ctl(aspen, "lease", "revoke", lease)
         assert ctl(aspen, "get", "leased") == "", "a lease ends with its key"
+    check_databases()
     print("ok")
     return 0
 

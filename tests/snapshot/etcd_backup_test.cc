@@ -79,5 +79,54 @@ TEST(EtcdBackup, ATreeThatLeadsBackEnds) {
   EXPECT_EQ(changes_of(looped).error().code, Code::corrupt);
 }
 
+TEST(EtcdBackup, TheEmptyEntryOfABumpedRevisionIsNoChange) {
+  EtcdSample sample;
+  sample.add("key", {{revision_key(2), SamplePair{"a", 2, 2, 1, "1"}.encoded()},
+                     {revision_key(1002), ""},
+                     {revision_key(1003), SamplePair{"b", 1003, 1003, 1, "2"}.encoded()}});
+  sample.add("meta", {{"scheduledCompactRev", revision_key(1002)}});
+  EXPECT_EQ(changes_of(sample.backup()), (Lines{"2.0 a=1", "1003.0 b=2"}));
+}
+
+// One frame of etcd's WAL with a log entry.
+std::string wal_entry(std::uint64_t index, std::string_view request) {
+  Writer entry;
+  entry.u8(0x10).varint(2).u8(0x18).varint(index);
+  if (!request.empty()) entry.u8(0x22).bytes(request);
+  Writer record;
+  record.u8(0x08).varint(2).u8(0x10).varint(77).u8(0x1a).bytes(entry.view());
+  const std::uint64_t padding = (8 - record.size() % 8) % 8;
+  Writer frame;
+  frame.u64(record.size() | (padding == 0 ? 0 : (0x80U | padding) << 56U));
+  frame.raw(record.view()).raw(std::string(padding, '\0'));
+  return frame.take();
+}
+
+TEST(EtcdBackup, ADatabaseIsComparedWithItsWal) {
+  using Completeness = EtcdBackup::Completeness;
+  EtcdSample sample;
+  sample.add("meta", {{"consistent_index", be64(8)}});
+  contract::SimFileSystem files;
+  files.replace("saved", etcd_sample().backup());
+  files.replace("db", sample.database());
+  const auto of = [&files](const char* file) {
+    return EtcdBackup::completeness(files, file, "wal").value();
+  };
+  EXPECT_EQ(of("saved"), Completeness::complete);
+  EXPECT_EQ(of("db"), Completeness::unknown);
+
+  ASSERT_TRUE(files.create_directory("wal").has_value());
+  const std::string applied = wal_entry(7, "put") + wal_entry(8, "a longer put");
+  const std::string unused(64, '\0');
+  files.replace("wal/0-0.wal", applied + wal_entry(9, "") + unused);
+  EXPECT_EQ(of("db"), Completeness::complete) << "a new leader's empty entry is no write";
+  files.replace("wal/0-0.wal", applied + wal_entry(9, "put") + unused);
+  EXPECT_EQ(of("db"), Completeness::behind_wal);
+  files.replace("wal/1-a.wal", unused);
+  EXPECT_EQ(of("db"), Completeness::behind_wal) << "the newest file has no entry yet";
+  files.replace("wal/1-a.wal", wal_entry(10, "put").substr(0, 12));
+  EXPECT_EQ(of("db"), Completeness::unknown);
+}
+
 }  // namespace
 }  // namespace aspen::snapshot
