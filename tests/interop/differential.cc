@@ -1,5 +1,6 @@
 // etcd-diff: the same random requests to etcd and to Aspen; what they answer and tell their watches
-// has to be equal. The servers are new, and nobody else uses them.
+// has to be equal. The servers are new, and nobody else uses them. With --restored, Aspen was
+// restored from a backup of the etcd instead, and all that both hold is compared.
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
@@ -19,6 +20,8 @@ namespace {
 constexpr std::chrono::milliseconds answer_wait_max{60'000};
 constexpr std::size_t streams_count = 2;
 constexpr std::size_t watches_max = 6;  // of a stream
+// The last requests are not compacted, so that a backup of etcd has a long history.
+constexpr std::uint64_t requests_uncompacted = 3000;
 
 struct Arguments {
   std::array<std::string, servers> endpoints;
@@ -28,6 +31,7 @@ struct Arguments {
   std::uint64_t trace_from = UINT64_MAX;
   bool no_leases = false;
   bool no_alarms = false;
+  bool restored = false;
 };
 
 class Comparison {
@@ -42,15 +46,21 @@ class Comparison {
 
   // The number of differences.
   [[nodiscard]] std::uint64_t run();
+  [[nodiscard]] std::uint64_t run_restored();
   [[nodiscard]] std::uint64_t requests() const { return sent_; }
   [[nodiscard]] std::uint64_t refused() const { return refused_; }
   [[nodiscard]] std::int64_t revision() const { return revision_; }
 
  private:
   [[nodiscard]] bool going_on() const {
-    return sent_ < arguments_.requests && differences_ < arguments_.differences_max;
+    const bool more = arguments_.restored || sent_ < arguments_.requests;
+    return more && differences_ < arguments_.differences_max;
   }
   void exchange(const std::vector<Request>& requests);
+  // Returns etcd's answer. Precondition: etcd accepts the request.
+  template <class Response>
+  [[nodiscard]] Response ask_etcd(const char* path, const google::protobuf::Message& request);
+  void watch_all(std::int64_t start_revision);
   void watch();
   void keep_alive();
   void settle();
@@ -123,6 +133,26 @@ void Comparison::exchange(const std::vector<Request>& requests) {
   requests_.around(compacted_, revision_);
 }
 
+template <class Response>
+Response Comparison::ask_etcd(const char* path, const google::protobuf::Message& request) {
+  Call call(etcd_, path, encoded(request), loop_);
+  ASPEN_ASSERT(loop_.until([&call] { return call.answered(); }, answer_wait_max));
+  ASPEN_ASSERT(call.answer().status.ok());
+  Response response;
+  decode(call.answer().body, response);
+  return response;
+}
+
+void Comparison::watch_all(std::int64_t start_revision) {
+  all_ = std::make_unique<WatchStreams>(stubs_, loop_, history_);
+  all_->record(history_);
+  etcdserverpb::WatchCreateRequest everything;
+  everything.set_range_end(std::string(1, '\0'));
+  everything.set_prev_kv(true);
+  everything.set_start_revision(start_revision);
+  report_if(all_->create(everything, revision_, compacted_));
+}
+
 void Comparison::watch() {
   auto& stream = *streams_[prng_.below(streams_.size())];
   if (stream.spent() || stream.watches().size() >= watches_max) return;
@@ -170,17 +200,14 @@ void Comparison::after_settling() {
 }
 
 void Comparison::compact() {
-  exchange({requests_.compaction()});
+  const etcdserverpb::CompactionRequest request = requests_.compaction();
+  if (history_.changes_a_key_twice(request.revision())) return;
+  exchange({request});
   history_.forget_before(compacted_);
 }
 
 std::uint64_t Comparison::run() {
-  all_ = std::make_unique<WatchStreams>(stubs_, loop_, history_);
-  all_->record(history_);
-  etcdserverpb::WatchCreateRequest everything;
-  everything.set_range_end(std::string(1, '\0'));
-  everything.set_prev_kv(true);
-  report_if(all_->create(everything, revision_, compacted_));
+  watch_all(0);
   for (std::size_t i = 0; i < streams_count; ++i) {
     streams_.push_back(std::make_unique<WatchStreams>(stubs_, loop_, history_));
   }
@@ -193,7 +220,35 @@ std::uint64_t Comparison::run() {
     }
     settle();
     after_settling();
-    if (going_on()) compact();
+    if (going_on() && sent_ + requests_uncompacted < arguments_.requests) compact();
+  }
+  return differences_;
+}
+
+// Compares every event, the keys at every revision, the errors beyond both ends, and the leases.
+std::uint64_t Comparison::run_restored() {
+  const auto held = ask_etcd<etcdserverpb::HashKVResponse>("/etcdserverpb.Maintenance/HashKV",
+                                                           etcdserverpb::HashKVRequest());
+  revision_ = held.header().revision();
+  compacted_ = held.compact_revision();
+  const std::int64_t first = std::max<std::int64_t>(compacted_, 1);
+  watch_all(first);
+  if (differences_ == 0) settle();
+  etcdserverpb::RangeRequest everything;
+  everything.set_key(std::string(1, '\0'));
+  everything.set_range_end(std::string(1, '\0'));
+  for (std::int64_t at = first - 1; at <= revision_ + 1 && going_on(); ++at) {
+    everything.set_revision(at);
+    exchange({everything});
+  }
+  const etcdserverpb::LeaseLeasesRequest list;
+  exchange({list});
+  const auto leases = ask_etcd<etcdserverpb::LeaseLeasesResponse>(path_of(list), list);
+  for (const etcdserverpb::LeaseStatus& lease : leases.leases()) {
+    etcdserverpb::LeaseTimeToLiveRequest request;
+    request.set_id(lease.id());
+    request.set_keys(true);
+    exchange({request});
   }
   return differences_;
 }
@@ -214,11 +269,14 @@ int main(int argc, char** argv) {
   app.add_option("--trace", arguments.trace_from, "print the requests from this one on");
   app.add_flag("--no-leases", arguments.no_leases, "no requests of leases");
   app.add_flag("--no-alarms", arguments.no_alarms, "no requests of alarms");
+  app.add_flag("--restored", arguments.restored,
+               "write nothing: Aspen was restored from a backup of etcd, compare all revisions");
   CLI11_PARSE(app, argc, argv);
 
   const auto begun = std::chrono::steady_clock::now();
   Comparison comparison(arguments);
-  const std::uint64_t differences = comparison.run();
+  const std::uint64_t differences =
+      arguments.restored ? comparison.run_restored() : comparison.run();
   const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - begun;
   fmt::print("seed {}: {} requests ({} refused, {} revisions), {} differences, {:.0f} s\n",
              arguments.seed, comparison.requests(), comparison.refused(), comparison.revision(),

@@ -8,7 +8,6 @@
 //   say it.
 // - The order of the leases in LeaseLeases and of the keys in LeaseTimeToLive, which is random in
 //   etcd, and the seconds that are left of a lease.
-// - The first of two changes of a key in one revision: differential_history.h.
 // - The revision in the header that ends a watch for a compaction: etcd leaves it out.
 #pragma once
 

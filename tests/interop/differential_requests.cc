@@ -95,6 +95,7 @@ Request RandomRequests::write() {
   if (kind < 68) return delete_range();
   if (kind < 69) return wide_txn();
   if (kind < 70) return survived_by_etcd(deep_txn());
+  if (kind < 72) return survived_by_etcd(replacing_txn());
   return survived_by_etcd(txn(4));
 }
 
@@ -234,7 +235,33 @@ etcdserverpb::TxnRequest RandomRequests::deep_txn() {
   return request;
 }
 
-Request RandomRequests::compaction() {
+// Changes one key twice or three times in a revision. etcd's check for duplicate keys overlooks a
+// delete without an upper bound, and a nested delete that follows a nested put.
+etcdserverpb::TxnRequest RandomRequests::replacing_txn() {
+  etcdserverpb::TxnRequest request;
+  etcdserverpb::PutRequest write = put();
+  etcdserverpb::DeleteRangeRequest erase;
+  erase.set_prev_kv(one_in(2));
+  const std::uint64_t order = prng_.below(4);
+  if (order == 3) {
+    erase.set_key(write.key());
+    *request.add_success()->mutable_request_txn()->add_success()->mutable_request_put() = write;
+    *request.add_success()->mutable_request_txn()->add_success()->mutable_request_delete_range() =
+        erase;
+    return request;
+  }
+  // Mostly near the end of the key space, or the store would always be empty.
+  if (!one_in(10)) write.set_key(one_in(2) ? "\xff" : "\xff\xff");
+  erase.set_key(write.key());
+  erase.set_range_end(std::string(1, '\0'));
+  if (order != 0) *request.add_success()->mutable_request_delete_range() = erase;
+  *request.add_success()->mutable_request_put() = write;
+  if (one_in(3)) *request.add_success() = operation(0);
+  if (order != 1) *request.add_success()->mutable_request_delete_range() = erase;
+  return request;
+}
+
+etcdserverpb::CompactionRequest RandomRequests::compaction() {
   etcdserverpb::CompactionRequest request;
   const std::int64_t kept = static_cast<std::int64_t>(prng_.below(200));
   request.set_revision(one_in(5) ? revision() : std::max<std::int64_t>(current_ - kept, 0));

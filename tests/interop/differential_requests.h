@@ -7,6 +7,8 @@
 // - Transactions deeper than 40: protobuf for C++ reads a hundred messages within each other.
 // - Transactions that delete, and put with `ignore_value` or `ignore_lease`: where the key is gone
 //   by then, etcd 3.7.3 ends its process.
+// - A compaction at a revision that changes a key twice: after a delete and a put, etcd 3.7.3 drops
+//   the value, and ends its process at the next read of the key.
 // - Alarms CORRUPT: one stops all members of etcd, and of Aspen the member that it names.
 // - Leases that are too long while an alarm NOSPACE is raised: either is a reason to refuse them.
 // - Changes of more than 64 MiB, and answers larger than Aspen's bounds: it refuses them.
@@ -45,7 +47,7 @@ class RandomRequests {
 
   // Requests that may be answered in any order, or side by side: reads, or one that writes.
   [[nodiscard]] std::vector<Request> next();
-  [[nodiscard]] Request compaction();
+  [[nodiscard]] etcdserverpb::CompactionRequest compaction();
   [[nodiscard]] etcdserverpb::WatchCreateRequest watch();
   [[nodiscard]] std::int64_t lease();
 
@@ -60,6 +62,7 @@ class RandomRequests {
   [[nodiscard]] etcdserverpb::TxnRequest txn(int depth);
   [[nodiscard]] etcdserverpb::TxnRequest wide_txn();
   [[nodiscard]] etcdserverpb::TxnRequest deep_txn();
+  [[nodiscard]] etcdserverpb::TxnRequest replacing_txn();
   [[nodiscard]] etcdserverpb::Compare compare();
   [[nodiscard]] etcdserverpb::RequestOp operation(int depth);
   [[nodiscard]] std::string key();

@@ -1,18 +1,22 @@
 #!/usr/bin/env python3
 """The same random requests to Aspen and to etcd 3.7: answers, errors and what watches are told are
-equal, but for the list in differential_answers.h.
+equal, but for the list in differential_answers.h. At the end, etcd's backup is restored as a new
+Aspen cluster, and all its revisions are compared with etcd's.
 
 Each seed has servers of its own, and some run side by side: most of the time goes to waiting for
 answers. A difference is printed with its seed. More by hand: --seed S --seeds N --requests N.
 Exit 77: there is no etcd 3.7.
 """
 import argparse
+import base64
 import concurrent.futures
+import json
 import os
 import shutil
 import subprocess
 import sys
 import tempfile
+import urllib.request
 
 from cluster import Cluster, EtcdCluster, processes
 
@@ -40,25 +44,49 @@ def folder():
     return "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
 
 
+def run_diff(etcd, aspen, *words):
+    program = os.path.join(os.environ["ASPEN_BIN"], "etcd-diff")
+    # It ends with this script: others may get the ports then.
+    status = processes.start([program, "--etcd", etcd.client[0], "--aspen", aspen.client[0],
+                              *words], "/dev/stdout").wait()
+    etcd.must_live(0)
+    for node in range(len(aspen)):
+        aspen.must_live(node)
+    return status
+
+
+def restore(etcd, aspen):
+    """Starts `aspen` from the file that `etcdctl snapshot save` would write."""
+    file = os.path.join(aspen.dir, "etcd.db")
+    with urllib.request.urlopen(f"http://{etcd.client[0]}/v3/maintenance/snapshot", b"{}",
+                                timeout=60) as parts, open(file, "wb") as backup:
+        for line in parts:
+            backup.write(base64.b64decode(json.loads(line)["result"]["blob"]))
+    done = aspen.aspenctl("snapshot", "restore", file, "--data-dir", aspen.data_dir(0),
+                          "--member", aspen.member_argument(0), "--bump-revision", "0", limit_s=120)
+    if done.returncode != 0:
+        print(f"etcd's backup is refused: {done.stderr}")
+        return False
+    aspen.start_all()
+    aspen.wait_ready()
+    return True
+
+
 def compare(seed, arguments):
+    words = ["--seed", str(seed), "--requests", str(arguments.requests), *arguments.rest]
     with tempfile.TemporaryDirectory(prefix="aspen-diff-", dir=folder()) as dir:
-        dirs = [os.path.join(dir, name) for name in ("etcd", "aspen")]
-        with Etcd(1, dirs[0]) as etcd, Cluster(arguments.nodes, dirs[1]) as aspen:
-            etcd.start_all()
-            aspen.start_all()
-            aspen.init()
-            aspen.wait_ready()
-            etcd.init()
-            program = os.path.join(os.environ["ASPEN_BIN"], "etcd-diff")
-            # It ends with this script: others may get the ports then.
-            comparison = processes.start(
-                [program, "--etcd", etcd.client[0], "--aspen", aspen.client[0], "--seed", str(seed),
-                 "--requests", str(arguments.requests), *arguments.rest], "/dev/stdout")
-            status = comparison.wait()
-            etcd.must_live(0)
-            for node in range(arguments.nodes):
-                aspen.must_live(node)
-            return status
+        with Etcd(1, os.path.join(dir, "etcd")) as etcd:
+            with Cluster(arguments.nodes, os.path.join(dir, "aspen")) as aspen:
+                etcd.start_all()
+                aspen.start_all()
+                aspen.init()
+                aspen.wait_ready()
+                etcd.init()
+                status = run_diff(etcd, aspen, *words)
+            if status != 0:
+                return status
+            with Cluster(1, os.path.join(dir, "restored")) as aspen:
+                return run_diff(etcd, aspen, *words, "--restored") if restore(etcd, aspen) else 1
 
 
 def main():

@@ -189,18 +189,17 @@ Difference WatchStreams::settle(std::int64_t current) {
   Difference difference = complaints();
   for (auto& [id, watched] : watches_) {
     if (!difference) difference = compare(id, watched);
-    watched.expected = {};
+    watched.expected = 0;
   }
   if (!all && !difference) difference = "both servers miss the same events\n";
   return difference;
 }
 
 bool WatchStreams::told_all(std::int64_t id, const Watched& watched) {
-  const auto& [events, replaced] = watched.expected;
   const Told& etcd = sides_[0].told.at(id);
   const Told& aspen = sides_[1].told.at(id);
   if (watched.compacted) return !etcd.ends.empty() && !aspen.ends.empty();
-  return etcd.events.size() >= events + replaced && aspen.events.size() >= events;
+  return etcd.events.size() >= watched.expected && aspen.events.size() >= watched.expected;
 }
 
 Difference WatchStreams::complaints() {
@@ -219,11 +218,7 @@ Difference WatchStreams::complaints() {
 Difference WatchStreams::compare(std::int64_t id, const Watched& watched) {
   Told& etcd = sides_[0].told.at(id);
   Told& aspen = sides_[1].told.at(id);
-  auto events = std::exchange(etcd.events, {});
-  std::erase_if(events, [this](const std::string& bytes) {
-    mvccpb::Event event;
-    return event.ParseFromString(bytes) && history_.replaced(event);
-  });
+  const auto events = std::exchange(etcd.events, {});
   const auto others = std::exchange(aspen.events, {});
   const std::string what = fmt::format("watch {}: {}", id, text_of(watched.request));
   if (etcd.ends != aspen.ends) {
@@ -235,7 +230,7 @@ Difference WatchStreams::compare(std::int64_t id, const Watched& watched) {
   return fmt::format(
       "{}\n  expected {} events, got {} and {}; they differ at number {}\n"
       "  etcd:  {}\n  Aspen: {}\n",
-      what, watched.expected.events, events.size(), others.size(), a - events.begin(),
+      what, watched.expected, events.size(), others.size(), a - events.begin(),
       a == events.end() ? "none" : event_text(*a), b == others.end() ? "none" : event_text(*b));
 }
 

@@ -20,8 +20,8 @@ namespace aspen::interop {
 struct Watched {
   etcdserverpb::WatchCreateRequest request;
   std::int64_t next = 0;
-  History::Count expected;  // since the last comparison
-  bool compacted = false;   // ends for that reason
+  std::size_t expected = 0;  // events since the last comparison
+  bool compacted = false;    // ends for that reason
 };
 
 // What a server told a watch since the last comparison.
