@@ -124,13 +124,8 @@ class BucketPart final : public BackupPlace {
   [[nodiscard]] client::Outcome<void> put(const std::string& name,
                                           std::string_view content) override {
     ASPEN_ASSERT(is_ours(name));
-    auto upload = bucket_.begin(place_.key + name);
-    if (!upload) return tl::unexpected(failure());
-    const bool stored = bucket_.add_part(*upload, content) && bucket_.complete(*upload);
-    if (stored) return {};
-    client::Failure why = failure();
-    ASPEN_MAYBE(bucket_.abandon(*upload).has_value());
-    return tl::unexpected(std::move(why));
+    if (!bucket_.put(place_.key + name, content)) return tl::unexpected(failure());
+    return {};
   }
   [[nodiscard]] client::Outcome<void> remove(const std::string& name) override {
     ASPEN_ASSERT(is_ours(name));

@@ -126,15 +126,12 @@ class Faults(StoreTest):
                                 (("snapshot", "save", OBJECT), signal.SIGINT)):
             arrived, release = threading.Event(), threading.Event()
 
-            def hang_on_a_backup(handler, serve, arrived=arrived, release=release):
-                if ".db?" not in handler.path:
-                    self.store.faults["UploadPart"].append(hang_on_a_backup)
-                    return serve()
+            def hang(handler, _, arrived=arrived, release=release):
                 arrived.set()
                 release.wait()
-                return handler.drop()
+                handler.drop()
             self.addCleanup(release.set)
-            self.store.faults["UploadPart"] = [hang_on_a_backup]
+            self.store.faults["UploadPart"] = [hang]
             # A test that runs in the background inherits an ignored SIGINT.
             self.addCleanup(signal.signal, signal.SIGINT,
                             signal.signal(signal.SIGINT, signal.default_int_handler))
@@ -142,6 +139,11 @@ class Faults(StoreTest):
                 self.assertTrue(arrived.wait(30))
                 self.assertEqual(running.end(number), -number)
                 self.assertEqual(self.store.uploads, {})
+
+    def test_change_logs_need_no_multipart_upload(self):
+        follower = self.follow()
+        self.store.denied = {"CreateUpload"}
+        self.store_a_change(follower)
 
     def test_only_our_stale_uploads_are_aborted(self):
         name = "aspen-20200101T000000Z.db"

@@ -51,7 +51,7 @@ def operation_of(method, query):
         return "CreateUpload" if method == "POST" else "ListUploads"
     if "list-type" in query:
         return "ListObjects"
-    return "DeleteObject" if method == "DELETE" else "GetObject"
+    return {"PUT": "PutObject", "DELETE": "DeleteObject"}.get(method, "GetObject")
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -95,6 +95,9 @@ class Handler(BaseHTTPRequestHandler):
             return 403, "AccessDenied"
         if hashlib.sha256(body).hexdigest() != self.headers["x-amz-content-sha256"]:
             return 400, "XAmzContentSHA256Mismatch"
+        md5 = base64.b64encode(hashlib.md5(body).digest()).decode()
+        if self.command == "PUT" and self.headers["Content-MD5"] != md5:
+            return 400, "InvalidRequest"
         store.signers.append(key_id)
         return None
 
@@ -138,6 +141,9 @@ class Handler(BaseHTTPRequestHandler):
                                .encode())
         if "uploadId" in query:
             return self.upload(store, key, query, body)
+        if operation == "PutObject":
+            store.objects[key] = body
+            return self.answer(200)
         if operation == "DeleteObject":
             store.objects.pop(key, None)
             return self.answer(204)
@@ -184,8 +190,6 @@ class Handler(BaseHTTPRequestHandler):
             return self.refuse(404, "NoSuchUpload")
         parts = store.uploads[query["uploadId"]].parts
         if self.command == "PUT":
-            if self.headers["Content-MD5"] != base64.b64encode(hashlib.md5(body).digest()).decode():
-                return self.refuse(400, "InvalidRequest")
             parts[int(query["partNumber"])] = body
             store.part_sizes.append(len(body))
             return self.answer(200, ETag=f'"{hashlib.md5(body).hexdigest()}"')

@@ -40,6 +40,11 @@ std::string md5_base64(std::string_view content) {
   return {text.begin(), text.begin() + size};
 }
 
+// A bucket with Object Lock requires a checksum. More stores know this one than x-amz-checksum-*.
+std::vector<std::string> content_headers(const std::string& md5) {
+  return {"Content-Type: application/octet-stream", "Content-MD5: " + md5};
+}
+
 std::string completion_of(const Bucket::Upload& upload) {
   pugi::xml_document document;
   pugi::xml_node list = document.append_child("CompleteMultipartUpload");
@@ -146,6 +151,15 @@ Result<void> Bucket::read(const std::string& key, std::uint64_t offset, std::spa
   return {};
 }
 
+Result<void> Bucket::put(const std::string& key, std::string_view content) {
+  Request request{"PUT", url_of(key)};
+  request.headers = content_headers(md5_base64(content));
+  request.body = content;
+  const auto answer = ask(request, "s3:PutObject");
+  if (!answer) return tl::unexpected<Error>(answer.error());
+  return {};
+}
+
 Result<void> Bucket::remove(const std::string& key) {
   const auto answer = ask({"DELETE", url_of(key)}, "s3:DeleteObject");
   if (!answer && answer.error().code != Code::not_found) {
@@ -170,10 +184,8 @@ Result<void> Bucket::add_part(Upload& upload, std::string_view content) {
   if (upload.parts.size() == parts_max) return bad_answer("the object is too large for the server");
   Request request{"PUT", url_of(upload.key)};
   request.query = "partNumber=" + std::to_string(upload.parts.size() + 1) + "&" + query_of(upload);
-  request.headers.emplace_back("Content-Type: application/octet-stream");
-  // A bucket with Object Lock requires a checksum. More stores know this one than x-amz-checksum-*.
   std::string md5 = md5_base64(content);
-  request.headers.push_back("Content-MD5: " + md5);
+  request.headers = content_headers(md5);
   request.body = content;
   auto answer = ask(request, "s3:PutObject");
   if (!answer) return tl::unexpected<Error>(answer.error());

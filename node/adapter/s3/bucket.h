@@ -42,6 +42,9 @@ class Bucket {
   // Precondition: so much is there, and it is not nothing.
   [[nodiscard]] Result<void> read(const std::string& key, std::uint64_t offset,
                                   std::span<char> space);
+  // Stores a small object with one request, which leaves no parts behind if it is interrupted.
+  // Replaces an object of that name.
+  [[nodiscard]] Result<void> put(const std::string& key, std::string_view content);
   // It is no error if there is none.
   [[nodiscard]] Result<void> remove(const std::string& key);
 
