@@ -267,6 +267,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_state() {
                                                  limits::state_store_memory_bytes_min);
   options.open_files_max = open_files.tables;
   options.quota_bytes = config.quota_bytes;
+  options.if_damaged = adapter::rocksdb::RocksdbOptions::IfDamaged::await_install;
   if (auto full = directory.make_room_for_state()) return full;
   Result<std::unique_ptr<adapter::rocksdb::RocksdbStateStore>> opened =
       adapter::rocksdb::RocksdbStateStore::open(options);

@@ -71,7 +71,13 @@ std::unique_ptr<StartFailure> DataDirectory::load_identity(const std::string& na
   ASPEN_ASSERT(lock_ != nullptr);
   Result<Identity> loaded = store_.load();
   if (!loaded && loaded.error().code != Code::not_found) {
-    return failure("--data-dir " + path_ + ": its identity file", loaded.error());
+    auto failed = failure("--data-dir " + path_ + ": its identity file", loaded.error());
+    if (loaded.error().code == Code::corrupt) {
+      failed->text +=
+          ": move the directory aside, then replace this member, or restore a backup if it is the "
+          "only one (docs/operating.md)";
+    }
+    return failed;
   }
   if (loaded && loaded->name != name) {
     return refuse(exit_identity, ": the data directory belongs to node '" + loaded->name +

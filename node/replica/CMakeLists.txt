@@ -1,4 +1,4 @@
 aspen_module(replica MUTANTS
-             ROOMS driver requests log state snapshots members watches scrub
+             ROOMS driver repair requests log state snapshots members watches scrub
              DEPS aspen_base aspen_port aspen_actor aspen_raft aspen_kv aspen_membership aspen_wire
                   aspen_snapshot)

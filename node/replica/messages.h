@@ -313,9 +313,11 @@ struct StateInstalled {
   Result<void> result;
   Index applied;
   kv::Revision revision = 0;
+  bool replaced_damaged = false;
 };
 
-// To the SnapshotExporter. Each is answered with SnapshotEnded.
+// To the SnapshotExporter. Each with an epoch is the core's, and is answered with SnapshotEnded.
+// One without is that of a damaged member, which repeats it.
 struct SendSnapshot {
   PeerId to;
   raft::Epoch epoch;
@@ -399,11 +401,13 @@ struct ExecuteReads {
   Term term;
   std::shared_ptr<const Config> config;
 };
-// The state gives way to that in a directory, unless it is as far already.
+// The state gives way to that in a directory, unless it is sound and as far already.
 struct InstallState {
   std::string directory;
   LogId id;
 };
+// The damaged state frees its space for the snapshot that replaces it.
+struct DiscardState {};
 // Somebody watches: the WatchActor is told how far the state is, at once, and each change from now
 // on. Until then the Applier keeps them to itself.
 struct TellWatches {};
@@ -492,6 +496,12 @@ struct DigestReceived {
   wire::DigestMessage message;
 };
 struct ScrubTick {};
+
+// ---- to the Auditor: scrub/auditor.h
+
+struct AuditStep {};
+// The next pass begins at once and does not rest.
+struct AuditNow {};
 
 // ---- to the LogReader
 

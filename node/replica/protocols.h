@@ -15,8 +15,9 @@ using RaftProtocol =
                     DigestReceived>;
 using LogOpenerProtocol = actor::Protocol<OpenLog>;
 using LogWriterProtocol = actor::Protocol<WriteLog, PurgeLog, RetryWrite>;
-using ApplierProtocol = actor::Protocol<ApplyCommitted, ExecuteReads, ApplierTick, ApplyMore,
-                                        CleanStep, InstallState, TellWatches, Defragment>;
+using ApplierProtocol =
+    actor::Protocol<ApplyCommitted, ExecuteReads, ApplierTick, ApplyMore, CleanStep, InstallState,
+                    DiscardState, TellWatches, Defragment>;
 using ReaderProtocol = actor::Protocol<ScanRead>;
 using LogReaderProtocol = actor::Protocol<ReadLog>;
 using SnapshotExporterProtocol = actor::Protocol<SendSnapshot, StopSending, TakeSnapshot,
@@ -27,6 +28,7 @@ using SnapshotImporterProtocol =
 using WatchProtocol = actor::Protocol<OpenWatches, StateChanged, StreamRequest, EndStreams,
                                       TermChanged, WatchTick, CatchUpMore>;
 using ScrubProtocol = actor::Protocol<DigestReceived, ScrubTick>;
+using AuditorProtocol = actor::Protocol<AuditStep, AuditNow>;
 using HistoryReaderProtocol = actor::Protocol<ReadHistory>;
 
 }  // namespace aspen::replica

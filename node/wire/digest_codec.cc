@@ -11,6 +11,9 @@ namespace {
 constexpr std::uint8_t digest_format = 1;
 constexpr std::uint8_t kind_question = 1;
 constexpr std::uint8_t kind_answer = 2;
+constexpr std::uint8_t kind_outvoted = 3;
+constexpr std::uint8_t kind_wanted = 4;
+constexpr std::uint8_t kind_promised = 5;
 
 struct PutDigestMessage {
   Writer& out;
@@ -22,6 +25,9 @@ struct PutDigestMessage {
     out.u8(kind_answer).u64(m.number).varint(m.spent_us).u8(m.digest ? 1 : 0);
     if (m.digest) out.u64(m.digest->sum).varint(m.digest->keys).bytes(m.digest->next);
   }
+  void operator()(const StateOutvoted&) const { out.u8(kind_outvoted); }
+  void operator()(const SnapshotWanted& m) const { out.u8(kind_wanted).u64(m.at_least.value); }
+  void operator()(const SnapshotPromised&) const { out.u8(kind_promised); }
 };
 
 // A key, or what follows one.
@@ -81,6 +87,12 @@ Result<DigestMessage> decode_digest(const Bytes& bytes) {
     message = get_question(in);
   } else if (kind == kind_answer) {
     message = get_answer(in);
+  } else if (kind == kind_outvoted) {
+    message = StateOutvoted{};
+  } else if (kind == kind_wanted) {
+    message = SnapshotWanted{Index(in.u64())};
+  } else if (kind == kind_promised) {
+    message = SnapshotPromised{};
   } else {
     in.fail();
   }

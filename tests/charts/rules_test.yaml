@@ -292,6 +292,8 @@ tests:
     values: 0+10x60
   - series: aspen_corrupt{aspen_io_cluster="c", namespace="n", pod="c-1"}
     values: 1x60
+  - series: aspen_state_repairs_total{aspen_io_cluster="c", namespace="n", pod="c-1"}
+    values: 0x5 1x55
   - series: aspen_disk_full{aspen_io_cluster="c", namespace="n", pod="c-0"}
     values: 1x60
   - series: aspen_disk_size_bytes{aspen_io_cluster="c", namespace="n", pod="c-0"}
@@ -318,6 +320,7 @@ tests:
     - {labels: '{alertname="AspenHighApplyDurations", severity="warning", pod="c-0"}', value: 1}
     - {labels: '{alertname="AspenMemberCommunicationSlow", severity="warning", pod="c-0"}', value: 1}
     - {labels: '{alertname="AspenCorrupt", severity="critical", pod="c-1"}', value: 1}
+    - {labels: '{alertname="AspenStateRepaired", severity="warning", pod="c-1"}', value: 1}
     - {labels: '{alertname="AspenDiskFull", severity="critical", pod="c-0"}', value: 1}
     - {labels: '{alertname="AspenDiskFillingUp", severity="warning", pod="c-0"}', value: 1}
     - {labels: '{alertname="AspenDiskFullSoon", severity="critical", pod="c-1"}', value: 1}

@@ -255,6 +255,7 @@ Result<void> MemoryStateStore::checkpoint(const std::string& directory) {
 
 Result<std::string> MemoryStateStore::read_files(const std::string& directory) const {
   auto names = files_->list(directory);
+  if (!names && names.error().code != Code::not_found) return tl::unexpected(names.error());
   if (!names) return fail(Code::corrupt, "not a sound copy of a state");
   std::ranges::sort(*names);
   std::string text;

@@ -1,14 +1,11 @@
 // Alarms on real processes: one that a client raises, and the one for a member whose disk returns
 // other data than it was given.
-#include <filesystem>
-
 #include "node/adapter/rocksdb/rocksdb_state_store.h"
 #include "tests/e2e/test_cluster.h"
 
 namespace aspen::e2e {
 namespace {
 
-namespace fs = std::filesystem;
 using etcdserverpb::AlarmRequest;
 using std::chrono::seconds;
 
@@ -28,11 +25,11 @@ class AlarmProcesses : public testing::Test {
     if (!status.ok()) return fail(Code::unavailable, "refused");
     return response;
   }
-  [[nodiscard]] bool raise_no_space(std::size_t node, std::uint64_t member) {
+  [[nodiscard]] bool raise(std::size_t node, std::uint64_t member, etcdserverpb::AlarmType kind) {
     AlarmRequest request;
     request.set_action(AlarmRequest::ACTIVATE);
     request.set_memberid(member);
-    request.set_alarm(etcdserverpb::NOSPACE);
+    request.set_alarm(kind);
     return ask(node, request).has_value();
   }
   // As a node says it.
@@ -83,7 +80,7 @@ class AlarmProcesses : public testing::Test {
 };
 
 TEST_F(AlarmProcesses, WithoutSpaceAllMembersRefuseWritesUntilTheAlarmIsDisarmed) {
-  ASSERT_TRUE(raise_no_space(1, 5));
+  ASSERT_TRUE(raise(1, 5, etcdserverpb::NOSPACE));
   for (std::size_t node = 0; node < TestCluster::node_count; ++node) {
     EXPECT_EQ(alarms(node), "memberID: 5 alarm: NOSPACE\n");
     const grpc::Status put = cluster.put(node, "a", "new");
@@ -97,42 +94,34 @@ TEST_F(AlarmProcesses, WithoutSpaceAllMembersRefuseWritesUntilTheAlarmIsDisarmed
   EXPECT_TRUE(cluster.put(0, "a", "new").ok());
 }
 
-// Goal: whoever has other data is found by itself, serves nobody and harms nobody, and is as good
-// as new with another disk.
-TEST_F(AlarmProcesses, AMemberWithOtherDataIsFoundAndServesNobodyUntilItsDiskIsReplaced) {
+// Goal: a member that the others outvote is found and gets their data, with nobody acting.
+TEST_F(AlarmProcesses, AMemberWithOtherDataIsFoundAndRepairsItself) {
   const std::size_t bad = (cluster.await_leader() + 1) % TestCluster::node_count;
   const std::size_t good = (bad + 1) % TestCluster::node_count;
-  const std::string corrupt = "memberID: " + std::to_string(id(bad)) + " alarm: CORRUPT\n";
+  const std::uint64_t member = id(bad);
   EXPECT_EQ(cluster.processes().terminate(bad), 0);
   damage(bad, "b");
   ASSERT_FALSE(HasFatalFailure());
   cluster.processes().start(bad);
-  ASSERT_TRUE(eventually([&] { return alarms(good) == corrupt; })) << cluster.log(good);
+  ASSERT_TRUE(eventually([&] { return cluster.get(bad, "b") == "value"; })) << cluster.log(bad);
+  EXPECT_NE(cluster.log(bad).find("differs from that of a majority"), std::string::npos);
+  EXPECT_TRUE(eventually([&] { return alarms(good).empty(); })) << alarms(good);
+  EXPECT_EQ(id(bad), member);
+}
+
+TEST_F(AlarmProcesses, AMemberWithTheAlarmCorruptServesNobodyAlsoAfterARestart) {
+  const std::size_t bad = (cluster.await_leader() + 1) % TestCluster::node_count;
+  const std::size_t good = (bad + 1) % TestCluster::node_count;
+  const std::string corrupt = "memberID: " + std::to_string(id(bad)) + " alarm: CORRUPT\n";
+  ASSERT_TRUE(raise(good, id(bad), etcdserverpb::CORRUPT));
   ASSERT_TRUE(eventually([&] { return alarms(bad) == corrupt; }));
   expect_refused(bad);
   EXPECT_TRUE(cluster.eventually_put(good, "after", "1"));
-  EXPECT_EQ(cluster.get(good, "b"), "value");
 
   cluster.processes().kill9(bad);
   cluster.processes().start(bad);
   ASSERT_TRUE(eventually([&] { return alarms(bad) == corrupt; }));
   expect_refused(bad);
-
-  cluster.processes().kill9(bad);
-  fs::remove_all(cluster.node(bad).directory);
-  cluster.processes().start(bad);
-  const NodeProcess& node = cluster.node(bad);
-  const std::string name = "n" + std::to_string(bad + 1);
-  ASSERT_TRUE(eventually([&] {
-    return cluster
-               .ctl(good, {"member", "add", "--member",
-                           "name=" + name + ",peer=" + node.peer_address() +
-                               ",client=" + node.client_address(),
-                           "--replaces", name})
-               .status == 0;
-  }));
-  EXPECT_TRUE(eventually([&] { return alarms(good).empty(); })) << alarms(good);
-  EXPECT_TRUE(eventually([&] { return cluster.get(bad, "b") == "value"; }));
 }
 
 }  // namespace

@@ -206,7 +206,7 @@ TEST_F(IdentityLoss, WithoutItsLogAMemberDoesNotStart) {
 }
 
 // The log is the truth: as long as it is whole, the state is made from it again.
-TEST_F(IdentityLoss, WithoutItsStateAMemberRebuildsItOrDoesNotStart) {
+TEST_F(IdentityLoss, WithoutItsStateAMemberRebuildsItOrTakesASnapshot) {
   cluster.processes().kill9(1);
   fs::remove_all(directory(1) + "/state");
   cluster.processes().start(1);
@@ -221,7 +221,10 @@ TEST_F(IdentityLoss, WithoutItsStateAMemberRebuildsItOrDoesNotStart) {
   ASSERT_TRUE(eventually([&] { return !fs::exists(first); })) << cluster.log(1);
   cluster.processes().kill9(1);
   fs::remove_all(directory(1) + "/state");
-  expect_exit(1, exit_durability, "the state and the log do not belong together");
+  cluster.processes().start(1);
+  EXPECT_TRUE(eventually([&] { return cluster.get(1, "before") == "1"; })) << cluster.log(1);
+  EXPECT_TRUE(cluster.logged(1, "the state ends before the log begins")) << cluster.log(1);
+  EXPECT_TRUE(eventually([&] { return cluster.hashes_equal(); }));
 }
 
 TEST_F(IdentityLoss, WithoutItsIdentityFileAMemberDoesNotStart) {

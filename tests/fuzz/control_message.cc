@@ -75,7 +75,8 @@ std::vector<std::string> seeds() {
   wire::DigestQuestion question;
   question.part.from = "key";
   for (const wire::DigestMessage& message : std::vector<wire::DigestMessage>{
-           question, wire::DigestAnswer{1, 2, kv::Digest{3, 4, "next"}}}) {
+           question, wire::DigestAnswer{1, 2, kv::Digest{3, 4, "next"}}, wire::StateOutvoted{},
+           wire::SnapshotWanted{Index(5)}, wire::SnapshotPromised{}}) {
     made.push_back(input_of({4}, encode(message).view()));
   }
   return made;

@@ -44,6 +44,10 @@ if(Python3_Interpreter_FOUND)
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/other_directory_test.py)
   aspen_script_test(watch_header_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/watch_header_test.py)
+  foreach(part flips repair)
+    aspen_script_test(damage_${part}_test LABEL interop TIMEOUT 600 NEEDS aspen-node aspenctl
+      COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/damage_test.py ${part})
+  endforeach()
   aspen_script_test(room_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/room_test.py)
   aspen_script_test(watch_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl

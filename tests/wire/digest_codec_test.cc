@@ -11,7 +11,12 @@ const DigestQuestion question{7, {std::string("a\0b", 3), 42, 10, 20}};
 const DigestAnswer answer{7, 1234, kv::Digest{99, 10, "next"}};
 
 TEST(DigestCodec, WhatWasSaidComesBack) {
-  const DigestMessage messages[] = {question, answer, DigestAnswer{8, 0, std::nullopt}};
+  const DigestMessage messages[] = {question,
+                                    answer,
+                                    DigestAnswer{8, 0, std::nullopt},
+                                    StateOutvoted{},
+                                    SnapshotWanted{Index(9)},
+                                    SnapshotPromised{}};
   for (const DigestMessage& message : messages) {
     const auto decoded = decode_digest(encode(message));
     ASSERT_TRUE(decoded.has_value());

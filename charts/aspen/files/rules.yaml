@@ -225,9 +225,21 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: The data of {{ $labels.namespace }}/{{ $labels.pod }} is not what the other members have.
-      description: It answers no client until its disk is replaced. The others go on.
+      summary: The data of {{ $labels.namespace }}/{{ $labels.pod }} is damaged or differs from the other members'.
+      description: It answers no client until it has repaired itself. The others go on.
       runbook_url: runbooks.md#aspencorrupt
+  - alert: AspenStateRepaired
+    # A member that repairs itself as it starts is first scraped with a count of 1.
+    expr: |
+      max by (namespace, aspen_io_cluster, pod) (
+        increase(aspen_state_repairs_total[1h]) > 0
+        or (aspen_state_repairs_total > 0 unless aspen_state_repairs_total offset 1h))
+    labels:
+      severity: warning
+    annotations:
+      summary: '{{ $labels.namespace }}/{{ $labels.pod }} repaired damaged data.'
+      description: Its disk returned what was not written. Check the disk.
+      runbook_url: runbooks.md#aspenstaterepaired
   - alert: AspenDiskFull
     expr: max by (namespace, aspen_io_cluster, pod) (aspen_disk_full) == 1
     for: 1m

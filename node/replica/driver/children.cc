@@ -7,6 +7,7 @@
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/log/log_reader.h"
 #include "node/replica/log/log_writer.h"
+#include "node/replica/scrub/auditor.h"
 #include "node/replica/scrub/scrub_actor.h"
 #include "node/replica/snapshots/snapshot_exporter.h"
 #include "node/replica/snapshots/snapshot_importer.h"
@@ -58,7 +59,7 @@ void spawn(Children& children, RaftActor::Context& context, const ChildrenParts&
       LogReader::Parts{parts.log, context.self(), parts.boot, ports.fatal});
   children.reader = context.spawn<Reader>(
       with_long_work(child_alone("reader", options.read_worker), options.long_work_max),
-      Reader::Parts{ports.clock, ports.telemetry});
+      Reader::Parts{ports.state, ports.clock, ports.telemetry});
   children.history = context.spawn<HistoryReader>(
       with_long_work(child_alone("history-reader", options.log_read_worker), options.long_work_max),
       std::cref(ports.state));
@@ -71,10 +72,13 @@ void spawn(Children& children, RaftActor::Context& context, const ChildrenParts&
       Applier::Parts{parts.log, ports.state, context.self(), parts.boot, children.reader,
                      children.watches, ports.clock, ports.fatal, ports.telemetry, ports.free_bytes,
                      identity.cluster, identity.self.id, options.recent_keys_bytes});
-  children.scrub =
-      context.spawn<ScrubActor>(child_alone("scrub", options.read_worker),
-                                ScrubActor::Parts{context.self(), ports.peers, ports.clock,
-                                                  ports.log, ports.telemetry, identity.self.id});
+  children.scrub = context.spawn<ScrubActor>(
+      child_alone("scrub", options.read_worker),
+      ScrubActor::Parts{context.self(), ports.state, ports.peers, ports.clock, ports.log,
+                        ports.telemetry, identity.self.id});
+  children.auditor = context.spawn<Auditor>(
+      with_long_work(child_alone("auditor", options.snapshot_worker), options.long_work_max),
+      Auditor::Parts{ports.state, ports.clock, ports.telemetry});
   spawn_snapshots(children, context, parts);
 }
 

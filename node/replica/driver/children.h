@@ -24,6 +24,7 @@ struct Children {
   actor::Ref<SnapshotExporterProtocol> exporter;  // empty: no snapshots
   actor::Ref<SnapshotImporterProtocol> importer;
   actor::Ref<ScrubProtocol> scrub;
+  actor::Ref<AuditorProtocol> auditor;
 };
 
 // What the children of a replica whose log is open are built on.

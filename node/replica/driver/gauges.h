@@ -56,9 +56,13 @@ struct RaftActor::Gauges {
             {"aspen_quota_exceeded", "1 while proposals are refused because of the quota.", {}})),
         disk_full(telemetry.gauge(
             {"aspen_disk_full", "1 while proposals are refused for want of disk space.", {}})),
-        corrupt(telemetry.gauge(
-            {"aspen_corrupt",
-             "1 while an alarm says that this member's data is not what the others have.",
+        corrupt(telemetry.gauge({"aspen_corrupt",
+                                 "1 while an alarm says that this member's data is damaged or "
+                                 "differs from the others'.",
+                                 {}})),
+        repairs(telemetry.counter(
+            {"aspen_state_repairs_total",
+             "Times that this member replaced its damaged state by a snapshot from another member.",
              {}})),
         disk_lag(telemetry.gauge(
             {"aspen_leader_disk_lag_seconds",
@@ -122,6 +126,7 @@ struct RaftActor::Gauges {
   Gauge& quota_exceeded;
   Gauge& disk_full;
   Gauge& corrupt;
+  Counter& repairs;
   Gauge& disk_lag;
   Counter& slow_disk_transfers;
   Counter& leader_changes;

@@ -73,10 +73,6 @@ void RaftActor::on(MemberPlaced&& message, Context&) noexcept {
   }
 }
 
-void RaftActor::on(DigestReceived&& message, Context&) noexcept {
-  if (children_.scrub) ASPEN_MAYBE(children_.scrub.tell(std::move(message)).has_value());
-}
-
 // ---- log and state
 
 bool RaftActor::is_current(std::uint64_t boot) noexcept {
@@ -101,7 +97,7 @@ void RaftActor::on(LogStalled&& message, Context& context) noexcept {
 }
 
 void RaftActor::on(AppliedUpTo&& message, Context&) noexcept {
-  if (!is_current(message.boot)) return;
+  if (!is_current(message.boot) || repair_.active()) return;
   gauges_->proposals_applied.add(static_cast<double>(distance(feed_.applied(), message.applied)));
   feed_.applied(message);
   lease_clock_.applied(message.applied, message.leases);
@@ -109,6 +105,7 @@ void RaftActor::on(AppliedUpTo&& message, Context&) noexcept {
   place_.alarms = std::move(message.alarms);
   if (place_.corrupt() && !was_corrupt) {
     ASPEN_MAYBE(children_.watches.tell(EndStreams{WhichStreams::all, error_corrupt}).has_value());
+    ASPEN_MAYBE(children_.auditor.tell(AuditNow{}).has_value());
   }
   reads_.freshness().applied(message.applied);
   consensus_.core->step(raft::Applied{message.applied, message.durable});
@@ -329,6 +326,7 @@ void RaftActor::every_tenth_tick() noexcept {
   if (roster_.ended(now)) fail_requests(error_removed);
   roster_.expire(now);
   if (consensus_.core.has_value()) {
+    look_after_state();
     measure_disk();
     permit_purge();
     compact_history();
@@ -369,6 +367,7 @@ Standing RaftActor::standing() const noexcept {
   facts.removed = identity.removed;
   facts.draining = ports_.memory->draining;
   facts.corrupt = place_.corrupt();
+  facts.damage = repair_.damage();
   facts.waits_for_room = opening_.waits_for_room;
   facts.doubt = place_.doubt;
   facts.full_disk = disk_.full() ? disk_.words() : quota_.words();

@@ -33,6 +33,7 @@
 #include "node/replica/members/placement.h"
 #include "node/replica/members/roster.h"
 #include "node/replica/protocols.h"
+#include "node/replica/repair/repair.h"
 #include "node/replica/requests/control_requests.h"
 #include "node/replica/requests/proposals.h"
 #include "node/replica/requests/reads.h"
@@ -169,6 +170,17 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   void permit_purge() noexcept;
   void settle_installation(const Result<void>& result) noexcept;
 
+  // ---- raft_actor_repair.cc
+  // Notices damage and moves the repair on.
+  void look_after_state() noexcept;
+  void begin_repair(std::string damage) noexcept;
+  void give_up_repair() noexcept;
+  void finish_repair(Context& context) noexcept;
+  void serve_repair(const PeerId& to, Index at_least) noexcept;
+  // False if the state is sound: then the read is not answered.
+  [[nodiscard]] bool answer_without_state(const ReadOperation& operation,
+                                          ReadResponder& responder) noexcept;
+
   const ReplicaPorts ports_;
   const ReplicaOptions options_;
   const std::uint32_t ticks_together_;
@@ -194,6 +206,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   AutoCompaction auto_compaction_;
   std::optional<Installation> installation_;
   std::string no_room_for_snapshot_;  // for people
+  Repair repair_;
 
   LeaderSearch search_;
   Roster roster_;

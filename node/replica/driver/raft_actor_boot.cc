@@ -60,6 +60,7 @@ RaftActor::RaftActor(const ReplicaPorts& ports, const ReplicaOptions& options)
       disk_(options.reserve_bytes),
       quota_(options.quota_bytes),
       auto_compaction_(options.history),
+      repair_(consensus_, place_, ports_.memory->repaired_at),
       search_(options.election_timeout, options.leaderless_elections_max),
       roster_(consensus_, place_, 3 * options.election_timeout,
               [this](const Config& members) {
@@ -225,6 +226,9 @@ void RaftActor::start(Context& context) noexcept {
                    {"term", consensus_.soft.term},
                    {"last", last},
                    {"applied", applied}});
+  // Damage that this member found before it restarted is known only by its alarm.
+  if (place_.corrupt()) ASPEN_MAYBE(children_.auditor.tell(AuditNow{}).has_value());
+  look_after_state();
   publish_health();
   if (opening_.campaign) consensus_.core->step(raft::Campaign{});
   opening_.campaign = false;

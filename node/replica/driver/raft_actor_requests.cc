@@ -35,6 +35,7 @@ void RaftActor::on(RenewLease&& message, Renewals::Responder&& responder, Contex
 }
 
 void RaftActor::on(Read&& message, ReadResponder&& responder, Context&) noexcept {
+  if (answer_without_state(message.operation, responder)) return;
   if (const auto refused = refusal(message.deadline)) return responder.fail(*refused);
   if (auto* lease = std::get_if<LeaseRead>(&message.operation)) {
     lease_clock_.look(consensus_.now(), consensus_.soft.leader.value != 0);
@@ -47,6 +48,7 @@ void RaftActor::on(Read&& message, ReadResponder&& responder, Context&) noexcept
 void RaftActor::on(LocalRead&& message, ReadResponder&& responder, Context&) noexcept {
   const std::optional<Error> refused = place_.refusal(message.deadline, consensus_.now());
   if (refused) return responder.fail(*refused);
+  if (answer_without_state(message.operation, responder)) return;
   if (auto* hash = std::get_if<HashKvRead>(&message.operation); hash && consensus_.core) {
     // People compare the hashes of members, so all hash alike during a rolling upgrade.
     const Understanding::By by = ports_.memory->understanding.members(

@@ -14,7 +14,7 @@ namespace aspen::replica {
 void RaftActor::request_snapshots(const std::vector<raft::SnapshotRequest>& requests) noexcept {
   for (const raft::SnapshotRequest& each : requests) {
     const SendSnapshot asked{each.to, each.epoch, each.at_least, consensus_.core->soft().term};
-    if (children_.exporter && children_.exporter.tell(asked)) continue;
+    if (children_.exporter && !place_.corrupt() && children_.exporter.tell(asked)) continue;
     consensus_.ask(raft::SnapshotSent{each.to, each.epoch, LogId(), raft::SnapshotResult::failed});
   }
 }
@@ -32,6 +32,7 @@ void RaftActor::on(TakeSnapshot&& message, actor::Responder<SnapshotTaken>&& res
   if (!children_.exporter) {
     return responder.fail(Error{Code::unsupported, "this node makes no snapshots"});
   }
+  if (repair_.active()) return responder.fail(error_corrupt);
   // Without a majority it may be all that is left of the data.
   const std::optional<Error> behind = reads_.distrusted();
   if (behind && !search_.failure(consensus_.now())) return responder.fail(*behind);
@@ -62,8 +63,10 @@ void RaftActor::on(SnapshotReceived&& message, Context&) noexcept {
     return;
   }
   const auto* offer = std::get_if<snapshot::Offer>(&message.message);
-  if (offer != nullptr && offer->term < consensus_.core->soft().term) return;  // of a former leader
-  message.applied = feed_.applied();
+  const bool of_former_leader = offer != nullptr && offer->term < consensus_.core->soft().term;
+  if (of_former_leader && !repair_.active()) return;
+  if (repair_.active()) repair_.receiving(message.from.id);
+  message.applied = repair_.active() ? repair_.at_least() - 1 : feed_.applied();
   ASPEN_MAYBE(children_.importer.tell(std::move(message)).has_value());
 }
 
@@ -73,20 +76,26 @@ void RaftActor::on(SnapshotArrived&& message, Context&) noexcept {
   const LogId id = message.meta.id;
   installation_.emplace(std::move(message.meta));
   // The log has brought this replica there meanwhile.
-  const bool older = id.index <= feed_.through();
+  const bool older = repair_.active() ? id.index < repair_.at_least() : id.index <= feed_.through();
   if (older && !mutant_active(Mutant::older_snapshot_installed)) return settle_installation({});
   const Result<void> told = children_.applier.tell(InstallState{std::move(message.directory), id});
   if (!told) settle_installation(told);
 }
 
 void RaftActor::on(SnapshotRoom&& message, Context&) noexcept {
-  if (is_current(message.boot)) no_room_for_snapshot_ = std::move(message.missing);
+  if (!is_current(message.boot)) return;
+  no_room_for_snapshot_ = std::move(message.missing);
+  // The damaged state is expendable: another member offers a newer one that passed its audit.
+  if (repair_.active() && !no_room_for_snapshot_.empty()) {
+    ASPEN_MAYBE(children_.applier.tell(DiscardState{}).has_value());
+  }
 }
 
-void RaftActor::on(StateInstalled&& message, Context&) noexcept {
+void RaftActor::on(StateInstalled&& message, Context& context) noexcept {
   if (!is_current(message.boot)) return;
   ASPEN_ASSERT(installation_.has_value());
   if (!message.result) return settle_installation(message.result);
+  if (message.replaced_damaged || repair_.active()) return finish_repair(context);
   const LogId id = installation_->meta().id;
   ASPEN_ASSERT(message.applied >= id.index);
   // By the log, while it was on its way.

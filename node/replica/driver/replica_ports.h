@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "node/base/limits.h"
@@ -33,6 +34,7 @@ struct ReplicaMemory {
   bool draining = false;  // it leads no more, if it can help it, and goes on serving its clients
   Freshness::Memory freshness;
   Understanding understanding;
+  std::optional<Instant> repaired_at;  // see Repair
 };
 
 // What a replica is built on. All outlive it.
@@ -75,7 +77,7 @@ struct ReplicaOptions {
   // Below so much free space proposals and appends are refused, so that votes and the state store
   // have room. More than what the log itself leaves free.
   std::uint64_t reserve_bytes = 0;
-  // Of exporter and importer, which read and write whole states.
+  // Of exporter, importer and auditor, which read and write whole states.
   std::size_t snapshot_worker = 5;
   std::size_t watch_worker = 6;
   // More proposals are refused while so much waits to be committed.

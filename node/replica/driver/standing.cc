@@ -41,6 +41,13 @@ std::string lag_of(const StandingFacts& facts) {
 Standing standing_of_replica(const StandingFacts& facts) {
   const StandingFacts::Replica& replica = *facts.replica;
   const NodePhase phase = facts.draining ? NodePhase::draining : NodePhase::running;
+  if (!facts.damage.empty()) {
+    const std::string& no_room = facts.no_room_for_snapshot;
+    return not_ready(phase,
+                     "the state of this member is damaged (alarm CORRUPT) and is being replaced by "
+                     "a snapshot from another member: " +
+                         (no_room.empty() ? facts.damage : no_room));
+  }
   if (facts.draining) return not_ready(phase, "the node is drained");
   if (facts.corrupt) {
     return not_ready(phase,

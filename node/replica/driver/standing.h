@@ -40,6 +40,7 @@ struct StandingFacts {
   bool corrupt = false;         // an alarm says that its data is not what the others have
   bool waits_for_room = false;  // to open the log
   std::string doubt;            // why the other members refuse this node's identity
+  std::string damage;           // of the state, which is being repaired
   std::string full_disk;
   std::string no_room_for_snapshot;
 

@@ -6,6 +6,7 @@
 #include "node/base/assert.h"
 #include "node/kv/store.h"
 #include "node/replica/mutants.h"
+#include "node/replica/repair/damage.h"
 
 namespace aspen::replica {
 
@@ -16,6 +17,22 @@ Result<raft::LoggedConfig> to_logged(const Entry& entry) {
   Result<Config> config = decode_config(entry.payload.view());
   if (!config) return tl::unexpected<Error>(config.error());
   return raft::LoggedConfig{entry.id, std::move(*config)};
+}
+
+Result<void> read_position(StateStore& state, Booted& booted) {
+  const Result<kv::Store> store = kv::Store::open(state);
+  if (!store) return tl::unexpected<Error>(store.error());
+  // After a restart inside the process the store still holds what it has not written to its disk.
+  const Result<LogId> durable = store->applied_durable();
+  if (!durable) return tl::unexpected<Error>(durable.error());
+  booted.core.applied = store->applied().index;
+  booted.core.durable = durable->index;
+  booted.revision = store->revision();
+  booted.alarms = store->state().alarms;
+  if (durable->index >= booted.core.purged.index) return {};
+  return fail(Code::corrupt,
+              "the state ends before the log begins: files of it are missing, or its "
+              "CURRENT or MANIFEST file is damaged");
 }
 
 }  // namespace
@@ -36,19 +53,19 @@ Result<Booted> boot_state(raft::BootState begun, const LogRecovered& recovered, 
   if (Result<void> valid = boot.tuning.validate(); !valid) {
     return tl::unexpected<Error>(valid.error());
   }
-  const Result<kv::Store> store = kv::Store::open(state);
-  if (!store) return tl::unexpected<Error>(store.error());
-  // After a restart inside the process the store still holds what it has not written to its disk.
-  const Result<LogId> durable = store->applied_durable();
-  if (!durable) return tl::unexpected<Error>(durable.error());
-  boot.applied = store->applied().index;
-  boot.durable = durable->index;
-  const bool lost = boot.applied > boot.last && !mutant_active(Mutant::lost_end_accepted);
-  if (boot.applied < boot.purged.index || lost) {
+  Booted booted{std::move(boot), 0, {}};
+  const Result<void> read = read_position(state, booted);
+  if (!read && !report_if_damage(state, read.error())) return tl::unexpected<Error>(read.error());
+  raft::BootState& core = booted.core;
+  if (state.damage()) {
+    // Nothing is applied or purged until a snapshot replaces the state.
+    core.applied = core.purged.index;
+    core.durable = core.applied;
+  } else if (core.applied > core.last && !mutant_active(Mutant::lost_end_accepted)) {
     return fail(Code::corrupt, "the state and the log do not belong together: replace this member",
-                boot.applied.value);
+                core.applied.value);
   }
-  return Booted{std::move(boot), store->revision(), store->state().alarms};
+  return booted;
 }
 
 }  // namespace aspen::replica

@@ -18,9 +18,10 @@ struct Booted {
   std::vector<kv::Alarm> alarms;
 };
 
-// `begun` says who the node is, with its tuning and seed. Possible errors: corrupt (log and state
-// do not belong together: the member has to be replaced), invalid_argument (the tuning), and those
-// of the state store.
+// `begun` says who the node is, with its tuning and seed. A state that is damaged or ends before
+// the log begins is marked as damaged, and the core starts at the purge point. Possible errors:
+// corrupt (the log has lost its end: the member has to be replaced), invalid_argument (the tuning),
+// io_error, unsupported.
 [[nodiscard]] Result<Booted> boot_state(raft::BootState begun, const LogRecovered& recovered,
                                         StateStore& state);
 

@@ -6,6 +6,7 @@
 #include "node/kv/read_state.h"
 #include "node/kv/store.h"
 #include "node/replica/mutants.h"
+#include "node/replica/repair/damage.h"
 #include "node/snapshot/part_directory.h"
 
 namespace aspen::replica {
@@ -61,6 +62,7 @@ Result<std::optional<LogBatch>> missing_reset(const LogOpener::Parts& parts,
   const bool skipped = mutant_active(Mutant::log_not_reset_at_start);
   if (parts.files == nullptr || skipped) return std::optional<LogBatch>();
   const Result<kv::State> state = kv::read_state(parts.state);
+  if (!state && report_if_damage(parts.state, state.error())) return std::optional<LogBatch>();
   if (!state) return tl::unexpected<Error>(state.error());
   const LogId applied = state->applied;
   if (log.leads_to(applied) || applied.index < log.purged.index) return std::optional<LogBatch>();
@@ -68,6 +70,7 @@ Result<std::optional<LogBatch>> missing_reset(const LogOpener::Parts& parts,
   if (!kept) return tl::unexpected<Error>(kept.error());
   if (!*kept) return std::optional<LogBatch>();
   const auto config = kv::read_config(parts.state);
+  if (!config && report_if_damage(parts.state, config.error())) return std::optional<LogBatch>();
   if (!config) return tl::unexpected<Error>(config.error());
   if (!config->has_value()) return fail(Code::corrupt, "a state without a configuration");
   ASPEN_ASSERT((*config)->id.index <= applied.index);

@@ -50,6 +50,13 @@ void ScrubActor::look(const ReplicaView& view, Context& context) noexcept {
       parts_.peers.transfer({question.to, wire::cast_digest, wire::encode(question.what)});
     }
   }
+  for (const NodeId member : scrubber_.take_outvoted()) {
+    if (member == parts_.self) {
+      mark_outvoted();
+    } else {
+      parts_.peers.transfer({member, wire::cast_digest, wire::encode(wire::StateOutvoted{})});
+    }
+  }
   for (const kv::AlarmRequest& alarm : scrubber_.take_alarms()) {
     const Instant deadline = parts_.clock.now() + own_answer_time_max;
     const auto done = [](ScrubActor&, Result<CommandReply>&&, Context&) noexcept {};
@@ -64,7 +71,12 @@ void ScrubActor::on(DigestReceived&& message, Context& context) noexcept {
   if (const auto* question = std::get_if<wire::DigestQuestion>(&message.message)) {
     return read(message.from.id, *question, context);
   }
+  if (std::holds_alternative<wire::StateOutvoted>(message.message)) return mark_outvoted();
   scrubber_.answered(message.from.id, std::get<wire::DigestAnswer>(std::move(message.message)));
+}
+
+void ScrubActor::mark_outvoted() const noexcept {
+  parts_.state.mark_damaged("its data differs from that of a majority of the members");
 }
 
 void ScrubActor::read(NodeId asker, const wire::DigestQuestion& question,

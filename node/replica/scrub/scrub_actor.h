@@ -17,6 +17,7 @@ class ScrubActor final : public actor::Actor<ScrubActor, ScrubProtocol> {
   using Context = actor::Context<ScrubActor>;
   struct Parts {
     actor::Ref<RaftProtocol> raft;
+    const StateStore& state;
     Peers& peers;
     const Clock& clock;
     LogSink& log;
@@ -33,6 +34,7 @@ class ScrubActor final : public actor::Actor<ScrubActor, ScrubProtocol> {
   void look(const ReplicaView& view, Context& context) noexcept;
   // Asks this node itself, for its own Scrubber or that of another.
   void read(NodeId asker, const wire::DigestQuestion& question, Context& context) noexcept;
+  void mark_outvoted() const noexcept;
   void answer(NodeId asker, wire::DigestAnswer&& answer) noexcept;
 
   const Parts parts_;

@@ -18,11 +18,16 @@ struct ScrubMetrics {
         pass_seconds(telemetry.gauge(
             {"aspen_scrub_pass_seconds",
              "How long this leader's last comparison of all keys took; 0: none has ended.",
+             {}})),
+        audit_seconds(telemetry.gauge(
+            {"aspen_scrub_audit_seconds",
+             "How long this member's last check of its own files and rows took; 0: none has ended.",
              {}})) {}
 
   Counter& compared;
   Counter& differences;
   Gauge& pass_seconds;
+  Gauge& audit_seconds;
 };
 
 }  // namespace aspen::replica

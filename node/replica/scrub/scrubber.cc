@@ -107,8 +107,13 @@ void Scrubber::condemn(const std::set<NodeId>& odd, bool majority, const Part& p
   for (const NodeId member : odd) {
     parts_.differences.add(1);
     pass_.unproven.insert(member);
-    if (raised(view.standing->alarms, member, kv::AlarmKind::corrupt)) continue;
-    if (!guilty_.insert(member).second) continue;
+    const bool alarmed = raised(view.standing->alarms, member, kv::AlarmKind::corrupt);
+    // This leader does not wait for its own alarm, with which it stops leading.
+    if (majority && member == parts_.self) {
+      outvoted_.push_back(member);
+    } else if (!guilty_.insert_or_assign(member, majority).second || alarmed) {
+      continue;
+    }
     const char* const text =
         majority ? "the data of a member is not what most others have: it gets the alarm CORRUPT"
                  : "the data of a member is not what the leader has, and nobody can know who is "
@@ -143,13 +148,18 @@ void Scrubber::end_alarms_of_removed(const ReplicaView& view) {
   }
 }
 
-// Again with each look until it is there: a proposal may get lost.
+// Again with each look until it is there: a proposal may get lost. The member hears of it only
+// then, or it could repair itself and disarm the alarm between two looks.
 void Scrubber::raise_alarms(const ReplicaView& view) {
-  std::erase_if(guilty_, [&view](NodeId member) {
-    return raised(view.standing->alarms, member, kv::AlarmKind::corrupt) ||
-           view.config.find(member) == nullptr;
-  });
-  for (const NodeId member : guilty_) alarms_.push_back({true, corrupt(member)});
+  for (const auto& [member, outvoted] : std::exchange(guilty_, {})) {
+    if (view.config.find(member) == nullptr) continue;
+    if (!raised(view.standing->alarms, member, kv::AlarmKind::corrupt)) {
+      guilty_.emplace(member, outvoted);
+      alarms_.push_back({true, corrupt(member)});
+    } else if (outvoted) {
+      outvoted_.push_back(member);
+    }
+  }
 }
 
 }  // namespace aspen::replica

@@ -8,7 +8,8 @@
 //     └──differs──> looked at again, at a newer revision ──differs again──> alarm CORRUPT
 //
 // Who differs from a majority of those that answered gets the alarm; without a majority whoever
-// differs from the leader. The leader itself may be the odd one.
+// differs from the leader. The leader itself may be the odd one. Only a member that a majority has
+// outvoted is told to repair its state, because a repair destroys what it had.
 //
 // Owner: the ScrubActor. Bounds: one part at a time, of limits::digest_keys_max keys; members_max.
 #pragma once
@@ -49,6 +50,7 @@ class Scrubber {
   // What is to be asked, also of this node itself, and to be proposed. Both may get lost.
   [[nodiscard]] std::vector<Question> take_questions() { return std::exchange(questions_, {}); }
   [[nodiscard]] std::vector<kv::AlarmRequest> take_alarms() { return std::exchange(alarms_, {}); }
+  [[nodiscard]] std::vector<NodeId> take_outvoted() { return std::exchange(outvoted_, {}); }
 
  private:
   using Digests = std::map<NodeId, kv::Digest>;
@@ -81,8 +83,9 @@ class Scrubber {
   std::uint64_t number_ = 0;
   std::optional<Part> part_;
   Pass pass_;
-  Instant next_;             // not before that, so that the load stays small
-  std::set<NodeId> guilty_;  // whose alarm is not raised yet
+  Instant next_;                   // not before that, so that the load stays small
+  std::map<NodeId, bool> guilty_;  // whose alarm is not raised yet, and whether it was outvoted
+  std::vector<NodeId> outvoted_;
   std::vector<Question> questions_;
   std::vector<kv::AlarmRequest> alarms_;
 };

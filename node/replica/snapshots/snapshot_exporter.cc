@@ -49,6 +49,10 @@ Result<void> SnapshotExporter::pre_start(Context&) noexcept {
 void SnapshotExporter::on(SendSnapshot&& message, Context& context) noexcept {
   const NodeId to = message.to.id;
   const auto served = serving_.find(to);
+  // A damaged member's request must not replace the core's, which waits for its answer.
+  const auto for_peer = [to](const Waiting& each) { return each.request.to.id == to; };
+  const bool under_way = served != serving_.end() || std::ranges::any_of(waiting_, for_peer);
+  if (under_way && message.epoch == raft::Epoch()) return;
   if (served != serving_.end()) {
     // A new stream to the same peer: what is on its way still helps, or is replaced.
     const bool helps = served->second.request.to == message.to &&
@@ -167,12 +171,15 @@ void SnapshotExporter::make(Instant now) {
   if (making_ || now < make_again_) return;
   std::string directory = checkpoint_directory(parts_.root, {parts_.boot, next_number_++});
   const Result<void> copied = parts_.state.checkpoint(directory);
-  making_ = Making{directory, nullptr, now};
+  making_ = Making{directory, nullptr, {}, nullptr, now};
   if (!copied) return give_up_making(now, copied.error());
-  Result<snapshot::Manifest> head = read_head(directory);
+  Result<std::unique_ptr<StateView>> view = parts_.state.view_checkpoint(directory);
+  if (!view) return give_up_making(now, view.error());
+  making_->unaudited = std::move(*view);
+  Result<snapshot::Manifest> head = read_head(*making_->unaudited);
   if (!head && head.error().code == Code::unavailable) {
-    ASPEN_MAYBE(remove_with_files(parts_.files, directory));
     making_.reset();
+    ASPEN_MAYBE(remove_with_files(parts_.files, directory));
     make_again_ = now + make_again_delay;
     return;
   }
@@ -182,18 +189,18 @@ void SnapshotExporter::make(Instant now) {
 }
 
 // What the copy holds is read from the copy: the applier goes on while it is made.
-Result<snapshot::Manifest> SnapshotExporter::read_head(const std::string& directory) const {
-  const auto view = parts_.state.view_checkpoint(directory);
-  if (!view) return tl::unexpected<Error>(view.error());
-  const Result<kv::State> state = kv::read_state(**view);
+Result<snapshot::Manifest> SnapshotExporter::read_head(const StateView& view) const {
+  const Result<kv::State> state = kv::read_state(view);
   if (!state) return tl::unexpected<Error>(state.error());
-  const auto config = kv::read_config(**view);
+  const auto config = kv::read_config(view);
   if (!config) return tl::unexpected<Error>(config.error());
   if (state->applied.index.value == 0 || !config->has_value()) {
     return fail(Code::failed_precondition, "nothing was applied yet");
   }
   if (state->erasing) return fail(Code::unavailable, "a large delete is under way");
-  ASPEN_ASSERT((*config)->id.index <= state->applied.index);
+  if ((*config)->id.index > state->applied.index) {
+    return fail(Code::corrupt, "state store: the configuration is newer than the state");
+  }
   snapshot::Manifest head;
   head.cluster = parts_.cluster;
   head.id = state->applied;
@@ -208,6 +215,12 @@ void SnapshotExporter::on(DescribeMore&&, Context& context) noexcept {
   describing_ = false;
   if (!making_) return;
   ASPEN_ASSERT(making_->describer != nullptr);
+  if (making_->unaudited != nullptr) {
+    const auto passed = making_->audit.step(*making_->unaudited, snapshot_audit_bytes_per_step);
+    if (!passed) return give_up_making(context.now(), passed.error());
+    if (*passed) making_->unaudited.reset();
+    return;
+  }
   const Result<bool> done = making_->describer->step(snapshot_chunks_per_step);
   if (!done) return give_up_making(context.now(), done.error());
   if (*done) made(context.now(), making_->describer->take());
@@ -239,6 +252,11 @@ SnapshotTaken SnapshotExporter::taken() const {
 void SnapshotExporter::give_up_making(Instant now, const Error& error) {
   ASPEN_ASSERT(making_.has_value());
   parts_.log.warn(snapshot_component, "a snapshot cannot be made", {{"error", error}});
+  // A checkpoint's files are the state's own, by hard links.
+  if (error.code == Code::corrupt) {
+    const std::unique_ptr<StateView> view = std::move(making_->unaudited);
+    parts_.state.mark_damaged((view ? view->damage() : std::nullopt).value_or(error.what));
+  }
   ASPEN_MAYBE(remove_with_files(parts_.files, making_->directory));
   making_.reset();
   make_again_ = now + make_again_delay;
@@ -313,6 +331,7 @@ void SnapshotExporter::ended(Instant now, const snapshot::SendEnded& end) {
 
 void SnapshotExporter::answer(const SendSnapshot& request, const LogId& id,
                               raft::SnapshotResult result) {
+  if (request.epoch == raft::Epoch()) return;
   reports_.push_back({parts_.boot, request.to, request.epoch, id, result});
   // Each answers a request, and the RaftActor has one open for each peer.
   ASPEN_ASSERT(reports_.size() <= 4 * limits::members_max);

@@ -1,6 +1,7 @@
 // Makes snapshots of the state and sends them to peers that need what the log has purged. One
 // checkpoint serves all who ask for no more than it has; it is kept for a while after the last
-// transfer, so that one that broke goes on with the same bytes.
+// transfer, so that one that broke goes on with the same bytes. No checkpoint leaves before its
+// content has passed the audit.
 //
 // Owner: the RaftActor, on a worker that the disk may block. Bounds: limits::
 // snapshot_transfers_max transfers; limits::members_max requests that wait; two checkpoints, and
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "node/actor/actor.h"
+#include "node/kv/audit.h"
 #include "node/port/file_system.h"
 #include "node/port/log.h"
 #include "node/port/state_store.h"
@@ -65,9 +67,11 @@ class SnapshotExporter final : public actor::Actor<SnapshotExporter, SnapshotExp
     SendSnapshot request;
     Shared checkpoint;
   };
-  // A checkpoint whose files are being hashed.
+  // A checkpoint whose files are being audited, then hashed.
   struct Making {
     std::string directory;
+    std::unique_ptr<StateView> unaudited;  // null: it has passed
+    kv::Audit audit;
     std::unique_ptr<snapshot::Describer> describer;
     Instant begun;
   };
@@ -80,7 +84,7 @@ class SnapshotExporter final : public actor::Actor<SnapshotExporter, SnapshotExp
   [[nodiscard]] bool serves(Instant now, const SendSnapshot& request);
   [[nodiscard]] bool usable(const Shared& checkpoint, Index at_least) const noexcept;
   void make(Instant now);
-  [[nodiscard]] Result<snapshot::Manifest> read_head(const std::string& directory) const;
+  [[nodiscard]] Result<snapshot::Manifest> read_head(const StateView& view) const;
   void made(Instant now, snapshot::Manifest manifest);
   [[nodiscard]] SnapshotTaken taken() const;
   void give_up_making(Instant now, const Error& error);

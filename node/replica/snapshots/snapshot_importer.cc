@@ -137,6 +137,10 @@ void SnapshotImporter::check(Checking::For purpose) {
 void SnapshotImporter::on(CheckMore&&, Context& context) noexcept {
   check_on_way_ = false;
   if (!checking_) return;
+  if (checking_->content != nullptr) {
+    audit_some(context.now());
+    return work(context.now());
+  }
   const Result<void> scanned =
       part_->scan_some(checking_->next, snapshot_chunks_per_step, checking_->there);
   checking_->next += snapshot_chunks_per_step;
@@ -163,11 +167,12 @@ void SnapshotImporter::checked(Instant now) {
   if (mutant_active(Mutant::chunks_not_checked)) ended.there.assign(ended.there.size(), true);
   const bool whole = std::ranges::find(ended.there, false) == ended.there.end();
   if (ended.purpose == Checking::For::finishing) {
-    const Result<void> done =
-        whole ? finish() : fail(Code::corrupt, "a chunk of the snapshot is damaged");
-    if (!done)
-      parts_.log.warn(snapshot_component, "a snapshot is not whole", {{"error", done.error()}});
-    return receiver_.finished(now, done);
+    auto content =
+        whole ? open_content() : fail(Code::corrupt, "a chunk of the snapshot is damaged");
+    if (!content) return finished(now, tl::unexpected<Error>(content.error()));
+    ended.content = std::move(*content);
+    checking_ = std::move(ended);
+    return;
   }
   std::uint64_t missing_bytes = 0;
   for (std::size_t chunk = 0; chunk < ended.there.size(); ++chunk) {
@@ -232,16 +237,33 @@ void SnapshotImporter::perform(Instant, const snapshot::FinishPart&) {
 }
 
 // A content that is sound and not what the manifest says must not be switched to.
-Result<void> SnapshotImporter::finish() {
+Result<std::unique_ptr<StateView>> SnapshotImporter::open_content() {
   ASPEN_ASSERT(part_ != nullptr);
-  if (Result<void> sealed = part_->seal(); !sealed) return sealed;
-  const auto view = parts_.state.view_checkpoint(part_->path());
+  if (Result<void> sealed = part_->seal(); !sealed) return tl::unexpected<Error>(sealed.error());
+  auto view = parts_.state.view_checkpoint(part_->path());
   if (!view) return fail(Code::invalid_argument, view.error().what);
   const Result<kv::State> state = kv::read_state(**view);
   if (!state || state->applied != part_->manifest().id) {
     return fail(Code::invalid_argument, "the snapshot is not what its manifest says");
   }
-  return {};
+  return view;
+}
+
+// A sender of release 0.2.0 does not audit what it sends. The chunks are what it has, so asking
+// for them again would not help: the error is not `corrupt`.
+void SnapshotImporter::audit_some(Instant now) {
+  const auto passed = checking_->audit.step(*checking_->content, snapshot_audit_bytes_per_step);
+  if (passed == false) return;
+  checking_.reset();
+  finished(now, passed ? Result<void>() : fail(Code::invalid_argument, passed.error().what));
+}
+
+void SnapshotImporter::finished(Instant now, const Result<void>& result) {
+  if (!result) {
+    metrics_.receive_failures.add(1);
+    parts_.log.warn(snapshot_component, "a snapshot is not whole", {{"error", result.error()}});
+  }
+  receiver_.finished(now, result);
 }
 
 Result<SnapshotArrived> SnapshotImporter::arrival() const {

@@ -1,7 +1,7 @@
-// Takes snapshots from peers: pulls their chunks into a directory of its own, checks them, and
-// hands the whole to the RaftActor, which has it installed and the log go on behind it. Only when
-// that is durable the sender is told (rule P8). What has arrived survives a restart of this
-// process.
+// Takes snapshots from peers: pulls their chunks into a directory of its own, checks them and
+// audits their content, and hands the whole to the RaftActor, which has it installed and the log go
+// on behind it. Only when that is durable the sender is told (rule P8). What has arrived survives a
+// restart of this process.
 //
 // Owner: the RaftActor, on a worker that the disk may block. Bounds: those of SnapshotReceiver; one
 // snapshot at a time.
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "node/actor/actor.h"
+#include "node/kv/audit.h"
 #include "node/port/file_system.h"
 #include "node/port/log.h"
 #include "node/port/state_store.h"
@@ -59,6 +60,9 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
     enum class For : std::uint8_t { opening, finishing } purpose = For::opening;
     std::vector<bool> there;
     std::size_t next = 0;
+    // Finishing: once all chunks are whole, the content is audited.
+    std::unique_ptr<StateView> content{};
+    kv::Audit audit{};
   };
 
   void work(Instant now);
@@ -73,7 +77,9 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
   void note_room(std::string missing);
   void check(Checking::For purpose);
   void checked(Instant now);
-  [[nodiscard]] Result<void> finish();
+  [[nodiscard]] Result<std::unique_ptr<StateView>> open_content();
+  void audit_some(Instant now);
+  void finished(Instant now, const Result<void>& result);
   [[nodiscard]] Result<SnapshotArrived> arrival() const;
   void send(std::vector<snapshot::Envelope>& envelopes);
   void schedule(Context& context);

@@ -8,6 +8,7 @@
 #include "node/replica/errors.h"
 #include "node/replica/log/disk_metrics.h"
 #include "node/replica/mutants.h"
+#include "node/replica/repair/damage.h"
 
 namespace aspen::replica {
 
@@ -29,7 +30,13 @@ Applier::Applier(Parts parts)
 }
 
 Result<void> Applier::pre_start(Context& context) noexcept {
+  tick_ = context.every(applier_tick_interval, ApplierTick{});
   Result<kv::Store> store = kv::Store::open(parts_.state, parts_.recent_keys_bytes);
+  if (!store) report_if_damage(parts_.state, store.error());
+  if (parts_.state.damage()) {
+    stop_applying();
+    return {};
+  }
   if (!store) {
     parts_.fatal.fail("state", store.error());
     return tl::unexpected<Error>(store.error());
@@ -40,7 +47,6 @@ Result<void> Applier::pre_start(Context& context) noexcept {
   committed_ = store_->applied().index;
   flush_pace_.flushed(context.now());
   sizes_ = parts_.state.sizes();
-  tick_ = context.every(applier_tick_interval, ApplierTick{});
   schedule_clean(context);
   return {};
 }
@@ -48,8 +54,8 @@ Result<void> Applier::pre_start(Context& context) noexcept {
 void Applier::on(ApplyCommitted&& message, Context&) noexcept {
   ASPEN_ASSERT(message.range.after <= message.range.through);
   term_ = message.term;
-  if (message.range.through <= store_->applied().index) {
-    // A snapshot came before it.
+  if (damaged_ || message.range.through <= store_->applied().index) {
+    // A snapshot covers it, or will.
     for (Waiting& waiting : message.waiting) waiting.responder.fail(error_unknown);
     return;
   }
@@ -71,8 +77,9 @@ void Applier::on(ApplyCommitted&& message, Context&) noexcept {
 }
 
 void Applier::on(ExecuteReads&& message, Context&) noexcept {
-  if (reads_waiting_ + message.reads.size() > limits::requests_pending_max) {
-    for (PendingRead& read : message.reads) read.responder.fail(error_overloaded);
+  if (damaged_ || reads_waiting_ + message.reads.size() > limits::requests_pending_max) {
+    const Error& why = damaged_ ? error_corrupt : error_overloaded;
+    for (PendingRead& read : message.reads) read.responder.fail(why);
     return;
   }
   reads_waiting_ += message.reads.size();
@@ -164,7 +171,7 @@ bool Applier::apply_once(Context& context) noexcept {
 
 // What finds no room is told by the next tick, without the changes: they are on the disk.
 void Applier::tell_watches(kv::History&& history) noexcept {
-  if (!tells_) return;
+  if (!tells_ || damaged_) return;
   const Told now{store_->revision(), store_->compact_revision()};
   if (now == told_) return;
   if (parts_.watches.tell(
@@ -278,6 +285,7 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
   const auto* range = std::get_if<kv::RangeRequest>(&read.operation);
   if (range == nullptr || !range->range_end.empty()) return delegate(std::move(read), asked.term);
   Result<kv::RangeResponse> response = store_->read_one(*range);
+  if (!response) report_if_damage(parts_.state, response.error());
   if (!response) return read.responder.fail(response.error());
   read.responder.reply(ReadReply{header(asked.term), std::move(*response)});
 }
@@ -290,8 +298,9 @@ void Applier::delegate(PendingRead&& read, Term term) noexcept {
 
 void Applier::on(ApplierTick&&, Context& context) noexcept {
   expire(context.now());
-  if (ended_) return;
   tell_installed();
+  if (!ended_ && parts_.state.damage()) stop_applying();
+  if (ended_) return;
   tell_watches({});
   stalled_ = false;
   ++ticks_;
@@ -305,6 +314,7 @@ void Applier::on(ApplierTick&&, Context& context) noexcept {
   durable_ = std::max(durable_, durable->index);
   if (mutant_active(Mutant::state_reported_durable)) durable_ = store_->applied().index;
   maybe_flush(context);
+  if (ended_) return;
   defragment(context);
   report(context);
 }
@@ -338,7 +348,7 @@ void Applier::report_before_first_answer(Context& context) noexcept {
 
 void Applier::on(Defragment&&, actor::Responder<Defragmented>&& responder,
                  Context& context) noexcept {
-  if (ended_) return responder.fail(error_stopping);
+  if (ended_) return responder.fail(damaged_ ? error_corrupt : error_stopping);
   defragmenter_.add(store_->compact_revision(), std::move(responder));
   defragment(context);
 }
@@ -390,9 +400,27 @@ ReplyHeader Applier::header(Term term) const noexcept {
 
 bool Applier::retry_later(const Error& error) noexcept {
   if (error.code == Code::no_space) return true;
+  if (report_if_damage(parts_.state, error)) {
+    stop_applying();
+    return false;
+  }
   ended_ = true;
   parts_.fatal.fail("state", error);
   return false;
+}
+
+// What is committed takes effect on the other members, so its outcome is unknown here.
+void Applier::stop_applying() noexcept {
+  ended_ = true;
+  damaged_ = true;
+  entries_.clear();
+  for (Waiting& waiting : std::exchange(waiting_, {})) waiting.responder.fail(error_unknown);
+  for (auto& [revision, wait] : std::exchange(physical_, {})) wait.responder.fail(error_unknown);
+  for (ExecuteReads& asked : std::exchange(reads_, {})) {
+    for (PendingRead& read : asked.reads) read.responder.fail(error_corrupt);
+  }
+  reads_waiting_ = 0;
+  defragmenter_.fail(error_corrupt);
 }
 
 }  // namespace aspen::replica

@@ -6,8 +6,8 @@
 // apply_backlog_bytes_max of payloads and apply_backlog_entries_max entries, which the RaftActor
 // keeps; requests_pending_max reads and physical_waits_max compactions. Whoever waits is answered
 // at his deadline, even if the store refuses; only who waits for physical deletion, whose
-// compaction has taken effect, hears when it is done. A store without room is tried again; damage
-// ends the process.
+// compaction has taken effect, hears when it is done. A store without room is tried again. Once
+// the state is damaged it applies and reads nothing more, and only installs a snapshot.
 #pragma once
 
 #include <deque>
@@ -60,6 +60,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   void on(InstallState&& message, Context& context) noexcept;
   void on(Defragment&& message, actor::Responder<Defragmented>&& responder,
           Context& context) noexcept;
+  void on(DiscardState&& message, Context& context) noexcept;
   void batch_end(Context& context) noexcept;
   void post_stop(Context& context) noexcept;
   void describe(actor::Description& of) const;
@@ -102,15 +103,17 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   [[nodiscard]] ReplyHeader header(Term term) const noexcept;
   // False if the process ends.
   [[nodiscard]] bool install(const InstallState& message, StateInstalled& done) noexcept;
+  void replace_damaged(const InstallState& message) noexcept;
   void skip_to_installed() noexcept;
   void tell_installed() noexcept;
-  // True if the operation is to be tried again; otherwise the process ends.
+  // True if the operation is to be tried again; otherwise the state is damaged or the process ends.
   [[nodiscard]] bool retry_later(const Error& error) noexcept;
+  void stop_applying() noexcept;
 
   Parts parts_;
   Histogram& apply_seconds_;
   LeaseMetrics lease_metrics_;
-  std::optional<kv::Store> store_;
+  std::optional<kv::Store> store_;  // absent: the state was damaged at the start
   Index committed_;                 // may be applied up to here
   std::deque<Entry> entries_;       // contiguous, the next ones after what is applied, if loaded
   std::deque<Waiting> waiting_;     // ascending
@@ -132,6 +135,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   bool more_scheduled_ = false;
   bool stalled_ = false;  // the store has no room; until the next tick
   bool ended_ = false;
+  bool damaged_ = false;                     // the reason why it has ended
   std::optional<StateInstalled> installed_;  // not taken by the RaftActor's mailbox yet
   actor::TimerHandle tick_;
 };

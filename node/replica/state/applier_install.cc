@@ -10,9 +10,10 @@
 namespace aspen::replica {
 
 void Applier::on(InstallState&& message, Context&) noexcept {
-  if (ended_) return;
   ASPEN_ASSERT(message.id.index.value > 0);
   ASPEN_ASSERT(!installed_.has_value());
+  if (damaged_ || (!ended_ && parts_.state.damage())) return replace_damaged(message);
+  if (ended_) return;
   StateInstalled done{parts_.boot, {}, Index(), 0};
   const bool behind =
       store_->applied().index < message.id.index || mutant_active(Mutant::older_snapshot_installed);
@@ -21,6 +22,23 @@ void Applier::on(InstallState&& message, Context&) noexcept {
   done.revision = store_->revision();
   installed_ = std::move(done);
   tell_installed();
+}
+
+// The replica starts again on the new state, so this actor does not open it.
+void Applier::replace_damaged(const InstallState& message) noexcept {
+  stop_applying();
+  const Result<void> installed = parts_.state.install(message.directory);
+  if (!installed && installed.error().code != Code::corrupt) {
+    return parts_.fatal.fail("state", installed.error());
+  }
+  installed_ = StateInstalled{parts_.boot, installed, message.id.index, 0, true};
+  tell_installed();
+}
+
+void Applier::on(DiscardState&&, Context&) noexcept {
+  if (!parts_.state.damage()) return;  // a snapshot came before
+  stop_applying();
+  parts_.state.discard();
 }
 
 bool Applier::install(const InstallState& message, StateInstalled& done) noexcept {

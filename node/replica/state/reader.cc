@@ -5,6 +5,7 @@
 #include "node/base/assert.h"
 #include "node/replica/errors.h"
 #include "node/replica/mutants.h"
+#include "node/replica/repair/damage.h"
 #include "node/replica/state/alarms.h"
 #include "node/replica/state/bounded_view.h"
 
@@ -64,10 +65,11 @@ void Reader::on(ScanRead&& message, Context& context) noexcept {
   if (const std::optional<Error> late = halt()) return message.read.responder.fail(*late);
   const Result<kv::Snapshot> snapshot =
       kv::Snapshot::open(std::make_unique<BoundedView>(std::move(message.state), halt));
-  if (!snapshot) return message.read.responder.fail(snapshot.error());
-  ASPEN_ASSERT(snapshot->revision() == message.header.revision);
-  Result<ReadResult> result = execute(message.read.operation, *snapshot);
+  ASPEN_ASSERT(!snapshot || snapshot->revision() == message.header.revision);
+  Result<ReadResult> result =
+      snapshot.and_then([&](const auto& state) { return execute(message.read.operation, state); });
   if (parts_.clock.now() - start > slow_read) slow_reads_.add(1);
+  if (!result) report_if_damage(parts_.state, result.error());
   if (!result) return message.read.responder.fail(result.error());
   message.read.responder.reply(ReadReply{message.header, std::move(*result)});
 }

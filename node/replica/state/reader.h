@@ -18,6 +18,7 @@ class Reader final : public actor::Actor<Reader, ReaderProtocol> {
  public:
   using Context = actor::Context<Reader>;
   struct Parts {
+    const StateStore& state;  // is told of damage
     const Clock& clock;
     Telemetry& telemetry;
   };

@@ -6,6 +6,7 @@
 #include "node/kv/errors.h"
 #include "node/kv/read_state.h"
 #include "node/replica/errors.h"
+#include "node/replica/repair/damage.h"
 
 namespace aspen::replica {
 
@@ -68,8 +69,13 @@ Result<void> WatchActor::pre_start(Context& context) noexcept {
   return {};
 }
 
-void WatchActor::check(const Result<void>& result) noexcept {
-  if (!result) parts_.fatal.fail("state", result.error());
+void WatchActor::check(const Result<void>& result, Context& context) noexcept {
+  if (result) return;
+  if (!report_if_damage(parts_.state, result.error())) {
+    return parts_.fatal.fail("state", result.error());
+  }
+  watches_.end_all(error_corrupt);
+  context.interrupt(result.error());
 }
 
 void WatchActor::on(OpenWatches&& message, actor::Responder<WatchesOpened>&& responder,
@@ -90,7 +96,8 @@ void WatchActor::open(Opening&& opening, Context& context) noexcept {
 
 void WatchActor::on(StateChanged&& message, Context& context) noexcept {
   const bool changes = !message.history.empty();
-  check(watches_.changed(std::move(message.history), message.revision, message.compact_revision));
+  check(watches_.changed(std::move(message.history), message.revision, message.compact_revision),
+        context);
   told_ = true;
   if (changes) {
     metrics_.delay.observe(
@@ -133,16 +140,17 @@ void WatchActor::on(WatchTick&&, Context& context) noexcept {
 void WatchActor::on(CatchUpMore&&, Context& context) noexcept {
   more_scheduled_ = false;
   const auto page = watches_.catch_up();
-  if (!page) return check(tl::unexpected<Error>(page.error()));
+  if (!page) return check(tl::unexpected<Error>(page.error()), context);
   if (*page) read(**page, context);
 }
 
 void WatchActor::read(Watches::Page page, Context& context) noexcept {
   const Result<void> asked = context.ask(
       parts_.history, ReadHistory{page}, read_timeout,
-      [](WatchActor& self, Result<HistoryPage>&& answer, Context&) noexcept {
+      [](WatchActor& self, Result<HistoryPage>&& answer, Context& own) noexcept {
         self.check(self.watches_.read(answer ? Result<kv::History>(std::move(answer->history))
-                                             : tl::unexpected<Error>(answer.error())));
+                                             : tl::unexpected<Error>(answer.error())),
+                   own);
       });
   if (!asked) context.fail(asked.error());
 }

@@ -61,8 +61,8 @@ class WatchActor final : public actor::Actor<WatchActor, WatchProtocol> {
   void post_stop(Context& context) noexcept;
 
  private:
-  // Damage ends the process.
-  void check(const Result<void>& result) noexcept;
+  // Damage ends all streams and restarts this actor; another error ends the process.
+  void check(const Result<void>& result, Context& context) noexcept;
   struct Opening {
     OpenWatches message;
     actor::Responder<WatchesOpened> responder;

@@ -1,5 +1,5 @@
 // Three replicas, one of which has other data than the others: it is found, answers no client, and
-// leads no more; the others go on.
+// leads no more; the others go on. It repairs itself if a majority has outvoted it.
 #include <gtest/gtest.h>
 
 #include "node/kv/command.h"
@@ -41,6 +41,10 @@ class CorruptMember : public ::testing::Test {
     batch.put(row.key, text);
     told(state.write(batch));
   }
+  // No repair can end.
+  void lose_snapshots() {
+    cluster.lose = [](const OutgoingCast& cast) { return cast.type == wire::cast_snapshot; };
+  }
   struct Row {
     std::string key;
     std::string value;
@@ -70,6 +74,7 @@ class CorruptMember : public ::testing::Test {
 TEST_F(CorruptMember, ItIsFoundAndAnswersNoClientWhileTheOthersGoOn) {
   const std::size_t bad = (leader + 1) % 3;
   const std::size_t good = (leader + 2) % 3;
+  lose_snapshots();
   damage(bad);
   ASSERT_TRUE(cluster.run_until([&] { return alarmed(good, bad) && alarmed(bad, bad); }));
   EXPECT_EQ(error_of_get(bad), error_corrupt.what);
@@ -84,6 +89,7 @@ TEST_F(CorruptMember, ItIsFoundAndAnswersNoClientWhileTheOthersGoOn) {
 }
 
 TEST_F(CorruptMember, ALeaderWithOtherDataHandsOver) {
+  lose_snapshots();
   damage(leader);
   ASSERT_TRUE(cluster.run_until([&] {
     const auto now = cluster.leader();
@@ -93,6 +99,29 @@ TEST_F(CorruptMember, ALeaderWithOtherDataHandsOver) {
   EXPECT_NE(cluster.leader(), leader);
   EXPECT_EQ(error_of_get(leader), error_corrupt.what);
   EXPECT_EQ(error_of_get((leader + 1) % 3), "");
+}
+
+TEST_F(CorruptMember, AMemberThatAMajorityOutvotesRepairsItself) {
+  for (const std::size_t bad : {(leader + 1) % 3, leader}) {
+    const Row sound = first_version(cluster.at(bad).state);
+    damage(bad);
+    ASSERT_TRUE(cluster.run_until([&] {
+      return first_version(cluster.at(bad).state).value == sound.value &&
+             cluster.at(bad).health.last.ready && !alarmed((bad + 1) % 3, bad);
+    }));
+  }
+}
+
+// Of two that differ, either may be right.
+TEST_F(CorruptMember, WithoutAMajorityNoStateIsReplaced) {
+  const std::size_t follower = (leader + 1) % 3;
+  cluster.isolate((leader + 2) % 3);
+  const Row sound = first_version(cluster.at(follower).state);
+  damage(leader);
+  ASSERT_TRUE(cluster.run_until([&] { return alarmed(follower, follower); }));
+  cluster.run_for(seconds(60));
+  EXPECT_EQ(first_version(cluster.at(follower).state).value, sound.value);
+  EXPECT_TRUE(alarmed(follower, follower));
 }
 
 TEST_F(CorruptMember, SoundMembersNeverGetTheAlarm) {

@@ -130,7 +130,7 @@ TEST_F(ScrubberTest, ADifferenceThatPassesIsNone) {
 TEST_F(ScrubberTest, TheLeaderItselfMayBeTheOddOne) {
   sums_[NodeId(1)] = other_sum;
   looks(4);
-  EXPECT_EQ(alarmed(), std::vector{NodeId(1)});
+  EXPECT_EQ(scrubber_.take_outvoted(), std::vector{NodeId(1)});
 }
 
 TEST_F(ScrubberTest, WithoutAMajorityTheLeaderIsRightAndTheLogSaysThatNobodyKnows) {

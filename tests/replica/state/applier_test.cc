@@ -22,7 +22,7 @@ struct ApplierLaw : testing::Test {
     raft = system.spawn<Probe>({}, std::ref(noted)).value();
     actor::ChildOptions options;
     options.mailbox_capacity = limits::replica_mailbox_max;
-    reader = system.spawn<Reader>(options, Reader::Parts{world, telemetry}).value();
+    reader = system.spawn<Reader>(options, Reader::Parts{state, world, telemetry}).value();
     applier = system
                   .spawn<Applier>(options, Applier::Parts{log,
                                                           state,

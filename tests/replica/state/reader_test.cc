@@ -57,7 +57,7 @@ struct ReaderLaw : testing::Test {
   NullTelemetry telemetry;
   actor::SimSystem system;
   actor::Ref<ReaderProtocol> reader =
-      system.spawn<Reader>({}, Reader::Parts{clock, telemetry}).value();
+      system.spawn<Reader>({}, Reader::Parts{state, clock, telemetry}).value();
   std::optional<Result<ReadReply>> answer;
 };
 
