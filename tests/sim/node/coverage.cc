@@ -83,6 +83,9 @@ constexpr std::array<const char*, sites> names{
     "lease renewed",
     "lease ended",
     "lease not renewed",
+    "state damaged",
+    "state repaired",
+    "no sound member",
 };
 
 }  // namespace

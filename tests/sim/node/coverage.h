@@ -87,6 +87,9 @@ enum class Site : std::uint8_t {
   lease_renewed,
   lease_ended,        // with its key, after its time
   lease_not_renewed,  // it had ended
+  state_damaged,
+  state_repaired,
+  ended_without_sound_member,
   sites_end,
 };
 inline constexpr std::size_t sites = static_cast<std::size_t>(Site::sites_end);

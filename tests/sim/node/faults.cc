@@ -109,6 +109,7 @@ void Faults::happen(const Fault& fault) {
     case Family::lose_disk:
     case Family::lose_log_end:
     case Family::foreign_disk:
+    case Family::damage_state:
     case Family::take_snapshots:
       return world_.cluster_operator().act(fault.family, node, dice);
     case Family::swing:

@@ -331,6 +331,8 @@ void Host::end_itself(const Error& error) {
     world_.coverage().hit(Site::ended_by_full_disk);
   } else if (io_fault_struck()) {
     world_.coverage().hit(Site::ended_by_io_error);
+  } else if (error.code == Code::corrupt && disk_->state->rotten()) {
+    world_.coverage().hit(Site::ended_without_sound_member);
   } else if (end_lost_) {
     world_.coverage().hit(Site::end_of_log_lost);
   } else if (!disk_->files.crashed() && !actor_killed_ && !stood_still_lately()) {
@@ -495,6 +497,20 @@ Result<bool> Host::cut_log() {
   return true;
 }
 
+void Host::damage_state(Dice& dice) {
+  constexpr std::array<const char*, 5> kinds{"", "k", "m", "r", "v"};
+  disk_->state->rot(kinds[dice.below(kinds.size())]);
+  ever_damaged_ = true;
+  world_.coverage().hit(Site::state_damaged);
+}
+
+bool Host::damaged() const {
+  if (sealed_) return false;
+  const auto corrupt = [](const kv::Alarm& each) { return each.kind == kv::AlarmKind::corrupt; };
+  return disk_->state->rotten() ||
+         (view_.standing != nullptr && std::ranges::any_of(view_.standing->alarms, corrupt));
+}
+
 void Host::stall(Time duration) {
   world_.coverage().hit(Site::disk_stalled);
   stalled_until_ = std::max(stalled_until_, world_.now() + duration);
@@ -586,8 +602,11 @@ void Host::take(replica::ReplicaView&& view) {
   const bool removed = view.standing->phase == replica::NodePhase::removed;
   if (removed && !sealed_) world_.coverage().hit(Site::node_sealed);
   sealed_ = sealed_ || removed;
-  const auto corrupt = [](const kv::Alarm& each) { return each.kind == kv::AlarmKind::corrupt; };
-  if (std::ranges::any_of(view.standing->alarms, corrupt)) {
+  const auto unfounded = [this](const kv::Alarm& each) {
+    const auto machine = world_.machine_of(each.member);
+    return each.kind == kv::AlarmKind::corrupt && machine && !world_.host(*machine).ever_damaged_;
+  };
+  if (std::ranges::any_of(view.standing->alarms, unfounded)) {
     world_.violate("no alarm while all members have the same data", name_ + " knows of one");
   }
   view_ = std::move(view);
@@ -643,6 +662,10 @@ void Host::note(std::string_view message, std::initializer_list<LogField> fields
     world_.coverage().hit(Site::slow_disk_handed_over);
   } else if (message == "the disk has no room for the log: waiting") {
     world_.coverage().hit(Site::full_disk_at_start);
+  } else if (message.starts_with("the damaged state was replaced")) {
+    world_.coverage().hit(Site::state_repaired);
+  } else if (message.starts_with("the state of this member is damaged") && !ever_damaged_) {
+    world_.violate("a sound state is never taken for damaged", name_ + ": " + value("damage"));
   } else if (message == "replica started" && end_lost_) {
     world_.violate("a log that lost its end is refused (P13)", name_ + " goes on");
   }

@@ -83,6 +83,8 @@ class Host final : private Fatal, private LogSink {
   void lose_disk(Time down);
   // The machine comes back with the data directory of another cluster's member.
   void take_foreign_disk(const Identity& identity, Time down);
+  // Rows of one kind, or all, fail every read until the state is replaced.
+  void damage_state(Dice& dice);
   void stall(Time duration);
   void slow_down(std::uint64_t factor, Time duration);
   // Only who receives and sends snapshots waits for the disk; 0: no longer.
@@ -117,6 +119,9 @@ class Host final : private Fatal, private LogSink {
   [[nodiscard]] bool sealed() const noexcept { return sealed_; }
   // Its data directory is of another cluster.
   [[nodiscard]] bool foreign() const noexcept { return disk_->foreign; }
+
+  // Its state is damaged, or it knows of an alarm CORRUPT.
+  [[nodiscard]] bool damaged() const;
 
   // Compares what its state store has new with the history, and asks the replica for its view.
   void observe();
@@ -180,6 +185,7 @@ class Host final : private Fatal, private LogSink {
   Incarnation incarnation_;
   NodeId id_;
   bool sealed_ = false;
+  bool ever_damaged_ = false;
   bool end_lost_ = false;  // of the log of this disk
   std::unique_ptr<Process> process_;
   std::uint32_t boots_ = 0;

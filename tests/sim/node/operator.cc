@@ -98,6 +98,13 @@ void Operator::act(Family family, std::size_t machine, Dice& dice) {
   if (healing_ || waiting_ > 0 || now == nullptr) return;
   if (family == Family::add_member) return add(machine, dice);
   if (family == Family::transfer) return transfer(*now, dice);
+  // One state is damaged at a time, and a member with a sound one stays until it is repaired.
+  if (world_.damaged()) return;
+  if (family == Family::damage_state) {
+    const bool has_peer = settled() && is_member(machine) && voters_of(*now).size() >= 2;
+    if (has_peer) world_.host(machine).damage_state(dice);
+    return;
+  }
   const bool loses_disk = family == Family::lose_disk || family == Family::lose_log_end ||
                           family == Family::foreign_disk;
   if (loses_disk) return lose_disk(family, machine, dice);
@@ -187,6 +194,7 @@ void Operator::change_voters(const Config& config, Dice& dice) {
 void Operator::change_voters_around(std::size_t machine) {
   const Config* now = config();
   if (healing_ || waiting_ > 0 || now == nullptr || without_disk(*now) != nullptr) return;
+  if (world_.damaged()) return;
   const Member* spared = member_at(*now, machine);
   const auto leads = world_.leader();
   const std::vector<const Member*> voters = voters_of(*now);

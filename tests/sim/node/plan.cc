@@ -57,6 +57,7 @@ constexpr std::array<Range, families> ranges{{
     {2 * second, 10 * second, 300 * millisecond, 8 * second},   // joint_snapshot
     {3 * second, 30 * second, 0, 0},                            // hollow_majority
     {3 * second, 30 * second, 0, 0},                            // foreign_disk
+    {2 * second, 30 * second, 0, 0},                            // damage_state
 }};
 
 void draw_faults(Plan& plan, const Prng& root) {
@@ -178,7 +179,8 @@ const char* to_string(Family family) {
       "stall",          "slow disk",  "full disk",      "io error",        "pause",
       "clock jump",     "kill actor", "add member",     "promote",         "change voters",
       "remove member",  "transfer",   "lose disk",      "lose log end",    "break transfer",
-      "take snapshots", "swing",      "joint snapshot", "hollow majority", "foreign disk"};
+      "take snapshots", "swing",      "joint snapshot", "hollow majority", "foreign disk",
+      "damage state"};
   return names[static_cast<std::size_t>(family)];
 }
 

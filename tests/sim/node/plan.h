@@ -66,8 +66,9 @@ enum class Family : std::uint8_t {
   joint_snapshot,   // a snapshot is taken in a joint configuration, for who was away
   hollow_majority,  // power fails where the disks stood still, and the leader stays away
   foreign_disk,     // a machine comes back with the data directory of another cluster
+  damage_state,     // rows of one kind cannot be read any more, until the member repairs itself
 };
-inline constexpr std::size_t families = 30;
+inline constexpr std::size_t families = 31;
 [[nodiscard]] const char* to_string(Family family);
 
 struct Fault {

@@ -260,7 +260,7 @@ bool World::in_core(std::size_t number) const {
 void World::leave_one_outside() {
   Dice dice(root_.split("outside"));
   const std::size_t chosen = dice.below(nodes());
-  if (!operator_->settled() || !operator_->dispensable(chosen)) return;
+  if (!operator_->settled() || !operator_->dispensable(chosen) || damaged()) return;
   outside_ = chosen;
   counters_.coverage.hit(Site::one_outside_at_the_end);
   const std::uint64_t how = dice.below(4);
@@ -400,6 +400,10 @@ void World::check_configs() {
   }
 }
 
+bool World::damaged() const {
+  return std::ranges::any_of(hosts_, [](const auto& host) { return host->damaged(); });
+}
+
 bool World::all_equal() const {
   const kv::State* first = nullptr;
   std::size_t members = 0;
@@ -409,6 +413,7 @@ bool World::all_equal() const {
     ++members;
     const replica::ReplicaView& view = host->view();
     if (!host->up() || !view.running || view.raft.last.index != view.applied) return false;
+    if (host->damaged()) return false;
     kv::State& state = states[host->number()];
     state = state_of(host->rows());
     if (first == nullptr) first = &state;

@@ -85,6 +85,8 @@ class World {
   [[nodiscard]] Coverage& coverage() noexcept { return counters_.coverage; }
   [[nodiscard]] Counters& counters() noexcept { return counters_; }
   [[nodiscard]] Host& host(std::size_t number) { return *hosts_[number]; }
+  // A member's state is damaged, or the alarm for it is not disarmed yet.
+  [[nodiscard]] bool damaged() const;
   [[nodiscard]] std::size_t nodes() const noexcept { return hosts_.size(); }
   // Who speaks as this node.
   [[nodiscard]] std::optional<std::size_t> machine_of(NodeId node) const;
