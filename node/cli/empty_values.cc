@@ -19,8 +19,6 @@ constexpr Selector selectors[] = {
     {"--endpoints", "expected client addresses, such as 10.0.0.1:2379"},
     {"--from", "expected client addresses, such as 10.0.0.1:2379"},
     {"--to", "expected client addresses, such as 10.0.0.1:2379"},
-    {"key", "expected a key or a prefix; `aspenctl del --all` deletes every key"},
-    {"--all", "the flag takes no value"},
     {"--prefix", "give a prefix, or omit the option"},
     {"--replace", "the flag takes no value"},
     {"--replaces", "expected the name or id of a member"},

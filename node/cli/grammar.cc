@@ -260,13 +260,8 @@ void add_kv_commands(CLI::App& app, Parsed& parsed) {
     });
   });
   auto* del_command = app.add_subcommand("del", "delete a key");
-  auto* del_key = del_command->add_option("key", parsed.key, "the key")->required();
+  del_command->add_option("key", parsed.key, "the key")->required();
   del_command->add_flag("--prefix", parsed.prefix, "every key with this prefix");
-  const auto select_all = [&parsed, del_key] {
-    del_key->required(false);
-    parsed.prefix = true;
-  };
-  del_command->add_flag_callback("--all", select_all, "every key")->excludes(del_key);
   del_command->callback([&parsed, extent] {
     parsed.command = with_client(parsed, [&parsed, extent](client::Client& client) {
       return del(client, parsed.key, extent());
