@@ -18,6 +18,9 @@ namespace {
 constexpr std::size_t change_overhead_bytes = 384;
 // The batch's text, which grows by doubling, and the state store's copy of it.
 constexpr std::size_t text_copies = 3;
+// Of a command's superseded puts. The values that a request carries always fit; only copies of
+// stored values (ignore_value) can be larger.
+constexpr std::size_t superseded_bytes_max = 2 * limits::request_bytes_max;
 
 template <class T>
 Result<Response> as_response(Result<T>&& result) {
@@ -83,6 +86,7 @@ Result<Response> BatchBuilder::execute_one(const Request& request) {
   overlay_.begin();
   sub_ = 0;
   changes_ = ByteBudget(limits::change_bytes_max);
+  superseded_ = ByteBudget(superseded_bytes_max);
   charged_text_bytes_ = batch_.size_bytes();
   responses_ = ByteBudget(limits::command_response_bytes_max);
   auto response = dispatch(request);
@@ -93,7 +97,7 @@ Result<Response> BatchBuilder::execute_one(const Request& request) {
     sub_ = 0;
     return response;
   }
-  memory_bytes_ += changes_.taken();
+  memory_bytes_ += changes_.taken() + text_copies * superseded_.taken();
   response_bytes_ += responses_.taken();
   if (changed()) ++state_.revision;
   ASPEN_ASSERT(state_.revision >= state_before.revision);
@@ -201,7 +205,8 @@ void BatchBuilder::mark_superseded(std::string_view key) {
   batch_.put(layout::change_row({earlier->meta.mod, earlier->sub}), layout::encode(*change));
   if (!earlier->live) return;
   // Safety: this row is not charged. Older releases do not write it, and all members must refuse
-  // the same commands. The size of a request bounds it.
+  // the same commands. It has a budget of its own; the history omits a put beyond that.
+  if (!superseded_.take(batch_[earlier->operation].value.size())) return;
   const std::size_t bytes_before = batch_.size_bytes();
   const std::string version(batch_[earlier->operation].value);
   batch_.put(layout::superseded_row({earlier->meta.mod, earlier->sub}), version);

@@ -118,8 +118,9 @@ class BatchBuilder {
   Overlay overlay_;
   LeaseChanges leases_;
   StateBatch batch_;
-  std::uint32_t sub_ = 0;  // changes of the current command
-  ByteBudget changes_{0};  // of the current command
+  std::uint32_t sub_ = 0;     // changes of the current command
+  ByteBudget changes_{0};     // of the current command
+  ByteBudget superseded_{0};  // of the current command
   std::size_t charged_text_bytes_ = 0;
   std::size_t memory_bytes_ = 0;
   ByteBudget responses_{0};  // of the current command

@@ -78,8 +78,8 @@ std::string row_of_put(const layout::ChangeId& id, const layout::Change& change)
                            : layout::version_row(change.key, id.revision);
 }
 
-// `before` is the row in front of the change. Returns no event for a superseded put that an older
-// release applied: its value was not stored.
+// `before` is the row in front of the change. Returns no event for a superseded put whose value was
+// not stored, as by an older release.
 Result<std::optional<Event>> event_of(const layout::ChangeId& id, const layout::Change& change,
                                       const StateBatch::Operation& before) {
   ASPEN_ASSERT(id.revision > 0);
