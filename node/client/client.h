@@ -34,12 +34,17 @@ struct Credentials {
   std::string key{};
 };
 
+// Whether connections use the HTTP proxy of grpc_proxy, https_proxy or http_proxy. Inside a pod,
+// connections to Kubernetes names that end in .svc are always direct.
+enum class Proxy { from_environment, none };
+
 struct Options {
   // At least one, as parse_endpoint() takes them. TLS is spoken with https:// and, without a
   // scheme, when credentials are given.
   std::vector<std::string> endpoints;
   Credentials credentials;
   Duration timeout = std::chrono::seconds(5);  // of a call, all endpoints together
+  Proxy proxy = Proxy::from_environment;
 };
 
 enum class Conclusion {

@@ -4,6 +4,7 @@
 #include <grpcpp/security/credentials.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <fstream>
 #include <iterator>
 
@@ -134,8 +135,17 @@ bool is_connected(Server& server, SystemTime by) {
   return true;
 }
 
-::grpc::ChannelArguments channel_arguments() {
+// Admission webhooks inject proxy variables into pods, and that proxy cannot reach a Service.
+Proxy proxy_for(const Endpoint& endpoint, const Options& options) {
+  const char* const api_server = std::getenv("KUBERNETES_SERVICE_HOST");
+  const bool in_pod = api_server != nullptr && *api_server != '\0';
+  const std::string_view host = std::string_view(endpoint.name).substr(0, endpoint.name.rfind(':'));
+  return in_pod && host.ends_with(".svc") ? Proxy::none : options.proxy;
+}
+
+::grpc::ChannelArguments channel_arguments(Proxy proxy) {
   ::grpc::ChannelArguments arguments;
+  if (proxy == Proxy::none) arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetMaxReceiveMessageSize(-1);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, resolution_interval_ms);
@@ -180,7 +190,7 @@ Outcome<std::unique_ptr<Servers>> open_servers(const Options& options) {
     }
     server.channel = ::grpc::CreateCustomChannel(
         parsed->target(), *security == Security::tls ? *tls : ::grpc::InsecureChannelCredentials(),
-        channel_arguments());
+        channel_arguments(proxy_for(*parsed, options)));
     add_stubs(server);
   }
   return servers;

@@ -21,6 +21,7 @@ client::Outcome<Connections::Client> Connections::get(const std::string& endpoin
   }
   client::Options options;
   options.endpoints = {endpoint};
+  options.proxy = client::Proxy::none;
   options.credentials.ca = credentials.ca;
   options.credentials.cert = credentials.certificate;
   options.credentials.key = credentials.key;

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <cstdlib>
 #include <functional>
 #include <thread>
 
@@ -391,6 +392,17 @@ TEST_F(NodeControlTest, MutualTlsWithCertificatesFromMemory) {
   EXPECT_TRUE(reached(good));
   EXPECT_TRUE(reached({other.certificate + ca.certificate, client.certificate, client.key}))
       << "while the authority is exchanged";
+}
+
+TEST_F(NodeControlTest, IgnoresTheProxyOfTheEnvironment) {
+  FakeNode node;
+  node.state = leading_state();
+  ::setenv("grpc_proxy", (std::string("http://") + nobody).c_str(), 1);
+  ::setenv("no_grpc_proxy", "none.invalid", 1);
+  const auto reports = control.report({{node.address()}, {}}, seconds(5));
+  ::unsetenv("grpc_proxy");
+  ::unsetenv("no_grpc_proxy");
+  EXPECT_EQ(reports.at(0).condition, NodeCondition::running) << reports.at(0).error;
 }
 
 }  // namespace
