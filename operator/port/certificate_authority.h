@@ -37,7 +37,9 @@ struct CertificateFacts {
 };
 
 // An authority that an issuer has signed, with a second certificate for the same key. By that one
-// its leaves are accepted, and nobody else whom the issuer has signed.
+// its leaves are accepted, and nobody else whom the issuer has signed. That certificate lasts ten
+// years, so that it stays valid while the issuer renews the same key. Followed by `shown`, the
+// authority ends when the issuer's signature does.
 struct AdoptedAuthority {
   KeyPair pair;       // signed by itself
   std::string shown;  // as the issuer signed it, and those between it and the root: PEM

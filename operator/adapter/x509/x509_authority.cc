@@ -38,6 +38,7 @@ constexpr std::size_t host_bytes_max = 253;
 constexpr std::size_t label_bytes_max = 63;
 constexpr int serial_bits = 127;                       // positive in 16 bytes
 constexpr std::int64_t seconds_max = 253'402'300'799;  // the end of the year 9999
+constexpr std::int64_t twin_seconds = std::int64_t{3650} * 86'400;
 
 struct Period {
   std::int64_t begin = 0;
@@ -200,9 +201,22 @@ std::int64_t seconds_of(const ASN1_TIME* at) {
   return ::ASN1_TIME_to_tm(at, &parts) == 1 ? ::timegm(&parts) : 0;
 }
 
+// The chain is that of an adopted authority: two certificates of one key come first.
+bool begins_with_twins(const Chain& chain) {
+  return chain.size() > 1 &&
+         ::EVP_PKEY_eq(::X509_get0_pubkey(chain[0].get()), ::X509_get0_pubkey(chain[1].get())) == 1;
+}
+
+std::int64_t end_of_chain(const Chain& chain) {
+  const std::int64_t own = seconds_of(::X509_get0_notAfter(chain.front().get()));
+  if (!begins_with_twins(chain)) return own;
+  return std::min(own, seconds_of(::X509_get0_notAfter(chain[1].get())));
+}
+
 struct Issuer {
   CertificatePtr certificate;
   KeyPtr key;
+  std::int64_t end = 0;
 };
 
 // Nothing if it cannot issue.
@@ -212,7 +226,8 @@ std::optional<Issuer> parse_issuer(const KeyPair& authority) {
   if (chain.empty() || key == nullptr) return std::nullopt;
   if (::X509_check_ca(chain.front().get()) != 1) return std::nullopt;
   if (::X509_check_private_key(chain.front().get(), key.get()) != 1) return std::nullopt;
-  return Issuer{std::move(chain.front()), std::move(key)};
+  const std::int64_t end = end_of_chain(chain);
+  return Issuer{std::move(chain.front()), std::move(key), end};
 }
 
 // Whether the bundle holds a CA and those above it.
@@ -233,7 +248,9 @@ CertificatePtr twin_of(const Issuer& issuer) {
   ::X509_set_version(twin.get(), X509_VERSION_3);
   add_random_serial(twin.get());
   ASPEN_ASSERT(::X509_set1_notBefore(twin.get(), ::X509_get0_notBefore(issued)) == 1);
-  ASPEN_ASSERT(::X509_set1_notAfter(twin.get(), ::X509_get0_notAfter(issued)) == 1);
+  const std::int64_t begin = seconds_of(::X509_get0_notBefore(issued));
+  const std::int64_t end = std::min(std::max(issuer.end, begin + twin_seconds), seconds_max);
+  ASPEN_ASSERT(::ASN1_TIME_set(X509_getm_notAfter(twin.get()), end) != nullptr);
   ASPEN_ASSERT(::X509_set_pubkey(twin.get(), issuer.key.get()) == 1);
   ASPEN_ASSERT(::X509_set_subject_name(twin.get(), ::X509_get_subject_name(issued)) == 1);
   ASPEN_ASSERT(::X509_set_issuer_name(twin.get(), ::X509_get_subject_name(issued)) == 1);
@@ -306,7 +323,7 @@ const char* X509Authority::unfit(const KeyPair& authority, const std::string& bu
   const bool whole = leads_to_root(chain.front().get(), tls::parse_chain(bundle));
   ::ERR_clear_error();
   if (!whole) return "ca.crt has to hold tls.crt and the CAs above it, up to a root";
-  if (seconds_of(::X509_get0_notAfter(chain.front().get())) <= at) return "its CA has expired";
+  if (end_of_chain(chain) <= at) return "its CA has expired";
   return nullptr;
 }
 
@@ -314,8 +331,7 @@ Result<KeyPair> X509Authority::issue(const KeyPair& authority, const Certificate
   const std::optional<Issuer> issuer = parse_issuer(authority);
   if (!issuer) return refuse("certificate: its authority is no CA, or the key is another one's");
   X509* above = issuer->certificate.get();
-  const Period period{request.not_before,
-                      std::min(request.not_after, seconds_of(::X509_get0_notAfter(above)))};
+  const Period period{request.not_before, std::min(request.not_after, issuer->end)};
   if (const char* wrong = wrong_with(request.common_name, period)) return refuse(wrong);
   const NamesPtr names = make_names(request);
   if (names == nullptr) return refuse("certificate: a host name or an address is malformed");
@@ -349,7 +365,7 @@ Result<CertificateFacts> X509Authority::inspect(const std::string& pem) {
   const bool serves = (::X509_get_extended_key_usage(certificate) & XKU_SSL_SERVER) != 0;
   facts.usage = serves ? CertificateUsage::server_and_client : CertificateUsage::client;
   facts.not_before = seconds_of(::X509_get0_notBefore(certificate));
-  facts.not_after = seconds_of(::X509_get0_notAfter(certificate));
+  facts.not_after = end_of_chain(chain);
   ::ERR_clear_error();
   return facts;
 }
@@ -387,7 +403,8 @@ Result<AdoptedAuthority> X509Authority::adopt(const KeyPair& issued, const std::
   if (twin == nullptr) return refuse("its key cannot sign");
   AdoptedAuthority adopted;
   adopted.pair = pem_of(twin.get(), issuer->key.get());
-  const Result<KeyPair> trial = issue(adopted.pair, leaf);
+  const Result<KeyPair> trial =
+      issue({adopted.pair.certificate + text_of(line.front()), adopted.pair.key}, leaf);
   if (!trial) return tl::unexpected<Error>(trial.error());
   if (has_issued(line.back(), line.back())) {
     const Chain shown = tls::parse_chain(trial->certificate);
@@ -408,8 +425,7 @@ std::string X509Authority::shown_with(const std::string& authority) {
       first != std::string::npos && authority.find(begin, first + 1) != std::string::npos;
   if (!several) return {};
   const Chain chain = tls::parse_chain(authority);
-  const bool twins = chain.size() > 1 && ::EVP_PKEY_eq(::X509_get0_pubkey(chain[0].get()),
-                                                       ::X509_get0_pubkey(chain[1].get())) == 1;
+  const bool twins = begins_with_twins(chain);
   std::string shown;
   for (std::size_t i = 1; twins && i < chain.size(); ++i) shown += text_of(chain[i].get());
   ::ERR_clear_error();

@@ -215,6 +215,15 @@ class Company : public Authority {
     root = {text("a.crt"), text("a.key")};
     issued = {text("b.crt"), text("b.key")};
   }
+  // As cert-manager does with rotationPolicy Never.
+  void renew() {
+    const std::string command =
+        "cd " + folder_.path() +
+        " && openssl req -x509 -days 400 -subj /CN=b -key b.key -out b.crt "
+        "-CA a.crt -CAkey a.key -addext basicConstraints=critical,CA:TRUE 2> errors";
+    ASSERT_EQ(std::system(command.c_str()), 0) << text("errors");
+    issued.certificate = text("b.crt");
+  }
   [[nodiscard]] std::string text(const char* name) const {
     std::ifstream file(folder_.path() + "/" + name);
     return std::string(std::istreambuf_iterator<char>(file), {});
@@ -261,6 +270,29 @@ TEST_F(Company, SignsACaThatAloneIsTrusted) {
   const KeyPair colleague = *x509.issue(root, leaf());
   EXPECT_TRUE(check(colleague, root.certificate, CertificateUse::peer, today).has_value());
   EXPECT_FALSE(check(colleague, own, CertificateUse::peer, today).has_value());
+}
+
+// Goal: a ca.crt that was read once verifies nodes after the issuer's first signature has ended,
+// while no leaf outlives the signature that it is shown with.
+TEST_F(Company, RenewsACaWithoutLockingOutClients) {
+  make();
+  const auto first = x509.adopt(issued, root.certificate, leaf(), today);
+  ASSERT_TRUE(first);
+  const std::int64_t end = x509.inspect(issued.certificate)->not_after;
+  const KeyPair old{first->pair.certificate + first->shown, first->pair.key};
+  CertificateRequest request = leaf();
+  request.not_after = end + 90 * day;
+  EXPECT_EQ(x509.inspect(old.certificate)->not_after, end);
+  EXPECT_EQ(x509.inspect(x509.issue(old, request)->certificate)->not_after, end);
+  EXPECT_STREQ(x509.unfit(old, first->pair.certificate, end), "its CA has expired");
+
+  renew();
+  const auto second = x509.adopt(issued, root.certificate, leaf(), today);
+  ASSERT_TRUE(second);
+  KeyPair pair = *x509.issue({second->pair.certificate + second->shown, second->pair.key}, request);
+  pair.certificate += second->shown;
+  const auto checked = check(pair, first->pair.certificate, CertificateUse::peer, end + 30 * day);
+  EXPECT_TRUE(checked.has_value()) << checked.error().text;
 }
 
 TEST_F(Company, MayBeKnownInPartOrInAnotherFile) {
