@@ -3,6 +3,8 @@ if(Python3_Interpreter_FOUND)
     aspen_script_test(chart_${helm}_test LABEL interop
       COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/chart_test.py ${helm})
   endforeach()
+  aspen_script_test(argocd_health_test LABEL interop
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/argocd_health_test.py)
   aspen_script_test(rules_test LABEL interop
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/rules_test.py)
   aspen_script_test(prometheus_queries_test LABEL interop TIMEOUT 200 NEEDS aspen-node aspenctl
