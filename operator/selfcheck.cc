@@ -143,6 +143,8 @@ const std::vector<Right>& rights_at(Where where) {
   constexpr const char* backups = "backups are neither made nor restored";
   constexpr const char* clients = "AspenClients get no credentials";
   constexpr const char* issuers = "issuers of cert-manager sign no CA";
+  // The admission plugin OwnerReferencesPermissionEnforcement asks for `delete`.
+  constexpr const char* adoption = "on OpenShift, objects without an owner are not adopted";
   static const std::vector<Right> watched{
       {"aspen.io", "aspenclusters", {"list", "watch"}},
       {"aspen.io", "aspenclusters/status", {"patch"}},
@@ -155,6 +157,9 @@ const std::vector<Right>& rights_at(Where where) {
       {"", "pods", {"list", "watch", "delete"}},
       {"", "pods/eviction", {"create"}},
       {"", "persistentvolumeclaims", {"get", "list", "watch", "patch", "delete"}},
+      {"", "secrets", {"delete"}, "an AspenClient that loses its permission keeps its Secret"},
+      {"", "services", {"delete"}, adoption},
+      {"", "configmaps", {"delete"}, adoption},
       {"aspen.io", "aspenclients", {"list"}, clients},
       {"aspen.io", "aspenclients/status", {"patch"}, clients},
       {"aspen.io", "aspenbackups", {"list", "create", "delete"}, backups},

@@ -228,6 +228,8 @@ std::optional<Complaint> read_spec(const Json& spec, Spec& out) {
   if (const std::string size = text_of(storage, "size"); !size.empty()) out.storage.size = size;
   out.storage.class_name = text_of(storage, "className");
   out.storage.grow_limit = text_of(child_of(storage, "autoGrow"), "limit");
+  out.storage.labels = texts_of(child_of(storage, "labels"));
+  out.storage.annotations = texts_of(child_of(storage, "annotations"));
   const Json& log = child_of(storage, "log");
   if (const std::string size = text_of(log, "size"); !size.empty()) {
     out.storage.log = LogVolume{size, text_of(log, "className")};
@@ -309,6 +311,7 @@ Status read_status(const Json& status) {
       static_cast<int>(std::clamp<std::int64_t>(number_of(status, "replicas"), 0, replicas_max));
   out.selector = text_of(status, "selector");
   out.version = text_of(status, "version");
+  out.volume_size = text_of(status, "volumeSize");
   const Json& operation = child_of(status, "operation");
   if (!text_of(operation, "type").empty()) {
     out.operation = Operation{text_of(operation, "type"), text_of(operation, "step"),
@@ -430,6 +433,7 @@ Json encode(const Status& status) {
   put(object, "readyMembers", status.ready_members);
   put(object, "selector", status.selector);
   put(object, "version", status.version, version_max);
+  put(object, "volumeSize", status.volume_size);
   if (status.operation) {
     Json operation{{"type", status.operation->type},
                    {"startedAt", to_timestamp(status.operation->started_at)}};

@@ -51,6 +51,9 @@ struct Storage {
   Retention retention = Retention::remove;
   std::string grow_limit{};        // up to which volumes grow by themselves; empty: they do not
   std::optional<LogVolume> log{};  // nothing: it is with the data
+  // Of the data claims and the log claims.
+  std::map<std::string, std::string> labels{};
+  std::map<std::string, std::string> annotations{};
 };
 
 // Keys of the node's configuration file; empty: the node's default.
@@ -166,6 +169,8 @@ struct Status {
   int replicas = 0;
   std::string selector;
   std::string version;  // that all members run; empty while they differ
+  // The last storage.size that all volumes reached, or "0". The schema refuses a smaller size.
+  std::string volume_size;
   std::optional<Operation> operation;
   friend bool operator==(const Status&, const Status&) = default;
 

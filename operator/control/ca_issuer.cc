@@ -6,6 +6,7 @@
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
+#include "operator/control/base64.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/plan/children.h"
@@ -14,10 +15,12 @@ namespace aspen::control {
 
 namespace {
 
-// Clients who trust the root do not notice another CA, so it need not live long.
+// Clients do not notice a renewal, so the CA need not live long.
 constexpr const char* issued_life = "8760h";
 constexpr std::int64_t look_seconds = 300;  // at a Certificate that was as asked for
 constexpr const char* name_annotation = "cert-manager.io/certificate-name";
+// On the issued Secret, beside the value of aspen.io/renew-ca that the name was chosen for.
+constexpr const char* common_name_annotation = "aspen.io/common-name";
 
 // A Secret or request that cert-manager made for that Certificate.
 bool is_from_cert_manager(const Json& object, const std::string& certificate) {
@@ -44,19 +47,34 @@ std::string CaIssuer::issuer() const {
 }
 
 // CAs below one root need names that differ. With each new wish for another CA the name is another
-// one, which is how cert-manager is asked for it.
+// one, which is how cert-manager is asked for it. The Secret records the name, because a restored
+// cluster has another uid.
 Json CaIssuer::certificate() const {
   ASPEN_ASSERT(cluster_.spec.issuer.has_value());
   const api::IssuerRef& issuer = *cluster_.spec.issuer;
-  const std::uint64_t wish = checksum64(cluster_.uid + " " + cluster_.renew_ca);
+  const Object seen = ports_.api.seen(resources::secrets, name());
+  const Json none;
+  const Json& secret = seen == nullptr ? none : *seen;
+  std::string common_name = text_field(secret, {"metadata", "annotations", common_name_annotation});
+  std::string wish = text_field(secret, {"metadata", "annotations", api::renew_ca_annotation});
+  if (common_name.empty() || (!cluster_.renew_ca.empty() && cluster_.renew_ca != wish)) {
+    wish = cluster_.renew_ca;
+    common_name = cluster_.name + "-ca-" + to_hex(checksum64(cluster_.uid + " " + wish));
+  }
+  const auto present =
+      ports_.authority.inspect(decode_base64(text_field(secret, {"data", "tls.crt"})).value_or(""));
+  const bool new_key = present && present->common_name != common_name;
   return {
       {"apiVersion", api_version(resources::certificates)},
       {"kind", resources::certificates.kind},
       {"metadata", plan::metadata_of(cluster_, name())},
       {"spec",
        {{"secretName", name()},
-        {"secretTemplate", {{"labels", {{cluster_label, cluster_.name}}}}},
-        {"commonName", cluster_.name + "-ca-" + to_hex(wish)},
+        {"secretTemplate",
+         {{"labels", {{cluster_label, cluster_.name}}},
+          {"annotations",
+           {{common_name_annotation, common_name}, {api::renew_ca_annotation, wish}}}}},
+        {"commonName", common_name},
         {"isCA", true},
         {"usages", {"cert sign", "crl sign"}},
         {"duration", issued_life},
@@ -64,7 +82,7 @@ Json CaIssuer::certificate() const {
          {{"algorithm", "ECDSA"},
           {"size", 256},
           {"encoding", "PKCS8"},
-          {"rotationPolicy", "Always"}}},
+          {"rotationPolicy", new_key ? "Always" : "Never"}}},
         {"issuerRef", {{"name", issuer.name}, {"kind", issuer.kind}, {"group", issuer.group}}}}}};
 }
 
@@ -124,6 +142,9 @@ std::string CaIssuer::obstacle(const ApiResult<Json>& found) const {
   const std::string what = "Certificate " + name();
   if (found) {
     if (is_controlled_by(*found, cluster_.uid)) return {};
+    if (is_orphan_of(*found, cluster_)) {
+      return confirm_owner(ports_.api, cluster_) ? "" : what + " is not adopted yet";
+    }
     return what + " exists already and belongs to " + controller_of(*found) +
            ": delete or rename it";
   }
@@ -143,7 +164,8 @@ Object CaIssuer::ask() {
   }
   const Json wanted = certificate();
   const std::uint64_t intent = checksum64(to_text(wanted));
-  const bool asked = live && ports_.record.applied == AppliedChild{intent, state_of(*live)};
+  const bool asked = live && has_controller(*live) &&
+                     ports_.record.applied == AppliedChild{intent, state_of(*live)};
   if (!asked) live = ports_.api.apply(resources::certificates, wanted);
   if (!live) {
     trouble_ = "Certificate " + name() + ": " + to_string(live.error());
@@ -204,7 +226,7 @@ void CaIssuer::retire(const Json& secret) {
   ports_.record = {};
   const ApiResult<Json> present = ports_.api.get(resources::certificates, name());
   // What does not succeed is left for the next pass.
-  if (present && is_controlled_by(*present, cluster_.uid)) {
+  if (present && (is_controlled_by(*present, cluster_.uid) || is_orphan_of(*present, cluster_))) {
     tie(secret, *present);
     RemoveOptions options;
     options.uid = text_field(*present, {"metadata", "uid"});

@@ -4,6 +4,9 @@
 // there, and tells of the Secret by the cluster's label, so that the cache of Secrets shows it.
 // What the cluster uses is a copy: how the one becomes the other, secrets.h says.
 //
+// A renewal keeps the name and the key of the CA, so a ca.crt that a client read earlier still
+// verifies the nodes. Only the annotation aspen.io/renew-ca changes them.
+//
 // cert-manager may be missing, ill or slow: that is told, and is no obstacle to anything else. At
 // rest the Certificate is looked at every few minutes.
 //

@@ -6,6 +6,7 @@
 #include "node/base/checksum.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
+#include "operator/plan/children.h"
 
 namespace aspen::control {
 
@@ -31,6 +32,42 @@ std::string state_of(const Json& object) {
   return uid + " v" + text_field(object, {"metadata", "resourceVersion"});
 }
 
+bool is_orphan_of(const Json& object, const api::Cluster& cluster) {
+  return is_orphan(object) &&
+         text_field(object, {"metadata", "labels", cluster_label}) == cluster.name;
+}
+
+// The operator may list AspenClusters, but not get one.
+StepResult<> confirm_owner(ClusterApi& api, const api::Cluster& cluster) {
+  const ApiResult<ObjectList> clusters = api.list(resources::aspen_clusters);
+  if (!clusters) return Obstacle::of(resources::aspen_clusters, cluster.name, clusters.error());
+  for (const Json& each : clusters->items) {
+    const bool deleting = field(each, {"metadata", "deletionTimestamp"}) != nullptr;
+    if (text_field(each, {"metadata", "uid"}) == cluster.uid && !deleting) return {};
+  }
+  return Obstacle::outdated();
+}
+
+StepResult<Object> ChildWriter::adopt(const ApiResource& resource, const Json& object) {
+  if (const StepResult<> alive = confirm_owner(api_, cluster_); !alive) {
+    return tl::unexpected<Obstacle>(alive.error());
+  }
+  const std::string name = text_field(object, {"metadata", "name"});
+  Json owners = plan::metadata_of(cluster_, name).at("ownerReferences");
+  const Json* const others = field(object, {"metadata", "ownerReferences"});
+  if (others != nullptr && others->is_array()) {
+    for (const Json& other : *others) {
+      if (text_field(other, {"uid"}) != cluster_.uid) owners.push_back(other);
+    }
+  }
+  Patch patch;
+  patch.body["metadata"]["ownerReferences"] = std::move(owners);
+  only_as_seen(patch.body, text_field(object, {"metadata", "uid"}), version_of(object));
+  ApiResult<Json> adopted = api_.patch(resource, name, patch);
+  if (!adopted) return Obstacle::of(resource, name, adopted.error());
+  return std::make_shared<const Json>(*std::move(adopted));
+}
+
 StepResult<Object> ChildWriter::find(const ApiResource& resource, const std::string& name) {
   Object object = api_.seen(resource, name);
   if (object == nullptr) {
@@ -46,6 +83,7 @@ StepResult<Object> ChildWriter::find(const ApiResource& resource, const std::str
     }
     return object;
   }
+  if (is_orphan_of(*object, cluster_)) return adopt(resource, *object);
   if (is_owned_by_another(*object, cluster_.uid) && controller_of(*object) == name_of(cluster_)) {
     return Obstacle::failed(what + " of the former cluster of this name is not gone yet");
   }
@@ -72,7 +110,7 @@ StepResult<> ChildWriter::apply(const ApiResource& resource, const Json& intent)
   const Object live = api_.seen(resource, name);
   if (live != nullptr) {
     child.state = state_of(*live);
-    if (child == last) return {};
+    if (child == last && has_controller(*live)) return {};
   }
   if (const auto own = find(resource, name); !own) return tl::unexpected<Obstacle>(own.error());
   const ApiResult<Json> written = api_.apply(resource, intent);
@@ -96,7 +134,8 @@ StepResult<Json> ChildWriter::create(const ApiResource& resource, const Json& ob
 StepResult<> ChildWriter::drop(const ApiResource& resource, const std::string& name) {
   const Object live = api_.seen(resource, name);
   ASPEN_ASSERT(!name.empty());
-  if (live == nullptr || !is_controlled_by(*live, cluster_.uid)) return {};
+  if (live == nullptr) return {};
+  if (!is_controlled_by(*live, cluster_.uid) && !is_orphan_of(*live, cluster_)) return {};
   RemoveOptions options;
   options.uid = text_field(*live, {"metadata", "uid"});
   const ApiResult<void> removed = api_.remove(resource, name, options);

@@ -3,6 +3,7 @@
 // cluster at rest costs no write, and a change by somebody else is set right.
 //
 // An object of our name that somebody else controls is never written: the obstacle is `foreign`.
+// One with our labels and no controller is adopted.
 //
 // Owner: the pass.
 #pragma once
@@ -30,6 +31,13 @@ using AppliedChildren = std::map<std::pair<std::string_view, std::string>, Appli
 // Of an object: changes with every change that concerns us, the generation where the kind has one.
 [[nodiscard]] std::string state_of(const Json& object);
 
+// An orphan with the label of this cluster.
+[[nodiscard]] bool is_orphan_of(const Json& object, const api::Cluster& cluster);
+// Asks the server whether the cluster still exists and is not being deleted; `outdated` otherwise.
+// Call it before the cluster becomes an owner. During `--cascade=orphan` the caches may show the
+// orphans before they show the deletion, and the garbage collector would delete what was adopted.
+[[nodiscard]] StepResult<> confirm_owner(ClusterApi& api, const api::Cluster& cluster);
+
 class ChildWriter {
  public:
   ChildWriter(ClusterApi& api, const api::Cluster& cluster, AppliedChildren& applied)
@@ -45,6 +53,7 @@ class ChildWriter {
   [[nodiscard]] StepResult<> drop(const ApiResource& resource, const std::string& name);
 
  private:
+  [[nodiscard]] StepResult<Object> adopt(const ApiResource& resource, const Json& object);
   [[nodiscard]] StepResult<> label(const ApiResource& resource, const Json& object);
 
   ClusterApi& api_;

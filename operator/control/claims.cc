@@ -4,7 +4,10 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/checksum.h"
+#include "node/base/ids.h"
 #include "operator/api/quantity.h"
+#include "operator/control/child_writer.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/plan/children.h"
@@ -15,28 +18,95 @@ namespace {
 
 constexpr std::uint64_t mebibyte = 1024 * 1024;
 
-Json marked(const plan::Facts& facts, const plan::Claim& claim, const Json& owners) {
-  Json intent = {{"apiVersion", "v1"},
-                 {"kind", "PersistentVolumeClaim"},
-                 {"metadata",
-                  {{"name", claim.name},
-                   {"namespace", facts.cluster.space},
-                   {"uid", claim.uid},
-                   {"ownerReferences", owners}}}};
-  if (!claim.host.empty()) {
-    intent["metadata"]["annotations"] = {{plan::host_annotation, claim.host}};
-  }
-  return intent;
+// A checksum of storage.labels and storage.annotations, which shows that one of them was removed.
+constexpr const char* metadata_annotation = "aspen.io/metadata";
+
+std::string metadata_checksum(const api::Storage& storage) {
+  if (storage.labels.empty() && storage.annotations.empty()) return {};
+  return to_hex(
+      checksum64(to_text(Json::array({Json(storage.labels), Json(storage.annotations)}))));
 }
 
-// What a claim asks for that has a volume and a pod; empty: it has not, or is to go.
+bool has_metadata(const Json& claim, const api::Storage& storage) {
+  const auto has_all = [&claim](const char* part, const auto& entries) {
+    return std::ranges::all_of(entries, [&](const auto& entry) {
+      const Json* const value = field(claim, {"metadata", part, entry.first});
+      return value != nullptr && *value == entry.second;
+    });
+  };
+  return has_all("labels", storage.labels) && has_all("annotations", storage.annotations) &&
+         text_field(claim, {"metadata", "annotations", metadata_annotation}) ==
+             metadata_checksum(storage);
+}
+
+// Server-side apply removes the labels and annotations that the last apply had and this one lacks.
+StepResult<> mark_claim(ClusterApi& api, const api::Cluster& cluster, const Json& claim,
+                        const std::string& host) {
+  const api::Storage& storage = cluster.spec.storage;
+  const Json owners = plan::claim_owners(cluster);
+  const bool owned = is_owned_by(claim, cluster.uid);
+  const bool noted = host.empty() || observe_claim(claim).host == host;
+  const bool labelled = cluster.spec.paused || has_metadata(claim, storage);
+  if (owned == !owners.empty() && noted && labelled) return {};
+  if (!owned && !owners.empty()) {
+    if (StepResult<> alive = confirm_owner(api, cluster); !alive) return alive;
+  }
+  const std::string name = text_field(claim, {"metadata", "name"});
+  Json metadata = {{"name", name},
+                   {"namespace", cluster.space},
+                   {"uid", text_field(claim, {"metadata", "uid"})},
+                   {"ownerReferences", owners}};
+  if (!storage.labels.empty()) metadata["labels"] = storage.labels;
+  if (std::string checksum = metadata_checksum(storage); !checksum.empty()) {
+    metadata["annotations"] = storage.annotations;
+    metadata["annotations"][metadata_annotation] = std::move(checksum);
+  }
+  if (!host.empty()) metadata["annotations"][plan::host_annotation] = host;
+  const ApiResult<Json> written = api.apply(
+      resources::claims,
+      {{"apiVersion", "v1"}, {"kind", "PersistentVolumeClaim"}, {"metadata", std::move(metadata)}});
+  return written ? StepResult<>() : Obstacle::of(resources::claims, name, written.error());
+}
+
+// What a member's claim asks for; empty: it has no volume or no pod, or is to go. A hibernated
+// cluster needs no pods: some drivers expand only detached volumes.
 std::string size_in_use(const ClusterApi& api, const plan::Facts& facts, int ordinal) {
   const plan::Claim& claim = facts.claims.at(ordinal);
   const Object object = api.seen(resources::claims, claim.name);
-  const bool used = facts.pods.contains(ordinal) && !claim.terminating && !claim.of_former;
+  const api::Spec& spec = facts.cluster.spec;
+  const bool member = facts.pods.contains(ordinal) || (spec.hibernated && ordinal < spec.replicas);
   // One without a volume cannot change.
-  if (!used || object == nullptr || text_field(*object, {"spec", "volumeName"}).empty()) return {};
+  if (!member || claim.terminating || claim.of_former || object == nullptr || !claim.bound)
+    return {};
   return size_of_claim(*object);
+}
+
+// The request that storage.size calls for; empty: the present one stays.
+std::string request_to_set(const Json& claim, const std::string& wanted) {
+  std::string request = size_of_claim(claim);
+  const std::string capacity = capacity_of_claim(claim);
+  if (is_larger(wanted, request)) return wanted;
+  if (!is_larger(request, capacity)) return {};
+  // An earlier release did not annotate its requests.
+  if (!requests_storage_size(claim)) return is_larger(request, wanted) ? std::string() : request;
+  // Kubernetes accepts a lower request only if it is still above the capacity.
+  const std::uint64_t least = api::parse_quantity(capacity).value_or(0) / mebibyte + 1;
+  std::string lower = is_larger(wanted, capacity) ? wanted : std::to_string(least) + "Mi";
+  return is_larger(request, lower) ? lower : std::string();
+}
+
+// The request of a claim without a volume is immutable, so such a claim has to be recreated.
+bool is_oversized(const ClusterApi& api, const plan::Facts& facts, int ordinal) {
+  const plan::Claim& claim = facts.claims.at(ordinal);
+  const Object object = api.seen(resources::claims, claim.name);
+  if (object == nullptr || claim.bound || !is_blank_claim(*object)) return false;
+  const auto pod = facts.pods.find(ordinal);
+  const bool waits = pod != facts.pods.end() && pod->second.waiting == "Unschedulable";
+  if (!waits && claim.restore.empty()) return false;
+  const Object set = api.seen(resources::stateful_sets, facts.cluster.name);
+  const std::string size = size_of_claim(*object);
+  return is_larger(size, facts.cluster.spec.storage.size) &&
+         (set == nullptr || is_larger(size, size_of_new_claims(*set)));
 }
 
 struct Growth {
@@ -45,11 +115,17 @@ struct Growth {
   plan::Facts& facts;
 };
 
+enum class Cause : std::uint8_t { storage_size, auto_grow };
+
 // Possible obstacles: outdated, the claim has changed since it was seen; failed, with the reason
-// why it cannot grow.
-StepResult<> enlarge(const Growth& growth, const plan::Claim& claim, const std::string& wanted) {
+// why it cannot be resized.
+StepResult<> resize(const Growth& growth, const plan::Claim& claim, const std::string& wanted,
+                    Cause cause) {
   Patch patch;
   patch.body["spec"]["resources"]["requests"]["storage"] = wanted;
+  if (cause == Cause::storage_size) {
+    patch.body["metadata"]["annotations"][plan::size_annotation] = wanted;
+  }
   only_as_seen(patch.body, claim.uid, claim.version);
   const ApiResult<Json> grown = growth.api.patch(resources::claims, claim.name, patch);
   if (grown) {
@@ -60,23 +136,19 @@ StepResult<> enlarge(const Growth& growth, const plan::Claim& claim, const std::
   return Obstacle::failed(to_string(grown.error()));
 }
 
-// Whether its class gives volumes of any size, while those that it gave cannot grow. Without the
-// right to read classes nobody knows.
-bool gives_others(ClusterApi& api, const plan::Claim& claim) {
-  if (claim.storage_class.empty()) return false;
-  const ApiResult<Json> found = api.get(resources::storage_classes, claim.storage_class);
-  if (!found) return false;
-  const Json* const grow = field(*found, {"allowVolumeExpansion"});
-  const bool can_grow = grow != nullptr && grow->is_boolean() && grow->get<bool>();
-  return !can_grow && text_field(*found, {"provisioner"}) != "kubernetes.io/no-provisioner";
-}
-
-void note_small(const Growth& growth, plan::Claim& claim, const std::string& size,
-                const std::string& why) {
+void note_refusal(const Growth& growth, plan::Claim& claim, const Json& object,
+                  const std::string& why) {
   const std::string& wanted = growth.facts.cluster.spec.storage.size;
-  if (gives_others(growth.api, claim)) {
-    const Object set = growth.api.seen(resources::stateful_sets, growth.facts.cluster.name);
-    claim.outgrown = set != nullptr && !is_larger(wanted, size_of_new_claims(*set));
+  const std::string size = size_of_claim(object);
+  const bool raise = is_larger(wanted, size);
+  if (!raise && !is_larger(wanted, capacity_of_claim(object))) {
+    growth.events.warn("VolumeRequestNotLowered", "Resize",
+                       claim.name + " still requests " + size + ": " + why);
+    return;
+  }
+  const std::optional<Json> storage = raise ? provisioning_class(growth.api, claim) : std::nullopt;
+  if (storage && !is_true(*storage, {"allowVolumeExpansion"})) {
+    mark_outgrown(growth.api, growth.facts, claim);
   } else if (growth.facts.volumes.empty()) {
     growth.facts.volumes = "PersistentVolumeClaim " + claim.name + " stays at " + size + ": " +
                            why + ". To exchange its volume for one of " + wanted +
@@ -124,14 +196,40 @@ bool is_larger(const std::string& size, const std::string& than) {
   return api::parse_quantity(size).value_or(0) > api::parse_quantity(than).value_or(0);
 }
 
+bool requests_storage_size(const Json& claim) {
+  const auto asked =
+      api::parse_quantity(text_field(claim, {"metadata", "annotations", plan::size_annotation}));
+  return asked && asked == api::parse_quantity(size_of_claim(claim));
+}
+
+std::optional<Json> provisioning_class(ClusterApi& api, const plan::Claim& claim) {
+  if (claim.storage_class.empty()) return std::nullopt;
+  ApiResult<Json> found = api.get(resources::storage_classes, claim.storage_class);
+  if (!found || text_field(*found, {"provisioner"}) == "kubernetes.io/no-provisioner") {
+    return std::nullopt;
+  }
+  return std::optional<Json>(std::in_place, *std::move(found));
+}
+
+void mark_outgrown(const ClusterApi& api, const plan::Facts& facts, plan::Claim& claim) {
+  const Object set = api.seen(resources::stateful_sets, facts.cluster.name);
+  claim.outgrown =
+      set != nullptr && !is_larger(facts.cluster.spec.storage.size, size_of_new_claims(*set));
+  claim.unproven = claim.outgrown;
+}
+
+// A request counts only as far as the storage has fulfilled it.
 std::string new_volume_size(const ClusterApi& api, const plan::Facts& facts) {
   std::string largest = facts.cluster.spec.storage.size;
   for (const auto& [ordinal, claim] : facts.claims) {
     const Object object = api.seen(resources::claims, claim.name);
-    if (object == nullptr || claim.terminating || !facts.pods.contains(ordinal)) continue;
-    if (std::string size = size_of_claim(*object); is_larger(size, largest)) {
-      largest = std::move(size);
+    const bool member = facts.pods.contains(ordinal) || ordinal < facts.cluster.spec.replicas;
+    if (object == nullptr || claim.terminating || claim.of_former || !member) continue;
+    std::string size = size_of_claim(*object);
+    if (std::string capacity = capacity_of_claim(*object); is_larger(size, capacity)) {
+      size = std::move(capacity);
     }
+    if (is_larger(size, largest)) largest = std::move(size);
   }
   ASPEN_ASSERT(!largest.empty());
   return largest;
@@ -154,46 +252,39 @@ StepResult<> mark_log_claim(ClusterApi& api, const plan::Facts& facts, int ordin
   const Object object = api.seen(resources::claims, name);
   if (object == nullptr || is_owned_by_another(*object, facts.cluster.uid)) return {};
   if (data_ends(facts, ordinal)) return remove_log_claim(api, facts, ordinal);
-  const Json owners = plan::claim_owners(facts.cluster);
-  if (is_owned_by(*object, facts.cluster.uid) == !owners.empty()) return {};
-  plan::Claim claim;
-  claim.name = name;
-  claim.uid = text_field(*object, {"metadata", "uid"});
-  const ApiResult<Json> written = api.apply(resources::claims, marked(facts, claim, owners));
-  return written ? StepResult<>() : Obstacle::of(resources::claims, name, written.error());
+  return mark_claim(api, facts.cluster, *object, {});
 }
 
 }  // namespace
 
 // Labels of a Node may be gone for a while, its name is not.
 StepResult<> mark_claims(ClusterApi& api, const plan::Facts& facts) {
-  const Json owners = plan::claim_owners(facts.cluster);
   for (const auto& [ordinal, claim] : facts.claims) {
     if (StepResult<> log = mark_log_claim(api, facts, ordinal); !log) return log;
     const Object object = api.seen(resources::claims, claim.name);
-    const bool noted = object == nullptr || observe_claim(*object).host == claim.host;
-    const bool right = claim.goes_with_cluster == !owners.empty() && noted;
     // One that still goes with a cluster of this name that is gone was not to be kept.
-    if (claim.terminating || claim.of_former || right) continue;
-    const ApiResult<Json> written = api.apply(resources::claims, marked(facts, claim, owners));
-    if (!written) return Obstacle::of(resources::claims, claim.name, written.error());
+    if (object == nullptr || claim.terminating || claim.of_former) continue;
+    if (text_field(*object, {"metadata", "uid"}) != claim.uid) return Obstacle::outdated();
+    if (StepResult<> data = mark_claim(api, facts.cluster, *object, claim.host); !data) return data;
   }
   return {};
 }
 
 StepResult<> grow_claims(ClusterApi& api, ClusterEvents& events, plan::Facts& facts) {
   StepResult<> end;
-  const std::string& wanted = facts.cluster.spec.storage.size;
   const Growth growth{api, events, facts};
   for (auto& [ordinal, claim] : facts.claims) {
-    const std::string size = size_in_use(api, facts, ordinal);
-    if (size.empty() || !is_larger(wanted, size)) continue;
-    const StepResult<> grown = enlarge(growth, claim, wanted);
-    if (grown) continue;
-    if (grown.error().kind == Obstacle::Kind::outdated) {
-      end = grown;
+    claim.oversized = is_oversized(api, facts, ordinal);
+    const Object object = api.seen(resources::claims, claim.name);
+    if (object == nullptr || size_in_use(api, facts, ordinal).empty()) continue;
+    const std::string request = request_to_set(*object, facts.cluster.spec.storage.size);
+    if (request.empty()) continue;
+    const StepResult<> resized = resize(growth, claim, request, Cause::storage_size);
+    if (resized) continue;
+    if (resized.error().kind == Obstacle::Kind::outdated) {
+      end = resized;
     } else {
-      note_small(growth, claim, size, grown.error().why);
+      note_refusal(growth, claim, *object, resized.error().why);
     }
   }
   return end;
@@ -214,7 +305,7 @@ void grow_full_volumes(ClusterApi& api, ClusterEvents& events, plan::Facts& fact
     std::string next = std::to_string((bytes + bytes / 2) / mebibyte) + "Mi";
     if (is_larger(next, limit)) next = limit;
     if (is_larger(next, size)) {
-      const StepResult<> grown = enlarge({api, events, facts}, claim, next);
+      const StepResult<> grown = resize({api, events, facts}, claim, next, Cause::auto_grow);
       const bool refused = !grown && grown.error().kind != Obstacle::Kind::outdated;
       if (refused && facts.volumes.empty()) {
         facts.volumes = "The volume of " + claim.name + " is filling up and stays at " + size +

@@ -2,6 +2,7 @@
 // with, where they were used and how large they are to be is written here.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "operator/control/cluster_api.h"
@@ -24,18 +25,27 @@ namespace aspen::control {
 [[nodiscard]] std::string size_of_new_claims(const Json& stateful_set);
 [[nodiscard]] bool is_larger(const std::string& size, const std::string& than);
 
-// The size that new volumes need: at least that of the claims in use, which people may have
+// The size that new volumes need: at least that of the volumes in use, which people may have
 // enlarged by hand. What is in a volume has to fit into that of a member that replaces it.
 [[nodiscard]] std::string new_volume_size(const ClusterApi& api, const plan::Facts& facts);
 
-// On each claim: whether it ends with the cluster, and the Node that its pod ran on.
+// On each claim: whether it ends with the cluster, the Node that its pod ran on, and the labels and
+// annotations of spec.storage.
 [[nodiscard]] StepResult<> mark_claims(ClusterApi& api, const plan::Facts& facts);
 
-// Asks for larger volumes where they are smaller than is asked for. Whether they can grow is up to
+// Sets the request of each claim to storage.size: raises it, or lowers one that the operator raised
+// and the storage has not fulfilled. Marks oversized claims. Whether volumes can grow is up to
 // their class. Of one that cannot, the claim is marked as outgrown if another one would have a
 // larger volume, and otherwise `facts.volumes` says why; all else goes on. Possible obstacle:
 // outdated, after all claims were tried.
 [[nodiscard]] StepResult<> grow_claims(ClusterApi& api, ClusterEvents& events, plan::Facts& facts);
+
+// The operator set the claim's present request from storage.size; no person and no autoGrow did.
+[[nodiscard]] bool requests_storage_size(const Json& claim);
+// The claim's class, if it has a provisioner and the operator may read it.
+[[nodiscard]] std::optional<Json> provisioning_class(ClusterApi& api, const plan::Claim& claim);
+// Has the claim replaced by a larger one, once the StatefulSet makes claims of storage.size.
+void mark_outgrown(const ClusterApi& api, const plan::Facts& facts, plan::Claim& claim);
 
 // Where the specification lets volumes grow by themselves: makes those half as large again that are
 // four fifths full. Of what does not grow `facts.volumes` says why. Precondition: the nodes were

@@ -95,6 +95,23 @@ tl::expected<ClientKeeper::Granted, std::string> ClientKeeper::grant(
   return Granted{**cluster, *std::move(content)};
 }
 
+// A missing cluster revokes nothing: it may be restored or applied again in a moment.
+tl::expected<void, std::string> ClientKeeper::revoke(const api::Client& client, const Json& secret,
+                                                     const std::stop_token& stop) {
+  if (!is_controlled_by(secret, client.uid) && !is_orphan(secret)) return {};
+  const Object resource =
+      ports_.caches.store(resources::aspen_clusters).find({client.cluster_space, client.cluster});
+  if (resource == nullptr) return {};
+  const auto cluster = api::decode_cluster(*resource);
+  if (!cluster || is_open_to(*cluster, client.space)) return {};
+  const ApiResult<void> removed =
+      ports_.api.remove(resources::secrets, {client.space, client.secret},
+                        {text_field(secret, {"metadata", "uid"})}, stop);
+  if (removed || removed.error().kind == ApiErrorKind::not_found) return {};
+  return tl::unexpected("Secret " + client.secret +
+                        " cannot be deleted: " + to_string(removed.error()));
+}
+
 tl::expected<std::int64_t, std::string> ClientKeeper::issue(const api::Client& client,
                                                             const Granted& granted,
                                                             const Json* present,
@@ -103,9 +120,12 @@ tl::expected<std::int64_t, std::string> ClientKeeper::issue(const api::Client& c
   const std::string who = "Secret " + client.secret;
   const std::string foreign =
       who + " is there already, and somebody else's: delete it, or name another one";
-  if (present != nullptr && !is_controlled_by(*present, client.uid)) return tl::unexpected(foreign);
-  const auto made = SecretMaker(ports_.authority, now)
-                        .make_client(client, granted.cluster, granted.authority, present);
+  const bool owned = present != nullptr && is_controlled_by(*present, client.uid);
+  if (present != nullptr && !owned && !is_orphan(*present)) return tl::unexpected(foreign);
+  // An orphan is adopted with a new certificate: it may have been another client's.
+  const auto made =
+      SecretMaker(ports_.authority, now)
+          .make_client(client, granted.cluster, granted.authority, owned ? present : nullptr);
   if (!made) return tl::unexpected(who + " cannot be made: " + made.error().what);
   const Json* secret = present;
   if (*made) {
@@ -137,7 +157,12 @@ void ClientKeeper::look_after(const api::Client& client, const Secrets& secrets,
   api::Client::Status status;
   status.ready = issued.has_value();
   status.not_after = issued.value_or(0);
-  if (!issued) status.message = issued.error().substr(0, 1024);
+  if (!issued) status.message = issued.error();
+  if (!granted && present != secrets.end()) {
+    const auto revoked = revoke(client, present->second, stop);
+    if (!revoked) status.message += "; " + revoked.error();
+  }
+  status.message.resize(std::min<std::size_t>(status.message.size(), 1024));
   if (status == client.status || stop.stop_requested()) return;
   Patch patch;
   patch.subresource = "status";

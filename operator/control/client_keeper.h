@@ -2,8 +2,9 @@
 // connect. It is renewed as the clusters' other certificates are, also when the CA is exchanged.
 //
 // What is wrong with one stands in its status and holds up no other. Nobody else's Secret is
-// written over; who deletes an AspenClient takes its Secret along. The certificate itself is good
-// until it ends, as every certificate is.
+// written over; one of ours without an owner is adopted. The Secret is deleted with its
+// AspenClient, or when its namespace loses the permission. The certificate itself is good until it
+// ends.
 //
 // Owner: the controller. Thread: its own, while the lease is held; calls block as those of KubeApi.
 #pragma once
@@ -58,6 +59,10 @@ class ClientKeeper {
     SecretContent authority;
   };
   [[nodiscard]] tl::expected<Granted, std::string> grant(const api::Client& client) const;
+  // Deletes the Secret if the cluster refuses the namespace. Fails with why the Secret stays.
+  [[nodiscard]] tl::expected<void, std::string> revoke(const api::Client& client,
+                                                       const Json& secret,
+                                                       const std::stop_token& stop);
   // When the certificate ends. Fails with what is wrong.
   [[nodiscard]] tl::expected<std::int64_t, std::string> issue(const api::Client& client,
                                                               const Granted& granted,

@@ -42,7 +42,7 @@ void ClusterObserver::observe_claims(const Json& resource) {
     plan::Claim claim = observe_claim(*object);
     claim.goes_with_cluster = is_owned_by(*object, facts_.cluster.uid);
     claim.of_former = is_owned_by_another(*object, facts_.cluster.uid);
-    claim.left_over = !claim.bound && is_older(*object, resource);
+    claim.left_over = is_blank_claim(*object) && is_older(*object, resource);
     if (!claim.name.starts_with(front)) continue;
     const auto ordinal = plan::ordinal_of(facts_.cluster, claim.name.substr(front.size()));
     if (!ordinal) continue;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "operator/api/quantity.h"
 #include "operator/control/fields.h"
 #include "operator/plan/backup_job.h"
 #include "operator/plan/children.h"
@@ -146,6 +147,22 @@ plan::Pod observe_pod(const Json& pod) {
   return out;
 }
 
+// Kubernetes fills the status a moment after it binds a claim to a volume of the requested size.
+std::string capacity_of_claim(const Json& claim) {
+  if (text_field(claim, {"spec", "volumeName"}).empty()) return {};
+  std::string capacity = text_field(claim, {"status", "capacity", "storage"});
+  if (!capacity.empty()) return capacity;
+  return text_field(claim, {"spec", "resources", "requests", "storage"});
+}
+
+bool is_blank_claim(const Json& claim) {
+  for (const char* const source : {"dataSource", "dataSourceRef", "selector"}) {
+    const Json* const named = field(claim, {"spec", source});
+    if (named != nullptr && !named->is_null()) return false;
+  }
+  return text_field(claim, {"spec", "volumeName"}).empty();
+}
+
 plan::Claim observe_claim(const Json& claim) {
   plan::Claim out;
   out.name = text_field(claim, {"metadata", "name"});
@@ -153,6 +170,7 @@ plan::Claim observe_claim(const Json& claim) {
   out.version = text_field(claim, {"metadata", "resourceVersion"});
   out.terminating = !text_field(claim, {"metadata", "deletionTimestamp"}).empty();
   out.bound = !text_field(claim, {"spec", "volumeName"}).empty();
+  out.capacity = api::parse_quantity(capacity_of_claim(claim)).value_or(0);
   out.storage_class = text_field(claim, {"spec", "storageClassName"});
   out.restore = text_field(claim, {"metadata", "annotations", plan::restore_annotation});
   out.recovery = text_field(claim, {"metadata", "annotations", plan::recovery_annotation});
@@ -223,6 +241,13 @@ bool is_controlled_by(const Json& object, const std::string& uid) {
 
 bool has_controller(const Json& object) {
   return controller_reference(object) != nullptr;
+}
+
+bool is_orphan(const Json& object) {
+  const std::string manager =
+      text_field(object, {"metadata", "labels", "app.kubernetes.io/managed-by"});
+  return manager == "aspen-operator" && !has_controller(object) &&
+         field(object, {"metadata", "deletionTimestamp"}) == nullptr;
 }
 
 bool is_owned_by(const Json& object, const std::string& uid) {

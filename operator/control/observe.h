@@ -16,6 +16,10 @@ using Json = nlohmann::json;
 // Without what its volume knows.
 [[nodiscard]] plan::Claim observe_claim(const Json& claim);
 [[nodiscard]] plan::Host observe_host(const Json& node);
+// The size of a claim's volume; empty without a volume.
+[[nodiscard]] std::string capacity_of_claim(const Json& claim);
+// The claim has no volume, and names no snapshot or volume that would bring data.
+[[nodiscard]] bool is_blank_claim(const Json& claim);
 // Where a claim's volume is. What cannot be read is not taken for local.
 void observe_volume(const Json& volume, plan::Claim& claim);
 
@@ -30,6 +34,9 @@ void observe_volume(const Json& volume, plan::Claim& claim);
 // Its controlling owner has this uid.
 [[nodiscard]] bool is_controlled_by(const Json& object, const std::string& uid);
 [[nodiscard]] bool has_controller(const Json& object);
+// The operator made it, and it has lost its owner: by `--cascade=orphan`, or in a restore by
+// Velero.
+[[nodiscard]] bool is_orphan(const Json& object);
 // One of its owners, controlling or not, has this uid.
 [[nodiscard]] bool is_owned_by(const Json& object, const std::string& uid);
 // By an AspenCluster with another uid.

@@ -6,6 +6,7 @@
 #include "node/base/assert.h"
 #include "operator/control/claims.h"
 #include "operator/control/cluster_observer.h"
+#include "operator/control/expansion.h"
 #include "operator/control/status_writer.h"
 #include "operator/control/step_taker.h"
 
@@ -102,7 +103,10 @@ StepResult<> Pass::write_objects() {
   bool done = settle(mark_claims(api_, facts_), end);
   if (!facts_.cluster.spec.paused) {
     done = settle(certificates_.issue(), end) && done;
-    static_cast<void>(settle(grow_claims(api_, events_, facts_), end));
+    if (settle(grow_claims(api_, events_, facts_), end)) {
+      follow_expansions(api_, facts_);
+      probe_replacement(api_, facts_);
+    }
     if (facts_.foreign.empty()) done = settle(workload_.write(), end) && done;
   }
   if (done) context_.record.children.forget();

@@ -37,9 +37,40 @@ Selection selection_of_pods(const api::Cluster& cluster) {
   return selection;
 }
 
+std::string asked_size_of(const Json& stateful_set) {
+  return text_field(stateful_set, {"metadata", "annotations", plan::size_annotation});
+}
+
+bool size_was_lowered(const Json& stateful_set, const api::Cluster& cluster) {
+  return is_larger(asked_size_of(stateful_set), cluster.spec.storage.size);
+}
+
+// Claim templates are immutable, and a restore may have mapped their storage class to another one.
+void keep_storage_classes(const Json& live, Json& intent) {
+  const Json* const present = field(live, {"spec", "volumeClaimTemplates"});
+  Json& wanted = intent.at("spec").at("volumeClaimTemplates");
+  if (present == nullptr || !present->is_array() || present->size() != wanted.size()) return;
+  for (std::size_t i = 0; i < wanted.size(); ++i) {
+    Json& spec = wanted[i].at("spec");
+    spec.erase("storageClassName");
+    const Json* const name = field((*present)[i], {"spec", "storageClassName"});
+    if (name != nullptr) spec["storageClassName"] = *name;
+  }
+}
+
 }  // namespace
 
+StepResult<> WorkloadWriter::adopt_stateful_set() {
+  const Object live = ports_.api.seen(resources::stateful_sets, facts_.cluster.name);
+  if (live == nullptr || !is_orphan_of(*live, facts_.cluster)) return {};
+  const auto adopted = ports_.children.find(resources::stateful_sets, facts_.cluster.name);
+  if (!adopted) return tl::unexpected<Obstacle>(adopted.error());
+  ports_.events.tell("Adopted", "Adopt", "StatefulSet " + facts_.cluster.name + " had no owner");
+  return Obstacle::outdated();
+}
+
 StepResult<> WorkloadWriter::write() {
+  if (StepResult<> adopted = adopt_stateful_set(); !adopted) return adopted;
   if (StepResult<> found = find_released_pods(); !found) return found;
   const api::Cluster& cluster = facts_.cluster;
   // A budget stays until the pods are gone whose votes it protects.
@@ -87,6 +118,9 @@ void WorkloadWriter::design_pods() {
   plan::Present present;
   if (live != nullptr && is_controlled_by(*live, cluster.uid)) present.stateful_set = live.get();
   if (ports_.record.cluster_uid == cluster.uid) present.remembered = &ports_.record.design;
+  // The log files were sized for volumes that the cluster never got.
+  const bool unformed = !cluster.status.is("Initialized");
+  if (unformed && live != nullptr && size_was_lowered(*live, cluster)) present = {};
   design_ = plan::design_pods(cluster, ports_.defaults, present);
   ports_.record = {cluster.uid, design_};
 }
@@ -96,7 +130,9 @@ plan::Extent WorkloadWriter::extent(int replicas) const {
   const Object live = ports_.api.seen(resources::stateful_sets, facts_.cluster.name);
   std::string size = live == nullptr ? std::string() : size_of_new_claims(*live);
   if (size.empty()) size = new_volume_size(ports_.api, facts_);
-  return {replicas, std::move(size), ports_.defaults.lease};
+  const bool lowered = live != nullptr && size_was_lowered(*live, facts_.cluster);
+  return {replicas, std::move(size), ports_.defaults.lease,
+          lowered ? asked_size_of(*live) : facts_.cluster.spec.storage.size};
 }
 
 StepResult<> WorkloadWriter::write_stateful_set(int replicas) {
@@ -110,18 +146,20 @@ StepResult<> WorkloadWriter::write_stateful_set(int replicas) {
   if (live == nullptr || is_ending(*live)) return {};
   if (StepResult<> kept = release_pods(*live); !kept) return kept;
   plan::Child workload = plan::workload_of(facts_.cluster, design_, extent(replicas));
+  keep_storage_classes(*live, workload.object);
   only_as_seen(workload.object, facts_.workload->uid, facts_.workload->version);
   StepResult<> done = ports_.children.apply(resources::stateful_sets, workload.object);
   observe_template();
   return done;
 }
 
-// The size of new claims cannot be changed: for a larger one another StatefulSet takes over the
+// The size of new claims cannot be changed: for a different one another StatefulSet takes over the
 // pods of this one, which run on. `outdated`: it goes.
 StepResult<> WorkloadWriter::release_pods(const Json& stateful_set) {
   const std::string size = size_of_new_claims(stateful_set);
   const std::string wanted = new_volume_size(ports_.api, facts_);
-  if (size.empty() || !is_larger(wanted, size)) return {};
+  const bool taken_back = is_larger(size, wanted) && size_was_lowered(stateful_set, facts_.cluster);
+  if (size.empty() || !(is_larger(wanted, size) || taken_back)) return {};
   ASPEN_ASSERT(facts_.workload.has_value());
   const RemoveOptions only{facts_.workload->uid, facts_.workload->version, Propagation::orphan};
   StepResult<> removed =
@@ -163,6 +201,8 @@ StepResult<> WorkloadWriter::scale(const plan::SetReplicas& step) {
     version = text_field(*made, {"metadata", "resourceVersion"});
   }
   plan::Child workload = plan::workload_of(cluster, design_, extent(step.replicas));
+  const Object live = ports_.api.seen(resources::stateful_sets, cluster.name);
+  if (live != nullptr && !step.uid.empty()) keep_storage_classes(*live, workload.object);
   only_as_seen(workload.object, uid, version);
   return ports_.children.apply(resources::stateful_sets, workload.object);
 }

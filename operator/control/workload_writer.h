@@ -40,6 +40,8 @@ class WorkloadWriter {
   [[nodiscard]] StepResult<> scale(const plan::SetReplicas& step);
 
  private:
+  // `outdated` after an adoption: the next pass observes the StatefulSet and its pods.
+  [[nodiscard]] StepResult<> adopt_stateful_set();
   [[nodiscard]] StepResult<> find_released_pods();
   // As many replicas as leave each pod that there is alone.
   [[nodiscard]] int replicas_of_pods() const;

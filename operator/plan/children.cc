@@ -139,6 +139,7 @@ Child workload_of(const api::Cluster& cluster, const PodDesign& design, const Ex
   metadata["annotations"] = {{"aspen.io/replicas", std::to_string(wanted)}};
   metadata["annotations"][design_annotation] = to_text(design);
   if (!extent.lease.empty()) metadata["annotations"][operator_annotation] = extent.lease;
+  if (!extent.asked_size.empty()) metadata["annotations"][size_annotation] = extent.asked_size;
   return {"statefulsets",
           {{"apiVersion", "apps/v1"},
            {"kind", "StatefulSet"},

@@ -18,6 +18,9 @@ struct Child {
 inline constexpr const char* operator_annotation = "aspen.io/operator";
 // On a claim: the Node that its pod ran on last.
 inline constexpr const char* host_annotation = "aspen.io/node";
+// The storage.size that the operator asked for: on a claim its last request, on a StatefulSet the
+// largest one so far. The operator takes back only sizes that it asked for itself.
+inline constexpr const char* size_annotation = "aspen.io/storage-size";
 
 // metadata with name, namespace, labels and the cluster as controlling owner.
 [[nodiscard]] api::Json metadata_of(const api::Cluster& cluster, const std::string& name);
@@ -29,8 +32,9 @@ inline constexpr const char* host_annotation = "aspen.io/node";
 [[nodiscard]] bool has_budget(int pods);
 struct Extent {
   int replicas = 0;
-  std::string volume_size;  // of new claims
-  std::string lease{};      // the operator's: see Defaults
+  std::string volume_size;   // of new claims
+  std::string lease{};       // the operator's: see Defaults
+  std::string asked_size{};  // see size_annotation; empty: not recorded
 };
 [[nodiscard]] Child workload_of(const api::Cluster& cluster, const PodDesign& design,
                                 const Extent& extent);

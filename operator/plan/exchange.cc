@@ -42,7 +42,7 @@ Ruling outgrown_volume(const View& view, int ordinal) {
   if (claim == nullptr || !claim->outgrown || claim->terminating || member == nullptr) {
     return std::nullopt;
   }
-  if (!view.safe(view.voters(), member->node_id)) return std::nullopt;
+  if (claim->unproven || !view.safe(view.voters(), member->node_id)) return std::nullopt;
   const std::string name = pod_name(view.cluster(), ordinal);
   Decision decision = replacing(
       name, "Rebuilding", "The volume of " + name + " cannot grow: a larger one takes its place");

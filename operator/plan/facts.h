@@ -39,6 +39,7 @@ struct Pod {
   // Why it does not run, as Kubernetes says, such as ImagePullBackOff or Unschedulable.
   std::string waiting;
   std::string message;
+  bool needs_remount = false;  // its file system grows only when a new pod mounts the volume
 };
 
 struct Claim {
@@ -57,6 +58,9 @@ struct Claim {
   std::string recovery{};          // likewise, of making a new cluster of its data
   // It cannot grow to the size that is asked for, which a new one would have.
   bool outgrown = false;
+  bool unproven = false;       // outgrown, but no probe has shown that the larger volume can be had
+  bool oversized = false;      // it never had a volume, and requests a size that was taken back
+  std::uint64_t capacity = 0;  // of its volume in bytes; 0 without one
   // The data is on a disk of the Nodes that `nodes` selects, and is lost with them. Without it the
   // volume can be used elsewhere, is not bound yet, or is not known: it is not lost.
   bool local = false;
@@ -153,6 +157,7 @@ struct Facts {
   std::optional<Authority> authority;  // nothing: plaintext, or it was written just now
   std::int64_t client_grace = 0;       // seconds that clients have to take what is new of a CA
   std::string volumes;                 // why they are not as large as is asked for; empty: they are
+  std::string resizing;                // the expansion in progress, for people; empty: none
   // An object of one of our names that is not ours: what and whose. Nothing is done then.
   std::string foreign;
   // Children could not be written or read: what the API server said. Nothing is decided then.

@@ -113,6 +113,9 @@ inline constexpr const char* init_sent = "InitSent";
 // for.
 inline constexpr const char* ca_not_issued = "CANotIssued";
 
+// The condition that exists, and is true, while a volume expansion is in progress.
+inline constexpr const char* resizing_condition = "Resizing";
+
 // ---- tuning, in seconds and entries
 inline constexpr int confirm_seconds = 30;  // between two sights of a lost disk
 inline constexpr int soak_seconds = 10;     // ready so long before the next pod is rolled

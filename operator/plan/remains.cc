@@ -40,14 +40,17 @@ Ruling clear_remains(const View& view) {
     // One that can get its volume yet is as good as a new one.
     const bool other = !wanted.empty() && claim.storage_class != wanted;
     const bool hopeless = other || !claim.refused.empty();
-    if (!claim.left_over || !hopeless || claim.terminating) continue;
+    if (!(claim.oversized || (claim.left_over && hopeless)) || claim.terminating) continue;
     ASPEN_ASSERT(!claim.bound);
+    ASPEN_ASSERT(claim.capacity == 0);
     Decision decision;
-    decision.operation = "Bootstrap";
+    decision.operation = view.cluster().status.is("Initialized") ? "Replace" : "Bootstrap";
     decision.stage = "ClearingRemains";
     decision.subject = claim.name;
     decision.message =
-        "The claim " + claim.name + " of a former cluster never had a volume, and is made anew";
+        "The claim " + claim.name +
+        (claim.oversized ? " never got a volume, and is recreated with the lower storage.size"
+                         : " of a former cluster never had a volume, and is made anew");
     decision.step = DeleteClaim{claim.name, claim.uid, claim.version, decision.message};
     return decision;
   }

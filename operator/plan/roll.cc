@@ -140,8 +140,10 @@ Ruling roll(const View& view) {
     return decision;
   }
   if (pod.terminating) return rolling("WaitingForPod", pod.name, pod.name + " is stopping");
-  Decision decision = rolling("Restarting", pod.name, pod.name + " restarts with the new template");
-  decision.step = end_of(pod, "its template is outdated");
+  const char* const goal = pod.needs_remount ? "to expand its volume" : "with the new template";
+  Decision decision = rolling("Restarting", pod.name, pod.name + " restarts " + goal);
+  decision.step = end_of(pod, pod.needs_remount ? "its file system grows only at the next mount"
+                                                : "its template is outdated");
   return decision;
 }
 

@@ -64,7 +64,7 @@ void explain_no_leader(const View& view, Decision& decision);
 // The majority is lost for good, and somebody has said whose data is to go on: all pods end, a Job
 // makes a new cluster of that volume, and its pods come back.
 [[nodiscard]] Ruling recover(const View& view);
-// Claims of a former cluster of this name that never had a volume, and get none.
+// Claims that never had a volume and get none: of a former cluster of this name, or oversized.
 [[nodiscard]] Ruling clear_remains(const View& view);
 // A cluster that begins with a backup waits until its first volume has the data.
 [[nodiscard]] Ruling await_restore(const View& view);

@@ -4,6 +4,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/ids.h"
+#include "operator/api/quantity.h"
 #include "operator/plan/children.h"
 #include "operator/plan/rules.h"
 
@@ -184,6 +185,52 @@ std::string certificate_end(const View& view) {
          (why.empty() ? "" : ": " + why);
 }
 
+// Voters that are down during an operation that did not stop them; empty: none. A rolling restart
+// stops one at a time.
+std::string voters_down(const View& view, const Decision& decision) {
+  const std::string& operation = decision.operation;
+  if (operation == "Bootstrap" || operation == "Hibernate" || operation == "Resume") return {};
+  std::string names;
+  std::size_t count = 0;
+  for (const api::ReportedMember& member : view.members()) {
+    const auto ordinal = view.ordinal(member);
+    if (!member.voter || !ordinal || view.active(member.node_id) || view.ready(*ordinal)) continue;
+    names += (count++ == 0 ? "" : ", ") + member.name;
+  }
+  ASPEN_ASSERT(count <= view.voters().size());
+  return count > (operation == "Roll" ? 1U : 0U) ? "Voters are down: " + names : std::string();
+}
+
+// Empty unless voters are down, or the cluster has lost votes and not regained them yet. A scale-up
+// of a healthy cluster has lost none.
+std::string missing_voters(const View& view, const Decision& decision) {
+  if (view.leader() == nullptr) return {};
+  const int voters = static_cast<int>(view.voters().size());
+  ASPEN_ASSERT(voters > 0);
+  const api::Status& before = view.cluster().status;
+  const auto voted = std::ranges::count_if(before.members, [](const api::MemberStatus& member) {
+    return member.role == "Leader" || member.role == "Voter";
+  });
+  if (voters >= view.voters_wanted() || (voted <= voters && !before.is("Degraded"))) {
+    return voters_down(view, decision);
+  }
+  return "The cluster has " + std::to_string(voters) + " of " +
+         std::to_string(view.voters_wanted()) + " voters" +
+         (decision.message.empty() ? "" : ": " + decision.message);
+}
+
+std::string volume_size_reached(const View& view) {
+  const std::string& wanted = view.spec().storage.size;
+  const std::string& before = view.cluster().status.volume_size;
+  for (int ordinal = 0; ordinal < view.spec().replicas; ++ordinal) {
+    const Claim* const claim = view.claim(ordinal);
+    if (claim == nullptr || claim->capacity < api::parse_quantity(wanted).value_or(UINT64_MAX)) {
+      return before.empty() ? "0" : before;
+    }
+  }
+  return wanted;
+}
+
 void set_degraded(const View& view, const Decision& decision,
                   const std::vector<api::MemberStatus>& members, Conditions& conditions) {
   const std::string hosts = silent_message(view);
@@ -195,6 +242,8 @@ void set_degraded(const View& view, const Decision& decision,
                    ends + (decision.trouble.empty() ? "" : ": " + decision.message));
   } else if (!decision.trouble.empty()) {
     conditions.set("Degraded", Truth::yes, decision.trouble, decision.message);
+  } else if (decision.operation == "Recover") {
+    conditions.set("Degraded", Truth::yes, "Recovering", decision.message);
   } else if (!view.facts().volumes.empty()) {
     conditions.set("Degraded", Truth::yes, "VolumeNotExpanded", view.facts().volumes);
   } else if (const std::string small = outgrown_message(view); !small.empty()) {
@@ -213,6 +262,8 @@ void set_degraded(const View& view, const Decision& decision,
              !faults.empty() && view.cluster().status.is("Initialized") &&
              decision.operation.empty()) {
     conditions.set("Degraded", Truth::yes, "MemberNotReady", faults);
+  } else if (const std::string missing = missing_voters(view, decision); !missing.empty()) {
+    conditions.set("Degraded", Truth::yes, "VotersMissing", missing);
   } else if (const std::string lacks = lasting_issuance(view); !lacks.empty()) {
     conditions.set("Degraded", Truth::yes, ca_not_issued, lacks);
   } else {
@@ -258,10 +309,11 @@ std::string init_sent_to(const View& view, const Decision& decision) {
   return names;
 }
 
-// All is as it was asked for, but nothing is served.
+// All is as it was asked for, but nothing is served. There is no Ready condition: kstatus, which
+// Helm and Flux wait by, takes any value but True for a rollout in progress.
 void set_asleep(Conditions& conditions) {
   const std::string how = "Hibernated: with spec.hibernated false it comes back with its data";
-  for (const char* const type : {"Ready", "Available", "Progressing"}) {
+  for (const char* const type : {"Available", "Progressing"}) {
     conditions.set(type, Truth::no, "Hibernated", how);
   }
   conditions.set("Degraded", Truth::no, "AsExpected", "");
@@ -287,6 +339,9 @@ void set_awake(const View& view, const Decision& decision,
     conditions.set("Progressing", Truth::yes, decision.operation, decision.message);
   } else if (!decision.aside.empty()) {
     conditions.set("Progressing", Truth::yes, "RenewingCA", decision.aside);
+  } else if (const Facts& facts = view.facts();
+             !facts.resizing.empty() && facts.volumes.empty() && decision.trouble.empty()) {
+    conditions.set("Progressing", Truth::yes, "ExpandingVolumes", facts.resizing);
   } else {
     conditions.set("Progressing", Truth::no, decision.trouble.empty() ? "Stable" : decision.trouble,
                    decision.message);
@@ -328,6 +383,9 @@ std::vector<api::Condition> conditions_of(const View& view, const Decision& deci
   conditions.set("Paused", view.spec().paused ? Truth::yes : Truth::no,
                  view.spec().paused ? "AskedFor" : "NotAskedFor", "");
   set_hibernated(view, conditions);
+  if (!view.facts().resizing.empty()) {
+    conditions.set(resizing_condition, Truth::yes, "ExpandingVolumes", view.facts().resizing);
+  }
   return conditions.take();
 }
 
@@ -364,6 +422,7 @@ api::Status status_of(const View& view, const Decision& decision) {
     return member.version == status.members.front().version;
   });
   if (same) status.version = status.members.front().version;
+  status.volume_size = volume_size_reached(view);
   if (!decision.operation.empty()) {
     const auto since = view.under_way(decision.operation, decision.subject);
     status.operation = api::Operation{decision.operation, decision.stage, decision.subject,

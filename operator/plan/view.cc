@@ -260,7 +260,7 @@ bool View::all_ready() const noexcept {
 bool View::outdated(const Pod& pod) const noexcept {
   return facts_.workload && facts_.workload->observed &&
          !facts_.workload->update_revision.empty() &&
-         pod.revision != facts_.workload->update_revision;
+         (pod.revision != facts_.workload->update_revision || pod.needs_remount);
 }
 
 bool View::volume_lost(const Claim& claim) const {

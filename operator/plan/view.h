@@ -71,7 +71,7 @@ class View {
   [[nodiscard]] bool ready(int ordinal) const noexcept;
   // Those of all replicas are.
   [[nodiscard]] bool all_ready() const noexcept;
-  // The pod was made of another template than the present one.
+  // The pod was made of another template than the present one, or has to remount its volume.
   [[nodiscard]] bool outdated(const Pod& pod) const noexcept;
   // It is on a disk of Nodes that do not exist any more, or are out of service for good.
   [[nodiscard]] bool volume_lost(const Claim& claim) const;

@@ -156,6 +156,15 @@ class Rendering(unittest.TestCase):
         for words in (["--set", "crds.enabled=false"], ["--kube-version", "1.29.4"]):
             self.assertFalse(kinds(render(*words), "ValidatingAdmissionPolicy"), words)
 
+    def test_argo_cd_and_flux_never_prune_what_helm_keeps(self):
+        kept = [document["metadata"]["annotations"] for document in render()
+                if "helm.sh/resource-policy" in document["metadata"].get("annotations", {})]
+        self.assertEqual(len(kept), 5)
+        for annotations in kept:
+            self.assertEqual(annotations["argocd.argoproj.io/sync-options"],
+                             "Prune=false,Delete=false")
+            self.assertEqual(annotations["kustomize.toolkit.fluxcd.io/prune"], "disabled")
+
     def test_the_digest_wins_over_the_tag(self):
         digest = "sha256:" + "a" * 64
         container = pods_of(render("--set", f"image.tag=t,image.digest={digest}"))[0]
@@ -265,10 +274,10 @@ class Security(unittest.TestCase):
         self.assertEqual(egress("--set", "networkPolicy.apiServerPorts={16443}"),
                          names | {("TCP", 16443)})
 
-    def test_secrets_are_never_deleted_and_leases_stay_at_home(self):
+    def test_secrets_are_deleted_only_by_name_and_leases_stay_at_home(self):
         for rule in rules_of(render(), "ClusterRole"):
             if "secrets" in rule["resources"]:
-                self.assertFalse({"delete", "deletecollection", "update"} & set(rule["verbs"]))
+                self.assertFalse({"deletecollection", "update"} & set(rule["verbs"]))
         leases = [role["metadata"].get("namespace")
                   for kind in ("Role", "ClusterRole") for role in kinds(render(), kind)
                   if "leases" in str(role["rules"])]

@@ -3,7 +3,9 @@
 
 usage: kube_chart_test.py      exit status: 0 passed, 1 failed, 77 no cluster, kubectl or helm
 """
+import os
 import pathlib
+import re
 import shutil
 import sys
 import tempfile
@@ -153,8 +155,8 @@ class Chart(unittest.TestCase):
             self.assertTrue(may(verb, resource, namespace), (verb, resource, namespace))
         for verb, resource, namespace in (
                 ("create", "pods/exec", "foreign"), ("create", "pods", "foreign"),
-                ("delete", "secrets", "foreign"), ("delete", "nodes", None),
-                ("watch", "nodes", None), ("delete", "services", "foreign"),
+                ("deletecollection", "secrets", "foreign"), ("delete", "nodes", None),
+                ("watch", "nodes", None),
                 ("delete", "aspenclusters.aspen.io", "foreign"),
                 ("patch", "aspenclusters.aspen.io", "foreign"),
                 ("update", "leases.coordination.k8s.io=another", SYSTEM),
@@ -198,6 +200,62 @@ class Chart(unittest.TestCase):
         self.assertIn("deployed", status)
         say("upgraded")
         return notes
+
+    def test_an_application_chart_keeps_its_cluster(self):
+        """The steps of docs/gitops.md: from a hook to a template, an upgrade, an orphaning
+        deletion, hibernation under --wait, and the uninstallation."""
+        self.install("--wait")
+        home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (home / "shop/templates").mkdir(parents=True)
+        (home / "shop/Chart.yaml").write_text("{apiVersion: v2, name: shop, version: 1.0.0}")
+        manual = (CHART.parents[1] / "docs/gitops.md").read_text()
+        advised = yaml.safe_load(re.search(r"```yaml\n(.*?)```", manual, re.S)[1])
+        cluster = kube.Cluster("foreign", "demo")
+        self.addCleanup(run, ["kubectl", "delete", "secret", "-n", "foreign", "-l", "owner=helm"])
+
+        def release(annotations=None, check=True, **spec):
+            metadata = {"name": "demo",
+                        "annotations": annotations or advised["metadata"]["annotations"]}
+            (home / "shop/templates/cluster.yaml").write_text(yaml.safe_dump({
+                **advised, "metadata": metadata,
+                "spec": {"replicas": 1, "storage": {"size": "1Gi"}, **spec}}))
+            return run([self.helm, "upgrade", "--install", "shop", str(home / "shop"), "-n",
+                        "foreign", "--wait", "--timeout", "100s"], check=check)
+
+        def identity():
+            return (cluster.resource()["status"]["clusterId"], cluster.claim(0)["metadata"]["uid"],
+                    cluster.get("secrets", "demo-ca")["data"],
+                    [pod["metadata"]["uid"] for pod in cluster.pods()])
+
+        hook = {"helm.sh/hook": "post-install,post-upgrade"}
+        release(hook)
+        cluster.wait_ready(1, 120)
+        before = identity()
+        self.assertIn("is a Helm hook", release(hook, check=False).stderr)
+        for command in re.findall(r"^kubectl (?:label|annotate) aspen .*", manual, re.M):
+            run(command.replace("NAMESPACE", "foreign").replace("RELEASE", "shop").split())
+        release()
+        release()
+        self.assertEqual(identity(), before)
+        with self.subTest("adoption"):
+            kubectl("delete", "aspen", "demo", "-n", "foreign", "--cascade=orphan")
+            release()
+            cluster.wait_ready(1, 120)
+            self.assertEqual(identity(), before)
+        with self.subTest("a proxy in a pod's environment"):
+            files = cluster.credentials(str(home))
+            call = [os.path.join(kube.BINARIES, "aspenctl"), "--endpoints", cluster.endpoint(),
+                    "--cacert", files["ca.crt"], "--cert", files["tls.crt"], "--key",
+                    files["tls.key"], "member", "list"]
+            proxied = ["env", "grpc_proxy=http://127.0.0.1:1", "no_grpc_proxy=none.invalid"]
+            run([*proxied, "KUBERNETES_SERVICE_HOST=127.0.0.1", *call])
+            self.assertNotEqual(run([*proxied, "KUBERNETES_SERVICE_HOST=", *call],
+                                    check=False).returncode, 0, "elsewhere the proxy is used")
+        release(hibernated=True)
+        run([self.helm, "uninstall", "shop", "-n", "foreign", "--wait"])
+        self.assertEqual(cluster.claim(0)["metadata"]["uid"], before[1])
+        kubectl("delete", "aspen", "demo", "-n", "foreign", "--timeout=60s")
+        wait_for("the claim is deleted", lambda: cluster.claim(0) is None)
 
     def test_a_wrong_value_is_refused_before_anything_is_made(self):
         done = run([self.helm, "install", "aspen", str(CHART), "--namespace", SYSTEM, "--set",

@@ -8,6 +8,8 @@ metadata:
   annotations:
     # To take the definition away forgets where backups are.
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: aspen.io
   scope: Namespaced

@@ -8,6 +8,8 @@ metadata:
   annotations:
     # To take the definition away takes every cluster with it.
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   group: aspen.io
   scope: Namespaced
@@ -88,6 +90,18 @@ spec:
                 !self.spec.backup.schedule.matches('(?i)^[^ ]+ [^ ]+ ((30-31|3[01])(/[0-9]+)?(,(30-31|3[01])(/[0-9]+)?)* (0?2|FEB)(,(0?2|FEB))*|31 (0?[2469]|11|FEB|APR|JUN|SEP|NOV)(,(0?[2469]|11|FEB|APR|JUN|SEP|NOV))*) [*]')
               message: this schedule is never due, because these months do not have these days
               fieldPath: .spec.backup.schedule
+            - rule: >-
+                !has(self.spec.storage) || !has(oldSelf.spec.storage) ||
+                !isQuantity(self.spec.storage.size) || !isQuantity(oldSelf.spec.storage.size) ||
+                quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 ||
+                (has(oldSelf.status) && has(oldSelf.status.volumeSize) &&
+                isQuantity(oldSelf.status.volumeSize) &&
+                quantity(self.spec.storage.size).compareTo(quantity(oldSelf.status.volumeSize)) >= 0)
+              message: >-
+                storage.size can only grow, as volumes cannot be made smaller; a size that the volumes
+                have not reached can be lowered as far as status.volumeSize
+              fieldPath: .spec.storage.size
+              reason: FieldValueForbidden
           properties:
             apiVersion:
               type: string
@@ -201,16 +215,11 @@ spec:
                       maxLength: 20
                       default: 10Gi
                       description: >-
-                        How large the volume is, at least 256Mi. It can only grow; existing volumes are
-                        expanded where their StorageClass allows it.
+                        How large the volume is, at least 256Mi. Existing volumes are expanded where
+                        their StorageClass allows it. It can be lowered as far as status.volumeSize.
                       x-kubernetes-validations:
                         - rule: isQuantity(self) && quantity(self).compareTo(quantity('256Mi')) >= 0
                           message: expected a quantity of at least 256Mi, such as 10Gi
-                        - rule: >-
-                            !isQuantity(self) || !isQuantity(oldSelf) ||
-                            quantity(self).compareTo(quantity(oldSelf)) >= 0
-                          message: storage.size can only grow, as volumes cannot be made smaller
-                          reason: FieldValueForbidden
                     className:
                       type: string
                       minLength: 1
@@ -228,6 +237,45 @@ spec:
                       description: >-
                         What becomes of the volumes of members that are removed and of a cluster that
                         is deleted: Delete takes them away, Retain keeps them.
+                    labels:
+                      type: object
+                      maxProperties: 32
+                      description: Further labels of the members' PersistentVolumeClaims.
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        description: The value.
+                      x-kubernetes-validations:
+                        - rule: >-
+                            self.all(key, key.size() <= 317 &&
+                            key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                          message: expected names such as example.com/team
+                        - rule: self.all(key, self[key].matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$'))
+                          message: >-
+                            expected values of labels: letters, digits, '-', '_' and '.', beginning
+                            and ending with a letter or digit
+                        - rule: >-
+                            !self.exists(key, key.startsWith('aspen.io/') ||
+                            key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/component',
+                            'app.kubernetes.io/part-of', 'app.kubernetes.io/managed-by'])
+                          message: labels that the operator or Kubernetes sets cannot be given
+                    annotations:
+                      type: object
+                      maxProperties: 32
+                      description: Further annotations of the members' PersistentVolumeClaims.
+                      additionalProperties:
+                        type: string
+                        maxLength: 4096
+                        description: The value.
+                      x-kubernetes-validations:
+                        - rule: >-
+                            self.all(key, key.size() <= 317 &&
+                            key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                          message: expected names such as example.com/team
+                        - rule: >-
+                            !self.exists(key, key.startsWith('aspen.io/') || key.startsWith('pv.kubernetes.io/') ||
+                            key.startsWith('volume.kubernetes.io/') || key.startsWith('volume.beta.kubernetes.io/'))
+                          message: annotations that the operator or Kubernetes sets cannot be given
                     autoGrow:
                       type: object
                       description: >-
@@ -1659,11 +1707,18 @@ spec:
             status:
               type: object
               description: What the operator found.
+              # Without an observedGeneration, kstatus (Helm, Flux) takes a new cluster for ready.
+              default: {}
               properties:
+                volumeSize:
+                  type: string
+                  maxLength: 20
+                  description: The last storage.size that all volumes reached; 0 before the first.
                 observedGeneration:
                   type: integer
                   format: int64
                   minimum: 0
+                  default: 0
                   description: The generation of the specification that the operator saw last.
                 conditions:
                   type: array
@@ -1672,7 +1727,8 @@ spec:
                   x-kubernetes-list-map-keys: [type]
                   description: >-
                     Ready, Available, Progressing, Degraded, Initialized and Paused, each with the
-                    reason; Hibernated where it was asked for.
+                    reason; Hibernated where it was asked for; Resizing while volumes expand. A
+                    hibernated cluster has no condition Ready.
                   items:
                     type: object
                     description: One condition.

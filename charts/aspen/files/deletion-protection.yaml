@@ -10,6 +10,8 @@ metadata:
   annotations:
     # Clusters outlive the release, and so does their protection.
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -27,6 +29,18 @@ spec:
       with it. To delete it, take the protection away first: kubectl patch aspen " +
       oldObject.metadata.name + " -n " + oldObject.metadata.namespace +
       " --type merge -p '{\"spec\":{\"deletionProtection\":false}}'"
+  # Helm deletes an upgrade hook before it creates it again, which would empty the cluster. The
+  # controllers of Kubernetes may delete it, so that its namespace can still be deleted.
+  - expression: >-
+      !has(oldObject.metadata.annotations) || !('helm.sh/hook' in oldObject.metadata.annotations) ||
+      !oldObject.metadata.annotations['helm.sh/hook'].matches('upgrade|rollback') ||
+      request.userInfo.username == 'system:kube-controller-manager' ||
+      request.userInfo.username in ['system:serviceaccount:kube-system:namespace-controller',
+      'system:serviceaccount:kube-system:generic-garbage-collector']
+    reason: Forbidden
+    message: >-
+      this cluster is a Helm hook, and each upgrade would delete it with its data. Make it an
+      ordinary template (see docs/gitops.md). To delete it, first remove its annotation helm.sh/hook
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -37,6 +51,8 @@ metadata:
     app.kubernetes.io/part-of: aspen
   annotations:
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
 spec:
   policyName: deletion-protection.aspen.io
   validationActions: [Deny]

@@ -140,6 +140,27 @@ TEST_F(Issuer, IsAskedForAnotherCaByTheAnnotation) {
   EXPECT_EQ(world_.events_of("CARenewed").size(), 2U) << "the first was for the issuer itself";
 }
 
+// Goal: what a client read of ca.crt stays valid, unless somebody asks for another CA.
+TEST_F(Issuer, KeepsTheKeyAndNameOfTheCaUntilAnotherIsAskedFor) {
+  form();
+  const std::string key = secret("c-ca").pair.key;
+  const Json asked = issuer_.certificate()["spec"];
+  const std::string renewed = issuer_.sign();
+  exchange();
+  EXPECT_TRUE(signs(renewed));
+  EXPECT_EQ(secret("c-ca").pair.key, key);
+  world_.orphan_and_apply_again();
+  exchange();
+  EXPECT_TRUE(is_controlled_by(issuer_.certificate(), world_.cluster().uid));
+  EXPECT_EQ(issuer_.certificate()["spec"], asked);
+  annotate("now");
+  rest();
+  issuer_.sign();
+  exchange();
+  EXPECT_NE(secret("c-ca").pair.key, key);
+  EXPECT_EQ(issuer_.certificate()["spec"]["privateKey"]["rotationPolicy"], "Never");
+}
+
 TEST_F(Issuer, IsNotLookedAtInEachPass) {
   form();
   for (int i = 0; i < 9; ++i) {

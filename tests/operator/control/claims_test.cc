@@ -59,8 +59,12 @@ TEST_F(Claims, AVolumeThatCannotGrowIsAFactAndNoObstacle) {
 class FullVolumes : public testing::Test {
  protected:
   FullVolumes() {
-    world_.form(1);
-    world_.ask_for(1, {{"storage", {{"size", "1Gi"}, {"autoGrow", {{"limit", "2Gi"}}}}}});
+    world_.form(1, {{"storage", {{"size", "1Gi"}, {"autoGrow", {{"limit", "2Gi"}}}}}});
+    // New volumes are large enough already, so the StatefulSet stays.
+    Json set = world_.kube.get(resources::stateful_sets, world_.key);
+    set["spec"]["volumeClaimTemplates"][0]["spec"]["resources"]["requests"]["storage"] = "2Gi";
+    world_.kube.put(resources::stateful_sets, set);
+    world_.control();
     give("1Gi");
     set_free(100);
   }

@@ -65,6 +65,32 @@ TEST_F(ClientKeeperTest, AnotherNamespaceNeedsTheClustersConsent) {
   EXPECT_FALSE(secret("green", "shop").is_null());
 }
 
+TEST_F(ClientKeeperTest, ANamespaceThatLosesItsPermissionLosesItsSecret) {
+  const Json foreign = world_.kube.put(resources::secrets,
+                                       {{"metadata", {{"namespace", "green"}, {"name", "web"}}}});
+  for (const char* name : {"shop", "web"}) ask("green", name, {{"clusterNamespace", "blue"}});
+  world_.ask_for(1, {{"clientNamespaces", {"green"}}});
+  ASSERT_TRUE(look_at("green", "shop").ready);
+  world_.kube.erase(resources::aspen_clusters, world_.key);
+  round();
+  EXPECT_FALSE(secret("green", "shop").is_null()) << "the cluster may be applied again";
+  world_.ask_for(1);
+  refuse(world_, "/secrets/shop", 403);
+  EXPECT_TRUE(has(look_at("green", "shop").message, "Secret shop cannot be deleted"));
+  world_.kube.fault = nullptr;
+  EXPECT_FALSE(look_at("green", "shop").ready);
+  EXPECT_TRUE(secret("green", "shop").is_null());
+  EXPECT_EQ(secret("green", "web"), foreign);
+}
+
+TEST_F(ClientKeeperTest, ItsSecretIsAdoptedWhenItHasNoOwner) {
+  ask("blue", "shop", Json::object());
+  round();
+  world_.orphan_and_apply_again();
+  EXPECT_TRUE(look_at("blue", "shop").ready);
+  EXPECT_EQ(secret("blue", "shop")["metadata"]["ownerReferences"][0]["name"], "shop");
+}
+
 TEST_F(ClientKeeperTest, SomebodyElsesSecretIsLeftAlone) {
   const Json foreign = world_.kube.put(resources::secrets,
                                        {{"metadata", {{"namespace", "blue"}, {"name", "shop"}}}});

@@ -1,6 +1,8 @@
 // The StatefulSet and the volumes of a cluster: what restarts pods and what does not.
 #include <gtest/gtest.h>
 
+#include "operator/control/expansion.h"
+#include "operator/control/observe.h"
 #include "operator/plan/pod_design.h"
 #include "tests/operator/control/pass_world.h"
 
@@ -66,6 +68,58 @@ class WorkloadTest : public testing::Test {
     world_.control();
     for (int i = 0; i < 2; ++i) static_cast<void>(world_.pass());
   }
+  void passes(int number = 2) {
+    for (int i = 0; i < number; ++i) static_cast<void>(world_.pass());
+  }
+  [[nodiscard]] Json claim(int ordinal) const {
+    return world_.kube.get(resources::claims, name_of(claim_name(ordinal)));
+  }
+  void edit_claim(int ordinal, const char* patch) {
+    Json object = claim(ordinal);
+    object.merge_patch(Json::parse(patch));
+    world_.kube.put(resources::claims, object);
+  }
+  // Volumes of 10Gi that the storage has not expanded yet.
+  void begin_expansion(const std::string& size) {
+    for (int ordinal = 0; ordinal < 3; ++ordinal) {
+      edit_claim(ordinal, R"({"status": {"capacity": {"storage": "10Gi"}}})");
+    }
+    passes();
+    ask_for_size(size);
+    exchange_workload();
+  }
+  void use_class(bool expands) {
+    world_.kube.put(resources::storage_classes, {{"metadata", {{"name", "plain"}}},
+                                                 {"provisioner", "example.com/disks"},
+                                                 {"allowVolumeExpansion", expands}});
+    for (int ordinal = 0; ordinal < 3; ++ordinal) {
+      edit_claim(ordinal, R"({"spec": {"storageClassName": "plain"}})");
+    }
+  }
+  void warn_about(const Json& object, const std::string& note) {
+    world_.kube.put(resources::events, {{"metadata", {{"namespace", "blue"}, {"name", "warning"}}},
+                                        {"regarding", {{"uid", object["metadata"]["uid"]}}},
+                                        {"type", "Warning"},
+                                        {"eventTime", timestamp()},
+                                        {"note", note}});
+  }
+  [[nodiscard]] std::string timestamp() const {
+    return api::to_timestamp(world_.clock.wall().ns / 1'000'000'000);
+  }
+  [[nodiscard]] Json probe() const {
+    return world_.kube.get(resources::claims, name_of("probe-c"));
+  }
+  void bind_probe() {
+    Json object = probe();
+    ASSERT_FALSE(object.is_null());
+    object["spec"]["volumeName"] = "large";
+    world_.kube.put(resources::claims, object);
+  }
+  [[nodiscard]] std::size_t claims_deleted() const {
+    return count(world_.kube.writes(),
+                 "DELETE /api/v1/namespaces/blue/persistentvolumeclaims/data");
+  }
+  [[nodiscard]] std::string degraded() const { return world_.condition("Degraded").message; }
   void exchange_operator() {
     world_.defaults = {"other/node", "9.9.9", 86'400, {"secret"}, "", std::nullopt};
     world_.begin_anew();
@@ -171,26 +225,17 @@ TEST_F(WorkloadTest, SaysWhyAVolumeDoesNotGrow) {
   exchange_workload();
   EXPECT_EQ(size_of(0), "10Gi");
   EXPECT_EQ(size_of_new(), "20Gi");
-  const api::Condition degraded = world_.condition("Degraded");
-  EXPECT_EQ(degraded.reason, "VolumeNotExpanded");
-  EXPECT_TRUE(has(degraded.message, "data-c-0 stays at 10Gi")) << degraded.message;
-  EXPECT_TRUE(has(degraded.message, "must support resize")) << degraded.message;
+  const api::Condition told = world_.condition("Degraded");
+  EXPECT_EQ(told.reason, "VolumeNotExpanded");
+  EXPECT_TRUE(has(told.message, "data-c-0 stays at 10Gi")) << told.message;
+  EXPECT_TRUE(has(told.message, "must support resize")) << told.message;
   EXPECT_EQ(world_.condition("Available").status, api::Truth::yes);
 }
 
 // Goal: where a class cannot enlarge volumes but gives others, one volume after the other gives
 // way, once new ones are as large as is asked for.
 TEST_F(WorkloadTest, ExchangesVolumesThatCannotGrow) {
-  Json storage{{"apiVersion", "storage.k8s.io/v1"},
-               {"kind", "StorageClass"},
-               {"metadata", {{"name", "plain"}}},
-               {"provisioner", "example.com/disks"}};
-  world_.kube.put(resources::storage_classes, storage);
-  for (int ordinal = 0; ordinal < 3; ++ordinal) {
-    Json claim = world_.kube.get(resources::claims, name_of(claim_name(ordinal)));
-    claim["spec"]["storageClassName"] = "plain";
-    world_.kube.put(resources::claims, claim);
-  }
+  use_class(false);
   bool keeps_workload = true;
   world_.kube.fault = [&](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
     const bool grows = request.method == KubeMethod::patch && has(request.path, "/data-c-") &&
@@ -200,15 +245,16 @@ TEST_F(WorkloadTest, ExchangesVolumesThatCannotGrow) {
                ? std::optional<Result<KubeReply>>(status_of(403, "Forbidden"))
                : std::nullopt;
   };
-  const auto deleted = [this] {
-    return count(world_.kube.writes(), "DELETE /api/v1/namespaces/blue/persistentvolumeclaims");
-  };
   ask_for_size("20Gi");
   for (int i = 0; i < 3; ++i) static_cast<void>(world_.pass());
-  EXPECT_EQ(deleted(), 0U) << "a new one would be as small";
+  EXPECT_EQ(claims_deleted(), 0U) << "a new one would be as small";
   keeps_workload = false;
   exchange_workload();
-  EXPECT_EQ(deleted(), 1U);
+  EXPECT_EQ(claims_deleted(), 0U) << "nothing shows that a larger one can be had";
+  bind_probe();
+  passes();
+  EXPECT_TRUE(probe().is_null());
+  EXPECT_EQ(claims_deleted(), 1U);
   EXPECT_NE(world_.condition("Degraded").reason, "VolumeNotExpanded");
 }
 
@@ -299,6 +345,183 @@ TEST_F(WorkloadTest, NothingIsMadeWhilePodsAreBeingReleased) {
   EXPECT_TRUE(made_with_.is_null());
   EXPECT_EQ(workload()["spec"]["replicas"], 3);
   EXPECT_EQ(pods_ended(), 0U);
+}
+
+// ---- expansion
+
+TEST_F(WorkloadTest, AnExpansionIsFollowedToItsEnd) {
+  begin_expansion("20Gi");
+  EXPECT_EQ(world_.condition("Progressing").reason, "ExpandingVolumes");
+  EXPECT_EQ(degraded(), "");
+  EXPECT_EQ(world_.cluster().status.volume_size, "10Gi");
+  edit_claim(1, R"({"status": {"conditions": [
+      {"type": "ControllerResizeError", "status": "True", "message": "wait 6 hours"}]}})");
+  passes();
+  EXPECT_TRUE(has(degraded(), "data-c-1 has 10Gi of the requested 20Gi: wait 6 hours"))
+      << degraded();
+  edit_claim(1, R"({"status": {"conditions": null}})");
+  world_.begin_anew();
+  world_.clock.advance(std::chrono::seconds(expansion_seconds_max));
+  passes();
+  EXPECT_TRUE(has(degraded(), "has not finished")) << degraded();
+  for (int i = 0; i < 3; ++i) edit_claim(i, R"({"status": {"capacity": {"storage": "20Gi"}}})");
+  passes();
+  EXPECT_EQ(degraded(), "");
+  EXPECT_EQ(world_.condition("Resizing").type, "");
+  EXPECT_EQ(world_.cluster().status.volume_size, "20Gi");
+  EXPECT_EQ(pods_ended() + claims_deleted(), 0U);
+}
+
+TEST_F(WorkloadTest, APodRestartsOnceForAFileSystemThatGrowsOnlyOffline) {
+  begin_expansion("20Gi");
+  Json object = claim(2);
+  object["status"]["conditions"] = Json::array({{{"type", "FileSystemResizePending"},
+                                                 {"status", "True"},
+                                                 {"lastTransitionTime", timestamp()}}});
+  world_.kube.put(resources::claims, object);
+  Json pod = world_.kube.get(resources::pods, name_of("c-2"));
+  passes();
+  EXPECT_EQ(pods_ended(), 0U) << "the kubelet may do it online";
+  world_.clock.advance(std::chrono::seconds(online_resize_seconds_max));
+  for (Json each : world_.kube.all(resources::pods)) {
+    each["status"]["conditions"][0]["lastTransitionTime"] = "1970-01-01T00:00:01Z";
+    world_.kube.put(resources::pods, each);
+  }
+  passes(1);
+  EXPECT_EQ(pods_ended(), 1U);
+  pod["metadata"]["uid"] = "next";
+  pod["metadata"]["creationTimestamp"] = timestamp();
+  world_.kube.put(resources::pods, pod);
+  passes();
+  EXPECT_EQ(pods_ended(), 1U);
+  EXPECT_FALSE(world_.cluster().status.operation);
+}
+
+TEST_F(WorkloadTest, AVolumeWhoseDriverExpandsOnlyOfflineIsReplaced) {
+  begin_expansion("20Gi");
+  warn_about(claim(1), "CSI driver disks only supports offline expansion and volume is in-use");
+  passes();
+  EXPECT_TRUE(has(degraded(), "spec.hibernated")) << "no class provides another: " << degraded();
+  use_class(true);
+  passes();
+  bind_probe();
+  passes();
+  EXPECT_TRUE(claim(1).is_null());
+  EXPECT_EQ(claims_deleted(), 1U);
+}
+
+TEST_F(WorkloadTest, ASizeThatWasNotReachedIsTakenBack) {
+  begin_expansion("100Ti");
+  enlarge(2, "200Ti");
+  ask_for_size("100Gi");
+  exchange_workload();
+  EXPECT_EQ(size_of(0), "100Gi");
+  EXPECT_EQ(size_of(2), "200Ti") << "a person asked for it";
+  EXPECT_EQ(size_of_new(), "100Gi");
+  enlarge(2, "10Gi");
+  ask_for_size("10Gi");
+  exchange_workload();
+  EXPECT_EQ(size_of(0), "10241Mi") << "Kubernetes refuses the capacity itself";
+  EXPECT_EQ(size_of_new(), "10Gi");
+  EXPECT_EQ(world_.condition("Resizing").type, "");
+  EXPECT_EQ(pods_ended() + claims_deleted(), 0U);
+  world_.kube.forget_calls();
+  passes();
+  EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
+}
+
+TEST_F(WorkloadTest, NoClaimIsDeletedForASizeThatCannotBeHad) {
+  use_class(false);
+  refuse(world_, "/data-c-", 403);
+  begin_expansion("100Ti");
+  EXPECT_EQ(probe()["metadata"]["annotations"]["volume.kubernetes.io/selected-node"], "node-1");
+  warn_about(probe(), "too large");
+  passes();
+  EXPECT_TRUE(has(degraded(), "no volume of 100Ti: too large")) << degraded();
+  ask_for_size("10Gi");
+  exchange_workload();
+  EXPECT_TRUE(probe().is_null());
+  EXPECT_EQ(degraded(), "");
+  EXPECT_EQ(pods_ended() + claims_deleted(), 0U);
+}
+
+TEST_F(WorkloadTest, AnOversizedClaimIsRecreatedOnlyIfNoDataCanBeBehindIt) {
+  Json pod = world_.kube.get(resources::pods, name_of("c-2"));
+  pod["status"]["conditions"] = Json::array({{{"type", "PodScheduled"}, {"status", "False"}}});
+  world_.kube.put(resources::pods, pod);
+  edit_claim(2, R"({"spec": {"volumeName": null, "dataSource": {"name": "snapshot"}}})");
+  enlarge(2, "100Ti");
+  passes();
+  EXPECT_EQ(claims_deleted(), 0U);
+  edit_claim(2, R"({"spec": {"dataSource": null}})");
+  passes();
+  EXPECT_TRUE(claim(2).is_null());
+}
+
+TEST_F(WorkloadTest, ClaimsTakeLabelsAndAnnotationsWithoutARestart) {
+  const Json before = workload()["spec"];
+  world_.ask_for(
+      3, Json::parse(R"({"storage": {"labels": {"team": "kv"}, "annotations": {"a": "b"}}})"));
+  passes();
+  edit_claim(1, R"({"metadata": {"labels": {"team": null}}})");
+  passes();
+  EXPECT_EQ(claim(1)["metadata"]["labels"]["team"], "kv");
+  EXPECT_EQ(claim(2)["metadata"]["annotations"]["a"], "b");
+  EXPECT_EQ(workload()["spec"], before);
+  world_.kube.forget_calls();
+  passes();
+  EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
+}
+
+// ---- adoption
+
+TEST_F(WorkloadTest, OrphansAreAdoptedWithTheirDataTheirCaAndTheirPods) {
+  Json mapped = workload();
+  mapped["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"] = "mapped-by-a-restore";
+  world_.kube.put(resources::stateful_sets, mapped);
+  world_.control();
+  const std::string id = world_.cluster().status.cluster_id;
+  const Json ca = world_.kube.get(resources::secrets, name_of("c-ca"))["data"];
+  world_.orphan_and_apply_again();
+  exchange_operator();
+  passes(5);
+  EXPECT_EQ(world_.condition("Ready").status, api::Truth::yes) << world_.condition("Ready").message;
+  EXPECT_EQ(world_.cluster().status.cluster_id, id);
+  EXPECT_EQ(world_.kube.get(resources::secrets, name_of("c-ca"))["data"], ca);
+  EXPECT_EQ(workload()["spec"], mapped["spec"]);
+  for (const ApiResource* resource :
+       {&resources::stateful_sets, &resources::claims, &resources::services,
+        &resources::config_maps, &resources::secrets, &resources::disruption_budgets}) {
+    for (const Json& each : world_.kube.all(*resource)) {
+      EXPECT_TRUE(is_owned_by(each, world_.cluster().uid)) << each["metadata"]["name"];
+    }
+  }
+  EXPECT_EQ(pods_ended() + claims_deleted() + world_.nodes.changes.size(), 0U);
+}
+
+// Goal: `--cascade=orphan` keeps the data. Method: the caches show the orphans, not the deletion.
+TEST_F(WorkloadTest, AClusterThatIsGoneAdoptsNothing) {
+  passes();
+  world_.kube.fault = [](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
+    if (request.path != "/apis/aspen.io/v1beta1/aspenclusters") return std::nullopt;
+    return status_of(503, "ServiceUnavailable");
+  };
+  world_.orphan_and_apply_again();
+  world_.kube.forget_calls();
+  passes();
+  EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
+}
+
+// Velero restores claims before the resource, and binds them when their data has arrived.
+TEST_F(WorkloadTest, AClaimThatARestoreStillFillsIsNoRemainder) {
+  edit_claim(2, R"({"metadata": {"creationTimestamp": "2026-01-01T00:00:00Z"},
+      "spec": {"volumeName": null, "selector": {"matchLabels": {"restore": "x"}}}})");
+  Json object = world_.kube.get(resources::aspen_clusters, world_.key);
+  object["metadata"]["creationTimestamp"] = "2026-01-01T00:01:00Z";
+  object["spec"]["storage"]["className"] = "before-the-mapping";
+  world_.kube.put(resources::aspen_clusters, object);
+  passes();
+  EXPECT_EQ(claims_deleted(), 0U);
 }
 
 }  // namespace

@@ -304,8 +304,8 @@ class PassWorld {
     nodes.reports[endpoint(0)] = std::move(leader);
   }
   // From nothing to a cluster at rest.
-  void form(int replicas) {
-    ask_for(replicas);
+  void form(int replicas, Json spec = Json::object()) {
+    ask_for(replicas, std::move(spec));
     for (int i = 0; i < 10 && nodes.changes.empty(); ++i) {
       static_cast<void>(pass());
       control();
@@ -315,6 +315,25 @@ class PassWorld {
     kube.forget_calls();
     nodes.changes.clear();
     log.warnings.clear();
+  }
+
+  // As after `--cascade=orphan` or a restore by Velero: the resource has a new uid and no status,
+  // and its objects have no owner.
+  void orphan_and_apply_again() {
+    for (const ApiResource* resource :
+         {&resources::stateful_sets, &resources::claims, &resources::services,
+          &resources::config_maps, &resources::secrets, &resources::disruption_budgets,
+          &resources::certificates}) {
+      for (Json each : kube.all(*resource)) {
+        each["metadata"].erase("ownerReferences");
+        kube.put(*resource, std::move(each));
+      }
+    }
+    Json object = kube.get(resources::aspen_clusters, key);
+    kube.erase(resources::aspen_clusters, key);
+    object.erase("status");
+    object["metadata"].erase("uid");
+    kube.put(resources::aspen_clusters, std::move(object));
   }
 
   // Kubelets hand over what the Secret of the nodes holds, and nodes read it.

@@ -22,11 +22,16 @@ class TextIssuer {
   [[nodiscard]] Json certificate() const { return world_.kube.get(resources::certificates, place); }
   [[nodiscard]] Json secret() const { return world_.kube.get(resources::secrets, place); }
 
-  // For the first time, or anew: with another key. Gives the CA.
+  // For the first time, or anew: with another key if rotationPolicy says so. Gives the CA.
   std::string sign() {
     const std::int64_t now = world_.clock.wall().ns / 1'000'000'000;
     const std::string name = text_field(certificate(), {"spec", "commonName"});
-    const KeyPair made = world_.authority.make_below(root.key, name, now, now + life);
+    KeyPair made = world_.authority.make_below(root.key, name, now, now + life);
+    const auto present = read_secret(secret());
+    if (present && text_field(certificate(), {"spec", "privateKey", "rotationPolicy"}) == "Never") {
+      made.certificate.replace(made.certificate.find(made.key), made.key.size(), present->pair.key);
+      made.key = present->pair.key;
+    }
     put({{"tls.crt", made.certificate}, {"tls.key", made.key}, {"ca.crt", root.certificate}});
     say("True", "Certificate is up to date and has not expired");
     return made.certificate;
@@ -35,6 +40,7 @@ class TextIssuer {
     Json object = secret();
     if (object.is_null()) object = {{"metadata", {{"namespace", "blue"}, {"name", place.name}}}};
     object["metadata"]["labels"] = certificate()["spec"]["secretTemplate"]["labels"];
+    object["metadata"]["annotations"] = certificate()["spec"]["secretTemplate"]["annotations"];
     object["metadata"]["annotations"]["cert-manager.io/certificate-name"] = place.name;
     object["data"] = Json::object();
     for (const auto& [name, text] : files) object["data"][name] = encode_base64(text);

@@ -224,6 +224,13 @@ AT_CREATION = [
      "labels that the operator or Kubernetes sets cannot be given"),
     ("a label of Kubernetes' own", {"podLabels": {"controller-revision-hash": "1"}},
      "labels that the operator or Kubernetes sets cannot be given"),
+    ("a claim label of the operator's", {"storage": {"labels": {"aspen.io/cluster": "d"}}},
+     "labels that the operator or Kubernetes sets cannot be given"),
+    ("a claim label with a space", {"storage": {"labels": {"team": "a b"}}},
+     "expected values of labels"),
+    ("a claim annotation of Kubernetes'",
+     {"storage": {"annotations": {"volume.beta.kubernetes.io/storage-class": "fast"}}},
+     "annotations that the operator or Kubernetes sets cannot be given"),
     ("a label with a space", {"podLabels": {"team": "a b"}}, "expected values of labels"),
     ("a label of a bad name", {"podLabels": {"-team": "a"}}, "expected names such as"),
     ("an annotation of the operator's", {"podAnnotations": {"aspen.io/config": "1"}},
@@ -397,6 +404,8 @@ GOOD = [
              "podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [
                  {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchExpressions": [
                      {"key": "app", "operator": "In", "values": ["etcd"]}]}}]}}}}),
+    ("labels and annotations of claims",
+     {"storage": {"labels": {"example.com/team": "kv"}, "annotations": {"k8up.io/backup": "no"}}}),
     ("labels and annotations of pods",
      {"podLabels": {"example.com/team": "kv", "app.kubernetes.io/version": "1"},
       "podAnnotations": {"restarted": "2026-01-01T00:00:00Z", "prometheus.io/scrape": "false"}}),

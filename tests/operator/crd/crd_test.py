@@ -132,6 +132,7 @@ def fill_in(server, version):
                 "storage": {"size": "10Gi", "retention": "Delete"},
                 "tls": {"mode": "Managed"}, "placement": {"antiAffinity": "Preferred"}}
     check(made.get("spec") == expected, f"defaults: {made.get('spec')}")
+    check(made.get("status") == {"observedGeneration": 0}, f"status: {made.get('status')}")
     # What may change does.
     done = server.kubectl("patch", "aspen", "c", "--type=merge", "-p", json.dumps(
         {"spec": {"version": "0.2.0", "paused": True,
@@ -253,6 +254,33 @@ def protect(server):
         check(status == 200, f"{name} without protection: {status} {body.get('message')}")
 
 
+def lower_size(server):
+    """As far as the volumes have come, and no further."""
+    def patch(path, body):
+        return server.call("PATCH", f"{CLUSTERS}/slip{path}{STRICT}", body,
+                           "application/merge-patch+json")
+    server.call("POST", CLUSTERS + STRICT, cluster("slip", {"storage": {"size": "100Ti"}}))
+    patch("/status", {"status": {"volumeSize": "50Gi"}})
+    refused("below the volumes' size", patch("", {"spec": {"storage": {"size": "49Gi"}}}),
+            "status.volumeSize")
+    for size in ("100Gi", "50Gi"):
+        status, body = patch("", {"spec": {"storage": {"size": size}}})
+        check(status == 200, f"back to {size}: {body.get('message')}")
+    server.call("DELETE", f"{CLUSTERS}/slip")
+
+
+def protect_hooks(server):
+    """Precondition: the policy is in force."""
+    for name, hook, expected in (("hook", "post-install,post-upgrade", 403), ("test", "test", 200)):
+        body = cluster(name, {})
+        body["metadata"]["annotations"] = {"helm.sh/hook": hook}
+        server.call("POST", CLUSTERS + STRICT, body)
+        status, body = server.call("DELETE", f"{CLUSTERS}/{name}")
+        check(status == expected, f"DELETE of a hook {hook}: {status} {body.get('message')}")
+    server.kubectl("annotate", "aspen", "hook", "helm.sh/hook-")
+    check(server.call("DELETE", f"{CLUSTERS}/hook")[0] == 200, "a former hook is not deleted")
+
+
 def scale(server):
     done = server.kubectl("scale", "aspen/c", "--replicas=5")
     check(done.returncode == 0, f"kubectl scale: {done.stderr}")
@@ -323,7 +351,9 @@ def main():
         scale(server)
         back_up(server)
         let_in(server)
+        lower_size(server)
         protect(server)
+        protect_hooks(server)
     print(f"{len(failures)} failures")
     return 1 if failures else 0
 

@@ -73,6 +73,7 @@ TEST(Schema, FillsInWhatDecodingFillsIn) {
       {"replicas", std::to_string(spec.replicas)},
       {"version", ASPEN_PROJECT_VERSION},
       {"backup.keep", std::to_string(backups_kept)},
+      {"status.observedGeneration", std::to_string(Status().observed_generation)},
       {"storage.size", spec.storage.size},
       {"storage.retention", spec.storage.retention == Retention::remove ? "Delete" : "Retain"},
       {"tls.mode", spec.tls == TlsMode::managed ? "Managed" : "Disabled"},

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A company's issuer signs the CAs of two clusters: of one from its first day, of the other while
 clients write. What is missing is named until it is there. The first CA is renewed, and whoever
-trusts the company's root alone gets in all the while. By hand.
+trusts the company's root alone, or read ca.crt once, gets in all the while. By hand.
 
 ASPEN_CERT_MANAGER  a folder with cert-manager's controller (`controller`) and definitions (`crds/`)
 """
@@ -129,9 +129,14 @@ def exchange(clusters, folder, root):
     """Both at once, as kubelets take up to two minutes at each step."""
     shop, old = clusters
     writing = [Writing(each, os.path.join(folder, each.name)) for each in clusters]
+    read_once = shutil.copy(os.path.join(folder, "shop", "ca.crt"), folder)
     callers = [Callers(shop, os.path.join(folder, "root-alone"), root),
+               Callers(shop, os.path.join(folder, "read-once"), read_once),
                Callers(old, os.path.join(folder, "bundle"), None)]
-    kubectl("-n", NAMESPACE, "delete", "secret", "shop-issued-ca")  # so it is renewed now
+    # As `cmctl renew` does.
+    kubectl("-n", NAMESPACE, "patch", "certificate", "shop-issued-ca", "--subresource=status",
+            "--type=json", "-p", '[{"op": "add", "path": "/status/conditions/-", "value": '
+            '{"type": "Issuing", "status": "True", "reason": "ManuallyTriggered"}}]')
     patch(old, {"tls": {"issuerRef": {"name": "company"}}})
     began = time.monotonic()
     for reason in ("CAAnnounced", "CAExchanged", "CARenewed"):

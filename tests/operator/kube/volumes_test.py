@@ -2,6 +2,7 @@
 """Volumes that are too small, on a real Kubernetes and under writers. Where their class cannot
 enlarge them, one member after the other gets a larger one; where it can, a full one grows by itself
 before writes are refused."""
+import json
 import os
 import shutil
 import subprocess
@@ -89,6 +90,33 @@ def part_exchanged(cluster):
         _, took = wait("all volumes are exchanged", exchanged, 400)
         say(f"{cluster.name}: volumes exchanged in the order {order} in {took:.1f} s")
     check(order[-1] == leader, f"the volume of the leader {leader} was not the last: {order}")
+    part_taken_back(cluster)
+
+
+def part_taken_back(cluster):
+    """A quota refuses 100Ti: no claim is deleted for it, and the size can be lowered again. Claims
+    gain and lose labels on the way."""
+    def patch(storage):
+        kubectl("-n", cluster.namespace, "patch", "aspen", cluster.name, "--type=merge", "-p",
+                json.dumps({"spec": {"storage": storage}}))
+
+    def labels():
+        return cluster.claim(0)["metadata"]["labels"]
+
+    kube.apply([{"apiVersion": "v1", "kind": "ResourceQuota",
+                 "metadata": {"name": "storage", "namespace": NAMESPACE},
+                 "spec": {"hard": {"requests.storage": "1Ti"}}}])
+    before = sizes(cluster)
+    patch({"size": "100Ti", "labels": {"team": "kv"}})
+    wait("the quota is named", lambda: "quota" in cluster.condition("Degraded")["message"], 120)
+    wait("the claims have the label", lambda: "team" in labels(), 30)
+    patch({"size": before[0][0], "labels": None})
+    wait("the size is taken back", lambda: (
+        cluster.ready(3) and cluster.condition("Degraded")["status"] == "False"
+        and "100Ti" not in json.dumps(cluster.get("statefulsets")["spec"])), 120)
+    wait("the claims lose the label", lambda: "team" not in labels(), 30)
+    check(sizes(cluster) == before, f"claims changed: {sizes(cluster)}")
+    check(cluster.get("persistentvolumeclaims", f"probe-{cluster.name}") is None, "a probe is left")
 
 
 def used(cluster):

@@ -87,7 +87,8 @@ TEST(Hibernate, AsleepNothingIsDoneAndNothingIsWrong) {
   EXPECT_EQ(plan.status, sample.facts.cluster.status) << "it rests";
   EXPECT_EQ(condition(plan, "Hibernated").status, api::Truth::yes);
   EXPECT_EQ(condition(plan, "Degraded").status, api::Truth::no);
-  for (const char* type : {"Ready", "Available", "Progressing"}) {
+  EXPECT_EQ(plan.status.condition("Ready"), nullptr) << "kstatus would wait for it";
+  for (const char* type : {"Available", "Progressing"}) {
     EXPECT_EQ(condition(plan, type).status, api::Truth::no);
     EXPECT_EQ(condition(plan, type).reason, "Hibernated");
   }

@@ -113,7 +113,7 @@ TEST_F(RecoveryRule, PodsEndThenAJobWorksThenTheClusterHasItsNewId) {
   ASSERT_NE(as<SetReplicas>(plan), nullptr) << "and its pods come back";
   EXPECT_EQ(as<SetReplicas>(plan)->replicas, 5);
   EXPECT_EQ(plan.status.operation->type, "Recover");
-  EXPECT_EQ(condition(plan, "Degraded").status, api::Truth::no) << "no majority is missed now";
+  EXPECT_EQ(condition(plan, "Degraded").reason, "Recovering");
   facts.now += 600;
   EXPECT_EQ(condition(decide(), "Degraded").reason, "QuorumLost");
 }

@@ -398,5 +398,36 @@ TEST(Status, ACertificateThatLivesShorterMayEndSooner) {
             std::string::npos);
 }
 
+TEST(MissingVoters, AreDegradedUntilTheyVoteAgainButAScaleUpIsNot) {
+  Sample sample = Sample::healthy(1);
+  const auto degraded = [&sample] {
+    const Plan plan = sample.decide();
+    sample.facts.cluster.status = plan.status;
+    return condition(plan, "Degraded").reason;
+  };
+  EXPECT_EQ(degraded(), "AsExpected");
+  sample.facts.cluster.spec.replicas = 3;
+  EXPECT_EQ(degraded(), "AsExpected");
+  // Somebody removed a voter.
+  sample = Sample::healthy(3);
+  EXPECT_EQ(degraded(), "AsExpected");
+  const api::NodeReport whole = sample.leader();
+  sample.leader().members.pop_back();
+  sample.facts.reports[2] = empty_report(2);
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(degraded(), "VotersMissing");
+  sample.leader() = whole;
+  sample.facts.reports[2] = running_report(2);
+  EXPECT_EQ(degraded(), "AsExpected");
+}
+
+TEST(MissingVoters, AreDegradedDuringAnotherOperation) {
+  Sample sample = Sample::healthy(3);
+  sample.facts.cluster.spec.replicas = 4;
+  sample.silence(1);
+  const Plan plan = sample.decide();
+  EXPECT_EQ(plan.status.operation->type, "ScaleUp");
+  EXPECT_EQ(condition(plan, "Degraded").message, "Voters are down: c-1");
+}
+
 }  // namespace
 }  // namespace aspen::plan

@@ -1,0 +1,202 @@
+#include "operator/control/expansion.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/base/assert.h"
+#include "operator/control/claims.h"
+#include "operator/control/fields.h"
+#include "operator/control/observe.h"
+#include "operator/plan/children.h"
+#include "operator/plan/plan.h"
+
+namespace aspen::control {
+
+namespace {
+
+// On the probe claim: the uid of the claim that is to be replaced.
+constexpr const char* probe_annotation = "aspen.io/probe-for";
+// From the event of the CSI external-resizer. No field of the API says this.
+constexpr const char* offline_only = "only supports offline expansion";
+constexpr const char* lower_size_hint =
+    ". If the storage cannot provide this size, lower storage.size";
+
+const Json* true_condition(const Json& claim, const char* type) {
+  const Json* const found = condition_of(claim, type);
+  return found != nullptr && text_field(*found, {"status"}) == "True" ? found : nullptr;
+}
+
+// What the resizer or the kubelet reports; empty: no error.
+std::string resize_error(const Json& claim) {
+  for (const char* const type : {"ControllerResizeError", "NodeResizeError"}) {
+    const Json* const error = true_condition(claim, type);
+    if (error == nullptr) continue;
+    const std::string message = text_field(*error, {"message"});
+    return message.empty() ? type : message;
+  }
+  std::string state = text_field(claim, {"status", "allocatedResourceStatuses", "storage"});
+  return state.ends_with("Infeasible") || state.ends_with("Failed") ? state : std::string();
+}
+
+std::vector<Json> events_about(ClusterApi& api, const Json& claim) {
+  ApiResult<ObjectList> events = api.list(
+      resources::events, {{}, {}, "regarding.uid=" + text_field(claim, {"metadata", "uid"})});
+  return events ? std::move(events->items) : std::vector<Json>();
+}
+
+std::optional<std::int64_t> created_at(const Json& object) {
+  return api::from_timestamp(text_field(object, {"metadata", "creationTimestamp"}));
+}
+
+std::int64_t resizing_since(const plan::Facts& facts) {
+  const api::Condition* const resizing = facts.cluster.status.condition(plan::resizing_condition);
+  return resizing == nullptr ? facts.now : resizing->transition;
+}
+
+// Only a pod that is older than the condition restarts, so a restart that does not help is the
+// last.
+bool needs_remount(const ClusterApi& api, const plan::Facts& facts, const Json& claim,
+                   const plan::Pod& pod) {
+  const Json* const pending = true_condition(claim, "FileSystemResizePending");
+  const Object object = api.seen(resources::pods, pod.name);
+  if (pending == nullptr || object == nullptr) return false;
+  const std::int64_t since = api::from_timestamp(text_field(*pending, {"lastTransitionTime"}))
+                                 .value_or(resizing_since(facts));
+  return facts.now - since >= online_resize_seconds_max && created_at(*object).value_or(0) <= since;
+}
+
+void follow_expansion(ClusterApi& api, plan::Facts& facts, int ordinal, const Json& object) {
+  plan::Claim& claim = facts.claims.at(ordinal);
+  const std::string request = size_of_claim(object);
+  const std::string capacity = capacity_of_claim(object);
+  const bool too_small = is_larger(facts.cluster.spec.storage.size, capacity);
+  // The remainder of a size that was taken back is not waited for.
+  if (!is_larger(request, capacity) || (!too_small && requests_storage_size(object))) return;
+  ASPEN_ASSERT(claim.bound);
+  const std::string what =
+      "PersistentVolumeClaim " + claim.name + " has " + capacity + " of the requested " + request;
+  if (facts.resizing.empty()) facts.resizing = what;
+  plan::Pod& pod = facts.pods.at(ordinal);
+  pod.needs_remount = needs_remount(api, facts, object, pod);
+  const std::vector<Json> events = events_about(api, object);
+  const bool offline = true_condition(object, "FileSystemResizePending") == nullptr &&
+                       std::ranges::any_of(events, [](const Json& event) {
+                         return text_field(event, {"note"}).find(offline_only) != std::string::npos;
+                       });
+  if (offline && too_small && provisioning_class(api, claim)) {
+    mark_outgrown(api, facts, claim);
+    return;
+  }
+  std::string why = resize_error(object);
+  if (offline) why = "its driver expands only detached volumes; set spec.hibernated for a while";
+  if (why.empty() && facts.now - resizing_since(facts) >= expansion_seconds_max) {
+    why = newest_refusal(events, facts.now);
+    if (why.empty()) why = "the storage has not finished the expansion";
+  }
+  if (why.empty() || !facts.volumes.empty()) return;
+  facts.volumes = what + ": " + why + (too_small && !offline ? lower_size_hint : "");
+}
+
+std::string probe_name(const api::Cluster& cluster) {
+  return "probe-" + cluster.name;
+}
+
+// The annotation stands in for the scheduler, whose choice a WaitForFirstConsumer class waits for.
+Json probe_for(const api::Cluster& cluster, const plan::Claim& claim) {
+  ASPEN_ASSERT(claim.outgrown && !claim.storage_class.empty());
+  Json metadata = plan::metadata_of(cluster, probe_name(cluster));
+  metadata["labels"]["app.kubernetes.io/component"] = "volume-probe";
+  metadata["annotations"][probe_annotation] = claim.uid;
+  if (!claim.host.empty())
+    metadata["annotations"]["volume.kubernetes.io/selected-node"] = claim.host;
+  Json spec = {{"accessModes", Json::array({"ReadWriteOnce"})},
+               {"storageClassName", claim.storage_class}};
+  spec["resources"]["requests"]["storage"] = cluster.spec.storage.size;
+  return {{"apiVersion", "v1"},
+          {"kind", "PersistentVolumeClaim"},
+          {"metadata", std::move(metadata)},
+          {"spec", std::move(spec)}};
+}
+
+// The next claim to replace, the leader's last. Null while a replacement is in progress: the probe
+// could take the quota that its new volume needs.
+const plan::Claim* next_to_replace(const plan::Facts& facts) {
+  const api::Cluster& cluster = facts.cluster;
+  const plan::Claim* next = nullptr;
+  const plan::Claim* of_leader = nullptr;
+  for (int ordinal = 0; ordinal < cluster.spec.replicas; ++ordinal) {
+    const auto found = facts.claims.find(ordinal);
+    if (found == facts.claims.end() || !found->second.bound || found->second.terminating) {
+      return nullptr;
+    }
+    if (!found->second.outgrown) continue;
+    if (plan::pod_name(cluster, ordinal) == cluster.status.leader) {
+      of_leader = &found->second;
+    } else if (next == nullptr) {
+      next = &found->second;
+    }
+  }
+  if (cluster.status.leader.empty() || cluster.status.operation) return nullptr;
+  // The volume of the only voter is never replaced.
+  return next != nullptr || api::voters_of(cluster.spec.replicas) == 1 ? next : of_leader;
+}
+
+void note_probe_failure(plan::Facts& facts, const plan::Claim& claim, const std::string& why) {
+  if (!facts.volumes.empty()) return;
+  facts.volumes = "PersistentVolumeClaim " + claim.name + " cannot grow, and the probe claim " +
+                  probe_name(facts.cluster) + " gets no volume of " +
+                  facts.cluster.spec.storage.size + ": " + why + lower_size_hint +
+                  ". To replace the volume without a probe, delete the claim " + claim.name;
+}
+
+void read_probe(ClusterApi& api, plan::Facts& facts, const Json& probe, plan::Claim& claim) {
+  ASPEN_ASSERT(claim.outgrown);
+  claim.unproven = capacity_of_claim(probe).empty();
+  if (!claim.unproven) return;
+  facts.resizing = "The probe claim " + probe_name(facts.cluster) + " waits for a volume of " +
+                   facts.cluster.spec.storage.size + " before " + claim.name + " is replaced";
+  std::string why = newest_refusal(events_about(api, probe), facts.now);
+  if (why.empty() && facts.now - created_at(probe).value_or(facts.now) >= expansion_seconds_max) {
+    why = "it is still pending";
+  }
+  if (!why.empty()) note_probe_failure(facts, claim, why);
+}
+
+}  // namespace
+
+void follow_expansions(ClusterApi& api, plan::Facts& facts) {
+  for (const auto& [ordinal, claim] : facts.claims) {
+    const Object object = api.seen(resources::claims, claim.name);
+    const bool used = claim.bound && !claim.terminating && facts.pods.contains(ordinal);
+    if (used && object != nullptr) follow_expansion(api, facts, ordinal, *object);
+  }
+}
+
+void probe_replacement(ClusterApi& api, plan::Facts& facts) {
+  const std::string name = probe_name(facts.cluster);
+  const Object probe = api.seen(resources::claims, name);
+  if (probe == nullptr) {
+    const plan::Claim* const next = next_to_replace(facts);
+    if (next == nullptr) return;
+    const ApiResult<Json> made = api.create(resources::claims, probe_for(facts.cluster, *next));
+    if (!made) note_probe_failure(facts, *next, to_string(made.error()));
+    return;
+  }
+  const std::string target = text_field(*probe, {"metadata", "annotations", probe_annotation});
+  if (target.empty() || field(*probe, {"metadata", "deletionTimestamp"}) != nullptr) return;
+  const std::string size = size_of_claim(*probe);
+  const std::string& wanted = facts.cluster.spec.storage.size;
+  const bool current = !is_larger(size, wanted) && !is_larger(wanted, size);
+  for (auto& [ordinal, claim] : facts.claims) {
+    if (current && claim.outgrown && claim.uid == target)
+      return read_probe(api, facts, *probe, claim);
+  }
+  // The next pass repeats a deletion that fails.
+  static_cast<void>(
+      api.remove(resources::claims, name, {text_field(*probe, {"metadata", "uid"}), {}, {}}));
+}
+
+}  // namespace aspen::control
