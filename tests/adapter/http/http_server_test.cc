@@ -132,7 +132,8 @@ TEST(HttpServer, APathMayBeWrittenInOtherWays) {
   ASSERT_TRUE(server);
   const std::uint16_t port = (*server)->listening_ports().at(0);
   EXPECT_TRUE(get(port, "//livez").starts_with("HTTP/1.1 200 OK\r\n"));
-  EXPECT_TRUE(get(port, "http://node:2381/livez?verbose").ends_with("[+]live ok\nok\n"));
+  EXPECT_TRUE(
+      get(port, "http://node:2381/livez?verbose").ends_with("[+]serializable_read ok\nok\n"));
 }
 
 TEST(HttpServer, APortInUseIsAnError) {
