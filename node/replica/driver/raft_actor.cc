@@ -393,8 +393,8 @@ void RaftActor::publish_health() noexcept {
   const MemberHealth member{
       .in_service = now.phase == NodePhase::running,
       .leaderless = runs && consensus_.soft.leader.value == 0,
-      .serializable = runs && reads_.freshness().caught_up(),
-      .linearizable = now.current,
+      .serializable = runs && !repair_.active() && reads_.freshness().caught_up(),
+      .linearizable = now.current && !repair_.active(),
       .learner = own != nullptr && own->role == Role::learner,
       .corrupt = place_.corrupt(),
       .no_space = full() || any_raised(place_.alarms, kv::AlarmKind::no_space)};
