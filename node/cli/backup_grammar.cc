@@ -1,6 +1,7 @@
 #include <fstream>
 #include <utility>
 
+#include "node/base/quantity.h"
 #include "node/cli/backup_key.h"
 #include "node/cli/backups.h"
 #include "node/cli/grammar.h"
@@ -64,6 +65,25 @@ void add_follow_command(CLI::App& backup, Parsed& parsed) {
   });
 }
 
+void add_retention_flags(CLI::App& create, Retention& retention) {
+  create
+      .add_option("--keep", retention.keep,
+                  "keep this many backups, the new one included; default: all")
+      ->check(CLI::Range(1U, 100'000U));
+  create
+      .add_option_function<std::string>(
+          "--keep-for",
+          [&retention](const std::string& text) { retention.keep_for = *parse_duration(text); },
+          "keep backups up to this age, such as 30d; with --keep, a backup is deleted only if "
+          "neither keeps it")
+      ->type_name("DURATION")
+      ->check([](const std::string& text) {
+        const auto age = parse_duration(text);
+        if (!age) return "'" + text + "': " + age.error().what;
+        return *age > Duration::zero() ? std::string() : "'" + text + "': expected an age above 0";
+      });
+}
+
 // Where the restore is to end.
 void add_point_flags(CLI::App& restore, Parsed& parsed) {
   auto* name = restore.add_option("--name", parsed.file,
@@ -101,10 +121,7 @@ void add_backup_commands(CLI::App& app, Parsed& parsed) {
   for (CLI::App* each : {create, list, restore}) {
     each->add_option("place", parsed.backup.place, "a folder, or s3://BUCKET/PATH")->required();
   }
-  create
-      ->add_option("--keep", parsed.backup.keep,
-                   "how many stay, the new one included; default: all")
-      ->check(CLI::Range(1U, 100'000U));
+  add_retention_flags(*create, parsed.backup.retention);
   for (CLI::App* each : {create, restore}) {
     each->add_option("--report", parsed.report_file, "write the result there too, as JSON");
   }

@@ -13,6 +13,7 @@
 #include "node/base/ids.h"
 #include "node/cli/backup_file.h"
 #include "node/cli/backup_key.h"
+#include "node/cli/catalog.h"
 #include "node/cli/file_words.h"
 #include "node/cli/snapshot_files.h"
 
@@ -36,7 +37,7 @@ Stored sorted(Stored stored) {
 }
 
 bool is_ours(const std::string& name) {
-  return is_backup_name(name) || parse_changes_name(name).has_value();
+  return is_backup_name(name) || parse_changes_name(name).has_value() || name == catalog_name;
 }
 
 class Folder final : public BackupPlace {
@@ -95,7 +96,9 @@ class Folder final : public BackupPlace {
   }
   [[nodiscard]] client::Outcome<void> outcome(const std::error_code& error) const {
     if (!error) return {};
-    return tl::unexpected(refusal(path_.string() + ": " + error.message()));
+    client::Failure failure = refusal(path_.string() + ": " + error.message());
+    if (error == std::errc::permission_denied) failure.code = Code::permission_denied;
+    return tl::unexpected(std::move(failure));
   }
 
   const std::filesystem::path path_;
@@ -114,7 +117,11 @@ class BucketPart final : public BackupPlace {
   [[nodiscard]] client::Outcome<void> prepare() override { return {}; }
   [[nodiscard]] client::Outcome<Stored> list() override {
     const auto objects = bucket_.list(place_.key);
-    if (!objects) return tl::unexpected(failure());
+    if (!objects) {
+      client::Failure why = failure();
+      if (objects.error().code == Code::permission_denied) why.code = Code::permission_denied;
+      return tl::unexpected(std::move(why));
+    }
     Stored found;
     for (const adapter::s3::Object& object : *objects) {
       sort_in(object.key.substr(place_.key.size()), object.size_bytes, found);

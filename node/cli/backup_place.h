@@ -42,17 +42,16 @@ class BackupPlace {
   [[nodiscard]] virtual std::string path_of(const std::string& name) const = 0;
   // So that a backup can be written: a folder that is missing is made.
   [[nodiscard]] virtual client::Outcome<void> prepare() = 0;
-  // Nothing where there is no such place.
+  // Nothing where there is no such place. Code::permission_denied: listing is not allowed.
   [[nodiscard]] virtual client::Outcome<Stored> list() = 0;
   // Makes a file of changes: it is there when it is whole, durably. One of its name is replaced.
   [[nodiscard]] client::Outcome<void> store(const std::string& name, std::string_view content);
   [[nodiscard]] virtual client::Outcome<void> remove(const std::string& name) = 0;
-
- private:
-  // As store(), of what is written there.
+  // As store(), but never encrypted.
   [[nodiscard]] virtual client::Outcome<void> put(const std::string& name,
                                                   std::string_view content) = 0;
 
+ private:
   std::optional<adapter::age::Keys> keys_;  // nothing: files are written as they are
 };
 

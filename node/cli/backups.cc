@@ -2,47 +2,41 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <thread>
 #include <utility>
 
 #include "node/adapter/posix/clock.h"
-#include "node/base/assert.h"
-#include "node/cli/backup_place.h"
-#include "node/cli/snapshot_files.h"
+#include "node/cli/location.h"
 #include "node/cli/trail.h"
-#include "node/snapshot/container.h"
 
 namespace aspen::cli {
 namespace {
 
-// The backups that stay begin with `oldest`. Gives the number of files of changes that have gone.
-client::Outcome<std::uint64_t> remove_needless(BackupPlace& place, const StoredBackup& oldest,
-                                               const std::vector<StoredChanges>& changes) {
-  if (changes.empty()) return 0;
-  const std::string path = place.path_of(oldest.name);
-  const auto files = SnapshotFiles::at(path);
-  if (!files) return tl::unexpected(files.error());
-  const auto manifest = snapshot::read_container_manifest((*files)->files(), path);
-  // One before it may count, or somebody else has the key.
-  const bool unreadable = !manifest && (manifest.error().code == Code::corrupt ||
-                                        manifest.error().code == Code::unauthenticated);
-  if (unreadable) return 0;
-  if (!manifest) return tl::unexpected((*files)->failure(path, manifest.error()));
-  const std::vector<StoredChanges> old = needless(manifest->revision, changes);
-  for (const StoredChanges& file : old) {
-    if (const auto gone = place.remove(file.name); !gone) return tl::unexpected(gone.error());
-  }
-  return std::uint64_t{old.size()};
+// Until when the change logs continue a backup; nothing if there are none.
+std::optional<UnixSeconds> changes_until(Location& location, const StoredBackup& backup) {
+  if (location.stored().changes.empty()) return std::nullopt;
+  const auto origin = location.origin_of(backup.name);
+  if (!origin) return std::nullopt;
+  RestoreFiles way(location.place(), location.files(), location.stored());
+  const Trail trail = way.trail_behind(backup, *origin);
+  return trail.files.empty() ? std::nullopt : std::optional(trail.files.back().until);
 }
 
-// Until when a restore from this backup may go on by the changes; nothing if there are none.
-Cell restorable_until(SnapshotFiles& files, const std::string& path,
-                      const std::vector<StoredChanges>& changes) {
-  if (changes.empty()) return Absent{};
-  const auto manifest = snapshot::read_container_manifest(files.files(), path);
-  if (!manifest) return Absent{};
-  const Trail trail = trail_from(manifest->revision, changes);
-  return trail.files.empty() ? Cell(Absent{}) : Cell(time_text(trail.files.back().until));
+// The restorable window: from the oldest of these backups to the end of the newest one's change
+// logs. Backups of other clusters and those with a damaged manifest do not count.
+void add_window(Location& location, const std::vector<StoredBackup>& backups, Facts& facts) {
+  const auto counts = [&location](const StoredBackup& backup) {
+    const auto origin = location.origin_of(backup.name);
+    return origin ? !location.is_foreign(origin->cluster) : origin.error().code != Code::corrupt;
+  };
+  const auto oldest = std::ranges::find_if(backups, counts);
+  if (oldest == backups.end()) return;
+  const StoredBackup& latest = *std::find_if(backups.rbegin(), backups.rend(), counts);
+  const UnixSeconds until =
+      std::max(backup_time(latest.name), changes_until(location, latest).value_or(0));
+  facts.emplace_back("restorable_from", time_text(backup_time(oldest->name)));
+  facts.emplace_back("restorable_until", time_text(until));
 }
 
 // Names go by the second: where this one is taken, the next is waited for.
@@ -56,69 +50,99 @@ std::string free_name(const std::vector<StoredBackup>& present) {
   return backup_name(clock.wall());
 }
 
-// Of the backups up to `made`, the newest `kept` stay. Those with a later name are not counted, or
-// a clock that was ahead once would have every new backup removed. Precondition: kept > 0.
-client::Outcome<void> remove_oldest(BackupPlace& place, const std::string& made, std::size_t kept,
-                                    Facts& facts) {
-  auto stored = place.list();
-  if (!stored) return tl::unexpected(stored.error());
-  std::vector<StoredBackup>& backups = stored->backups;
-  std::erase_if(backups, [&made](const StoredBackup& each) { return each.name > made; });
-  std::vector<std::string> removed;
-  std::size_t first = 0;
-  for (; first + kept < backups.size(); ++first) {
-    const std::string& old = backups[first].name;
-    ASPEN_ASSERT(old < made);
-    if (const auto gone = place.remove(old); !gone) return tl::unexpected(gone.error());
-    removed.push_back(old);
+void add_note(const std::string& text, Report& report) {
+  report.note += (report.note.empty() ? "" : "\n") + text;
+}
+
+// The lists come last: --report drops facts from the end when they do not fit.
+void add_pruned(Pruned pruned, Report& report) {
+  report.facts.emplace_back("removed_changes", pruned.removed_changes);
+  if (!pruned.damaged.empty()) report.facts.emplace_back("damaged", std::move(pruned.damaged));
+  if (!pruned.foreign.empty()) {
+    add_note(
+        "Retention skips the foreign backups: they are another cluster's, or cannot be read "
+        "with this key. Delete them by hand when you no longer need them",
+        report);
+    report.facts.emplace_back("foreign", std::move(pruned.foreign));
   }
-  if (first < backups.size()) {
-    const auto changes = remove_needless(place, backups[first], stored->changes);
-    if (!changes) return tl::unexpected(changes.error());
-    facts.emplace_back("removed_changes", *changes);
+  report.facts.emplace_back("removed", std::move(pruned.removed));
+}
+
+// What follows the new backup `name`: the catalog, retention and the rest of the report.
+client::Outcome<Report> finish_backup(Location& location, const std::string& name, Saved saved,
+                                      const Retention& rules) {
+  Report& report = saved.report;
+  location.add(name, {saved.cluster, saved.revision, saved.checked});
+  // Retention saves time when the catalog says which backups were checked.
+  if (!location.needs_no_catalog() || rules.keeps_older_backups()) {
+    const auto written = location.write_catalog();
+    if (!written) report.facts.emplace_back("catalog_error", written.error().message);
   }
-  facts.emplace_back("removed", std::move(removed));
-  return {};
+  const bool prunes = rules.given() && saved.checked;
+  auto pruned = prunes ? prune(location, name, rules) : Pruned();
+  if (!pruned) {
+    pruned.error().message = name + " is saved, but retention failed: " + pruned.error().message;
+    return tl::unexpected(pruned.error());
+  }
+  std::vector<StoredBackup> backups = location.stored().backups;
+  if (const std::string last = backups.back().name; last > name) {
+    report.facts.emplace_back("named_later", last);
+    add_note(last +
+                 " is named after a later time than this backup, and a restore would take it "
+                 "for the newest: correct the clock that is wrong, or remove that backup",
+             report);
+  }
+  std::erase_if(backups, [&](const StoredBackup& each) {
+    return each.name > name || std::ranges::count(pruned->damaged, each.name) > 0;
+  });
+  add_window(location, backups, report.facts);
+  if (prunes) add_pruned(*std::move(pruned), report);
+  if (rules.given() && !prunes) add_note("Nothing was deleted: the backup is unchecked", report);
+  return std::move(report);
+}
+
+// The time in a backup's name stands for that backup, where no change log leads to that time.
+client::Outcome<bool> lead_or_take(RestoreFiles& way, const StoredBackup& backup,
+                                   const RestorePoint& point,
+                                   data_directory::RestoreRequest& request) {
+  auto leads = way.lead(backup, point, request);
+  const bool none = leads ? !*leads : leads.error().code == Code::invalid_argument;
+  if (!none || !point.until || *point.until != backup_time(backup.name)) return leads;
+  request.changes.clear();
+  return true;
 }
 
 }  // namespace
 
 client::Outcome<Report> backup_create(const client::Options& options,
                                       const BackupArguments& arguments) {
-  const auto place = BackupPlace::at(arguments.place);
-  if (!place) return tl::unexpected(place.error());
-  if (const auto ready = (*place)->prepare(); !ready) return tl::unexpected(ready.error());
-  // The right to write a backup is enough for making one.
-  const std::vector<StoredBackup> present = (*place)->list().value_or(Stored()).backups;
-  const std::string name = free_name(present);
-  auto report = snapshot_save(options, {(*place)->path_of(name), Backup::current, arguments.stop});
-  if (!report) return report;
-  if (!present.empty() && present.back().name > name) {
-    report->facts.emplace_back("named_later", present.back().name);
-    report->note = present.back().name +
-                   " is named after a later time than this backup, and a restore would take it "
-                   "for the newest: correct the clock that is wrong, or remove that backup";
-  }
-  if (arguments.keep == 0) return report;
-  const auto removed = remove_oldest(**place, name, arguments.keep, report->facts);
-  if (!removed) return tl::unexpected(removed.error());
-  return report;
+  auto location = Location::at(arguments.place, arguments.stop);
+  if (!location) return tl::unexpected(location.error());
+  if (const auto ready = location->place().prepare(); !ready) return tl::unexpected(ready.error());
+  if (const auto read = location->read(); !read) return tl::unexpected(read.error());
+  const std::string name = free_name(location->stored().backups);
+  const auto admit = [&location](const Applicant& cluster) { return location->admit(cluster); };
+  auto saved = save_snapshot(
+      options, {location->place().path_of(name), Backup::current, arguments.stop, admit});
+  if (!saved) return tl::unexpected(saved.error());
+  return finish_backup(*location, name, *std::move(saved), arguments.retention);
 }
 
 client::Outcome<Report> backup_list(const std::string& place) {
-  const auto opened = BackupPlace::at(place);
-  if (!opened) return tl::unexpected(opened.error());
-  const auto stored = (*opened)->list();
-  if (!stored) return tl::unexpected(stored.error());
-  const auto files = SnapshotFiles::at((*opened)->path_of(""));
-  if (!files) return tl::unexpected(files.error());
+  auto location = Location::at(place);
+  if (!location) return tl::unexpected(location.error());
+  if (const auto read = location->read(); !read) return tl::unexpected(read.error());
+  if (!location->listed()) return tl::unexpected(location->listed().error());
   Report report;
+  add_window(*location, location->stored().backups, report.facts);
   report.list = "backups";
-  report.columns = {"name", "size_bytes", "restorable_until"};
-  for (const StoredBackup& backup : stored->backups) {
-    const std::string path = (*opened)->path_of(backup.name);
-    report.rows.push_back(
-        {backup.name, backup.size_bytes, restorable_until(**files, path, stored->changes)});
+  report.columns = {"name", "size_bytes", "restorable_until", "cluster_id"};
+  for (const StoredBackup& backup : location->stored().backups) {
+    const auto until = changes_until(*location, backup);
+    const auto origin = location->origin_of(backup.name);
+    report.rows.push_back({backup.name, backup.size_bytes,
+                           until ? Cell(time_text(*until)) : Cell(Absent{}),
+                           origin ? Cell(to_hex(origin->cluster.value)) : Cell(Absent{})});
   }
   return report;
 }
@@ -144,7 +168,7 @@ client::Outcome<Report> backup_restore(const std::string& place,
   client::Failure last = refusal(place + ": there is none from before that: the oldest backup is " +
                                  stored.backups.front().name);
   for (auto each = stored.backups.rbegin(); each != stored.backups.rend(); ++each) {
-    const auto leads = way.lead(*each, point, request);
+    const auto leads = lead_or_take(way, *each, point, request);
     if (leads && !*leads) continue;
     auto report = leads ? snapshot_restore(request) : tl::unexpected(leads.error());
     if (report) {

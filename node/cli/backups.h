@@ -8,6 +8,7 @@
 
 #include "node/cli/report.h"
 #include "node/cli/restore_point.h"
+#include "node/cli/retention.h"
 #include "node/cli/snapshot.h"
 #include "node/client/client.h"
 
@@ -15,11 +16,11 @@ namespace aspen::cli {
 
 struct BackupArguments {
   std::string place;
-  std::uint32_t keep = 0;  // with the new one; 0: all of them
+  Retention retention{};
   std::stop_token stop{};  // as in SaveArguments
 };
-// The older ones that are too many go when the new one is whole, and so do changes that no restore
-// from those that stay needs.
+// Refuses a location that belongs to another cluster. Retention runs once the new backup is checked
+// by content.
 [[nodiscard]] client::Outcome<Report> backup_create(const client::Options& options,
                                                     const BackupArguments& arguments);
 

@@ -1,7 +1,6 @@
 #include "node/cli/base_backup.h"
 
-#include "node/adapter/posix/clock.h"
-#include "node/cli/snapshot.h"
+#include "node/cli/backups.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::cli {
@@ -22,12 +21,11 @@ void BaseBackup::look() {
   }
   if (!wanted_ || now < next_) return;
   wanted_ = false;
-  const std::string name = backup_name(adapter::posix::PosixClock().wall());
-  under_way_ = std::async(std::launch::async, [options = options_, path = place_.path_of(name),
-                                               stop = stop_.get_token()] {
-    name_this_thread("base-backup");
-    return snapshot_save(options, {path, Backup::current, stop});
-  });
+  under_way_ = std::async(std::launch::async,
+                          [options = options_, place = place_, stop = stop_.get_token()] {
+                            name_this_thread("base-backup");
+                            return backup_create(options, {place, {}, stop});
+                          });
 }
 
 }  // namespace aspen::cli

@@ -7,8 +7,8 @@
 #include <chrono>
 #include <future>
 #include <stop_token>
+#include <string>
 
-#include "node/cli/backup_place.h"
 #include "node/cli/progress.h"
 #include "node/cli/report.h"
 #include "node/client/client.h"
@@ -18,7 +18,7 @@ namespace aspen::cli {
 class BaseBackup {
  public:
   // All outlive it.
-  BaseBackup(const client::Options& options, const BackupPlace& place, const Progress& progress)
+  BaseBackup(const client::Options& options, const std::string& place, const Progress& progress)
       : options_(options), place_(place), progress_(progress) {}
   // Ends one that is being made.
   ~BaseBackup() { stop_.request_stop(); }
@@ -32,7 +32,7 @@ class BaseBackup {
 
  private:
   const client::Options& options_;
-  const BackupPlace& place_;
+  const std::string& place_;
   const Progress& progress_;
   bool wanted_ = false;
   std::chrono::steady_clock::time_point next_{};

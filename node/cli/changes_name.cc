@@ -13,7 +13,8 @@ constexpr std::size_t revision_digits = 19;
 constexpr std::size_t time_size = 16;
 constexpr std::size_t last_at = name_begin.size() + revision_digits + 1;
 constexpr std::size_t time_at = last_at + revision_digits + 1;
-constexpr std::size_t name_size = time_at + time_size + name_end.size();
+constexpr std::size_t cluster_at = time_at + time_size;
+constexpr std::size_t name_size = cluster_at + name_end.size();  // without a cluster
 
 std::string padded(std::int64_t revision) {
   ASPEN_ASSERT(revision >= 0);
@@ -36,20 +37,27 @@ std::string changes_name(const StoredChanges& changes) {
   ASPEN_ASSERT(changes.after <= changes.last);
   std::string name(name_begin);
   name.append(padded(changes.after)).append("-").append(padded(changes.last)).append("-");
-  name.append(time_in_name(changes.until)).append(name_end);
-  ASPEN_ASSERT(name.size() == name_size);
-  return name;
+  name.append(time_in_name(changes.until));
+  ASPEN_ASSERT(name.size() == cluster_at);
+  if (changes.cluster) name.append("-").append(to_hex(changes.cluster.value));
+  return name.append(name_end);
 }
 
 std::optional<StoredChanges> parse_changes_name(std::string_view name) {
-  if (name.size() != name_size || !name.starts_with(name_begin) || !name.ends_with(name_end)) {
+  if (name.size() < name_size || !name.starts_with(name_begin) || !name.ends_with(name_end)) {
     return std::nullopt;
   }
   const auto after = revision_at(name, name_begin.size());
   const auto last = revision_at(name, last_at);
   const auto until = parse_time(std::string(name.substr(time_at, time_size)));
   if (!after || !last || !until || *after > *last) return std::nullopt;
-  return StoredChanges{std::string(name), *after, *last, *until};
+  ClusterId cluster;
+  if (const std::string_view rest = name.substr(cluster_at, name.size() - name_size);
+      !rest.empty()) {
+    std::from_chars(rest.data() + 1, rest.data() + rest.size(), cluster.value, 16);
+    if (!cluster || rest != "-" + to_hex(cluster.value)) return std::nullopt;
+  }
+  return StoredChanges{std::string(name), *after, *last, *until, cluster};
 }
 
 }  // namespace aspen::cli

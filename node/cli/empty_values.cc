@@ -6,9 +6,10 @@
 namespace aspen::cli {
 namespace {
 
-constexpr std::string_view destructive_commands[] = {"del",         "import etcd",   "mirror",
-                                                     "member add",  "member remove", "lease revoke",
-                                                     "actors kill", "backup create"};
+constexpr std::string_view destructive_commands[] = {
+    "del",           "import etcd",    "mirror",           "member add",
+    "member remove", "lease revoke",   "actors kill",      "backup create",
+    "backup follow", "backup restore", "snapshot restore", "recover"};
 
 struct Selector {
   const char* name;
@@ -25,6 +26,9 @@ constexpr Selector selectors[] = {
     {"member", "expected the name or id of a member"},
     {"actor", "expected the name or id of an actor"},
     {"--data-dir", "expected the node's data directory"},
+    {"place", "expected a folder, or s3://BUCKET/PATH"},
+    {"file", "expected a file, or s3://BUCKET/NAME"},
+    {"--name", "expected a name that `aspenctl backup list` shows; omit the option for the newest"},
     {"--until-file", "expected a file name"},
     {"--copied-file", "expected a file name"},
 };

@@ -7,9 +7,9 @@
 #include "node/adapter/posix/clock.h"
 #include "node/base/assert.h"
 #include "node/cli/backup_key.h"
-#include "node/cli/backup_place.h"
 #include "node/cli/base_backup.h"
 #include "node/cli/lease_times.h"
+#include "node/cli/location.h"
 #include "node/cli/patience.h"
 #include "node/cli/sightings.h"
 #include "node/cli/snapshot_files.h"
@@ -17,7 +17,6 @@
 #include "node/client/prefix.h"
 #include "node/client/wait.h"
 #include "node/client/watch.h"
-#include "node/snapshot/container.h"
 
 namespace aspen::cli {
 namespace {
@@ -59,24 +58,37 @@ snapshot::Change change_of(const mvccpb::Event& event) {
   return change;
 }
 
+// Reads every change, as a restore does.
+Outcome<void> check_changes(const std::string& content) {
+  const auto read = snapshot::ChangesFile::decode(content).and_then([](const auto& file) {
+    return file.walk([](const snapshot::Change&) { return Result<void>(); });
+  });
+  if (read) return {};
+  return tl::unexpected(
+      refusal(std::string("the changes that the cluster sent could not be restored: ") +
+              read.error().what));
+}
+
 class Follower {
  public:
   Follower(const FollowedCluster& cluster, const FollowArguments& arguments, const Live& live,
-           BackupPlace& place)
+           Location& location)
       : client_(cluster.client),
+        options_(cluster.options),
         arguments_(arguments),
         live_(live),
         stop_(live.interruption.token()),
-        place_(place),
-        base_(cluster.options, place, live.progress) {}
+        location_(location),
+        place_(location.place()),
+        base_(cluster.options, arguments.place, live.progress) {}
 
-  // Finds where to begin. Nothing is written yet.
+  // Claims the location, and finds where to begin.
   [[nodiscard]] Outcome<void> begin();
   [[nodiscard]] Outcome<void> run();
 
  private:
   [[nodiscard]] Outcome<bool> go_on_behind(const StoredChanges& last, const Seen& now);
-  [[nodiscard]] Outcome<bool> has_base(std::int64_t begin);
+  [[nodiscard]] bool has_base(std::int64_t begin);
   void begin_anew(const Seen& now);
   void begin_file();
 
@@ -93,13 +105,16 @@ class Follower {
   [[nodiscard]] Outcome<void> store_once(const StoredChanges& file, const std::string& content);
 
   client::Client& client_;
+  const client::Options& options_;
   const FollowArguments& arguments_;
   const Live& live_;
   const std::stop_token stop_;
+  Location& location_;
   BackupPlace& place_;
   BaseBackup base_;
-  Stored stored_;  // when it began
+  std::vector<StoredChanges> chain_;  // that may be this cluster's, when it began
   ClusterId cluster_;
+  ClusterId in_names_;         // 0 unless another cluster has used these revisions here
   std::int64_t kept_ = 0;      // up to here all is in the place
   std::int64_t position_ = 0;  // up to here all has been told
   std::optional<Sightings> sightings_;
@@ -113,39 +128,45 @@ class Follower {
 
 Outcome<void> Follower::begin() {
   if (auto ready = place_.prepare(); !ready) return ready;
-  auto stored = place_.list();
-  if (!stored) return tl::unexpected(stored.error());
-  stored_ = *std::move(stored);
+  if (auto read = location_.read(); !read) return read;
+  if (!location_.listed()) return location_.listed();
   const auto now = see(client_);
   if (!now) return tl::unexpected(now.error());
   cluster_ = now->cluster;
-  if (!stored_.changes.empty()) {
-    const auto goes_on = go_on_behind(newest(stored_.changes), *now);
+  if (auto own = location_.admit({options_, cluster_, now->sighting.revision}); !own) return own;
+  if (const auto written = location_.write_catalog(); !written)
+    live_.progress(written.error().message);
+  chain_ = changes_of(cluster_, location_.stored().changes);
+  if (!chain_.empty()) {
+    const auto goes_on = go_on_behind(newest(chain_), *now);
     if (!goes_on) return tl::unexpected(goes_on.error());
     if (*goes_on) return {};
   }
   begin_anew(*now);
   // What is wrong with the place is said at once.
-  return store_once({"", kept_, kept_, now->sighting.unix_ms / 1000},
+  return store_once({"", kept_, kept_, now->sighting.unix_ms / 1000, in_names_},
                     changes_->finish(kept_, sightings_->take(kept_)));
 }
 
 // False: only a new beginning leads on.
 Outcome<bool> Follower::go_on_behind(const StoredChanges& last, const Seen& now) {
   const std::string path = place_.path_of(last.name);
-  if (last.last > now.sighting.revision) {
-    return tl::unexpected(refusal(path + " is of another cluster: this one is at revision " +
-                                  std::to_string(now.sighting.revision) +
-                                  ". Name a place of its own"));
-  }
-  const auto files = SnapshotFiles::at(path);
-  if (!files) return tl::unexpected(files.error());
-  const auto file = snapshot::ChangesFile::read((*files)->files(), path);
+  const auto file = snapshot::ChangesFile::read(location_.files().files(), path);
   if (!file && file.error().code != Code::corrupt) {
-    return tl::unexpected((*files)->failure(path, file.error()));
+    return tl::unexpected(location_.files().failure(path, file.error()));
   }
+  const bool own = file && file->head().cluster == cluster_;
+  if (own && last.last > now.sighting.revision) {
+    return tl::unexpected(
+        refusal(path + " belongs to another cluster with the same id: this one is at revision " +
+                std::to_string(now.sighting.revision) +
+                ". Restore with `aspenctl backup restore`, or choose another path"));
+  }
+  const bool overlaps =
+      file ? !own && last.last >= now.sighting.revision : last.last > now.sighting.revision;
+  in_names_ = overlaps ? cluster_ : last.cluster;
   const bool usable = file && !file->head().sightings.empty();
-  if (!usable || file->head().cluster != cluster_) {
+  if (!usable || !own) {
     live_.progress(path + (usable ? ": another cluster was followed here before"
                                   : ": the file is damaged, and what follows is not joined to it"));
     return false;
@@ -154,31 +175,27 @@ Outcome<bool> Follower::go_on_behind(const StoredChanges& last, const Seen& now)
   sightings_.emplace(file->head().sightings.back());
   sightings_->add(now.sighting);
   begin_file();
-  const auto based = has_base(last_trail_begin(stored_.changes));
-  if (!based) return tl::unexpected(based.error());
-  if (!*based) base_.want();
+  if (!has_base(last_trail_begin(chain_))) base_.want();
   live_.progress("going on behind revision " + std::to_string(position_) + " of " +
                  time_text(last.until));
   return true;
 }
 
-// Whether a backup leads into the changes that begin there.
-Outcome<bool> Follower::has_base(std::int64_t begin) {
-  for (auto each = stored_.backups.rbegin(); each != stored_.backups.rend(); ++each) {
-    const std::string path = place_.path_of(each->name);
-    const auto files = SnapshotFiles::at(path);
-    if (!files) return tl::unexpected(files.error());
-    const auto manifest = snapshot::read_container_manifest((*files)->files(), path);
-    if (!manifest && manifest.error().code == Code::corrupt) continue;
-    if (!manifest) return tl::unexpected((*files)->failure(path, manifest.error()));
-    if (manifest->cluster == cluster_) return manifest->revision >= begin;
+// Whether a sound backup leads into the changes that begin there.
+bool Follower::has_base(std::int64_t begin) {
+  for (const StoredBackup& backup : location_.newest_first()) {
+    const auto origin = location_.origin_of(backup.name);
+    if (!origin || origin->cluster != cluster_) continue;
+    // Reading it here would keep the changes waiting, so only an unchecked one is read.
+    return origin->revision >= begin &&
+           (origin->checked || location_.is_sound(backup.name).value_or(false));
   }
   return false;
 }
 
 // The backup is taken later, so it has the revision from which the changes are kept.
 void Follower::begin_anew(const Seen& now) {
-  cluster_ = now.cluster;
+  ASPEN_ASSERT(now.cluster == cluster_);
   kept_ = position_ = now.sighting.revision;
   sightings_.emplace(now.sighting);
   begin_file();
@@ -203,6 +220,9 @@ Outcome<void> Follower::run() {
     if (auto stored = store(); !stored) return stored;
     const auto now = patiently([this] { return see(client_); });
     if (!now) return tl::unexpected(now.error());
+    if (now->cluster != cluster_) {
+      return tl::unexpected(refusal("another cluster answers at the endpoints: start again"));
+    }
     live_.progress("the changes from revision " + std::to_string(kept_ + 1) + " to " +
                    std::to_string(now->sighting.revision) +
                    " are missing: they were compacted before they were read");
@@ -263,8 +283,9 @@ Outcome<void> Follower::store() {
   constexpr int pause_s = 10;
   ask_leases();
   const std::vector<snapshot::Sighting> sightings = sightings_->take(position_);
-  const StoredChanges file{"", kept_, position_, sightings.back().unix_ms / 1000};
+  const StoredChanges file{"", kept_, position_, sightings.back().unix_ms / 1000, in_names_};
   const std::string content = changes_->finish(position_, sightings);
+  if (auto readable = check_changes(content); !readable) return readable;
   while (true) {
     auto stored = store_once(file, content);
     if (stored) break;
@@ -304,9 +325,9 @@ client::Outcome<int> backup_follow(const FollowedCluster& cluster, const FollowA
                                   ": there is no secret key in that file, and whoever follows "
                                   "reads where the last file ends"));
   }
-  const auto place = BackupPlace::at(arguments.place);
-  if (!place) return tl::unexpected(place.error());
-  Follower follower(cluster, arguments, live, **place);
+  auto location = Location::at(arguments.place, live.interruption.token());
+  if (!location) return tl::unexpected(location.error());
+  Follower follower(cluster, arguments, live, *location);
   if (const auto begun = follower.begin(); !begun) return tl::unexpected(begun.error());
   if (const auto ended = follower.run(); !ended) return tl::unexpected(ended.error());
   return 0;

@@ -179,7 +179,10 @@ void add_snapshot_commands(CLI::App& app, Parsed& parsed) {
   });
   verify->callback([&parsed] {
     parsed.asks = Asks::this_machine;
-    parsed.command = [&parsed] { return snapshot_verify(parsed.file); };
+    parsed.command = [&parsed] {
+      const CleanupOnSignal cleanup;
+      return snapshot_verify(parsed.file, cleanup.token());
+    };
   });
   add_restore_flags(*restore, parsed);
   restore->callback([&parsed] {

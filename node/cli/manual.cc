@@ -34,7 +34,8 @@ constexpr std::array<Page, 36> pages{{
      "node_id, name, role (drained)"},
     {"snapshot save", "aspenctl --endpoints 10.0.0.1:2379,10.0.0.2:2379 snapshot save backup.db",
      "file, cluster_id, revision, term, index, state_bytes, member (a name), node_id,\n"
-     "current (false: --allow-stale took what was left)"},
+     "current (false: --allow-stale took what was left), unchecked (why the content could not\n"
+     "be checked; else absent)"},
     {"snapshot verify", "aspenctl snapshot verify backup.db",
      "file, cluster_id, revision, term, index, state_bytes; of a backup of etcd: file, from,\n"
      "revision, compacted_revision, changes, leases, warning (if it may lack writes)"},
@@ -49,7 +50,9 @@ constexpr std::array<Page, 36> pages{{
      "AWS_ENDPOINT_URL=https://HOST:PORT names another server than Amazon's. Credentials also "
      "come\n"
      "from a profile (AWS_PROFILE), a web identity token or a container endpoint: docs/s3.md.",
-     "as snapshot save, and removed[] (names), removed_changes (files)"},
+     "as snapshot save, and restorable_from, restorable_until, removed[] (names),\n"
+     "removed_changes (files); if there are any: damaged[], foreign[] (retention skipped them),\n"
+     "named_later, catalog_error"},
     {"backup follow", "aspenctl --endpoints 10.0.0.1:2379 backup follow /srv/backups/shop",
      "a line for each file: revision, until (the changes are complete up to both), changes,\n"
      "size_bytes, file (its name)"},
@@ -60,7 +63,8 @@ constexpr std::array<Page, 36> pages{{
      "format of `age`: `age -d -i backup.key FILE` decrypts one.",
      "file, public_key"},
     {"backup list", "aspenctl backup list /srv/backups/shop",
-     "backups[]: name, size_bytes, restorable_until (if changes follow it)"},
+     "restorable_from, restorable_until, backups[]: name, size_bytes, restorable_until (if\n"
+     "changes follow it), cluster_id"},
     {"backup restore",
      "aspenctl backup restore /srv/backups/shop --data-dir /var/lib/aspen \\\n"
      "      --member name=n1,peer=10.0.0.1:2380,client=10.0.0.1:2379 \\\n"

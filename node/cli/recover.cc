@@ -49,6 +49,7 @@ client::Outcome<Report> recover(const RecoverArguments& arguments) {
   const auto failed = [&directory](const Error& error) {
     client::Failure failure = file_failure("--data-dir " + directory, error);
     if (error.code == Code::unavailable) failure.message += ": stop the node that uses it";
+    if (error.code == Code::corrupt) failure.message += ": use another member, or restore a backup";
     return tl::unexpected(std::move(failure));
   };
   if (arguments.given_up == 0) {

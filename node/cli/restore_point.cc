@@ -18,7 +18,7 @@ client::Outcome<bool> RestoreFiles::lead(const StoredBackup& backup, const Resto
   if (point.until && backup_time(backup.name) > *point.until) return false;
   const auto manifest = snapshot::read_container_manifest(files_.files(), request.file);
   if (!manifest) return tl::unexpected(files_.failure(request.file, manifest.error()));
-  const Trail trail = trail_from(manifest->revision, stored_.changes);
+  const Trail trail = trail_behind(backup, {manifest->cluster, manifest->revision});
   if (point.until) {
     const auto revision = revision_at(*point.until, trail);
     if (!revision) return tl::unexpected(revision.error());
@@ -37,6 +37,21 @@ client::Outcome<bool> RestoreFiles::lead(const StoredBackup& backup, const Resto
     if (wanted) request.changes.push_back(place_.path_of(file.name));
   }
   return true;
+}
+
+Trail RestoreFiles::trail_behind(const StoredBackup& backup, const BackupOrigin& origin) {
+  std::vector<StoredChanges> changes = changes_of(origin.cluster, stored_.changes);
+  // A file that is older than the backup and has later revisions is left from a cluster whose
+  // history a restore has abandoned, unless a clock was wrong. Its head tells which.
+  const auto later = std::ranges::find_if(
+      changes, [&origin](const StoredChanges& file) { return file.last > origin.revision; });
+  if (later != changes.end() && !later->cluster && later->until <= backup_time(backup.name)) {
+    const auto file = snapshot::ChangesFile::read(files_.files(), place_.path_of(later->name));
+    if (file && file->head().cluster != origin.cluster) {
+      std::erase_if(changes, [](const StoredChanges& each) { return !each.cluster; });
+    }
+  }
+  return trail_from(origin.revision, changes);
 }
 
 client::Outcome<std::int64_t> RestoreFiles::revision_at(UnixSeconds time, const Trail& trail) {

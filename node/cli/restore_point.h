@@ -9,6 +9,7 @@
 #include <string>
 
 #include "node/cli/backup_place.h"
+#include "node/cli/catalog.h"
 #include "node/cli/snapshot_files.h"
 #include "node/cli/trail.h"
 #include "node/client/client.h"
@@ -32,6 +33,8 @@ class RestoreFiles {
   // the point. Code::corrupt: it is damaged.
   [[nodiscard]] client::Outcome<bool> lead(const StoredBackup& backup, const RestorePoint& point,
                                            data_directory::RestoreRequest& request);
+  // The change logs that continue a backup.
+  [[nodiscard]] Trail trail_behind(const StoredBackup& backup, const BackupOrigin& origin);
 
  private:
   // The revision that the cluster had at that time.

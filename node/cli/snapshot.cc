@@ -6,6 +6,7 @@
 #include "node/base/ids.h"
 #include "node/cli/etcd_warning.h"
 #include "node/cli/file_words.h"
+#include "node/cli/scratch.h"
 #include "node/cli/snapshot_files.h"
 #include "node/snapshot/container.h"
 #include "node/snapshot/etcd_backup.h"
@@ -30,6 +31,34 @@ client::Failure changes_failure(const SnapshotFiles& files,
       ". Without it a restore is possible up to --revision " + std::to_string(failure.reached);
   out.code = Code::failed_precondition;
   return out;
+}
+
+// The state is checked once it is in the directory, but its damage is the file's.
+bool is_of_content(const Error& error) {
+  return error.code == Code::corrupt || error.code == Code::unsupported;
+}
+
+// A trial restore, which reads every row: what passes here can be restored.
+client::Outcome<void> try_restore(SnapshotFiles& files, const std::string& file,
+                                  const std::stop_token& stop) {
+  const auto size_bytes =
+      files.files()
+          .open(file, OpenMode::existing)
+          .and_then([](const std::unique_ptr<File>& opened) { return opened->size_bytes(); });
+  if (!size_bytes) return tl::unexpected(files.failure(file, size_bytes.error()));
+  const auto scratch = Scratch::make(file, *size_bytes, stop);
+  if (!scratch) return tl::unexpected(scratch.error());
+  data_directory::RestoreRequest request{file, (*scratch)->path() + "/data", {}};
+  request.member.name = "verify";
+  request.member.peer_address = "localhost:2380";
+  request.member.client_addresses = {"localhost:2379"};
+  adapter::posix::PosixEntropy entropy;
+  const auto restored = data_directory::restore(files.files(), entropy, request);
+  if (restored) return {};
+  const data_directory::RestoreFailure& failure = restored.error();
+  return tl::unexpected(failure.path == file || is_of_content(failure.error)
+                            ? files.failure(file, failure.error)
+                            : (*scratch)->failure(failure.error));
 }
 
 // Every entry is read.
@@ -62,13 +91,16 @@ void add_manifest(const snapshot::Manifest& manifest, Report& report) {
   report.facts.emplace_back("state_bytes", manifest.size_bytes());
 }
 
-client::Outcome<Report> snapshot_verify(const std::string& file) {
+client::Outcome<Report> snapshot_verify(const std::string& file, const std::stop_token& stop) {
   const auto opened = SnapshotFiles::at(file);
   if (!opened) return tl::unexpected(opened.error());
   SnapshotFiles& files = **opened;
+  if (const auto sound = try_restore(files, file, stop); !sound)
+    return tl::unexpected(sound.error());
   const bool of_etcd = snapshot::EtcdBackup::is_one(files.files(), file).value_or(false);
   if (of_etcd) return verify_etcd(files, file);
-  const Result<snapshot::Manifest> manifest = snapshot::verify_container(files.files(), file);
+  const Result<snapshot::Manifest> manifest =
+      snapshot::read_container_manifest(files.files(), file);
   if (!manifest) return tl::unexpected(files.failure(file, manifest.error()));
   Report report;
   report.facts.emplace_back("file", file);
@@ -85,6 +117,7 @@ client::Outcome<Report> snapshot_restore(const data_directory::RestoreRequest& r
   if (!restored) {
     const auto& [path, error, reached] = restored.error();
     if (reached > 0) return tl::unexpected(changes_failure(files, restored.error()));
+    if (is_of_content(error)) return tl::unexpected(files.failure(request.file, error));
     return tl::unexpected(path == request.data_directory ? directory_failure(path, error)
                                                          : files.failure(path, error));
   }

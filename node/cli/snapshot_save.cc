@@ -1,6 +1,7 @@
 // snapshot save: a backup is taken from a member that has just shown that it is current. It answers
 // a linearizable read first, and its snapshot reaches at least the revision of that answer.
 #include <algorithm>
+#include <future>
 #include <memory>
 #include <utility>
 
@@ -9,6 +10,8 @@
 #include "node/cli/backup_target.h"
 #include "node/cli/file_words.h"
 #include "node/cli/snapshot.h"
+#include "node/cli/unpacked_snapshot.h"
+#include "node/port/thread_name.h"
 
 namespace aspen::cli {
 namespace {
@@ -87,23 +90,47 @@ Attempt<void> try_to_write(const std::string& path, const std::stop_token& stop)
   return {};
 }
 
-Attempt<Report> save_from(const Source& source, const SaveArguments& arguments) {
+// Receives the snapshot into both.
+Attempt<void> download(const Source& source, BackupTarget& file, UnpackedSnapshot& unpacked,
+                       const std::stop_token& stop) {
+  Result<void> written;
+  client::Outcome<void> taken;
+  const auto received = source.client->snapshot(0, [&](std::string_view piece) {
+    written = file.append(piece);
+    taken = unpacked.accept(piece);
+    // The file's own check reports these two.
+    if (!taken &&
+        (taken.error().code == Code::corrupt || taken.error().code == Code::unsupported)) {
+      taken = {};
+    }
+    return written && taken && !stop.stop_requested();
+  });
+  if (!written) return of_file(file.failure(written.error()));
+  if (stop.stop_requested()) return of_file(file.failure({Code::cancelled, "interrupted"}));
+  if (!taken) return of_file(taken.error());
+  if (!received) return of_member(received.error());
+  return {};
+}
+
+Attempt<Saved> save_from(const Source& source, const SaveArguments& arguments) {
   const std::string& path = arguments.file;
   Machine machine{.stop = arguments.stop};
   const auto target = backup_target(machine, path);
   if (!target) return of_file(target.error());
   BackupTarget& file = **target;
   if (const auto opened = file.open(); !opened) return of_file(file.failure(opened.error()));
-  Result<void> written;
-  const auto received = source.client->snapshot(0, [&](std::string_view piece) {
-    written = file.append(piece);
-    return written.has_value() && !arguments.stop.stop_requested();
+  UnpackedSnapshot unpacked(path, arguments.stop);
+  if (const auto got = download(source, file, unpacked, arguments.stop); !got) {
+    return tl::unexpected(got.error());
+  }
+  auto checking = std::async(std::launch::async, [&unpacked] {
+    name_this_thread("backup-check");
+    return unpacked.check();
   });
-  if (!written) return of_file(file.failure(written.error()));
+  const auto manifest = file.verify();
+  const client::Outcome<void> checked = checking.get();
   if (arguments.stop.stop_requested())
     return of_file(file.failure({Code::cancelled, "interrupted"}));
-  if (!received) return of_member(received.error());
-  const auto manifest = file.verify();
   if (!manifest && manifest.error().code == Code::io_error) {
     return of_file(file.failure(manifest.error()));
   }
@@ -118,8 +145,15 @@ Attempt<Report> save_from(const Source& source, const SaveArguments& arguments) 
                                  std::to_string(manifest->revision) + ", the cluster is at " +
                                  std::to_string(source.revision));
   }
+  if (!checked && checked.error().code == Code::corrupt) {
+    return of_member(source, "its state is damaged: " + checked.error().message);
+  }
+  // Where no check is possible at all, an unchecked backup is better than none.
+  if (!checked && checked.error().code != Code::unsupported) return of_file(checked.error());
   if (const auto named = file.publish(); !named) return of_file(file.failure(named.error()));
-  return report_of_backup(path, source, *manifest);
+  Report report = report_of_backup(path, source, *manifest);
+  if (!checked) report.facts.emplace_back("unchecked", checked.error().message);
+  return Saved{std::move(report), manifest->cluster, manifest->revision, checked.has_value()};
 }
 
 // The member that has applied the most, and a removed one only if there is no other.
@@ -162,8 +196,8 @@ client::Failure none_is_current(const std::vector<client::Failure>& refusals) {
 
 }  // namespace
 
-client::Outcome<Report> snapshot_save(const client::Options& options,
-                                      const SaveArguments& arguments) {
+client::Outcome<Saved> save_snapshot(const client::Options& options,
+                                     const SaveArguments& arguments) {
   if (const auto possible = try_to_write(arguments.file, arguments.stop); !possible) {
     return tl::unexpected(possible.error().failure);
   }
@@ -172,7 +206,12 @@ client::Outcome<Report> snapshot_save(const client::Options& options,
     auto source = reach(options, endpoint);
     const Attempt<void> current =
         source ? learn_revision(*source) : of_member(source.error().failure);
-    const Attempt<Report> saved =
+    if (current && arguments.admit) {
+      const auto admitted =
+          arguments.admit({options, ClusterId(source->state.cluster_id()), source->revision});
+      if (!admitted) return tl::unexpected(admitted.error());
+    }
+    const Attempt<Saved> saved =
         current ? save_from(*source, arguments) : tl::unexpected(current.error());
     if (saved) return *saved;
     if (saved.error().of == Refusal::Of::file) return tl::unexpected(saved.error().failure);
@@ -184,9 +223,39 @@ client::Outcome<Report> snapshot_save(const client::Options& options,
     const bool silent = newest.error().failure.message.empty();
     return tl::unexpected(silent ? none_is_current(refusals) : newest.error().failure);
   }
-  const Attempt<Report> saved = save_from(*newest, arguments);
+  const Attempt<Saved> saved = save_from(*newest, arguments);
   if (!saved) return tl::unexpected(saved.error().failure);
   return *saved;
+}
+
+client::Outcome<Report> snapshot_save(const client::Options& options,
+                                      const SaveArguments& arguments) {
+  return save_snapshot(options, arguments).map([](const Saved& saved) { return saved.report; });
+}
+
+client::Outcome<std::unique_ptr<UnpackedSnapshot>> fetch_snapshot(const Applicant& applicant,
+                                                                  const std::string& backup,
+                                                                  const std::stop_token& stop) {
+  client::Failure last{client::Conclusion::refused, "no member of the cluster answers", ""};
+  for (const std::string& endpoint : applicant.options.endpoints) {
+    const auto source = reach(applicant.options, endpoint);
+    if (!source || source->state.cluster_id() != applicant.cluster.value) continue;
+    auto unpacked = std::make_unique<UnpackedSnapshot>(backup, stop);
+    bool taken = true;
+    const auto received = source->client->snapshot(0, [&](std::string_view piece) {
+      taken = unpacked->accept(piece).has_value();
+      return taken && !stop.stop_requested();
+    });
+    const client::Outcome<void> checked =
+        received || !taken ? unpacked->check() : tl::unexpected(received.error());
+    if (checked && unpacked->manifest().cluster == applicant.cluster) return unpacked;
+    if (!checked) last = checked.error();
+    if (stop.stop_requested()) break;
+  }
+  last.conclusion = client::Conclusion::refused;
+  last.message = "the cluster's snapshot must show whether it may use " +
+                 snapshot::directory_of(backup) + ": " + last.message;
+  return tl::unexpected(std::move(last));
 }
 
 }  // namespace aspen::cli

@@ -29,6 +29,17 @@ Trail trail_from(std::int64_t revision, const std::vector<StoredChanges>& change
   return trail;
 }
 
+std::vector<StoredChanges> changes_of(ClusterId cluster,
+                                      const std::vector<StoredChanges>& changes) {
+  const auto first = std::ranges::find(changes, cluster, &StoredChanges::cluster);
+  std::vector<StoredChanges> out;
+  std::ranges::copy_if(changes, std::back_inserter(out), [&](const StoredChanges& file) {
+    if (file.cluster) return file.cluster == cluster;
+    return first == changes.end() || file.last < first->after;
+  });
+  return out;
+}
+
 const StoredChanges& newest(const std::vector<StoredChanges>& changes) {
   ASPEN_ASSERT(!changes.empty());
   return *std::ranges::max_element(changes, {}, &StoredChanges::last);

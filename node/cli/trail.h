@@ -19,6 +19,11 @@ struct Trail {
 // `changes` as BackupPlace::list() gives them.
 [[nodiscard]] Trail trail_from(std::int64_t revision, const std::vector<StoredChanges>& changes);
 
+// The files that may be this cluster's: those with its id, and those without any id that end
+// before they begin.
+[[nodiscard]] std::vector<StoredChanges> changes_of(ClusterId cluster,
+                                                    const std::vector<StoredChanges>& changes);
+
 // The file that leads furthest. Precondition: there is one.
 [[nodiscard]] const StoredChanges& newest(const std::vector<StoredChanges>& changes);
 // From which revision on there is a trail to its end. Precondition: as newest().

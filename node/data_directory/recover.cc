@@ -14,7 +14,9 @@
 #include "node/data_directory/layout.h"
 #include "node/data_directory/restore.h"
 #include "node/data_directory/small_file.h"
+#include "node/kv/audit.h"
 #include "node/kv/floor.h"
+#include "node/kv/lineage.h"
 #include "node/kv/store.h"
 
 namespace aspen::data_directory {
@@ -170,6 +172,8 @@ Result<Founded> take_over(FileSystem& files, Entropy& entropy, const RecoverRequ
   if (Result<void> replaced = kv::replace_config(**state, config); !replaced) {
     return tl::unexpected<Error>(replaced.error());
   }
+  const Result<void> noted = kv::extend_lineage(**state, {held.identity.cluster, identity.cluster});
+  if (!noted) return tl::unexpected<Error>(noted.error());
   const auto raised = kv::raise_revision(**state, revision_bump_default);
   if (!raised) return tl::unexpected<Error>(raised.error());
   return Founded{std::move(identity), std::move(config)};
@@ -194,6 +198,7 @@ Result<Remains> look_at(FileSystem& files, const std::string& directory, const H
   if (!state) return tl::unexpected<Error>(state.error());
   const Result<kv::Store> store = kv::Store::open(**state);
   if (!store) return tl::unexpected<Error>(store.error());
+  if (Result<void> sound = kv::audit(**state); !sound) return tl::unexpected<Error>(sound.error());
   Remains remains{held.identity.cluster, held.identity.name, store->applied(), {}};
   Bytes config =
       store->config() ? store->config()->payload : Bytes(encode(held.identity.bootstrap));

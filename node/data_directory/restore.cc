@@ -5,10 +5,12 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/data_directory/checked_state.h"
 #include "node/data_directory/file_identity_store.h"
 #include "node/data_directory/founding.h"
 #include "node/data_directory/layout.h"
 #include "node/kv/floor.h"
+#include "node/kv/lineage.h"
 #include "node/kv/state_copy.h"
 #include "node/kv/store.h"
 #include "node/snapshot/changes_file.h"
@@ -69,6 +71,7 @@ struct Source {
   std::string checkpoint;  // a folder; empty: from the backup
   std::optional<snapshot::EtcdBackup> etcd{};
   ClusterId cluster{};
+  ClusterId successor{};  // the new cluster
   // The file of changes that is at fault, if one is, and how far those before it go.
   std::string bad_changes{};
   std::int64_t reached = 0;
@@ -144,16 +147,20 @@ Result<void> fill(FileSystem& files, const RestoreRequest& request, Source& sour
   const Result<void> filled =
       source.etcd ? copy(*source.etcd, **store, config) : (*store)->install(source.checkpoint);
   if (!filled) return tl::unexpected<Error>(filled.error());
+  if (Result<void> sound = check_state(**store, config.id); !sound) {
+    return fail(sound.error().code, sound.error().what);  // the detail is no offset in the file
+  }
   if (!request.changes.empty()) {
     if (Result<void> taken = take_on(files, request, **store, source); !taken) return taken;
   }
   const Result<kv::Store> state = kv::Store::open(**store);
   if (!state) return tl::unexpected<Error>(state.error());
-  if (state->applied() != config.id) {
-    return fail(Code::corrupt, "the snapshot's state is not what its manifest says");
-  }
   if (Result<void> replaced = kv::replace_config(**store, config); !replaced) {
     return replaced;
+  }
+  if (Result<void> noted = kv::extend_lineage(**store, {source.cluster, source.successor});
+      !noted) {
+    return noted;
   }
   source.reached = state->revision();
   if (request.revision_bump == 0) return {};
@@ -179,6 +186,7 @@ Result<Restored> restore_to_empty(FileSystem& files, Entropy& entropy,
   source.cluster = manifest->cluster;
   source.reached = manifest->revision;
   const Identity identity = found_cluster(entropy, request.member);
+  source.successor = identity.cluster;
   const kv::AppliedConfig config{manifest->id, Bytes(encode(identity.bootstrap))};
   if (Result<void> filled = fill(files, request, source, config); !filled) {
     return tl::unexpected<Error>(filled.error());

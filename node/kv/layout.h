@@ -35,6 +35,7 @@ inline constexpr std::uint32_t format_first = 1;
 inline constexpr std::uint32_t format_number = 2;
 inline constexpr std::string_view state_row = "mstate";
 inline constexpr std::string_view config_row = "mconfig";
+inline constexpr std::string_view lineage_row = "mlineage";  // lineage.h
 
 inline constexpr std::size_t version_suffix_bytes = 8;
 

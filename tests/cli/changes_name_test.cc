@@ -25,6 +25,13 @@ TEST(ChangesName, ComesBack) {
   EXPECT_LT(changes_name({"", 999, 1000, noon}), changes_name({"", 1000, 1000, 0}));
 }
 
+TEST(ChangesName, MayCarryTheCluster) {
+  const std::string name = changes_name({"", 2000, 3000, noon, ClusterId(0xab)});
+  EXPECT_TRUE(name.ends_with("-20310401T123000Z-00000000000000ab.changes"));
+  EXPECT_EQ(parse_changes_name(name)->cluster, ClusterId(0xab));
+  EXPECT_FALSE(parse_changes_name(name.substr(0, 62) + "-copy.changes").has_value());
+}
+
 TEST(ChangesName, IsNobodyElses) {
   for (const char* const name :
        {"", "aspen-20310401T070000Z.db",

@@ -181,6 +181,30 @@ TEST(CommandLine, AnEmptyValueNeverSelectsWhatIsDeleted) {
   EXPECT_EQ(run_with({"get", "", "--prefix"}).err, nobody_there);
 }
 
+TEST(CommandLine, AnEmptyValueNeverSelectsWhatIsRestored) {
+  const std::string member = "--member=name=n1,peer=h:1,client=h:2";
+  const auto expect_usage = [](const std::vector<std::string>& arguments, const std::string& name) {
+    const Ran ran = run_with(arguments);
+    EXPECT_EQ(ran.status, 2) << ran.err;
+    EXPECT_NE(ran.err.find(name), std::string::npos) << ran.err;
+  };
+  for (const std::string flag : {"--name", "--until", "--revision", "--bump-revision"}) {
+    expect_usage({"backup", "restore", "p", "--data-dir", "d", member, flag, ""}, flag);
+    expect_usage({"backup", "restore", "p", "--data-dir", "d", flag + "=", member}, "aspenctl");
+  }
+  for (const std::string flag : {"--keep", "--keep-for"}) {
+    expect_usage({"backup", "create", "p", flag, ""}, flag);
+    expect_usage({"backup", "create", "p", flag, "0"}, flag);
+  }
+  expect_usage({"backup", "create", ""}, "place");
+  expect_usage({"backup", "follow", ""}, "place");
+  expect_usage({"backup", "restore", "", "--data-dir", "d", member}, "place");
+  expect_usage({"snapshot", "restore", "", "--data-dir", "d", member}, "file");
+  expect_usage({"snapshot", "restore", "f", "--data-dir", "", member}, "--data-dir");
+  expect_usage({"recover", "--data-dir", ""}, "--data-dir");
+  expect_usage({"recover", "--data-dir", "d", "--give-up", ""}, "--give-up");
+}
+
 TEST(CommandLine, DurationsAcceptTheSpellingsOfTheNode) {
   for (const char* ttl : {"60", "5M", "1h30m", "7d", "10 minutes", "1e3"}) {
     EXPECT_EQ(run_with({"lease", "grant", ttl}).err, nobody_there) << ttl;

@@ -12,6 +12,7 @@
 #include "node/data_directory/data_directory.h"
 #include "node/data_directory/founding.h"
 #include "node/data_directory/restore.h"
+#include "node/kv/layout.h"
 #include "node/snapshot/part_directory.h"
 #include "tests/kv/machine.h"
 #include "tests/support/temporary_folder.h"
@@ -181,6 +182,17 @@ TEST_F(Recover, LookingShowsHowFarTheLogGoesAndChangesNothing) {
   ASSERT_EQ(found.load_identity("n2"), nullptr);
   EXPECT_EQ(found.identity().cluster, lost_cluster);
   EXPECT_EQ(look_at_remains(files_, directory).error().code, Code::unavailable);
+}
+
+TEST_F(Recover, ADamagedStateIsRefusedBeforeAnythingChanges) {
+  const std::string directory = leave_directory("n2", three_);
+  StateBatch batch;
+  batch.put(kv::layout::key_row("no version"), kv::layout::encode(kv::layout::Meta{2, 2, 1, 0}));
+  ASSERT_TRUE(open_state(directory).value()->write(batch).has_value());
+  const auto recovered = recover(files_, entropy_, {directory, lost_cluster, new_cluster});
+  ASSERT_FALSE(recovered.has_value());
+  EXPECT_EQ(recovered.error().code, Code::corrupt);
+  EXPECT_TRUE(std::filesystem::exists(directory + "/identity"));
 }
 
 // Method: the process is killed at its first change, then at its second, and so on.

@@ -20,6 +20,8 @@ if(Python3_Interpreter_FOUND)
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/aspenctl_s3_test.py)
   aspen_script_test(aspenctl_follow_test LABEL interop TIMEOUT 600 NEEDS aspen-node aspenctl
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/aspenctl_follow_test.py)
+  aspen_script_test(aspenctl_location_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/aspenctl_location_test.py)
   aspen_script_test(aspenctl_key_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/aspenctl_key_test.py)
   aspen_script_test(log_volume_test LABEL interop TIMEOUT 120 NEEDS aspen-node aspenctl

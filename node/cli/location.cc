@@ -1,0 +1,270 @@
+#include "node/cli/location.h"
+
+#include <algorithm>
+
+#include "node/base/assert.h"
+#include "node/cli/ancestry.h"
+#include "node/cli/backup_key.h"
+#include "node/cli/trail.h"
+#include "node/cli/unpacked_snapshot.h"
+#include "node/snapshot/changes_file.h"
+#include "node/snapshot/container.h"
+
+namespace aspen::cli {
+namespace {
+
+// Without the right to list, nothing tells which entries have lost their files.
+constexpr std::size_t catalog_backups_max = 100'000;
+constexpr std::size_t catalog_bytes_max = 16 * 1024 * 1024;
+
+Result<std::string> read_catalog_file(FileSystem& files, const std::string& path) {
+  const auto file = files.open(path, OpenMode::existing);
+  if (!file) return tl::unexpected<Error>(file.error());
+  const auto size = (*file)->size_bytes();
+  if (!size) return tl::unexpected<Error>(size.error());
+  std::string text(std::min<std::uint64_t>(*size, catalog_bytes_max), '\0');
+  const auto got = (*file)->read(0, text);
+  if (!got) return tl::unexpected<Error>(got.error());
+  return text;
+}
+
+bool overlap(const std::set<ClusterId>& some, const std::set<ClusterId>& others) {
+  return std::ranges::any_of(some, [&others](ClusterId id) { return others.contains(id); });
+}
+
+}  // namespace
+
+client::Outcome<Location> Location::at(const std::string& where, const std::stop_token& stop) {
+  auto place = BackupPlace::at(where);
+  if (!place) return tl::unexpected(place.error());
+  auto files = SnapshotFiles::at((*place)->path_of(""));
+  if (!files) return tl::unexpected(files.error());
+  return Location(std::move(*place), std::move(*files), stop);
+}
+
+client::Outcome<void> Location::read() {
+  // The catalog comes first: every backup that it names is then in the list, or was deleted.
+  auto catalog = read_catalog();
+  auto stored = place_->list();
+  listed_ = stored ? client::Outcome<void>() : tl::unexpected(stored.error());
+  if (!stored && stored.error().code != Code::permission_denied) return listed_;
+  if (!catalog) return tl::unexpected(catalog.error());
+  catalog_ = std::move(*catalog);
+  has_catalog_ = !catalog_.owners.empty();
+  stored_ = std::move(stored).value_or(Stored());
+  if (!listed_) return {};
+  for (const auto& [name, origin] : catalog_.backups) {
+    const bool there = std::ranges::binary_search(stored_.backups, name, {}, &StoredBackup::name);
+    if (!there) removed_.insert(name);
+  }
+  // A location that was emptied is free.
+  if (stored_.backups.empty() && stored_.changes.empty()) catalog_.owners.clear();
+  return {};
+}
+
+// A damaged catalog counts as none: the manifests then decide.
+client::Outcome<Catalog> Location::read_catalog() {
+  const std::string path = place_->path_of(catalog_name);
+  const auto text = read_catalog_file(files_->files(), path);
+  if (text) return parse_catalog(*text).value_or(Catalog());
+  // Without the right to list, S3 answers 403 for a missing object.
+  const Code code = text.error().code;
+  if (code == Code::not_found || code == Code::permission_denied) return Catalog();
+  return tl::unexpected(files_->failure(path, text.error()));
+}
+
+Result<BackupOrigin> Location::origin_of(const std::string& name) {
+  if (const auto found = catalog_.backups.find(name); found != catalog_.backups.end()) {
+    return found->second;
+  }
+  if (const auto found = manifests_.find(name); found != manifests_.end()) return found->second;
+  const auto manifest = snapshot::read_container_manifest(files_->files(), place_->path_of(name));
+  const Result<BackupOrigin> origin = manifest.map([](const snapshot::Manifest& read) {
+    return BackupOrigin{read.cluster, read.revision};
+  });
+  manifests_.emplace(name, origin);
+  return origin;
+}
+
+client::Outcome<bool> Location::is_sound(const std::string& name) {
+  const std::string path = place_->path_of(name);
+  if (origin_of(name).value_or(BackupOrigin()).checked) {
+    const auto read = snapshot::verify_container(files_->files(), path);
+    if (read || read.error().code == Code::unauthenticated) return true;
+    if (read.error().code == Code::corrupt) return false;
+    return tl::unexpected(files_->failure(path, read.error()));
+  }
+  const auto verified = snapshot_verify(path, stop_);
+  if (verified) return true;
+  const Code code = verified.error().code;
+  if (code == Code::corrupt || code == Code::unauthenticated) return false;
+  return tl::unexpected(verified.error());
+}
+
+client::Outcome<Location::Writers> Location::writers() {
+  Writers found;
+  const auto note = [&found](const Result<ClusterId>& cluster) {
+    if (cluster) found.clusters.insert(*cluster);
+    found.unreadable = found.unreadable || (!cluster && cluster.error().code != Code::corrupt);
+    return cluster || cluster.error().code != Code::unavailable;
+  };
+  for (const StoredBackup& backup : stored_.backups) {
+    const auto cluster = origin_of(backup.name).map([](const auto& read) { return read.cluster; });
+    if (note(cluster)) continue;
+    return tl::unexpected(files_->failure(place_->path_of(backup.name), cluster.error()));
+  }
+  if (!found.clusters.empty() || stored_.changes.empty()) return found;
+  const std::string path = place_->path_of(newest(stored_.changes).name);
+  const auto cluster = snapshot::ChangesFile::read(files_->files(), path).map([](const auto& read) {
+    return read.head().cluster;
+  });
+  if (!note(cluster)) return tl::unexpected(files_->failure(path, cluster.error()));
+  return found;
+}
+
+client::Outcome<void> Location::admit(const Applicant& applicant) {
+  if (auto ahead = must_not_be_behind(applicant); !ahead) return ahead;
+  if (is_owner(applicant.cluster)) return {};
+  const auto found = writers();
+  if (!found) return tl::unexpected(found.error());
+  const bool others = found->clusters.size() > found->clusters.count(applicant.cluster);
+  if (others || !catalog_.owners.empty()) return admit_successor(applicant, *found);
+  if (found->clusters.empty() && found->unreadable) {
+    if (auto plausible = must_be_plausible(applicant); !plausible) return plausible;
+  }
+  catalog_.owners = {applicant.cluster};
+  return {};
+}
+
+// `cluster init --cluster-id` can give a new cluster the id of a lost one, but not its revision.
+client::Outcome<void> Location::must_not_be_behind(const Applicant& applicant) {
+  for (const StoredBackup& backup : newest_first()) {
+    const auto origin = origin_of(backup.name);
+    if (!origin || origin->cluster != applicant.cluster) continue;
+    if (origin->revision <= applicant.revision) return {};
+    return tl::unexpected(refuse(
+        applicant, backup.name + " has the same cluster id but is at revision " +
+                       std::to_string(origin->revision) + ", and this cluster is at revision " +
+                       std::to_string(applicant.revision)));
+  }
+  return {};
+}
+
+// No file is readable and there is no catalog, as when an older release wrote encrypted backups and
+// this machine has the public key only. Names and sizes can still expose a re-created cluster. A
+// cluster that passes may write, but retention leaves the unreadable backups alone.
+client::Outcome<void> Location::must_be_plausible(const Applicant& applicant) {
+  constexpr std::int64_t young_revisions = 1000;
+  constexpr std::uint64_t slack_bytes = 16 * 1024;
+  bool behind = applicant.revision <= 1 ||
+                (!stored_.changes.empty() && newest(stored_.changes).last > applicant.revision);
+  if (!behind && applicant.revision < young_revisions && !stored_.backups.empty()) {
+    const auto ours = fetch_snapshot(applicant, place_->path_of(catalog_name), stop_);
+    if (!ours) return tl::unexpected(ours.error());
+    const std::uint64_t size_bytes = (*ours)->manifest().size_bytes();
+    behind = 2 * size_bytes + slack_bytes < stored_.backups.back().size_bytes;
+  }
+  if (!behind) return {};
+  return tl::unexpected(refuse(
+      applicant, std::string("this cluster has less data than the backups there, which cannot be "
+                             "read (if they are its own, run once with the secret key in ") +
+                     backup_key_variable + ")"));
+}
+
+client::Outcome<void> Location::admit_successor(const Applicant& applicant,
+                                                const Writers& writers) {
+  const auto ours = fetch_snapshot(applicant, place_->path_of(catalog_name), stop_);
+  if (!ours) return tl::unexpected(ours.error());
+  const std::vector<ClusterId>& lineage = (*ours)->state().lineage();
+  std::set<ClusterId> known = writers.clusters;
+  known.insert(catalog_.owners.begin(), catalog_.owners.end());
+  std::set<ClusterId> family;
+  for (const ClusterId id : known) {
+    if (id == applicant.cluster || std::ranges::count(lineage, id) > 0) family.insert(id);
+  }
+  // An older release records no lineage when it restores.
+  bool tolerated = false;
+  if (lineage.empty() || !family.empty()) {
+    for (const ClusterId id : writers.clusters) {
+      if (family.contains(id) || (is_owner(id) && overlap(family, catalog_.owners))) continue;
+      const auto descends = kinship_by_content(**ours, id, *this);
+      if (!descends) return tl::unexpected(descends.error());
+      if (*descends == Kinship::proven) family.insert(id);
+      tolerated = tolerated || *descends == Kinship::possible;
+    }
+  }
+  if (family.empty() && !tolerated) {
+    const auto& named = catalog_.owners.empty() ? known : catalog_.owners;
+    std::string why = "this cluster was not restored from cluster " + to_hex(named.begin()->value);
+    const auto keys = backup_keys();
+    if (keys && *keys && (*keys)->secret.empty() && lineage.empty()) {
+      why += " (if an older release restored it, run once with the secret key)";
+    }
+    return tl::unexpected(refuse(applicant, why));
+  }
+  // Older releases let unrelated clusters share a location. Each may go on, but owns only the
+  // backups of its own family.
+  if (!overlap(family, catalog_.owners)) catalog_.owners.clear();
+  catalog_.owners.merge(family);
+  catalog_.owners.insert(applicant.cluster);
+  return {};
+}
+
+client::Failure Location::refuse(const Applicant& applicant, const std::string& why) const {
+  std::string where = place_->path_of("");
+  if (where.size() > 1) where.pop_back();
+  client::Failure failure = refusal(
+      where + " belongs to another cluster: " + why + ". Cluster " +
+      to_hex(applicant.cluster.value) +
+      " wrote and deleted nothing there. To get that data back, restore it with `aspenctl backup "
+      "restore " +
+      where + "` (on Kubernetes: spec.restore). To back up this cluster, choose another path");
+  failure.code = Code::wrong_cluster;
+  return failure;
+}
+
+void Location::add(const std::string& name, const BackupOrigin& origin) {
+  ASPEN_ASSERT(is_owner(origin.cluster));
+  catalog_.backups[name] = origin;
+  removed_.erase(name);
+  const auto at = std::ranges::lower_bound(stored_.backups, name, {}, &StoredBackup::name);
+  if (at == stored_.backups.end() || at->name != name) stored_.backups.insert(at, {name});
+}
+
+client::Outcome<void> Location::remove(const std::string& name) {
+  if (auto gone = place_->remove(name); !gone) return gone;
+  removed_.insert(name);
+  std::erase_if(stored_.backups, [&name](const auto& each) { return each.name == name; });
+  return {};
+}
+
+bool Location::needs_no_catalog() const {
+  const auto keys = backup_keys();
+  const bool plain_folder = keys && !*keys && !adapter::s3::is_place(place_->path_of(""));
+  const bool one_cluster = std::ranges::all_of(manifests_, [this](const auto& entry) {
+    return !entry.second || is_owner(entry.second->cluster);
+  });
+  return plain_folder && listed_ && !has_catalog_ && one_cluster && catalog_.owners.size() == 1;
+}
+
+client::Outcome<void> Location::write_catalog() {
+  ASPEN_ASSERT(!catalog_.owners.empty());
+  // Keep what another command has recorded meanwhile. If two still collide, a backup loses its
+  // entry, and its manifest stands in.
+  const auto current = read_catalog();
+  if (!current) return tl::unexpected(current.error());
+  Catalog next = catalog_;
+  if (overlap(current->owners, next.owners)) {
+    next.owners.insert(current->owners.begin(), current->owners.end());
+  }
+  next.backups.insert(current->backups.begin(), current->backups.end());
+  for (const auto& [name, origin] : manifests_) {
+    if (origin) next.backups.emplace(name, *origin);
+  }
+  for (const std::string& name : removed_) next.backups.erase(name);
+  while (next.backups.size() > catalog_backups_max) next.backups.erase(next.backups.begin());
+  if (next == *current) return {};
+  return place_->put(catalog_name, catalog_text(next));
+}
+
+}  // namespace aspen::cli

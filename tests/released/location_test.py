@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+"""A backup location that a released aspenctl wrote stays usable for its cluster, and for a cluster
+that the released aspenctl restored from it. A re-created cluster is refused there.
+Exit status 77: the released programs are missing."""
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "interop"))
+from aspenctl import expect  # noqa: E402
+from aspenctl_location_test import KEY_FILE, main  # noqa: E402
+from etcdctl import EXIT_SKIPPED  # noqa: E402
+from released_test import unpack  # noqa: E402
+
+RELEASE = "a351925"
+PROGRAMS = tempfile.TemporaryDirectory(prefix="aspen-released-")
+
+
+def released(site, *command):
+    subprocess.run([os.path.join(PROGRAMS.name, "aspenctl"), "--endpoints", site.cluster.client[0],
+                    *command], check=True, stdout=subprocess.DEVNULL, timeout=60)
+
+
+def restore_with_release(site, place, *flags):
+    site.lose()
+    released(site, "backup", "restore", place, *site.member, *flags)
+    site.start()
+
+
+def successors_are_known_by_content(site):
+    place, plain, other = site.path("place"), site.path("plain"), site.path("other")
+    site.create_again()
+    released(site, "backup", "create", place)
+    site.put("a", "b")
+    for each in (place, plain):
+        released(site, "backup", "create", each)
+    site.create_again()
+    site.is_refused(place)
+    site.put("a", "b", "c")
+    site.is_refused(place)
+    site.create_again()
+    site.put("x", "y", "z")
+    released(site, "backup", "create", other)
+    restore_with_release(site, other)
+    site.is_refused(place)
+    restore_with_release(site, plain, "--bump-revision", "0")
+    site.owns(plain)
+    restore_with_release(site, place)
+    site.put("a", value="later")
+    released(site, "backup", "create", place)
+    site.owns(place)
+
+
+def clusters_that_shared_a_location_keep_their_backups(site):
+    place = site.path("shared")
+    site.put("precious")
+    released(site, "backup", "create", place)
+    lost = site.names(place)
+    site.create_again()
+    released(site, "backup", "create", place)
+    made = site.run("backup", "create", place, "--keep", "1")
+    expect((made["foreign"], len(made["removed"])), (lost, 1), "foreign and removed backups")
+
+
+def unreadable_backups_stay(site):
+    place, second = site.path("encrypted"), site.path("encrypted-too")
+    secret, os.environ[KEY_FILE] = site.make_key()
+    site.put("large", value=os.urandom(100_000).hex())
+    for each in (place, second):
+        released(site, "backup", "create", each)
+    old = site.names(place)
+    expect(site.run("backup", "create", place, "--keep", "1")["foreign"], old, "unreadable backups")
+    public, os.environ[KEY_FILE] = os.environ[KEY_FILE], secret
+    site.owns(place)
+    os.environ[KEY_FILE] = public
+    site.create_again()
+    site.put("ready")
+    site.is_refused(second, follows=False)
+
+
+if __name__ == "__main__":
+    with PROGRAMS:
+        if unpack(RELEASE, PROGRAMS.name) is None:
+            print(f"the programs of {RELEASE} are missing: ASPEN_RELEASED/{RELEASE}/aspenctl.xz")
+            sys.exit(EXIT_SKIPPED)
+        sys.exit(main(successors_are_known_by_content,
+                      clusters_that_shared_a_location_keep_their_backups, unreadable_backups_stay))
