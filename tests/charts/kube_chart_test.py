@@ -257,6 +257,23 @@ class Chart(unittest.TestCase):
         kubectl("delete", "aspen", "demo", "-n", "foreign", "--timeout=60s")
         wait_for("the claim is deleted", lambda: cluster.claim(0) is None)
 
+    def test_as_a_dependency_the_definitions_come_from_the_parents_crds(self):
+        """As docs/gitops.md says. The operator need not run for that."""
+        shop = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(CHART, shop / "charts/aspen")
+        for folder, files in (("crds", CHART.glob("files/aspen*.yaml")),
+                              ("templates", [kube.SAMPLE])):
+            (shop / folder).mkdir()
+            for file in files:
+                shutil.copy(file, shop / folder)
+        (shop / "Chart.yaml").write_text("{apiVersion: v2, name: shop, version: 1.0.0}")
+        (shop / "values.yaml").write_text("aspen: {crds: {enabled: false}, replicas: 0}")
+        self.install(chart=shop)
+        cluster = kube.Cluster(SYSTEM, "demo")
+        uid = cluster.resource()["metadata"]["uid"]
+        run([self.helm, "upgrade", "aspen", str(shop), "--namespace", SYSTEM])
+        self.assertEqual(cluster.resource()["metadata"]["uid"], uid)
+
     def test_a_wrong_value_is_refused_before_anything_is_made(self):
         done = run([self.helm, "install", "aspen", str(CHART), "--namespace", SYSTEM, "--set",
                     "replica=2"], check=False)

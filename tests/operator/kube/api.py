@@ -26,6 +26,7 @@ GROUPS = {
     "deployments": "/apis/apps/v1",
     "jobs": "/apis/batch/v1",
     "leases": "/apis/coordination.k8s.io/v1",
+    "statefulsets": "/apis/apps/v1",
     "storageclasses": "/apis/storage.k8s.io/v1",
     **dict.fromkeys(("configmaps", "events", "nodes", "persistentvolumeclaims",
                      "persistentvolumes", "pods", "secrets", "services"), "/api/v1"),
