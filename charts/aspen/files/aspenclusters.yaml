@@ -1343,7 +1343,9 @@ spec:
                         Backups younger than this stay, such as 30d or 36h. A backup is deleted only if neither keep nor
                         keepFor keeps it.
                       x-kubernetes-validations:
-                        - rule: self.matches('^([0-9]{1,4}[dhms]){1,4}$') && self.matches('[1-9]')
+                        - rule: >-
+                            self.matches('[1-9]') &&
+                            self.matches('^(([0-9]{1,4}([.][0-9]{1,3})? *(d|days?)|[0-9]{1,5}([.][0-9]{1,3})? *(h|hrs?|hours?)|[0-9]{1,7}([.][0-9]{1,3})? *(m|mins?|minutes?)|[0-9]{1,9}([.][0-9]{1,3})? *(s|secs?|seconds?)) *){1,4}$')
                           message: expected a duration in d, h, m or s, such as 30d
                     changes:
                       type: boolean

@@ -331,6 +331,7 @@ GOOD = [
     ("backups each night", _schedule("0 3 * * *")),
     ("backups at odd times", _schedule("*/15 8-18,22 1,15 JAN-jun mon-FRI")),
     ("ranges that wrap around", _schedule("0 22-2 * NOV-FEB MON-SUN")),
+    ("an age in words", {"backup": {"keepFor": "1.5 days 86400s", "to": {"claim": "b"}}}),
     ("leap days", _schedule("0 0 29,30 2 *")),
     ("Mondays in February", _schedule("0 0 30 2 MON")),
     ("a time zone and an age", {"backup": {"schedule": "@daily", "timeZone": "America/New_York",

@@ -48,6 +48,13 @@ def succeeded(name=None):
     return sorted(found, key=lambda each: each["status"]["startedAt"])
 
 
+def request_backup(name, cluster):
+    kube.apply([{"apiVersion": "aspen.io/v1beta1", "kind": "AspenBackup",
+                 "metadata": {"name": name, "namespace": NAMESPACE},
+                 "spec": {"cluster": cluster.name}}])
+    wait(f"the backup {name}", lambda: succeeded(name), 120)
+
+
 def cluster_of(name, spec):
     return {"apiVersion": "aspen.io/v1beta1", "kind": "AspenCluster",
             "metadata": {"name": name, "namespace": NAMESPACE},
@@ -98,10 +105,7 @@ def make_backups(cluster, files):
     minute = pass_a_minute(cluster, files)
     _, took = wait("the first backup", succeeded, 120)
     say(f"the first backup after {took:.1f} s")
-    kube.apply([{"apiVersion": "aspen.io/v1beta1", "kind": "AspenBackup",
-                 "metadata": {"name": "by-hand", "namespace": NAMESPACE},
-                 "spec": {"cluster": cluster.name}}])
-    wait("the one by hand", lambda: succeeded("by-hand"), 120)
+    request_backup("by-hand", cluster)
     good = succeeded()[-1]
     before = content(cluster, files, f"--rev={good['status']['revision']}")
     wait("one more by the schedule", lambda: succeeded()[-1]["status"] != good["status"], 150)
@@ -162,7 +166,8 @@ def begin_anew(cluster, folder, good, before, revision):
     wait("its volumes are gone", lambda: not kube.get("persistentvolumeclaims",
                                                       space=NAMESPACE)["items"], 120)
     bootstrap = {"backup": {"from": PLACE, "name": os.path.basename(good["status"]["file"])}}
-    kube.apply([cluster_of(cluster.name, {"replicas": 1, "bootstrap": bootstrap})])
+    kube.apply([cluster_of(cluster.name, {"replicas": 1, "bootstrap": bootstrap,
+                                          "backup": {"to": PLACE}})])
     say(f"a new cluster is ready after {cluster.wait_ready(1, 240):.1f} s")
     files = cluster.credentials(folder)
     wait("the client Service forwards",
@@ -175,6 +180,7 @@ def begin_anew(cluster, folder, good, before, revision):
                 files["tls.crt"], "--key", files["tls.key"], "watch", "", "--prefix", "--rev",
                 str(revision)], check=False)
     check("compacted" in told.stderr, f"an old watch is told: {told.stdout}{told.stderr}")
+    request_backup("successor", cluster)  # a restored cluster goes on using the location
     kubectl("-n", NAMESPACE, "scale", "aspen", cluster.name, "--replicas=3")
     say(f"three members after {cluster.wait_ready(3, 240):.1f} s")
     check(content(cluster, files) == before, "the others have the same")
