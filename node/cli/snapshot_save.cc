@@ -90,14 +90,14 @@ Attempt<void> try_to_write(const std::string& path, const std::stop_token& stop)
   return {};
 }
 
-// Receives the snapshot into both.
+// Receives the snapshot into the file, and unpacks it unless the member has checked its content.
 Attempt<void> download(const Source& source, BackupTarget& file, UnpackedSnapshot& unpacked,
                        const std::stop_token& stop) {
   Result<void> written;
   client::Outcome<void> taken;
   const auto received = source.client->snapshot(0, [&](std::string_view piece) {
     written = file.append(piece);
-    taken = unpacked.accept(piece);
+    if (!source.state.checks_snapshots()) taken = unpacked.accept(piece);
     // The file's own check reports these two.
     if (!taken &&
         (taken.error().code == Code::corrupt || taken.error().code == Code::unsupported)) {
@@ -123,9 +123,9 @@ Attempt<Saved> save_from(const Source& source, const SaveArguments& arguments) {
   if (const auto got = download(source, file, unpacked, arguments.stop); !got) {
     return tl::unexpected(got.error());
   }
-  auto checking = std::async(std::launch::async, [&unpacked] {
+  auto checking = std::async(std::launch::async, [&] {
     name_this_thread("backup-check");
-    return unpacked.check();
+    return source.state.checks_snapshots() ? client::Outcome<void>() : unpacked.check();
   });
   const auto manifest = file.verify();
   const client::Outcome<void> checked = checking.get();

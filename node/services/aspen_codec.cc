@@ -239,6 +239,7 @@ void encode_state(const gateway::NodeView& view, aspen::v1::StateResponse& out) 
   for (const Member& member : view.config.members) encode_member(member, *out.add_members());
   out.set_disk_full(view.disk_full);
   out.set_warning(view.warning);
+  out.set_checks_snapshots(true);
 }
 
 void encode_certificates(const Certificates& certificates, Instant now,

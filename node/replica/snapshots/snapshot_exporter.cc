@@ -171,12 +171,12 @@ void SnapshotExporter::make(Instant now) {
   if (making_ || now < make_again_) return;
   std::string directory = checkpoint_directory(parts_.root, {parts_.boot, next_number_++});
   const Result<void> copied = parts_.state.checkpoint(directory);
-  making_ = Making{directory, nullptr, {}, nullptr, now};
+  making_ = Making{directory, nullptr, nullptr, false, {}, now};
   if (!copied) return give_up_making(now, copied.error());
   Result<std::unique_ptr<StateView>> view = parts_.state.view_checkpoint(directory);
   if (!view) return give_up_making(now, view.error());
-  making_->unaudited = std::move(*view);
-  Result<snapshot::Manifest> head = read_head(*making_->unaudited);
+  making_->view = std::move(*view);
+  Result<snapshot::Manifest> head = read_head(*making_->view);
   if (!head && head.error().code == Code::unavailable) {
     making_.reset();
     ASPEN_MAYBE(remove_with_files(parts_.files, directory));
@@ -215,15 +215,12 @@ void SnapshotExporter::on(DescribeMore&&, Context& context) noexcept {
   describing_ = false;
   if (!making_) return;
   ASPEN_ASSERT(making_->describer != nullptr);
-  if (making_->unaudited != nullptr) {
-    const auto passed = making_->audit.step(*making_->unaudited, snapshot_audit_bytes_per_step);
-    if (!passed) return give_up_making(context.now(), passed.error());
-    if (*passed) making_->unaudited.reset();
-    return;
-  }
-  const Result<bool> done = making_->describer->step(snapshot_chunks_per_step);
+  const Result<bool> done = making_->hashed
+                                ? making_->audit.step(*making_->view, snapshot_audit_bytes_per_step)
+                                : making_->describer->step(snapshot_chunks_per_step);
   if (!done) return give_up_making(context.now(), done.error());
-  if (*done) made(context.now(), making_->describer->take());
+  if (*done && std::exchange(making_->hashed, true))
+    made(context.now(), making_->describer->take());
 }
 
 void SnapshotExporter::made(Instant now, snapshot::Manifest manifest) {
@@ -254,7 +251,7 @@ void SnapshotExporter::give_up_making(Instant now, const Error& error) {
   parts_.log.warn(snapshot_component, "a snapshot cannot be made", {{"error", error}});
   // A checkpoint's files are the state's own, by hard links.
   if (error.code == Code::corrupt) {
-    const std::unique_ptr<StateView> view = std::move(making_->unaudited);
+    const std::unique_ptr<StateView> view = std::move(making_->view);
     parts_.state.mark_damaged((view ? view->damage() : std::nullopt).value_or(error.what));
   }
   ASPEN_MAYBE(remove_with_files(parts_.files, making_->directory));

@@ -67,12 +67,14 @@ class SnapshotExporter final : public actor::Actor<SnapshotExporter, SnapshotExp
     SendSnapshot request;
     Shared checkpoint;
   };
-  // A checkpoint whose files are being audited, then hashed.
+  // A checkpoint whose files are being hashed, then audited. In this order no damage escapes: the
+  // audit finds what came before it, and the hashes what comes after.
   struct Making {
     std::string directory;
-    std::unique_ptr<StateView> unaudited;  // null: it has passed
-    kv::Audit audit;
+    std::unique_ptr<StateView> view;
     std::unique_ptr<snapshot::Describer> describer;
+    bool hashed = false;
+    kv::Audit audit;
     Instant begun;
   };
   struct Client {
