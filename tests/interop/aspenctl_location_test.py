@@ -158,7 +158,9 @@ def a_bucket_is_guarded_with_the_public_key_alone(site):
         os.environ[KEY_FILE] = public
         site.owns(place)
         os.environ["TMPDIR"] = site.path("missing")
-        done = site.cluster.aspenctl("backup", "create", place, "--keep", "1")
+        file = site.run("snapshot", "save", f"s3://{BUCKET}/one.db")["file"]
+        os.environ[KEY_FILE] = secret
+        done = site.cluster.aspenctl("snapshot", "verify", file)
         assert done.returncode == 1 and "set TMPDIR" in done.stderr, done
 
 

@@ -12,6 +12,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "interop"))
 from aspenctl import expect  # noqa: E402
 from aspenctl_location_test import KEY_FILE, main  # noqa: E402
+from damage_test import flip  # noqa: E402
 from etcdctl import EXIT_SKIPPED  # noqa: E402
 from released_test import unpack  # noqa: E402
 
@@ -65,6 +66,25 @@ def clusters_that_shared_a_location_keep_their_backups(site):
     expect((made["foreign"], len(made["removed"])), (lost, 1), "foreign and removed backups")
 
 
+def a_damaged_state_of_a_released_member_is_no_backup(site):
+    """Such a member sends its files unchecked, so aspenctl checks them."""
+    cluster, place = site.cluster, site.path("of-damaged")
+    current, cluster.binaries = cluster.binaries, PROGRAMS.name
+    site.create_again()
+    site.put(*(f"key{i}" for i in range(50)), value=os.urandom(2000).hex())
+    released(site, "backup", "create", place)
+    sound = site.names(place)
+    cluster.terminate(0)
+    table = max(pathlib.Path(cluster.data_dir(0), "state/db").glob("*.sst"), key=os.path.getsize)
+    flip(table, table.stat().st_size // 2, 4)
+    site.start()
+    cluster.binaries = current
+    done = cluster.aspenctl("backup", "create", place, "--keep", "1")
+    assert done.returncode == 1 and "its state is damaged" in done.stderr, done
+    expect(site.names(place), sound, "the backups that stay")
+    site.create_again()
+
+
 def unreadable_backups_stay(site):
     place, second = site.path("encrypted"), site.path("encrypted-too")
     secret, os.environ[KEY_FILE] = site.make_key()
@@ -87,4 +107,5 @@ if __name__ == "__main__":
             print(f"the programs of {RELEASE} are missing: ASPEN_RELEASED/{RELEASE}/aspenctl.xz")
             sys.exit(EXIT_SKIPPED)
         sys.exit(main(successors_are_known_by_content,
-                      clusters_that_shared_a_location_keep_their_backups, unreadable_backups_stay))
+                      clusters_that_shared_a_location_keep_their_backups,
+                      a_damaged_state_of_a_released_member_is_no_backup, unreadable_backups_stay))
