@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <limits>
 #include <string>
 #include <utility>
@@ -91,7 +92,9 @@ Result<HashKvResponse> Snapshot::hash_kv(Revision revision, HashScope scope) con
   }
   if (const auto sound = rows->status(); !sound) return tl::unexpected(sound.error());
   ASPEN_ASSERT(through <= state_.revision);
-  return HashKvResponse{state_.revision, folded(sum.sum()), state_.compact_revision, through};
+  // JSON omits a hash of 0, which scripts that compare members do not expect of an empty store.
+  const std::uint32_t hash = std::max(folded(sum.sum()), scope == HashScope::keys ? 1U : 0U);
+  return HashKvResponse{state_.revision, hash, state_.compact_revision, through};
 }
 
 Result<HashResponse> Snapshot::hash() const {
