@@ -227,10 +227,13 @@ std::uint64_t Comparison::run() {
 
 // Compares every event, the keys at every revision, the errors beyond both ends, and the leases.
 std::uint64_t Comparison::run_restored() {
-  const auto held = ask_etcd<etcdserverpb::HashKVResponse>("/etcdserverpb.Maintenance/HashKV",
-                                                           etcdserverpb::HashKVRequest());
-  revision_ = held.header().revision();
-  compacted_ = held.compact_revision();
+  using etcdserverpb::HashKVResponse;
+  const char* const hash_kv = "/etcdserverpb.Maintenance/HashKV";
+  etcdserverpb::HashKVRequest hash;
+  revision_ = ask_etcd<HashKVResponse>(hash_kv, hash).header().revision();
+  // For revision 0, etcd repeats the answer that it stored at a compaction at revision 0.
+  hash.set_revision(revision_);
+  compacted_ = ask_etcd<HashKVResponse>(hash_kv, hash).compact_revision();
   const std::int64_t first = std::max<std::int64_t>(compacted_, 1);
   watch_all(first);
   if (differences_ == 0) settle();
