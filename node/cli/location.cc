@@ -218,7 +218,9 @@ client::Failure Location::refuse(const Applicant& applicant, const std::string& 
       to_hex(applicant.cluster.value) +
       " wrote and deleted nothing there. To get that data back, restore it with `aspenctl backup "
       "restore " +
-      where + "` (on Kubernetes: spec.restore). To back up this cluster, choose another path");
+      where +
+      "` (on Kubernetes: spec.bootstrap.backup). To back up this cluster, choose another "
+      "path");
   failure.code = Code::wrong_cluster;
   return failure;
 }
