@@ -15,7 +15,7 @@ SOURCE = os.environ["ASPEN_SOURCE"]
 # The programs of each image, and its list.
 IMAGES = (("packages-run.txt", ("aspen-node", "aspenctl")),
           ("packages-run-operator.txt", ("aspen-operator",)))
-NOT_LINKED = {"ca-certificates"}  # read at run time
+NOT_LINKED = {"ca-certificates", "tzdata"}  # read at run time
 failures = []
 
 

@@ -220,7 +220,7 @@ std::string upkeep() {
   const std::string alarm = "alarm: NOSPACE memberID: " + script.id("n1");
   script.call("Alarm", "action: ACTIVATE " + alarm).call("Status", "");
   script.call("Alarm", "action: DEACTIVATE " + alarm).call("TriggerSnapshot", "", then_waits);
-  script.call("Hash", "").call("Defragment", "").call("Ping", R"(payload: "p")");
+  script.call("Hash", "").call("Defragment", "", then_waits).call("Ping", R"(payload: "p")");
   script.call("ServerReflectionInfo", R"(file_containing_symbol: "etcdserverpb.KV")");
   return script.input;
 }

@@ -135,7 +135,8 @@ class Rules(unittest.TestCase):
         self.assertEqual(status["metadata"]["generation"], 1)
         self.assertEqual(status["spec"]["replicas"], 3)  # the schema's default
         spec = self.objects.patch("aspenclusters", "s", "c", {"spec": {"replicas": 5}})
-        self.assertEqual((spec["metadata"]["generation"], spec["status"]), (2, {"term": 1}))
+        self.assertEqual((spec["metadata"]["generation"], spec["status"]),
+                         (2, {"observedGeneration": 0, "term": 1}))
 
     def test_a_watch_shows_the_loss_of_a_label_as_a_deletion(self):
         version = self.objects.version

@@ -25,7 +25,7 @@ DECLARES = {
     "deque": "deque erase erase_if",
     "exception": "exception",
     "filesystem": "filesystem",
-    "fstream": "getline ifstream ofstream",
+    "fstream": "fstream getline ifstream ios ofstream streamoff",
     "functional": "equal_to function hash less ref",
     "future": "future promise",
     "initializer_list": "initializer_list",
