@@ -129,7 +129,7 @@ bool is_bare_number(std::string_view text) {
 // etcd reads a bare retention as hours, unless its mode is "revision". Aspen reads it as revisions.
 std::string compaction_advice(const GivenValues& given) {
   const std::string retention = value_given(given, "auto-compaction-retention");
-  const std::string flag = "here it is --auto-compaction " + retention;
+  std::string flag = "here it is --auto-compaction " + retention;
   if (parse_duration_or_number(retention, std::chrono::hours(1)) == Duration{0}) {
     return "0 turns compaction off, which is the default here: leave it out";
   }

@@ -70,7 +70,8 @@ NodeId Repair::next_source() noexcept {
     if (member.peer.id != place_.identity.self.id) others.push_back(member.peer.id);
   }
   if (others.empty()) return {};
-  std::ranges::stable_partition(others, [this](NodeId id) { return id != consensus_.soft.leader; });
+  std::stable_partition(others.begin(), others.end(),
+                        [this](NodeId id) { return id != consensus_.soft.leader; });
   return others[sources_tried_++ % others.size()];
 }
 
