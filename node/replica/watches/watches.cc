@@ -80,6 +80,8 @@ void Watches::end(StreamId id, const Error& error) {
 }
 
 void Watches::end_all(const Error& error) {
+  // A failed read may have left a revision half gathered. No part of it is sent.
+  for (Watch* watch : std::exchange(touched_, {})) watch->events.clear();
   while (!streams_.empty()) end(streams_.begin()->first, error);
   ASPEN_ASSERT(watches_ == 0 && index_.empty());
 }
