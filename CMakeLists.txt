@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(aspen VERSION 0.1.0 LANGUAGES C CXX)
+project(aspen VERSION 0.3.0 LANGUAGES C CXX)
 
 # For other projects that take this one in, and machines without the other libraries.
 if(PROJECT_IS_TOP_LEVEL)
@@ -29,44 +29,29 @@ endif()
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(Aspen)
+include(Tests)
 
 enable_testing()
 
-# A folder joins the build when it has a CMakeLists.txt; only this file names folders. The order is
-# that of the layers.
+# In the order of the layers.
 foreach(folder
     proto node/base node/port node/sim node/raft node/kv node/snapshot node/membership node/wire
     node/actor node/cluster node/remote node/ractor node/replica node/gateway node/services
     node/adapter/posix node/adapter/segment_log node/adapter/rocksdb node/adapter/tcp
     node/adapter/tls node/adapter/quic node/adapter/http node/adapter/prometheus node/adapter/log
-    node/adapter/json node/adapter/s3 node/adapter/age node/adapter/http2 node/adapter/grpc
+    node/adapter/json node/adapter/s3 node/adapter/age node/adapter/http2
     node/config node/data_directory node/adapter/tcp_node examples/remote node/client node/cli node
     examples/replicated
     operator/api operator/plan operator/port operator/control operator/adapter/kube
     operator/adapter/x509 operator/adapter/nodes operator/adapter/zoneinfo operator)
-  if(EXISTS ${CMAKE_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
+  add_subdirectory(${folder})
 endforeach()
 include(ActorLibrary)
 include(RemoteLibrary)
 include(Package)
 if(ASPEN_BUILD_TESTS)
-  set(tested
-    support released base port raft kv snapshot membership wire actor cluster remote ractor replica
-    gateway services adapter adapter/posix adapter/segment_log adapter/rocksdb adapter/tcp
-    adapter/tls adapter/quic adapter/http adapter/prometheus adapter/log adapter/json adapter/s3
-    adapter/age adapter/http2 adapter/grpc
-    adapter/interop config data_directory client cli node operator/control operator/adapter/kube
-    operator/adapter/x509 operator/adapter/nodes operator/adapter/zoneinfo
-    operator contract linearizability sim fuzz bench
-    interop e2e tidy docker charts)
+  add_subdirectory(tests)
 endif()
-foreach(folder IN LISTS tested)
-  if(EXISTS ${CMAKE_SOURCE_DIR}/tests/${folder}/CMakeLists.txt)
-    add_subdirectory(tests/${folder})
-  endif()
-endforeach()
 aspen_compile_together(${CMAKE_SOURCE_DIR})
 # The other builds stay without, and show what a source lacks.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT ASPEN_SANITIZE AND NOT CMAKE_CROSSCOMPILING)

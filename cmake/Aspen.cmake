@@ -1,4 +1,4 @@
-# What every module and test shares: flags, libraries, and the functions that declare them.
+# What every module shares: flags, libraries, and the functions that declare them.
 #   aspen_module(NAME [ROOMS folder...] [DEPS target...] [SYSTEM_DEPS target...] [MUTANTS] [WAITS])
 #       the static library aspen_NAME from the *.cc files of the current folder and of its ROOMS;
 #       MUTANTS: those that know mistakes (mutants.h) are compiled apart from the rest and named in
@@ -8,22 +8,6 @@
 #   aspen_program(NAME SOURCES file... DEPS target...)
 #       a program in bin/; those of ASPEN_INSTALLED are installed, those of ASPEN_JEMALLOC allocate
 #       with jemalloc
-#   aspen_test(NAME LABEL label [TIMEOUT seconds] [SOURCES file...] [DEPS target...]
-#              [PARTS test=suites...] [COMPUTES])
-#       a GoogleTest program from the *_test.cc files of the current folder (or SOURCES), as one
-#       ctest; it exits 77 (skipped) when every test that ran was skipped. PARTS: suites that are
-#       a ctest of their own, as in tls_test=Tls*:Certificates*. COMPUTES: it is worth optimising
-#   aspen_script_test(NAME LABEL label [TIMEOUT seconds] [NEEDS target...] COMMAND word...)
-#       any other program as a ctest; exit status 77 means skipped. Made when all of NEEDS are
-#       targets. Its environment has ASPEN_BIN, the folder of the built programs, and ASPEN_SOURCE,
-#       the checkout
-#   aspen_tests_give_way(TEST...)
-#       these compute under `nice`, and no clock decides whether they pass. They run beside the
-#       others, on what those leave of the processors. All of label sim do
-# What may take longest starts first (COST), so that nothing long is left for the end.
-# For each processor tests/run has two `places`, and a `spare` one for the tests that give way.
-# Tests of real processes (interop) mostly wait, and take one place; the rest take two.
-# All that the tests need is the target aspen_tests, but for those of label kube and bench.
 # Each module with sources also gets a link test: the whole archive against only what it declares.
 
 include(GNUInstallDirs)
@@ -117,35 +101,6 @@ pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 
-
-# The programs build without the test libraries; tests/run insists on them.
-set(ASPEN_TESTS AUTO CACHE STRING "build the tests: ON, OFF, or AUTO (if GoogleTest is there)")
-if(ASPEN_TESTS STREQUAL "ON")
-  find_package(GTest CONFIG REQUIRED)
-  find_package(benchmark CONFIG REQUIRED)
-elseif(ASPEN_TESTS STREQUAL "AUTO")
-  find_package(GTest CONFIG QUIET)
-  find_package(benchmark CONFIG QUIET)
-endif()
-if(GTest_FOUND AND benchmark_FOUND)
-  set(ASPEN_BUILD_TESTS ON)
-else()
-  set(ASPEN_BUILD_TESTS OFF)
-  message(STATUS "Tests are not built: ASPEN_TESTS is ${ASPEN_TESTS}, "
-                 "GoogleTest found: '${GTest_FOUND}', benchmark found: '${benchmark_FOUND}'")
-endif()
-if(ASPEN_BUILD_TESTS)
-  # What PATH has may be a script that chooses a version, and takes longer than many a test.
-  find_package(Python3 COMPONENTS Interpreter)
-  if(Python3_Interpreter_FOUND)
-    execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executable)"
-                    OUTPUT_VARIABLE Python3_EXECUTABLE OUTPUT_STRIP_TRAILING_WHITESPACE)
-  endif()
-  add_library(aspen_test_main STATIC ${CMAKE_SOURCE_DIR}/cmake/test_main.cc)
-  target_link_libraries(aspen_test_main PUBLIC GTest::gtest GTest::gmock)
-  target_compile_options(aspen_test_main PRIVATE ${ASPEN_WARNINGS})
-endif()
-
 # Links the whole archive of a module, so that a symbol it uses without declaring where it comes
 # from is an error, though every program happens to link that library too.
 add_custom_target(aspen_link_tests)
@@ -199,103 +154,4 @@ function(aspen_program name)
   if(name IN_LIST ASPEN_INSTALLED)
     install(TARGETS ${name} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT ${name})
   endif()
-endfunction()
-
-add_custom_target(aspen_tests)
-function(aspen_needed_by_tests label)
-  if(ARGN AND NOT label MATCHES "^(kube|bench)$")
-    add_dependencies(aspen_tests ${ARGN})
-  endif()
-endfunction()
-
-function(aspen_test_properties name label timeout)
-  set(cost ${timeout})
-  set(weight 2)
-  if(label STREQUAL "interop")
-    set(weight 1)
-  elseif(label MATCHES "^(unit|contract)$")
-    set(cost 1)
-  endif()
-  set_tests_properties(${name} PROPERTIES LABELS ${label} SKIP_RETURN_CODE 77 TIMEOUT ${timeout}
-                       COST ${cost} PROCESSORS ${weight} RESOURCE_GROUPS places:${weight})
-endfunction()
-
-function(aspen_tests_give_way)
-  set(others_seconds 1500)  # for so long the others may leave them next to nothing
-  foreach(test IN LISTS ARGN)
-    get_test_property(${test} TIMEOUT timeout)
-    math(EXPR timeout "${timeout} + ${others_seconds}")
-    set_tests_properties(${test} PROPERTIES TIMEOUT ${timeout} COST ${timeout} PROCESSORS 1
-                         RESOURCE_GROUPS spare:1)
-  endforeach()
-endfunction()
-
-function(aspen_test name)
-  cmake_parse_arguments(ARG "COMPUTES" "LABEL;TIMEOUT" "SOURCES;DEPS;PARTS" ${ARGN})
-  if(NOT ASPEN_BUILD_TESTS)
-    return()
-  endif()
-  if(NOT ARG_SOURCES)
-    file(GLOB ARG_SOURCES CONFIGURE_DEPENDS *_test.cc)
-  endif()
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 300)
-  endif()
-  add_executable(${name} ${ARG_SOURCES})
-  # What they test is compiled as in the product; most tests themselves only have to be built fast.
-  # -Og compiles nearly as fast as -O0 does, and runs several times faster.
-  set(level -O0)
-  if(ARG_COMPUTES)
-    set(level -Og)
-  endif()
-  target_compile_options(${name} PRIVATE ${ASPEN_WARNINGS} ${level})
-  if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND NOT ASPEN_SANITIZE)
-    target_compile_options(${name} PRIVATE -g0)  # a test that fails names its line itself
-  endif()
-  target_link_libraries(${name} PRIVATE ${ARG_DEPS} aspen_test_main)
-  aspen_needed_by_tests(${ARG_LABEL} ${name})
-  set(program $<TARGET_FILE:${name}>)
-  if(ARG_LABEL STREQUAL "sim")
-    list(PREPEND program nice)
-  endif()
-  set(others "")
-  set(tests ${name})
-  foreach(part ${ARG_PARTS})
-    string(REPLACE "=" ";" part ${part})
-    list(GET part 0 test)
-    list(GET part 1 suites)
-    add_test(NAME ${test} COMMAND ${program} --gtest_filter=${suites})
-    list(APPEND tests ${test})
-    list(APPEND others ${suites})
-  endforeach()
-  list(JOIN others ":" others)
-  add_test(NAME ${name} COMMAND ${program} --gtest_filter=-${others})
-  foreach(test ${tests})
-    aspen_test_properties(${test} ${ARG_LABEL} ${ARG_TIMEOUT})
-    if(ASPEN_SANITIZE MATCHES "thread")
-      set_property(TEST ${test} PROPERTY ENVIRONMENT
-                   TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp)
-    endif()
-  endforeach()
-  if(ARG_LABEL STREQUAL "sim")
-    aspen_tests_give_way(${tests})
-  endif()
-endfunction()
-
-function(aspen_script_test name)
-  cmake_parse_arguments(ARG "" "LABEL;TIMEOUT" "NEEDS;COMMAND" ${ARGN})
-  foreach(target IN LISTS ARG_NEEDS)
-    if(NOT TARGET ${target})
-      message(STATUS "Test ${name} is left out: there is no target ${target}")
-      return()
-    endif()
-  endforeach()
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 300)
-  endif()
-  add_test(NAME ${name} COMMAND ${ARG_COMMAND})
-  aspen_needed_by_tests(${ARG_LABEL} ${ARG_NEEDS})
-  aspen_test_properties(${name} ${ARG_LABEL} ${ARG_TIMEOUT})
-  set_property(TEST ${name} PROPERTY ENVIRONMENT ASPEN_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
-               ASPEN_SOURCE=${CMAKE_SOURCE_DIR})
 endfunction()

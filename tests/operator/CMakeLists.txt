@@ -3,8 +3,7 @@ if(Python3_Interpreter_FOUND)
   aspen_script_test(operator_program_test LABEL interop NEEDS aspen-operator
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/program_test.py)
 endif()
-foreach(folder api plan adapter crd kube fake)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
+foreach(folder
+    control adapter/kube adapter/x509 adapter/nodes adapter/zoneinfo api plan crd kube fake)
+  add_subdirectory(${folder})
 endforeach()
