@@ -2,8 +2,8 @@ apiVersion: v2
 name: aspen
 description: Operator of Aspen, a strongly consistent key-value service with etcd's API
 type: application
-version: 0.1.0
-appVersion: "0.1.0"
+version: 0.3.0
+appVersion: "0.3.0"
 kubeVersion: ">=1.29.0-0"
 keywords: [etcd, raft, key-value, operator]
 annotations:

@@ -3,6 +3,8 @@ if(Python3_Interpreter_FOUND)
     aspen_script_test(chart_${helm}_test LABEL interop
       COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/chart_test.py ${helm})
   endforeach()
+  aspen_script_test(crd_reference_test LABEL unit
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/crd_reference_test.py)
   aspen_script_test(argocd_health_test LABEL interop
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/argocd_health_test.py)
   aspen_script_test(rules_test LABEL interop

@@ -147,7 +147,7 @@ spec:
                   type: string
                   minLength: 5
                   maxLength: 64
-                  default: 0.1.0
+                  default: 0.3.0
                   description: >-
                     The version of Aspen that the members run, such as 0.1.0; it is the tag of the
                     image. A change restarts one member at a time, the leader last.

@@ -2,6 +2,7 @@
 // The file is read as text: one field a line, deeper fields further in.
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <fstream>
 #include <map>
 #include <string>
@@ -59,6 +60,15 @@ std::map<std::string, std::string> defaults_of_crd() {
   return defaults;
 }
 
+// The rest of the first line that begins with `prefix`; empty if there is none.
+std::string rest_of_line(const std::filesystem::path& path, const std::string& prefix) {
+  std::ifstream file(path);
+  for (std::string line; std::getline(file, line);) {
+    if (line.starts_with(prefix)) return line.substr(prefix.size());
+  }
+  return {};
+}
+
 Cluster decoded(const Json& spec) {
   const Json metadata{{"name", "c"}, {"namespace", "n"}, {"uid", "u"}};
   auto cluster = decode_cluster({{"metadata", metadata}, {"spec", spec}});
@@ -81,6 +91,16 @@ TEST(Schema, FillsInWhatDecodingFillsIn) {
        spec.placement.anti_affinity == AntiAffinity::preferred ? "Preferred" : "Required"},
   };
   EXPECT_EQ(defaults_of_crd(), expected);
+}
+
+// Goal: the programs, the chart, the default of spec.version and the changelog name one release.
+TEST(Schema, ChartAndChangelogHaveTheVersionOfThePrograms) {
+  const std::string expected = ASPEN_PROJECT_VERSION;
+  const std::filesystem::path chart = std::filesystem::path(ASPEN_CRD).parent_path().parent_path();
+  EXPECT_EQ(defaults_of_crd()["version"], expected);
+  EXPECT_EQ(rest_of_line(chart / "Chart.yaml", "version: "), expected);
+  EXPECT_EQ(rest_of_line(chart / "Chart.yaml", "appVersion: "), "\"" + expected + "\"");
+  EXPECT_EQ(rest_of_line(chart / "../../CHANGELOG.md", "## "), expected);
 }
 
 // Goal: the decoder knows each value that the schema admits, and means the same by it.
