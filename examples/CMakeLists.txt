@@ -1,4 +1,4 @@
-# Programs on Aspen's actors, as they would stand in a repository of their own:
+# Example programs for Aspen's actor library, set up as a standalone project:
 #   cmake -S examples -B build && cmake --build build                    with libaspen-actor-dev
 #   cmake -S examples -B build -DASPEN_GIT=URL && cmake --build build    from Aspen's repository
 cmake_minimum_required(VERSION 3.25)

@@ -1,4 +1,4 @@
-// Workers that fail now and then: who waited for one is told, and it is started again.
+// A worker pool. When a worker fails, its caller gets an error and the pool restarts the worker.
 #include <aspen/actor.h>
 #include <aspen/pool.h>
 

@@ -1,4 +1,4 @@
-// The concepts of Aspen's docs/actors.md, one after the other, in a simulated system.
+// A tour of the concepts in Aspen's docs/actors/, run in a simulated system.
 #include <aspen/ask_many.h>
 #include <aspen/output.h>
 #include <aspen/sim_system.h>
@@ -15,7 +15,7 @@ using aspen::Context;
 using aspen::RefTo;
 using aspen::Result;
 
-// ---- asking
+// ---- request-reply
 
 struct Degrees { using Reply = int; };
 
@@ -36,9 +36,9 @@ struct Station : aspen::Actor<Station, Warmest> {
   void on(Warmest, aspen::Responder<int> to, Context<Station>& context) {
     aspen::asking(context, sensors)
         .all(Degrees{}, 1s,
-             [to = std::move(to)](Station&, aspen::Gathered<int>&& heard, auto&) mutable {
+             [to = std::move(to)](Station&, aspen::Gathered<int>&& result, auto&) mutable {
                int warmest = 0;
-               for (const auto& one : heard.answers) warmest = std::max(warmest, one.value_or(0));
+               for (const auto& one : result.answers) warmest = std::max(warmest, one.value_or(0));
                to.reply(warmest);
              });
   }
@@ -71,8 +71,8 @@ struct Probe : aspen::Actor<Probe, Check> {
   }
 };
 
-struct Keeper : aspen::Actor<Keeper> {
-  void pre_start(Context<Keeper>& context) {
+struct Supervisor : aspen::Actor<Supervisor> {
+  void pre_start(Context<Supervisor>& context) {
     context.spawn<Probe>({.name = "probe", .restarts_max = 2, .restart_window = 1min});
   }
 };
@@ -80,10 +80,10 @@ struct Keeper : aspen::Actor<Keeper> {
 void print_failure(const aspen::FailureNote& note) {
   const std::string who = note.name.empty() ? std::string(note.type) : note.name;
   std::printf("%s: %s, %s\n", who.c_str(), note.error.what,
-              note.remedy == aspen::Remedy::restart ? "restarted" : "given up");
+              note.remedy == aspen::Remedy::restart ? "restarted" : "escalated");
 }
 
-// ---- full mailboxes
+// ---- backpressure
 
 struct Line { int number; };
 struct Lines { using Reply = int; };
@@ -111,16 +111,16 @@ struct Author : aspen::Actor<Author, Write> {
   int next = 1;
 };
 
-// ---- outputs
+// ---- publish-subscribe
 
 struct Price { int cents; };
-struct Follow { aspen::Follower<Price> who; };
+struct Follow { aspen::Follower<Price> follower; };
 
 struct Close {};
 
 struct Market : aspen::Actor<Market, Follow, Price, Close> {
   aspen::Output<Price> prices;
-  void on(Follow follow) { prices.add(std::move(follow.who)); }
+  void on(Follow follow) { prices.add(std::move(follow.follower)); }
   void on(Price price, Context<Market>& context) { prices.send(price, context); }
   void on(Close, Context<Market>& context) { context.stop(); }
 };
@@ -136,7 +136,7 @@ struct Trader : aspen::Actor<Trader, Price, aspen::Missed> {
   RefTo<Market> market;
 };
 
-// ---- names, groups, monitors
+// ---- registry, groups, monitors
 
 struct Gone {};
 
@@ -149,7 +149,7 @@ struct Guard : aspen::Actor<Guard, Gone> {
   void on(Gone) { std::printf("the market has closed\n"); }
 };
 
-// ---- looking at them
+// ---- inspection
 
 struct Pay {
   int cents;
@@ -164,8 +164,8 @@ struct Till : aspen::Actor<Till, Pay> {
 void print_all(aspen::System& system) {
   for (const aspen::ActorStats& line : system.snapshot()) {
     system.inspect(line.id, [name = line.name](aspen::Inspection&& seen) {
-      for (const auto& [what, value] : seen.description.lines()) {
-        std::printf("%s: %s %s\n", name.c_str(), value.c_str(), what.c_str());
+      for (const auto& [key, value] : seen.description.lines()) {
+        std::printf("%s: %s %s\n", name.c_str(), value.c_str(), key.c_str());
       }
     });
   }
@@ -179,7 +179,7 @@ int main() {
   display.tell(Show{});
   sim.run_for(1s);
 
-  sim.spawn<Keeper>({.name = "keeper", .restart = aspen::Restart::temporary}).value();
+  sim.spawn<Supervisor>({.name = "supervisor", .restart = aspen::Restart::temporary}).value();
   sim.run_for(10s);
 
   const auto printer = sim.spawn<Printer>({.mailbox_capacity = 16}).value();
@@ -209,7 +209,7 @@ int main() {
 // prints: 24 degrees
 // prints: probe: the line is dead, restarted
 // prints: probe: the line is dead, restarted
-// prints: probe: the line is dead, given up
+// prints: probe: the line is dead, escalated
 // prints: 1000 lines in order
 // prints: 250 cents
 // prints: 1 guard

@@ -1,4 +1,4 @@
-# Programs whose actors are on several nodes. They need OpenSSL, too: on Debian, libssl-dev.
+# Examples with remote actors. They also need OpenSSL (libssl-dev on Debian).
 foreach(example two-nodes child-node partition)
   string(REPLACE - _ source ${example})
   add_executable(${example} ${source}.cc)

@@ -1,5 +1,5 @@
-// A counter in a child process. The link between the two nodes is a stream that this program brings
-// itself: one end of a socket pair here, the standard input and output there.
+// A counter in a child process. The two nodes are connected by a custom stream: the parent uses one
+// end of a socket pair, and the child uses its standard input and output.
 //
 // prints: 42
 #include <aspen/remote.h>
@@ -19,9 +19,9 @@ struct Counter : aspen::Actor<Counter, Add, Sum> {
   int on(Sum) { return sum; }
 };
 
-const std::string secret = "what both nodes of this program know";
+const std::string secret = "the shared secret of both nodes";
 
-// In the child, until the link ends.
+// Runs in the child until the connection closes.
 void serve() {
   std::counting_semaphore<> over(0);
   const auto node = aspen::TcpNode::start({.name = "child", .secret = secret, .others = {
@@ -34,7 +34,7 @@ void serve() {
   over.acquire();
 }
 
-// Starts this program again, and gives the stream to it.
+// Starts this program as a child process and returns the parent's end of the stream.
 int start_child(const char* program) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return -1;

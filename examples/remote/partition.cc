@@ -1,5 +1,5 @@
-// A counter on one node, an actor that adds to it on another, and a link that is cut for a while:
-// whatever the seed, each Add arrives once.
+// A simulated network partition between a counter on one node and an actor that adds to it from
+// another. For every seed, each Add is delivered exactly once.
 #include <aspen/remote_sim.h>
 
 #include <cstdio>
@@ -40,14 +40,14 @@ bool counts_through_a_cut(std::uint64_t seed) {
   nodes.cut("a", "b");
   nodes.run_for(5s);
   nodes.heal();
-  const int before = told;  // it goes on adding
+  const int before = told;  // the Adder keeps sending during the ask
   return b.system().ask(counter, Sum{}).value_or(-1) == before;
 }
 
 int main() {
   std::uint64_t seed = 1;
   while (seed <= 20 && counts_through_a_cut(seed)) ++seed;
-  std::printf(seed > 20 ? "all seeds hold\n" : "seed %d fails\n", static_cast<int>(seed));
+  std::printf(seed > 20 ? "all seeds passed\n" : "seed %d failed\n", static_cast<int>(seed));
   return seed > 20 ? 0 : 1;
 }
-// prints: all seeds hold
+// prints: all seeds passed

@@ -1,6 +1,6 @@
-// A counter on one node, used from another one:
+// A counter on one node, used from another node. Run each command in its own terminal:
 //
-//   two-nodes serve 127.0.0.1:7001 &
+//   two-nodes serve 127.0.0.1:7001
 //   two-nodes count 127.0.0.1:7002 127.0.0.1:7001
 #include <aspen/remote.h>
 
@@ -21,7 +21,7 @@ struct Counter : aspen::Actor<Counter, Add, Sum> {
 
 void serve(TcpNode& node) {
   node.expose("counter", node.system().spawn<Counter>().value());
-  std::getchar();  // until its input ends
+  std::getchar();  // serve until Enter or end of input
 }
 
 void count(TcpNode& node) {
@@ -31,15 +31,15 @@ void count(TcpNode& node) {
 }
 
 int main(int argc, char** argv) {
-  const std::vector<std::string> words(argv + 1, argv + argc);
-  if (words.size() < 2) return 2;
-  const auto node = TcpNode::start({.name = words[0],
-                                    .address = words[1],
-                                    .secret = "what all nodes of this program know",
-                                    .peers = {words.begin() + 2, words.end()}});
+  const std::vector<std::string> args(argv + 1, argv + argc);
+  if (args.size() < 2) return 2;
+  const auto node = TcpNode::start({.name = args[0],
+                                    .address = args[1],
+                                    .secret = "the shared secret of all nodes",
+                                    .peers = {args.begin() + 2, args.end()}});
   if (!node) {
-    std::fprintf(stderr, "%s: %s\n", words[1].c_str(), node.error().what);
+    std::fprintf(stderr, "%s: %s\n", args[1].c_str(), node.error().what);
     return 1;
   }
-  words[0] == "serve" ? serve(**node) : count(**node);
+  args[0] == "serve" ? serve(**node) : count(**node);
 }

@@ -1,5 +1,5 @@
-# A program that is a node of an Aspen cluster and has an actor of its own on it. It needs the whole
-# product; the actor library alone has no such node.
+# An example that embeds an Aspen node and runs its own actor on it. It needs the full source tree:
+# the actor library does not include the node.
 if(TARGET aspen_assembly)
   add_executable(replicated-counter replicated_counter.cc)
   target_include_directories(replicated-counter PRIVATE ${CMAKE_SOURCE_DIR}/node/actor/include)

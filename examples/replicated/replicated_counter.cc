@@ -1,15 +1,15 @@
-// A counter that survives its node. Each of these programs is a node of an Aspen cluster with a
-// Counter on it. Whichever counter is asked, the sum is the same, and one of three may be lost:
+// A replicated counter. Each process is a node of an Aspen cluster and runs one Counter. Every
+// counter returns the same sum, and a cluster of three tolerates the loss of one node:
 //
 //   replicated-counter a 7000
 //   replicated-counter b 7010
-//   replicated-counter c 7020 7000 7010    # makes a cluster of the three
+//   replicated-counter c 7020 7000 7010    # initializes the three-node cluster
 //
-// Each is given a folder for its data, and the first of two ports of this machine. A number on its
-// input is added, an empty line asks for the sum.
+// The arguments are a data directory and the first of two consecutive local ports. Enter a number
+// to add it, or an empty line to print the sum.
 //
-// The counter brings no state machine of its own: the sum lives in Aspen's replicated keys. Each
-// counter writes what was added through it to its own key, and the sum is that of all these keys.
+// The counter has no state machine of its own; it uses Aspen's replicated key-value store. Each
+// counter writes its local total to its own key, and the sum is the total of all these keys.
 #include <aspen/actor.h>
 
 #include <cstdlib>
@@ -36,7 +36,7 @@ struct Counter : aspen::Actor<Counter, Add, Sum> {
   explicit Counter(aspen::Ref<replica::RaftProtocol> used) : raft(used) {}
 
   void pre_start(Context<Counter>& context) {
-    key = "counter/" + std::to_string(context.prng().next());  // another one at each start
+    key = "counter/" + std::to_string(context.prng().next());  // a new key for each start
   }
   void on(Add add, Context<Counter>& context) {
     added += add.by;
@@ -47,7 +47,7 @@ struct Counter : aspen::Actor<Counter, Add, Sum> {
     write(context);
   }
 
-  // One transaction at a time writes all that was added here, and reads what was added anywhere.
+  // Writes the local total and reads the totals of all counters, one transaction at a time.
   void write(Context<Counter>& context) {
     if (writing) return;
     const aspen::Bytes request(kv::encode_request(transaction()));
@@ -65,8 +65,8 @@ struct Counter : aspen::Actor<Counter, Add, Sum> {
     if (!sent) retry = context.after(100ms, Add{0});
   }
 
-  // It is tried again when nobody knows whether it took effect, and yet nothing counts twice: it
-  // writes a total, and only if this key was not written since the last answer.
+  // Safe to retry when the outcome is unknown: the transaction writes a total, not an increment,
+  // and only if the key's version has not changed since the last reply.
   kv::TxnRequest transaction() const {
     const kv::RangeRequest all{.key = "counter/", .range_end = "counter0"};
     return {.compare = {{.target = kv::CompareTarget::version, .key = key, .number = writes}},
@@ -82,19 +82,19 @@ struct Counter : aspen::Actor<Counter, Add, Sum> {
       if (each.key == key) writes = each.version;
     }
     if (done.succeeded) return sum;
-    return aspen::fail(aspen::Code::unavailable, "an earlier write came late: ask again");
+    return aspen::fail(aspen::Code::unavailable, "an earlier write was applied late; retry");
   }
 
   aspen::Ref<replica::RaftProtocol> raft;
   std::string key;
-  std::int64_t writes = 0;  // of the key
-  int added = 0;            // through this counter
+  std::int64_t writes = 0;  // the key's version
+  int added = 0;            // the local total
   bool writing = false;
   std::vector<Responder<int>> asking;
   aspen::TimerHandle retry;
 };
 
-// A node with two ports of this machine: for the other nodes, and for clients such as aspenctl.
+// A member with two local ports: one for peers, and the next for clients such as aspenctl.
 aspen::membership::Founder member(const std::string& port) {
   const std::string host = "127.0.0.1:";
   return {.name = port,
@@ -102,7 +102,7 @@ aspen::membership::Founder member(const std::string& port) {
           .client_addresses = {host + std::to_string(std::atoi(port.c_str()) + 1)}};
 }
 
-// The same again changes nothing.
+// Idempotent.
 void make_cluster(const aspen::Assembly::Actors& node, const std::vector<std::string>& ports) {
   replica::InitCluster init{.deadline = aspen::machine_clock().now() + 10s};
   for (const std::string& port : ports) init.members.push_back(member(port));
@@ -111,7 +111,7 @@ void make_cluster(const aspen::Assembly::Actors& node, const std::vector<std::st
 }
 
 void count(aspen::System& system, const aspen::RefTo<Counter>& counter) {
-  std::cout << "a number is added, an empty line asks for the sum" << std::endl;
+  std::cout << "enter a number to add it, or an empty line to print the sum" << std::endl;
   for (std::string line; std::getline(std::cin, line);) {
     if (!line.empty()) {
       counter.tell(Add{std::atoi(line.c_str())});

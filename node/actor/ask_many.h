@@ -41,7 +41,7 @@ struct Gathering {
 
   Gathering(std::size_t targets, std::size_t least, Until when, F&& function)
       : wanted(least), open(targets), until(when), then(std::move(function)) {
-    const Error unheard{Code::cancelled, "its answer was not awaited"};
+    const Error unheard{Code::cancelled, "reply not awaited: the outcome was already decided"};
     found.answers.assign(targets, Result<T>(tl::unexpected<Error>(unheard)));
   }
 
@@ -94,7 +94,8 @@ class Asking {
   template <class M, class All>
   Result<void> ask(const M& message, Duration timeout, const std::shared_ptr<All>& all) const {
     if (all->wanted == 0 || all->wanted > targets_.size()) {
-      return fail(Code::invalid_argument, "1 to as many answers can be wanted as actors are asked");
+      return fail(Code::invalid_argument,
+                  "quorum must be between 1 and the number of actors asked");
     }
     ASPEN_ASSERT(timeout >= Duration::zero());
     ASPEN_ASSERT(all->open == targets_.size());

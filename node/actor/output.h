@@ -67,7 +67,7 @@ class Follower {
         }),
         address(actor.address()),
         target(actor.target()) {
-    static_assert(AcceptedBy<M, P> && AcceptedBy<Missed, P>, "who follows accepts M and Missed");
+    static_assert(AcceptedBy<M, P> && AcceptedBy<Missed, P>, "a follower must accept M and Missed");
   }
 
   FollowOptions options;
@@ -99,7 +99,8 @@ class Output {
       (*line)->to.options = follower.options;
       return {};
     }
-    if (lines_.size() >= followers_max) return fail(Code::overloaded, "too many actors follow");
+    if (lines_.size() >= followers_max)
+      return fail(Code::overloaded, "too many followers (limit 4096)");
     lines_.push_back(std::make_shared<Line>(std::move(follower)));
     return {};
   }

@@ -116,7 +116,7 @@ class Pool final : public Actor<Pool<W>, PoolProtocol<ProtocolOf<W>>> {
     const bool same = wanted.options.routing == options_.routing &&
                       wanted.options.jobs_per_worker == options_.jobs_per_worker;
     if (tuned && !same) {
-      tuned = fail(Code::invalid_argument, "a pool keeps its routing and its jobs per worker");
+      tuned = fail(Code::invalid_argument, "routing and jobs_per_worker cannot be changed");
     }
     if (tuned) tuned = resize(wanted.options.workers, context);
     if (tuned) {
@@ -204,13 +204,14 @@ class Pool final : public Actor<Pool<W>, PoolProtocol<ProtocolOf<W>>> {
 
   [[nodiscard]] static Result<void> validate(const PoolOptions& options) noexcept {
     if (options.jobs_per_worker == 0) {
-      return fail(Code::invalid_argument, "a worker of a pool has at least 1 job at a time");
+      return fail(Code::invalid_argument, "jobs_per_worker must be at least 1");
     }
     if (options.burst == 0 || options.pace < Duration::zero()) {
-      return fail(Code::invalid_argument, "a pool begins at least 1 job at once");
+      return fail(Code::invalid_argument, "burst must be at least 1 and pace must not be negative");
     }
     if (options.workers_max > limits::children_max || options.idle_time <= Duration::zero()) {
-      return fail(Code::invalid_argument, "a pool has a largest size, and a time to shrink");
+      return fail(Code::invalid_argument,
+                  "workers_max must be at most 65536 and idle_time must be positive");
     }
     return {};
   }
@@ -223,7 +224,7 @@ class Pool final : public Actor<Pool<W>, PoolProtocol<ProtocolOf<W>>> {
 
   [[nodiscard]] Result<void> resize(std::size_t workers, Own& context) {
     if (workers == 0 || workers > limits::children_max) {
-      return fail(Code::invalid_argument, "a pool has 1 to as many workers as an actor children");
+      return fail(Code::invalid_argument, "a pool must have 1 to 65536 workers");
     }
     wanted_ = workers;
     if (dispatch_) dispatch_->resize(workers);

@@ -51,7 +51,7 @@ template <class... M>
 struct Protocol {
   static constexpr std::size_t size = sizeof...(M);
   static_assert((std::is_nothrow_move_constructible_v<M> && ...),
-                "a message moves without exceptions");
+                "a message type must have a noexcept move constructor");
 
   template <class X>
   static constexpr bool accepts = (std::same_as<X, M> || ...);

@@ -74,7 +74,7 @@ class RemoteTell {
   // Possible errors: overloaded, unavailable; the message is not consumed then.
   virtual Result<void> send(M&& message) noexcept {
     static_cast<void>(message);
-    return aspen::fail(Code::unsupported, "this message does not travel between letters");
+    return aspen::fail(Code::unsupported, "this message cannot be sent to a remote actor");
   }
 };
 template <class M>
@@ -85,7 +85,7 @@ class RemoteAsk {
   virtual Result<void> send(M&& message, Responder<typename M::Reply>&& responder) noexcept {
     static_cast<void>(message);
     static_cast<void>(responder);
-    return aspen::fail(Code::unsupported, "this request does not travel between letters");
+    return aspen::fail(Code::unsupported, "this request cannot be sent to a remote actor");
   }
 };
 template <class M>
@@ -105,13 +105,13 @@ class RemoteTarget {
   // Possible errors: unsupported, overloaded; the responder is not consumed then.
   virtual Result<void> await_end(Responder<void>&& responder) noexcept {
     static_cast<void>(responder);
-    return aspen::fail(Code::unsupported, "nobody tells of the end of an actor on that node");
+    return aspen::fail(Code::unsupported, "this remote actor cannot be watched");
   }
   // Answers when messages that were refused as overloaded may be taken again, or with the error
   // that they would get. Possible errors: as await_end().
   virtual Result<void> await_room(Responder<void>&& responder) noexcept {
     static_cast<void>(responder);
-    return aspen::fail(Code::unsupported, "nobody tells of room at an actor on that node");
+    return aspen::fail(Code::unsupported, "this remote actor does not support when_room()");
   }
 };
 
@@ -142,7 +142,7 @@ class Ref {
   template <AcceptedBy<P> M>
   Result<void> tell(M&& message) const noexcept {
     using Message = std::remove_cvref_t<M>;
-    static_assert(!Request<Message>, "a request is asked: context.ask() or ask_from_outside()");
+    static_assert(!Request<Message>, "send a request with context.ask() or ask_from_outside()");
     if (generation_ == 0) return tell_remote(std::forward<M>(message));
     return send<Message>([&] { return Message(std::forward<M>(message)); });
   }
@@ -151,7 +151,7 @@ class Ref {
   template <AcceptedBy<P> M>
   Result<void> tell_as(Priority priority, M&& message) const noexcept {
     using Message = std::remove_cvref_t<M>;
-    static_assert(!Request<Message>, "a request is asked: context.ask() or ask_from_outside()");
+    static_assert(!Request<Message>, "send a request with context.ask() or ask_from_outside()");
     if (generation_ == 0) return tell_remote(std::forward<M>(message));
     return send<Message>([&] { return Message(std::forward<M>(message)); }, priority);
   }
@@ -161,7 +161,8 @@ class Ref {
   template <AcceptedBy<P> M, class T>
   Result<void> request(M&& message, Responder<T>&& responder) const noexcept {
     using Message = std::remove_cvref_t<M>;
-    static_assert(std::is_same_v<T, typename Message::Reply>, "the answer has another type");
+    static_assert(std::is_same_v<T, typename Message::Reply>,
+                  "the responder's type must match the request's Reply");
     if (generation_ == 0) {
       if (target_ == nullptr) return empty();
       RemoteActor<P>& remote = *static_cast<RemoteActor<P>*>(target_);
@@ -245,7 +246,7 @@ class Recipient {
   template <class P>
   Recipient(const Ref<P>& actor) noexcept  // NOLINT(google-explicit-constructor): it is one
       : actor_(actor.any()), index_(P::template index_of<M>()) {
-    static_assert(AcceptedBy<M, P>, "the actor does not take this message");
+    static_assert(AcceptedBy<M, P>, "the actor does not accept this message type");
     if (RemoteActor<P>* const remote = actor.remote_actor()) {
       typename RemoteKind<M>::Type& link = *remote;
       actor_.target = &link;
@@ -254,7 +255,7 @@ class Recipient {
 
   // Possible errors: as Ref::tell().
   Result<void> tell(M message) const noexcept {
-    static_assert(!Request<M>, "a request is asked: context.ask()");
+    static_assert(!Request<M>, "send a request with context.ask()");
     if (actor_.target == nullptr) return none();
     if (actor_.remote()) return remote().send(std::move(message));
     return send(std::move(message));
@@ -262,7 +263,8 @@ class Recipient {
   // As Ref::request().
   template <class T>
   Result<void> request(M&& message, Responder<T>&& responder) const noexcept {
-    static_assert(std::is_same_v<T, typename M::Reply>, "the answer has another type");
+    static_assert(std::is_same_v<T, typename M::Reply>,
+                  "the responder's type must match the request's Reply");
     if (actor_.target == nullptr) return none();
     if (actor_.remote()) return remote().send(std::move(message), std::move(responder));
     return send(Asked<M>{std::move(message), std::move(responder)});

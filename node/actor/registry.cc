@@ -10,7 +10,7 @@ Result<Address> Registry::find(std::string_view name, const void* protocol) cons
   const auto found = names_.find(name);
   if (found == names_.end()) return fail(Code::not_found, "no actor has this name");
   if (found->second.protocol != protocol) {
-    return fail(Code::failed_precondition, "the actor of this name speaks another protocol");
+    return fail(Code::failed_precondition, "the actor with this name has a different protocol");
   }
   return found->second.address;
 }
@@ -19,14 +19,14 @@ Result<void> Registry::take(const std::string& name, const Address& address, con
   ASPEN_ASSERT(!name.empty());
   ASPEN_ASSERT(address.endpoint != nullptr);
   if (name.size() > limits::actor_name_bytes_max) {
-    return fail(Code::invalid_argument, "an actor's name has at most 64 bytes", name.size());
+    return fail(Code::invalid_argument, "actor name must be at most 64 bytes long", name.size());
   }
   const ThreadLockGuard guard(lock_);
   if (names_.size() >= limits::actor_names_max) {
-    return fail(Code::overloaded, "too many actors have names", names_.size());
+    return fail(Code::overloaded, "too many named actors (limit 4096)", names_.size());
   }
   if (!names_.try_emplace(name, Owner{address, protocol}).second) {
-    return fail(Code::already_exists, "an actor of this name exists");
+    return fail(Code::already_exists, "an actor with this name already exists");
   }
   return {};
 }

@@ -39,16 +39,16 @@ class EndWatcher final : public Actor<EndWatcher, ItEnded> {
 
 [[nodiscard]] Result<void> validate(const ChildOptions& options) {
   if (options.name.size() > limits::actor_name_bytes_max) {
-    return fail(Code::invalid_argument, "an actor's name has at most 64 bytes");
+    return fail(Code::invalid_argument, "actor name must be at most 64 bytes long");
   }
   if (options.mailbox_capacity == 0 || options.mailbox_capacity > limits::mailbox_messages_max) {
-    return fail(Code::invalid_argument, "a mailbox holds 1 to 1048576 messages");
+    return fail(Code::invalid_argument, "mailbox_capacity must be between 1 and 1048576");
   }
   if (options.restarts_max > limits::restarts_in_window_max) {
-    return fail(Code::invalid_argument, "a child restarts at most 64 times in a window");
+    return fail(Code::invalid_argument, "restarts_max must be at most 64");
   }
   if (options.backoff_min < Duration::zero() || options.backoff_max < options.backoff_min) {
-    return fail(Code::invalid_argument, "a back-off grows from a shorter to a longer duration");
+    return fail(Code::invalid_argument, "backoff_min must be between 0 and backoff_max");
   }
   return {};
 }
@@ -81,7 +81,8 @@ Result<std::size_t> System::place(std::size_t wanted, const Worker& home) {
     if (homes_[i].taken == 0) return i;
   }
   if (homes_.size() >= limits::workers_max) {
-    return fail(Code::overloaded, "too many actors have a thread of their own", homes_.size());
+    return fail(Code::overloaded, "too many actor threads (limit 64, including workers)",
+                homes_.size());
   }
   workers_.push_back(std::make_unique<Worker>(*this, static_cast<std::uint32_t>(homes_.size())));
   homes_.emplace_back();
@@ -91,7 +92,7 @@ Result<std::size_t> System::place(std::size_t wanted, const Worker& home) {
   } catch (const std::system_error&) {
     workers_.pop_back();
     homes_.pop_back();
-    return fail(Code::overloaded, "the machine gives no more threads", homes_.size());
+    return fail(Code::overloaded, "the operating system could not create a thread", homes_.size());
   }
   return homes_.size() - 1;
 }
@@ -214,7 +215,7 @@ Result<void> System::watch(const Address& target, const Notice& notice) {
         return {};
       }
       drop_letter(*notice.letter, Code::overloaded);
-      return fail(Code::overloaded, "an actor watches at most 4096 others");
+      return fail(Code::overloaded, "an actor can watch at most 4096 other actors");
     }
   }
   push({notice});
@@ -432,7 +433,8 @@ Result<Address> System::find_actor(std::uint64_t id) const {
 }
 
 Result<Address> System::find_mortal(std::uint64_t id) const {
-  if (id == root_id) return fail(Code::failed_precondition, "the root ends with the node alone");
+  if (id == root_id)
+    return fail(Code::failed_precondition, "the root actor only stops with the node");
   return find_actor(id);
 }
 
@@ -494,7 +496,7 @@ Result<void> System::fail_actor(std::uint64_t id, const Error& error) {
 Result<void> System::end_and_wait(const AnyRef& actor, Leaving how, Duration timeout) {
   ASPEN_ASSERT(timeout >= Duration::zero());
   if (actor.remote()) {
-    return fail(Code::unsupported, "an actor of another node is stopped and awaited there");
+    return fail(Code::unsupported, "cannot stop or wait for a remote actor; do so on its own node");
   }
   const auto gate = std::make_shared<ThreadGate>();
   const auto watcher = spawn<EndWatcher>({.restart = Restart::temporary}, actor.address(), gate);
@@ -502,7 +504,7 @@ Result<void> System::end_and_wait(const AnyRef& actor, Leaving how, Duration tim
   if (how != Leaving::no) send_control(actor.address(), control::Leave{how});
   if (wait(*gate, timeout)) return {};
   send_control(watcher->address(), control::Leave{Leaving::now});
-  return fail(Code::timed_out, "the actor has not ended in time");
+  return fail(Code::timed_out, "timed out waiting for the actor to terminate");
 }
 
 Result<void> System::stop_actor(std::uint64_t id) {

@@ -52,8 +52,8 @@ class MachineClock final : public Clock {
     const std::string who = note.name.empty() ? std::string(note.type) : note.name;
     const bool restarts = note.remedy == Remedy::restart;
     std::fprintf(stderr, "actor %s %s: %s\n", who.c_str(),
-                 restarts ? "is restarted" : "is given up",
-                 note.error.code == Code::ok ? "it has stopped" : note.error.what);
+                 restarts ? "is being restarted" : "will not be restarted",
+                 note.error.code == Code::ok ? "the actor stopped" : note.error.what);
   };
   options.hang_after = hang_after_default;
   options.on_hang = [](const HangNote& note) {
@@ -62,7 +62,7 @@ class MachineClock final : public Clock {
                  std::chrono::duration<double>(note.time).count());
   };
   options.system.on_give_up = [](const Error& error) {
-    std::fprintf(stderr, "all actors have ended: %s\n", error.what);
+    std::fprintf(stderr, "the actor system has terminated: %s\n", error.what);
   };
   return options;
 }

@@ -41,17 +41,17 @@ Input::Input(std::string_view& text) noexcept {
 
 bool Input::is(unsigned field, Kind kind) noexcept {
   if (field != field_ || fault_ != nullptr) return false;
-  if (kind != kind_) fault_ = "a field of another type";
+  if (kind != kind_) fault_ = "protobuf field has the wrong wire type";
   return kind == kind_;
 }
 
 bool Input::is_text() noexcept {
-  if (!is_utf8(bytes_)) fault_ = "a text that is not UTF-8";
+  if (!is_utf8(bytes_)) fault_ = "string is not valid UTF-8";
   return fault_ == nullptr;
 }
 
 bool Input::has_room(std::size_t entries) noexcept {
-  if (entries >= list_entries_max) fault_ = "a list of too many entries";
+  if (entries >= list_entries_max) fault_ = "list has too many entries";
   return fault_ == nullptr;
 }
 

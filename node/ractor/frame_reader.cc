@@ -59,7 +59,7 @@ Result<std::optional<std::string_view>> FrameReader::front() const noexcept {
   if (buffered() < wire::frame_head_bytes) return std::nullopt;
   const std::uint64_t length = length_of(buffer_.get() + begin_);
   if (length > body_bytes_max_) {
-    return fail(Code::invalid_argument, "a frame that is too large", length);
+    return fail(Code::invalid_argument, "frame is too large", length);
   }
   if (buffered() - wire::frame_head_bytes < length) return std::nullopt;
   return std::string_view(buffer_.get() + begin_ + wire::frame_head_bytes, length);

@@ -50,9 +50,9 @@ void Handshake::refuse(Code code, const char* what) noexcept {
 
 bool Handshake::meet(std::string_view name, std::string_view address) {
   if (name.empty()) {
-    refuse(Code::invalid_argument, "a node without a name");
+    refuse(Code::invalid_argument, "the peer sent an empty node name");
   } else if (name == setup_.self.name || address == setup_.self.address) {
-    refuse(Code::invalid_argument, "the node has the name or the address of this one");
+    refuse(Code::invalid_argument, "the peer has the same name or address as this node");
   } else {
     peer_ = {std::string(name), std::string(address)};
   }
@@ -70,18 +70,18 @@ void Handshake::on_status(std::uint32_t status, std::string& out) {
       phase_ = Phase::challenge;
       return;
     case wire::Status::not_ok:
-      return refuse(Code::cancelled, "the node keeps another session with this one");
+      return refuse(Code::cancelled, "the peer already has a session with this node");
     case wire::Status::not_allowed:
-      return refuse(Code::permission_denied, "the node does not allow it");
+      return refuse(Code::permission_denied, "the peer does not allow the connection");
   }
-  refuse(Code::invalid_argument, "a status that nobody knows");
+  refuse(Code::invalid_argument, "unknown handshake status");
 }
 
 void Handshake::admit(wire::Status status, std::string& out) {
   ASPEN_ASSERT(phase_ == Phase::verdict);
   append_frame(wire::ServerStatus{static_cast<std::uint32_t>(status)}, out);
   if (status != wire::Status::ok && status != wire::Status::ok_simultaneous) {
-    return refuse(Code::cancelled, "another session with the node stays");
+    return refuse(Code::cancelled, "duplicate session: keeping the other session with this peer");
   }
   append_frame(
       wire::Challenge{setup_.self.name, wire::own_flags, setup_.challenge, setup_.self.address},
@@ -100,7 +100,7 @@ void Handshake::on_message(const wire::Message& message, std::string& out) {
   if (const auto* reply = std::get_if<wire::ChallengeReply>(&message);
       reply && phase_ == Phase::reply) {
     if (!equal(digest_of(setup_.challenge, setup_.cookie), reply->digest)) {
-      return refuse(Code::unauthenticated, "the node has another cookie");
+      return refuse(Code::unauthenticated, "the peer's cookie does not match");
     }
     const Digest digest = digest_of(reply->challenge, setup_.cookie);
     append_frame(wire::ChallengeAck{snapshot::view(digest)}, out);
@@ -124,9 +124,9 @@ void Handshake::on_message(const wire::Message& message, std::string& out) {
       phase_ = Phase::proven;
       return;
     }
-    return refuse(Code::unauthenticated, "the node has another cookie");
+    return refuse(Code::unauthenticated, "the peer's cookie does not match");
   }
-  refuse(Code::invalid_argument, "an unexpected message during the handshake");
+  refuse(Code::invalid_argument, "unexpected message during the handshake");
 }
 
 }  // namespace aspen::ractor

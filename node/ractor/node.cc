@@ -32,10 +32,11 @@ Result<void> Node::check_options() const {
     return fail(Code::invalid_argument, "a ractor node needs a name and a host");
   }
   if (options_.cookie.empty()) {
-    return fail(Code::invalid_argument, "a ractor node needs a cookie, the same as its peers");
+    return fail(Code::invalid_argument,
+                "a ractor node needs the same non-empty cookie as its peers");
   }
   if (options_.peers.size() > peers_max) {
-    return fail(Code::invalid_argument, "a ractor node has too many peers", options_.peers.size());
+    return fail(Code::invalid_argument, "too many ractor peers (limit 64)", options_.peers.size());
   }
   return {};
 }
@@ -70,7 +71,7 @@ Result<void> Node::pre_start(Ctx& context) noexcept {
   }
   if (!done) return done;
   if (options_.cookie.size() < cookie_bytes_good) {
-    deps_.log.warn(component, "the cookie is short: it can be guessed; take 16 random bytes");
+    deps_.log.warn(component, "the cookie is short enough to guess; use at least 16 random bytes");
   }
   for (const std::string& address : options_.peers) {
     dials_[address] = {cluster::Backoff(options_.backoff), now_};
@@ -117,8 +118,8 @@ void Node::describe(actor::Description& of) const {
   of.show("exposed actors", exposed_.size());
   of.show("calls to peers", calls);
   of.show("casts not sent", casts_unsent_);
-  of.show("messages to nobody", undelivered_);
-  of.show("calls without an answer", unanswered_);
+  of.show("undelivered messages", undelivered_);
+  of.show("unanswered calls", unanswered_);
 }
 
 void Node::emit(Event::Kind kind, const Session& session, const Error& error) {
@@ -139,11 +140,12 @@ Result<void> Node::expose(const Exposed& exposed, Ctx& context) {
     return is_name(group.name) && is_name(group.scope);
   });
   if (!named || !is_name(exposed.name)) {
-    return fail(Code::invalid_argument, "an exposed actor and its groups have names, of UTF-8");
+    return fail(Code::invalid_argument,
+                "actor, group and scope names must be 1 to 255 bytes of UTF-8");
   }
   const bool taken = std::ranges::any_of(
       exposed_, [&exposed](const auto& each) { return each.second.name == exposed.name; });
-  if (taken) return fail(Code::already_exists, "an actor of that name is exposed");
+  if (taken) return fail(Code::already_exists, "an actor with this name is already exposed");
   const std::uint64_t pid = last_pid_ + 1;
   const Result<void> watched = context.watch(exposed.actor, Ended{pid, exposed.actor});
   if (!watched) return watched;
@@ -192,11 +194,11 @@ void Node::check_session(Session& session) {
   if (session.phase() == Session::Phase::over) return;
   if (session.phase() == Session::Phase::greeting) {
     if (now_ - session.began() < options_.handshake_timeout) return;
-    return end_session(session, {Code::timed_out, "the handshake took too long"});
+    return end_session(session, {Code::timed_out, "the handshake timed out"});
   }
   if (session.stalled) resume(session.number());
   if (session.silent(now_, options_.silence_max)) {
-    return end_session(session, {Code::timed_out, "the node went silent"});
+    return end_session(session, {Code::timed_out, "no data from the peer within silence_max"});
   }
   if (now_ >= session.next_ping) {
     session.next_ping = now_ + options_.ping_interval;

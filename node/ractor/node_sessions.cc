@@ -53,7 +53,7 @@ void Node::make_room_for_stranger() {
   }
   if (strangers < strangers_max) return;
   ASPEN_ASSERT(oldest != nullptr);
-  end_session(*oldest, {Code::overloaded, "too many call at the same time"});
+  end_session(*oldest, {Code::overloaded, "too many concurrent handshakes"});
 }
 
 void Node::on_session_ready(Session& session) {
@@ -88,7 +88,7 @@ bool Node::serve_frames(Session& session, Ctx& context) {
     if (!take(session, *message, context)) return false;
     session.pop(now_);
     if (session.queued_bytes() > answers_bytes_max) {
-      end_session(session, {Code::overloaded, "the node does not take its answers"});
+      end_session(session, {Code::overloaded, "the peer is not reading its replies"});
     }
   }
   return false;
@@ -113,7 +113,8 @@ void Node::on_handshake(Session& session, const wire::Message& message) {
                             other.handshake().challenge() == asked->challenge;
                    });
   if (own) {
-    return end_session(session, {Code::unauthenticated, "the node repeats what this one asked"});
+    return end_session(session,
+                       {Code::unauthenticated, "the peer reflected this node's own challenge"});
   }
   handshake.on_message(message, session.out());
   if (handshake.phase() == Handshake::Phase::verdict) {
@@ -149,7 +150,7 @@ void Node::on_proven(Session& session) {
   for (const Candidate& each : all) {
     if (std::ranges::count(kept, each.number, &Candidate::number) > 0) continue;
     end_session(*find_session(each.number),
-                {Code::cancelled, "another session with the node stays"});
+                {Code::cancelled, "duplicate session: keeping the other session with this peer"});
   }
   const auto open =
       std::ranges::count_if(sessions_, [](const auto& each) { return each.second->is_open(); });
@@ -175,11 +176,11 @@ void Node::end_session(Session& session, const Error& error) {
   const bool was_open = session.is_open();
   Error reason = error;
   if (!was_open && error.code == Code::connection_lost) {
-    reason.what = "closed during the handshake: compare the cookies, and the names of the nodes";
+    reason.what = "closed during the handshake: check that cookies match and node names differ";
   }
   // A refusal is written before the end; one attempt.
   if (session.wants_flush()) ASPEN_MAYBE(session.flush(now_));
-  session.fail_calls({Code::connection_lost, "the node is lost"},
+  session.fail_calls({Code::connection_lost, "lost the connection to the peer"},
                      [](const OpenCall&) { return true; });
   session.end();
   for (auto& [address, dial] : dials_) {
@@ -190,7 +191,9 @@ void Node::end_session(Session& session, const Error& error) {
   }
   if (worth_a_line(session, error)) {
     deps_.log.warn(
-        component, was_open ? "lost a ractor node" : "no session with a ractor node",
+        component,
+        was_open ? "lost the connection to a ractor node"
+                 : "cannot establish a session with a ractor node",
         {{"peer", session.peer().name}, {"address", session.address()}, {"error", reason}});
   }
   emit(session.synced ? Event::Kind::lost : Event::Kind::refused, session, reason);

@@ -93,7 +93,7 @@ void Node::answer(SessionNumber number, wire::Reply reply, const Result<std::str
     return;
   }
   if (session->queued_bytes() + size_bytes > answers_bytes_max) {
-    return end_session(*session, {Code::overloaded, "the node does not take its answers"});
+    return end_session(*session, {Code::overloaded, "the peer is not reading its replies"});
   }
   reply.value = *answer;
   session->send(reply);
@@ -113,7 +113,7 @@ Result<Session*> Node::route(const ActorId& to, std::string_view variant,
                 size_bytes);
   }
   if (session->queued_bytes() + size_bytes > queue_bytes_max) {
-    return fail(Code::overloaded, "the node does not take messages as fast as they come");
+    return fail(Code::overloaded, "the send queue to the peer is full");
   }
   return session;
 }
@@ -137,7 +137,7 @@ void Node::on(SendCall&& message, actor::Responder<std::string>&& responder,
   if (!route_there) return responder.fail(route_there.error());
   Session& session = **route_there;
   if (session.calls.size() >= calls_max) {
-    return responder.fail({Code::overloaded, "too many calls to the node are open"});
+    return responder.fail({Code::overloaded, "too many pending calls to the peer"});
   }
   const std::uint64_t tag = ++session.last_tag;
   const auto timeout = std::chrono::duration_cast<std::chrono::milliseconds>(message.timeout);
@@ -199,7 +199,7 @@ void Node::on_control(Session& session, const wire::Message& message) {
     on_groups(session, {});
   } else if (const auto* ended = std::get_if<wire::Terminate>(&message)) {
     session.actors.terminate(*ended);
-    session.fail_calls({Code::connection_lost, "the actor has ended"},
+    session.fail_calls({Code::connection_lost, "the actor has terminated"},
                        [&](const OpenCall& call) { return !session.actors.has(call.to); });
     on_groups(session, {});
   } else if (std::holds_alternative<wire::ListNodes>(message)) {

@@ -20,7 +20,7 @@ Result<void> PeerActors::change(const wire::Actor& actor, F apply) {
   apply(at->second);
   size_bytes_ += at->second.size_bytes();
   if (size_bytes_ <= peer_actors_bytes_max) return {};
-  return fail(Code::overloaded, "the node tells of too many actors", actors_.size());
+  return fail(Code::overloaded, "the peer announced too many actors", actors_.size());
 }
 
 Result<void> PeerActors::spawn(const wire::Spawn& spawned) {

@@ -14,7 +14,8 @@ Result<ActorAddress> AddressBook::address_of(const actor::AnyRef& actor, const S
   if (actor.remote()) {
     const auto found = distant_.find(actor.target);
     if (found != distant_.end()) return found->second;
-    return fail(Code::unsupported, "an actor that is reached in another way cannot be passed on");
+    return fail(Code::unsupported,
+                "cannot serialize a ref to an actor reached through another transport");
   }
   const auto [known, made] = ids_.try_emplace(actor, 0);
   if (!made) return ActorAddress{self_, known->second};

@@ -67,7 +67,7 @@ class Encoder {
   // Around a struct. False if it is one too deep.
   [[nodiscard]] bool enter() noexcept {
     if (++depth_ <= depth_max) return true;
-    refuse({Code::invalid_argument, "a message is at most 64 structs deep"});
+    refuse({Code::invalid_argument, "message is nested more than 64 structs deep"});
     return false;
   }
   void leave() noexcept { --depth_; }
@@ -500,7 +500,8 @@ template <class T>
   Decoder in(bytes, port);
   auto value = T();
   read(in, value);
-  if (!in.done()) return fail(Code::invalid_argument, "the bytes are no such message");
+  if (!in.done())
+    return fail(Code::invalid_argument, "the bytes do not decode as this message type");
   return value;
 }
 template <class T>

@@ -15,13 +15,13 @@ using actor::ThreadLockGuard;
 Result<void> Directory::expose(const std::string& name, const actor::AnyRef& actor,
                                const Speaker& speaks) {
   if (name.empty() || name.size() > limits::actor_name_bytes_max) {
-    return fail(Code::invalid_argument, "an actor's name has 1 to 64 bytes");
+    return fail(Code::invalid_argument, "actor name must be 1 to 64 bytes long");
   }
   if (name.find('@') != std::string::npos) {
-    return fail(Code::invalid_argument, "an actor's name has no @: the name of a node follows it");
+    return fail(Code::invalid_argument, "actor name must not contain '@'");
   }
   if (actor.target == nullptr) return fail(Code::not_found, "no such actor");
-  if (actor.remote()) return fail(Code::unsupported, "its own node exposes an actor");
+  if (actor.remote()) return fail(Code::unsupported, "only a local actor can be exposed");
   const Result<ActorAddress> address = book_.address_of(actor, speaks);
   if (!address) return tl::unexpected<Error>(address.error());
   const ThreadLockGuard guard(lock_);
@@ -29,7 +29,7 @@ Result<void> Directory::expose(const std::string& name, const actor::AnyRef& act
     return fail(Code::overloaded, "too many actors are exposed", names_.size());
   }
   if (!names_.emplace(name, address->actor).second) {
-    return fail(Code::already_exists, "an actor of this name is exposed");
+    return fail(Code::already_exists, "an actor with this name is already exposed");
   }
   changes_.named.push_back(card_of(name, address->actor));
   return {};
@@ -37,13 +37,13 @@ Result<void> Directory::expose(const std::string& name, const actor::AnyRef& act
 
 Result<void> Directory::share(const std::string& group, const Speaker& speaks) {
   if (group.empty() || group.size() > actor::group_name_bytes_max) {
-    return fail(Code::invalid_argument, "a group's name has 1 to 64 bytes");
+    return fail(Code::invalid_argument, "group name must be 1 to 64 bytes long");
   }
   const ThreadLockGuard guard(lock_);
   const auto [share, made] = shares_.try_emplace(group);
   if (made) share->second.speaks = &speaks;
   if (share->second.speaks->protocol == speaks.protocol) return {};
-  return fail(Code::already_exists, "the group is shared with another protocol");
+  return fail(Code::already_exists, "the group is already shared with a different protocol");
 }
 
 Card Directory::card_of(const std::string& name, std::uint64_t id) const {
@@ -220,10 +220,10 @@ void Directory::restore(Session& session) {
 Result<actor::AnyRef> Directory::find_own(std::string_view name, const Speaker& speaks) {
   const ThreadLockGuard guard(lock_);
   const auto own = names_.find(name);
-  if (own == names_.end()) return fail(Code::not_found, "no node has an actor of this name");
+  if (own == names_.end()) return fail(Code::not_found, "no node exposes an actor with this name");
   const KnownActor known = book_.find(own->second);
   if (known.speaks != nullptr && known.speaks->protocol == speaks.protocol) return known.actor;
-  return fail(Code::failed_precondition, "the actor of this name speaks another protocol");
+  return fail(Code::failed_precondition, "the actor with this name has a different protocol");
 }
 
 Result<actor::AnyRef> Directory::find(std::string_view name, const Speaker& speaks) {
@@ -241,10 +241,10 @@ Result<actor::AnyRef> Directory::find(std::string_view name, const Speaker& spea
   if (best == nullptr) return found;
   const Card& card = best->named.find(name.substr(0, mark))->second;
   if (!speaks.understands(card.keys)) {
-    return fail(Code::failed_precondition, "the actor of this name speaks another protocol");
+    return fail(Code::failed_precondition, "the actor with this name has a different protocol");
   }
   const actor::AnyRef actor = at(*best->session, card.actor, speaks);
-  if (actor.target == nullptr) return fail(Code::overloaded, "too many actors of other nodes");
+  if (actor.target == nullptr) return fail(Code::overloaded, "too many remote actors");
   return actor;
 }
 

@@ -74,7 +74,7 @@ decltype(auto) with_many_members(T& value, F& use) {
 template <class T, class F>
 decltype(auto) with_members(T& value, F&& use) {
   constexpr std::size_t count = count_fields<std::remove_const_t<T>>();
-  static_assert(count <= fields_max, "more than 16 fields: name them, or nest a struct");
+  static_assert(count <= fields_max, "more than 16 fields: define fields() or nest a struct");
   if constexpr (count == 0) {
     return use();
   } else if constexpr (count == 1) {

@@ -94,7 +94,7 @@ void Hub::on(Collect&& collect, Ctx&) noexcept {
 
 void Hub::on(Bring&& bring, Ctx&) noexcept {
   if (server_.tell(std::move(bring.stream))) return;
-  board_.emit({NodeEvent::Kind::refused, {}, {}, "too much else is to be done for a new stream"});
+  board_.emit({NodeEvent::Kind::refused, {}, {}, "the node is too busy to accept a new stream"});
 }
 
 void Hub::on(RoomFor&& room, Ctx&) noexcept {
@@ -143,7 +143,7 @@ void Hub::on(Search&& search, actor::Responder<actor::AnyRef>&& responder, Ctx& 
   Waiting waiting{std::move(search), deadline, std::move(responder)};
   if (try_to_answer(waiting)) return;
   if (searches_.size() >= searches_max) {
-    return waiting.responder.fail({Code::overloaded, "too many searches for actors"});
+    return waiting.responder.fail({Code::overloaded, "too many pending actor lookups"});
   }
   searches_.push_back(std::move(waiting));
 }
@@ -160,7 +160,7 @@ void Hub::search_again(Instant now) {
   std::erase_if(searches_, [this, now](Waiting& waiting) {
     if (try_to_answer(waiting)) return true;
     if (now < waiting.deadline) return false;
-    waiting.responder.fail({Code::not_found, "no node has an actor of this name"});
+    waiting.responder.fail({Code::not_found, "no node exposes an actor with this name"});
     return true;
   });
 }
@@ -198,7 +198,7 @@ void Hub::get_acquainted(Contact& contact, const wire::ProbeReply& who, Ctx& con
     return;
   }
   if (who.cluster != own.cluster) {
-    return postpone(contact, "the node there does not run actors for others", context);
+    return postpone(contact, "the node at this address is not a remote actor node", context);
   }
   contact.id = who.self.id;
   const Acquaintance there{who.self.id.value, who.name, contact.address};

@@ -54,13 +54,14 @@ void Node::connect_handlers() {
 Result<void> Node::start(actor::System& system, std::size_t worker) {
   ASPEN_ASSERT(system_ == nullptr);
   if (!valid_name(options_.name) || options_.name.find('@') != std::string::npos) {
-    return fail(Code::invalid_argument, "a node's name has 1 to 255 bytes of text, and no @");
+    return fail(Code::invalid_argument, "node name must be 1 to 255 bytes of text without '@'");
   }
   if (!options_.address.empty() && !valid_address(options_.address)) {
-    return fail(Code::invalid_argument, "a node's address is host:port, as others reach it");
+    return fail(Code::invalid_argument,
+                "node address must be the host:port that other nodes connect to");
   }
   for (const std::string& peer : options_.peers) {
-    if (!valid_address(peer)) return fail(Code::invalid_argument, "a peer's address is host:port");
+    if (!valid_address(peer)) return fail(Code::invalid_argument, "peer address must be host:port");
   }
   HubOptions hub;
   hub.silence_max = options_.silence_max;

@@ -17,7 +17,7 @@ namespace aspen::remote {
 // ---- to an actor of another node
 
 inline constexpr const char* does_not_travel =
-    "a field of this message does not travel: see node/remote/codec.h for those that do";
+    "a field of this message is not serializable: see node/remote/codec.h for supported types";
 
 // Adds the sending of one message after the other to a RemoteActor.
 template <class Base, class... M>
@@ -129,9 +129,10 @@ struct Codec<actor::Ref<P>> {
   static void write(Encoder& out, const actor::Ref<P>& ref) {
     ActorAddress address;
     if (ref) {
-      const auto known = out.port() == nullptr
-                             ? aspen::fail(Code::unsupported, "no ref travels here")
-                             : out.port()->address_of(ref.any(), speaker_of<P>);
+      const auto known =
+          out.port() == nullptr
+              ? aspen::fail(Code::unsupported, "a ref cannot be serialized without a node")
+              : out.port()->address_of(ref.any(), speaker_of<P>);
       if (!known) return out.refuse(known.error());
       address = *known;
     }
@@ -153,7 +154,7 @@ struct Codec<actor::Ref<P>> {
     ref = actor::Ref<P>(*actor);
   }
   static void print(std::string& out, const actor::Ref<P>& ref) {
-    out.append(ref ? "an actor" : "nobody");
+    out.append(ref ? "an actor" : "no actor");
   }
 };
 

@@ -34,7 +34,7 @@ Result<void> Session::admit(const Distant& to) const noexcept {
   if (to.ended) return fail(Code::not_found, "no such actor");
   if (to.full) return fail(Code::overloaded, "the actor's mailbox is full");
   if (outbox_.held_bytes() + parked_there_bytes_ >= limits_.waiting_bytes_max) {
-    return fail(Code::overloaded, "too much waits for the actor's node");
+    return fail(Code::overloaded, "the send buffer for the actor's node is full");
   }
   return {};
 }
@@ -86,7 +86,7 @@ Result<void> Session::ask(Distant& to, const MessageKind& kind, const void* mess
     const Result<void> admitted = admit(to);
     if (!admitted) return admitted;
     if (!asks_.make_room(ticked_, expired)) {
-      return fail(Code::overloaded, "too many requests to the actor's node are open");
+      return fail(Code::overloaded, "too many pending requests to the actor's node");
     }
     const auto from = write_entry({EntryKind::ask, to.id, kind.key()}, [&](Encoder& out) {
       out.number(std::uint64_t{0});
@@ -98,7 +98,7 @@ Result<void> Session::ask(Distant& to, const MessageKind& kind, const void* mess
     outbox_.commit(*from, to.lane);
     wake = tell_owner();
   }
-  if (expired) expired.fail({Code::timed_out, "nobody has answered for minutes"});
+  if (expired) expired.fail({Code::timed_out, "no reply within 5 minutes"});
   if (wake) owner_.wake(*this);
   return {};
 }
@@ -126,7 +126,7 @@ void Session::answer(const Caller& caller, void (*write)(Encoder&, const void*),
 void Session::write_reply(std::uint64_t number, void (*write)(Encoder&, const void*),
                           const void* answer) {
   const Written head{EntryKind::reply, number, 0};
-  Error error{Code::connection_lost, "the answer was lost: too much waits for this node"};
+  Error error{Code::connection_lost, "the reply was dropped: the send buffer is full"};
   if (outbox_.held_bytes() < 4 * limits_.waiting_bytes_max) {
     const auto from = write_entry(head, [&](Encoder& out) { write(out, answer); });
     if (from) return outbox_.commit_alone(*from);
@@ -273,7 +273,7 @@ void Session::end_life(End end, const char* why) {
   {
     const ThreadLockGuard guard(lock_);
     left = begin_life();
-    if (end == End::gone) refusal_ = {Code::not_found, "the actor's node has ended"};
+    if (end == End::gone) refusal_ = {Code::not_found, "the actor's node has terminated"};
     if (end == End::silent) {
       refusal_ = {Code::unavailable, "the actor's node cannot be reached: nothing was sent"};
     }

@@ -23,7 +23,7 @@ void Session::on_cast(std::string_view bytes) {
     case Envelope::greeting: {
       const Result<Greeting> greeting = decoded<Greeting>(body);
       if (greeting && greeting->version == session_version) return on_greeting(*greeting);
-      return owner_.on_nonsense(*this, "it speaks another version");
+      return owner_.on_nonsense(*this, "the peer uses a different protocol version");
     }
     case Envelope::parcel:
       return on_parcel(body);
@@ -33,7 +33,7 @@ void Session::on_cast(std::string_view bytes) {
       break;
     }
   }
-  owner_.on_nonsense(*this, "it sent something unknown");
+  owner_.on_nonsense(*this, "the peer sent an unknown or malformed frame");
 }
 
 void Session::on_greeting(const Greeting& greeting) {
@@ -41,7 +41,7 @@ void Session::on_greeting(const Greeting& greeting) {
   if (greeting.known != 0 && greeting.known != life_) return;
   if (!linked_ || greeting.life == 0) return;
   if (greeting.life != known_) {
-    if (known_ != 0) end_life(End::renewed, "the actor's node had given this one up");
+    if (known_ != 0) end_life(End::renewed, "the actor's node had declared this node down");
     known_ = greeting.life;
     received_ = 0;
     greet();
@@ -53,7 +53,7 @@ void Session::on_greeting(const Greeting& greeting) {
     sensible = outbox_.acknowledge(greeting.received);
     outbox_.again();
   }
-  if (!sensible) return owner_.on_nonsense(*this, "it has received what was not sent");
+  if (!sensible) return owner_.on_nonsense(*this, "the peer acknowledged data that was never sent");
   open_ = true;
   const bool anew = !std::exchange(opened_in_life_, true);
   if (anew) {
@@ -77,7 +77,7 @@ void Session::on_receipt(const Receipt& receipt) {
   }
   for (actor::Responder<void>& each : waiting) each.reply();
   if (wake) owner_.wake(*this);
-  if (!sensible) owner_.on_nonsense(*this, "it has received what was not sent");
+  if (!sensible) owner_.on_nonsense(*this, "the peer acknowledged data that was never sent");
 }
 
 std::vector<actor::Responder<void>> Session::take_waiting_if_roomy() {
@@ -101,7 +101,7 @@ void Session::on_parcel(std::string_view bytes) {
   unreceipted_bytes_ += bytes.size();
   std::string_view entries = head.rest();
   while (const std::optional<Entry> entry = take_entry(entries)) on_entry(*entry);
-  if (!entries.empty()) owner_.on_nonsense(*this, "a parcel is malformed");
+  if (!entries.empty()) owner_.on_nonsense(*this, "the peer sent a malformed message batch");
   if (unreceipted_bytes_ < receipt_bytes) return;
   receipt_due_ = true;
   wake_owner();
@@ -121,7 +121,7 @@ void Session::on_entry(const Entry& entry) {
       return on_reply(entry);
     case EntryKind::notice: {
       Result<Notice> notice = decoded<Notice>(entry.body);
-      if (!notice) return owner_.on_nonsense(*this, "a notice is malformed");
+      if (!notice) return owner_.on_nonsense(*this, "the peer sent a malformed control message");
       return on_own_notice(std::move(*notice));
     }
     case EntryKind::piece:
@@ -136,7 +136,7 @@ void Session::on_piece(std::string_view body) {
   const bool fits = in.ok() && in.rest().size() <= left && !in.rest().empty();
   if (!fits || total > limits_.message_bytes_max + entry_head_bytes) {
     gathered_.clear();
-    return owner_.on_nonsense(*this, "a message is larger than this node takes");
+    return owner_.on_nonsense(*this, "a message exceeds this node's message_bytes_max");
   }
   gathered_.append(in.rest());
   if (gathered_.size() < total) return;
@@ -163,7 +163,7 @@ Result<void> Session::deliver(const Entry& entry) {
     last_ = owner_.find_actor(entry.head.to);
     last_id_ = entry.head.to;
   }
-  if (last_.speaks == nullptr) return fail(Code::not_found, "the actor has ended");
+  if (last_.speaks == nullptr) return fail(Code::not_found, "the actor has terminated");
   const Result<const Speaker::Message*> message = last_.speaks->find(entry.head.key);
   if (!message) return tl::unexpected<Error>(message.error());
   Decoder in(entry.body, &owner_.refs());
@@ -258,7 +258,7 @@ void Session::on_ended(std::uint64_t id) {
   }
   for (actor::Responder<void>& each : watchers) each.reply();
   for (actor::Responder<void>& each : waiting) {
-    each.fail({Code::not_found, "the actor has ended"});
+    each.fail({Code::not_found, "the actor has terminated"});
   }
 }
 

@@ -12,10 +12,10 @@ Result<const Speaker::Message*> Speaker::find(std::uint64_t key) const noexcept 
   }
   if (named) {
     return fail(Code::unsupported,
-                "the actor knows this message with other fields: "
+                "the receiver declares this message with other fields: "
                 "build both programs with the same declaration");
   }
-  return fail(Code::unsupported, "the actor knows no message of this name");
+  return fail(Code::unsupported, "the actor accepts no message of this name");
 }
 
 std::vector<std::uint64_t> Speaker::keys() const {

@@ -124,8 +124,8 @@ void Switchboard::part_with_gone() {
   using Why = Acquaintances::Gone::Why;
   for (const Acquaintances::Gone& gone : acquaintances_.take_gone()) {
     const bool anew = gone.why == Why::started_anew;
-    const char* why = "the actor's node has been silent for too long";
-    if (anew) why = "the actor's node has started anew";
+    const char* why = "the actor's node was unreachable for silence_max";
+    if (anew) why = "the actor's node has restarted";
     if (gone.why == Why::stopped) why = "the actor's node was stopped";
     const auto known = sessions_.find(gone.peer);
     if (known != sessions_.end()) {
@@ -214,7 +214,7 @@ void Switchboard::check_session(Session& session, Duration silence_max) {
   if (now() - session.unlinked_since() <= patience) return;
   end_life(session, Session::End::silent,
            session.parting() ? "the actor's node was stopped"
-                             : "the actor's node has been silent for too long");
+                             : "the actor's node was unreachable for silence_max");
 }
 
 void Switchboard::on_tick(Duration silence_max) {
@@ -413,13 +413,16 @@ Result<actor::AnyRef> Switchboard::actor_at(const ActorAddress& address,
     // Foreign bytes: a ref of another protocol would be read as what it is not.
     if (known.speaks == nullptr) return actor::AnyRef();
     if (known.speaks->protocol == speaks.protocol) return known.actor;
-    return fail(Code::invalid_argument, "the actor speaks another protocol");
+    return fail(Code::invalid_argument, "the actor has a different protocol");
   }
-  if (address.node.id.value == 0) return fail(Code::invalid_argument, "an actor of no node");
+  if (address.node.id.value == 0)
+    return fail(Code::invalid_argument, "the actor ref has no node id");
   Session* const session = session_with(address.node);
-  if (session == nullptr) return fail(Code::overloaded, "too many nodes have been met");
+  if (session == nullptr)
+    return fail(Code::overloaded, "too many remote nodes (limit 65536, counting restarts)");
   const Session::Seen seen = session->represent(address.actor, speaks);
-  if (seen.target == nullptr) return fail(Code::overloaded, "too many actors of another node");
+  if (seen.target == nullptr)
+    return fail(Code::overloaded, "too many refs to actors of one remote node");
   if (seen.made) book_.add_distant(seen.target, address);
   return actor::AnyRef(seen.target, 0);
 }

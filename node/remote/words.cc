@@ -24,7 +24,8 @@ const char* kept_words(std::string_view text) {
   const actor::ThreadLockGuard guard(words.lock);
   const auto found = words.kept.find(whole);
   if (found != words.kept.end()) return found->c_str();
-  if (words.kept.size() >= words_max) return "another node said why, with too many other words";
+  if (words.kept.size() >= words_max)
+    return "remote error (text dropped: too many distinct error texts)";
   return words.kept.emplace(whole).first->c_str();
 }
 

@@ -127,7 +127,7 @@ TEST_F(AskManyLaw, WhoCannotBeAskedHasAnswered) {
   EXPECT_EQ(ask(CountSome{1}), (std::vector<std::string>{"10 ms: 5 - enough"}));
   EXPECT_EQ(ask(CountSome{2}), (std::vector<std::string>{"no such actor"}));
   EXPECT_EQ(ask(CountSome{3}),
-            (std::vector<std::string>{"1 to as many answers can be wanted as actors are asked"}));
+            (std::vector<std::string>{"quorum must be between 1 and the number of actors asked"}));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// What docs/actors.md guarantees of answers.
+// What docs/actors/guarantees.md guarantees of answers.
 #include <gtest/gtest.h>
 
 #include <chrono>

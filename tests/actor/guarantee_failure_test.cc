@@ -1,4 +1,4 @@
-// What docs/actors.md guarantees when an actor fails, or stops and is started again.
+// What docs/actors/guarantees.md guarantees when an actor fails, or stops and is started again.
 #include <gtest/gtest.h>
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// What docs/actors.md guarantees of the start and the end of an actor.
+// What docs/actors/guarantees.md guarantees of the start and the end of an actor.
 #include <gtest/gtest.h>
 
 #include <chrono>

@@ -1,5 +1,5 @@
-// What docs/actors.md guarantees of messages: their order, and what becomes of them in a mailbox
-// that is full.
+// What docs/actors/guarantees.md guarantees of messages: their order, and what becomes of them in a
+// mailbox that is full.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// For what docs/actors.md guarantees: one law that holds in the simulator and on threads. It tells
-// and asks actors from outside, as main() does.
+// For what docs/actors/guarantees.md guarantees: one law that holds in the simulator and on
+// threads. It tells and asks actors from outside, as main() does.
 #pragma once
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // A program that is a node of a ractor cluster, over TCP on loopback. It serves one actor and can
 // call those of others: the other side of the Rust peer in rust_peer_test.py, and what
-// docs/actors.md shows.
+// docs/actors/ractor.md shows.
 #include <cstdio>
 #include <cstdlib>
 #include <future>

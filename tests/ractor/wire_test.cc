@@ -102,21 +102,22 @@ TEST(WireTest, AFrameThatClaimsTooMuchIsRefusedByItsHead) {
   ASSERT_TRUE(reader.fill(stream).has_value());
   const auto front = reader.front();
   ASSERT_FALSE(front.has_value());
-  EXPECT_EQ(front.error(), (Error{Code::invalid_argument, "a frame that is too large", 1001}));
+  EXPECT_EQ(front.error(), (Error{Code::invalid_argument, "frame is too large", 1001}));
 }
 
 TEST(WireTest, NonsenseIsRefusedWithItsReason) {
   using namespace std::string_literals;
-  EXPECT_STREQ(fault_in("\x0a\x05\x0a"), "malformed protobuf");                    // cut off
-  EXPECT_STREQ(fault_in("\x0b"), "malformed protobuf");                            // a group
-  EXPECT_STREQ(fault_in("\x12\x04\x0a\x02\x0a\x00"s), "a field of another type");  // Cast.to
-  EXPECT_STREQ(fault_in("\x12\x05\x0a\x03\x1a\x01\xff"), "a text that is not UTF-8");
+  EXPECT_STREQ(fault_in("\x0a\x05\x0a"), "malformed protobuf");  // cut off
+  EXPECT_STREQ(fault_in("\x0b"), "malformed protobuf");          // a group
+  EXPECT_STREQ(fault_in("\x12\x04\x0a\x02\x0a\x00"s),
+               "protobuf field has the wrong wire type");  // Cast.to
+  EXPECT_STREQ(fault_in("\x12\x05\x0a\x03\x1a\x01\xff"), "string is not valid UTF-8");
   std::string actors;
   for (std::size_t i = 0; i <= list_entries_max; ++i) actors += "\x0a\x00"s;
   std::string body;
   Output(body).block(3, 1 + varint_bytes(actors.size()) + actors.size());
   Output(body).block(1, actors.size());
-  EXPECT_STREQ(fault_in(body + actors), "a list of too many entries");
+  EXPECT_STREQ(fault_in(body + actors), "list has too many entries");
 }
 
 TEST(WireTest, WhatALaterVersionSaysIsPassedOver) {

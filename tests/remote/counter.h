@@ -1,4 +1,4 @@
-// The counter of docs/actors.md, and what else tests tell it: so much that its sum may wrap.
+// The counter of docs/actors/, and what else tests tell it: so much that its sum may wrap.
 #pragma once
 
 #include <vector>

@@ -1,4 +1,4 @@
-"""The examples of docs/actors.md with several nodes: as two processes, and simulated in one."""
+"""The examples of docs/actors/ with several nodes: as two processes, and simulated in one."""
 import os
 import pathlib
 import subprocess

@@ -151,7 +151,8 @@ void Cell::on(control::AwaitRoom&& waits) noexcept {
   ASPEN_ASSERT(Worker::current() == &home_);
   std::vector<Responder<void>>& senders = cold().senders;
   if (senders.size() >= senders_waiting_max) {
-    return waits.sender.fail(Error{Code::overloaded, "too many senders wait for room"});
+    return waits.sender.fail(
+        Error{Code::overloaded, "too many senders are waiting for mailbox space (limit 4096)"});
   }
   senders.push_back(std::move(waits.sender));
   senders_wait_ = true;
@@ -191,7 +192,7 @@ void Cell::fail(Error error) noexcept {
 
 void Cell::fail(const std::exception& thrown) noexcept {
   system_.note_exception(*this, thrown.what());
-  fail(Error{Code::failed_precondition, "it threw an exception"});
+  fail(Error{Code::failed_precondition, "the actor threw an exception"});
 }
 
 void Cell::interrupt(Error error) noexcept {
@@ -218,7 +219,8 @@ Result<AskTable::Key> Cell::open_ask(Letter& continuation, const Address& asked,
   ASPEN_ASSERT(Worker::current() == &home_);
   ASPEN_ASSERT(timeout >= Duration::zero());
   Cold& own = cold();
-  if (own.asks.full()) return aspen::fail(Code::overloaded, "too many requests are open");
+  if (own.asks.full())
+    return aspen::fail(Code::overloaded, "too many pending requests (limit 65536 per actor)");
   const Instant deadline = timeout == Duration::max() ? Instant::never() : now() + timeout;
   const AskTable::Key key = own.asks.put(continuation, deadline, asked);
   // The timer stays armed when answers come in time, and is moved on when it fires.
@@ -277,7 +279,8 @@ void Cell::on(control::Start&& start) noexcept {
   ASPEN_ASSERT(instance_ == nullptr);
   instance_ = blueprint_->create(*this);
   enter(Phase::running);
-  if (instance_ == nullptr) return fail(Error{Code::failed_precondition, "it was not made"});
+  if (instance_ == nullptr)
+    return fail(Error{Code::failed_precondition, "the actor could not be constructed"});
   if (blueprint_->type.pre_start != nullptr) {
     const Result<void> ready = blueprint_->type.pre_start(*this);
     if (!ready) fail(ready.error());

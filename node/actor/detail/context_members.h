@@ -53,7 +53,8 @@ void Answer<T>::run(Cell& cell, Letter& letter) noexcept {
 template <class P, class M>
 [[nodiscard]] Letter& make_notice(const Address& to, M&& message) noexcept {
   using Message = std::remove_cvref_t<M>;
-  static_assert(!Request<Message>, "nobody would get the answer");
+  static_assert(!Request<Message>,
+                "this message cannot be a request: the reply would have no recipient");
   Letter& letter = make_letter(Travelling<Message>::type, std::forward<M>(message));
   letter.generation = to.generation;
   letter.index = P::template index_of<Message>();
@@ -79,7 +80,7 @@ Result<void> Context<A>::watch(const Ref<P>& other, M message) const {
 template <class A>
 template <class P>
 Result<void> Context<A>::link(const Ref<P>& other) const {
-  constexpr Error why{Code::unavailable, "an actor that it is linked with has ended"};
+  constexpr Error why{Code::unavailable, "a linked actor has terminated"};
   if (RemoteTarget* const remote = other.remote_actor()) {
     return await_remote(*remote, &RemoteTarget::await_end, Duration::max(),
                         [why](A&, Result<void>&&, Context<A>& own) noexcept { own.fail(why); });
@@ -136,8 +137,8 @@ class TimedSource final : public TimerSource {
 template <class A>
 template <class M>
 TimerHandle Context<A>::arm(Duration delay, Duration period, M message) const {
-  static_assert(AcceptedBy<M, ProtocolOf<A>>, "a timer delivers a message of the actor's protocol");
-  static_assert(!Request<M>, "nobody would get the answer");
+  static_assert(AcceptedBy<M, ProtocolOf<A>>, "the actor must accept the timer's message type");
+  static_assert(!Request<M>, "this message cannot be a request: the reply would have no recipient");
   const Result<TimerId> id = cell_.arm(
       cell_.now() + delay, period,
       std::make_unique<TimedSource<A, M>>(cell_.address().generation, std::move(message)));
@@ -203,7 +204,8 @@ template <class P, AcceptedBy<P> M, class F>
 Result<void> Context<A>::ask(const Ref<P>& target, M&& message, Duration timeout,
                              F continuation) const {
   using Message = std::remove_cvref_t<M>;
-  static_assert(Request<Message>, "only a request has an answer: it names its Reply");
+  static_assert(Request<Message>,
+                "ask() needs a request: declare 'using Reply = ...' in the message");
   return ask_target<Message>(target, std::forward<M>(message), timeout, std::move(continuation));
 }
 

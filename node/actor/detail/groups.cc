@@ -9,15 +9,15 @@ namespace aspen::actor {
 
 Result<void> Groups::admit(std::string_view group, const AnyRef& actor) const {
   if (group.empty() || group.size() > group_name_bytes_max) {
-    return fail(Code::invalid_argument, "a group's name has 1 to 64 bytes");
+    return fail(Code::invalid_argument, "group name must be 1 to 64 bytes long");
   }
   if (groups_.size() >= groups_max && !groups_.contains(group)) {
-    return fail(Code::overloaded, "too many groups of actors");
+    return fail(Code::overloaded, "too many actor groups (limit 4096)");
   }
   const auto entry = actors_.find(actor);
   if (entry == actors_.end()) return {};
   if (entry->second.joined.size() + entry->second.watched.size() >= groups_per_actor_max) {
-    return fail(Code::overloaded, "an actor joins and watches at most 256 groups");
+    return fail(Code::overloaded, "an actor can join and watch at most 256 groups");
   }
   return {};
 }
@@ -49,7 +49,7 @@ Result<void> Groups::join(std::string_view group, const Member& member,
   if (entry != actors_.end() && entry->second.joined.contains(group)) return {};
   if (group.ends_with('/')) {
     return fail(Code::invalid_argument,
-                "a scope, which ends with a slash, has groups, not members");
+                "cannot join a scope: a group name must not end with a slash");
   }
   const Result<void> admitted = admit(group, member.actor);
   if (!admitted) return admitted;

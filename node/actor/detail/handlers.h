@@ -43,7 +43,7 @@ void call_handler(Cell& cell, M& message) {
   } else if constexpr (requires { self.on(std::move(message)); }) {
     self.on(std::move(message));
   } else {
-    static_assert(handled<M>, "needed: void on(M) or void on(M, Context<A>&)");
+    static_assert(handled<M>, "missing handler: void on(M) or void on(M, Context<A>&)");
   }
 }
 
@@ -51,7 +51,7 @@ void call_handler(Cell& cell, M& message) {
 template <class T, class F>
 void reply_with(Responder<T>& responder, const F& handler) {
   if constexpr (std::is_void_v<std::invoke_result_t<F>>) {
-    static_assert(std::is_void_v<T>, "the handler of a request returns its Reply, or a Result");
+    static_assert(std::is_void_v<T>, "a request handler must return Reply or Result<Reply>");
     handler();
     responder.reply();
   } else {
@@ -73,7 +73,7 @@ void call_handler(Cell& cell, Asked<M>& asked) {
     reply_with(asked.responder, [&] { return self.on(std::move(asked.message)); });
   } else {
     static_assert(handled<M>,
-                  "needed: Reply on(M), Reply on(M, Context<A>&) or "
+                  "missing handler: Reply on(M), Reply on(M, Context<A>&) or "
                   "void on(M, Responder<Reply>, Context<A>&)");
   }
 }

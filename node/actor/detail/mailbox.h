@@ -95,7 +95,7 @@ template <class Payload>
 [[nodiscard]] Letter& make_letter(const MessageType& type, Payload&& value) noexcept {
   using Value = std::remove_cvref_t<Payload>;
   static_assert(sizeof(Value) <= limits::message_bytes_max,
-                "a message of this size travels behind a unique_ptr");
+                "message type is too large: put its contents in a unique_ptr");
   static_assert(alignof(Value) <= alignof(Letter));
   constexpr std::uint8_t size_class = size_class_of(sizeof(Letter) + sizeof(Value));
   Letter* letter = std::construct_at(static_cast<Letter*>(allocate_block(size_class)));

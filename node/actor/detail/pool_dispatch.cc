@@ -8,8 +8,9 @@ namespace aspen::actor {
 
 namespace {
 
-constexpr Error error_full{Code::overloaded, "too many jobs wait for the pool"};
-constexpr Error error_waited{Code::deadline_before_send, "no worker of the pool was free in time"};
+constexpr Error error_full{Code::overloaded, "the pool's job queue is full"};
+constexpr Error error_waited{Code::deadline_before_send,
+                             "timed out waiting for a free pool worker"};
 
 }  // namespace
 

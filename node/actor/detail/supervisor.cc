@@ -23,7 +23,7 @@ Result<Address> Cell::spawn(std::unique_ptr<Blueprint> blueprint) {
   ASPEN_ASSERT(blueprint != nullptr);
   ASPEN_ASSERT(Worker::current() == &home_);
   if (phase_ != Phase::running) {
-    return aspen::fail(Code::shutting_down, "an actor that ends starts no children");
+    return aspen::fail(Code::shutting_down, "a stopping actor cannot spawn children");
   }
   std::vector<Child>& children = cold().children;
   if (children.size() >= limits::children_max) {
@@ -121,7 +121,7 @@ void Cell::hold(Child& child, control::Ended&& ended) noexcept {
   if (ended.ending == Ending::abandoned) {
     // What runs below it still may be anywhere: see restart_child().
     ending_ = Ending::abandoned;
-    fail(ended.error.value_or(Error{Code::timed_out, "did not stop in time"}));
+    fail(ended.error.value_or(Error{Code::timed_out, "the actor did not stop in time"}));
   }
   const bool goes = child.options->restart == Restart::temporary || ended.for_good;
   if (goes || ended.ending == Ending::abandoned) {
@@ -238,8 +238,8 @@ void Cell::on(control::StopOverdue&& overdue) noexcept {
   ASPEN_ASSERT(child != nullptr);
   ASPEN_ASSERT(child->state == ChildState::stopping);
   if (phase_ == Phase::ending || child->rejoins) ending_ = Ending::abandoned;
-  if (child->rejoins) fail(Error{Code::timed_out, "did not stop in time"});
-  part_with(overdue.child, Parting::kill, Error{Code::timed_out, "did not stop in time"});
+  if (child->rejoins) fail(Error{Code::timed_out, "the actor did not stop in time"});
+  part_with(overdue.child, Parting::kill, Error{Code::timed_out, "the actor did not stop in time"});
   if (phase_ == Phase::ending) stop_next_child();
 }
 
