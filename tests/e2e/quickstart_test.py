@@ -58,8 +58,8 @@ class Quickstart:
 def the_show_from_nothing(quickstart):
     done = quickstart.run("--demo-only")
     check(done.returncode == 0, f"--demo-only ends with {done.returncode}")
-    for text in ("hello from n1", "is dead; 2 nodes are left", "is back and has caught up",
-                 "the first write after it was accepted"):
+    for text in ("hello from n1", "; 2 nodes remain", "restarted and caught up",
+                 "writes resumed after"):
         check(text in done.stdout, f"the show has '{text}'")
     check(quickstart.pids() == {}, f"nothing is left running: {quickstart.pids()}")
 
@@ -69,13 +69,13 @@ def another_beside_it_does_no_harm(quickstart):
     lines = []
     for line in first.stdout:
         lines.append(line)
-        if "Ctrl-C stops them" in line:
+        if "Ctrl-C to stop the nodes" in line:
             break
     before = quickstart.pids()
     check(len(before) == 3, f"three nodes run: {before}\n{''.join(lines)}")
     second = quickstart.run("--demo-only")
     check(second.returncode == 0, f"--demo-only beside it ends with {second.returncode}")
-    check("is dead" not in second.stdout, "nobody is killed in a cluster that was running")
+    check("killed n" not in second.stdout, "nobody is killed in a cluster that was running")
     check(quickstart.pids() == before, f"the same nodes run on: {before}, {quickstart.pids()}")
     third = quickstart.run()
     check(third.returncode == 0 and quickstart.pids() == before, "again without --demo-only")
