@@ -44,7 +44,7 @@ Result<Identity> decode_identity(std::string_view bytes) {
   Reader in(bytes);
   const bool magic = in.raw(identity_magic.size()) == identity_magic;
   const std::uint32_t format = in.u32();
-  if (!in.ok() || !magic) return fail(Code::corrupt, "identity file: not an Aspen identity");
+  if (!in.ok() || !magic) return fail(Code::corrupt, "identity file: not written by Aspen");
   if (format > identity_format) {
     return fail(Code::unsupported, "identity file: written by a newer version", format);
   }
@@ -64,14 +64,14 @@ Result<Identity> decode_identity(std::string_view bytes) {
     return fail(Code::corrupt, "identity file: malformed");
   }
   if (in.u64() != checksum64(bytes.substr(0, bytes.size() - checksum_bytes))) {
-    return fail(Code::corrupt, "identity file: the checksum differs");
+    return fail(Code::corrupt, "identity file: checksum mismatch");
   }
   identity.bootstrap = *bootstrap;
   const bool placed = identity.self.id.value != 0;
   if (identity.self.incarnation.empty() || placed != identity.initialised() ||
       flags > (format == format_founders ? started_flag : all_flags) || (flags != 0 && !placed) ||
       (identity.removed && !identity.started)) {
-    return fail(Code::corrupt, "identity file: contradicts itself");
+    return fail(Code::corrupt, "identity file: inconsistent fields");
   }
   return identity;
 }

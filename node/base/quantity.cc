@@ -106,13 +106,12 @@ Result<Duration> parse_duration(std::string_view text) {
     const std::optional<Part> part = take_part(text);
     if (!part) return fail(Code::invalid_argument, "expected a duration, such as 500ms or 1s");
     if (part->unit.empty()) {
-      return fail(Code::invalid_argument,
-                  "it has no unit: expected a duration, such as 500ms or 1s");
+      return fail(Code::invalid_argument, "no unit: expected a duration, such as 500ms or 1s");
     }
     const std::optional<double> factor = factor_of(part->unit, time_units);
     if (!factor) {
       return fail(Code::invalid_argument,
-                  "its unit is not known: expected a duration in ms, s, m, h or d, such as 500ms");
+                  "unknown unit: expected a duration in ms, s, m, h or d, such as 500ms");
     }
     sum += part->number * *factor;
   } while (!text.empty());
@@ -141,13 +140,13 @@ Result<std::uint64_t> parse_size(std::string_view text) {
   const std::string_view unit = part->unit;
   if (unit == "kb" || unit == "mb" || unit == "gb" || unit == "tb") {
     return fail(Code::invalid_argument,
-                "KB, MB and GB mean powers of 1000 to some and of 1024 to others: expected a size "
-                "in KiB, MiB or GiB, such as 64MiB");
+                "KB, MB and GB are ambiguous (powers of 1000 or 1024): expected a size in KiB, MiB "
+                "or GiB, such as 64MiB");
   }
   const std::optional<double> factor = unit.empty() ? 1 : factor_of(unit, size_units);
   if (!factor) {
     return fail(Code::invalid_argument,
-                "its unit is not known: expected a size in KiB, MiB or GiB, such as 64MiB");
+                "unknown unit: expected a size in KiB, MiB or GiB, such as 64MiB");
   }
   const double bytes = part->number * *factor;
   if (bytes >= value_max) return fail(Code::invalid_argument, "expected a size below 8 EiB");

@@ -47,11 +47,11 @@ Scheme take_scheme(std::string_view& text) {
 // What is wrong with all of it, before it is taken apart; null: nothing.
 const char* wrong_with(std::string_view text) {
   if (text.starts_with("unix:") || text.starts_with("unixs:") || text.starts_with('/')) {
-    return "a unix socket is not served here: expected host:port, such as 127.0.0.1:2379 (on the "
-           "machine itself, control.sock in the data directory is one)";
+    return "unix sockets are not supported: expected host:port, such as 127.0.0.1:2379 (local "
+           "clients can use control.sock in the data directory)";
   }
   if (text.find(',') != std::string_view::npos) {
-    return "expected one address; without a host, :2379 stands for every address of the machine";
+    return "expected one address, not a list; to listen on all addresses, omit the host (:2379)";
   }
   if (text.size() > limits::address_bytes_max) return "the address is too long";
   return nullptr;
@@ -69,7 +69,8 @@ Result<WrittenAddress> parse_written_address(std::string_view text) {
   WrittenAddress address;
   address.scheme = take_scheme(text);
   if (text.find('/') != std::string_view::npos) {
-    return refused("a scheme other than http and https, or a path: expected host:port");
+    return refused(
+        "only the schemes http and https are supported, without a path: expected host:port");
   }
   const bool bracketed = text.starts_with('[');
   if (is_ipv6(text) || (bracketed && text.ends_with(']'))) {
@@ -77,7 +78,7 @@ Result<WrittenAddress> parse_written_address(std::string_view text) {
   }
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos) {
-    return refused(is_port(text) ? "the port stands alone: expected host:port, or :2379"
+    return refused(is_port(text) ? "a port needs a colon: expected host:port, or :2379"
                                  : "the port is missing: expected host:port, such as "
                                    "10.0.0.1:2379");
   }
@@ -100,8 +101,8 @@ Result<std::string> parse_port_address(std::string_view text, const PortSpeech& 
   if (!address) return tl::unexpected<Error>(address.error());
   if (address->scheme == Scheme::http && speech.tls) {
     return refused(
-        "this port speaks TLS, as it has a certificate: expected https://, or host:port without a "
-        "scheme");
+        "this port uses TLS because a certificate is set: expected https://, or host:port without "
+        "a scheme");
   }
   if (address->scheme == Scheme::https && !speech.tls) return refused(speech.no_tls);
   return address->text();

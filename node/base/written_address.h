@@ -32,7 +32,7 @@ struct WrittenAddress {
 struct PortSpeech {
   bool tls = false;
   // The refusal of https:// where the port speaks no TLS.
-  const char* no_tls = "this port speaks no TLS: expected host:port";
+  const char* no_tls = "this port has no TLS support: expected host:port";
 };
 
 // The address of a port as host:port. A scheme may say what the port speaks, and nothing else.

@@ -93,14 +93,14 @@ std::string with_unix_lines(std::string_view text) {
 Result<std::string> decode_written_text(std::string_view bytes) {
   const Detected found = detect(bytes);
   if (found.encoding == Encoding::utf32) {
-    return fail(Code::invalid_argument, "it is saved as UTF-32: save it as UTF-8");
+    return fail(Code::invalid_argument, "the file is encoded as UTF-32: save it as UTF-8");
   }
   bytes.remove_prefix(found.mark_bytes);
   std::string text(bytes);
   if (found.encoding != Encoding::bytes) {
     auto decoded = decode_utf16(bytes, found.encoding);
     if (!decoded) {
-      return fail(Code::invalid_argument, "its UTF-16 is damaged or cut off: save it as UTF-8");
+      return fail(Code::invalid_argument, "invalid or truncated UTF-16: save the file as UTF-8");
     }
     text = std::move(*decoded);
   }
@@ -108,7 +108,7 @@ Result<std::string> decode_written_text(std::string_view bytes) {
   if (text.ends_with('\x1a')) text.pop_back();
   if (text.find('\0') != std::string::npos) {
     return fail(Code::invalid_argument,
-                "it is no text, or saved in a rare encoding: save it as UTF-8");
+                "the file is binary or has an unsupported encoding: save it as UTF-8");
   }
   return with_unix_lines(text);
 }

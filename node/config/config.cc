@@ -33,8 +33,8 @@ constexpr std::uint64_t quota_bytes_min = 16 * mib;
 using Wrong = std::optional<std::string>;
 
 constexpr const char* no_certificate =
-    "this port speaks no TLS, as it has no certificate: expected the flags --client-tls-cert and "
-    "--client-tls-key (--peer-tls-cert and others for the peer port), or http://";
+    "this port does not use TLS: use http://, or configure a certificate (--client-tls-cert for "
+    "the client port, --peer-tls-cert for the peer port; --listen-http never uses TLS)";
 
 // Precondition: the TLS files are set.
 Wrong check_addresses(const Settings& settings, NodeConfig& config) {
@@ -66,8 +66,9 @@ std::vector<std::string> doubtful_addresses(const Settings& settings) {
   for (const char* key : {"advertise-client", "advertise-peer"}) {
     const Result<WrittenAddress> address = parse_written_address(settings[key]);
     if (!address || !address->everywhere()) continue;
-    warnings.push_back(settings.refuse(
-        key, "nobody can connect to that: expected the host that others reach this node at"));
+    warnings.push_back(settings.refuse(key,
+                                       "clients and peers cannot connect to a wildcard address: "
+                                       "use this node's host name or IP address"));
   }
   return warnings;
 }
@@ -83,13 +84,13 @@ Wrong check_tls(const Settings& settings, NodeConfig& config) {
   const TlsFiles& client = config.client_tls;
   const TlsFiles& peer = config.peer_tls;
   if (client.cert.empty() != client.key.empty() || (!client.ca.empty() && client.cert.empty())) {
-    return "--client-tls-cert and --client-tls-key: expected both or neither, and --client-tls-ca "
-           "only with them";
+    return "--client-tls-cert and --client-tls-key must be set together, and --client-tls-ca "
+           "requires both";
   }
   const bool any = !peer.cert.empty() || !peer.key.empty() || !peer.ca.empty();
   if (any && (peer.cert.empty() || peer.key.empty() || peer.ca.empty())) {
-    return "--peer-tls-cert, --peer-tls-key and --peer-tls-ca: expected all three or none: nodes "
-           "check each other's certificates";
+    return "--peer-tls-cert, --peer-tls-key and --peer-tls-ca must be set together: peers use "
+           "mutual TLS";
   }
   return std::nullopt;
 }
@@ -100,8 +101,9 @@ std::string refuse_raft_time(const Settings& settings, const char* key, const Er
   if (text.empty() || text.find_first_not_of("0123456789") != std::string::npos) {
     return settings.refuse(key, error.what);
   }
-  return settings.refuse(key,
-                         std::string(error.what) + "; if it comes from etcd, write " + text + "ms");
+  return settings.refuse(key, std::string(error.what) +
+                                  "; to match etcd, which assumes milliseconds, write " + text +
+                                  "ms");
 }
 
 Wrong check_times(const Settings& settings, NodeConfig& config) {

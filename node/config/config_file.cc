@@ -110,7 +110,7 @@ class OldLines {
 
   std::string replace(std::size_t number, const std::string& key, const std::string& value) {
     std::string toml = key + " = " + value;
-    warnings_.push_back("line " + std::to_string(number) + " is no TOML: write " + toml);
+    warnings_.push_back("line " + std::to_string(number) + " is not valid TOML: write " + toml);
     return toml;
   }
 
@@ -127,8 +127,9 @@ void drop_overruled(std::vector<std::string>& lines, std::vector<std::string>& w
     const std::string key(trimmed(line.substr(0, equals)));
     const auto [found, is_new] = last.emplace(key, i);
     if (is_new) continue;
-    warnings.push_back("line " + std::to_string(i + 1) + ": '" + key + "' stands in line " +
-                       std::to_string(found->second + 1) + " too, which is ignored: remove one");
+    warnings.push_back("line " + std::to_string(i + 1) + ": '" + key + "' is also set on line " +
+                       std::to_string(found->second + 1) +
+                       ", which is ignored: remove one of the two lines");
     lines[found->second].clear();
     found->second = i;
   }
@@ -156,12 +157,13 @@ std::string explain(const toml::parse_error& error, std::string_view text) {
       position.line > 0 && position.line <= lines.size() ? lines[position.line - 1] : "";
   for (const char* quote : {"\u201c", "\u201d", "\u201e", "\u2018", "\u2019", "\u201a"}) {
     if (line.find(quote) == std::string::npos) continue;
-    return at(position) + "typographic quotes (" + quote + ") are none: expected KEY = \"VALUE\"";
+    return at(position) + "typographic quotes (" + quote +
+           ") are not valid in TOML: expected KEY = \"VALUE\"";
   }
   if (line.find("\u00a0") != std::string::npos) {
-    return at(position) + "a blank in this line is none, but U+00A0 of a web page: type it again";
+    return at(position) + "the line contains a non-breaking space (U+00A0): use a plain space";
   }
-  if (!is_readable(line)) return at(position) + "this is not UTF-8: save the file as UTF-8";
+  if (!is_readable(line)) return at(position) + "invalid UTF-8: save the file as UTF-8";
   return at(position) + std::string(error.description()) + " (expected KEY = \"VALUE\")";
 }
 
@@ -197,9 +199,11 @@ class Collector {
     const toml::array* const array = node.as_array();
     const toml::node& value = array != nullptr && array->size() == 1 ? *array->get(0) : node;
     if (value.is_table()) {
-      return at(node.source().begin) + "'" + key + "' is a section: this file has none";
+      return at(node.source().begin) + "'" + key + "' is a section: put all keys at the top level";
     }
-    if (value.is_array()) return at(node.source().begin) + "'" + key + "' needs one value";
+    if (value.is_array()) {
+      return at(node.source().begin) + "'" + key + "' takes a single value, not a list";
+    }
     FileSetting setting{key, "", node.source().begin.line};
     if (const auto* text = value.as_string()) {
       setting.value = text->get();

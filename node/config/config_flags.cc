@@ -25,47 +25,36 @@ struct Flag {
 };
 
 constexpr Flag flags[] = {
-    {"name", "NAME", "Name of this member, as the membership lists it", ""},
-    {"data-dir", "DIR", "Directory of everything that survives a restart", ""},
-    {"listen-client", "HOST:PORT", "For gRPC clients; no host: every address", ":2379"},
-    {"listen-peer", "HOST:PORT", "For the other nodes", ":2380"},
-    {"listen-http", "HOST:PORT", "For metrics and health", ":2381"},
-    {"advertise-client", "HOST:PORT", "Where clients reach this node", ""},
-    {"advertise-peer", "HOST:PORT", "Where the other nodes reach this node", ""},
-    {"peer-transport", "tcp|quic",
-     "What links to the other nodes run over; with quic, those that know TCP alone are reached too",
-     "tcp"},
-    {"peer-secret-file", "FILE", "Secret that all nodes of the cluster share", ""},
-    {"client-tls-cert", "FILE", "Certificate of the client port; renewed files need no restart",
+    {"name", "NAME", "Name of this member in the cluster (required)", ""},
+    {"data-dir", "DIR", "Path to the data directory (required)", ""},
+    {"listen-client", "HOST:PORT", "Address to listen on for client traffic", ":2379"},
+    {"listen-peer", "HOST:PORT", "Address to listen on for peer traffic", ":2380"},
+    {"listen-http", "HOST:PORT", "Address to listen on for metrics and health checks", ":2381"},
+    {"advertise-client", "HOST:PORT", "Client address to publish in the member list", ""},
+    {"advertise-peer", "HOST:PORT", "Peer address; the node warns if the member list differs", ""},
+    {"peer-transport", "tcp|quic", "Protocol for peer traffic; quic falls back to TCP", "tcp"},
+    {"peer-secret-file", "FILE", "Shared secret that authenticates peers", ""},
+    {"client-tls-cert", "FILE", "Server certificate for the client port", ""},
+    {"client-tls-key", "FILE", "Unencrypted private key for --client-tls-cert", ""},
+    {"client-tls-ca", "FILE", "CA bundle; if set, clients must present a certificate", ""},
+    {"peer-tls-cert", "FILE", "Peer certificate; a SAN must match the peer host or --name", ""},
+    {"peer-tls-key", "FILE", "Unencrypted private key for --peer-tls-cert", ""},
+    {"peer-tls-ca", "FILE", "CA bundle that verifies peer certificates", ""},
+    {"election-timeout", "TIME", "Minimum time without a leader before an election starts", "1s"},
+    {"heartbeat-interval", "TIME", "Leader heartbeat interval (default: election timeout / 10)",
      ""},
-    {"client-tls-key", "FILE", "Its key, not encrypted", ""},
-    {"client-tls-ca", "FILE",
-     "CAs that clients' certificates must come from; none: clients need "
-     "none",
-     ""},
-    {"peer-tls-cert", "FILE",
-     "Certificate for the other nodes: it names the host of this node's peer address, or --name",
-     ""},
-    {"peer-tls-key", "FILE", "Its key, not encrypted", ""},
-    {"peer-tls-ca", "FILE", "CAs of the nodes' certificates", ""},
-    {"election-timeout", "TIME", "A follower waits between this and twice this for its leader",
-     "1s"},
-    {"heartbeat-interval", "TIME", "Default: a tenth of the election timeout", ""},
-    {"hang-after", "TIME",
-     "A disk or a handler that does not answer for so long ends the process, with status 5", "1m"},
-    {"memory-limit", "SIZE", "What the process may use; default: from the cgroup", ""},
-    {"quota-bytes", "SIZE", "What the data may take; default: what the disk has", ""},
+    {"hang-after", "TIME", "Exit with status 5 if disk I/O or a handler blocks this long", "1m"},
+    {"memory-limit", "SIZE", "Memory limit (default: the cgroup limit, or half of the RAM)", ""},
+    {"quota-bytes", "SIZE", "Storage quota (default: limited only by the disk)", ""},
     {"auto-compaction", "TIME|COUNT",
-     "History that stays, such as 1h, or 10000 revisions; default: all", ""},
-    {"watch-progress-interval", "TIME",
-     "How often an idle watch gets a progress notification, if it asked for them", "10m"},
-    {"segment-bytes", "SIZE", "One segment of the log", "64MiB"},
-    {"log-keep-bytes", "SIZE",
-     "Log that is kept for a member that lags, before it needs a snapshot; default: 8 segments",
-     ""},
-    {"log-format", "text|json", "Of the lines on stderr", "text"},
-    {"log-level", "LEVEL", "debug, info, warn or error", "info"},
-    {"config", "FILE", "The same keys in TOML, such as log-level = \"warn\"", ""},
+     "History to retain, such as 1h or 10000 revisions (default: all)", ""},
+    {"watch-progress-interval", "TIME", "Interval of progress notifications on idle watches",
+     "10m"},
+    {"segment-bytes", "SIZE", "Size of a Raft log segment file", "64MiB"},
+    {"log-keep-bytes", "SIZE", "Raft log to retain for slow followers (default: 8 segments)", ""},
+    {"log-format", "text|json", "Format of the log on stderr", "text"},
+    {"log-level", "LEVEL", "Log level: debug, info, warn or error", "info"},
+    {"config", "FILE", "TOML configuration file; its keys are the flag names", ""},
 };
 
 std::vector<std::string> valued_keys() {
@@ -92,7 +81,7 @@ std::string unknown_key(const std::string& where, const std::string& key,
   const std::string near = foreign.empty() ? nearest(key, known_keys()) : std::string();
   if (!foreign.empty()) text += ": " + foreign;
   if (!near.empty()) text += "; did you mean '" + near + "'?";
-  return text + " (--help lists all)";
+  return text + " (see --help)";
 }
 
 std::string variable_name(const std::string& key) {
@@ -118,8 +107,7 @@ std::vector<std::string> mistyped_variables(const std::vector<std::string>& envi
       return edit_distance(name, each) <= distance_max;
     });
     if (near == names.end()) continue;
-    warnings.push_back("the environment variable " + name + " is not known; did you mean " + *near +
-                       "?");
+    warnings.push_back("unknown environment variable " + name + "; did you mean " + *near + "?");
   }
   return warnings;
 }
@@ -130,7 +118,7 @@ std::string stray_word(const std::string& word) {
   if (word.starts_with('-') && known(key.substr(1))) {
     return "'" + key + "': flags begin with two dashes: expected -" + key;
   }
-  return "'" + word + "' belongs to no flag: expected --KEY VALUE (--help lists all)";
+  return "'" + word + "' is not a flag: expected --KEY VALUE (see --help)";
 }
 
 // Collects --key=value and --key value, for known and unknown keys.
@@ -160,9 +148,9 @@ std::string stumbled_over(const std::vector<std::string>& arguments) {
     if (key == "help" || key == "version" || key == reflection_key) continue;
     if (!known(key)) return unknown_key("command line: ", key, values_in(arguments));
     if (argument.find('=') != std::string::npos) continue;
-    if (++i == arguments.size()) return "--" + key + ": expected a value behind it";
+    if (++i == arguments.size()) return "--" + key + ": a value is required";
   }
-  return "the command line cannot be read (--help lists all flags)";
+  return "cannot parse the command line (see --help)";
 }
 
 }  // namespace
@@ -192,7 +180,7 @@ void Settings::offer(const std::string& key, Setting setting) {
 
 tl::expected<std::optional<Told>, std::string> read_command_line(
     const std::vector<std::string>& arguments, Settings& settings) {
-  CLI::App app("A node of an Aspen cluster: a Raft replica that serves the etcd v3 API.",
+  CLI::App app("Runs one node of an Aspen cluster, a key-value store with the etcd v3 API.",
                "aspen-node");
   std::map<std::string, std::string> values;
   for (const Flag& flag : flags) {
@@ -202,16 +190,21 @@ tl::expected<std::optional<Told>, std::string> read_command_line(
         ->option_text(std::string(flag.value) +
                       (value.empty() ? "" : " [" + std::string(flag.fallback) + "]"));
   }
-  app.add_flag(std::string("--") + reflection_key, values[reflection_key], "Serve gRPC reflection")
+  app.add_flag(std::string("--") + reflection_key, values[reflection_key],
+               "Enable gRPC server reflection")
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
   app.set_version_flag("--version", std::string("aspen-node ") + version);
   app.footer(
-      "TIME is such as 500ms or 2s, SIZE such as 64MiB. Every flag may come from the environment\n"
-      "(ASPEN_LOG_LEVEL=warn) or the file of --config; the command line wins over the "
-      "environment,\n"
-      "the environment over the file.\n"
-      "Exit status: 0 clean, 2 usage, 3 identity or format refused, 4 durability, 5 a supervisor "
-      "gave up.");
+      "Defaults are in brackets. TIME is a duration, such as 500ms or 2s. SIZE is a size, such as\n"
+      "64MiB. Omit HOST to listen on all addresses. TLS files are reloaded without a restart.\n\n"
+      "You can also set a flag in the environment (ASPEN_LOG_LEVEL=warn) or in the --config file\n"
+      "(log-level = \"warn\"). Flags override the environment, which overrides the file.\n\n"
+      "Exit status:\n"
+      "  0  clean shutdown\n"
+      "  2  usage or configuration error\n"
+      "  3  wrong cluster or member identity, or a newer data format\n"
+      "  4  storage failure: a failed fsync or corrupt data\n"
+      "  5  an internal component hung or kept failing");
   if (auto wrong = flag_without_value(arguments, valued_keys())) return tl::unexpected(*wrong);
   std::vector<std::string> words = split_empty_values(arguments);
   std::ranges::reverse(words);  // CLI11 takes a vector from its back

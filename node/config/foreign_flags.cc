@@ -29,7 +29,7 @@ constexpr Pair counterparts[] = {
     {"cert-file", "--client-tls-cert"},
     {"key-file", "--client-tls-key"},
     {"trusted-ca-file", "--client-tls-ca"},
-    {"client-cert-auth", "--client-tls-ca, which asks clients for a certificate"},
+    {"client-cert-auth", "--client-tls-ca, which makes client certificates mandatory"},
     {"peer-cert-file", "--peer-tls-cert"},
     {"peer-key-file", "--peer-tls-key"},
     {"peer-trusted-ca-file", "--peer-tls-ca"},
@@ -39,9 +39,9 @@ constexpr Pair counterparts[] = {
     {"watch-progress-notify-interval", "--watch-progress-interval"},
     {"experimental-watch-progress-notify-interval", "--watch-progress-interval"},
     {"logger", "--log-format json"},
-    {"initial-cluster", "'aspenctl cluster init', which tells the nodes of each other"},
+    {"initial-cluster", "'aspenctl cluster init', which bootstraps the cluster"},
     {"initial-cluster-state", "'aspenctl cluster init', or 'aspenctl member add' for a new member"},
-    {"initial-cluster-token", "'aspenctl cluster init', which gives the cluster its id"},
+    {"initial-cluster-token", "'aspenctl cluster init', which assigns the cluster ID"},
     {"force-new-cluster", "'aspenctl recover', which keeps the data of this member"},
 };
 
@@ -49,12 +49,15 @@ constexpr Pair counterparts[] = {
 constexpr Pair consequences[] = {
     {"auto-tls", "the client port serves plaintext unless --client-tls-cert is set"},
     {"peer-auto-tls",
-     "peers talk plaintext unless --peer-tls-cert or --peer-transport quic is set"},
+     "peer traffic is plaintext unless --peer-tls-cert or --peer-transport quic is set"},
     {"client-crl-file", "Aspen accepts revoked client certificates"},
     {"peer-crl-file", "Aspen accepts revoked peer certificates"},
-    {"client-cert-allowed-hostname", "Aspen accepts every client certificate of --client-tls-ca"},
-    {"peer-cert-allowed-cn", "a peer's certificate must name its host or its member name"},
-    {"peer-cert-allowed-hostname", "a peer's certificate must name its host or its member name"},
+    {"client-cert-allowed-hostname",
+     "Aspen accepts every client certificate issued by a CA in --client-tls-ca"},
+    {"peer-cert-allowed-cn",
+     "a SAN of each peer certificate must match the peer's host or member name"},
+    {"peer-cert-allowed-hostname",
+     "a SAN of each peer certificate must match the peer's host or member name"},
     {"max-request-bytes", "the limit is always 1.5MiB"},
     {"max-txn-ops", "the limit is always 128"},
     {"wal-dir", "mount the log's volume at log/ in --data-dir"},
@@ -129,9 +132,9 @@ bool is_bare_number(std::string_view text) {
 // etcd reads a bare retention as hours, unless its mode is "revision". Aspen reads it as revisions.
 std::string compaction_advice(const GivenValues& given) {
   const std::string retention = value_given(given, "auto-compaction-retention");
-  std::string flag = "here it is --auto-compaction " + retention;
+  std::string flag = "use --auto-compaction " + retention;
   if (parse_duration_or_number(retention, std::chrono::hours(1)) == Duration{0}) {
-    return "0 turns compaction off, which is the default here: leave it out";
+    return "0 disables compaction, which is Aspen's default: remove the setting";
   }
   if (value_given(given, "auto-compaction-mode") == "revision" && is_bare_number(retention)) {
     return flag + ", which keeps that many revisions";
@@ -140,8 +143,8 @@ std::string compaction_advice(const GivenValues& given) {
     return flag + "h: etcd reads a bare number as hours, Aspen as a number of revisions";
   }
   if (parse_duration(retention)) return flag;
-  return "here it is --auto-compaction, with an age such as 1h or a number of revisions: etcd "
-         "reads a bare number as hours unless its mode is revision";
+  return "use --auto-compaction with an age, such as 1h, or a number of revisions (etcd reads a "
+         "bare number as hours unless its mode is revision)";
 }
 
 // The advice for flags whose value needs a translation; empty for the others.
@@ -151,26 +154,28 @@ std::string advice_for_value(std::string_view key, const GivenValues& given) {
   }
   const std::string value = value_given(given, key);
   if (key == "quota-backend-bytes" && value == "0") {
-    return "here it is --quota-bytes 2GiB, which is what 0 means to etcd";
+    return "use --quota-bytes 2GiB, which is what 0 means in etcd";
   }
   if (key == "quota-backend-bytes" && value.starts_with('-')) {
-    return "a negative value turns the quota off, which is the default here: leave it out";
+    return "a negative value disables the quota, which is Aspen's default: remove the setting";
   }
   if ((key == "election-timeout" || key == "heartbeat-interval") && is_bare_number(value)) {
-    return "here it is --" + std::string(key) + " " + value + "ms";
+    return "use --" + std::string(key) + " " + value + "ms";
   }
   const bool is_switch =
       key.ends_with("client-cert-auth") || key.ends_with("auto-tls") || key == "force-new-cluster";
-  return is_switch && (value == "false" || value == "0") ? "it is off: leave it out" : "";
+  return is_switch && (value == "false" || value == "0")
+             ? "false is the default: remove the setting"
+             : "";
 }
 
 // Empty if `key` is not a flag of etcd.
 std::string advice_for(std::string_view key, const GivenValues& given) {
   if (std::string advice = advice_for_value(key, given); !advice.empty()) return advice;
   for (const auto& [foreign, own] : counterparts) {
-    if (foreign == key) return "here it is " + std::string(own);
+    if (foreign == key) return "use " + std::string(own);
   }
-  constexpr const char* none = "it has no counterpart here: leave it out";
+  constexpr const char* none = "Aspen has no equivalent: remove the setting";
   for (const auto& [foreign, consequence] : consequences) {
     if (foreign == key) return std::string(none) + "; " + std::string(consequence);
   }
@@ -202,7 +207,7 @@ std::string flag_of_variable(std::string_view name) {
 
 std::string about_foreign_flag(std::string_view key, const GivenValues& given) {
   const std::string advice = advice_for(key, given);
-  return advice.empty() ? "" : "that is a flag of etcd: " + advice;
+  return advice.empty() ? "" : "this is an etcd flag: " + advice;
 }
 
 std::vector<std::string> etcd_variable_warnings(const std::vector<std::string>& environment) {
@@ -222,7 +227,7 @@ std::vector<std::string> etcd_variable_warnings(const std::vector<std::string>& 
     warnings.emplace_back("aspen-node ignores the environment variable ")
         .append(name)
         .append(": ")
-        .append(advice.empty() ? "it reads only ASPEN_* variables (see --help)" : advice);
+        .append(advice.empty() ? "only ASPEN_* variables are read (see --help)" : advice);
   }
   return warnings;
 }

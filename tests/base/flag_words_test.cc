@@ -14,7 +14,8 @@ TEST(FlagWords, AFlagIsNoValueOfTheFlagBeforeIt) {
   const auto wrong = flag_without_value({"--name", "--level", "info"}, keys);
   ASSERT_TRUE(wrong.has_value());
   EXPECT_EQ(*wrong,
-            "--name: expected a value, not the flag --level (if it is the value: --name=--level)");
+            "--name: expected a value, not the flag --level (to pass it as the value, write "
+            "--name=--level)");
   for (const Words& words : {Words{"--name", "--x"},
                              {"--name=--level"},
                              {"--switch", "--level", "a"},

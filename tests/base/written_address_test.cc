@@ -37,7 +37,7 @@ TEST(WrittenAddress, RefusalsSayWhatIsWrong) {
       {"", "port is missing"},
       {"n1", "port is missing"},
       {"http://n1", "port is missing"},
-      {"2379", "port stands alone"},
+      {"2379", "port needs a colon"},
       {"::1:2379", "brackets"},  // an address without a port as well
       {"2001:db8::1", "brackets"},
       {"[::1]", "brackets"},
@@ -79,7 +79,7 @@ TEST(PortAddress, AnotherSchemeThanThePortSpeaksIsRefused) {
     const Result<std::string> address = parse_port_address(text, speech);
     return address ? "taken: " + *address : std::string(address.error().what);
   };
-  EXPECT_EQ(refusal("https://a:1", {}), "this port speaks no TLS: expected host:port");
+  EXPECT_EQ(refusal("https://a:1", {}), "this port has no TLS support: expected host:port");
   EXPECT_EQ(refusal("https://a:1", {.no_tls = "give it a certificate"}), "give it a certificate");
   EXPECT_NE(refusal("http://a:1", {.tls = true}).find("expected https://"), std::string::npos);
   EXPECT_NE(refusal("a", {}).find("port is missing"), std::string::npos);

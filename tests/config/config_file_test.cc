@@ -58,8 +58,8 @@ TEST(ConfigFile, OldFilesGoOnWorkingWithAWarning) {
                                                     {"log-level", "warn"}};
   EXPECT_EQ(values_of(*config), expected);
   ASSERT_EQ(config->warnings.size(), 7U);
-  EXPECT_EQ(config->warnings[0], "line 3 is no TOML: write name = \"n1\"");
-  EXPECT_NE(config->warnings[6].find("line 10: 'log-level' stands in line 6 too"),
+  EXPECT_EQ(config->warnings[0], "line 3 is not valid TOML: write name = \"n1\"");
+  EXPECT_NE(config->warnings[6].find("line 10: 'log-level' is also set on line 6"),
             std::string::npos);
 }
 

@@ -176,11 +176,11 @@ TEST(Config, BadValuesNameTheFlagAndWhatIsAccepted) {
       {"--log-format=xml", "text or json"},
       {"--peer-transport=udp", "expected tcp or quic"},
       {"--log-level=loud", "debug, info, warn or error"},
-      {"--client-tls-cert=/x", "expected both or neither"},
-      {"--client-tls-key=/x", "expected both or neither"},
-      {"--client-tls-ca=/x", "--client-tls-ca only with them"},
-      {"--peer-tls-cert=/x", "expected all three or none"},
-      {"--peer-tls-ca=/x", "expected all three or none"},
+      {"--client-tls-cert=/x", "--client-tls-key must be set together"},
+      {"--client-tls-key=/x", "--client-tls-key must be set together"},
+      {"--client-tls-ca=/x", "--client-tls-ca requires both"},
+      {"--peer-tls-cert=/x", "--peer-tls-ca must be set together"},
+      {"--peer-tls-ca=/x", "--peer-tls-ca must be set together"},
       {"--config=/does/not/exist", "no such file"},
       {"--name=", "--name"},
   };
@@ -236,9 +236,9 @@ TEST(Config, AddressesMayBeUrls) {
     return parse(flags);
   };
   EXPECT_TRUE(with_tls("--listen-client=https://10.0.0.1:2379").config.has_value());
-  EXPECT_NE(with_tls("--listen-client=http://10.0.0.1:2379").text.find("speaks TLS"),
+  EXPECT_NE(with_tls("--listen-client=http://10.0.0.1:2379").text.find("uses TLS"),
             std::string::npos);
-  EXPECT_NE(parse({"--advertise-client=https://a:1"}).text.find("speaks no TLS"),
+  EXPECT_NE(parse({"--advertise-client=https://a:1"}).text.find("does not use TLS"),
             std::string::npos);
 }
 
@@ -252,9 +252,9 @@ TEST(Config, AnAddressThatNobodyCanConnectToIsWarnedOf) {
 TEST(Config, FlagsOfEtcdGetTheirCounterpart) {
   const std::pair<const char*, const char*> cases[] = {
       {"--initial-cluster=n1=http://a:1", "aspenctl cluster init"},
-      {"--listen-client-urls=http://a:1", "here it is --listen-client"},
-      {"--max-txn-ops=1", "leave it out"},
-      {"--experimental-anything", "leave it out"},
+      {"--listen-client-urls=http://a:1", "use --listen-client"},
+      {"--max-txn-ops=1", "remove the setting"},
+      {"--experimental-anything", "remove the setting"},
   };
   for (const auto& [flag, says] : cases) {
     const CommandLine line = parse({flag});
@@ -266,9 +266,9 @@ TEST(Config, FlagsOfEtcdGetTheirCounterpart) {
 TEST(Config, WordsThatAreNoFlagAndValueAreExplained) {
   const std::pair<std::vector<std::string>, const char*> cases[] = {
       {{"--peer-secret-file", "--log-level", "warn"}, "not the flag --log-level"},
-      {{"--log-level"}, "--log-level: expected a value behind it"},
+      {{"--log-level"}, "--log-level: a value is required"},
       {{"-log-level", "debug"}, "two dashes: expected --log-level"},
-      {{"start"}, "'start' belongs to no flag"},
+      {{"start"}, "'start' is not a flag"},
   };
   for (const auto& [flags, says] : cases) {
     const CommandLine line = parse(flags);

@@ -23,18 +23,18 @@ TEST(ForeignFlags, AHintKeepsTheMeaningOfTheValue) {
       {{"--auto-compaction-retention=30m"}, "--auto-compaction 30m"},
       {{"--auto-compaction-retention=1000", "--auto-compaction-mode=revision"},
        "--auto-compaction 1000, "},
-      {{"--auto-compaction-retention=0"}, "leave it out"},
+      {{"--auto-compaction-retention=0"}, "remove the setting"},
       {{"--auto-compaction-mode=periodic"}, "as hours"},
       {{"--quota-backend-bytes=0"}, "--quota-bytes 2GiB"},
-      {{"--quota-backend-bytes", "-1"}, "leave it out"},
+      {{"--quota-backend-bytes", "-1"}, "remove the setting"},
       {{"--election-timeout=1000"}, "write 1000ms"},
       {{"--heartbeat-interval=100"}, "write 100ms"},
-      {{"--client-cert-auth=false"}, "leave it out"},
+      {{"--client-cert-auth=false"}, "remove the setting"},
       {{"--client-cert-auth"}, "--client-tls-ca"},
       {{"--auto-tls"}, "plaintext"},
       {{"--max-request-bytes=10485760"}, "always 1.5MiB"},
       {{"--force-new-cluster"}, "aspenctl recover"},
-      {{"--feature-gates=a=true"}, "no counterpart"}};
+      {{"--feature-gates=a=true"}, "no equivalent"}};
   for (const auto& [flags, hint] : hints) {
     Arguments arguments{"--name=n1", "--data-dir=d"};
     arguments.insert(arguments.end(), flags.begin(), flags.end());
@@ -51,7 +51,7 @@ TEST(ForeignFlags, ANodeStartsWithEtcdVariablesAndWarnsOfEach) {
   ASSERT_TRUE(line.config) << line.text;
   EXPECT_FALSE(line.config->client_tls.on());
   ASSERT_EQ(line.warnings.size(), 3U);
-  EXPECT_TRUE(mentions(line.warnings[0], "ETCD_CERT_FILE: here it is --client-tls-cert"));
+  EXPECT_TRUE(mentions(line.warnings[0], "ETCD_CERT_FILE: use --client-tls-cert"));
   EXPECT_TRUE(mentions(line.warnings[1], "--auto-compaction 2h"));
   EXPECT_TRUE(mentions(line.warnings[2], "ETCD_ROOT_PASSWORD"));
   EXPECT_FALSE(mentions(line.warnings[2], "hunter2"));
@@ -60,7 +60,7 @@ TEST(ForeignFlags, ANodeStartsWithEtcdVariablesAndWarnsOfEach) {
 TEST(ForeignFlags, ARefusalNamesTheEtcdVariables) {
   const CommandLine line = parse_command_line({}, {"ETCD_NAME=n1"});
   EXPECT_EQ(line.exit_status, 2);
-  EXPECT_TRUE(mentions(line.text, "ETCD_NAME: here it is --name")) << line.text;
+  EXPECT_TRUE(mentions(line.text, "ETCD_NAME: use --name")) << line.text;
 }
 
 TEST(ForeignFlags, ServiceLinksAndEmptyVariablesCauseNoWarning) {

@@ -134,7 +134,7 @@ TEST_F(Tls, ProgramsConnectWithCertificatesAndNotWithout) {
             std::string::npos)
       << all.output;
   EXPECT_NE(cluster.etcdctl(0, {flags[0], "get", "a"}).status, 0);
-  expect_said(0, "it shows no certificate, and --client-tls-ca asks for one");
+  expect_said(0, "it sent no certificate, but --client-tls-ca requires one");
 }
 
 TEST_F(Tls, ForeignAndExpiredClientsAreRefusedWithAReason) {
@@ -144,20 +144,20 @@ TEST_F(Tls, ForeignAndExpiredClientsAreRefusedWithAReason) {
   std::vector<std::string> words = cluster.client_flags();
   words.insert(words.end(), {"get", "a"});
   EXPECT_NE(cluster.etcdctl(0, words).status, 0);
-  expect_ctl_refused(0, "it may refuse the certificate of --cert, its log says why");
-  expect_said(0, "a client was refused: no CA of --client-tls-ca issued its certificate");
+  expect_ctl_refused(0, "the server may have rejected the --cert certificate");
+  expect_said(0, "a client was refused: its certificate is not signed by a CA in --client-tls-ca");
   CertificateSpec expired;
   expired.begin = hours(-5);
   expired.end = hours(-1);
   cluster.use_client(cluster.authority().issue(expired), roots);
   EXPECT_NE(cluster.etcdctl(1, words).status, 0);
-  expect_ctl_refused(1, "it may refuse the certificate of --cert, its log says why");
-  expect_said(1, "a client was refused: no CA of --client-tls-ca issued its certificate");
+  expect_ctl_refused(1, "the server may have rejected the --cert certificate");
+  expect_said(1, "a client was refused: its certificate is not signed by a CA in --client-tls-ca");
   // One that does not trust the node.
   cluster.use_client(cluster.authority().issue({}), foreign.certificate());
   EXPECT_NE(cluster.etcdctl(2, words).status, 0);
-  expect_ctl_refused(2, "its certificate has expired, or no CA of --cacert issued it");
-  expect_said(2, "a client refuses the certificate of --client-tls-cert");
+  expect_ctl_refused(2, "the server certificate has expired, or is not signed by a CA in --cacert");
+  expect_said(2, "a client rejected the --client-tls-cert certificate");
 }
 
 TEST_F(Tls, NodeWithAForeignCertificateIsRefusedByTheOthersAndKnowsWhy) {
@@ -167,9 +167,9 @@ TEST_F(Tls, NodeWithAForeignCertificateIsRefusedByTheOthersAndKnowsWhy) {
   cluster.write_certificate(2, Port::peer, foreign.issue(cluster.spec(2, Port::peer)));
   cluster.start(2);
   for (const std::size_t node : {0U, 1U}) {
-    expect_said(node, "certificate is foreign: no CA of --peer-tls-ca issued it");
+    expect_said(node, "unknown authority: its CA is not in --peer-tls-ca");
   }
-  expect_said(2, "refuses this node's certificate: its --peer-tls-ca does not hold the CA");
+  expect_said(2, "rejected this node's certificate: add the issuing CA");
   EXPECT_FALSE(cluster.ready(2));
   // A good one, without a restart.
   cluster.write_certificate(2, Port::peer, cluster.authority().issue(cluster.spec(2, Port::peer)));
@@ -200,7 +200,7 @@ TEST_F(Tls, CertificateThatExpiresIsRefusedAndItsRenewalHeals) {
   for (const std::size_t node : {0U, 1U}) {
     expect_said(node, "certificate, or its CA, has expired: renew it");
   }
-  expect_said(2, "refuses this node's certificate: it has expired: renew it");
+  expect_said(2, "rejected this node's certificate as expired: renew it");
   cluster.write_certificate(2, Port::peer, cluster.authority().issue(cluster.spec(2, Port::peer)));
   EXPECT_TRUE(eventually([&] { return cluster.ready(2); })) << cluster.log(2);
   // Such a file at the start is not even tried.

@@ -35,7 +35,7 @@ Checked<Expiry> check_times(const Chain& chain, const std::string& where, WallTi
     const ASN1_TIME* begin = ::X509_get0_notBefore(certificate.get());
     if (is_past(end, now)) {
       return fault(Code::failed_precondition, where,
-                   "the certificate expired at " + text_of(end) + ": put a renewed one in place");
+                   "the certificate expired at " + text_of(end) + ": install a renewed one");
     }
     if (!is_past(begin, now)) {
       return fault(
@@ -92,18 +92,17 @@ const char* unfit_for(X509* certificate, CertificateUse use) {
   const bool serves = (extended & XKU_SSL_SERVER) != 0;
   const bool asks = (extended & XKU_SSL_CLIENT) != 0;
   if (peer && !(serves && asks)) {
-    return "its extended key usage must allow both serverAuth and clientAuth";
+    return "the certificate's extended key usage must allow both serverAuth and clientAuth";
   }
-  if (!serves) return "its extended key usage must allow serverAuth";
+  if (!serves) return "the certificate's extended key usage must allow serverAuth";
   const bool fits = ::X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) == 1 &&
                     (!peer || ::X509_check_purpose(certificate, X509_PURPOSE_SSL_CLIENT, 0) == 1);
-  if (!fits) return "its key usage must allow digitalSignature";
+  if (!fits) return "the certificate's key usage must allow digitalSignature";
   if (names_a_host(certificate)) return nullptr;
-  return peer
-             ? "it names no host: its subject alternative names (DNS or IP) must hold the host of "
-               "this node's peer address, or its --name; the common name does not count"
-             : "it names no host: its subject alternative names (DNS or IP) must hold what clients "
-               "connect to; the common name does not count";
+  return peer ? "the certificate has no DNS or IP subject alternative name (SAN): add this node's "
+                "peer host or its --name; the common name is ignored"
+              : "the certificate has no DNS or IP subject alternative name (SAN): add the host "
+                "that clients connect to; the common name is ignored";
 }
 
 Checked<Chain> check_authorities(const Chain& own, const NamedContent& bundle,
@@ -115,16 +114,17 @@ Checked<Chain> check_authorities(const Chain& own, const NamedContent& bundle,
     return fault(Code::invalid_argument, bundle.name, found.no_certificates);
   }
   if (all_expired(found.certificates, now)) {
-    return fault(Code::failed_precondition, bundle.name, "every CA certificate in it has expired");
+    return fault(Code::failed_precondition, bundle.name,
+                 "all CA certificates in the file have expired");
   }
   // The client port's own issuer may be another one.
   const int verified =
       use == CertificateUse::client_port ? X509_V_OK : verify(own, found.certificates, now);
   if (verified == X509_V_OK) return std::move(found.certificates);
   return fault(Code::invalid_argument, cert_file,
-               "not issued by a CA of " + bundle.name + " (" +
+               "not issued by a CA in " + bundle.name + " (" +
                    ::X509_verify_cert_error_string(verified) +
-                   "): the bundle needs the CA of every node's certificate");
+                   "): the bundle must contain the CA of every node's certificate");
 }
 
 }  // namespace
@@ -152,7 +152,7 @@ Checked<std::string> read_certificate_file(const std::string& name, const std::s
   if (!content) {
     const bool too_long = content.error().detail == limits::certificate_file_bytes_max;
     return fault(content.error().code, where,
-                 too_long ? "longer than 256 KiB: expected PEM" : content.error().what);
+                 too_long ? "the file is larger than 256 KiB: expected PEM" : content.error().what);
   }
   if (content->empty()) return fault(Code::invalid_argument, where, "the file is empty");
   return std::move(*content);

@@ -56,11 +56,11 @@ FileCertificates::FileCertificates(Options options, Ports ports)
       ports_(ports),
       expiry_seconds_(ports.telemetry.gauge(
           {"aspen_certificate_expiry_seconds",
-           "When the certificate in use expires, in seconds since the Unix epoch.",
+           "Expiry time of the certificate in use, in seconds since the Unix epoch.",
            labels(options_.use)})),
       reload_failures_(ports.telemetry.counter(
           {"aspen_certificate_reload_failures_total",
-           "Renewed certificate files that were refused; the old ones stay in use.",
+           "Total number of certificate reloads that failed and left the old certificate in use.",
            labels(options_.use)})) {
   reload_failures_.add(0);
 }
@@ -82,7 +82,7 @@ Checked<std::unique_ptr<FileCertificates>> FileCertificates::load(Options option
   files->warn_of_expiry();
   if (!names_one_of(*files->current_, files->options_.names)) {
     ports.log.warn(
-        component, "the certificate names nothing that others look for, who will refuse this node",
+        component, "no SAN matches this node's name or address; clients or peers will reject it",
         {{"file", files->options_.paths.cert}, {"expected", listed(files->options_.names)}});
   }
   files->thread_ =
@@ -150,7 +150,7 @@ void FileCertificates::poll() {
   if (!accepted && again) return;
   if (!accepted) {
     reload_failures_.add(1);
-    ports_.log.warn(component, "a renewed certificate is refused, the old one stays in use",
+    ports_.log.warn(component, "certificate reload failed; the old certificate stays in use",
                     {{"use", use}, {"why", accepted.error().text}});
     return;
   }
@@ -166,14 +166,14 @@ Checked<AcceptedCertificates> FileCertificates::judge(const Certificates& read) 
   if (!accepted || names_one_of(accepted->certificates, options_.names)) return accepted;
   if (!names_one_of(*current(), options_.names)) return accepted;
   return fault(Code::invalid_argument, flag_of(options_.use, "cert") + " " + options_.paths.cert,
-               "it does not name " + listed(options_.names) +
-                   ", as the one in use does: others would refuse this node");
+               "no SAN matches " + listed(options_.names) +
+                   ": clients or peers would reject the new certificate");
 }
 
 void FileCertificates::warn_of_expiry() {
   if (warned_of_expiry_ || expiry_.at - ports_.clock.wall() > warn_before_expiry) return;
   warned_of_expiry_ = true;
-  ports_.log.warn(component, "the certificate in use expires soon or has expired: renew its file",
+  ports_.log.warn(component, "the certificate in use expires soon or has expired: renew it",
                   {{"use", std::string(name_of(options_.use))},
                    {"file", options_.paths.cert},
                    {"expires", expiry_.text}});

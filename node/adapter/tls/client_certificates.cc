@@ -21,7 +21,8 @@ Checked<std::string> trusted(const NamedContent& bundle, WallTime now) {
     return is_past(::X509_get0_notAfter(each.get()), now);
   };
   if (std::ranges::all_of(found.certificates, expired)) {
-    return fault(Code::failed_precondition, bundle.name, "every CA certificate in it has expired");
+    return fault(Code::failed_precondition, bundle.name,
+                 "all CA certificates in the file have expired");
   }
   return pem_of(found.certificates);
 }
@@ -37,8 +38,7 @@ std::vector<std::string> doubts_of(X509* certificate, const std::string& file, W
   }
   if (::X509_check_purpose(certificate, X509_PURPOSE_SSL_CLIENT, 0) != 1) {
     doubts.push_back(file +
-                     ": the certificate is not for clients: its extended key usage must allow "
-                     "clientAuth");
+                     ": not a client certificate: its extended key usage must allow clientAuth");
   }
   return doubts;
 }
@@ -76,7 +76,7 @@ Checked<ClientCertificates> load_client_certificates(const ClientPaths& paths, W
   Part key{"--key", paths.key.empty() ? paths.cert : paths.key, ""};
   if (cert.path.empty() && !key.path.empty()) {
     return fault(Code::invalid_argument, "--key " + key.path,
-                 "a key is of no use without its certificate: expected --cert");
+                 "a private key requires its certificate: set --cert");
   }
   for (Part* part : {&ca, &cert, &key}) {
     if (part->path.empty()) continue;

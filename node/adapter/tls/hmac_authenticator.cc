@@ -67,23 +67,24 @@ Result<HmacAuthenticator::Loaded> HmacAuthenticator::load(const std::string& pat
   if (former == secret) former.clear();
   OPENSSL_cleanse(bytes->data(), bytes->size());
   if (secret.size() < secret_bytes_min) {
-    return fail(Code::invalid_argument, "a secret of at least 16 bytes is needed", secret.size());
+    return fail(Code::invalid_argument, "the secret must be at least 16 bytes long", secret.size());
   }
   if (secret.size() > secret_bytes_max) {
     return fail(Code::invalid_argument, "the secret is longer than 4096 bytes", secret.size());
   }
   Loaded loaded;
   if (looks_ambiguous(secret)) {
-    loaded.warnings.push_back("the peer secret " + path +
-                              " holds letters beyond ASCII, which editors save in several ways: if "
-                              "nodes do not agree on it, use plain letters and digits");
+    loaded.warnings.push_back(
+        "the peer secret " + path +
+        " contains non-ASCII characters, which editors encode in different ways: if peer "
+        "authentication fails, use only ASCII letters and digits");
   }
   loaded.authenticator = std::make_unique<HmacAuthenticator>(std::move(secret), std::move(former));
   struct stat status = {};
   const int stated = ::stat(path.c_str(), &status);
   if (stated == 0 && (status.st_mode & (S_IRWXG | S_IRWXO) & ~mode_t{S_IRGRP}) != 0) {
     loaded.warnings.push_back("the peer secret " + path +
-                              " is open to others: chmod 0600 or 0640 it");
+                              " is accessible to other users: chmod it to 0600 or 0640");
   }
   return loaded;
 }

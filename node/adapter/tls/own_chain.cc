@@ -61,9 +61,9 @@ Checked<void> add_above(Chain& chain, Chain& others, const std::string& where, W
     }
     if (below == 0 && chain.size() == 1 && expired_issuer != nullptr) {
       const ASN1_TIME* end = ::X509_get0_notAfter(expired_issuer->get());
-      return fault(Code::failed_precondition, where,
-                   "the CA certificate that issued the first one expired at " + text_of(end) +
-                       ": put a renewed one in place");
+      return fault(
+          Code::failed_precondition, where,
+          "the issuing CA certificate expired at " + text_of(end) + ": install a renewed one");
     }
   }
   return {};
@@ -83,7 +83,7 @@ bool is_past(const ASN1_TIME* at, WallTime now) {
 
 std::string text_of(const ASN1_TIME* at) {
   const BioPtr bio(::BIO_new(::BIO_s_mem()));
-  if (bio == nullptr || ::ASN1_TIME_print(bio.get(), at) != 1) return "a time that is malformed";
+  if (bio == nullptr || ::ASN1_TIME_print(bio.get(), at) != 1) return "(malformed time)";
   char* text = nullptr;
   const long size_bytes = ::BIO_get_mem_data(bio.get(), &text);
   return std::string(text, static_cast<std::size_t>(size_bytes));
@@ -110,7 +110,7 @@ Checked<OwnChain> pick_own_chain(const NamedContent& certificates, const NamedCo
     return picked;
   }
   return fault(Code::invalid_argument, key.name + " and " + certificates.name,
-               "the key does not belong to the certificate");
+               "the private key does not match the certificate");
 }
 
 }  // namespace aspen::adapter::tls

@@ -92,8 +92,7 @@ KeyPtr decode_key(std::string_view der) {
 }
 
 constexpr const char* encrypted =
-    "the private key is encrypted: expected one without a password (openssl pkey -in FILE -out "
-    "NEW decrypts it)";
+    "the private key is encrypted: decrypt it with 'openssl pkey -in FILE -out NEW'";
 
 bool is_certificate(std::string_view label) {
   return label == PEM_STRING_X509 || label == PEM_STRING_X509_OLD ||
@@ -112,8 +111,8 @@ void take_certificate(const Block& block, std::size_t number, PemContent& conten
   if (certificate != nullptr) return content.certificates.push_back(std::move(certificate));
   if (!content.no_certificates.empty()) return;
   content.no_certificates =
-      "certificate " + std::to_string(number) + " in it is " +
-      (block.whole ? "malformed: copy it again" : "cut off: its END line is missing");
+      "certificate " + std::to_string(number) + " in the file is " +
+      (block.whole ? "malformed: copy it again" : "truncated: its END line is missing");
 }
 
 void take_key(const Block& block, PemContent& content) {
@@ -124,8 +123,8 @@ void take_key(const Block& block, PemContent& content) {
   if (key != nullptr) return content.keys.push_back(std::move(key));
   if (!content.no_keys.empty()) return;
   content.no_keys = has_password  ? encrypted
-                    : block.whole ? "the private key in it is malformed: copy it again"
-                                  : "the private key in it is cut off: its END line is missing";
+                    : block.whole ? "the private key is malformed: copy it again"
+                                  : "the private key is truncated: its END line is missing";
 }
 
 // DER begins with a sequence: of over 127 bytes, as no text does, or of all that follows.
@@ -139,19 +138,23 @@ PemContent parse_der(std::string_view der) {
   PemContent content;
   if (auto certificate = decode_der<CertificatePtr, &::d2i_X509>(der)) {
     content.certificates.push_back(std::move(certificate));
-    content.no_keys = "no private key: it holds a certificate";
+    content.no_keys = "no private key: the file contains a certificate";
     return content;
   }
-  const char* what = "it is neither PEM nor DER: expected PEM";
+  const char* what = "the file is neither PEM nor DER: expected PEM";
   if (decode_der<Pkcs12Ptr, &::d2i_PKCS12>(der) != nullptr) {
-    what = "it is PKCS #12 (.pfx, .p12): expected PEM (openssl pkcs12 -in FILE -nodes -out NEW)";
+    what =
+        "PKCS #12 (.pfx, .p12) is not supported: convert the file to PEM with 'openssl pkcs12 -in "
+        "FILE -nodes -out NEW'";
   } else if (decode_der<Pkcs7Ptr, &::d2i_PKCS7>(der) != nullptr) {
-    what = "it is PKCS #7 (.p7b): expected PEM (openssl pkcs7 -inform der -print_certs -in FILE)";
+    what =
+        "PKCS #7 (.p7b) is not supported: convert the file to PEM with 'openssl pkcs7 -inform der "
+        "-print_certs -in FILE'";
   } else if (decode_der<EncryptedKeyPtr, &::d2i_X509_SIG>(der) != nullptr) {
     what = encrypted;
   } else if (auto key = decode_key(der)) {
     content.keys.push_back(std::move(key));
-    content.no_certificates = "no certificate: it holds a private key";
+    content.no_certificates = "no certificate: the file contains a private key";
     return content;
   }
   content.no_certificates = content.no_keys = what;
@@ -160,7 +163,7 @@ PemContent parse_der(std::string_view der) {
 
 // "no certificate: expected PEM", with what is there instead.
 std::string nothing(const std::string& wanted, const std::string& others) {
-  return "no " + wanted + (others.empty() ? " in it" : " in it, but " + others) + ": expected PEM";
+  return "no " + wanted + (others.empty() ? " found" : " found, only " + others) + ": expected PEM";
 }
 
 void take_blocks(std::string_view text, PemContent& content) {

@@ -39,15 +39,15 @@ Error unauthenticated(const char* what, long detail) {
 const char* refusal_of(int reason) {
   switch (reason) {
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
-      return "tls: the other side refuses this node's certificate: it has expired: renew it";
+      return "tls: the peer rejected this node's certificate as expired: renew it";
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
-      return "tls: the other side refuses this node's certificate: its --peer-tls-ca does not hold "
-             "the CA";
+      return "tls: the peer rejected this node's certificate: add the issuing CA to the peer's "
+             "--peer-tls-ca";
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
     case SSL_R_TLSV1_ALERT_DECRYPT_ERROR:
-      return "tls: the other side refuses this node's certificate";
+      return "tls: the peer rejected this node's certificate";
     default:
       return nullptr;
   }
@@ -57,7 +57,7 @@ const char* refusal_of(int reason) {
 Error reason_error(int reason) {
   switch (reason) {
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-      return unauthenticated("tls: refused: the other side shows no certificate", reason);
+      return unauthenticated("tls: the peer presented no certificate", reason);
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_HTTP_REQUEST:
     case SSL_R_HTTPS_PROXY_REQUEST:
@@ -68,12 +68,12 @@ Error reason_error(int reason) {
     case SSL_R_PACKET_LENGTH_TOO_LONG:
     case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
       return unauthenticated(
-          "tls: the other side does not speak TLS 1.3: give every node --peer-tls-cert, "
-          "--peer-tls-key and --peer-tls-ca",
+          "tls: the peer does not use TLS 1.3: set --peer-tls-cert, --peer-tls-key and "
+          "--peer-tls-ca on every node",
           reason);
     case SSL_R_TLSV1_ALERT_NO_APPLICATION_PROTOCOL:
     case SSL_R_NO_APPLICATION_PROTOCOL:
-      return unauthenticated("tls: the other side is not the peer port of a node", reason);
+      return unauthenticated("tls: the remote end is not the peer port of a node", reason);
     default:
       break;
   }
@@ -86,11 +86,11 @@ Error reason_error(int reason) {
 Error chain_error(long result) {
   switch (result) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
-      return unauthenticated(
-          "tls: refused: the other side's certificate, or its CA, has expired: renew it", result);
+      return unauthenticated("tls: the peer's certificate, or its CA, has expired: renew it",
+                             result);
     case X509_V_ERR_CERT_NOT_YET_VALID:
-      return unauthenticated(
-          "tls: refused: the other side's certificate is not valid yet: check the clocks", result);
+      return unauthenticated("tls: the peer's certificate is not valid yet: check the clocks",
+                             result);
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
@@ -98,16 +98,16 @@ Error chain_error(long result) {
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
       return unauthenticated(
-          "tls: refused: the other side's certificate is foreign: no CA of --peer-tls-ca issued it",
+          "tls: the peer's certificate is signed by an unknown authority: its CA is not in "
+          "--peer-tls-ca",
           result);
     case X509_V_ERR_INVALID_PURPOSE:
       return unauthenticated(
-          "tls: refused: the other side's certificate is not for this use: nodes need both "
+          "tls: the peer's certificate has the wrong extended key usage: it must allow both "
           "serverAuth and clientAuth",
           result);
     default:
-      return unauthenticated("tls: refused: the other side's certificate cannot be verified",
-                             result);
+      return unauthenticated("tls: the peer's certificate cannot be verified", result);
   }
 }
 
@@ -149,7 +149,7 @@ Result<SslContextPtr> make_link_context(const Certificates& certificates) {
   SSL_CTX_set_read_ahead(raw, 1);
   ::SSL_CTX_set_default_read_buffer_len(raw, limits::link_read_bytes);
   if (::SSL_CTX_set_alpn_protos(raw, protocol_list, protocol_list_bytes) != 0) {
-    return fail(Code::overloaded, "tls: no memory");
+    return fail(Code::overloaded, "tls: out of memory");
   }
   const auto choose_protocol = [](SSL*, const unsigned char** chosen, unsigned char* chosen_bytes,
                                   const unsigned char* offered, unsigned int offered_bytes, void*) {
@@ -179,7 +179,7 @@ Error record_error(const SSL* ssl) {
   const bool certificate_required = reason == SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED;
   if (refusal_of(reason) != nullptr || certificate_required) return handshake_error(ssl);
   ::ERR_clear_error();
-  return {Code::connection_lost, "tls: a record was damaged, or the other side gave up",
+  return {Code::connection_lost, "tls: corrupt record, or the peer aborted the connection",
           static_cast<std::uint64_t>(reason)};
 }
 

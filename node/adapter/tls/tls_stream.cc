@@ -99,7 +99,7 @@ std::string CertifiedIdentity::describe() const {
     const std::string one = text_of(sk_GENERAL_NAME_value(names.get(), i));
     if (!one.empty()) text += (text.empty() ? "" : ", ") + one;
   }
-  return text.empty() ? "no name at all" : text;
+  return text.empty() ? "no host" : text;
 }
 
 // ---- the stream
@@ -192,7 +192,7 @@ int TlsStream::give_encrypted(std::span<char> space, BIO* bio) {
 
 int TlsStream::take_encrypted(std::string_view bytes) {
   if (pending_.size() + bytes.size() > pending_bytes_hard_max) {
-    below_error_ = {Code::connection_lost, "tls: the other side reads nothing and asks for more"};
+    below_error_ = {Code::connection_lost, "tls: send buffer full: the peer is not reading"};
     return -1;
   }
   // After a failed write only the read that finds out why is of interest.
@@ -228,7 +228,7 @@ void TlsStream::on_shaken() {
   unsigned int protocol_bytes = 0;
   ::SSL_get0_alpn_selected(ssl_.get(), &protocol, &protocol_bytes);
   if (std::string_view(reinterpret_cast<const char*>(protocol), protocol_bytes) != link_protocol) {
-    return break_off({Code::unauthenticated, "tls: the other side is not a node"});
+    return break_off({Code::unauthenticated, "tls: the remote end is not a node"});
   }
   CertificatePtr certificate(::SSL_get1_peer_certificate(ssl_.get()));
   std::string binding(binding_bytes, '\0');
@@ -247,7 +247,7 @@ void TlsStream::judge(int result) {
   const int why = ::SSL_get_error(ssl_.get(), result);
   if (why == SSL_ERROR_WANT_READ) return;
   if (why == SSL_ERROR_ZERO_RETURN) {
-    return break_off({Code::connection_lost, "tls: the other side closed"});
+    return break_off({Code::connection_lost, "tls: the peer closed the connection"});
   }
   if (why != SSL_ERROR_SSL && below_error_.code != Code::ok) return break_off(below_error_);
   const Error error =

@@ -109,7 +109,7 @@ Result<std::unique_ptr<Stream>> TlsTransport::connect(const std::string& address
   Result<std::unique_ptr<Stream>> below = below_.connect(address);
   if (!below) return below;
   std::unique_ptr<Stream> wrapped = wrap(std::move(*below), Role::connects);
-  if (wrapped == nullptr) return fail(Code::overloaded, "tls: no memory for a connection");
+  if (wrapped == nullptr) return fail(Code::overloaded, "tls: out of memory for a connection");
   return wrapped;
 }
 

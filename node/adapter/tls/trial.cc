@@ -14,17 +14,18 @@ namespace {
 constexpr int rounds_max = 64;
 
 constexpr const char* weak_key =
-    "its key is too weak: expected RSA of at least 2048 bits, or EC P-256 or P-384";
+    "the certificate's key is too weak: expected RSA of at least 2048 bits, or EC P-256 or P-384";
 constexpr const char* weak_authority =
-    "the key of a CA above it is too weak: expected RSA of at least 2048 bits, or EC";
+    "a CA key in the chain is too weak: expected RSA of at least 2048 bits, or EC";
 constexpr const char* weak_signature =
-    "it, or a CA above it, is signed with SHA-1 or MD5: expected SHA-256 or better";
+    "a certificate in the chain is signed with SHA-1 or MD5: expected SHA-256 or stronger";
 
 std::string words_for_chain(long verified) {
   if (verified == X509_V_ERR_EE_KEY_TOO_SMALL) return weak_key;
   if (verified == X509_V_ERR_CA_KEY_TOO_SMALL) return weak_authority;
   if (verified == X509_V_ERR_CA_MD_TOO_WEAK) return weak_signature;
-  return std::string("others will refuse it: ") + ::X509_verify_cert_error_string(verified);
+  return std::string("certificate verification failed: ") +
+         ::X509_verify_cert_error_string(verified);
 }
 
 // For an error of OpenSSL.
@@ -40,12 +41,13 @@ std::string words_for(unsigned long error) {
     case SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM:
     case SSL_R_UNKNOWN_CERTIFICATE_TYPE:
     case SSL_R_UNSUPPORTED_PROTOCOL:  // no version of TLS has a use for it
-      return "TLS has no use for this kind of key: expected RSA, or EC P-256 or P-384";
+      return "unsupported key type: expected RSA, or EC P-256 or P-384";
     default:
       break;
   }
   const char* reason = ::ERR_reason_error_string(error);
-  return std::string("TLS refuses it: ") + (reason == nullptr ? "no reason is given" : reason);
+  return std::string("OpenSSL rejects the certificate: ") +
+         (reason == nullptr ? "unknown reason" : reason);
 }
 
 std::string words_of_queue() {
@@ -84,7 +86,7 @@ std::string shake_hands(SSL_CTX* server_context, SSL_CTX* client_context) {
     }
     if (done) return {};
   }
-  return "TLS refuses it: the handshake does not end";
+  return "a test handshake with the certificate did not finish";
 }
 
 }  // namespace

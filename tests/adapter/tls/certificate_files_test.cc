@@ -139,7 +139,7 @@ TEST_F(CertificateFiles, BadOnesAreRefusedByNameAtTheStart) {
       {{good.certificate.substr(0, 300), good.key},
        bundle,
        Code::invalid_argument,
-       {"--peer-tls-cert", "cut off"}},
+       {"--peer-tls-cert", "truncated"}},
       {{std::string(300 * 1024, 'x'), good.key},
        bundle,
        Code::invalid_argument,
@@ -152,7 +152,7 @@ TEST_F(CertificateFiles, BadOnesAreRefusedByNameAtTheStart) {
       {{good.certificate, other.key},
        bundle,
        Code::invalid_argument,
-       {"--peer-tls-key", "--peer-tls-cert", "does not belong"}},
+       {"--peer-tls-key", "--peer-tls-cert", "does not match"}},
       {authority.issue(spec(hours(-9), hours(-1))),
        bundle,
        Code::failed_precondition,
@@ -197,12 +197,13 @@ TEST_F(CertificateFiles, OnesThatOthersWouldRefuseAreRefused) {
     CertificateSpec spec;
     const char* says;
   } cases[] = {
-      {changed([](CertificateSpec& made) { made.hosts.clear(); }), "names no host"},
+      {changed([](CertificateSpec& made) { made.hosts.clear(); }),
+       "has no DNS or IP subject alternative name"},
       {changed([](CertificateSpec& made) { made.key_usage = "keyCertSign"; }), "digitalSignature"},
       {changed([](CertificateSpec& made) { made.usage = support::Usage::client; }), "serverAuth"},
       {changed([](CertificateSpec& made) { made.key = support::KeyKind::rsa1024; }), "too weak"},
       {changed([](CertificateSpec& made) { made.key = support::KeyKind::secp256k1; }),
-       "no use for this kind of key"},
+       "unsupported key type"},
       {changed([](CertificateSpec& made) { made.begin = hours(1); }), "not valid before"},
   };
   for (const auto& each : cases) {
@@ -268,7 +269,7 @@ TEST_F(CertificateFiles, AnExpiredIssuerOfTheOwnCertificateIsRefused) {
   write({issued.certificate + below->certificate(), issued.key}, authority.certificate());
   const auto files = load(CertificateUse::client_port);
   ASSERT_FALSE(files);
-  EXPECT_NE(files.error().text.find("issued the first one expired at"), std::string::npos)
+  EXPECT_NE(files.error().text.find("issuing CA certificate expired at"), std::string::npos)
       << files.error().text;
 }
 
@@ -339,7 +340,7 @@ TEST_F(CertificateFiles, BadRenewalKeepsTheOldAndIsToldOnce) {
   write(authority.issue(spec(hours(-9), hours(-1))), authority.certificate());
   for (int i = 0; i < 5; ++i) (*files)->poll();
   EXPECT_EQ((*files)->current(), before);
-  EXPECT_EQ(log.count("is refused, the old one stays in use"), 1U);
+  EXPECT_EQ(log.count("reload failed; the old certificate stays in use"), 1U);
   EXPECT_EQ(log.count("expired at"), 1U);
   EXPECT_EQ(failures(), 1);
   std::filesystem::remove(paths().cert);
@@ -375,16 +376,16 @@ TEST_F(CertificateFiles, ARenewalThatNoLongerNamesThisNodeIsRefused) {
   };
   const auto files = load_named("n1");
   ASSERT_TRUE(files);
-  EXPECT_EQ(log.count("names nothing that others look for"), 0U);
+  EXPECT_EQ(log.count("no SAN matches this node's name"), 0U);
   const auto before = (*files)->current();
   CertificateSpec elsewhere = spec();
   elsewhere.hosts = {"n2"};
   write(authority.issue(elsewhere), authority.certificate());
   poll_twice(**files);
   EXPECT_EQ((*files)->current(), before);
-  EXPECT_EQ(log.count("it does not name 10.0.0.1 or n1"), 1U);
+  EXPECT_EQ(log.count("no SAN matches 10.0.0.1 or n1"), 1U);
   EXPECT_TRUE(load_named("n1"));
-  EXPECT_EQ(log.count("names nothing that others look for"), 1U);
+  EXPECT_EQ(log.count("no SAN matches this node's name"), 1U);
 }
 
 // A certificate and its key are two files: between the two writes nothing fits, and nobody is told.

@@ -57,11 +57,11 @@ TEST_F(ClientFiles, FaultsNameTheFlagAndTheFile) {
   } cases[] = {
       {{path("none"), "", ""}, "--cacert " + path("none") + ": no such file"},
       {{folder.path(), "", ""}, "it is a folder"},
-      {{key, "", ""}, "--cacert " + key + ": no certificate in it, but 'PRIVATE KEY'"},
-      {{old, "", ""}, "--cacert " + old + ": every CA certificate in it has expired"},
-      {{"", cert, ""}, "--key " + cert + ": no private key in it"},
-      {{"", cert, other}, "does not belong to the certificate"},
-      {{"", "", key}, "--key " + key + ": a key is of no use"},
+      {{key, "", ""}, "--cacert " + key + ": no certificate found, only 'PRIVATE KEY'"},
+      {{old, "", ""}, "--cacert " + old + ": all CA certificates in the file have expired"},
+      {{"", cert, ""}, "--key " + cert + ": no private key found"},
+      {{"", cert, other}, "does not match the certificate"},
+      {{"", "", key}, "--key " + key + ": a private key requires its certificate"},
   };
   for (const auto& each : cases) {
     const auto loaded = load(each.paths);

@@ -75,7 +75,7 @@ TEST(HmacAuthenticator, LettersBeyondAsciiAreWarnedAbout) {
        {"Gr\u00fc\u00dfe aus K\u00f6ln am Rhein", "Gr\xfc\xdf aus K\xf6ln am Rhein"}) {
     const auto loaded = HmacAuthenticator::load(file_with(secret, 0600));
     ASSERT_EQ(loaded->warnings.size(), 1U);
-    EXPECT_NE(loaded->warnings[0].find("beyond ASCII"), std::string::npos);
+    EXPECT_NE(loaded->warnings[0].find("non-ASCII"), std::string::npos);
   }
 }
 

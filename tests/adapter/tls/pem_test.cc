@@ -108,7 +108,7 @@ TEST_F(Pem, ACertificateInDerIsTaken) {
   const std::string der =
       written([&chain](BIO* bio) { return ::i2d_X509_bio(bio, chain[0].get()); });
   EXPECT_EQ(pem_of(parse_chain(der)), one.certificate);
-  EXPECT_NE(parse_pem(der).no_keys.find("holds a certificate"), std::string::npos);
+  EXPECT_NE(parse_pem(der).no_keys.find("contains a certificate"), std::string::npos);
 }
 
 // Goal: a file of nothing but beginnings costs no time and fills no log.
@@ -135,13 +135,13 @@ TEST_F(Pem, WhatIsThereInsteadIsSaid) {
     std::string no_keys;
   } cases[] = {
       {"", "expected PEM", "expected PEM"},
-      {one.key, "but 'PRIVATE KEY'", ""},
-      {one.certificate, "", "but 'CERTIFICATE'"},
+      {one.key, "only 'PRIVATE KEY'", ""},
+      {one.certificate, "", "only 'CERTIFICATE'"},
       {encrypted(&::PEM_write_bio_PKCS8PrivateKey), "ENCRYPTED", "openssl pkey"},
       {encrypted(&::PEM_write_bio_PrivateKey_traditional), "PRIVATE KEY", "is encrypted"},
-      {one.certificate.substr(0, 300), "cut off", "CERTIFICATE"},
-      {one.certificate + replaced(two.certificate, "M", "!"), "certificate 2 in it is malformed",
-       "CERTIFICATE"},
+      {one.certificate.substr(0, 300), "truncated", "CERTIFICATE"},
+      {one.certificate + replaced(two.certificate, "M", "!"),
+       "certificate 2 in the file is malformed", "CERTIFICATE"},
       {replaced(one.certificate, " CERTIFICATE", " CERTIFICATE REQUEST"), "CERTIFICATE REQUEST",
        "CERTIFICATE REQUEST"},
       {std::string("\x30\x82\x01\x01", 4) + "junk", "neither PEM nor DER", "neither PEM nor DER"},

@@ -144,13 +144,14 @@ TEST_P(TlsRefusal, OfTheSideThatAcceptedIsSaidToBoth) {
 
 INSTANTIATE_TEST_SUITE_P(
     Bad, TlsRefusal,
-    testing::Values(
-        Bad{"Foreign", [](auto&, auto& foreign) { return with(foreign, hours(-1), hours(1)); },
-            "certificate is foreign: no CA of --peer-tls-ca issued it", "does not hold the CA"},
-        Bad{"Expired", [](auto& own, auto&) { return with(own, hours(-9), hours(-1)); },
-            "has expired: renew it", "it has expired: renew it"},
-        Bad{"NotYetValid", [](auto& own, auto&) { return with(own, hours(1), hours(2)); },
-            "not valid yet: check the clocks", "refuses this node's certificate"}),
+    testing::Values(Bad{"Foreign",
+                        [](auto&, auto& foreign) { return with(foreign, hours(-1), hours(1)); },
+                        "unknown authority: its CA is not in --peer-tls-ca", "add the issuing CA"},
+                    Bad{"Expired", [](auto& own, auto&) { return with(own, hours(-9), hours(-1)); },
+                        "has expired: renew it", "certificate as expired: renew it"},
+                    Bad{"NotYetValid",
+                        [](auto& own, auto&) { return with(own, hours(1), hours(2)); },
+                        "not valid yet: check the clocks", "rejected this node's certificate"}),
     [](const auto& each) { return each.param.name; });
 
 TEST_F(TlsTransportTest, CertificateForOneRoleIsRefusedInTheOther) {
@@ -161,7 +162,7 @@ TEST_F(TlsTransportTest, CertificateForOneRoleIsRefusedInTheOther) {
   client.dial("server:1");
   ASSERT_TRUE(network.run_until(
       [&] { return !server.accepted.ends.empty() && server.accepted.last().over(); }));
-  EXPECT_NE(server.accepted.last().what().find("not for this use"), std::string::npos);
+  EXPECT_NE(server.accepted.last().what().find("wrong extended key usage"), std::string::npos);
 }
 
 // ---- what is no node
@@ -219,7 +220,7 @@ TEST_F(TlsTransportTest, WhatIsNoNodeIsRefusedWithTheReason) {
     const char* says;
   };
   const Case cases[] = {
-      {[](SSL_CTX* context) { offer_protocol(context); }, "shows no certificate"},
+      {[](SSL_CTX* context) { offer_protocol(context); }, "presented no certificate"},
       {[&](SSL_CTX* context) { use(context, good); }, "is not a node"},
       {[&](SSL_CTX* context) {
          use(context, good);
@@ -231,7 +232,7 @@ TEST_F(TlsTransportTest, WhatIsNoNodeIsRefusedWithTheReason) {
          offer_protocol(context);
          SSL_CTX_set_max_proto_version(context, TLS1_2_VERSION);
        },
-       "does not speak TLS 1.3"},
+       "does not use TLS 1.3"},
   };
   TlsNode server(network, "server", issued("server"), authority.certificate());
   for (const Case& each : cases) {
