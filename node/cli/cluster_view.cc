@@ -94,7 +94,7 @@ std::string condition_of(const Answer& answer) {
   if (uninitialised && ordinary) return "not initialised, run `aspenctl cluster init`";
   if (!state.reason().empty()) return "not ready: " + state.reason();
   if (!state.warning().empty()) return "ready, but " + state.warning();
-  return state.disk_full() ? "ready, but the disk is full: delete or compact, or make room"
+  return state.disk_full() ? "ready, but the disk is full: delete keys, compact, or free disk space"
                            : "ready";
 }
 
@@ -103,14 +103,15 @@ Row absent(const aspen::v1::Member& member, const std::vector<Answer>& answers) 
   Row row{member.name().empty() ? "-" : member.name(), member.node_id(), "-"};
   if (member.client_addresses().empty()) {
     const bool votes = member.role() == aspen::v1::MEMBER_ROLE_VOTER;
-    row.condition = std::string("has never started") + (votes ? ", but its vote counts" : "");
+    row.condition =
+        std::string("has never started") + (votes ? ", but counts toward the quorum" : "");
     return row;
   }
   row.endpoint = address_of(member.client_addresses(0));
   const auto there = std::ranges::find_if(
       answers, [&member](const Answer& answer) { return has_address(member, answer.endpoint); });
   if (there == answers.end()) {
-    row.condition = "was not asked";
+    row.condition = "was not queried";
     return row;
   }
   row.endpoint = there->endpoint;
@@ -120,11 +121,11 @@ Row absent(const aspen::v1::Member& member, const std::vector<Answer>& answers) 
   const std::uint64_t other = there->state->cluster_id();
   if (other != 0) {
     row.answer = nullptr;
-    row.condition = "another node answers there, of cluster " + to_hex(other);
+    row.condition = "the address is in use by a node of another cluster, " + to_hex(other);
   } else if (there->state->state() == aspen::v1::NODE_STATE_UNINITIALISED) {
     row.condition =
-        "not ready: it has no data of this cluster; if it had, check its data directory, and if "
-        "that is gone, replace this member";
+        "not ready: the node has no data for this cluster; check its data directory, and replace "
+        "the member if the data is lost";
   }
   return row;
 }
@@ -246,7 +247,7 @@ Report describe_clusters(const std::vector<Answer>& answers) {
   }
   if (clusters.size() > 1) {
     report.note = "The endpoints belong to " + std::to_string(clusters.size()) +
-                  " different clusters, each with data of its own:";
+                  " different clusters, which do not share data:";
   }
   return report;
 }

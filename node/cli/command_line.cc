@@ -27,7 +27,8 @@ constexpr const char* default_endpoint = "127.0.0.1:2379";
 std::string next_step(const client::Failure& failure) {
   const bool said = failure.message.find("majority") != std::string::npos;
   if (failure.code != Code::no_leader || said) return "";
-  return "a majority of the voters must run and reach each other, see `aspenctl cluster status`";
+  return "a majority of the voters must be running and able to reach each other; check `aspenctl "
+         "cluster status`";
 }
 
 int report_failure(const client::Failure& failure, std::ostream& err) {
@@ -143,7 +144,7 @@ int run_command(Parsed& parsed, const Environment& environment) {
 }  // namespace
 
 int run(std::vector<std::string> arguments, Environment environment) {
-  CLI::App app("Command line of Aspen clusters", "aspenctl");
+  CLI::App app("Command-line client for Aspen clusters", "aspenctl");
   Parsed parsed;
   parsed.flags.endpoints = environment.endpoints;
   app.require_subcommand(1);
@@ -155,7 +156,7 @@ int run(std::vector<std::string> arguments, Environment environment) {
   put_help_last(arguments);
   if (auto program = take_program(arguments)) {
     if (program->empty()) {
-      environment.err << "aspenctl: the command behind -- is missing\nsee `aspenctl lock --help`\n";
+      environment.err << "aspenctl: expected a command after --\nsee `aspenctl lock --help`\n";
       return exit_usage;
     }
     parsed.hold.program = std::move(*program);

@@ -38,7 +38,7 @@ tl::expected<Member, std::string> parse_member(const std::string& text) {
     }
     if (key == "name") {
       if (!valid_name(value)) {
-        return tl::unexpected<std::string>("a name has at most 255 bytes of text");
+        return tl::unexpected<std::string>("the name must be text of at most 255 bytes");
       }
       member.name = value;
     } else if (key == "peer") {

@@ -17,25 +17,26 @@ client::Outcome<std::string> control_endpoint(const std::string& data_dir) {
     return tl::unexpected(client::Failure{client::Conclusion::refused, text, "", Code::ok});
   };
   if (socket.size() >= sizeof(sockaddr_un::sun_path)) {
-    return wrong("the path is too long for a control socket, a link to it may be shorter");
+    return wrong(
+        "the path is too long for a Unix socket: use a shorter symbolic link to the directory");
   }
   std::error_code failed;
   const auto directory = fs::status(data_dir, failed);
   if (directory.type() == fs::file_type::not_found) {
-    return wrong("there is no such folder: is its volume mounted?");
+    return wrong("no such directory: check that the volume is mounted");
   }
-  const std::string denied = "permission denied: run this as the node's user";
+  const std::string denied = "permission denied: run this command as the node's user";
   if (failed == std::errc::permission_denied) return wrong(denied);
   if (failed) return wrong(failed.message());
-  if (!fs::is_directory(directory)) return wrong("this is no folder");
+  if (!fs::is_directory(directory)) return wrong("not a directory");
   const auto found = fs::status(socket, failed);
   if (fs::is_socket(found)) return "unix:" + socket;
   if (failed == std::errc::permission_denied) return wrong(denied);
-  if (found.type() != fs::file_type::not_found) return wrong("its control.sock is no socket");
+  if (found.type() != fs::file_type::not_found) return wrong("control.sock is not a socket");
   if (fs::exists(data_dir + "/" + data_directory::identity_file, failed)) {
-    return wrong("its node does not run: there is no control.sock in it");
+    return wrong("the node is not running: control.sock does not exist");
   }
-  return wrong("this is no data directory of a node: is its volume mounted?");
+  return wrong("not an Aspen data directory: check that the volume is mounted");
 }
 
 }  // namespace aspen::cli

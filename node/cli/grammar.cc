@@ -30,8 +30,8 @@ Command with_control_socket(Parsed& parsed, Verb verb) {
       const bool denied = why.find("permission denied") != std::string::npos;
       outcome.error().message =
           "--data-dir " + parsed.data_directory +
-          (denied ? ": permission denied: run this as the node's user"
-                  : ": its node does not run: nobody answers at its control socket");
+          (denied ? ": permission denied: run this command as the node's user"
+                  : ": the node is not running: its control socket does not respond");
     }
     return outcome;
   };
@@ -44,33 +44,37 @@ std::string what_is_wrong_with_member(const std::string& text) {
 
 void add_global_flags(CLI::App& app, Flags& flags) {
   app.add_option("--endpoints", flags.endpoints,
-                 "client addresses, host:port separated by commas (environment: ASPEN_ENDPOINTS)")
+                 "comma-separated client endpoints, each HOST:PORT (default: $ASPEN_ENDPOINTS, or "
+                 "127.0.0.1:2379)")
       ->multi_option_policy(CLI::MultiOptionPolicy::Join);
   app.add_option("--cacert", flags.cacert,
-                 "CA certificate: connect with TLS (https:// alone trusts the machine's roots)");
-  auto* cert = app.add_option("--cert", flags.cert, "client certificate");
+                 "connect with TLS and verify servers against this CA file (without it, https:// "
+                 "endpoints use the system trust store)");
+  auto* cert = app.add_option("--cert", flags.cert, "TLS client certificate file");
   app.add_option("--key", flags.key,
-                 "key of the client certificate; default: it is in the file of --cert")
+                 "private key file of the client certificate (default: the --cert file)")
       ->needs(cert);
-  app.add_option("-o,--output", flags.format, "table or json")
+  app.add_option("-o,--output", flags.format, "output format (default: table)")
       ->check(CLI::IsMember({"table", "json"}));
   app.add_option("--timeout", flags.timeout_seconds,
-                 "how long each request may take, in seconds or as 500ms")
+                 "timeout for each request, in seconds or with a unit (500ms)")
       ->transform(as_seconds())
       ->check(CLI::Range(0.001, 3600.0))
       ->capture_default_str();
 }
 
 void add_cluster_commands(CLI::App& app, Parsed& parsed) {
-  auto* cluster = app.add_subcommand("cluster", "make and look at a cluster");
+  auto* cluster = app.add_subcommand(
+      "cluster", "initialize a cluster, show its status, or transfer leadership");
   cluster->require_subcommand(1);
-  auto* init = cluster->add_subcommand("init", "make a cluster of empty nodes");
+  auto* init =
+      cluster->add_subcommand("init", "initialize a new cluster from running, empty nodes");
   init->add_option("--member", parsed.member_texts,
-                   "name=NAME,peer=HOST:PORT,client=HOST:PORT; once for each member")
+                   "name=NAME,peer=HOST:PORT,client=HOST:PORT; repeat for each member")
       ->required()
       ->allow_extra_args(false)
       ->check(what_is_wrong_with_member);
-  init->add_option("--cluster-id", parsed.init.cluster_id, "default: a random one");
+  init->add_option("--cluster-id", parsed.init.cluster_id, "cluster ID (default: random)");
   init->callback([&parsed] {
     for (const std::string& text : parsed.member_texts) {
       parsed.init.members.push_back(*parse_member(text));
@@ -82,12 +86,13 @@ void add_cluster_commands(CLI::App& app, Parsed& parsed) {
     parsed.command = with_client(
         parsed, [&parsed](client::Client& client) { return cluster_init(client, parsed.init); });
   });
-  auto* status = cluster->add_subcommand("status", "what every member says about itself");
+  auto* status = cluster->add_subcommand("status", "show the role and health of every member");
   status->callback(
       [&parsed] { parsed.command = [&parsed] { return cluster_status(parsed.options); }; });
-  auto* transfer = cluster->add_subcommand("transfer-leader", "hand the leadership over");
+  auto* transfer =
+      cluster->add_subcommand("transfer-leader", "transfer leadership to another voter");
   transfer->add_option("member", parsed.who,
-                       "name or id of a voter; default: the one whose log is the longest");
+                       "name or ID of a voter (default: the voter with the longest log)");
   transfer->callback([&parsed] {
     parsed.command = with_client(
         parsed, [&parsed](client::Client& client) { return transfer_leader(client, parsed.who); });
@@ -96,28 +101,28 @@ void add_cluster_commands(CLI::App& app, Parsed& parsed) {
 
 void add_wait_flag(CLI::App& app, Parsed& parsed) {
   app.add_option("--wait", parsed.wait_seconds,
-                 "how long catching up may take, in seconds or as 10m")
+                 "how long to wait for the learner to catch up, in seconds or with a unit (10m)")
       ->transform(as_seconds())
       ->check(CLI::Range(0.0, 86400.0))
       ->capture_default_str();
 }
 
 void add_member_commands(CLI::App& app, Parsed& parsed) {
-  auto* member = app.add_subcommand("member", "members of the cluster");
+  auto* member = app.add_subcommand("member", "list, add, promote or remove cluster members");
   member->require_subcommand(1);
-  member->add_subcommand("list", "the members as the leader knows them")->callback([&parsed] {
+  member->add_subcommand("list", "list the members of the cluster")->callback([&parsed] {
     parsed.command = with_client(parsed, member_list);
   });
   auto* add = member->add_subcommand(
-      "add", "add an empty node: it learns, and votes once it has caught up");
+      "add", "add an empty node as a learner, and promote it once it has caught up");
   add->add_option("--member", parsed.member_texts, "name=NAME,peer=HOST:PORT,client=HOST:PORT")
       ->required()
       ->expected(1)
       ->check(what_is_wrong_with_member);
-  auto* learner = add->add_flag("--learner", parsed.stays_learner, "it stays a learner");
+  auto* learner = add->add_flag("--learner", parsed.stays_learner, "do not promote the new member");
   add->add_option("--replaces", parsed.add.replaces,
-                  "name or id of the member at this address whose disk is lost: the new one votes "
-                  "in its place, in one change")
+                  "replace this member (name or ID), which had the same peer address and lost its "
+                  "data directory; its vote moves to the new member in one membership change")
       ->excludes(learner);
   add_wait_flag(*add, parsed);
   add->callback([&parsed] {
@@ -128,16 +133,17 @@ void add_member_commands(CLI::App& app, Parsed& parsed) {
       return member_add(client, parsed.add, parsed.progress);
     });
   });
-  auto* promote = member->add_subcommand("promote", "let a learner vote once it has caught up");
-  promote->add_option("member", parsed.who, "its name or id")->required();
+  auto* promote =
+      member->add_subcommand("promote", "promote a learner to voter once it has caught up");
+  promote->add_option("member", parsed.who, "member name or ID")->required();
   add_wait_flag(*promote, parsed);
   promote->callback([&parsed] {
     parsed.command = with_client(parsed, [&parsed](client::Client& client) {
       return member_promote(client, parsed.who, wait_of(parsed), parsed.progress);
     });
   });
-  auto* remove = member->add_subcommand("remove", "remove a member, dead or alive");
-  remove->add_option("member", parsed.who, "its name or id")->required();
+  auto* remove = member->add_subcommand("remove", "remove a member, whether or not it is running");
+  remove->add_option("member", parsed.who, "member name or ID")->required();
   remove->callback([&parsed] {
     parsed.command = with_client(parsed, [&parsed](client::Client& client) {
       return member_remove(client, parsed.who, parsed.progress);
@@ -146,30 +152,30 @@ void add_member_commands(CLI::App& app, Parsed& parsed) {
 }
 
 void add_node_commands(CLI::App& app, Parsed& parsed) {
-  auto* node = app.add_subcommand("node", "the node on this machine");
+  auto* node = app.add_subcommand("node", "manage the node on this machine");
   node->require_subcommand(1);
   auto* drain = node->add_subcommand(
-      "drain",
-      "hand over what it leads and be not ready for new clients until it is started again");
-  drain->add_option("--data-dir", parsed.data_directory, "the node's, for its control.sock")
+      "drain", "transfer leadership away from the node and mark it not ready until it restarts");
+  drain
+      ->add_option("--data-dir", parsed.data_directory,
+                   "the node's data directory, which contains control.sock")
       ->required();
   drain->callback([&parsed] { parsed.command = with_control_socket(parsed, node_drain); });
 }
 
 void add_snapshot_commands(CLI::App& app, Parsed& parsed) {
-  auto* snapshot = app.add_subcommand("snapshot", "the state of a cluster as a file");
+  auto* snapshot = app.add_subcommand("snapshot", "save, verify or restore a snapshot file");
   snapshot->require_subcommand(1);
-  auto* save = snapshot->add_subcommand("save", "write the data of a member that is current");
-  auto* verify = snapshot->add_subcommand("verify", "check a file from end to end");
+  auto* save = snapshot->add_subcommand("save", "save a snapshot from an up-to-date member");
+  auto* verify = snapshot->add_subcommand("verify", "verify the integrity of a snapshot file");
   auto* restore =
-      snapshot->add_subcommand("restore", "make a new cluster of one member from a file");
+      snapshot->add_subcommand("restore", "restore a snapshot as a new single-member cluster");
   for (CLI::App* each : {save, verify, restore}) {
     each->add_option("file", parsed.file, "the snapshot file, or s3://BUCKET/NAME")->required();
   }
-  save->add_flag(
-      "--allow-stale", parsed.allow_stale,
-      "if no member can show that its data is current, as the majority is lost: save the "
-      "newest that is left");
+  save->add_flag("--allow-stale", parsed.allow_stale,
+                 "after quorum loss, save from the reachable member with the newest data; the "
+                 "snapshot may lack recent writes");
   save->callback([&parsed] {
     parsed.command = [&parsed] {
       const Backup backup = parsed.allow_stale ? Backup::newest_left : Backup::current;
@@ -192,19 +198,19 @@ void add_snapshot_commands(CLI::App& app, Parsed& parsed) {
 }
 
 void add_actor_commands(CLI::App& app, Parsed& parsed) {
-  auto* actors = app.add_subcommand("actors", "the actors of one node");
+  auto* actors = app.add_subcommand("actors", "inspect the actors inside a node");
   actors->require_subcommand(1);
-  actors->add_subcommand("tree", "who supervises whom, at the first endpoint")->callback([&parsed] {
-    parsed.command = with_client(parsed, actors_tree);
-  });
-  auto* top = actors->add_subcommand("top", "who does most, at the first endpoint");
-  top->add_option("--by", parsed.top.by, "what counts")
+  actors->add_subcommand("tree", "show the supervision tree of the first endpoint")
+      ->callback([&parsed] { parsed.command = with_client(parsed, actors_tree); });
+  auto* top = actors->add_subcommand("top", "show the busiest actors of the first endpoint");
+  top->add_option("--by", parsed.top.by, "sort order")
       ->check(CLI::IsMember({"busy", "messages", "mailbox", "restarts"}))
       ->capture_default_str();
-  top->add_option("--limit", parsed.top.limit, "how many to show")
+  top->add_option("--limit", parsed.top.limit, "maximum number of actors to show")
       ->check(CLI::Range(1, 100'000))
       ->capture_default_str();
-  top->add_option("--interval", parsed.top.seconds, "for how long to look, in seconds or as 500ms")
+  top->add_option("--interval", parsed.top.seconds,
+                  "sampling interval, in seconds or with a unit (500ms)")
       ->transform(as_seconds())
       ->check(CLI::Range(0.01, 10.0))
       ->capture_default_str();
@@ -213,18 +219,20 @@ void add_actor_commands(CLI::App& app, Parsed& parsed) {
         parsed, [&parsed](client::Client& client) { return actors_top(client, parsed.top); });
   });
   auto* inspect =
-      actors->add_subcommand("inspect", "what one actor holds, says of itself, and waits for");
-  inspect->add_option("actor", parsed.who, "its name or id")->required();
+      actors->add_subcommand("inspect", "show an actor's state, queues and pending requests");
+  inspect->add_option("actor", parsed.who, "actor name or ID")->required();
   inspect->callback([&parsed] {
     parsed.command = with_client(
         parsed, [&parsed](client::Client& client) { return actors_inspect(client, parsed.who); });
   });
-  auto* kill = actors->add_subcommand(
-      "kill", "end an actor of the node on this machine, to see how the tree heals");
-  kill->add_option("actor", parsed.who, "its name or id")->required();
-  kill->add_option("--data-dir", parsed.data_directory, "the node's, for its control.sock")
+  auto* kill =
+      actors->add_subcommand("kill", "kill an actor of the local node, to test supervision");
+  kill->add_option("actor", parsed.who, "actor name or ID")->required();
+  kill->add_option("--data-dir", parsed.data_directory,
+                   "the node's data directory, which contains control.sock")
       ->required();
-  kill->add_option("--as", parsed.end_as, "failed: as if its handler had failed; stopped: in order")
+  kill->add_option("--as", parsed.end_as,
+                   "failed simulates a handler failure; stopped is a graceful stop")
       ->check(CLI::IsMember({"failed", "stopped"}))
       ->capture_default_str();
   kill->callback([&parsed] {
@@ -237,15 +245,15 @@ void add_actor_commands(CLI::App& app, Parsed& parsed) {
 
 void add_kv_commands(CLI::App& app, Parsed& parsed) {
   const auto extent = [&parsed] { return parsed.prefix ? Extent::prefix : Extent::one_key; };
-  auto* get_command = app.add_subcommand("get", "read a key");
-  get_command->add_option("key", parsed.get.key, "the key")->required();
-  get_command->add_flag("--prefix", parsed.prefix, "every key with this prefix");
-  get_command->add_flag("--keys-only", parsed.keys_only, "leave the values out");
+  auto* get_command = app.add_subcommand("get", "read a key, or all keys with a prefix");
+  get_command->add_option("key", parsed.get.key, "key to read")->required();
+  get_command->add_flag("--prefix", parsed.prefix, "read all keys with this prefix");
+  get_command->add_flag("--keys-only", parsed.keys_only, "omit the values");
   get_command->add_flag("--serializable", parsed.serializable,
-                        "from the node asked, which may lag");
-  get_command->add_option("--limit", parsed.get.limit, "at most so many keys")
+                        "read from the endpoint's local state, which may be stale");
+  get_command->add_option("--limit", parsed.get.limit, "maximum number of keys to return")
       ->check(CLI::NonNegativeNumber);
-  get_command->add_option("--rev", parsed.get.revision, "as of this revision")
+  get_command->add_option("--rev", parsed.get.revision, "read at this revision")
       ->check(CLI::NonNegativeNumber);
   get_command->callback([&parsed, extent] {
     parsed.get.extent = extent();
@@ -255,16 +263,16 @@ void add_kv_commands(CLI::App& app, Parsed& parsed) {
         with_client(parsed, [&parsed](client::Client& client) { return get(client, parsed.get); });
   });
   auto* put_command = app.add_subcommand("put", "write a key");
-  put_command->add_option("key", parsed.key, "the key")->required();
-  put_command->add_option("value", parsed.value, "the value")->required();
+  put_command->add_option("key", parsed.key, "key to write")->required();
+  put_command->add_option("value", parsed.value, "value to write")->required();
   put_command->callback([&parsed] {
     parsed.command = with_client(parsed, [&parsed](client::Client& client) {
       return put(client, parsed.key, parsed.value);
     });
   });
-  auto* del_command = app.add_subcommand("del", "delete a key");
-  del_command->add_option("key", parsed.key, "the key")->required();
-  del_command->add_flag("--prefix", parsed.prefix, "every key with this prefix");
+  auto* del_command = app.add_subcommand("del", "delete a key, or all keys with a prefix");
+  del_command->add_option("key", parsed.key, "key to delete")->required();
+  del_command->add_flag("--prefix", parsed.prefix, "delete all keys with this prefix");
   del_command->callback([&parsed, extent] {
     parsed.command = with_client(parsed, [&parsed, extent](client::Client& client) {
       return del(client, parsed.key, extent());
@@ -275,15 +283,17 @@ void add_kv_commands(CLI::App& app, Parsed& parsed) {
 }  // namespace
 
 void add_restore_flags(CLI::App& app, Parsed& parsed) {
-  app.add_option("--data-dir", parsed.data_directory, "of the new node: absent or empty")
+  app.add_option("--data-dir", parsed.data_directory,
+                 "data directory of the new node; must be empty or not exist")
       ->required();
   app.add_option("--member", parsed.member_texts, "name=NAME,peer=HOST:PORT,client=HOST:PORT")
       ->required()
       ->expected(1)
       ->check(what_is_wrong_with_member);
-  app.add_option("--bump-revision", parsed.revision_bump,
-                 "added to the revision, and what is below is compacted, so that watches from "
-                 "revisions of the lost cluster end; 0: keep revision and history")
+  app.add_option(
+         "--bump-revision", parsed.revision_bump,
+         "add this amount to the revision and compact all older history, so that watches that "
+         "resume from the old cluster are canceled; 0 keeps the revision and the history")
       ->check(CLI::Range(std::int64_t{0}, data_directory::revision_bump_max))
       ->capture_default_str();
 }

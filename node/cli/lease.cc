@@ -15,10 +15,10 @@ std::string hex_of(std::int64_t lease) {
 }
 
 tl::unexpected<client::Failure> no_lease(std::int64_t id) {
-  return tl::unexpected(
-      client::Failure{client::Conclusion::refused,
-                      "there is no lease " + hex_of(id) + ": it has ended, or was never granted",
-                      "", Code::not_found});
+  return tl::unexpected(client::Failure{
+      client::Conclusion::refused,
+      "lease " + hex_of(id) + " not found: it expired, was revoked, or never existed", "",
+      Code::not_found});
 }
 
 }  // namespace
@@ -90,7 +90,7 @@ client::Outcome<int> lease_keep_alive(client::Client& client, std::int64_t id, R
       // Before the first renewal its user had better know.
       const bool goes_on = renewed && client::may_pass(lease.error());
       if (!goes_on) return tl::unexpected(lease.error());
-      live.progress("not renewed, trying again: " + lease.error().message);
+      live.progress("lease renewal failed, retrying: " + lease.error().message);
       pause = renewal_retry_wait;
       continue;
     }

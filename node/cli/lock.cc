@@ -48,9 +48,9 @@ client::Failure not_locked(std::string message) {
 
 client::Failure loss_of(const client::Place& place, const client::HeldLease& lease) {
   const std::string why = lease.lost().stop_requested()
-                              ? "its lease has ended or could not be renewed"
-                              : "somebody deleted its key " + place.key;
-  return {client::Conclusion::unknown, place.name + " is lost: " + why, "", Code::ok};
+                              ? "the lease expired, was revoked, or could not be renewed"
+                              : "the key " + place.key + " was deleted";
+  return {client::Conclusion::unknown, "lost " + place.name + ": " + why, "", Code::ok};
 }
 
 bool show(const client::HeldLease& lease, const client::Place& place,
@@ -69,12 +69,12 @@ client::Failure not_runnable(const std::string& program, int error) {
 // Why the turn has not come.
 client::Failure gave_up(const client::HeldLease& lease, const std::string& name, const Live& live) {
   if (live.interruption.token().stop_requested()) {
-    return not_locked("interrupted while it waited for " + name);
+    return not_locked("interrupted while waiting for " + name);
   }
   if (lease.lost().stop_requested()) {
-    return not_locked("its lease ended while it waited for " + name);
+    return not_locked("lost the lease while waiting for " + name);
   }
-  return not_locked("others still have " + name + " at the end of --wait");
+  return not_locked("timed out (--wait): another client still holds " + name);
 }
 
 // Blocks until it is the place's turn and gives the revision at which it was.
@@ -158,7 +158,8 @@ client::Outcome<int> hold(client::Client& client, const HoldArguments& arguments
   if (!lease) return tl::unexpected(lease.error());
   auto status = hold_with(client, **lease, arguments, live);
   if (const auto released = (*lease)->release(); !released) {
-    live.progress("its lease was not revoked and ends by itself: " + released.error().message);
+    live.progress("cannot revoke the lease, which will expire after its TTL: " +
+                  released.error().message);
   }
   return status;
 }

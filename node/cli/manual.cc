@@ -21,7 +21,7 @@ constexpr std::array<Page, 36> pages{{
      "cluster_id, leader (a name, empty if none is known), members[]: name, node_id,\n"
      "endpoint, role (leader, follower, candidate, learner, -), term, commit_index,\n"
      "applied_index, db_size_bytes, reachable, condition;\n"
-     "other_clusters[]: the same of other clusters that endpoints belong to"},
+     "other_clusters[]: the same keys for each other cluster among the endpoints"},
     {"cluster transfer-leader", "aspenctl cluster transfer-leader n2",
      "leader (a name), node_id, term"},
     {"member list", "aspenctl member list",
@@ -34,93 +34,94 @@ constexpr std::array<Page, 36> pages{{
      "node_id, name, role (drained)"},
     {"snapshot save", "aspenctl --endpoints 10.0.0.1:2379,10.0.0.2:2379 snapshot save backup.db",
      "file, cluster_id, revision, term, index, state_bytes, member (a name), node_id,\n"
-     "current (false: --allow-stale took what was left), unchecked (why the content could not\n"
-     "be checked; else absent)"},
+     "current (false if --allow-stale saved possibly stale data), unchecked (only if the\n"
+     "content could not be verified: the reason)"},
     {"snapshot verify", "aspenctl snapshot verify backup.db",
-     "file, cluster_id, revision, term, index, state_bytes; of a backup of etcd: file, from,\n"
-     "revision, compacted_revision, changes, leases, warning (if it may lack writes)"},
+     "file, cluster_id, revision, term, index, state_bytes; for an etcd snapshot: file, from,\n"
+     "revision, compacted_revision, changes, leases, warning (if the file may lack writes)"},
     {"snapshot restore",
      "aspenctl snapshot restore backup.db --data-dir /var/lib/aspen \\\n"
      "      --member name=n1,peer=10.0.0.1:2380,client=10.0.0.1:2379",
-     "cluster_id, node_id, name, revision (of the new cluster), old_revision (as of which it is),\n"
-     "warning (if a database of etcd may lack writes)"},
+     "cluster_id, node_id, name, revision (of the new cluster), old_revision (of the snapshot),\n"
+     "warning (if an etcd database may lack writes)"},
     {"backup create",
      "AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=... AWS_REGION=eu-central-1 \\\n"
      "      aspenctl --endpoints 10.0.0.1:2379 backup create s3://backups/shop --keep 30\n\n"
-     "AWS_ENDPOINT_URL=https://HOST:PORT names another server than Amazon's. Credentials also "
-     "come\n"
-     "from a profile (AWS_PROFILE), a web identity token or a container endpoint: docs/s3.md.",
-     "as snapshot save, and restorable_from, restorable_until, removed[] (names),\n"
-     "removed_changes (files); if there are any: damaged[], foreign[] (retention skipped them),\n"
-     "named_later, catalog_error"},
+     "For an S3-compatible server, set AWS_ENDPOINT_URL=https://HOST:PORT. Credentials can also\n"
+     "come from a profile (AWS_PROFILE), a web identity token or a container endpoint.\n"
+     "See docs/s3.md.",
+     "the keys of snapshot save, plus restorable_from, restorable_until, removed[] (names),\n"
+     "removed_changes (files); only when they apply: damaged[], foreign[] (both skipped by\n"
+     "retention), named_later, catalog_error"},
     {"backup follow", "aspenctl --endpoints 10.0.0.1:2379 backup follow /srv/backups/shop",
-     "a line for each file: revision, until (the changes are complete up to both), changes,\n"
+     "one line per file: revision, until (the change log is complete up to both), changes,\n"
      "size_bytes, file (its name)"},
     {"backup key",
      "aspenctl backup key backup.key\n"
      "  ASPEN_BACKUP_KEY_FILE=backup.key aspenctl backup create /srv/backups/shop\n\n"
-     "Every command that writes or reads backups takes the key from there. The files are of the\n"
-     "format of `age`: `age -d -i backup.key FILE` decrypts one.",
+     "Every command that writes or reads backups loads the key from ASPEN_BACKUP_KEY_FILE.\n"
+     "Backups are encrypted in the age format: decrypt one with `age -d -i backup.key FILE`.",
      "file, public_key"},
     {"backup list", "aspenctl backup list /srv/backups/shop",
      "restorable_from, restorable_until, backups[]: name, size_bytes, restorable_until (if\n"
-     "changes follow it), cluster_id"},
+     "a change log continues the backup), cluster_id"},
     {"backup restore",
      "aspenctl backup restore /srv/backups/shop --data-dir /var/lib/aspen \\\n"
      "      --member name=n1,peer=10.0.0.1:2380,client=10.0.0.1:2379 \\\n"
      "      --until 2031-04-01T12:30:00Z",
-     "as snapshot restore, and file, damaged[] (newer ones that were passed over)"},
+     "the keys of snapshot restore, plus file, damaged[] (newer backups that were skipped)"},
     {"recover", "aspenctl recover --data-dir /var/lib/aspen --give-up 5d3cbd64a1c97d3e",
-     "cluster_id, node_id, name, term, index (the last entry of the lost cluster), revision (of\n"
-     "the new one); without --give-up: cluster_id, name, term, index, members[]: name,\n"
+     "cluster_id, node_id, name, term, index (last log entry of the old cluster), revision (of\n"
+     "the new cluster); without --give-up: cluster_id, name, term, index, members[]: name,\n"
      "peer_address, votes"},
     {"actors tree", "aspenctl --endpoints 10.0.0.1:2379 actors tree",
      "node_id, actors[]: id, parent, level, name, kind, state, worker, mailbox,\n"
-     "mailbox_max, restarts (ids of actors are decimal; the root's parent is 0)"},
+     "mailbox_max, restarts (actor IDs are decimal; the root's parent is 0)"},
     {"actors top", "aspenctl --endpoints 10.0.0.1:2379 actors top --by messages",
-     "node_id, interval_ms, actors[]: id, name, kind, worker, busy_us and messages (of the\n"
-     "interval), mailbox, longest_us (a turn), restarts"},
+     "node_id, interval_ms, actors[]: id, name, kind, worker, busy_us and messages (during\n"
+     "the interval), mailbox, longest_us (longest turn), restarts"},
     {"actors inspect", "aspenctl --endpoints 10.0.0.1:2379 actors inspect raft",
-     "id, name, kind, state, worker, restarts, last_failure, answered (false: it hangs), turn_us\n"
-     "(the present one), behind_us (no message has waited for longer), children, waits_for,\n"
-     "messages, timers, requests (each with its _max), details[]: name, value"},
+     "id, name, kind, state, worker, restarts, last_failure, answered (false if the actor hangs),\n"
+     "turn_us (duration of the current turn), behind_us (upper bound on the wait of any queued\n"
+     "message), children, waits_for, messages, timers, requests (each with a _max key),\n"
+     "details[]: name, value"},
     {"actors kill", "aspenctl actors kill raft --data-dir /var/lib/aspen",
-     "id, name, kind, restarts (before this one)"},
+     "id, name, kind, restarts (before this kill)"},
     {"get", "aspenctl get config/ --prefix",
      "revision, count, more, kvs[]: key, value, version, create_revision, mod_revision;\n"
      "a key or value that is not UTF-8 is in key_base64 or value_base64 instead"},
     {"put",
      "aspenctl put greeting 'hello world'\n"
-     "  aspenctl put -- -key -value      # behind --, what begins with a dash is no flag",
+     "  aspenctl put -- -key -value      # arguments after -- are never read as flags",
      "revision"},
     {"del", "aspenctl del config/ --prefix", "revision, deleted"},
     {"watch", "aspenctl watch config/ --prefix --rev 120",
-     "a line for each change: revision, type (put, delete), key, value, previous_value\n"
+     "one line per event: revision, type (put, delete), key, value, previous_value\n"
      "(--prev), version, create_revision; a delete has no value, version or create_revision"},
     {"lease grant", "aspenctl lease grant 5m", "lease, ttl_seconds"},
     {"lease revoke", "aspenctl lease revoke 694d89bb3c1e0a05", "lease, revision"},
     {"lease keep-alive", "aspenctl lease keep-alive 694d89bb3c1e0a05",
-     "a line for each renewal: lease, ttl_seconds"},
+     "one line per renewal: lease, ttl_seconds"},
     {"lease time-to-live", "aspenctl lease time-to-live 694d89bb3c1e0a05 --keys",
      "lease, ttl_seconds, granted_ttl_seconds, keys[] (--keys): key"},
     {"lease list", "aspenctl lease list", "leases[]: lease"},
     {"lock",
      "aspenctl lock backup -- sh -c 'pg_dump shop > shop.$ASPEN_LOCK_FENCE'\n\n"
-     "The command finds the lock's key in ASPEN_LOCK_KEY and its fence in ASPEN_LOCK_FENCE: each\n"
-     "holder's fence is larger than those before. Its exit status is that of `aspenctl lock`. If "
-     "the\n"
-     "lock is lost, the command is ended and the exit status is 3.",
-     "without a command, when the lock is held: fence, lease, key"},
+     "The command gets the lock key in ASPEN_LOCK_KEY and the fencing token in ASPEN_LOCK_FENCE.\n"
+     "Each holder's token is larger than all earlier ones. aspenctl exits with the command's\n"
+     "exit code. If the lock is lost, aspenctl terminates the command and exits with code 3.",
+     "without a command, once the lock is acquired: fence (the fencing token), lease, key"},
     {"elect", "aspenctl elect scheduler 10.0.0.7:8080\n  aspenctl elect scheduler --listen",
-     "when it leads: fence, lease, key, value;\n"
-     "--listen, a line for each leader: fence, key, value"},
+     "once elected: fence (the fencing token), lease, key, value;\n"
+     "with --listen, one line per leader: fence, key, value"},
     {"alarm list", "aspenctl alarm list", "alarms[]: alarm (nospace, corrupt), node_id, member"},
-    {"alarm disarm", "aspenctl alarm disarm", "alarms[], those that were raised: as alarm list"},
+    {"alarm disarm", "aspenctl alarm disarm",
+     "alarms[] (the disarmed alarms): alarm, node_id, member"},
     {"import etcd",
      "aspenctl import etcd --from https://10.0.1.1:2379 --from-cacert ca.crt --follow",
-     "keys, revision (of the etcd: as of it both were equal), written, deleted, leases"},
+     "keys, revision (source revision that the copy matches), written, deleted, leases"},
     {"mirror", "aspenctl mirror --to https://10.0.2.1:2379 --to-cacert ca.crt",
-     "keys, revision (of this cluster: as of it both were equal), written, deleted, leases"},
+     "keys, revision (source revision that the copy matches), written, deleted, leases"},
 }};
 
 std::string indented(std::string_view text, std::string_view indent) {
@@ -134,15 +135,15 @@ std::string indented(std::string_view text, std::string_view indent) {
 
 std::string below(const Page& page) {
   return "Example:\n  " + std::string(page.example) +
-         "\n\nKeys of -o json (all ids are 16 hex digits):\n" + indented(page.keys, "  ") +
-         "\n\nEvery command also takes --endpoints, --cacert, --cert, --key, --output and "
-         "--timeout:\nsee `aspenctl --help`.";
+         "\n\nJSON keys with -o json (IDs are 16 hex digits):\n" + indented(page.keys, "  ") +
+         "\n\nGlobal flags: --endpoints, --cacert, --cert, --key, --output, --timeout.\n"
+         "See `aspenctl --help`.";
 }
 
 void add_below(CLI::App& app, const std::string& above) {
   for (CLI::App* command : app.get_subcommands({})) {
     const std::string name = above + command->get_name();
-    command->footer("What each of them takes: `aspenctl " + name + " COMMAND --help`");
+    command->footer("Run `aspenctl " + name + " COMMAND --help` for the options of a command.");
     for (const Page& page : pages) {
       if (page.command == name) command->footer(below(page));
     }
@@ -153,14 +154,14 @@ void add_below(CLI::App& app, const std::string& above) {
 }  // namespace
 
 std::string manual() {
-  std::string text = "Keys of -o json (all ids are 16 hex digits):";
+  std::string text = "JSON keys with -o json (IDs are 16 hex digits):";
   for (const Page& page : pages) {
     text.append("\n  ").append(page.command).append("\n").append(indented(page.keys, "      "));
   }
   return text +
-         "\nErrors go to stderr, and with tables lines of progress too. Exit status: 0 done, 1 "
-         "refused, 2 usage,\n3 outcome unknown: the request may have taken effect or may still do "
-         "so.";
+         "\n\nErrors go to stderr. With table output, progress messages go to stderr too.\n"
+         "Exit codes: 0 success, 1 request failed, 2 usage error, 3 outcome unknown (the request\n"
+         "may have taken effect, or may still take effect).";
 }
 
 void add_manual(CLI::App& app) {

@@ -44,11 +44,13 @@ client::Outcome<aspen::v1::Member> find(const aspen::v1::StateResponse& state,
   for (const auto& member : state.members()) {
     if (to_hex(member.node_id()) == who) return member;
     if (member.name() != who) continue;
-    if (found != nullptr) return refused("several members are called '" + who + "': give an id");
+    if (found != nullptr) {
+      return refused("several members are named '" + who + "': specify the member ID");
+    }
     found = &member;
   }
   if (found != nullptr) return *found;
-  return refused("no member has the name or id '" + who + "', see `aspenctl member list`");
+  return refused("no member has the name or ID '" + who + "'; see `aspenctl member list`");
 }
 
 // Of a node that knows the members. One that starts will know them soon.
@@ -91,7 +93,7 @@ client::Outcome<etcdserverpb::MemberPromoteResponse> promote(client::Client& cli
     if (!waits && !passes(outcome.error())) return outcome;
     if (std::chrono::steady_clock::now() >= until) {
       outcome.error().message = called(member) +
-                                " has not caught up in time and stays a learner; " +
+                                " did not catch up in time and remains a learner; " +
                                 "run `aspenctl member promote " + called(member) + "` later";
       return outcome;
     }
@@ -170,13 +172,13 @@ client::Outcome<Report> finish_replacing(client::Client& client, const aspen::v1
     if (!not_caught_up(exchanged.error())) return tl::unexpected(exchanged.error());
     if (std::chrono::steady_clock::now() >= until) {
       exchanged.error().message =
-          called(fresh) + " has not caught up in time: run the same command again later";
+          called(fresh) + " did not catch up in time: run the same command again later";
       return tl::unexpected(exchanged.error());
     }
     if (!told) progress("waiting for " + called(fresh) + " to catch up");
     std::this_thread::sleep_for(pause);
   }
-  progress(called(fresh) + " votes in the place of " + to_hex(lost->node_id()));
+  progress(called(fresh) + " replaced " + to_hex(lost->node_id()) + " as a voter");
   return report_of(fresh.node_id(), fresh.name(), "voter");
 }
 
@@ -218,10 +220,10 @@ client::Outcome<Report> member_add(client::Client& client, const AddArguments& a
   if (!added) return tl::unexpected(added.error());
   const auto& member = added->member();
   if (member.role() == aspen::v1::MEMBER_ROLE_VOTER) {
-    progress(called(member) + " is a member already and votes");
+    progress(called(member) + " is already a voter");
     return report_of(member.node_id(), member.name(), "voter");
   }
-  progress(called(member) + " is a learner, its id is " + to_hex(member.node_id()));
+  progress(called(member) + " is a learner with ID " + to_hex(member.node_id()));
   if (arguments.joining == Joining::learner) {
     return report_of(member.node_id(), member.name(), "learner");
   }
@@ -229,7 +231,7 @@ client::Outcome<Report> member_add(client::Client& client, const AddArguments& a
   const auto until = std::chrono::steady_clock::now() + arguments.wait;
   const auto promoted = promote(client, member, until, progress);
   if (!promoted) return tl::unexpected(promoted.error());
-  progress(called(member) + " votes");
+  progress(called(member) + " is a voter");
   return report_of(member.node_id(), member.name(), "voter");
 }
 
@@ -241,7 +243,7 @@ client::Outcome<Report> member_promote(client::Client& client, const std::string
   if (!member) return tl::unexpected(member.error());
   const auto promoted = promote(client, *member, std::chrono::steady_clock::now() + wait, progress);
   if (!promoted) return tl::unexpected(promoted.error());
-  progress(called(*member) + " votes");
+  progress(called(*member) + " is a voter");
   return report_of(member->node_id(), member->name(), "voter");
 }
 
@@ -260,7 +262,7 @@ client::Outcome<Report> member_remove(client::Client& client, const std::string&
         return client.remove_node(request);
       });
   if (!removed) return tl::unexpected(removed.error());
-  progress(called(member) + " is no member any more");
+  progress(called(member) + " was removed from the cluster");
   return report_of(member.node_id(), member.name(), "removed");
 }
 

@@ -76,14 +76,14 @@ std::string about_unused(const Meant& meant, const std::string& word) {
   }
   if (!below.empty()) {
     return "`" + meant.name + "` has no command '" + word + "'" + guess(word, below) +
-           "\nthere are: " + joined(below);
+           "\navailable commands: " + joined(below);
   }
   if (meant.command->get_name() == "lock") {
-    return "'" + word + "' is one argument too many: a command stands behind --, as in `" +
-           meant.name + " NAME -- " + word + "`";
+    return "unexpected argument '" + word + "': put the command after --, as in `" + meant.name +
+           " NAME -- " + word + "`";
   }
-  return "'" + word + "' is one argument too many for `" + meant.name +
-         "`: what has blanks in it stands in quotes";
+  return "unexpected argument '" + word + "' for `" + meant.name +
+         "`: quote arguments that contain spaces";
 }
 
 }  // namespace
@@ -101,8 +101,8 @@ std::string usage_error(const CLI::App& app, const CLI::Error& error,
     text = "`" + meant.name + "` needs a command: " + joined(below);
   }
   if (takes_any_text(meant) && looks_like_flags(arguments, unused)) {
-    text += "\na key or value that looks like a flag stands behind --, as in `" + meant.name +
-            " -- -1`";
+    text +=
+        "\nput -- before a key or value that looks like a flag, as in `" + meant.name + " -- -1`";
   }
   return "aspenctl: " + text + "\nsee `" + meant.name + " --help`\n";
 }

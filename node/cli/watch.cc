@@ -49,17 +49,17 @@ client::Outcome<int> watch(client::Client& client, const WatchArguments& argumen
                            const Live& live) {
   if (arguments.key.empty() && arguments.extent == Extent::one_key) {
     return tl::unexpected(client::Failure{client::Conclusion::refused,
-                                          "the key is empty: --prefix watches every key", "",
+                                          "the key is empty: add --prefix to watch all keys", "",
                                           Code::invalid_argument});
   }
   const std::stop_token stop = live.interruption.token();
   client::Watch watch(client, range_of(arguments));
   watch.when_lost([&live, &watch](const client::Failure& why) {
-    live.progress(why.endpoint + " is lost (" + why.message +
-                  "): going on elsewhere from revision " + std::to_string(watch.next_revision()));
+    live.progress("lost the connection to " + why.endpoint + " (" + why.message +
+                  "): resuming the watch from revision " + std::to_string(watch.next_revision()));
   });
   if (const auto started = watch.start(stop); !started) return tl::unexpected(started.error());
-  live.progress("watching from revision " + std::to_string(watch.next_revision()) + " on");
+  live.progress("watching from revision " + std::to_string(watch.next_revision()));
   while (!stop.stop_requested()) {
     const auto changes = watch.next(stop);
     if (!changes) return tl::unexpected(changes.error());

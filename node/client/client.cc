@@ -199,8 +199,9 @@ Outcome<etcdserverpb::LeaseKeepAliveResponse> Client::renew_lease(std::int64_t i
         if (answered) context.TryCancel();  // a server need not end the stream when its client does
         const ::grpc::Status status = stream->Finish();
         if (answered) return ::grpc::Status::OK;
-        return status.ok() ? ::grpc::Status(::grpc::StatusCode::UNAVAILABLE, "it gave no answer")
-                           : status;
+        return status.ok()
+                   ? ::grpc::Status(::grpc::StatusCode::UNAVAILABLE, "the server sent no response")
+                   : status;
       });
 }
 
@@ -243,7 +244,7 @@ Outcome<aspen::v1::StateResponse> Client::any_state() {
         if (!status.ok() || response.has_leader()) return status;
         // Who knows of no leader, as a removed member, knows an old membership, or none.
         if (!fallback || fallback->members_size() == 0) fallback = response;
-        return ::grpc::Status(::grpc::StatusCode::UNAVAILABLE, "it knows of no leader");
+        return ::grpc::Status(::grpc::StatusCode::UNAVAILABLE, "the node has no leader");
       });
   if (!outcome && fallback) return *fallback;
   return outcome;

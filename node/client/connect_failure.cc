@@ -14,20 +14,21 @@ struct Meaning {
 
 // What the network says, whatever is spoken on it.
 constexpr std::array<Meaning, 8> of_the_network{{
-    {"onnection refused", "nothing listens there: start the node, or correct the endpoint"},
-    {"No such file", "there is no such socket: start the node, or correct the endpoint"},
+    {"onnection refused", "connection refused: start the node, or correct the endpoint"},
+    {"No such file", "no such socket: start the node, or correct the endpoint"},
     {"ermission denied", "permission denied"},
-    {"DNS", "its host name is not known"},
-    {"imeout", "it does not answer"},
-    {"imed out", "it does not answer"},
-    {"unreachable", "there is no way to its network"},
-    {"No route", "there is no way to its network"},
+    {"DNS", "cannot resolve the host name"},
+    {"imeout", "connection timed out"},
+    {"imed out", "connection timed out"},
+    {"unreachable", "no route to host"},
+    {"No route", "no route to host"},
 }};
 
 constexpr std::array<Meaning, 3> of_tls{{
-    {"certificate verify failed", "its certificate has expired, or no CA of --cacert issued it"},
-    {"wrong version number", "it does not speak TLS, leave out --cacert and https"},
-    {"Peer name", "its certificate is for another host"},
+    {"certificate verify failed",
+     "the server certificate has expired, or is not signed by a CA in --cacert"},
+    {"wrong version number", "the server does not use TLS: omit --cacert and https://"},
+    {"Peer name", "the server certificate does not match the host name"},
 }};
 
 template <class Meanings>
@@ -42,14 +43,15 @@ std::string_view find(std::string_view said, const Meanings& meanings) {
 
 std::string why_unreachable(std::string_view said, Security security, Shown shown) {
   ASPEN_ASSERT(security == Security::tls || shown == Shown::nothing);
-  if (said.empty()) return "it does not answer";
+  if (said.empty()) return "connection timed out";
   if (const auto known = find(said, of_the_network); !known.empty()) return std::string(known);
   if (security == Security::plain) {
-    return "this is no client port, or it speaks TLS only, see --cacert";
+    return "this is not a client port, or the server requires TLS (see --cacert)";
   }
   if (const auto known = find(said, of_tls); !known.empty()) return std::string(known);
-  if (shown == Shown::nothing) return "it may ask for a client certificate, see --cert and --key";
-  return "it may refuse the certificate of --cert, its log says why";
+  if (shown == Shown::nothing)
+    return "the server may require a client certificate (see --cert and --key)";
+  return "the server may have rejected the --cert certificate: check the server's log";
 }
 
 }  // namespace aspen::client

@@ -58,7 +58,7 @@ tl::expected<Endpoint, std::string> parse_endpoint(std::string_view text) {
   text = trimmed(text);
   if (is_grpc_name(text)) return Endpoint{Scheme::none, std::string(text)};
   const auto wrong = [text](const std::string& what) {
-    return tl::unexpected("'" + std::string(text) + "' is no endpoint: " + what);
+    return tl::unexpected("'" + std::string(text) + "' is not a valid endpoint: " + what);
   };
   Result<WrittenAddress> address = parse_written_address(with_small_scheme(text));
   if (!address) return wrong(address.error().what);
@@ -86,7 +86,7 @@ tl::expected<std::vector<std::string>, std::string> read_endpoints(std::string_v
     std::string text = endpoint->text();
     if (std::ranges::find(endpoints, text) == endpoints.end()) endpoints.push_back(std::move(text));
   }
-  if (endpoints.empty()) return tl::unexpected<std::string>("there is no endpoint in it");
+  if (endpoints.empty()) return tl::unexpected<std::string>("expected at least one endpoint");
   return endpoints;
 }
 

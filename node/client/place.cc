@@ -20,7 +20,7 @@ std::string short_hex(std::int64_t id) {
 }
 
 Failure gone(const Place& place) {
-  return {Conclusion::refused, "its key " + place.key + " is gone", "", Code::not_found};
+  return {Conclusion::refused, "the key " + place.key + " was deleted", "", Code::not_found};
 }
 
 // Blocks until the key is deleted or `stop` is requested. Fails if the watch cannot tell.

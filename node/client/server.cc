@@ -61,10 +61,10 @@ Conclusion conclusion_of(const ::grpc::Status& status, Code code) {
 std::string words_of(const ::grpc::Status& status, Code code) {
   const ::grpc::StatusCode number = status.error_code();
   if (code == Code::ok && number == ::grpc::StatusCode::DEADLINE_EXCEEDED) {
-    return "it did not answer in time";
+    return "request timed out";
   }
   if (code == Code::ok && number == ::grpc::StatusCode::UNIMPLEMENTED) {
-    return "this is an older node, or none of Aspen: " + status.error_message();
+    return "the server is an older Aspen node, or not an Aspen node: " + status.error_message();
   }
   return status.error_message();
 }
@@ -95,7 +95,7 @@ Outcome<std::shared_ptr<::grpc::ChannelCredentials>> load_tls(const Credentials&
   const bool has_cert = has_certificate(credentials);
   const bool has_key = !credentials.key_file.empty() || !credentials.key.empty();
   if (has_cert != has_key) {
-    return wrong_options("a client's certificate and its key go together");
+    return wrong_options("a client certificate and its key must be given together");
   }
   return ::grpc::SslCredentials({*ca, *key, *cert});
 }
@@ -109,7 +109,8 @@ Outcome<Security> security_of(const Endpoint& endpoint, const Credentials& crede
   if (endpoint.scheme == Scheme::https) return Security::tls;
   if (!certified) return Security::plain;
   if (endpoint.scheme == Scheme::none) return Security::tls;
-  return wrong_options("a certificate is of no use to " + endpoint.text() + ": it takes https://");
+  return wrong_options("TLS certificates cannot be used with " + endpoint.text() +
+                       ": use https://");
 }
 
 // gRPC tells why a server cannot be reached to a call that does not wait.

@@ -87,7 +87,9 @@ class Watch::Call {
     stream_->Finish(&status, tag_of(Operation::finish));
     finish_operation(Operation::finish);
     finished_ = true;
-    if (status.ok()) status = {::grpc::StatusCode::UNAVAILABLE, "it has ended the watch"};
+    if (status.ok()) {
+      status = {::grpc::StatusCode::UNAVAILABLE, "the server closed the watch stream"};
+    }
     return failure_of(server_, context_, status);
   }
 
@@ -159,7 +161,7 @@ std::optional<Failure> Watch::start_at(std::size_t server, const std::stop_token
   if (stop.stop_requested()) return std::nullopt;
   if (got == Call::Got::end) return call->end();
   if (got == Call::Got::nothing_yet) {
-    return Failure{Conclusion::unreachable, "it did not answer in time", asked.name, Code::ok};
+    return Failure{Conclusion::unreachable, "request timed out", asked.name, Code::ok};
   }
   if (auto failure = take(response, asked.name)) return failure;
   servers_.next.store(server);
@@ -173,22 +175,22 @@ std::optional<Failure> Watch::take(const etcdserverpb::WatchResponse& response,
                                    const std::string& server) {
   const std::uint64_t cluster = response.header().cluster_id();
   if (cluster_ != 0 && cluster != cluster_) {
-    return Failure{Conclusion::refused, "another cluster answers there: the watch cannot go on",
-                   server, Code::wrong_cluster};
+    return Failure{Conclusion::refused,
+                   "cannot resume the watch: the endpoint belongs to another cluster", server,
+                   Code::wrong_cluster};
   }
   if (response.compact_revision() > 0) {
     const std::string wanted = std::to_string(range_.start_revision());
     const std::string first = std::to_string(response.compact_revision());
-    return Failure{Conclusion::refused,
-                   "the changes from revision " + wanted +
-                       " on are not all there: the history is compacted and begins at revision " +
-                       first,
-                   server, Code::compacted};
+    return Failure{
+        Conclusion::refused,
+        "revision " + wanted + " has been compacted: the history begins at revision " + first,
+        server, Code::compacted};
   }
   if (response.canceled()) {
     const std::string& reason = response.cancel_reason();
-    return Failure{Conclusion::refused, reason.empty() ? "the watch was refused" : reason, server,
-                   Code::invalid_argument};
+    return Failure{Conclusion::refused, reason.empty() ? "the server rejected the watch" : reason,
+                   server, Code::invalid_argument};
   }
   cluster_ = cluster;
   std::int64_t told = response.header().revision();

@@ -9,7 +9,7 @@ namespace aspen::gateway {
 
 namespace {
 
-constexpr Error error_too_many{Code::overloaded, "too many look at the actors"};
+constexpr Error error_too_many{Code::overloaded, "too many concurrent actor inspection requests"};
 // Whoever looks again within it sees what was measured in between.
 constexpr Duration observed_on = std::chrono::seconds(10);
 constexpr Duration answer_time = std::chrono::milliseconds(200);

@@ -7,7 +7,7 @@ namespace aspen::gateway {
 
 namespace {
 
-constexpr Error no_such_actor{Code::not_found, "no such actor: see the tree of this node"};
+constexpr Error no_such_actor{Code::not_found, "no such actor: see `aspenctl actors tree`"};
 
 constexpr const char* observer_name = "observer";
 

@@ -237,7 +237,8 @@ void Gateway::control(decltype(replica::Control::what) what, const Caller& calle
 void Gateway::change_membership(membership::Change request, Caller caller,
                                 Done<membership::Changed> done) {
   if (std::holds_alternative<membership::BindMember>(request.what)) {
-    return done(fail(Code::invalid_argument, "members are bound by the leader alone"));
+    return done(
+        fail(Code::invalid_argument, "only the leader can bind a member to a data directory"));
   }
   const auto* change = std::get_if<membership::ChangeVoters>(&request.what);
   if (change != nullptr && change->voters.size() > limits::members_max) {

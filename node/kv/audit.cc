@@ -84,7 +84,7 @@ class Audit::Rows {
     if (kind == 'a') return check_attachment(row);
     if (kind == 'l') return check_lease(row, text);
     if (kind == 'e' || kind == 'm') return {};  // each step reads them
-    return contradiction("state store: a row of no known kind");
+    return contradiction("state store: unknown row type");
   }
 
   Result<void> check_lease(std::string_view row, std::string_view text) const {
@@ -112,7 +112,7 @@ class Audit::Rows {
     if (!meta) return tl::unexpected(meta.error());
     ASPEN_ASSERT(lease_ == *id);
     if (meta->lease == *id) return {};
-    return contradiction("state store: a key is attached to a lease that it does not name");
+    return contradiction("state store: a lease lists a key that has a different lease ID");
   }
 
   Result<void> check_change(std::string_view row, std::string_view text) {

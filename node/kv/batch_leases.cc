@@ -100,7 +100,7 @@ Result<LeaseRevokeResponse> BatchBuilder::revoke(const LeaseRevokeRequest& reque
     const auto found = before(key);
     if (!found) return tl::unexpected(found.error());
     if (!found->live || found->meta.lease != request.id) {
-      return fail(Code::corrupt, "state store: a key is attached to a lease that it does not name");
+      return fail(Code::corrupt, "state store: a lease lists a key that has a different lease ID");
     }
     const auto erased = write_tombstone(key, found->meta);
     if (!erased) return tl::unexpected(erased.error());

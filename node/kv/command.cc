@@ -451,7 +451,7 @@ Result<Command> decode_command(const Bytes& bytes) {
   Reader in(bytes.view());
   const std::uint8_t format = in.u8();
   if (in.ok() && format > command_format) {
-    return fail(Code::unsupported, "a command of a newer format: upgrade this node", format);
+    return fail(Code::unsupported, "a command has a newer format: upgrade this node", format);
   }
   Command command;
   command.header.origin.boot = in.u64();
@@ -463,7 +463,7 @@ Result<Command> decode_command(const Bytes& bytes) {
   auto request = decode_request(in.rest());
   if (!request) return tl::unexpected(request.error());
   if (format != command_format_of(bytes.view().substr(command_header_bytes))) {
-    return fail(Code::corrupt, "a command of another format than its request has");
+    return fail(Code::corrupt, "a command's format does not match its request");
   }
   ASPEN_ASSERT(!in.rest().empty());
   command.request = std::move(*request);

@@ -31,7 +31,8 @@ Result<State> parse_state(std::string_view text) {
   const std::uint64_t format = in.varint();
   if (!in.ok() || format == 0) return fail(Code::corrupt, "state store: malformed state row");
   if (format > layout::format_number) {
-    return fail(Code::unsupported, "state store: a newer format: upgrade this node", format);
+    return fail(Code::unsupported, "state store: the data has a newer format: upgrade this node",
+                format);
   }
   auto state = layout::decode_state(format, in.rest());
   if (!state) return tl::unexpected(state.error());

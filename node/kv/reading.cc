@@ -15,7 +15,7 @@ constexpr std::size_t pair_overhead_bytes = 128;
 static_assert(sizeof(KeyValue) <= pair_overhead_bytes);
 
 Error missing_version() {
-  return {Code::corrupt, "state store: the version that a key row names is missing"};
+  return {Code::corrupt, "state store: a key row refers to a missing version"};
 }
 
 KeyValue pair_of(FoundKey&& found) {

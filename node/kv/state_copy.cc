@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t batch_bytes_wanted = 4 * 1024 * 1024;
 constexpr std::uint64_t lease_clock_ms = 1;  // 0 would say that there never was a lease
 
-constexpr Error impossible{Code::corrupt, "the changes are no history that a store can have"};
+constexpr Error impossible{Code::corrupt, "the changes do not form a valid revision history"};
 
 }  // namespace
 

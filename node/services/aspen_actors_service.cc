@@ -25,9 +25,10 @@ std::uint64_t nanoseconds(Duration duration) noexcept {
 constexpr const char* actors_service = "aspen.v1.Actors";
 constexpr Duration id_wait_max = std::chrono::milliseconds(250);
 constexpr std::uint32_t top_interval_ms_max = 10'000;
-constexpr Error not_served{Code::unsupported, "this server shows no actors"};
-constexpr Error not_here{Code::permission_denied,
-                         "an actor is killed through the control socket in the data directory"};
+constexpr Error not_served{Code::unsupported, "this server does not support actor inspection"};
+constexpr Error not_here{
+    Code::permission_denied,
+    "actors can be killed only through the control socket in the data directory"};
 
 aspen::v1::ActorState state_of(gateway::ActorState state) {
   switch (state) {
@@ -64,13 +65,13 @@ Result<gateway::ActorKey> decode(const aspen::v1::ActorRef& ref) {
     case aspen::v1::ActorRef::BY_NOT_SET:
       break;
   }
-  return fail(Code::invalid_argument, "an actor is named by its id or its name");
+  return fail(Code::invalid_argument, "an actor ID or name is required");
 }
 
 Result<gateway::EndAs> decode(aspen::v1::KillRequest::How how) {
   if (how == aspen::v1::KillRequest::HOW_STOP) return gateway::EndAs::stopped;
   if (how == aspen::v1::KillRequest::HOW_FAIL) return gateway::EndAs::failed;
-  return fail(Code::invalid_argument, "how an actor ends is stop or fail");
+  return fail(Code::invalid_argument, "how must be HOW_STOP or HOW_FAIL");
 }
 
 void encode(const gateway::ActorWork& work, aspen::v1::ActorLoad& out) {
@@ -118,13 +119,13 @@ Result<gateway::TopOptions> decode(const aspen::v1::TopRequest& request) {
       {TopRequest::ORDER_RESTARTS, gateway::ActorOrder::restarts}};
   const auto order = orders.find(request.order());
   if (order == orders.end()) {
-    return fail(Code::invalid_argument, "the order is busy, messages, mailbox or restarts");
+    return fail(Code::invalid_argument, "the order must be busy, messages, mailbox or restarts");
   }
   gateway::TopOptions options;
   options.by = order->second;
   if (request.limit() != 0) options.limit = request.limit();
   if (request.interval_milliseconds() > top_interval_ms_max) {
-    return fail(Code::invalid_argument, "the interval is ten seconds at most");
+    return fail(Code::invalid_argument, "the interval must be at most 10 seconds");
   }
   if (request.interval_milliseconds() != 0) {
     options.interval = std::chrono::milliseconds(request.interval_milliseconds());

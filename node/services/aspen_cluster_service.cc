@@ -82,7 +82,7 @@ gateway::ServeCall state(const AspenClusterPorts& ports) {
 gateway::ServeCall ping(gateway::Service& service) {
   return on<aspen::v1::PingRequest>([&service](Call& call, aspen::v1::PingRequest&& request) {
     if (request.payload().size() > limits::ping_bytes_max) {
-      return call.refuse({Code::invalid_argument, "a ping carries at most 1024 bytes"});
+      return call.refuse({Code::invalid_argument, "the ping payload must be at most 1024 bytes"});
     }
     const auto fill = [payload = request.payload()](NodeView&& view, auto& out) {
       out.set_payload(payload);

@@ -73,19 +73,19 @@ bool acceptable(const std::string& address) {
 
 Result<membership::Founder> decode_member(const aspen::v1::MemberSpec& spec) {
   if (spec.name().empty() || spec.name().size() > limits::node_name_bytes_max) {
-    return fail(Code::invalid_argument, "a member's name has 1 to 255 bytes");
+    return fail(Code::invalid_argument, "a member's name must be 1 to 255 bytes long");
   }
   if (!acceptable(spec.peer_address())) {
-    return fail(Code::invalid_argument, "a member's peer address is host:port");
+    return fail(Code::invalid_argument, "a member's peer address must be host:port");
   }
   const auto addresses = static_cast<std::size_t>(spec.client_addresses_size());
   if (addresses == 0 || addresses > limits::member_addresses_max) {
-    return fail(Code::invalid_argument, "a member has 1 to 16 client addresses");
+    return fail(Code::invalid_argument, "a member must have 1 to 16 client addresses");
   }
   membership::Founder member{spec.name(), spec.peer_address(), {}};
   for (const std::string& address : spec.client_addresses()) {
     if (!acceptable(address)) {
-      return fail(Code::invalid_argument, "a member's client address is host:port");
+      return fail(Code::invalid_argument, "a member's client address must be host:port");
     }
     member.client_addresses.push_back(address);
   }
@@ -95,7 +95,7 @@ Result<membership::Founder> decode_member(const aspen::v1::MemberSpec& spec) {
 Result<LogId> decode_expect(bool present, const aspen::v1::LogId& message) {
   if (!present || message.index() == 0) {
     return fail(Code::invalid_argument,
-                "expect is required: the config_id of State, which the change follows");
+                "expect is required: set it to the config_id that State returns");
   }
   return LogId{Term(message.term()), Index(message.index())};
 }
@@ -131,7 +131,7 @@ Result<membership::Change> decode_change(const aspen::v1::ChangeMembershipReques
   if (!expect) return tl::unexpected(expect.error());
   const auto count = static_cast<std::size_t>(message.voters_size());
   if (count == 0 || count > limits::voters_max) {
-    return fail(Code::invalid_argument, "voters: 1 to 7 node ids");
+    return fail(Code::invalid_argument, "voters must contain 1 to 7 node IDs");
   }
   membership::ChangeVoters change;
   if (message.leaving() == aspen::v1::ChangeMembershipRequest::LEAVING_LEARNER) {
@@ -142,7 +142,7 @@ Result<membership::Change> decode_change(const aspen::v1::ChangeMembershipReques
   const bool repeated =
       std::adjacent_find(change.voters.begin(), change.voters.end()) != change.voters.end();
   if (repeated || !change.voters.front()) {
-    return fail(Code::invalid_argument, "voters: each node id once, and none is 0");
+    return fail(Code::invalid_argument, "voters must contain distinct, non-zero node IDs");
   }
   return membership::Change{std::move(change), *expect};
 }
@@ -206,7 +206,7 @@ void encode_nodes(const gateway::NodeView& view, aspen::v1::WatchNodesResponse& 
 Result<gateway::InitRequest> decode_init(const aspen::v1::InitRequest& message) {
   const auto count = static_cast<std::size_t>(message.members_size());
   if (count == 0 || count > limits::voters_max) {
-    return fail(Code::invalid_argument, "a new cluster has 1 to 7 members");
+    return fail(Code::invalid_argument, "a new cluster must have 1 to 7 members");
   }
   gateway::InitRequest request;
   if (message.cluster_id() != 0) request.cluster = ClusterId(message.cluster_id());

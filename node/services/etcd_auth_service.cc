@@ -15,7 +15,7 @@ constexpr Error not_enabled{Code::failed_precondition, "etcdserver: authenticati
 constexpr Error no_root{Code::failed_precondition, "etcdserver: root user does not exist"};
 constexpr Error no_user{Code::failed_precondition, "etcdserver: user name not found"};
 constexpr Error no_role{Code::failed_precondition, "etcdserver: role name not found"};
-constexpr Error without_users{Code::unsupported, "aspen: there are no users and roles"};
+constexpr Error without_users{Code::unsupported, "aspen: users and roles are not supported"};
 
 gateway::Method row(const char* name, gateway::ServeCall serve) {
   return {{auth_service, name}, gateway::Shape::unary, std::move(serve), etcd_status};

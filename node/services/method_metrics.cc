@@ -21,27 +21,29 @@ Labels labels_of(const gateway::MethodName& name) {
 
 MethodMetrics::MethodMetrics(Telemetry& telemetry, const gateway::Method& method)
     : started_(&telemetry.counter({"aspen_grpc_server_started_total",
-                                   "Calls that reached a handler.", labels_of(method.name)})),
+                                   "Total number of RPCs started on the server.",
+                                   labels_of(method.name)})),
       received_bytes_(&telemetry.counter({"aspen_grpc_server_received_bytes_total",
-                                          "Bytes of messages received from clients.",
+                                          "Total bytes of messages received from clients.",
                                           {}})),
       sent_bytes_(&telemetry.counter(
-          {"aspen_grpc_server_sent_bytes_total", "Bytes of messages sent to clients.", {}})) {
+          {"aspen_grpc_server_sent_bytes_total", "Total bytes of messages sent to clients.", {}})) {
   const bool served = !std::holds_alternative<gateway::Unserved>(method.serve);
   for (std::size_t i = 0; i < handled_.size(); ++i) {
     const auto code = static_cast<gateway::StatusCode>(i);
     if (!served && code != gateway::StatusCode::unimplemented) continue;
     Labels labels = labels_of(method.name);
     labels.emplace_back("grpc_code", code_name(code));
-    handled_[i] =
-        &telemetry.counter({"aspen_grpc_server_handled_total",
-                            "Calls that were answered, by status code.", std::move(labels)});
+    handled_[i] = &telemetry.counter(
+        {"aspen_grpc_server_handled_total",
+         "Total number of RPCs completed on the server, by status code.", std::move(labels)});
   }
   if (!served) return;
-  seconds_ = &telemetry.histogram(
-      {"aspen_grpc_server_handling_seconds", "From the call's arrival to the status being sent.",
-       labels_of(method.name)},
-      Buckets::request_seconds);
+  seconds_ =
+      &telemetry.histogram({"aspen_grpc_server_handling_seconds",
+                            "RPC latency, from the arrival of the call until its status is sent.",
+                            labels_of(method.name)},
+                           Buckets::request_seconds);
 }
 
 void MethodMetrics::on_handled(gateway::StatusCode code, Duration took) noexcept {

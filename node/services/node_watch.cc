@@ -8,7 +8,7 @@ namespace aspen::services {
 
 void NodeWatch::on_open() {
   has_place_ = ports_.places.take();
-  if (!has_place_) return stream_->end({Code::overloaded, "too many streams of WatchNodes"});
+  if (!has_place_) return stream_->end({Code::overloaded, "too many WatchNodes streams are open"});
   look();
   ports_.background.add(weak_from_this());
 }

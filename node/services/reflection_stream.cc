@@ -28,7 +28,8 @@ void refuse(gateway::StatusCode code, const char* why, Answer& answer) {
 
 // With all that it imports. `file`: null if there is none.
 void show(const FileDescriptor* file, Answer& answer) {
-  if (file == nullptr) return refuse(gateway::StatusCode::not_found, "no schema has it", answer);
+  if (file == nullptr)
+    return refuse(gateway::StatusCode::not_found, "file or symbol not found", answer);
   std::vector<const FileDescriptor*> shown{file};
   std::set<const FileDescriptor*> known{file};
   for (std::size_t i = 0; i < shown.size(); ++i) {
@@ -84,7 +85,7 @@ void answer_to(const Question& question, const std::vector<std::string>& service
       }
       return;
     case Question::MESSAGE_REQUEST_NOT_SET:
-      return refuse(gateway::StatusCode::invalid_argument, "the request asks for nothing", answer);
+      return refuse(gateway::StatusCode::invalid_argument, "message_request is not set", answer);
   }
 }
 

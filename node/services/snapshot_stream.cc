@@ -13,7 +13,7 @@ namespace aspen::services {
 void SnapshotStream::on_open() {
   has_place_ = ports_.places.take();
   if (!has_place_) {
-    return stream_->end({Code::overloaded, "too many snapshots are read at once"});
+    return stream_->end({Code::overloaded, "too many concurrent snapshot downloads"});
   }
   ports_.service.snapshot(stream_->caller(), [self = shared_from_this()](auto&& opened) {
     self->on_opened(std::forward<decltype(opened)>(opened));

@@ -17,7 +17,6 @@
 
 namespace aspen::services {
 
-// RangeStream is not served.
 [[nodiscard]] gateway::MethodTable etcd_kv_methods(gateway::Service& service);
 [[nodiscard]] gateway::MethodTable etcd_watch_methods(gateway::Service& service);
 [[nodiscard]] gateway::MethodTable etcd_lease_methods(gateway::Service& service);

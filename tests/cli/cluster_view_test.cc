@@ -76,9 +76,10 @@ TEST(ClusterView, EveryMemberIsThere) {
   never.set_role(aspen::v1::MEMBER_ROLE_VOTER);
   *first.state->add_members() = never;
   const Json status = shown({first, silent("n2:1", Named::by_member)});
-  EXPECT_EQ(conditions(status), (Conditions{{"n1", "ready"},
-                                            {"n2", "unreachable: gone"},
-                                            {"-", "has never started, but its vote counts"}}));
+  EXPECT_EQ(conditions(status),
+            (Conditions{{"n1", "ready"},
+                        {"n2", "unreachable: gone"},
+                        {"-", "has never started, but counts toward the quorum"}}));
 }
 
 // It knows members that left after it did, and none that came.
@@ -111,9 +112,10 @@ TEST(ClusterView, AnotherNodeAtAMembersAddressIsNotTheMember) {
   other.endpoint = "n2:1";
   other.named = Named::by_member;
   const Json status = shown({answer(7, 1, 1, {1, 2}), other});
-  EXPECT_EQ(conditions(status),
-            (Conditions{{"n1", "ready"},
-                        {"n2", "another node answers there, of cluster 0000000000000008"}}));
+  EXPECT_EQ(
+      conditions(status),
+      (Conditions{{"n1", "ready"},
+                  {"n2", "the address is in use by a node of another cluster, 0000000000000008"}}));
   EXPECT_TRUE(status["other_clusters"].empty());
 }
 

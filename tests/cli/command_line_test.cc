@@ -16,7 +16,7 @@ struct Ran {
 };
 
 const std::string nobody_there =
-    "aspenctl: cannot connect: nothing listens there: start the node, or correct the endpoint "
+    "aspenctl: cannot connect: connection refused: start the node, or correct the endpoint "
     "(127.0.0.1:1)\n";
 
 // Nothing listens on port 1.
@@ -75,9 +75,9 @@ TEST(CommandLine, ADataDirectoryWithoutItsNodeIsNamed) {
     EXPECT_NE(ran.err.find("--data-dir " + directory + ": "), std::string::npos) << ran.err;
     return ran.err;
   };
-  EXPECT_NE(drain("/nonexistent").find("there is no such folder"), std::string::npos);
-  EXPECT_NE(drain("/dev/null").find("no folder"), std::string::npos);
-  EXPECT_NE(drain("/usr").find("no data directory of a node"), std::string::npos);
+  EXPECT_NE(drain("/nonexistent").find("no such directory"), std::string::npos);
+  EXPECT_NE(drain("/dev/null").find("not a directory"), std::string::npos);
+  EXPECT_NE(drain("/usr").find("not an Aspen data directory"), std::string::npos);
   EXPECT_NE(drain("/" + std::string(200, 'x')).find("too long"), std::string::npos);
 }
 
@@ -99,15 +99,15 @@ TEST(CommandLine, WhatWasNotUnderstoodIsNamed) {
     EXPECT_NE(ran.err.find(text), std::string::npos) << ran.err;
   };
   says({"member", "lst"}, "`aspenctl member` has no command 'lst', did you mean list?");
-  says({"member", "ls"}, "there are: list, add, promote, remove");
+  says({"member", "ls"}, "available commands: list, add, promote, remove");
   says({"member"}, "`aspenctl member` needs a command: list, add, promote, remove");
   says({"clustre", "status"}, "`aspenctl` has no command 'clustre', did you mean cluster?");
   says({"get", "k", "--prefx"}, "`aspenctl get` has no flag '--prefx', did you mean --prefix?");
   says({"member", "list", "--endpoint=h:1"}, "did you mean --endpoints?");
-  says({"put", "k", "hello", "world"}, "stands in quotes");
-  says({"put", "k", "-v"}, "stands behind --");
+  says({"put", "k", "hello", "world"}, "quote arguments that contain spaces");
+  says({"put", "k", "-v"}, "put -- before a key or value");
   says({"put", "k"}, "value is required");
-  says({"--endpoints", "localhost", "get", "k"}, "'localhost' is no endpoint");
+  says({"--endpoints", "localhost", "get", "k"}, "'localhost' is not a valid endpoint");
   says({"--timeout", "nan", "get", "k"}, "--timeout");
   says({"get", "k", "--limit", "many"}, "--limit");
   says({"snapshot", "restore", "f", "--data-dir", "d", "--member", "name=n,peer=h:1,client=h:2",
@@ -127,12 +127,12 @@ TEST(CommandLine, WhatCoordinationCommandsDoNotUnderstandIsUsage) {
   says({"watch", "a", "--rev", "-1"}, "--rev");
   says({"lease"}, "needs a command: grant, revoke");
   says({"lease", "grant", "0"}, "ttl");
-  says({"lease", "revoke", "xyz"}, "ids are hexadecimal");
+  says({"lease", "revoke", "xyz"}, "expected a hexadecimal number");
   says({"lock"}, "name is required");
-  says({"lock", ""}, "it is empty");
+  says({"lock", ""}, "must not be empty");
   says({"lock", "n", "ls"}, "`aspenctl lock NAME -- ls`");
-  says({"lock", "n", "--"}, "the command behind -- is missing");
-  says({"--timeout=2s", "-o", "json", "lock", "n", "--"}, "the command behind -- is missing");
+  says({"lock", "n", "--"}, "expected a command after --");
+  says({"--timeout=2s", "-o", "json", "lock", "n", "--"}, "expected a command after --");
   says({"elect", "n"}, "value is required");
   says({"elect", "n", "v", "--listen"}, "--listen");
   says({"alarm", "disrm"}, "did you mean disarm?");
@@ -196,9 +196,9 @@ TEST(CommandLine, AnEmptyValueNeverSelectsWhatIsRestored) {
     expect_usage({"backup", "create", "p", flag, ""}, flag);
     expect_usage({"backup", "create", "p", flag, "0"}, flag);
   }
-  expect_usage({"backup", "create", ""}, "place");
-  expect_usage({"backup", "follow", ""}, "place");
-  expect_usage({"backup", "restore", "", "--data-dir", "d", member}, "place");
+  expect_usage({"backup", "create", ""}, "location");
+  expect_usage({"backup", "follow", ""}, "location");
+  expect_usage({"backup", "restore", "", "--data-dir", "d", member}, "location");
   expect_usage({"snapshot", "restore", "", "--data-dir", "d", member}, "file");
   expect_usage({"snapshot", "restore", "f", "--data-dir", "", member}, "--data-dir");
   expect_usage({"recover", "--data-dir", ""}, "--data-dir");

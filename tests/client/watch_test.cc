@@ -108,7 +108,7 @@ TEST(Watch, GoesOnBehindTheLastChangeItWasTold) {
   EXPECT_EQ(service.asked(), (std::vector<std::int64_t>{0, 13, 16}));
   EXPECT_EQ(losses, 2);
   EXPECT_EQ(end.code, Code::compacted);
-  EXPECT_NE(end.message.find("from revision 16"), std::string::npos) << end.message;
+  EXPECT_NE(end.message.find("revision 16 has been compacted"), std::string::npos) << end.message;
   EXPECT_NE(end.message.find("begins at revision 30"), std::string::npos) << end.message;
 }
 

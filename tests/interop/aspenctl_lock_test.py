@@ -97,7 +97,7 @@ def a_lock_that_is_lost(cluster):
             lock.wait_for(lambda k: "runs" in k.text(), "it runs")
             lose(ask(endpoints, "get", "three/", "--prefix")["kvs"][0])
             expect([lock.wait(), lock.text()], [3, "runs\ntold\n"], f"after {lose.__name__}")
-            if "three is lost" not in lock.errors():
+            if "lost three" not in lock.errors():
                 raise AssertionError(lock.errors())
 
 

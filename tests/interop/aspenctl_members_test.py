@@ -43,14 +43,14 @@ def health(cluster, node):
 
 def refusals_of_one(cluster):
     expect(cluster.aspenctl("member", "remove", "n1"), 1, "the last voter cannot be removed")
-    expect(cluster.aspenctl("member", "remove", "n9"), 1, "no member has the name or id 'n9'")
+    expect(cluster.aspenctl("member", "remove", "n9"), 1, "no member has the name or ID 'n9'")
     expect(cluster.aspenctl("member", "promote", "n1"), 1, "only promote a learner")
     expect(cluster.aspenctl("cluster", "transfer-leader"), 1, "can take over")
     drained = cluster.aspenctl("node", "drain", "--data-dir", cluster.data_dir(0))
     expect(drained, 1, "can take over")
     expect(cluster.aspenctl("put", "a", "1"), 0)
     # Nobody runs at the address of n2 yet.
-    expect(add(cluster, 1), 1, "no node answers at the new member's peer address")
+    expect(add(cluster, 1), 1, "the new member's peer address is unreachable")
     check(roles(cluster) == {"n1": "voter"}, f"nothing was changed: {roles(cluster)}")
 
 
@@ -58,14 +58,14 @@ def grows(cluster):
     for node in range(1, 4):
         cluster.start(node)
         cluster.wait_started(node)
-    expect(add(cluster, 1), 0, "n2 is a learner", "n2 votes")
-    expect(add(cluster, 2), 0, "n3 votes")
+    expect(add(cluster, 1), 0, "n2 is a learner", "n2 is a voter")
+    expect(add(cluster, 2), 0, "n3 is a voter")
     # The same again changes nothing.
-    expect(add(cluster, 2), 0, "n3 is a member already and votes")
+    expect(add(cluster, 2), 0, "n3 is already a voter")
     expect(add(cluster, 3, "--learner"), 0, "n4 is a learner")
     expected = {"n1": "voter", "n2": "voter", "n3": "voter", "n4": "learner"}
     check(roles(cluster) == expected, f"roles: {roles(cluster)}")
-    expect(cluster.aspenctl("member", "promote", "n4"), 0, "n4 votes")
+    expect(cluster.aspenctl("member", "promote", "n4"), 0, "n4 is a voter")
     cluster.wait_ready(range(4))
     for node in range(4):
         expect(cluster.aspenctl("get", "a", endpoints=cluster.client[node]), 0, "1")
@@ -80,8 +80,8 @@ def a_lagging_learner_is_not_promoted(cluster):
     wait_until(lambda: os.path.isdir(log) and os.listdir(log), "n5 begins its log")
     cluster.kill(4)
     done = cluster.aspenctl("member", "promote", "n5", "--wait", "2")
-    expect(done, 1, "n5 has not caught up in time and stays a learner")
-    expect(cluster.aspenctl("member", "remove", "n5"), 0, "n5 is no member any more")
+    expect(done, 1, "n5 did not catch up in time and remains a learner")
+    expect(cluster.aspenctl("member", "remove", "n5"), 0, "n5 was removed from the cluster")
     # Its address is taken by the node that missed its own end: an empty directory is asked for.
     cluster.start(4)
     cluster.wait_started(4)
@@ -146,7 +146,7 @@ def a_lost_disk_is_replaced(cluster):
     cluster.start(lost)
     cluster.wait_started(lost)
     expect(cluster.aspenctl("member", "remove", cluster.name(lost)), 0)
-    expect(add(cluster, lost), 0, "votes")
+    expect(add(cluster, lost), 0, "is a voter")
     cluster.wait_ready(range(4))
     check(members(cluster)[cluster.name(lost)]["node_id"] != former, "a new id")
     expect(cluster.aspenctl("get", "b", endpoints=cluster.client[lost]), 0, "2")
@@ -158,7 +158,7 @@ def shrinks(cluster):
     order = [i for i in range(4) if i != leader]
     left = order.pop()
     for node in [*order, leader]:
-        expect(cluster.aspenctl("member", "remove", cluster.name(node)), 0, "no member any more")
+        expect(cluster.aspenctl("member", "remove", cluster.name(node)), 0, "was removed from")
 
         def removed(node=node):
             status, body = health(cluster, node)

@@ -21,7 +21,7 @@ Result<std::vector<tcp::Acceptor>> open_address(const std::string& address,
 
 Result<Doors> open_doors(const ClientPortOptions& options, tcp::Admission* admission) {
   if (options.listen.empty()) {
-    return fail(Code::invalid_argument, "a client listen address is needed, as host:port");
+    return fail(Code::invalid_argument, "a client listen address (host:port) is required");
   }
   Doors doors;
   doors.all.resize(1);
@@ -34,7 +34,7 @@ Result<Doors> open_doors(const ClientPortOptions& options, tcp::Admission* admis
   if (options.control_socket.empty()) return doors;
   Result<tcp::Acceptor> control = tcp::listen_at_path(options.control_socket, nullptr);
   if (!control) {
-    return fail(Code::unavailable, "cannot make the control socket", options.listen.size());
+    return fail(Code::unavailable, "cannot create the control socket", options.listen.size());
   }
   doors.all.emplace_back().acceptors.push_back(std::move(*control));
   return doors;

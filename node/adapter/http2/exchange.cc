@@ -150,7 +150,8 @@ void Exchange::deliver() {
   }
   if (const std::optional<Status> refused = reader_.refusal()) return refuse(*refused);
   if (!half_closed_) return;
-  if (reader_.held_bytes() > 0) return refuse({StatusCode::internal, "the last message is cut"});
+  if (reader_.held_bytes() > 0)
+    return refuse({StatusCode::internal, "the last message is truncated"});
   wanted_ = false;
   call_->on_half_close();
 }

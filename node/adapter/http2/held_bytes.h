@@ -40,7 +40,7 @@ class HeldBytes {
 
 [[nodiscard]] inline gateway::Status no_room() {
   return {gateway::StatusCode::resource_exhausted,
-          "no memory for the request: too many are coming in"};
+          "no memory for the request: too many requests are in flight"};
 }
 
 }  // namespace aspen::adapter::http2

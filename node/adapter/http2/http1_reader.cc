@@ -87,7 +87,7 @@ Http1Reader::State Http1Reader::read(std::string& bytes) {
   awaits_more_ = error == http::error::need_more;
   if (error && !awaits_more_) {
     const bool large = error == http::error::header_limit;
-    refusal_ = {large ? 431 : 400, large ? "the head is larger than 16 KiB" : error.message()};
+    refusal_ = {large ? 431 : 400, large ? "request headers exceed 16 KiB" : error.message()};
     return State::refused;
   }
   return state();

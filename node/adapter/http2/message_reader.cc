@@ -67,7 +67,7 @@ bool MessageReader::unpack(std::string_view packed) {
   constexpr std::size_t first_bytes = 4096;
   z_stream stream{};
   if (::inflateInit2(&stream, gzip_window_bits) != Z_OK) {
-    damaged_ = {StatusCode::resource_exhausted, "no memory to unpack a message"};
+    damaged_ = {StatusCode::resource_exhausted, "not enough memory to decompress the message"};
     return false;
   }
   stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(packed.data()));  // it only reads
@@ -86,7 +86,7 @@ bool MessageReader::unpack(std::string_view packed) {
   if (unpacked_.size() > limits::grpc_message_bytes_max) {
     damaged_ = too_large(unpacked_.size());
   } else if (result != Z_STREAM_END) {
-    damaged_ = {StatusCode::internal, "a compressed message is damaged"};
+    damaged_ = {StatusCode::internal, "the compressed message is corrupt"};
   }
   return !damaged_;
 }

@@ -21,7 +21,8 @@ constexpr Duration last_words_time = std::chrono::milliseconds(250);
 constexpr Duration look_interval_min = std::chrono::milliseconds(10);
 
 tl::unexpected<Error> out_of_files() {
-  return fail(Code::unavailable, "http2: no files are left", static_cast<std::uint64_t>(errno));
+  return fail(Code::unavailable, "http2: out of file descriptors",
+              static_cast<std::uint64_t>(errno));
 }
 
 }  // namespace

@@ -103,10 +103,10 @@ std::string explain_refusal() {
   ::ERR_clear_error();
   switch (reason) {
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
-      return "a client was refused: no CA of --client-tls-ca issued its certificate, or that has "
-             "expired, or its extended key usage lacks clientAuth: give it a new one";
+      return "a client was refused: its certificate is not signed by a CA in --client-tls-ca, has "
+             "expired, or lacks the clientAuth extended key usage: issue a new client certificate";
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-      return "a client was refused: it shows no certificate, and --client-tls-ca asks for one";
+      return "a client was refused: it sent no certificate, but --client-tls-ca requires one";
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_HTTP_REQUEST:
     case SSL_R_HTTPS_PROXY_REQUEST:
@@ -114,17 +114,17 @@ std::string explain_refusal() {
     case SSL_R_UNKNOWN_PROTOCOL:
     case SSL_R_BAD_RECORD_TYPE:
     case SSL_R_PACKET_LENGTH_TOO_LONG:
-      return "a client was refused: it does not speak TLS 1.2 or newer: it must use https://";
+      return "a client was refused: it does not use TLS 1.2 or newer: connect with https://";
     case SSL_R_NO_APPLICATION_PROTOCOL:
-      return "a client was refused: it speaks neither HTTP/2 nor HTTP/1.1";
+      return "a client was refused: it supports neither HTTP/2 nor HTTP/1.1";
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
     case SSL_R_TLSV1_ALERT_DECRYPT_ERROR:
-      return "a client refuses the certificate of --client-tls-cert: its CA may be another one, or "
-             "the certificate does not name this host";
+      return "a client rejected the --client-tls-cert certificate: the client may trust a "
+             "different CA, or no SAN matches the host name that it dialed";
     default:
       return "the TLS handshake with a client failed";
   }

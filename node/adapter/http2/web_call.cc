@@ -78,7 +78,7 @@ void WebCall::on_head(RequestHead&& head) {
 
 std::optional<Status> WebCall::read_head() {
   if (request_.too_large()) {
-    return Status{StatusCode::resource_exhausted, "the head is larger than 16 KiB"};
+    return Status{StatusCode::resource_exhausted, "request headers exceed 16 KiB"};
   }
   path_ = path_of(request_.find(":path").value_or(""));
   if (path_.starts_with(old_json_prefix)) {
@@ -92,7 +92,8 @@ std::optional<Status> WebCall::read_head() {
   }
   // Browsers say which page asks. Any site that somebody inside the network looks at could write.
   if (request_.find("origin")) {
-    return Status{StatusCode::permission_denied, "pages in a browser are not served"};
+    return Status{StatusCode::permission_denied,
+                  "browser requests (with an Origin header) are not allowed"};
   }
   const std::optional<std::string_view> timeout = request_.find("grpc-timeout");
   if (!timeout) return std::nullopt;
@@ -149,7 +150,7 @@ void WebCall::serve_page() {
   const std::size_t mark = std::min(target.find('?'), target.size());
   auto make = [method = std::string(request_.find(":method").value_or("")), path = path_,
                query = std::string(target.substr(std::min(mark + 1, target.size()))), sources] {
-    if (sources == nullptr) return HttpResponse{404, "text/plain", "there are no pages\n"};
+    if (sources == nullptr) return HttpResponse{404, "text/plain", "not found\n"};
     return page({method, path, query}, *sources);
   };
   if (sources == nullptr || !takes_long(path_)) return tell_page(make());

@@ -36,7 +36,7 @@ class MessageWriter {
   [[nodiscard]] const std::string& refusal() const noexcept { return refusal_; }
 
   // ---- as the parser calls them
-  bool null() { return !levels_.empty() || refuse("a request is an object"); }
+  bool null() { return !levels_.empty() || refuse("the request must be a JSON object"); }
   bool boolean(bool value) {
     if (skips()) return true;
     const FieldDescriptor* field = scalar();
@@ -112,7 +112,7 @@ bool MessageWriter::misfit(std::string_view value) {
 // The field that a scalar is for. Null: there is none, and the refusal says why.
 const FieldDescriptor* MessageWriter::scalar() {
   if (levels_.empty()) {
-    refuse("a request is an object");
+    refuse("the request must be a JSON object");
     return nullptr;
   }
   const Level& level = levels_.back();
@@ -243,7 +243,7 @@ bool MessageWriter::start_array(std::size_t) {
     ++skipped_;
     return true;
   }
-  if (levels_.empty()) return refuse("a request is an object");
+  if (levels_.empty()) return refuse("the request must be a JSON object");
   Level& level = levels_.back();
   if (level.list || !level.field->is_repeated()) return misfit("a list");
   level.list = true;

@@ -63,13 +63,13 @@ TEST_F(AspenCluster, InitRefusesWhatCannotBeAMember) {
   EXPECT_EQ(init({}).error_code(), StatusCode::INVALID_ARGUMENT);
   auto unnamed = init_request();
   unnamed.mutable_members(0)->clear_name();
-  EXPECT_EQ(init(unnamed).error_message(), "a member's name has 1 to 255 bytes");
+  EXPECT_EQ(init(unnamed).error_message(), "a member's name must be 1 to 255 bytes long");
   auto no_client = init_request();
   no_client.mutable_members(0)->clear_client_addresses();
   EXPECT_EQ(init(no_client).error_code(), StatusCode::INVALID_ARGUMENT);
   auto too_many = init_request();
   for (int i = 0; i < 7; ++i) *too_many.add_members() = too_many.members(0);
-  EXPECT_EQ(init(too_many).error_message(), "a new cluster has 1 to 7 members");
+  EXPECT_EQ(init(too_many).error_message(), "a new cluster must have 1 to 7 members");
   EXPECT_TRUE(init_seen.members.empty());
 }
 

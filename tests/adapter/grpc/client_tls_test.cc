@@ -125,7 +125,7 @@ TEST_F(ClientTls, ServesThoseThatTrustItsAuthorityAndNoPlaintext) {
   EXPECT_TRUE(status.ok()) << status.error_message();
   EXPECT_FALSE(ask(trusting(foreign.certificate())).ok());
   EXPECT_FALSE(ask(channel(::grpc::InsecureChannelCredentials())).ok());
-  EXPECT_TRUE(eventually([&] { return log.holds("it must use https://"); }));
+  EXPECT_TRUE(eventually([&] { return log.holds("connect with https://"); }));
 }
 
 // Goal: whoever exchanges a CA can see that a node has read the new files.
@@ -157,9 +157,9 @@ TEST_F(ClientTls, WithABundleClientsNeedACertificateOfIt) {
   const ::grpc::Status status = ask(trusting(roots, authority.issue(spec())));
   EXPECT_TRUE(status.ok()) << status.error_message();
   EXPECT_FALSE(ask(trusting(roots)).ok());
-  EXPECT_TRUE(eventually([&] { return log.holds("it shows no certificate"); }));
+  EXPECT_TRUE(eventually([&] { return log.holds("it sent no certificate"); }));
   EXPECT_FALSE(ask(trusting(roots, foreign.issue(spec()))).ok());
-  EXPECT_TRUE(eventually([&] { return log.holds("no CA of --client-tls-ca issued it"); }));
+  EXPECT_TRUE(eventually([&] { return log.holds("not signed by a CA in --client-tls-ca"); }));
 }
 
 // Goal: rights can be given to whom a certificate names.
@@ -188,7 +188,7 @@ TEST_F(ClientTls, ExpiredClientIsRefused) {
   ASSERT_NO_FATAL_FAILURE(start(authority.certificate()));
   EXPECT_FALSE(
       ask(trusting(authority.certificate(), authority.issue(spec(hours(-9), hours(-1))))).ok());
-  EXPECT_TRUE(eventually([&] { return log.holds("or that has expired"); }));
+  EXPECT_TRUE(eventually([&] { return log.holds("--client-tls-ca, has expired"); }));
 }
 
 TEST_F(ClientTls, RenewedCertificatesAreForNewConnectionsAndCutNone) {

@@ -143,7 +143,7 @@ TEST_F(GrpcServerTest, TheControlSocketIsItsOwnersAlone) {
   with_socket.control_socket = folder.path() + "/absent/control.sock";
   const auto refused = start_http2_server(with_socket, {service, clock, telemetry});
   ASSERT_FALSE(refused);
-  EXPECT_STREQ(refused.error().what, "cannot make the control socket");
+  EXPECT_STREQ(refused.error().what, "cannot create the control socket");
 }
 
 TEST_F(GrpcServerTest, TheWildcardListensOnBothFamilies) {

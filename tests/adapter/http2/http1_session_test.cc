@@ -174,8 +174,8 @@ TEST_F(Http1SessionTest, MistakesGetTheStatusThatEtcdGives) {
       {"GET /v3/kv/range HTTP/1.1\r\n\r\n", "501 Not Implemented",
        R"({"error":"Method Not Allowed","code":12,"message":"Method Not Allowed"})"},
       {post("/v3/kv/range", "{}", "Origin: http://b\r\n"), "403 Forbidden",
-       R"({"error":"pages in a browser are not served","code":7,)"
-       R"("message":"pages in a browser are not served"})"},
+       R"({"error":"browser requests (with an Origin header) are not allowed","code":7,)"
+       R"("message":"browser requests (with an Origin header) are not allowed"})"},
       {post("/v3/kv/range", "{}", "Grpc-Timeout: x\r\n"), "400 Bad Request",
        R"({"error":"invalid grpc-timeout: x","code":3,"message":"invalid grpc-timeout: x"})"}};
   for (const auto& [text, status, body] : cases) EXPECT_EQ(ask(text), answer(status, body));

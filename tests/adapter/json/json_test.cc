@@ -150,8 +150,8 @@ TEST(JsonReaderTest, SaysWhatItCannotTake) {
       {R"({"sort_order":"UP"})", R"(invalid value for enum field sort_order: "UP")"},
       {R"({"key":{}})", "invalid value for bytes field key: an object"},
       {R"({"key":["AA=="]})", "invalid value for bytes field key: a list"},
-      {"[]", "a request is an object"},
-      {"7", "a request is an object"}};
+      {"[]", "the request must be a JSON object"},
+      {"7", "the request must be a JSON object"}};
   for (const auto& [text, why] : cases) {
     EXPECT_EQ(read_as<etcdserverpb::RangeRequest>(text), "refused: " + std::string(why));
   }
