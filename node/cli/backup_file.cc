@@ -15,15 +15,14 @@
 namespace aspen::cli {
 namespace {
 
-constexpr Error there_is_one{Code::already_exists,
-                             "there is such a file: name one that does not exist"};
+constexpr Error there_is_one{Code::already_exists, "the file already exists: choose another name"};
 
 // Whether the path is free.
 Result<void> must_be_free(const std::string& path) {
   std::error_code ignored;  // what is wrong with the path shows when the file is made
   const auto found = std::filesystem::symlink_status(path, ignored);
   if (std::filesystem::is_directory(found) || path.ends_with('/')) {
-    return fail(Code::invalid_argument, "this is a folder: name a file in it");
+    return fail(Code::invalid_argument, "this is a folder: specify a file name");
   }
   if (std::filesystem::exists(found)) return tl::unexpected<Error>(there_is_one);
   return {};

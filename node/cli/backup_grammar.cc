@@ -22,7 +22,7 @@ std::string write_report(Report report, const std::string& path) {
   }
   std::ofstream file(path);
   file << text << std::flush;
-  return file ? "" : "--report " + path + ": it could not be written";
+  return file ? "" : "--report " + path + ": cannot write the file";
 }
 
 }  // namespace
@@ -42,11 +42,11 @@ namespace {
 
 void add_follow_command(CLI::App& backup, Parsed& parsed) {
   auto* follow = backup.add_subcommand(
-      "follow", "keep each change beside the backups, so that any minute can be restored");
-  follow->add_option("place", parsed.backup.place, "as of the other commands")->required();
+      "follow", "continuous backup: archive change logs for point-in-time recovery");
+  follow->add_option("location", parsed.backup.place, "a folder, or s3://BUCKET/PATH")->required();
   follow
       ->add_option("--interval", parsed.interval_seconds,
-                   "how often a file of changes is completed: 60, 30s or 5m")
+                   "how often to write a change log, such as 60, 30s or 5m")
       ->transform(as_seconds())
       ->check(CLI::Range(1.0, 3600.0))
       ->capture_default_str();
@@ -87,22 +87,22 @@ void add_retention_flags(CLI::App& create, Retention& retention) {
 // Where the restore is to end.
 void add_point_flags(CLI::App& restore, Parsed& parsed) {
   auto* name = restore.add_option("--name", parsed.file,
-                                  "as `backup list` shows it, without what changed later; default: "
-                                  "the newest one that is whole");
-  auto* revision =
-      restore
-          .add_option("--revision", parsed.restore_point.revision,
-                      "what the old cluster had at this revision, by the changes that were kept")
-          ->check(CLI::PositiveNumber)
-          ->excludes(name);
+                                  "restore this backup from `backup list`, without change logs; "
+                                  "default: the newest intact backup and its change logs");
+  auto* revision = restore
+                       .add_option("--revision", parsed.restore_point.revision,
+                                   "point-in-time recovery: restore the state at this revision")
+                       ->check(CLI::PositiveNumber)
+                       ->excludes(name);
   restore
       .add_option_function<std::string>(
           "--until",
           [&parsed](const std::string& text) { parsed.restore_point.until = parse_time(text); },
-          "what it had at this time, such as 2031-04-01T12:30:00Z")
+          "point-in-time recovery: restore the state at this time, such as 2031-04-01T12:30:00Z")
       ->check([](const std::string& text) {
-        return parse_time(text) ? std::string()
-                                : "'" + text + "' is no time such as 2031-04-01T12:30:00Z";
+        return parse_time(text)
+                   ? std::string()
+                   : "'" + text + "': expected an RFC 3339 time such as 2031-04-01T12:30:00Z";
       })
       ->excludes(name)
       ->excludes(revision);
@@ -111,22 +111,23 @@ void add_point_flags(CLI::App& restore, Parsed& parsed) {
 }  // namespace
 
 void add_backup_commands(CLI::App& app, Parsed& parsed) {
-  auto* backup = app.add_subcommand("backup", "backups in a row, in a folder or a bucket");
+  auto* backup = app.add_subcommand("backup", "manage backups in a folder or an S3 bucket");
   backup->require_subcommand(1);
-  auto* create = backup->add_subcommand("create", "add a backup, and let the oldest ones go");
-  auto* list = backup->add_subcommand("list", "the backups there, the oldest first");
+  auto* create = backup->add_subcommand("create", "create a backup and apply retention");
+  auto* list = backup->add_subcommand("list", "list the backups, oldest first");
   auto* restore = backup->add_subcommand(
-      "restore", "make a new cluster of one member from the newest one and what changed later");
+      "restore", "restore a backup and its change logs as a new single-member cluster");
   add_follow_command(*backup, parsed);
   for (CLI::App* each : {create, list, restore}) {
-    each->add_option("place", parsed.backup.place, "a folder, or s3://BUCKET/PATH")->required();
+    each->add_option("location", parsed.backup.place, "a folder, or s3://BUCKET/PATH")->required();
   }
   add_retention_flags(*create, parsed.backup.retention);
   for (CLI::App* each : {create, restore}) {
-    each->add_option("--report", parsed.report_file, "write the result there too, as JSON");
+    each->add_option("--report", parsed.report_file, "also write the result to this file, as JSON");
   }
-  auto* key = backup->add_subcommand("key", "make a key that backups are encrypted with");
-  key->add_option("file", parsed.file, "a new one: keep it where the backups are not")->required();
+  auto* key = backup->add_subcommand("key", "generate a key for backup encryption");
+  key->add_option("file", parsed.file, "the key file to create; store it apart from the backups")
+      ->required();
   key->callback([&parsed] {
     parsed.asks = Asks::this_machine;
     parsed.command = [&parsed] { return make_backup_key(parsed.file); };

@@ -54,7 +54,8 @@ client::Outcome<Report> make_backup_key(const std::string& path) {
   if (!written) {
     client::Failure failure = file_failure(path, written.error());
     if (written.error().code == Code::already_exists) {
-      failure.message = path + ": there is such a file, and backups may need it: name a new one";
+      failure.message =
+          path + ": the file already exists, and backups may depend on it: choose another name";
     }
     return tl::unexpected(std::move(failure));
   }

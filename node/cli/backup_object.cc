@@ -19,7 +19,7 @@ constexpr std::size_t part_bytes = 32 * 1024 * 1024;
 constexpr std::chrono::hours stale_upload_age{24};
 
 constexpr Error object_exists{Code::already_exists,
-                              "there is such an object: name one that is new"};
+                              "the object already exists: choose another name"};
 
 // Cleanup also runs after a stop, and must end within a pod's default grace period of 30 s.
 adapter::s3::Access for_cleanup(adapter::s3::Access access) {
@@ -155,7 +155,7 @@ client::Failure BackupObject::failure(const Error& error) const {
   if (of_store && !bucket_.words().empty()) failure.message = path_ + ": " + bucket_.words();
   if (!read_failure_.empty()) {
     failure.message =
-        path_ + ": the object was stored, but cannot be read back whole: " + read_failure_;
+        path_ + ": the object was stored, but reading it back failed: " + read_failure_;
   }
   return failure;
 }

@@ -17,7 +17,8 @@ client::Outcome<std::unique_ptr<BackupTarget>> backup_target(Machine& machine,
   const auto place = adapter::s3::parse_place(path);
   if (!place) return tl::unexpected(refusal(place.error()));
   if (place->key.empty() || place->key.ends_with('/')) {
-    return tl::unexpected(refusal(path + ": name an object in it, such as s3://BUCKET/backup.db"));
+    return tl::unexpected(
+        refusal(path + ": specify an object name, such as s3://BUCKET/backup.db"));
   }
   auto access = bucket_access();
   if (!access) return tl::unexpected(access.error());

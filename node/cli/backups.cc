@@ -60,8 +60,8 @@ void add_pruned(Pruned pruned, Report& report) {
   if (!pruned.damaged.empty()) report.facts.emplace_back("damaged", std::move(pruned.damaged));
   if (!pruned.foreign.empty()) {
     add_note(
-        "Retention skips the foreign backups: they are another cluster's, or cannot be read "
-        "with this key. Delete them by hand when you no longer need them",
+        "Retention skips the foreign backups: another cluster wrote them, or this key cannot "
+        "decrypt them. Delete them manually when you no longer need them",
         report);
     report.facts.emplace_back("foreign", std::move(pruned.foreign));
   }
@@ -88,8 +88,8 @@ client::Outcome<Report> finish_backup(Location& location, const std::string& nam
   if (const std::string last = backups.back().name; last > name) {
     report.facts.emplace_back("named_later", last);
     add_note(last +
-                 " is named after a later time than this backup, and a restore would take it "
-                 "for the newest: correct the clock that is wrong, or remove that backup",
+                 " has a later timestamp than this backup, so a restore would treat it as the "
+                 "newest: correct the wrong clock, or delete that backup",
              report);
   }
   std::erase_if(backups, [&](const StoredBackup& each) {
@@ -97,7 +97,8 @@ client::Outcome<Report> finish_backup(Location& location, const std::string& nam
   });
   add_window(location, backups, report.facts);
   if (prunes) add_pruned(*std::move(pruned), report);
-  if (rules.given() && !prunes) add_note("Nothing was deleted: the backup is unchecked", report);
+  if (rules.given() && !prunes)
+    add_note("Retention deleted nothing, because the new backup could not be verified", report);
   return std::move(report);
 }
 
@@ -160,13 +161,14 @@ client::Outcome<Report> backup_restore(const std::string& place,
     if (!listed) return tl::unexpected(listed.error());
     stored = *std::move(listed);
   }
-  if (stored.backups.empty()) return tl::unexpected(refusal(place + ": there is no backup"));
+  if (stored.backups.empty()) return tl::unexpected(refusal(place + ": no backup found"));
   const auto files = SnapshotFiles::at((*opened)->path_of(""));
   if (!files) return tl::unexpected(files.error());
   RestoreFiles way(**opened, **files, stored);
   std::vector<std::string> damaged;
-  client::Failure last = refusal(place + ": there is none from before that: the oldest backup is " +
-                                 stored.backups.front().name);
+  client::Failure last =
+      refusal(place + ": no backup precedes the recovery target: the oldest backup is " +
+              stored.backups.front().name);
   for (auto each = stored.backups.rbegin(); each != stored.backups.rend(); ++each) {
     const auto leads = lead_or_take(way, *each, point, request);
     if (leads && !*leads) continue;

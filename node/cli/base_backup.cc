@@ -12,9 +12,9 @@ void BaseBackup::look() {
     if (under_way_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return;
     const auto made = under_way_.get();
     if (made) {
-      progress_("the backup is made that the changes follow");
+      progress_("created the base backup that the changes follow");
     } else {
-      progress_(made.error().message + ": trying again in half a minute");
+      progress_(made.error().message + ": trying again in 30 s");
       wanted_ = true;
       next_ = now + pause;
     }

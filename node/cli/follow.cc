@@ -64,9 +64,8 @@ Outcome<void> check_changes(const std::string& content) {
     return file.walk([](const snapshot::Change&) { return Result<void>(); });
   });
   if (read) return {};
-  return tl::unexpected(
-      refusal(std::string("the changes that the cluster sent could not be restored: ") +
-              read.error().what));
+  return tl::unexpected(refusal(std::string("the cluster sent changes that cannot be restored: ") +
+                                read.error().what));
 }
 
 class Follower {
@@ -157,18 +156,19 @@ Outcome<bool> Follower::go_on_behind(const StoredChanges& last, const Seen& now)
   }
   const bool own = file && file->head().cluster == cluster_;
   if (own && last.last > now.sighting.revision) {
-    return tl::unexpected(
-        refusal(path + " belongs to another cluster with the same id: this one is at revision " +
-                std::to_string(now.sighting.revision) +
-                ". Restore with `aspenctl backup restore`, or choose another path"));
+    return tl::unexpected(refusal(
+        path + " belongs to another cluster with the same id: this cluster is only at revision " +
+        std::to_string(now.sighting.revision) +
+        ". Restore with `aspenctl backup restore`, or choose another path"));
   }
   const bool overlaps =
       file ? !own && last.last >= now.sighting.revision : last.last > now.sighting.revision;
   in_names_ = overlaps ? cluster_ : last.cluster;
   const bool usable = file && !file->head().sightings.empty();
   if (!usable || !own) {
-    live_.progress(path + (usable ? ": another cluster was followed here before"
-                                  : ": the file is damaged, and what follows is not joined to it"));
+    live_.progress(path + (usable
+                               ? ": another cluster wrote this change log; starting a new log chain"
+                               : ": the change log is damaged; starting a new log chain"));
     return false;
   }
   kept_ = position_ = last.last;
@@ -176,7 +176,7 @@ Outcome<bool> Follower::go_on_behind(const StoredChanges& last, const Seen& now)
   sightings_->add(now.sighting);
   begin_file();
   if (!has_base(last_trail_begin(chain_))) base_.want();
-  live_.progress("going on behind revision " + std::to_string(position_) + " of " +
+  live_.progress("resuming after revision " + std::to_string(position_) + ", archived up to " +
                  time_text(last.until));
   return true;
 }
@@ -200,8 +200,8 @@ void Follower::begin_anew(const Seen& now) {
   sightings_.emplace(now.sighting);
   begin_file();
   base_.want();
-  live_.progress("changes are kept from revision " + std::to_string(position_ + 1) +
-                 " on, and a backup is made that they follow");
+  live_.progress("archiving changes from revision " + std::to_string(position_ + 1) +
+                 "; creating a base backup");
 }
 
 void Follower::begin_file() {
@@ -221,11 +221,12 @@ Outcome<void> Follower::run() {
     const auto now = patiently([this] { return see(client_); });
     if (!now) return tl::unexpected(now.error());
     if (now->cluster != cluster_) {
-      return tl::unexpected(refusal("another cluster answers at the endpoints: start again"));
+      return tl::unexpected(
+          refusal("the endpoints now belong to another cluster: restart the command"));
     }
     live_.progress("the changes from revision " + std::to_string(kept_ + 1) + " to " +
                    std::to_string(now->sighting.revision) +
-                   " are missing: they were compacted before they were read");
+                   " are missing: they were compacted before they could be archived");
     begin_anew(*now);
     // So that whoever goes on after a crash begins here, too.
     if (auto stored = store(); !stored) return stored;
@@ -240,7 +241,8 @@ Outcome<bool> Follower::follow() {
   range.set_start_revision(position_ + 1);
   client::Watch watch(client_, range, cluster_.value);
   watch.when_lost([this](const client::Failure& why) {
-    live_.progress(why.endpoint + " is lost (" + why.message + "): going on elsewhere");
+    live_.progress("lost the connection to " + why.endpoint + " (" + why.message +
+                   "): reconnecting");
   });
   while (!stop_.stop_requested()) {
     const auto told = watch.next(stop_, look_interval);
@@ -321,9 +323,9 @@ client::Outcome<int> backup_follow(const FollowedCluster& cluster, const FollowA
   if (!keys) return tl::unexpected(keys.error());
   // It would begin well, and never go on after its first restart.
   if (*keys && (*keys)->secret.empty()) {
-    return tl::unexpected(refusal(std::string(backup_key_variable) +
-                                  ": there is no secret key in that file, and whoever follows "
-                                  "reads where the last file ends"));
+    return tl::unexpected(refusal(
+        std::string(backup_key_variable) +
+        ": the file has no secret key; `backup follow` needs one to read the last change log"));
   }
   auto location = Location::at(arguments.place, live.interruption.token());
   if (!location) return tl::unexpected(location.error());

@@ -30,7 +30,7 @@ bool lacks_lease(const client::Failure& failure) {
 }
 
 client::Failure interrupted() {
-  return refusal_of("interrupted before all was copied: run it again to go on");
+  return refusal_of("interrupted before the copy was complete: run the command again to resume");
 }
 
 auto may_pass_until(const std::stop_token& stop) {
@@ -120,11 +120,11 @@ Outcome<std::int64_t> Import::compare(const See& see, const std::stop_token& sto
       return tl::unexpected(newer.error());
     }
     if (cluster_there_ != 0 && there.cluster() != cluster_there_) {
-      return tl::unexpected(refusal_of("another cluster answers where the etcd was"));
+      return tl::unexpected(refusal_of("the source endpoints now belong to another cluster"));
     }
     // Each change would be copied onto itself, and be a change.
     if (there.cluster() == here.cluster()) {
-      return tl::unexpected(refusal_of("both addresses lead to the same cluster"));
+      return tl::unexpected(refusal_of("the source and the destination are the same cluster"));
     }
     if (*theirs == nullptr && *ours == nullptr) break;
     int order = *theirs == nullptr ? 1 : -1;
@@ -148,9 +148,10 @@ Outcome<void> Import::refuse_own_keys() {
   });
   if (!compared) return tl::unexpected(compared.error());
   if (own == 0) return {};
-  return tl::unexpected(refusal_of("the cluster that is written to has " + std::to_string(own) +
-                                   " keys of its own there, such as " + text_of(Bytes{first}) +
-                                   ": take another --prefix, or --replace to delete them"));
+  return tl::unexpected(refusal_of("the destination has " + std::to_string(own) +
+                                   " keys that the source does not have, such as " +
+                                   text_of(Bytes{first}) +
+                                   ": use another --prefix, or pass --replace to delete them"));
 }
 
 Outcome<void> Import::refuse_empty_source() {
@@ -161,18 +162,20 @@ Outcome<void> Import::refuse_empty_source() {
   const auto ours = here.now();
   if (!ours) return tl::unexpected(ours.error());
   if (*theirs != nullptr || *ours == nullptr) return {};
-  return tl::unexpected(refusal_of("the etcd has no keys there, and this cluster has, such as " +
-                                   text_of(Bytes{(*ours)->key()}) +
-                                   ": if the etcd has not lost them, delete them here yourself"));
+  return tl::unexpected(
+      refusal_of("the source has no keys in this range, but the destination has some, such as " +
+                 text_of(Bytes{(*ours)->key()}) +
+                 ": check that the source has not lost its data, then delete them from the "
+                 "destination manually"));
 }
 
 Outcome<void> Import::check_age(std::int64_t revision_there) const {
   if (revision_there >= revision_) return {};
-  return tl::unexpected(refusal_of("the etcd is at revision " + std::to_string(revision_there) +
-                                   ", and its changes up to " + std::to_string(revision_) +
-                                   " are here: it was put back to an older state. Nothing was " +
-                                   "deleted here; if the older state is the right one, begin a new "
-                                   "import, with a new --copied-file"));
+  return tl::unexpected(refusal_of(
+      "the source is at revision " + std::to_string(revision_there) +
+      ", but its changes up to revision " + std::to_string(revision_) +
+      " were already copied: the source was rolled back to an older state. No keys were deleted. "
+      "If the older state is correct, start a new import with a new --copied-file"));
 }
 
 Outcome<void> Import::refuse_older_source(const std::stop_token& stop) {
@@ -211,8 +214,9 @@ Outcome<void> Import::equalise(const std::stop_token& stop) {
     if (!passed && !lacks_lease(passed.error())) return passed;
     if (passed && !lapse_.stop_requested()) return {};
   }
-  return tl::unexpected(refusal_of(
-      "leases end here before they can be renewed: run the import nearer to both clusters"));
+  return tl::unexpected(
+      refusal_of("leases expire in the destination before they can be renewed: run the command on "
+                 "a machine with lower latency to both clusters"));
 }
 
 Outcome<void> Import::pass(const std::stop_token& stop) {
@@ -283,7 +287,7 @@ Outcome<bool> Import::follow(const ImportLive& live, std::int64_t last) {
     const auto now = std::chrono::steady_clock::now();
     if (changes->empty() || now - said < word_interval) continue;
     said = now;
-    live.progress("equal as of revision " + std::to_string(revision_));
+    live.progress("in sync at revision " + std::to_string(revision_));
   }
   ASPEN_ASSERT(revision_ > 0);
   if (live.stop.stop_requested() && !reached()) return tl::unexpected(interrupted());
@@ -338,9 +342,9 @@ Outcome<Report> import_from(client::Client& from, client::Client& to,
     const auto equal = import.equalise(waits ? live.stop : live.end);
     if (!equal) return tl::unexpected(equal.error());
     live.copied(import.revision());
-    live.progress(std::to_string(import.keys()) + " keys are equal as of revision " +
+    live.progress(std::to_string(import.keys()) + " keys are in sync at revision " +
                   std::to_string(import.revision()) +
-                  (follows ? "; each change follows until this is interrupted" : ""));
+                  (follows ? "; copying further changes until interrupted" : ""));
     if (!follows) break;
     live.in_step(true);
     const auto followed = import.follow(live);

@@ -47,22 +47,21 @@ void add_other_cluster(CLI::App& command, Parsed& parsed, const std::string& wor
                        const std::string& whose) {
   const std::string flag = "--" + word;
   Flags& other = parsed.other;
-  command
-      .add_option(flag, other.endpoints, "client addresses of " + whose + ", separated by commas")
+  command.add_option(flag, other.endpoints, "comma-separated client endpoints of " + whose)
       ->required()
       ->multi_option_policy(CLI::MultiOptionPolicy::Join);
-  command.add_option(flag + "-cacert", other.cacert, "as --cacert, for " + whose);
-  auto* cert = command.add_option(flag + "-cert", other.cert, "as --cert, for " + whose);
-  command.add_option(flag + "-key", other.key, "as --key, for " + whose)->needs(cert);
-  command.add_option("--prefix", parsed.import.prefix, "only keys with this prefix");
+  command.add_option(flag + "-cacert", other.cacert, "like --cacert, for " + whose);
+  auto* cert = command.add_option(flag + "-cert", other.cert, "like --cert, for " + whose);
+  command.add_option(flag + "-key", other.key, "like --key, for " + whose)->needs(cert);
+  command.add_option("--prefix", parsed.import.prefix, "copy only the keys with this prefix");
 }
 
 void add_mirror_command(CLI::App& app, Parsed& parsed) {
   auto* mirror = app.add_subcommand(
-      "mirror", "keep another cluster, of Aspen or etcd, equal to this one until interrupted");
-  add_other_cluster(*mirror, parsed, "to", "the other cluster");
+      "mirror", "replicate this cluster to another Aspen or etcd cluster until interrupted");
+  add_other_cluster(*mirror, parsed, "to", "the destination");
   mirror->add_flag("--replace", parsed.replaces,
-                   "delete keys there that this cluster does not have");
+                   "delete destination keys that this cluster does not have");
   mirror->callback([&parsed] {
     parsed.other_flag = "--to";
     parsed.import.copying = Copying::follow;
@@ -75,29 +74,29 @@ void add_mirror_command(CLI::App& app, Parsed& parsed) {
 }  // namespace
 
 void add_import_command(CLI::App& app, Parsed& parsed) {
-  auto* import = app.add_subcommand("import", "take over the data of another store");
+  auto* import = app.add_subcommand("import", "migrate data from another store");
   import->require_subcommand(1);
-  auto* etcd = import->add_subcommand(
-      "etcd", "copy keys and leases of an etcd, and with --follow each change until interrupted");
-  add_other_cluster(*etcd, parsed, "from", "the etcd");
+  auto* etcd = import->add_subcommand("etcd", "copy the keys and leases of a running etcd cluster");
+  add_other_cluster(*etcd, parsed, "from", "etcd");
   auto* follow = etcd->add_flag(
       "--follow", parsed.follows,
-      "copy what changes, too; when it is interrupted, it shows that both are equal");
-  auto* fence = etcd->add_flag(
-      "--fence", parsed.fences,
-      "before it ends, let the etcd refuse writes, so that none is lost; `aspenctl --endpoints "
-      "ETCD alarm disarm` takes that back");
-  auto* until = etcd->add_option("--until-file", parsed.until_file,
-                                 "end as soon as this file holds something, and not at an "
-                                 "interruption, which then is an error");
-  auto* equal = etcd->add_option("--while-equal", parsed.equal_file,
-                                 "a file that is there while both are equal but for moments");
+      "keep copying changes until interrupted, then verify that both clusters are in sync");
+  auto* fence =
+      etcd->add_flag("--fence", parsed.fences,
+                     "at cutover, raise etcd's NOSPACE alarm so that etcd rejects further writes; "
+                     "undo with `aspenctl --endpoints ETCD alarm disarm`");
+  auto* until = etcd->add_option(
+      "--until-file", parsed.until_file,
+      "cut over as soon as this file exists and is not empty; an interruption is then an error");
+  auto* equal = etcd->add_option(
+      "--while-equal", parsed.equal_file,
+      "create this file while the clusters are in sync, apart from replication lag");
   auto* copied = etcd->add_option("--copied-file", parsed.copied_file,
-                                  "remember in this file up to which revision of the etcd all is "
-                                  "copied: an older etcd is refused then, also by a later import");
+                                  "record the last copied etcd revision in this file; an import "
+                                  "that uses the file rejects an etcd at an older revision");
   for (CLI::Option* each : {fence, until, equal, copied}) each->needs(follow);
-  etcd->add_option("--report", parsed.report_file, "write the result there too, as JSON");
-  etcd->add_flag("--replace", parsed.replaces, "delete keys that the etcd does not have");
+  etcd->add_option("--report", parsed.report_file, "also write the result to this file, as JSON");
+  etcd->add_flag("--replace", parsed.replaces, "delete destination keys that etcd does not have");
   etcd->callback([&parsed] {
     if (parsed.follows) parsed.import.copying = Copying::follow;
     if (parsed.replaces) parsed.import.own_keys = OwnKeys::remove;

@@ -165,10 +165,11 @@ client::Outcome<void> Location::must_be_plausible(const Applicant& applicant) {
     behind = 2 * size_bytes + slack_bytes < stored_.backups.back().size_bytes;
   }
   if (!behind) return {};
-  return tl::unexpected(refuse(
-      applicant, std::string("this cluster has less data than the backups there, which cannot be "
-                             "read (if they are its own, run once with the secret key in ") +
-                     backup_key_variable + ")"));
+  return tl::unexpected(
+      refuse(applicant,
+             std::string("this cluster has less data than the existing backups, which cannot be "
+                         "read (if this cluster wrote them, run once with the secret key in ") +
+                 backup_key_variable + ")"));
 }
 
 client::Outcome<void> Location::admit_successor(const Applicant& applicant,
@@ -213,14 +214,15 @@ client::Outcome<void> Location::admit_successor(const Applicant& applicant,
 client::Failure Location::refuse(const Applicant& applicant, const std::string& why) const {
   std::string where = place_->path_of("");
   if (where.size() > 1) where.pop_back();
-  client::Failure failure = refusal(
-      where + " belongs to another cluster: " + why + ". Cluster " +
-      to_hex(applicant.cluster.value) +
-      " wrote and deleted nothing there. To get that data back, restore it with `aspenctl backup "
-      "restore " +
-      where +
-      "` (on Kubernetes: spec.bootstrap.backup). To back up this cluster, choose another "
-      "path");
+  client::Failure failure =
+      refusal(where + " belongs to another cluster: " + why + ". Cluster " +
+              to_hex(applicant.cluster.value) +
+              " did not write or delete anything there. To restore the existing backups, run "
+              "`aspenctl backup "
+              "restore " +
+              where +
+              "` (on Kubernetes: spec.bootstrap.backup). To back up this cluster, choose another "
+              "path");
   failure.code = Code::wrong_cluster;
   return failure;
 }

@@ -14,9 +14,9 @@ Report report_of(const data_directory::Remains& remains) {
   Report report;
   const std::string id = to_hex(remains.cluster.value);
   report.note =
-      "Nothing was changed. Compare term and index with those of every other member that "
-      "is left, and take the highest: it has all that the cluster had accepted, unless "
-      "lost members alone had it. Then run this again there with --give-up " +
+      "Nothing was changed. Run this command on every surviving member and choose the one with the "
+      "highest term, then the highest index. Writes that reached only the lost members cannot be "
+      "recovered. On the chosen member, run the command again with --give-up " +
       id;
   report.facts = {{"cluster_id", id},
                   {"name", remains.name},

@@ -30,16 +30,19 @@ CLI::Option* add_id(CLI::App& app, const std::string& flag, std::uint64_t& id,
 void add_recover_command(CLI::App& app, Parsed& parsed) {
   auto* recover = app.add_subcommand(
       "recover",
-      "make a new cluster of what a member has left, when the majority is lost for good");
+      "recover from permanent quorum loss: create a new cluster from a surviving member");
   RecoverArguments& arguments = parsed.recover;
-  recover->add_option("--data-dir", arguments.data_directory, "of that member, which has stopped")
+  recover
+      ->add_option("--data-dir", arguments.data_directory,
+                   "data directory of the surviving member; stop the member first")
       ->required();
   auto* given_up = add_id(*recover, "--give-up", arguments.given_up,
-                          "the id of the lost cluster, whose other members can never take part "
-                          "again; without it nothing is changed");
-  add_id(*recover, "--cluster-id", arguments.cluster_id, "of the new one; default: a random one")
+                          "id of the old cluster, to confirm that its other members can never "
+                          "rejoin; without this flag, the command changes nothing");
+  add_id(*recover, "--cluster-id", arguments.cluster_id, "id of the new cluster; default: random")
       ->needs(given_up);
-  recover->add_option("--report", parsed.report_file, "write the result there too, as JSON");
+  recover->add_option("--report", parsed.report_file,
+                      "also write the result to this file, as JSON");
   recover->callback([&parsed] {
     parsed.asks = Asks::this_machine;
     parsed.command = reported(parsed, [&parsed] { return cli::recover(parsed.recover); });

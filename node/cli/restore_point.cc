@@ -62,22 +62,23 @@ client::Outcome<std::int64_t> RestoreFiles::revision_at(UnixSeconds time, const 
   const auto changes = snapshot::ChangesFile::read(files_.files(), path);
   if (!changes) {
     client::Failure failure = files_.failure(path, changes.error());
-    failure.message += ": which revision the cluster had at " + time_text(time) +
-                       " is not known without it; --revision " + std::to_string(file->after) +
-                       " is possible, and what is before";
+    failure.message += ". This change log is needed to find the revision at " + time_text(time) +
+                       ". Without it, a restore is possible up to --revision " +
+                       std::to_string(file->after);
     failure.code = Code::failed_precondition;  // the backup is sound
     return tl::unexpected(std::move(failure));
   }
   const auto found = as_of(time, changes->head().sightings);
   if (!found) {
-    return tl::unexpected(refusal(path + ": nobody saw which revision the cluster had at " +
-                                  time_text(time) + ": name a --revision, or a later time"));
+    return tl::unexpected(refusal(path + ": no revision was recorded for " + time_text(time) +
+                                  ": use --revision, or a later time"));
   }
   if (found->vague) {
-    return tl::unexpected(
-        refusal("nobody followed the changes between " + time_text(found->seen) + " (revision " +
-                std::to_string(found->revision) + ") and " + time_text(time) +
-                ", and there were some: name that time, a later one, or a --revision"));
+    return tl::unexpected(refusal("continuous backup has a gap between " + time_text(found->seen) +
+                                  " (revision " + std::to_string(found->revision) + ") and " +
+                                  time_text(time) +
+                                  ", and the writes in the gap have no timestamps: use --revision, "
+                                  "or a time outside the gap"));
   }
   return found->revision;
 }
@@ -88,7 +89,7 @@ client::Failure RestoreFiles::missing(const std::string& wanted, const Trail& tr
     text += "the changes from revision " + std::to_string(trail.reaches + 1) + " to " +
             std::to_string(trail.next->after) + " are missing";
   } else {
-    text += "nothing so late is there";
+    text += "the change logs end earlier";
   }
   text += ". A restore is possible up to --revision " + std::to_string(trail.reaches);
   if (!trail.files.empty()) text += " or --until " + time_text(trail.files.back().until);

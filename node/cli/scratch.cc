@@ -77,8 +77,8 @@ client::Outcome<std::unique_ptr<Scratch>> Scratch::make(const std::string& backu
   auto scratch = scratch_in(parent, size_bytes, stop);
   if (scratch) return std::move(*scratch);
   client::Failure failure = file_failure(parent, scratch.error());
-  failure.message += ": checking the backup takes " + std::to_string((size_bytes >> 20U) + 5) +
-                     " MiB there; " + scratch_advice;
+  failure.message += ": verifying the backup needs " + std::to_string((size_bytes >> 20U) + 5) +
+                     " MiB in this folder; " + scratch_advice;
   if (failure.code == Code::no_space) return tl::unexpected(std::move(failure));
   failure.code = named ? Code::permission_denied : Code::unsupported;
   if (!named) scratch = scratch_in("/dev/shm", size_bytes, stop);
@@ -88,7 +88,7 @@ client::Outcome<std::unique_ptr<Scratch>> Scratch::make(const std::string& backu
 
 client::Failure Scratch::failure(const Error& error) const {
   client::Failure failure = file_failure(snapshot::directory_of(path_), error);
-  failure.message += std::string(": the backup could not be checked there; ") + scratch_advice;
+  failure.message += std::string(": cannot verify the backup in this folder; ") + scratch_advice;
   return failure;
 }
 

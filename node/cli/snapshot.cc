@@ -18,7 +18,7 @@ namespace {
 client::Failure directory_failure(const std::string& directory, const Error& error) {
   client::Failure failure = file_failure("--data-dir " + directory, error);
   if (error.code == Code::already_exists) {
-    failure.message += ": name one that is new or empty";
+    failure.message += ": use a new or empty directory";
   }
   return failure;
 }
@@ -27,8 +27,8 @@ client::Failure directory_failure(const std::string& directory, const Error& err
 client::Failure changes_failure(const SnapshotFiles& files,
                                 const data_directory::RestoreFailure& failure) {
   client::Failure out = files.failure(failure.path, failure.error);
-  out.message +=
-      ". Without it a restore is possible up to --revision " + std::to_string(failure.reached);
+  out.message += ". Without this change log, a restore is possible up to --revision " +
+                 std::to_string(failure.reached);
   out.code = Code::failed_precondition;
   return out;
 }

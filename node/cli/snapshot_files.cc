@@ -46,14 +46,15 @@ SnapshotFiles::SnapshotFiles(std::optional<adapter::s3::Access> access,
 client::Failure SnapshotFiles::failure(const std::string& file, const Error& error) const {
   client::Failure failure = file_failure(file, error);
   if (error.code == Code::corrupt && error.detail == 0) {
-    failure.message += ": name another one, or save or copy it again";
+    failure.message += ": use another file, or save or copy this one again";
   } else if (error.code == Code::corrupt) {
     failure.message += " (near byte " + std::to_string(error.detail) +
-                       "): the file is damaged, save or copy it again";
+                       "): the file is damaged; save or copy it again";
   } else if (error.code == Code::unauthenticated) {
-    failure.message += std::string(": ") + backup_key_variable + " names the file with its key";
+    failure.message +=
+        std::string(": set ") + backup_key_variable + " to the file with the matching secret key";
   } else if (error.code == Code::not_found) {
-    failure.message = file + ": there is no such file";
+    failure.message = file + ": no such file";
   } else if (objects_ && !objects_->words().empty()) {
     failure.message = file + ": " + objects_->words();
   }

@@ -59,7 +59,7 @@ Attempt<Source> reach(client::Options options, const std::string& endpoint) {
 // Learns the revision that a current member has.
 Attempt<void> learn_revision(Source& source) {
   if (source.state.state() == aspen::v1::NODE_STATE_REMOVED) {
-    return of_member(source, "this member was removed from the cluster, its data is old");
+    return of_member(source, "this member was removed from the cluster, so its data is stale");
   }
   etcdserverpb::RangeRequest request;
   request.set_key(std::string(1, '\0'));
@@ -135,18 +135,19 @@ Attempt<Saved> save_from(const Source& source, const SaveArguments& arguments) {
     return of_file(file.failure(manifest.error()));
   }
   if (!manifest) {
-    return of_member(source, "what it sent is damaged: " + reason_of(manifest.error()));
+    return of_member(source, "the member sent a damaged snapshot: " + reason_of(manifest.error()));
   }
   if (manifest->cluster.value != source.state.cluster_id()) {
-    return of_member(source, "another cluster answers there by now");
+    return of_member(source, "the endpoint now belongs to another cluster");
   }
   if (manifest->revision < source.revision) {
-    return of_member(source, "its data is old: it ends at revision " +
-                                 std::to_string(manifest->revision) + ", the cluster is at " +
+    return of_member(source, "the member's data is stale: its snapshot is at revision " +
+                                 std::to_string(manifest->revision) +
+                                 ", but the cluster is at revision " +
                                  std::to_string(source.revision));
   }
   if (!checked && checked.error().code == Code::corrupt) {
-    return of_member(source, "its state is damaged: " + checked.error().message);
+    return of_member(source, "the member's state is damaged: " + checked.error().message);
   }
   // Where no check is possible at all, an unchecked backup is better than none.
   if (!checked && checked.error().code != Code::unsupported) return of_file(checked.error());
@@ -168,9 +169,10 @@ Attempt<Source> newest_of(const client::Options& options) {
     const auto metrics = source->client->metrics(0);
     if (metrics) source->applied_index = metrics->applied().index();
     if (newest && newest->state.cluster_id() != source->state.cluster_id()) {
-      return of_member({client::Conclusion::refused,
-                        "the endpoints belong to several clusters: name those of one", "",
-                        Code::ok});
+      return of_member(
+          {client::Conclusion::refused,
+           "the endpoints belong to several clusters: specify the endpoints of one cluster", "",
+           Code::ok});
     }
     if (!newest || rank(*newest) < rank(*source)) newest = std::move(source);
   }
@@ -187,9 +189,7 @@ client::Failure none_is_current(const std::vector<client::Failure>& refusals) {
     answered = answered || one.conclusion != client::Conclusion::unreachable;
   }
   if (answered) {
-    text +=
-        "\n--allow-stale saves the newest data that is left, for a cluster whose majority is lost "
-        "for good";
+    text += "\nAfter permanent quorum loss, use --allow-stale to save the newest surviving data";
   }
   return {client::Conclusion::refused, text, "", Code::ok};
 }
@@ -236,7 +236,7 @@ client::Outcome<Report> snapshot_save(const client::Options& options,
 client::Outcome<std::unique_ptr<UnpackedSnapshot>> fetch_snapshot(const Applicant& applicant,
                                                                   const std::string& backup,
                                                                   const std::stop_token& stop) {
-  client::Failure last{client::Conclusion::refused, "no member of the cluster answers", ""};
+  client::Failure last{client::Conclusion::refused, "no member of the cluster is reachable", ""};
   for (const std::string& endpoint : applicant.options.endpoints) {
     const auto source = reach(applicant.options, endpoint);
     if (!source || source->state.cluster_id() != applicant.cluster.value) continue;
@@ -253,8 +253,8 @@ client::Outcome<std::unique_ptr<UnpackedSnapshot>> fetch_snapshot(const Applican
     if (stop.stop_requested()) break;
   }
   last.conclusion = client::Conclusion::refused;
-  last.message = "the cluster's snapshot must show whether it may use " +
-                 snapshot::directory_of(backup) + ": " + last.message;
+  last.message = "cannot check whether this cluster owns " + snapshot::directory_of(backup) + ": " +
+                 last.message;
   return tl::unexpected(std::move(last));
 }
 

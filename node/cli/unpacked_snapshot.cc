@@ -57,7 +57,7 @@ client::Outcome<void> UnpackedSnapshot::check() {
   ASPEN_ASSERT(!state_);
   if (!status_) return status_;
   if (!scratch_ || files_done_ < manifest().files.size()) {
-    return tl::unexpected(file_failure("", {Code::corrupt, "the snapshot is cut short"}));
+    return tl::unexpected(file_failure("", {Code::corrupt, "the snapshot is truncated"}));
   }
   auto state = data_directory::CheckedState::open(checkpoint(), scratch_->path(), manifest());
   if (!state) {

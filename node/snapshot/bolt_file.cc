@@ -23,7 +23,7 @@ constexpr std::uint64_t page_bytes_max = 1024 * 1024;
 constexpr std::uint64_t run_bytes_max = 1024 * 1024 * 1024;
 
 tl::unexpected<Error> damaged(std::uint64_t offset) noexcept {
-  return fail(Code::corrupt, "the backup of etcd is damaged", offset);
+  return fail(Code::corrupt, "the etcd snapshot is damaged", offset);
 }
 
 std::uint64_t fnv1a(std::string_view text) noexcept {

@@ -20,7 +20,7 @@ std::uint64_t unsigned_of(std::int64_t number) {
 }
 
 tl::unexpected<Error> malformed(std::size_t at) {
-  return fail(Code::corrupt, "the file of changes is malformed", at);
+  return fail(Code::corrupt, "the change log is malformed", at);
 }
 
 std::int64_t get_number(Reader& in) {
@@ -145,17 +145,18 @@ Result<ChangesFile> ChangesFile::decode(std::string text) {
   const std::string_view whole = text;
   Reader kind(whole);
   if (kind.raw(changes_magic.size()) != changes_magic) {
-    return fail(Code::unsupported, "this is no file of changes");
+    return fail(Code::unsupported, "the file is not a change log");
   }
   if (const std::uint32_t format = kind.u32(); format > changes_format) {
-    return fail(Code::unsupported, "the changes have a newer format than this program", format);
+    return fail(Code::unsupported, "the change log has a newer format than this release supports",
+                format);
   }
   if (whole.size() < kind_bytes + sum_bytes) {
-    return fail(Code::corrupt, "the file of changes is cut short", whole.size());
+    return fail(Code::corrupt, "the change log is truncated", whole.size());
   }
   const std::size_t end = whole.size() - sum_bytes;
   if (view(sha256(whole.substr(0, end))) != whole.substr(end)) {
-    return fail(Code::corrupt, "the checksum of the file of changes differs", end);
+    return fail(Code::corrupt, "the change log's checksum does not match", end);
   }
   Reader in(whole.substr(kind_bytes, end - kind_bytes));
   ChangesFile file;

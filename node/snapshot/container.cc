@@ -123,7 +123,8 @@ Result<std::string> ContainerSource::next_chunk() {
 
 Result<void> ContainerSink::accept(std::string_view piece) {
   while (!piece.empty()) {
-    if (stage_ == Stage::over) return malformed("bytes follow the snapshot's end", taken_bytes_);
+    if (stage_ == Stage::over)
+      return malformed("unexpected data after the end of the snapshot", taken_bytes_);
     ASPEN_ASSERT(buffer_.size() < wanted_bytes_);
     const std::size_t taken = std::min<std::uint64_t>(piece.size(), wanted_bytes_ - buffer_.size());
     buffer_.append(piece.substr(0, taken));
@@ -156,7 +157,7 @@ Result<void> ContainerSink::turn_stage() {
       return {};
     case Stage::checksum:
       if (buffer_ != view(expected_)) {
-        return malformed("the snapshot's checksum differs", taken_bytes_);
+        return malformed("the snapshot's checksum does not match", taken_bytes_);
       }
       stage_ = Stage::over;
       return {};
@@ -169,15 +170,16 @@ Result<void> ContainerSink::turn_stage() {
 Result<void> ContainerSink::read_head() {
   Reader in(buffer_);
   if (in.raw(container_magic.size()) != container_magic) {
-    return malformed("this is no Aspen snapshot", 0);
+    return malformed("the file is not an Aspen snapshot", 0);
   }
   const std::uint32_t format = in.u32();
   if (format > container_format) {
-    return fail(Code::unsupported, "the snapshot has a newer format than this program", format);
+    return fail(Code::unsupported, "the snapshot has a newer format than this release supports",
+                format);
   }
   const std::uint32_t manifest_bytes = in.u32();
   if (format == 0 || manifest_bytes > limits::snapshot_manifest_bytes_max) {
-    return malformed("the snapshot's head is malformed", 0);
+    return malformed("the snapshot's header is malformed", 0);
   }
   ASPEN_ASSERT(in.done());
   stage_ = Stage::manifest;
@@ -267,7 +269,7 @@ Result<void> ContainerSink::next_file() {
 
 Result<Manifest> ContainerSink::finish() {
   if (taken_bytes_ == 0 && buffer_.empty()) return malformed("the file is empty", 0);
-  if (stage_ != Stage::over) return malformed("the snapshot is cut short", taken_bytes_);
+  if (stage_ != Stage::over) return malformed("the snapshot is truncated", taken_bytes_);
   ASPEN_ASSERT(files_begun_ == manifest_.files.size());
   ASPEN_ASSERT(!file_);
   if (files_ != nullptr) {

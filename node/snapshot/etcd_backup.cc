@@ -16,8 +16,8 @@ namespace {
 constexpr std::uint64_t whole_page_bytes = 512;
 constexpr std::size_t read_bytes = 1024 * 1024;
 
-constexpr Error damaged_pair{Code::corrupt, "the backup of etcd has a malformed entry"};
-constexpr Error damaged_wal{Code::corrupt, "the WAL of etcd has a malformed record"};
+constexpr Error damaged_pair{Code::corrupt, "the etcd snapshot has a malformed entry"};
+constexpr Error damaged_wal{Code::corrupt, "etcd's WAL has a malformed record"};
 
 struct Revision {
   std::int64_t main = 0;
@@ -78,7 +78,7 @@ Result<void> check_sum(const File& file, std::uint64_t size_bytes) {
     const std::size_t wanted = std::min<std::uint64_t>(space.size(), end - at);
     const auto got = file.read(at, {space.data(), wanted});
     if (!got) return tl::unexpected(got.error());
-    if (*got == 0) return fail(Code::corrupt, "the backup of etcd is cut", at);
+    if (*got == 0) return fail(Code::corrupt, "the etcd snapshot is truncated", at);
     sum.update(std::string_view(space).substr(0, *got));
     at += *got;
   }
@@ -86,7 +86,7 @@ Result<void> check_sum(const File& file, std::uint64_t size_bytes) {
   const auto got = file.read(end, {reinterpret_cast<char*>(written.data()), written.size()});
   if (!got) return tl::unexpected(got.error());
   if (written == sum.finish()) return {};
-  return fail(Code::corrupt, "the backup of etcd is not what was saved: its sum differs", end);
+  return fail(Code::corrupt, "the etcd snapshot's checksum does not match", end);
 }
 
 // The index of the last entry that carries a request in one WAL file; 0 if there is none.
@@ -134,7 +134,7 @@ Result<std::int64_t> last_request_index(FileSystem& files, const std::string& di
     const auto index = last_request_index(**file);
     if (!index || *index > 0) return index;
   }
-  return fail(Code::not_found, "the WAL of etcd has no entry");
+  return fail(Code::not_found, "etcd's WAL has no entries");
 }
 
 }  // namespace
@@ -155,7 +155,7 @@ Result<EtcdBackup> EtcdBackup::open(FileSystem& files, const std::string& path) 
   if (!size_bytes) return tl::unexpected(size_bytes.error());
   const std::uint64_t rest = *size_bytes % whole_page_bytes;
   if (rest != 0 && rest != sizeof(Digest)) {
-    return fail(Code::corrupt, "the backup of etcd is cut", *size_bytes);
+    return fail(Code::corrupt, "the etcd snapshot is truncated", *size_bytes);
   }
   if (rest != 0) {
     if (const auto sound = check_sum(**file, *size_bytes); !sound) {

@@ -17,15 +17,17 @@ struct Kind {
 };
 
 constexpr std::array<Kind, 9> kinds{{
-    {0, "\x1f\x8b"sv, "it is compressed with gzip: unpack it first, `gunzip FILE`"},
-    {0, "\x28\xb5\x2f\xfd"sv, "it is compressed with zstd: unpack it first, `unzstd FILE`"},
-    {0, "\xfd\x37zXZ\0"sv, "it is compressed with xz: unpack it first, `unxz FILE`"},
-    {0, "BZh"sv, "it is compressed with bzip2: unpack it first, `bunzip2 FILE`"},
-    {0, "\x04\x22\x4d\x18"sv, "it is compressed with lz4: unpack it first, `unlz4 FILE`"},
-    {0, "PK\x03\x04"sv, "it is a zip archive: unpack it first, `unzip FILE`"},
-    {257, "ustar"sv, "it is a tar archive: unpack it first, `tar -xf FILE`"},
-    {0, "Salted__"sv, "it is encrypted with openssl: decrypt it first"},
-    {0, "age-encryption.org/"sv, "it is encrypted with age: decrypt it first"},
+    {0, "\x1f\x8b"sv, "the file is compressed with gzip: decompress it first with `gunzip FILE`"},
+    {0, "\x28\xb5\x2f\xfd"sv,
+     "the file is compressed with zstd: decompress it first with `unzstd FILE`"},
+    {0, "\xfd\x37zXZ\0"sv, "the file is compressed with xz: decompress it first with `unxz FILE`"},
+    {0, "BZh"sv, "the file is compressed with bzip2: decompress it first with `bunzip2 FILE`"},
+    {0, "\x04\x22\x4d\x18"sv,
+     "the file is compressed with lz4: decompress it first with `unlz4 FILE`"},
+    {0, "PK\x03\x04"sv, "the file is a zip archive: extract it first with `unzip FILE`"},
+    {257, "ustar"sv, "the file is a tar archive: extract it first with `tar -xf FILE`"},
+    {0, "Salted__"sv, "the file is encrypted with openssl: decrypt it first"},
+    {0, "age-encryption.org/"sv, "the file is encrypted with age: decrypt it first"},
 }};
 
 constexpr bool all_fit() {

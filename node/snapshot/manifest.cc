@@ -101,7 +101,8 @@ Result<Manifest> decode_manifest(std::string_view text) {
   Reader in(text);
   const std::uint32_t format = in.u32();
   if (in.ok() && format > manifest_format) {
-    return fail(Code::unsupported, "the snapshot has a newer format than this program", format);
+    return fail(Code::unsupported, "the snapshot has a newer format than this release supports",
+                format);
   }
   Manifest manifest;
   manifest.cluster = ClusterId(in.u64());
@@ -137,7 +138,8 @@ Result<void> Describer::list() {
   auto names = files_.list(directory_);
   if (!names) return tl::unexpected(names.error());
   if (names->size() > limits::snapshot_files_max) {
-    return fail(Code::invalid_argument, "a snapshot has at most 16384 files", names->size());
+    return fail(Code::invalid_argument, "the snapshot exceeds the limit of 16384 files",
+                names->size());
   }
   names_ = std::move(*names);
   listed_ = true;
@@ -178,7 +180,7 @@ Result<bool> Describer::step(std::size_t chunks_max) {
   ASPEN_ASSERT(manifest_.files.size() <= names_.size());
   if (file_ != nullptr || manifest_.files.size() < names_.size()) return false;
   if (encode(manifest_).size() > limits::snapshot_manifest_bytes_max) {
-    return fail(Code::invalid_argument, "a snapshot has at most some 800 GiB");
+    return fail(Code::invalid_argument, "the snapshot exceeds the size limit of about 800 GiB");
   }
   return true;
 }

@@ -81,7 +81,7 @@ Result<bool> PartDirectory::load() {
 }
 
 Result<void> PartDirectory::keep_manifest(std::string_view text) {
-  if (sha256(text) != digest_) return fail(Code::corrupt, "a manifest is not that of its digest");
+  if (sha256(text) != digest_) return fail(Code::corrupt, "the manifest does not match its digest");
   auto manifest = decode_manifest(text);
   if (!manifest) return tl::unexpected(manifest.error());
   if (auto made = files_.create_directory(path_); !made) return made;
@@ -200,7 +200,7 @@ Result<void> PartDirectory::finish_file(std::size_t file) {
     if (auto removed = files_.remove(path_ + "/" + manifest_->files[file].name); !removed) {
       return removed;
     }
-    return fail(Code::corrupt, "a file of the snapshot is longer than it should be");
+    return fail(Code::corrupt, "a file of the snapshot is longer than the manifest states");
   }
   ASPEN_ASSERT(open_file_ == file);
   return file_->sync();

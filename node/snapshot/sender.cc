@@ -34,9 +34,9 @@ Result<void> SnapshotSender::start(Instant now, const PeerId& to, std::uint64_t 
   ASPEN_ASSERT(source.chunks <= limits::snapshot_chunks_max);
   const bool under_way =
       std::ranges::any_of(transfers_, [&](const Transfer& one) { return one.to == to; });
-  if (under_way) return fail(Code::already_exists, "a snapshot is on its way to this peer");
+  if (under_way) return fail(Code::already_exists, "a snapshot is already being sent to this peer");
   if (transfers_.size() >= limits::snapshot_transfers_max) {
-    return fail(Code::overloaded, "as many snapshots are sent as may be at once");
+    return fail(Code::overloaded, "too many concurrent snapshot transfers");
   }
   Transfer transfer;
   transfer.to = to;

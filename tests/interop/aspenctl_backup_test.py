@@ -59,7 +59,8 @@ def one_of_many_savers_gets_the_name(cluster):
     statuses = sorted(saver.returncode for saver in savers)
     check(statuses == [0] + [1] * (SAVERS - 1), f"one is saved: {statuses} {said}")
     refused = [text for saver, text in zip(savers, said) if saver.returncode != 0]
-    check(all("there is such a file" in text for text in refused), f"the others say why: {refused}")
+    check(all("the file already exists" in text for text in refused),
+          f"the others say why: {refused}")
     told(cluster.aspenctl("snapshot", "verify", path), 0)
     check(leftovers(cluster) == [], f"nothing is left behind: {leftovers(cluster)}")
 
@@ -72,7 +73,7 @@ def files_are_named_for_what_they_are(cluster):
     told(cluster.aspenctl("snapshot", "verify", packed), 1, packed, "gunzip")
     told(cluster.aspenctl("snapshot", "verify", cluster.dir), 1, cluster.dir, "Is a directory")
     told(save(cluster, "none/b.db"), 1, "none/b.db", "No such file or directory")
-    told(save(cluster, "."), 1, "name a file in it")
+    told(save(cluster, "."), 1, "specify a file name")
     # A backup on a disk that is mounted to be read, and a new volume.
     os.chmod(whole, 0o400)
     volume = os.path.join(cluster.dir, "volume")

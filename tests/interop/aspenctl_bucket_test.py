@@ -54,7 +54,7 @@ def a_row_of_backups(cluster):
     check(backups(cluster) == made[1:], f"the last three of {made}: {backups(cluster)}")
     last = f"{PLACE}/{made[-1]}"
     told(cluster.aspenctl("snapshot", "verify", last), 0, "revision")
-    told(cluster.aspenctl("snapshot", "save", last), 1, last, "there is such an object")
+    told(cluster.aspenctl("snapshot", "save", last), 1, last, "the object already exists")
 
 
 def names_of_the_future_displace_nothing(cluster):
@@ -73,7 +73,7 @@ def names_of_the_future_displace_nothing(cluster):
 
 
 def what_is_wrong_is_said(cluster):
-    told(cluster.aspenctl("snapshot", "verify", PLACE + "/none.db"), 1, "there is no such file")
+    told(cluster.aspenctl("snapshot", "verify", PLACE + "/none.db"), 1, "no such file")
     told(cluster.aspenctl("backup", "list", "s3://other-bucket/x"), 1, "NoSuchBucket")
     told(cluster.aspenctl("snapshot", "save", "s3://No_Bucket/x"), 1, "expected s3://BUCKET/NAME")
     right = os.environ.pop("AWS_SECRET_ACCESS_KEY")
@@ -133,7 +133,7 @@ def a_list_without_its_end_is_none(cluster, server):
     """The newest backups stand last: a restore would take an older one for the newest."""
     for token in ("", "0"):
         server.token = token
-        told(cluster.aspenctl("backup", "list", PLACE), 1, "names no next page")
+        told(cluster.aspenctl("backup", "list", PLACE), 1, "has no continuation token")
     server.token = None
 
 

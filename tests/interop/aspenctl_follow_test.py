@@ -245,7 +245,7 @@ def main():
         say("revisions and times were restored")
         world.refuse(("--revision", str(lost)), "are missing", f"--revision {second}")
         world.refuse(("--revision", str(last + 1)), f"--revision {last}")
-        world.refuse(("--until", "2001-01-01T00:00Z"), "none from before that")
+        world.refuse(("--until", "2001-01-01T00:00Z"), "no backup precedes the recovery target")
         damage_is_named(world, between[0])
         only_what_is_needed_stays(world, last)
     return status()

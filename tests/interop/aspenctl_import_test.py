@@ -143,7 +143,7 @@ def a_move_under_writes(etcd, aspen):
     writer = threading.Thread(target=write)
     with Running(aspen.endpoints(), "import", "etcd", "--from", etcd.endpoints(),
                  "--follow") as move:
-        move.wait_for(lambda m: "each change follows" in m.errors(), "the first pass")
+        move.wait_for(lambda m: "copying further changes" in m.errors(), "the first pass")
         writer.start()
         try:
             aspen.kill(aspen.leader())
@@ -176,7 +176,7 @@ def a_copy_outlives_an_etcd_that_lost_its_disk(_, aspen):
             source.kill(0)
             source.wipe(0)
     expect(done.returncode, 1, done.stderr)
-    expect("has no keys there" in done.stderr, True, done.stderr)
+    expect("has no keys in this range" in done.stderr, True, done.stderr)
     expect(len(content(aspen, "only/")), 1, "keys")
 
 
@@ -194,13 +194,13 @@ def a_copy_outlives_an_etcd_that_was_put_back(_, aspen):
         command = ("import", "etcd", "--from", source.endpoints(), "--prefix", "aged/", "--follow",
                    "--replace", "--copied-file", os.path.join(aspen.dir, "copied"))
         with Running(aspen.endpoints(), *command) as move:
-            move.wait_for(lambda m: "each change follows" in m.errors(), "the first pass")
+            move.wait_for(lambda m: "copying further changes" in m.errors(), "the first pass")
             source.kill(0)
             shutil.rmtree(source.data_dir(0))
             shutil.move(backup, source.data_dir(0))
             source.start(0)
             expect(move.wait(), 1, move.errors())
-            expect("put back to an older state" in move.errors(), True, move.errors())
+            expect("rolled back to an older state" in move.errors(), True, move.errors())
         expect(run(aspen.endpoints(), *command).returncode, 1, "when it is started again")
     expect(len(content(aspen, "aged/")), 2, "keys")
 

@@ -35,7 +35,7 @@ def others_cannot_read_it(cluster, key, file):
     told(cluster.aspenctl("snapshot", "verify", file), 1, "encrypted", KEY_FILE)
     os.environ[KEY_FILE] = key + ".other"
     told(cluster.aspenctl("backup", "key", key + ".other"), 0, "public key")
-    told(cluster.aspenctl("backup", "key", key + ".other"), 1, "there is such a file")
+    told(cluster.aspenctl("backup", "key", key + ".other"), 1, "the file already exists")
     told(cluster.aspenctl("snapshot", "verify", file), 1, "another key")
     os.environ[KEY_FILE] = key + ".none"
     told(cluster.aspenctl("snapshot", "verify", file), 1, KEY_FILE, "none")

@@ -161,7 +161,7 @@ class Permissions(StoreTest):
     def test_a_key_needs_no_permission_to_list(self):
         self.store.denied = {"ListObjects", "ListUploads", "DeleteObject"}
         self.save()
-        self.save(fails_with="there is such an object")
+        self.save(fails_with="the object already exists")
         self.aspenctl("snapshot", "verify", OBJECT)
         self.aspenctl("backup", "create", PLACE)
         self.aspenctl("backup", "list", PLACE, fails_with="needs s3:ListBucket")
@@ -176,7 +176,7 @@ class Permissions(StoreTest):
         self.save(fails_with="needs s3:GetObject")
         self.assertIn("one.db", self.store.objects)
         self.store.objects["one.db"] = b"older"
-        self.save(fails_with="there is such an object")
+        self.save(fails_with="the object already exists")
         self.assertEqual((self.store.objects, self.store.uploads), ({"one.db": b"older"}, {}))
 
 
@@ -294,7 +294,7 @@ class Credentials(StoreTest):
         self.use_container_endpoint()
         self.save(fails_with="401: unknown token")
         self.use_web_identity()
-        self.save(fails_with=f"{ROLE}: the server answers InvalidIdentityToken")
+        self.save(fails_with=f"{ROLE}: the server returned InvalidIdentityToken")
 
     def test_the_container_token_bypasses_the_proxy(self):
         """The proxy is a reserved loopback port without a listener."""

@@ -130,7 +130,7 @@ def main():
         restore = ["snapshot", "restore", "--data-dir", aspen.data_dir(0), "--bump-revision", "0",
                    "--member", aspen.member_argument(0)]
         refused = aspen.aspenctl(*restore, file + ".damaged")
-        assert refused.returncode == 1 and "differs" in refused.stderr, refused
+        assert refused.returncode == 1 and "does not match" in refused.stderr, refused
         restored = aspen.aspenctl(*restore, file)
         assert restored.returncode == 0, restored.stderr
 

@@ -64,7 +64,7 @@ def check_damaged(cluster, file):
                          ("a cut", lambda content: content[:len(content) // 3]),
                          ("no snapshot", lambda content: b"x" * 4096)]:
         path = damage(file, change)
-        words = "this is no Aspen snapshot" if what == "no snapshot" else "the file is damaged"
+        words = "is not an Aspen snapshot" if what == "no snapshot" else "the file is damaged"
         refused(cluster.aspenctl("snapshot", "verify", path), path, words)
         refused(cluster.aspenctl("snapshot", "restore", path, "--data-dir", empty, "--member",
                                  cluster.member_argument(0)), path, words)
@@ -135,7 +135,7 @@ def run(found):
         file = os.path.join(cluster.dir, "aspenctl.snap")
         saved = facts(cluster.aspenctl("-o", "json", "snapshot", "save", file))
         expect(saved["state_bytes"] > 0 and saved["revision"] == KEYS + 1, saved)
-        refused(cluster.aspenctl("snapshot", "save", file), "there is such a file")
+        refused(cluster.aspenctl("snapshot", "save", file), "the file already exists")
         verified = facts(cluster.aspenctl("-o", "json", "snapshot", "verify", file))
         expect(verified.items() <= saved.items(), verified)
         check_damaged(cluster, file)

@@ -80,7 +80,7 @@ def a_damaged_state_of_a_released_member_is_no_backup(site):
     site.start()
     cluster.binaries = current
     done = cluster.aspenctl("backup", "create", place, "--keep", "1")
-    assert done.returncode == 1 and "its state is damaged" in done.stderr, done
+    assert done.returncode == 1 and "the member's state is damaged" in done.stderr, done
     expect(site.names(place), sound, "the backups that stay")
     site.create_again()
 

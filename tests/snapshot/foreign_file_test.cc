@@ -26,7 +26,7 @@ TEST(ForeignFile, IsNamedForWhatItIs) {
   EXPECT_NE(verdict("\x28\xb5\x2f\xfd"s + rest).find("unzstd"), std::string::npos);
   EXPECT_NE(verdict(std::string(257, 'x') + "ustar" + rest).find("tar -xf"), std::string::npos);
   EXPECT_EQ(verdict(""), "the file is empty");
-  EXPECT_EQ(verdict(rest), "this is no Aspen snapshot");
+  EXPECT_EQ(verdict(rest), "the file is not an Aspen snapshot");
 }
 
 TEST(ForeignFile, ASnapshotIsNoneWhateverItHolds) {

@@ -16,7 +16,7 @@ constexpr std::string_view own_kind = "X25519 ";
 constexpr std::string_view purpose = "age-encryption.org/v1/X25519";
 constexpr std::size_t line_digits = 64;  // a shorter line ends a stanza's body
 
-constexpr Error malformed{Code::corrupt, "it is no encrypted file that anybody wrote whole"};
+constexpr Error malformed{Code::corrupt, "the encryption header is damaged or truncated"};
 
 constexpr std::size_t code_at = end_mark.size() + 1;  // in the last line
 
@@ -163,8 +163,9 @@ Result<Header> read_header(std::string_view text, const std::vector<Key>& secret
       if (const auto key = open_stanza(stanza, each)) return checked(*parsed, *key);
     }
   }
-  return fail(Code::unauthenticated, secret.empty() ? "it is encrypted, and there is no secret key"
-                                                    : "it is encrypted for another key");
+  return fail(Code::unauthenticated, secret.empty()
+                                         ? "the file is encrypted, but no secret key is configured"
+                                         : "the file is encrypted for another key");
 }
 
 Result<Header> read_header(std::string_view text, const FileKey& key) {

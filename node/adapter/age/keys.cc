@@ -52,16 +52,17 @@ Result<Keys> parse_keys(std::string_view text) {
     if (line.empty() || line.starts_with('#')) continue;
     if (!read_line(line, keys)) {
       return fail(Code::invalid_argument,
-                  "a line is no key: expected AGE-SECRET-KEY-1... or age1..., as `aspenctl backup "
-                  "key` makes them",
+                  "invalid key: expected AGE-SECRET-KEY-1... or age1..., as written by `aspenctl "
+                  "backup key`",
                   number);
     }
   }
   if (keys.readers.empty()) {
-    return fail(Code::invalid_argument, "there is no key in it: `aspenctl backup key` makes one");
+    return fail(Code::invalid_argument,
+                "the file contains no key: generate one with `aspenctl backup key`");
   }
   if (keys.readers.size() > readers_max) {
-    return fail(Code::invalid_argument, "it has more than 256 keys");
+    return fail(Code::invalid_argument, "the file has more than 256 keys");
   }
   return keys;
 }

@@ -10,8 +10,8 @@
 namespace aspen::adapter::age {
 namespace {
 
-constexpr Error read_only{Code::unsupported, "an encrypted file is read here, and not changed"};
-constexpr const char* changed = "it was changed or cut off since it was encrypted";
+constexpr Error read_only{Code::unsupported, "encrypted files are read-only"};
+constexpr const char* changed = "the file was modified or truncated after encryption";
 
 // As many bytes as there are from there on, `size_bytes` at most.
 Result<std::string> read_some(const File& file, std::uint64_t offset, std::size_t size_bytes) {

@@ -87,7 +87,8 @@ Result<Answer> Bucket::result_of(Answer answer, const char* permission) {
   words_ = answer.trouble;
   if (answer.word == "AccessDenied")
     words_ += std::string(" (the request needs ") + permission + ")";
-  return fail(code_of(answer), "the object store refuses", static_cast<unsigned>(answer.status));
+  return fail(code_of(answer), "the object store rejected the request",
+              static_cast<unsigned>(answer.status));
 }
 
 tl::unexpected<Error> Bucket::bad_answer(const char* what) {
@@ -109,7 +110,7 @@ Result<std::vector<Object>> Bucket::list(const std::string& prefix) {
     pugi::xml_document document;
     const bool parsed = document.load_buffer(answer->body.data(), answer->body.size());
     const pugi::xml_node result = document.child("ListBucketResult");
-    if (!parsed || !result) return bad_answer("the server's list of objects cannot be read");
+    if (!parsed || !result) return bad_answer("cannot parse the server's object list");
     for (const pugi::xml_node entry : result.children("Contents")) {
       objects.push_back({entry.child_value("Key"), entry.child("Size").text().as_ullong()});
     }
@@ -118,8 +119,8 @@ Result<std::vector<Object>> Bucket::list(const std::string& prefix) {
     // Taken for the whole list, its beginning would hide the newest backups.
     if (next.empty() || next == asked) {
       return bad_answer(
-          "the server's list of objects is not whole, and it names no next page: it has to serve "
-          "ListObjectsV2");
+          "the server's object list is truncated and has no continuation token: the server must "
+          "support ListObjectsV2");
     }
   }
   std::ranges::sort(objects, {}, &Object::key);
@@ -145,7 +146,7 @@ Result<void> Bucket::read(const std::string& key, std::uint64_t offset, std::spa
   const auto answer = ask(request, "s3:GetObject");
   if (!answer) return tl::unexpected<Error>(answer.error());
   if (answer->status != 206 || answer->body.size() != space.size()) {
-    return bad_answer("the server gave another part of the object than was asked for");
+    return bad_answer("the server did not return the requested byte range");
   }
   std::ranges::copy(answer->body, space.begin());
   return {};
@@ -176,7 +177,7 @@ Result<Bucket::Upload> Bucket::begin(const std::string& key) {
   pugi::xml_document document;
   const bool parsed = document.load_buffer(answer->body.data(), answer->body.size());
   const std::string id = document.child("InitiateMultipartUploadResult").child_value("UploadId");
-  if (!parsed || id.empty()) return bad_answer("the server gave no id for the upload");
+  if (!parsed || id.empty()) return bad_answer("the server returned no upload id");
   return Upload{key, id};
 }
 
@@ -189,7 +190,7 @@ Result<void> Bucket::add_part(Upload& upload, std::string_view content) {
   request.body = content;
   auto answer = ask(request, "s3:PutObject");
   if (!answer) return tl::unexpected<Error>(answer.error());
-  if (answer->etag.empty()) return bad_answer("the server gave no tag for a part of the upload");
+  if (answer->etag.empty()) return bad_answer("the server returned no ETag for an uploaded part");
   upload.parts.push_back({std::move(answer->etag), std::move(md5), content.size()});
   return {};
 }
@@ -264,7 +265,8 @@ Result<std::vector<Bucket::Upload>> Bucket::uploads_older_than(const std::string
     pugi::xml_document document;
     const bool parsed = document.load_buffer(answer->body.data(), answer->body.size());
     const pugi::xml_node result = document.child("ListMultipartUploadsResult");
-    if (!parsed || !result) return bad_answer("the server's list of uploads cannot be read");
+    if (!parsed || !result)
+      return bad_answer("cannot parse the server's list of multipart uploads");
     for (const pugi::xml_node entry : result.children("Upload")) {
       Upload upload{entry.child_value("Key"), entry.child_value("UploadId")};
       const auto began = parse_time(entry.child_value("Initiated"));

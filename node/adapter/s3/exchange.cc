@@ -86,7 +86,7 @@ std::string describe(CURLcode code, const char* detail) {
   if (code == CURLE_ABORTED_BY_CALLBACK) return "interrupted";
   if (code == CURLE_WRITE_ERROR) return "the server's response is too large";
   std::string text = detail[0] != '\0' ? detail : curl_easy_strerror(code);
-  if (code == CURLE_PEER_FAILED_VERIFICATION) text += " (AWS_CA_BUNDLE names a private CA)";
+  if (code == CURLE_PEER_FAILED_VERIFICATION) text += " (for a private CA, set AWS_CA_BUNDLE)";
   return text;
 }
 
@@ -101,7 +101,7 @@ void read_error(Answer& answer) {
   const bool good = answer.status >= 200 && answer.status < 300;
   if (good && !error) return;
   answer.word = error.child_value("Code");
-  answer.trouble = std::string("the server answers ") +
+  answer.trouble = std::string("the server returned ") +
                    (answer.word.empty() ? std::to_string(answer.status) : answer.word);
   std::string_view message = error.child_value("Message");
   // Container endpoints explain an error in plain text or JSON.

@@ -8,7 +8,7 @@
 namespace aspen::adapter::s3 {
 namespace {
 
-constexpr Error read_only{Code::unsupported, "an object is read here, and not changed"};
+constexpr Error read_only{Code::unsupported, "S3 objects are read-only"};
 
 // Whoever reads on from where he stopped is read ahead, more each time.
 constexpr std::size_t ahead_bytes_min = 256 * 1024;
