@@ -49,8 +49,9 @@ std::string why_unreachable(std::string_view said, Security security, Shown show
     return "this is not a client port, or the server requires TLS (see --cacert)";
   }
   if (const auto known = find(said, of_tls); !known.empty()) return std::string(known);
-  if (shown == Shown::nothing)
+  if (shown == Shown::nothing) {
     return "the server may require a client certificate (see --cert and --key)";
+  }
   return "the server may have rejected the --cert certificate: check the server's log";
 }
 

@@ -28,8 +28,9 @@ void refuse(gateway::StatusCode code, const char* why, Answer& answer) {
 
 // With all that it imports. `file`: null if there is none.
 void show(const FileDescriptor* file, Answer& answer) {
-  if (file == nullptr)
+  if (file == nullptr) {
     return refuse(gateway::StatusCode::not_found, "file or symbol not found", answer);
+  }
   std::vector<const FileDescriptor*> shown{file};
   std::set<const FileDescriptor*> known{file};
   for (std::size_t i = 0; i < shown.size(); ++i) {

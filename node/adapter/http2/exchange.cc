@@ -150,8 +150,9 @@ void Exchange::deliver() {
   }
   if (const std::optional<Status> refused = reader_.refusal()) return refuse(*refused);
   if (!half_closed_) return;
-  if (reader_.held_bytes() > 0)
+  if (reader_.held_bytes() > 0) {
     return refuse({StatusCode::internal, "the last message is truncated"});
+  }
   wanted_ = false;
   call_->on_half_close();
 }
