@@ -20,10 +20,10 @@ class Tls : public testing::Test {
 
   // The links of a follower that serves no client break and are made again with what is in use now.
   void relink(std::size_t node) {
-    const std::size_t linked = cluster.log_count(node, "linked with a member");
+    const std::size_t linked = cluster.log_count(node, "connected to a member");
     ASSERT_NO_FATAL_FAILURE(cluster.let_links_break(node));
     ASSERT_TRUE(eventually([&] {
-      return cluster.log_count(node, "linked with a member") >= linked + 2;
+      return cluster.log_count(node, "connected to a member") >= linked + 2;
     })) << cluster.log(node);
   }
   // New connections to every node with what clients have now.
@@ -181,7 +181,7 @@ TEST_F(Tls, NodeWithTheCertificateOfAnotherNodeIsRefused) {
   cluster.write_certificate(2, Port::peer, cluster.authority().issue(cluster.spec(1, Port::peer)));
   cluster.start(2);
   for (const std::size_t node : {0U, 1U}) {
-    expect_said(node, "shows a certificate for n2: it must be for 127.0.0.1 or n3");
+    expect_said(node, "presented a certificate for n2: it must be for 127.0.0.1 or n3");
   }
   EXPECT_FALSE(cluster.ready(2));
 }
