@@ -103,8 +103,8 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: n, aspen_io_cluster: c}
       exp_annotations:
-        summary: Members of n/c are down.
-        description: 1 members do not answer Prometheus or the other members.
+        summary: Cluster n/c has members down.
+        description: 1 member(s) cannot be reached by Prometheus or by the other members.
         runbook_url: runbooks.md#aspenmembersdown
   - {alertname: AspenQuorumLost, eval_time: 33m, exp_alerts: []}
   - alertname: AspenQuorumLost
@@ -112,8 +112,8 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: n, aspen_io_cluster: c}
       exp_annotations:
-        summary: Too many members of n/c are down.
-        description: Only 1 voters are up, too few to accept writes.
+        summary: Cluster n/c has lost quorum.
+        description: Only 1 voter(s) are up, too few to accept writes.
         runbook_url: runbooks.md#aspenquorumlost
   - {alertname: AspenNoLeader, eval_time: 31m, exp_alerts: []}
   - alertname: AspenNoLeader
@@ -121,8 +121,8 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: n, aspen_io_cluster: c, pod: c-0}
       exp_annotations:
-        summary: n/c-0 knows no leader.
-        description: It serves neither writes nor linearizable reads.
+        summary: Member n/c-0 has no leader.
+        description: The member cannot serve writes or linearizable reads.
         runbook_url: runbooks.md#aspennoleader
 
 - name: voters are counted, also those whose pods are gone and with no operator that knows the cluster
@@ -355,8 +355,8 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: s, exported_namespace: n, name: c}
       exp_annotations:
-        summary: The cluster n/c is not ready.
-        description: kubectl describe aspen c -n n says why.
+        summary: Cluster n/c is not ready.
+        description: Run kubectl describe aspen c -n n to see why.
         runbook_url: runbooks.md#aspenclusternotready
 
 - name: certificates that end soon, that will be renewed, and none
@@ -395,8 +395,8 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: s, exported_namespace: n, name: c}
       exp_annotations:
-        summary: The cluster n/c has been paused for a day.
-        description: Nothing heals, scales, rolls or renews certificates until it is not.
+        summary: Cluster n/c has been paused for 24 hours.
+        description: The operator does not replace members, scale, upgrade or renew certificates while a cluster is paused.
         runbook_url: runbooks.md#aspenpausedtoolong
 
 # Due at three hours, made at six.
@@ -414,8 +414,8 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: s, exported_namespace: n, name: c}
       exp_annotations:
-        summary: The cluster n/c has no recent backup.
-        description: One has been due for 2h 15m 0s.
+        summary: Cluster n/c has no recent backup.
+        description: A backup is overdue by 2h 15m 0s.
         runbook_url: runbooks.md#aspenbackupmissing
   - alertname: AspenBackupMissing
     eval_time: 6h30m

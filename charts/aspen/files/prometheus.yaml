@@ -1,6 +1,6 @@
-# A scrape job for a Prometheus without its operator: pods by their prometheus.io/* annotations, with
-# the labels that rules.yaml and the dashboard ask for. In a cluster kubernetes_sd_configs needs no
-# more than a ServiceAccount that may list pods.
+# Scrape job for a Prometheus that runs without the Prometheus Operator. It discovers pods by their
+# prometheus.io/* annotations and adds the labels that rules.yaml and the dashboard expect. Inside
+# Kubernetes, Prometheus needs only a ServiceAccount that can list pods.
 scrape_configs:
 - job_name: kubernetes-pods
   kubernetes_sd_configs:
@@ -15,7 +15,7 @@ scrape_configs:
   - source_labels: [__meta_kubernetes_pod_annotation_prometheus_io_path]
     regex: (.+)
     target_label: __metrics_path__
-  # One target for each pod, though each of its ports is discovered.
+  # Discovery yields one target per port; collapse them into one per pod.
   - source_labels: [__meta_kubernetes_pod_ip, __meta_kubernetes_pod_annotation_prometheus_io_port]
     regex: (.+);(\d+)
     target_label: __address__

@@ -1,7 +1,7 @@
-# Rules over the pods of clusters and the operator. The labels namespace, pod and aspen_io_cluster are
-# what the chart's PodMonitor gives, and a Prometheus that follows prometheus.io/* annotations too. A pod
-# may be scraped in both ways, or by monitors of yours: it counts once, hence `max by (..., pod)`.
-# Checked by promtool; tests/charts has unit tests for them.
+# Recording and alerting rules for Aspen clusters and the operator. They expect the labels namespace, pod and
+# aspen_io_cluster, which both the chart's PodMonitor and the scrape job in prometheus.yaml add. Several jobs may
+# scrape the same pod, so the rules deduplicate with `max by (..., pod)`.
+# tests/charts checks and unit-tests the rules with promtool.
 groups:
 - name: aspen.records
   rules:
@@ -12,8 +12,8 @@ groups:
     expr: >-
       sum by (namespace, aspen_io_cluster) (max by (namespace, aspen_io_cluster, pod) (up{aspen_io_cluster!=""}))
   - record: aspen:operator_members:count
-    # As the operator knows them, also while their pods are gone; by the labels that pods have. Only
-    # where pods were scraped within a day: otherwise nobody looks at them here.
+    # The operator's member count, which includes members whose pod is gone, relabelled to match the pods.
+    # Limited to clusters that this Prometheus scraped within the last day.
     expr: >-
       max by (namespace, aspen_io_cluster, role) (
         label_replace(
@@ -26,7 +26,7 @@ groups:
       count by (namespace, aspen_io_cluster) (
         max by (namespace, aspen_io_cluster, pod) (aspen_raft_is_learner == 0 and aspen_raft_term > 0))
   - record: aspen:voters:count
-    # Where no operator counts them: the most of the last day, as long as there are pods.
+    # Without an operator, use the highest voter count of the last day, for as long as the cluster has pods.
     expr: >-
       sum without (role) (aspen:operator_members:count{role="voter"} > 0)
       or
@@ -85,11 +85,11 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: Members of {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} are down.
-      description: '{{ $value }} members do not answer Prometheus or the other members.'
+      summary: Cluster {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} has members down.
+      description: '{{ $value }} member(s) cannot be reached by Prometheus or by the other members.'
       runbook_url: runbooks.md#aspenmembersdown
   - alert: AspenQuorumLost
-    # Whoever knows a leader is in touch with a majority, whatever Prometheus sees of it.
+    # If any member has a leader, the cluster has quorum, even if Prometheus cannot scrape the others.
     expr: >-
       (aspen:voters_up:count or 0 * aspen:voters:count) <= aspen:voters:count / 2
       unless
@@ -98,18 +98,18 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: Too many members of {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} are down.
-      description: Only {{ $value }} voters are up, too few to accept writes.
+      summary: Cluster {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} has lost quorum.
+      description: Only {{ $value }} voter(s) are up, too few to accept writes.
       runbook_url: runbooks.md#aspenquorumlost
   - alert: AspenNoLeader
-    # Before Init there is no term.
+    # The term is 0 until the cluster is initialized.
     expr: max by (namespace, aspen_io_cluster, pod) (aspen_raft_has_leader) == 0 and max by (namespace, aspen_io_cluster, pod) (aspen_raft_term) > 0
     for: 1m
     labels:
       severity: critical
     annotations:
-      summary: '{{ $labels.namespace }}/{{ $labels.pod }} knows no leader.'
-      description: It serves neither writes nor linearizable reads.
+      summary: Member {{ $labels.namespace }}/{{ $labels.pod }} has no leader.
+      description: The member cannot serve writes or linearizable reads.
       runbook_url: runbooks.md#aspennoleader
   - alert: AspenHighNumberOfLeaderChanges
     expr: >-
@@ -118,8 +118,8 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: The leader of {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} changes often.
-      description: '{{ $value | humanize }} changes in 15 minutes. Look at the disks and the network.'
+      summary: Cluster {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} has frequent leader changes.
+      description: '{{ $value | humanize }} leader changes in the last 15 minutes. Check disk and network latency.'
       runbook_url: runbooks.md#aspenhighnumberofleaderchanges
   - alert: AspenMemberCommunicationSlow
     expr: aspen:peer_round_trip_seconds:p99_5m > 0.15
@@ -127,8 +127,8 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: '{{ $labels.namespace }}/{{ $labels.pod }} reaches {{ $labels.peer }} slowly.'
-      description: The 99th percentile of the round trip is {{ $value | humanizeDuration }}.
+      summary: Member {{ $labels.namespace }}/{{ $labels.pod }} has high latency to {{ $labels.peer }}.
+      description: The 99th percentile round-trip time is {{ $value | humanizeDuration }}.
       runbook_url: runbooks.md#aspenmembercommunicationslow
   - alert: AspenHighNumberOfFailedProposals
     expr: max by (namespace, aspen_io_cluster, pod) (rate(aspen_proposals_failed_total[15m])) > 5
@@ -136,8 +136,8 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: '{{ $labels.namespace }}/{{ $labels.pod }} fails proposals.'
-      description: '{{ $value | humanize }} proposals a second fail.'
+      summary: Member {{ $labels.namespace }}/{{ $labels.pod }} has a high rate of failed proposals.
+      description: '{{ $value | humanize }} proposals per second are failing.'
       runbook_url: runbooks.md#aspenhighnumberoffailedproposals
   - alert: AspenReplicaLag
     expr: aspen:replica_lag:entries > 10000 unless max by (namespace, aspen_io_cluster, pod) (aspen_raft_is_learner) == 1
@@ -145,18 +145,18 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: '{{ $labels.namespace }}/{{ $labels.pod }} lags behind its cluster.'
-      description: It has {{ $value | humanize }} entries to apply and does not catch up.
+      summary: Member {{ $labels.namespace }}/{{ $labels.pod }} is lagging behind the leader.
+      description: The member has {{ $value | humanize }} committed entries left to apply.
       runbook_url: runbooks.md#aspenreplicalag
   - alert: AspenLearnerStuck
-    # An even number of members has a learner for good; only one that lags is stuck.
+    # With an even member count, one member is a permanent learner. Alert only if a learner lags.
     expr: aspen:replica_lag:entries > 1000 and max by (namespace, aspen_io_cluster, pod) (aspen_raft_is_learner) == 1
     for: 30m
     labels:
       severity: warning
     annotations:
-      summary: The learner {{ $labels.namespace }}/{{ $labels.pod }} does not catch up.
-      description: It lacks {{ $value | humanize }} entries after half an hour, and cannot be promoted.
+      summary: Learner {{ $labels.namespace }}/{{ $labels.pod }} is not catching up.
+      description: The learner is still {{ $value | humanize }} entries behind after 30 minutes and cannot be promoted.
       runbook_url: runbooks.md#aspenlearnerstuck
 
 - name: aspen.requests
@@ -167,8 +167,9 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: Calls to {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} fail.
-      description: '{{ $value | humanize }} % of {{ $labels.grpc_service }}/{{ $labels.grpc_method }} fail.'
+      summary: gRPC requests to cluster {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} are failing.
+      description: >-
+        {{ $value | humanize }}% of {{ $labels.grpc_service }}/{{ $labels.grpc_method }} requests are failing.
       runbook_url: runbooks.md#aspenhighnumberoffailedgrpcrequests
   - alert: AspenHighNumberOfFailedGRPCRequests
     expr: 100 * aspen:grpc_failures:ratio5m > 5
@@ -176,8 +177,9 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: Many calls to {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} fail.
-      description: '{{ $value | humanize }} % of {{ $labels.grpc_service }}/{{ $labels.grpc_method }} fail.'
+      summary: Many gRPC requests to cluster {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} are failing.
+      description: >-
+        {{ $value | humanize }}% of {{ $labels.grpc_service }}/{{ $labels.grpc_method }} requests are failing.
       runbook_url: runbooks.md#aspenhighnumberoffailedgrpcrequests
   - alert: AspenGRPCRequestsSlow
     expr: aspen:grpc_unary_seconds:p99_5m > 0.15
@@ -185,9 +187,9 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: Calls to {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} are slow.
+      summary: gRPC requests to cluster {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} are slow.
       description: >-
-        The 99th percentile of {{ $labels.grpc_service }}/{{ $labels.grpc_method }} is
+        The 99th percentile latency of {{ $labels.grpc_service }}/{{ $labels.grpc_method }} is
         {{ $value | humanizeDuration }}.
       runbook_url: runbooks.md#aspengrpcrequestsslow
 
@@ -199,8 +201,8 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: The disk of {{ $labels.namespace }}/{{ $labels.pod }} is slow.
-      description: The 99th percentile of fsync is {{ $value | humanizeDuration }}.
+      summary: Member {{ $labels.namespace }}/{{ $labels.pod }} has high fsync latency.
+      description: The 99th percentile fsync duration is {{ $value | humanizeDuration }}.
       runbook_url: runbooks.md#aspenhighfsyncdurations
   - alert: AspenHighFsyncDurations
     expr: aspen:wal_fsync_seconds:p99_5m > 1
@@ -208,8 +210,8 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: The disk of {{ $labels.namespace }}/{{ $labels.pod }} is too slow for its elections.
-      description: The 99th percentile of fsync is {{ $value | humanizeDuration }}.
+      summary: Member {{ $labels.namespace }}/{{ $labels.pod }} has fsync latency high enough to disrupt elections.
+      description: The 99th percentile fsync duration is {{ $value | humanizeDuration }}.
       runbook_url: runbooks.md#aspenhighfsyncdurations
   - alert: AspenHighApplyDurations
     expr: aspen:apply_seconds:p99_5m > 0.25
@@ -217,16 +219,16 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: '{{ $labels.namespace }}/{{ $labels.pod }} applies entries slowly.'
-      description: The 99th percentile of a batch is {{ $value | humanizeDuration }}.
+      summary: Member {{ $labels.namespace }}/{{ $labels.pod }} is slow to apply entries.
+      description: The 99th percentile time to apply a batch is {{ $value | humanizeDuration }}.
       runbook_url: runbooks.md#aspenhighapplydurations
   - alert: AspenCorrupt
     expr: max by (namespace, aspen_io_cluster, pod) (aspen_corrupt) == 1
     labels:
       severity: critical
     annotations:
-      summary: The data of {{ $labels.namespace }}/{{ $labels.pod }} is damaged or differs from the other members'.
-      description: It answers no client until it has repaired itself. The others go on.
+      summary: Member {{ $labels.namespace }}/{{ $labels.pod }} has corrupt or inconsistent data.
+      description: The member rejects client requests until it has repaired its data. Other members keep serving.
       runbook_url: runbooks.md#aspencorrupt
   - alert: AspenStateRepaired
     # A member that repairs itself as it starts is first scraped with a count of 1.
@@ -237,8 +239,8 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: '{{ $labels.namespace }}/{{ $labels.pod }} repaired damaged data.'
-      description: Its disk returned what was not written. Check the disk.
+      summary: Member {{ $labels.namespace }}/{{ $labels.pod }} repaired corrupt data.
+      description: The member replaced its data with a snapshot from another member. Check its disk.
       runbook_url: runbooks.md#aspenstaterepaired
   - alert: AspenDiskFull
     expr: max by (namespace, aspen_io_cluster, pod) (aspen_disk_full) == 1
@@ -246,8 +248,8 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: The disk of {{ $labels.namespace }}/{{ $labels.pod }} is full.
-      description: It votes and serves reads, and accepts deletes and compactions alone until there is room.
+      summary: The disk of member {{ $labels.namespace }}/{{ $labels.pod }} is full.
+      description: The member rejects writes, except deletes and compactions. It still votes and serves reads.
       runbook_url: runbooks.md#aspendiskfull
   - alert: AspenDiskFillingUp
     expr: max by (namespace, aspen_io_cluster, pod) (aspen_disk_free_bytes / aspen_disk_size_bytes) < 0.15
@@ -255,8 +257,9 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: The disk of {{ $labels.namespace }}/{{ $labels.pod }} is nearly full.
-      description: '{{ $value | humanizePercentage }} are free. Writes are refused when it is full.'
+      summary: The disk of member {{ $labels.namespace }}/{{ $labels.pod }} is nearly full.
+      description: >-
+        {{ $value | humanizePercentage }} of the disk is free. The member rejects writes when the disk is full.
       runbook_url: runbooks.md#aspendiskfillingup
   - alert: AspenDiskFullSoon
     expr: >-
@@ -266,8 +269,8 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: The disk of {{ $labels.namespace }}/{{ $labels.pod }} will be full within four hours.
-      description: At this pace writes are refused by then.
+      summary: The disk of member {{ $labels.namespace }}/{{ $labels.pod }} will be full within four hours.
+      description: At the growth rate of the last hour, the member will start rejecting writes within four hours.
       runbook_url: runbooks.md#aspendiskfullsoon
   - alert: AspenDatabaseHighFragmentation
     expr: >-
@@ -277,8 +280,10 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: Half of what {{ $labels.namespace }}/{{ $labels.pod }} has on disk is garbage.
-      description: Only {{ $value | humanizePercentage }} is live; the store frees the rest in time.
+      summary: The database of member {{ $labels.namespace }}/{{ $labels.pod }} is fragmented.
+      description: >-
+        Only {{ $value | humanizePercentage }} of the database is in use. Background compaction reclaims the
+        rest.
       runbook_url: runbooks.md#aspendatabasehighfragmentation
 
 - name: aspen.operator
@@ -291,8 +296,8 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: No operator of Aspen is at work.
-      description: Clusters run on, but nothing heals, scales or renews certificates.
+      summary: The Aspen operator is down.
+      description: Clusters keep serving, but member replacement, scaling and certificate renewal have stopped.
       runbook_url: runbooks.md#aspenoperatordown
   - alert: AspenClusterNotReady
     expr: max by (namespace, exported_namespace, name) (aspen_operator_cluster_ready) == 0
@@ -300,9 +305,9 @@ groups:
     labels:
       severity: critical
     annotations:
-      # The label namespace is that of the operator's own pod.
-      summary: The cluster {{ $labels.exported_namespace }}/{{ $labels.name }} is not ready.
-      description: kubectl describe aspen {{ $labels.name }} -n {{ $labels.exported_namespace }} says why.
+      # The label namespace is the operator's; exported_namespace is the cluster's.
+      summary: Cluster {{ $labels.exported_namespace }}/{{ $labels.name }} is not ready.
+      description: Run kubectl describe aspen {{ $labels.name }} -n {{ $labels.exported_namespace }} to see why.
       runbook_url: runbooks.md#aspenclusternotready
   - alert: AspenCertificateExpiresSoon
     # The operator renews a certificate when a third of its 90 days is left.
@@ -313,8 +318,8 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: A certificate of {{ $labels.exported_namespace }}/{{ $labels.name }} ends soon.
-      description: It has {{ $value | humanizeDuration }} left, and the operator could not renew it.
+      summary: A certificate of cluster {{ $labels.exported_namespace }}/{{ $labels.name }} expires soon.
+      description: The certificate expires in {{ $value | humanizeDuration }}, and the operator could not renew it.
       runbook_url: runbooks.md#aspencertificateexpiressoon
   - alert: AspenCertificateExpiresSoon
     expr: >-
@@ -324,10 +329,10 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: A certificate of {{ $labels.exported_namespace }}/{{ $labels.name }} ends within days.
+      summary: >-
+        A certificate of cluster {{ $labels.exported_namespace }}/{{ $labels.name }} expires within three days.
       description: >-
-        It has {{ $value | humanizeDuration }} left. After that neither nodes nor clients reach the
-        cluster.
+        The certificate expires in {{ $value | humanizeDuration }}. After that, peer and client connections fail.
       runbook_url: runbooks.md#aspencertificateexpiressoon
   - alert: AspenBackupMissing
     expr: >-
@@ -337,8 +342,8 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: The cluster {{ $labels.exported_namespace }}/{{ $labels.name }} has no recent backup.
-      description: One has been due for {{ $value | humanizeDuration }}.
+      summary: Cluster {{ $labels.exported_namespace }}/{{ $labels.name }} has no recent backup.
+      description: A backup is overdue by {{ $value | humanizeDuration }}.
       runbook_url: runbooks.md#aspenbackupmissing
   - alert: AspenPausedTooLong
     expr: max by (namespace, exported_namespace, name) (aspen_operator_cluster_paused) == 1
@@ -346,8 +351,9 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: The cluster {{ $labels.exported_namespace }}/{{ $labels.name }} has been paused for a day.
-      description: Nothing heals, scales, rolls or renews certificates until it is not.
+      summary: Cluster {{ $labels.exported_namespace }}/{{ $labels.name }} has been paused for 24 hours.
+      description: >-
+        The operator does not replace members, scale, upgrade or renew certificates while a cluster is paused.
       runbook_url: runbooks.md#aspenpausedtoolong
   - alert: AspenReconcileErrors
     expr: >-
@@ -356,11 +362,11 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: Passes of the operator fail.
-      description: '{{ $value | humanize }} a second, for a quarter of an hour.'
+      summary: The Aspen operator has reconcile errors.
+      description: Reconciles have been failing for 15 minutes, currently {{ $value | humanize }} per second.
       runbook_url: runbooks.md#aspenreconcileerrors
   - alert: AspenWatchStale
-    # Where nothing happens there is a bookmark about each minute, or the watch is renewed.
+    # An idle watch receives a bookmark about once a minute, or is restarted.
     expr: >-
       time() - max by (namespace, pod, resource, exported_namespace) (
         aspen_operator_watch_last_event_timestamp_seconds) > 300
@@ -368,6 +374,6 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: The operator sees no news of {{ $labels.resource }}.
-      description: Nothing came for {{ $value | humanizeDuration }}, not even a bookmark.
+      summary: The operator's watch on {{ $labels.resource }} is stale.
+      description: The operator has received no event or bookmark for {{ $value | humanizeDuration }}.
       runbook_url: runbooks.md#aspenwatchstale
