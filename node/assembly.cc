@@ -186,14 +186,15 @@ std::unique_ptr<StartFailure> Assembly::Parts::share_files() {
   using adapter::posix::open_files_min;
   const std::uint64_t limit = adapter::posix::raise_open_files_limit();
   if (limit < open_files_min) {
-    return std::make_unique<StartFailure>(
-        StartFailure{exit_usage, "this process may have " + std::to_string(limit) +
-                                     " files open, and needs " + std::to_string(open_files_min) +
-                                     ": raise the hard limit (ulimit -Hn, LimitNOFILE)"});
+    return std::make_unique<StartFailure>(StartFailure{
+        exit_usage, "the open file limit is " + std::to_string(limit) +
+                        ", but a node needs at least " + std::to_string(open_files_min) +
+                        ": raise the hard limit (ulimit -Hn, LimitNOFILE)"});
   }
   open_files = adapter::posix::share_open_files(limit);
   if (limit < adapter::posix::open_files_advised) {
-    log.warn("node", "few clients can connect: raise the limit of open files (ulimit -Hn)",
+    log.warn("node",
+             "the open file limit is low, so few clients can connect: raise it (ulimit -Hn)",
              {{"open_files_max", limit}});
   }
   const auto admission = [this](const char* port, int files_end) {
@@ -240,7 +241,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::load_secret() {
   if (config.peer_secret_file.empty()) {
     authenticator = std::make_unique<adapter::tls::HmacAuthenticator>("");
     if (peer_certificates != nullptr) return nullptr;  // they are the proof
-    log.warn("node", "no --peer-secret-file: any process that reaches the peer port may join");
+    log.warn("node", "no --peer-secret-file: any process that can reach the peer port can join");
     return nullptr;
   }
   Result<adapter::tls::HmacAuthenticator::Loaded> loaded =
@@ -308,7 +309,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_transport() {
         return other.first != name && *other.second == *at;
       };
       const bool twice = std::ranges::any_of(ports, has_it);
-      const char* why = twice ? "another --listen flag has this port too" : tried.error().what;
+      const char* why = twice ? "another --listen flag uses the same port" : tried.error().what;
       return std::make_unique<StartFailure>(
           StartFailure{exit_usage, std::string(flag) + " " + *address + ": " + why});
     }
@@ -321,13 +322,13 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_quic() {
   using adapter::quic::NodeKey;
   NodeKey::Seed seed;
   entropy.fill(seed);
-  const std::string where = "--data-dir " + config.data_dir + ": its file node-key";
+  const std::string where = "--data-dir " + config.data_dir + ": file node-key";
   const Result<std::string> kept = directory.node_key(NodeKey(seed).pem());
   if (!kept) return failure(where, kept.error());
   const Result<NodeKey> key = NodeKey::parse(*kept);
   if (!key) {
     return std::make_unique<StartFailure>(StartFailure{
-        exit_usage, where + ": " + key.error().what + ", or no file: then a new one is made"});
+        exit_usage, where + ": " + key.error().what + "; delete the file to generate a new key"});
   }
   node_key.emplace(*key);
   auto quic = adapter::quic::QuicTransport::create(
@@ -400,24 +401,27 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
   options.names.assign(std::begin(worker_names), std::end(worker_names));
   options.system.seed = entropy.u64();
   options.system.on_give_up = [this](const Error& error) {
-    log.error("node", "a supervisor gave up", {{"error", error}});
+    log.error("node", "a supervisor gave up restarting an actor; exiting", {{"error", error}});
     ::_exit(exit_supervision);
   };
   options.system.on_failure = [this](const actor::FailureNote& note) {
     const bool restarts = note.remedy == actor::Remedy::restart;
     const auto delay = std::chrono::duration_cast<std::chrono::milliseconds>(note.delay);
-    log.warn("node", restarts ? "an actor is restarted" : "an actor failed, and its supervisor",
-             {{"actor", note.name.empty() ? std::string(note.type) : note.name},
-              {"error", note.error},
-              {"delay_ms", static_cast<std::uint64_t>(delay.count())}});
+    log.warn(
+        "node",
+        restarts ? "restarting a failed actor" : "an actor failed; escalating to its supervisor",
+        {{"actor", note.name.empty() ? std::string(note.type) : note.name},
+         {"error", note.error},
+         {"delay_ms", static_cast<std::uint64_t>(delay.count())}});
   };
   options.on_stuck = [this] {
-    log.error("node", "a handler does not return: the process ends without it");
+    log.error("node", "an actor's handler did not return during shutdown; exiting");
     ::_exit(exit_supervision);
   };
   options.hang_after = config.hang_after;
   options.on_hang = [this](const actor::HangNote& note) {
-    log.error("node", "an actor hangs, as its disk may: the process ends, to be started again",
+    log.error("node",
+              "an actor is hung, possibly on disk I/O; exiting so that the node can be restarted",
               {{"actor", note.name.empty() ? std::string(note.type) : note.name},
                {"seconds", static_cast<std::uint64_t>(note.time / std::chrono::seconds(1))}});
     ::_exit(exit_supervision);
@@ -463,9 +467,14 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
 std::string Assembly::Parts::metrics() {
   const DiskSpace space = disk.measure(clock.now());
   if (space.size_bytes != 0) {
-    telemetry.gauge({"aspen_disk_size_bytes", "Size of the file system of the data directory.", {}})
+    telemetry
+        .gauge(
+            {"aspen_disk_size_bytes", "Size of the file system that holds the data directory.", {}})
         .set(static_cast<double>(space.size_bytes));
-    telemetry.gauge({"aspen_disk_free_bytes", "What of it is free for this node.", {}})
+    telemetry
+        .gauge({"aspen_disk_free_bytes",
+                "Free space available to this node on the file system of the data directory.",
+                {}})
         .set(static_cast<double>(space.free_bytes));
   }
   return telemetry.serialize();
@@ -475,7 +484,7 @@ std::string Assembly::Parts::metrics() {
 std::string Assembly::Parts::control_socket() const {
   std::string path = config.data_dir + "/" + data_directory::control_socket;
   if (path.size() < sizeof(sockaddr_un::sun_path)) return path;
-  log.warn("node", "no control socket: the path of the data directory is too long",
+  log.warn("node", "cannot create the control socket: the data directory path is too long",
            {{"data_dir", config.data_dir}});
   return {};
 }
@@ -549,12 +558,11 @@ void Assembly::hand_over() {
   std::future<void> handed_over = done->get_future();
   parts.raft.ask_from_outside(
       replica::HandOver{}, [done, &log = parts.log](Result<replica::HandedOver>&& answer) {
-        if (!answer)
-          log.info("node", "the leadership was not handed over", {{"error", answer.error()}});
+        if (!answer) log.info("node", "leadership transfer failed", {{"error", answer.error()}});
         done->set_value();
       });
   if (handed_over.wait_for(hand_over_time) != std::future_status::ready) {
-    parts.log.warn("node", "the leadership was not handed over in time");
+    parts.log.warn("node", "leadership transfer timed out");
   }
 }
 
@@ -564,7 +572,7 @@ void Assembly::stop() {
   parts.health.stop();
   hand_over();
   if (parts.node && !parts.node.tell(replica::Stopping{})) {
-    parts.log.warn("node", "the node's actor did not hear of the stop");
+    parts.log.warn("node", "cannot notify the node actor of the shutdown");
   }
   if (parts.client_port != nullptr) parts.client_port->stop(drain_time);
   parts.http.reset();

@@ -27,13 +27,13 @@ template <class Message, class Decode, class Ref>
 cluster::CastHandler handler_of(Decode decode, Ref ref, LogSink& log) {
   return [decode, ref, &log](const PeerId& from, GroupId group, Bytes payload) {
     if (group != the_group) {
-      log.warn("cluster", "a message of another group was dropped",
+      log.warn("cluster", "dropped a message for another Raft group",
                {{"from", from.id}, {"group", group.value}});
       return;
     }
     auto decoded = decode(payload);
     if (!decoded) {
-      log.warn("cluster", "a malformed message was dropped",
+      log.warn("cluster", "dropped a malformed message",
                {{"from", from.id}, {"error", decoded.error()}});
       return;
     }

@@ -19,7 +19,7 @@ Health LockedHealthBoard::current(Instant now) const {
       now - *published_at_ > std::chrono::milliseconds(limits::health_silence_ms_max)) {
     health.live = false;
     health.ready = false;
-    health.reason = "the replica's actor makes no progress";
+    health.reason = "the Raft actor is not making progress";
   }
   if (stopping_) {
     health.ready = false;

@@ -10,7 +10,8 @@ namespace aspen::cluster {
 Result<std::optional<BulkReader::Message>> BulkReader::take(const Part& part) {
   const wire::BulkHead& head = part.head;
   ASPEN_ASSERT(head.offset < head.total_bytes);
-  const auto refused = fail(Code::invalid_argument, "a part of a bulk message out of order");
+  const auto refused =
+      fail(Code::invalid_argument, "a part of a bulk message arrived out of order");
   if (part.content.empty() || part.content.size() > head.total_bytes - head.offset) return refused;
   if (head.offset == 0) {
     if (open_.has_value()) return refused;

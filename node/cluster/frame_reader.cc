@@ -79,7 +79,8 @@ FrameReader::Next FrameReader::next(wire::Frame& frame) {
         wire::decode_frame_header({buffer_.get() + begin_, wire::frame_header_bytes});
     if (!header) return refuse(header.error());
     if (header->body_bytes() > body_bytes_max_) {
-      return refuse({Code::invalid_argument, "frame: too large here", header->body_bytes()});
+      return refuse(
+          {Code::invalid_argument, "frame: too large for this connection", header->body_bytes()});
     }
     header_ = *header;
   }

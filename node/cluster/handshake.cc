@@ -24,7 +24,7 @@ static_assert(dialler_label.size() == acceptor_label.size());
 // A wrong path or a missing mount is far more likely than a lost disk, and costs nothing to fix.
 constexpr const char* check_directory =
     "check that --data-dir is this member's data directory and that its volume is mounted; if the "
-    "directory is gone, its identity is lost, replace this member";
+    "directory is gone, the member's identity is lost: replace this member";
 
 void append_frame(FrameType type, std::string_view meta, std::string& out) {
   ASPEN_ASSERT(!meta.empty());
@@ -46,7 +46,7 @@ Refusal identity_lost(const Member& member, const std::string& address) {
   ASPEN_ASSERT(!member.peer.incarnation.empty());
   return refused(LinkError::wrong_incarnation, member.peer.id,
                  "the identity of member " + member_text(member) + " is lost: " + address +
-                     " has another data directory: check its --data-dir and that its volume is "
+                     " has a different data directory: check its --data-dir and that its volume is "
                      "mounted; if the directory is gone, replace this member");
 }
 
@@ -86,13 +86,14 @@ Refusal refusal_of(const wire::ErrorFrame& frame, const std::string& address,
   } else if (frame.error == LinkError::wrong_member) {
     refusal.text =
         "a peer at " + address + " expects member " + to_hex(frame.detail) +
-        " here: the data directory or the address is another member's: " + check_directory;
+        " here, so this node has another member's data directory or address: " + check_directory;
     refusal.about = Refusal::About::self;
   } else if (frame.error == LinkError::wrong_cluster) {
-    refusal.text = "the peer at " + address +
-                   " is of another cluster: correct its address, or start it with an empty data "
-                   "directory; if it is right, this node has another cluster's data directory: " +
-                   check_directory;
+    refusal.text =
+        "the peer at " + address +
+        " is in another cluster: correct its address, or start it with an empty data directory. If "
+        "the peer is correct, this node has another cluster's data directory: " +
+        check_directory;
     refusal.about = Refusal::About::self;
   } else if (frame.error == LinkError::unknown_member && expected != nullptr &&
              frame.detail == expected->peer.id.value) {
@@ -100,8 +101,8 @@ Refusal refusal_of(const wire::ErrorFrame& frame, const std::string& address,
         "member " + member_text(*expected) + " at " + address + " says that the cluster removed it";
   } else if (frame.error == LinkError::unknown_member) {
     refusal.text = "the peer at " + address +
-                   " says that this node is not a member of the cluster: it was removed, or one "
-                   "of the two has not heard of the newest membership yet";
+                   " says that this node is not a member of the cluster: this node was removed, or "
+                   "one of the two nodes has an outdated membership";
     refusal.about = Refusal::About::membership;
   } else {
     // The same words whoever of the two has dialled.
@@ -212,7 +213,7 @@ void Handshake::on_error(const wire::Frame& frame) {
   const Incarnation& own = world_.self.self.incarnation;
   if (error && error->error == LinkError::self && error->incarnation != own) {
     refusal_ =
-        refused(LinkError::malformed, NodeId(), setup_.address + " takes this node for itself");
+        refused(LinkError::malformed, NodeId(), setup_.address + " reports a connection to itself");
   } else if (error) {
     const Member* expected = world_.members.find(setup_.expected);
     refusal_ = refusal_of(*error, setup_.address, expected);
@@ -236,7 +237,7 @@ void Handshake::on_hello(const wire::Frame& frame, std::string& out) {
   }
   if (hello->format_min > wire::frame_format) {
     return refuse(refused(LinkError::newer_format, NodeId(),
-                          setup_.address + " only speaks format " +
+                          setup_.address + " supports only format " +
                               std::to_string(hello->format_min) + " and newer: upgrade this node"),
                   out);
   }
@@ -286,10 +287,11 @@ void Handshake::on_proof(const wire::Frame& frame, std::string& out) {
   // One who is dialled answers in kind; each of two members dials the other.
   former_secret_ = setup_.role == LinkRole::acceptor && !proves();
   if (!proves()) {
-    return refuse(refused(LinkError::unauthenticated, NodeId(),
-                          setup_.address + " does not know the peer secret of this node: give "
-                                           "all nodes the same --peer-secret-file"),
-                  out);
+    return refuse(
+        refused(LinkError::unauthenticated, NodeId(),
+                setup_.address +
+                    " has a different peer secret: give all nodes the same --peer-secret-file"),
+        out);
   }
   peer_proved_ = true;
   if (setup_.role == LinkRole::acceptor) send_proof(out);
@@ -308,7 +310,7 @@ Refusal Handshake::check_certificate(const std::string& address, const std::stri
   if (!name.empty() && shown->names(name)) return {};
   const std::string wanted(host_of(address));
   Refusal refusal = refused(LinkError::wrong_certificate, about,
-                            setup_.address + " shows a certificate for " + shown->describe() +
+                            setup_.address + " presented a certificate for " + shown->describe() +
                                 ": it must be for " + wanted + (name.empty() ? "" : " or " + name) +
                                 " (subject alternative names)");
   ASPEN_ASSERT(refusal.about == Refusal::About::peer);
@@ -326,7 +328,7 @@ Refusal Handshake::check_identity() const {
     if (!foreign) return {};
     return refused(
         world_.self.cluster.value == 0 ? LinkError::uninitialised : LinkError::wrong_cluster,
-        peer.self.id, setup_.address + " asks in the name of another cluster");
+        peer.self.id, setup_.address + " sent a request for another cluster");
   }
   return setup_.expected.value != 0 ? check_dialled(peer) : check_unexpected(peer);
 }
@@ -340,7 +342,8 @@ Refusal Handshake::check_dialled(const wire::Hello& peer) const {
   ASPEN_ASSERT(world_.self.cluster.value != 0);
   const Member* expected = world_.members.find(setup_.expected);
   if (expected == nullptr) {
-    return refused(LinkError::unknown_member, setup_.expected, "the member was removed meanwhile");
+    return refused(LinkError::unknown_member, setup_.expected,
+                   "the member was removed during the handshake");
   }
   // First: what a node says of itself counts only if its certificate is the member's.
   Refusal certificate =
@@ -353,7 +356,7 @@ Refusal Handshake::check_dialled(const wire::Hello& peer) const {
   }
   if (peer.cluster.value == 0) {
     return refused(LinkError::uninitialised, expected->peer.id,
-                   "member " + member_text(*expected) + " has not got its place yet");
+                   "member " + member_text(*expected) + " has not joined the cluster yet");
   }
   if (other_cluster(peer)) {
     return refused(LinkError::wrong_cluster, expected->peer.id,
@@ -369,7 +372,7 @@ Refusal Handshake::check_dialled(const wire::Hello& peer) const {
     return refused(LinkError::wrong_member, expected->peer.id,
                    "the address " + setup_.address + " of member " + member_text(*expected) +
                        " answers as " + to_hex(peer.self.id.value) +
-                       ": exchanged data directories or addresses: check them; if its directory is "
+                       ": check for swapped data directories or addresses; if its directory is "
                        "gone, replace this member");
   }
   return {};
@@ -381,28 +384,30 @@ Refusal Handshake::check_unexpected(const wire::Hello& peer) const {
   ASPEN_ASSERT(setup_.use == LinkUse::member);
   if (peer.cluster.value == 0) {
     return refused(LinkError::malformed, NodeId(),
-                   setup_.address + " calls as a member but has no cluster");
+                   setup_.address + " connects as a member but belongs to no cluster");
   }
   if (world_.self.cluster.value == 0) {
     return refused(LinkError::uninitialised, NodeId(),
-                   setup_.address + " calls as a member, but this node has no cluster");
+                   setup_.address + " connects as a member, but this node belongs to no cluster");
   }
   if (other_cluster(peer)) {
     return refused(LinkError::wrong_cluster, peer.self.id,
                    setup_.address + " belongs to cluster " + to_hex(peer.cluster.value) +
                        " and not to " + to_hex(world_.self.cluster.value) +
-                       ": it has another cluster's data directory or this node's address");
+                       ": it has another cluster's data directory, or it dials this node's address "
+                       "by mistake");
   }
   if (peer.self.id == world_.self.self.id) {
-    return refused(
-        LinkError::wrong_incarnation, peer.self.id,
-        setup_.address + " claims to be this node: a copied data directory: run it in one place");
+    return refused(LinkError::wrong_incarnation, peer.self.id,
+                   setup_.address +
+                       " claims to be this node: it uses a copied data directory; run only one "
+                       "node with this directory");
   }
   // A node with a cluster and without members was removed. Its own absence alone says less: a
   // leader that removes itself serves until that is committed.
   if (world_.members.members.empty()) {
     return refused(LinkError::unknown_member, world_.self.self.id,
-                   "the cluster removed this node: it refuses " + setup_.address);
+                   "the cluster removed this node; refusing the connection from " + setup_.address);
   }
   const Member* member = world_.members.find(peer.self.id);
   // As for a request, the CA was all that could be checked.
@@ -420,11 +425,11 @@ Refusal Handshake::check_unexpected(const wire::Hello& peer) const {
     return identity_lost(*member, setup_.address);
   }
   if (!world_.open && other_name(*member, peer)) {
-    return refused(LinkError::wrong_member, peer.self.id,
-                   setup_.address + " calls itself " + peer.name + " but has the identity of " +
-                       member_text(*member) +
-                       ": exchanged data directories: check them; if its directory is gone, "
-                       "replace this member");
+    return refused(
+        LinkError::wrong_member, peer.self.id,
+        setup_.address + " calls itself " + peer.name + " but has the identity of " +
+            member_text(*member) +
+            ": check for swapped data directories; if its directory is gone, replace this member");
   }
   return {};
 }

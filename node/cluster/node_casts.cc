@@ -109,7 +109,8 @@ void NodeServer::on_bulk(Link& link, const wire::Frame& frame) {
 void NodeServer::on_bulk_credit(Link& link, const wire::Frame& frame) {
   ASPEN_ASSERT(link.phase() == Link::Phase::ready);
   const Result<wire::BulkCredit> credit = wire::decode_bulk_credit(frame.meta);
-  if (!credit || !link.credit(*credit)) return refuse_frame(link, "a credit for nothing");
+  if (!credit || !link.credit(*credit))
+    return refuse_frame(link, "an unexpected flow-control credit");
   mark_flush(link);
 }
 
@@ -126,7 +127,7 @@ void NodeServer::on_named_cast(Link& link, const wire::CastHead& head, const wir
       *registry_, {link.peer(), frame.header.group, head.target, frame.take_payload()});
   if (told) return;
   ++casts_undelivered_;
-  const std::string text = "a message of " + link.address() + " for the actor '" +
+  const std::string text = "a message from " + link.address() + " for the actor '" +
                            std::string(head.target) + "' was not delivered: " + told.error().what;
   if (note_stranger(text)) deps_.log.warn(component, text);
 }

@@ -62,9 +62,10 @@ void NodeServer::on(UseStream&& message, Ctx& context) noexcept {
   ASPEN_ASSERT(deps_.memory.open.members != nullptr);
   Result<std::unique_ptr<Stream>> stream = message.make();
   if (!stream) {
-    return report({LinkError::malformed, Refusal::By::us, stream.error(),
-                   "a stream that the program brought cannot be used: " + text_of(stream.error())},
-                  NodeId());
+    return report(
+        {LinkError::malformed, Refusal::By::us, stream.error(),
+         "cannot use the stream that the application supplied: " + text_of(stream.error())},
+        NodeId());
   }
   make_room_for_stranger();
   std::string address = (*stream)->peer_address();
@@ -224,8 +225,9 @@ void NodeServer::on_frame(Link& link, wire::Frame& frame) {
 
 void NodeServer::refuse_frame(Link& link, const char* what) {
   ASPEN_ASSERT(link.phase() != Link::Phase::gone);
-  refuse_link(link, {LinkError::malformed, Refusal::By::us, wire::to_error(LinkError::malformed),
-                     link.address() + " sent nonsense: " + what + "; the link is closed"});
+  refuse_link(link,
+              {LinkError::malformed, Refusal::By::us, wire::to_error(LinkError::malformed),
+               link.address() + " violated the protocol: " + what + "; closing the connection"});
 }
 
 bool NodeServer::send_control(Link& link, FrameType type, std::string_view meta) {
@@ -306,8 +308,9 @@ void NodeServer::after_handshake(Link& link) {
   if (link.use() == LinkUse::request) return request_proven(link);
   link.member = link.peer().id;
   if (peers_.find(link.member) != nullptr) return on_proven_member(link);
-  refuse_link(link, {LinkError::overloaded, Refusal::By::us, wire::to_error(LinkError::overloaded),
-                     link.address() + " is one node more than this one can be linked with"});
+  refuse_link(
+      link, {LinkError::overloaded, Refusal::By::us, wire::to_error(LinkError::overloaded),
+             link.address() + " was refused: this node has reached its limit of connected nodes"});
 }
 
 void NodeServer::welcome(const Link& link) {
@@ -336,7 +339,7 @@ void NodeServer::on_admitted(Link& link) {
   if (peer == nullptr) return refuse_frame(link, "an unexpected admission");
   const Incarnation& bound = peer->member.peer.incarnation;
   if (!bound.empty() && bound != link.peer().incarnation) {
-    return refuse_frame(link, "the member got another data directory meanwhile");
+    return refuse_frame(link, "the member's data directory changed during the handshake");
   }
   if (deps_.memory.identity.self.id > link.member) {
     if (peer->current != link.number()) return refuse_frame(link, "an unexpected admission");
@@ -365,7 +368,7 @@ void NodeServer::make_ready(Link& link) {
   link.set_ready(now_);
   forget_route();
   peer->last_error.clear();
-  deps_.log.info(component, "linked with a member",
+  deps_.log.info(component, "connected to a member",
                  {{"peer", link.member},
                   {"name", peer->member.name},
                   {"address", link.address()},
@@ -415,7 +418,7 @@ void NodeServer::drop_link(Link& link, const Refusal& why) {
                      duplicate ? PeerTable::How::duplicate : PeerTable::How::failed, now_);
     if (was_ready) {
       if (!why.text.empty()) peer->last_error = why.text;
-      deps_.log.warn(component, "lost the link with a member",
+      deps_.log.warn(component, "lost the connection to a member",
                      {{"peer", link.member}, {"name", peer->member.name}, {"why", why.text}});
       emit(
           {NodeEvent::Kind::disconnected, link.peer(), epoch, link.address(), why.error, why.text});

@@ -158,7 +158,7 @@ void NodeServer::on_reply(Link& link, const wire::Frame& frame) {
   Request& request = found->second;
   const bool assigns = request.assign.has_value();
   if (assigns != (frame.header.type == FrameType::assign_reply)) {
-    return refuse_frame(link, "the answer to another request");
+    return refuse_frame(link, "a response to a different request");
   }
   if (assigns) {
     const Result<wire::AssignReply> reply = wire::decode_assign_reply(frame.meta);

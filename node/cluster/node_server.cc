@@ -148,11 +148,11 @@ void NodeServer::name_metrics(const Config& members) {
         id,
         PeerMetrics{
             deps_.telemetry.histogram(
-                {"aspen_peer_round_trip_seconds", "Round trips of heartbeats to a peer.", peer},
+                {"aspen_peer_round_trip_seconds", "Round-trip time of heartbeats to a peer.", peer},
                 Buckets::disk_seconds),
             deps_.telemetry.counter({"aspen_peer_sent_failures_total",
-                                     "Messages to a peer that were not sent: no link, "
-                                     "or its queue was full.",
+                                     "Messages to a peer that were dropped because it was "
+                                     "disconnected or its send queue was full.",
                                      peer}),
             deps_.telemetry.counter({"aspen_peer_sent_bytes_total", "Bytes sent to a peer.", peer}),
             deps_.telemetry.counter(
@@ -172,7 +172,7 @@ void NodeServer::on(SetAssignHandler&& message, Ctx&) noexcept {
 
 void NodeServer::on(Subscribe&& message, Ctx&) noexcept {
   if (deps_.memory.subscribers.size() >= limits::node_subscribers_max) {
-    deps_.log.error(component, "too many subscribers to node events: one is left out");
+    deps_.log.error(component, "too many subscribers to node events: ignoring a new subscriber");
     return;
   }
   deps_.memory.subscribers.push_back(std::move(message.subscriber));
@@ -223,7 +223,7 @@ void NodeServer::on(Tick&&, Ctx& context) noexcept {
   last_tick_ = now_;
   if (away > options_.timing.silence_max / 2) {
     for (const auto& [number, link] : links_) link->excuse(away);
-    deps_.log.warn(component, "this node was not running for a while",
+    deps_.log.warn(component, "this node was paused or starved of CPU",
                    {{"ms", static_cast<std::uint64_t>(away.count() / 1'000'000)}});
   }
   check_links();
@@ -272,8 +272,9 @@ void NodeServer::check_link(Link& link) {
     link.send_encoded(out);
     return after_handshake(link);
   }
-  const std::string what =
-      link.phase() == Link::Phase::ready ? " went silent" : " did not go on in time";
+  const std::string what = link.phase() == Link::Phase::ready
+                               ? " stopped responding"
+                               : " did not finish connecting in time";
   refuse_link(link, {wire::LinkError::timed_out, Refusal::By::us,
                      wire::to_error(wire::LinkError::timed_out), link.address() + what});
 }

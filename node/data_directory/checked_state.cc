@@ -13,7 +13,7 @@ Result<void> check_state(const StateView& view, LogId applied) {
   const Result<kv::State> state = kv::read_state(view);
   if (!state) return tl::unexpected<Error>(state.error());
   if (state->applied != applied) {
-    return fail(Code::corrupt, "the snapshot's state is not what its manifest says");
+    return fail(Code::corrupt, "the snapshot's state does not match its manifest");
   }
   return {};
 }

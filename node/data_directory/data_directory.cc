@@ -38,14 +38,14 @@ bool is_volume(const std::string& folder) {
 // What to do about a directory that cannot be made or locked.
 std::string advice_for(const Error& error) {
   if (error.code == Code::unavailable) {
-    return " is in use by another process: stop that one, or give each node a directory of its own";
+    return " is in use by another process: stop that process, or give each node its own directory";
   }
   if (error.code == Code::permission_denied) {
     return ": user " + std::to_string(::geteuid()) +
-           ", who runs this process, may not write there: make it that user's (chown)";
+           " has no write permission: make that user the owner of the directory (chown)";
   }
   if (error.detail == ENOTDIR || error.code == Code::already_exists) {
-    return ": a part of this path is a file: expected a directory";
+    return ": a component of this path is a file: expected a directory";
   }
   if (error.detail == EROFS) return ": its file system is mounted read-only";
   return ": " + text_of(error);
@@ -71,23 +71,23 @@ std::unique_ptr<StartFailure> DataDirectory::load_identity(const std::string& na
   ASPEN_ASSERT(lock_ != nullptr);
   Result<Identity> loaded = store_.load();
   if (!loaded && loaded.error().code != Code::not_found) {
-    auto failed = failure("--data-dir " + path_ + ": its identity file", loaded.error());
+    auto failed = failure("--data-dir " + path_ + ": identity file", loaded.error());
     if (loaded.error().code == Code::corrupt) {
       failed->text +=
           ": move the directory aside, then replace this member, or restore a backup if it is the "
-          "only one (docs/operating.md)";
+          "only member (docs/operating.md)";
     }
     return failed;
   }
   if (loaded && loaded->name != name) {
-    return refuse(exit_identity, ": the data directory belongs to node '" + loaded->name +
-                                     "', not to '" + name +
-                                     "': start this node with its own directory; without it its "
-                                     "identity is lost, replace this member");
+    return refuse(exit_identity,
+                  ": the data directory belongs to node '" + loaded->name + "', not to '" + name +
+                      "': correct --name or --data-dir; if this node's own directory is gone, its "
+                      "identity is lost: replace this member");
   }
   if (loaded && loaded->removed) {
     if (const Result<void> moved = set_aside(*loaded); !moved) {
-      return failure("the directory of a removed member", moved.error());
+      return failure("cannot move the data of a removed member aside", moved.error());
     }
   } else if (loaded) {
     identity_ = std::move(*loaded);
@@ -98,8 +98,7 @@ std::unique_ptr<StartFailure> DataDirectory::load_identity(const std::string& na
 
 // Its data was on another disk, which is lost: nobody can read the log without it.
 Result<void> DataDirectory::leave_log() {
-  parts_.log.warn("node",
-                  "the data of this member is gone, only its log is left: that was moved aside",
+  parts_.log.warn("node", "the data of this member is gone except for its log; moved the log aside",
                   {{"directory", under(log_folder) + "/" + abandoned_log_folder}});
   return move_aside(parts_.files, path_, log_folder, abandoned_log_folder);
 }
@@ -107,8 +106,7 @@ Result<void> DataDirectory::leave_log() {
 std::unique_ptr<StartFailure> DataDirectory::be_born(const std::string& name) {
   if (contains(parts_.files.list(path_).value_or(std::vector<std::string>()), recovering_file)) {
     return refuse(exit_identity,
-                  " was being made a new cluster, and that was cut short: run `aspenctl recover` "
-                  "on it again");
+                  " holds an interrupted recovery: run `aspenctl recover` on it again");
   }
   // With data but without its identity it must not answer as the old node (rule P14).
   for (const char* folder : {state_folder, log_folder}) {
@@ -122,20 +120,19 @@ std::unique_ptr<StartFailure> DataDirectory::be_born(const std::string& name) {
         exit_identity,
         " has a '" + std::string(folder) +
             "' folder but no identity file: check that this is the node's data directory and that "
-            "its volume is mounted; otherwise its identity is lost, replace this member");
+            "its volume is mounted; if so, its identity is lost: replace this member");
   }
   identity_ = {};
   identity_.name = name;
   identity_.self.incarnation = {parts_.entropy.u64(), parts_.entropy.u64()};
   if (const Result<void> saved = store_.save(identity_); !saved) {
-    return failure("--data-dir " + path_ + ": its identity file", saved.error());
+    return failure("--data-dir " + path_ + ": identity file", saved.error());
   }
   // The same sight as a volume that is not mounted, which only people can tell apart.
-  parts_.log.info(
-      "node",
-      "the data directory holds no member yet: this node starts as a new one. If it had "
-      "data, stop it and mount its volume there",
-      {{"data_dir", path_}});
+  parts_.log.info("node",
+                  "the data directory is empty: starting as a new node. If this node had data, "
+                  "stop it and mount its volume",
+                  {{"data_dir", path_}});
   return nullptr;
 }
 
@@ -169,8 +166,8 @@ Result<void> DataDirectory::set_aside(const Identity& removed) {
     if (Result<void> durable = files.sync_directory(directory); !durable) return durable;
   }
   parts_.log.warn("node",
-                  "the cluster removed this member: what it left was moved aside, and the node "
-                  "starts as a new one that waits to be added",
+                  "the cluster removed this member: moved its data aside; starting as a new node "
+                  "that waits to be added",
                   {{"member", removed.self.id}, {"directory", aside}});
   return {};
 }
@@ -190,7 +187,8 @@ Result<std::string> DataDirectory::node_key(std::string_view fresh) {
 std::unique_ptr<StartFailure> DataDirectory::make_room_for_state() {
   const auto short_of_room = [this] { return free_bytes() < state_open_bytes; };
   if (!short_of_room()) return nullptr;
-  parts_.log.warn("node", "the disk is full: a spare file of the log gives way to the state store");
+  parts_.log.warn(
+      "node", "the disk is full: deleting a spare log segment to free space for the state store");
   const std::string directory = log_directory();
   for (const std::string& name :
        parts_.files.list(directory).value_or(std::vector<std::string>())) {
@@ -202,7 +200,7 @@ std::unique_ptr<StartFailure> DataDirectory::make_room_for_state() {
   }
   if (!short_of_room()) return nullptr;
   return refuse(exit_durability,
-                ": its disk is full: free at least 8 MiB, then start this node again");
+                ": the disk is full: free at least 8 MiB, then start this node again");
 }
 
 }  // namespace aspen::data_directory

@@ -38,7 +38,7 @@ Result<kv::Revision> read_back(const std::string& data_directory, const kv::Appl
   const Result<kv::Store> store = kv::Store::open(**state);
   if (!store) return tl::unexpected<Error>(store.error());
   if (store->applied() != config.id || store->config() != config) {
-    return fail(Code::no_space, "the state did not reach the disk: make room there");
+    return fail(Code::no_space, "cannot write the state to disk: free some disk space");
   }
   return store->revision();
 }

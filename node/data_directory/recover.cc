@@ -43,7 +43,7 @@ Result<Held> hold(FileSystem& files, const std::string& directory) {
   if (!names) return tl::unexpected<Error>(names.error());
   const bool sealed = has(*names, recovering_file);
   const bool named = has(*names, identity_file);
-  if (!sealed && !named) return fail(Code::not_found, "no member's data is there");
+  if (!sealed && !named) return fail(Code::not_found, "the directory holds no member data");
   Held held;
   Result<std::unique_ptr<FileLock>> locked = files.lock(directory + "/" + lock_file);
   if (!locked) return tl::unexpected<Error>(locked.error());
@@ -56,7 +56,8 @@ Result<Held> hold(FileSystem& files, const std::string& directory) {
   Result<Identity> identity = decode_identity(*bytes);
   if (!identity) return tl::unexpected<Error>(identity.error());
   held.identity = std::move(*identity);
-  if (!held.identity.initialised()) return fail(Code::not_found, "it belongs to no cluster yet");
+  if (!held.identity.initialised())
+    return fail(Code::not_found, "the directory belongs to no cluster yet");
   const auto folders = files.list_directories(directory);
   if (!folders) return tl::unexpected<Error>(folders.error());
   held.has_log = has(*folders, log_folder);
@@ -103,7 +104,7 @@ Result<Member> own_member(const Identity& identity, const Config& members) {
   const auto named = std::ranges::find(members.members, identity.name, &Member::name);
   if (own == nullptr && named != members.members.end()) own = &*named;
   if (identity.removed || own == nullptr) {
-    return fail(Code::failed_precondition, "the cluster had removed this member");
+    return fail(Code::failed_precondition, "this member was removed from the cluster");
   }
   Member member = *own;
   member.role = Role::voter;
@@ -113,7 +114,7 @@ Result<Member> own_member(const Identity& identity, const Config& members) {
 
 // Precondition: all of the log was applied.
 Result<Member> own_member(const Identity& identity, const kv::Store& store) {
-  if (!store.config()) return fail(Code::corrupt, "a state without a configuration");
+  if (!store.config()) return fail(Code::corrupt, "the state has no membership configuration");
   const Result<Config> members = decode_config(store.config()->payload.view());
   if (!members) return tl::unexpected<Error>(members.error());
   return own_member(identity, *members);
@@ -237,7 +238,7 @@ Result<Recovered> recover(FileSystem& files, Entropy& entropy, const RecoverRequ
     return describe(lost, directory);
   }
   if (lost.cluster != request.given_up) {
-    return fail(Code::failed_precondition, "the data is that of another cluster");
+    return fail(Code::failed_precondition, "the data is from another cluster");
   }
   if (!held->begun) {
     const Result<Remains> remains = look_at(files, directory, *held);

@@ -123,10 +123,11 @@ Result<void> take_on(FileSystem& files, const RestoreRequest& request, StateStor
     if (!file) return tl::unexpected<Error>(file.error());
     const snapshot::ChangesHead& head = file->head();
     if (head.cluster != source.cluster) {
-      return fail(Code::wrong_cluster, "these are the changes of another cluster");
+      return fail(Code::wrong_cluster, "the change log is from another cluster");
     }
     if (head.after > source.reached) {
-      return fail(Code::failed_precondition, "the changes before these are missing");
+      return fail(Code::failed_precondition,
+                  "the change log has a gap: earlier changes are missing");
     }
     if (Result<void> added = add_changes(*file, source.reached, request.last_revision, *state);
         !added) {
@@ -225,11 +226,11 @@ Result<void> check(const RestoreRequest& request) {
                          std::ranges::all_of(clients, valid_address);
   if (!valid_name(member.name) || !reachable) {
     return fail(Code::invalid_argument,
-                "a member: a name of up to 255 bytes, a peer address HOST:PORT, 1 to 16 client "
-                "addresses HOST:PORT");
+                "a member needs a name of up to 255 bytes, a peer address HOST:PORT, and 1 to 16 "
+                "client addresses HOST:PORT");
   }
   if (request.revision_bump < 0 || request.revision_bump > revision_bump_max) {
-    return fail(Code::invalid_argument, "a revision is raised by 0 to 1000000000000000");
+    return fail(Code::invalid_argument, "the revision bump must be 0 to 1000000000000000");
   }
   return {};
 }

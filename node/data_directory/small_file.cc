@@ -22,7 +22,7 @@ std::string directory_of(const std::string& path) {
 Result<void> write_small_file(FileSystem& files, const std::string& path,
                               std::string_view content) {
   if (content.size() > limits::small_file_bytes_max) {
-    return fail(Code::invalid_argument, "a small file takes at most 64 KiB", content.size());
+    return fail(Code::invalid_argument, "a metadata file must be at most 64 KiB", content.size());
   }
   const std::string fresh = path + ".new";
   // A crash may have left one behind.
@@ -43,7 +43,8 @@ Result<std::string> read_small_file(FileSystem& files, const std::string& path) 
   std::string content(limits::small_file_bytes_max + 1, '\0');
   auto got = (*file)->read(0, content);
   if (!got) return tl::unexpected(got.error());
-  if (*got > limits::small_file_bytes_max) return fail(Code::corrupt, "a small file is too long");
+  if (*got > limits::small_file_bytes_max)
+    return fail(Code::corrupt, "a metadata file is larger than 64 KiB");
   content.resize(*got);
   return content;
 }

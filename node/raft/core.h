@@ -5,18 +5,18 @@
 //
 // Owner and thread: exactly one driver; not thread-safe. Bounds: base/limits.h and Tuning.
 // Contract of the driver (reference: Raft thesis; rules P1-P6, P9-P13):
-//   - LogIo is executed in the order of its ids and may be merged with its neighbours; its parts
-//   are
-//     durable in the order truncate, hard state, append; a crash may leave any prefix, no hole.
-//   - At most limits::log_io_in_flight_max LogIo are not durable; more are not given out.
+//   - The driver executes each LogIo in id order and may merge neighbours. The parts of a LogIo
+//     become durable in the order truncate, hard state, append. A crash may leave any prefix of
+//     them, but never a hole.
+//   - At most limits::log_io_in_flight_max LogIo are in flight; the core issues no more until one
+//     is durable.
 //   - LogDurable is cumulative. A failed write or fsync is never reported: the process ends.
-//   - A Send leaves at once if `after` is 0, otherwise when LogDurable has reached it; sends to one
-//     peer keep their order among those that are released together.
-//   - AppendSpec: the driver reads entries lo..hi from the log; if the term at hi is not term_hi
-//   any
-//     more, or the entries are purged, it drops the message, and never sends it. It may send fewer
-//     entries than asked for, at least the first: as many as fit into Tuning.append_bytes.
-//   - CommitRange is safe to apply: it is committed and durable in the own log (RULES.md).
+//   - A Send leaves at once if `after` is 0, otherwise when LogDurable has reached `after`. Sends
+//     to one peer that are released together keep their order.
+//   - AppendSpec: the driver reads entries lo..hi from the log. If the term at hi is no longer
+//     term_hi, or the entries were purged, it drops the message. It may send fewer entries than
+//     asked for: as many as fit into Tuning.append_bytes, and at least the first.
+//   - CommitRange is safe to apply: it is committed and durable in the local log (RULES.md).
 #pragma once
 
 #include <cstdint>

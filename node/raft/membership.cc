@@ -20,20 +20,22 @@ Error error_of(Refusal refusal) noexcept {
     case Refusal::leader_is_new:
       return {Code::unavailable, "the leader has just been elected, try again"};
     case Refusal::change_in_flight:
-      return {Code::unavailable, "a change of the membership is under way, try again"};
+      return {Code::unavailable, "another membership change is in progress, try again"};
     case Refusal::transferring:
-      return {Code::unavailable, "the leadership is being handed over, try again"};
+      return {Code::unavailable, "a leadership transfer is in progress, try again"};
     case Refusal::stale_expect:
       return {Code::failed_precondition,
-              "the membership has changed meanwhile: read the state and try again"};
+              "the membership has changed since it was read: read the cluster state and try again"};
     case Refusal::malformed:
-      return {Code::invalid_argument, "members: ascending, each id and data directory once"};
+      return {Code::invalid_argument,
+              "members must be sorted by id, and each id and data directory must be unique"};
     case Refusal::no_voter:
-      return {Code::invalid_argument, "a cluster needs a voter: name one that stays"};
+      return {Code::invalid_argument, "a cluster needs at least one voter"};
     case Refusal::too_many_voters:
-      return {Code::invalid_argument, "voters: at most 7"};
+      return {Code::invalid_argument, "a cluster can have at most 7 voters"};
     case Refusal::too_many_members:
-      return {Code::invalid_argument, "members: at most 64, those that leave included"};
+      return {Code::invalid_argument,
+              "a cluster can have at most 64 members, including those being removed"};
     case Refusal::incarnation_changed:
       return {Code::wrong_incarnation,
               "a new data directory needs a new node id: remove the member and add it again"};
@@ -41,7 +43,7 @@ Error error_of(Refusal refusal) noexcept {
       return {Code::failed_precondition,
               "a new voter has to catch up first, as a learner: try again later"};
     case Refusal::no_target:
-      return {Code::failed_precondition, "no voter that was heard of lately can take over"};
+      return {Code::failed_precondition, "no recently active voter can take over the leadership"};
   }
   ASPEN_UNREACHABLE();
 }

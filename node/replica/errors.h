@@ -11,7 +11,7 @@ inline constexpr Error error_uninitialised{
 inline constexpr Error error_disk_lost{
     Code::uninitialised,
     "etcdserver: this member runs without its data: ask another one; check this member's data "
-    "directory, and replace the member if that is lost"};
+    "directory, and replace the member if the directory is lost"};
 inline constexpr Error error_starting{Code::unavailable,
                                       "etcdserver: the node is starting, its log is being read"};
 inline constexpr Error error_overloaded{Code::overloaded, "etcdserver: too many requests"};
@@ -21,20 +21,20 @@ inline constexpr Error error_late{Code::deadline_before_send, "etcdserver: reque
 inline constexpr Error error_no_leader{Code::no_leader, "etcdserver: no leader"};
 inline constexpr Error error_estranged{
     Code::no_leader,
-    "etcdserver: no leader: the members that this node knows do not know it, ask another node"};
+    "etcdserver: no leader: the other members do not recognize this node; ask another node"};
 // Its state may lie behind what this member answered before it started.
 inline constexpr Error error_stale{
     Code::unavailable,
     "etcdserver: this member has not caught up with the cluster yet: ask another one"};
 inline constexpr Error error_stale_without_leader{
     Code::no_leader,
-    "etcdserver: no leader: this member started again and cannot know what was committed before a "
-    "majority of the voters answers"};
+    "etcdserver: no leader: this member restarted and serves no reads until a majority of the "
+    "voters answers"};
 // An alarm names this member.
 inline constexpr Error error_corrupt{Code::corrupt, "etcdserver: corrupt cluster"};
-inline constexpr Error error_no_majority{
-    Code::no_leader,
-    "etcdserver: no leader: a majority of the voters does not answer: start those that are silent"};
+inline constexpr Error error_no_majority{Code::no_leader,
+                                         "etcdserver: no leader: a majority of the voters does not "
+                                         "answer: start the members that are down"};
 // A write that may be in a log, or is in all of them.
 inline constexpr Error error_unknown{
     Code::timed_out, "etcdserver: request timed out, possibly due to previous leader failure"};
@@ -43,7 +43,8 @@ inline constexpr Error error_removed{
     Code::shutting_down, "etcdserver: this member was removed from the cluster: ask another one"};
 // A control request that was sent to the leader.
 inline constexpr Error error_control_unknown{
-    Code::timed_out, "the leader did not answer in time: read the state before trying again"};
+    Code::timed_out,
+    "the leader did not answer in time: check the cluster state before trying again"};
 // A write that may be in a log when the replica ends.
 inline constexpr Error error_ended{
     Code::leader_lost, "etcdserver: request timed out, possibly due to connection lost"};

@@ -57,28 +57,30 @@ Error to_error(LinkError error, std::uint64_t detail) noexcept {
     case LinkError::wrong_cluster:
       return Error{Code::wrong_cluster, "link: the peer belongs to another cluster", detail};
     case LinkError::wrong_incarnation:
-      return Error{Code::wrong_incarnation,
-                   "link: the identity of this member is lost or not its own: replace it", detail};
+      return Error{
+          Code::wrong_incarnation,
+          "link: the data directory does not hold this member's identity: replace the member",
+          detail};
     case LinkError::wrong_member:
       return Error{Code::wrong_incarnation,
-                   "link: the address is that of another member: replace it", detail};
+                   "link: a different member answers at this address: replace the member", detail};
     case LinkError::uninitialised:
       return Error{Code::uninitialised, "link: the node has no cluster yet", detail};
     case LinkError::self:
       return Error{Code::invalid_argument, "link: a node dialled itself", detail};
     case LinkError::duplicate:
-      return Error{Code::cancelled, "link: there is a better one to the same node", detail};
+      return Error{Code::cancelled, "link: duplicate connection to the same node", detail};
     case LinkError::timed_out:
-      return Error{Code::connection_lost, "link: the peer went silent", detail};
+      return Error{Code::connection_lost, "link: the peer stopped responding", detail};
     case LinkError::overloaded:
-      return Error{Code::overloaded, "link: too many at the same time", detail};
+      return Error{Code::overloaded, "link: too many connections", detail};
     case LinkError::shutting_down:
       return Error{Code::shutting_down, "link: the node is stopping", detail};
     case LinkError::unknown_member:
       return Error{Code::unauthenticated, "link: the node is not a member of the cluster", detail};
     case LinkError::wrong_certificate:
       return Error{Code::unauthenticated,
-                   "link: the certificate names neither the member's host nor its name", detail};
+                   "link: no SAN of the certificate matches the member's host or name", detail};
   }
   ASPEN_UNREACHABLE();
 }

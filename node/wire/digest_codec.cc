@@ -79,7 +79,7 @@ Result<DigestMessage> decode_digest(const Bytes& bytes) {
   Reader in(bytes.view());
   const std::uint8_t format = in.u8();
   if (in.ok() && format > digest_format) {
-    return fail(Code::unsupported, "digest message: a newer format", format);
+    return fail(Code::unsupported, "digest message: newer format", format);
   }
   const std::uint8_t kind = in.u8();
   DigestMessage message;

@@ -84,7 +84,7 @@ Result<Frame> open_frame(const FrameHeader& header, std::string_view whole) noex
   const std::uint64_t sum =
       frame_checksum(whole.substr(0, checksummed_header_bytes), frame.meta, frame.payload);
   if (sum != header.checksum) {
-    return fail(Code::invalid_argument, "frame: the checksum differs");
+    return fail(Code::invalid_argument, "frame: checksum mismatch");
   }
   return frame;
 }

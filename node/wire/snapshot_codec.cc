@@ -121,7 +121,7 @@ Result<snapshot::Message> decode_snapshot(const Bytes& bytes) {
   Reader in(bytes.view());
   const std::uint8_t format = in.u8();
   if (in.ok() && format > snapshot_format) {
-    return fail(Code::unsupported, "snapshot message: a newer format", format);
+    return fail(Code::unsupported, "snapshot message: newer format", format);
   }
   const auto kind = static_cast<SnapshotKind>(in.u8());
   const snapshot::TransferId transfer(in.u64());

@@ -167,7 +167,7 @@ std::vector<Row> rows() {
   row("emptied directory is called", LinkError::wrong_incarnation, Row::dialler,
       "the identity of member n2 (0000000000000002) is lost")
       ->called.self = empty_identity(77);
-  row("not assigned yet", LinkError::uninitialised, Row::dialler, "has not got its place yet")
+  row("not assigned yet", LinkError::uninitialised, Row::dialler, "has not joined the cluster yet")
       ->called.self = empty_identity(2);
   row("same id, another disk is called", LinkError::wrong_incarnation, Row::dialler,
       "replace this member")
@@ -175,11 +175,11 @@ std::vector<Row> rows() {
   row("same id, another disk calls", LinkError::wrong_incarnation, Row::acceptor,
       "replace this member")
       ->caller.self.self.incarnation = disk(77);
-  row("another member answers", LinkError::wrong_member, Row::dialler, "exchanged")->called.self =
+  row("another member answers", LinkError::wrong_member, Row::dialler, "swapped")->called.self =
       identity(3);
-  row("exchanged directory answers", LinkError::wrong_member, Row::dialler, "exchanged")
+  row("exchanged directory answers", LinkError::wrong_member, Row::dialler, "swapped")
       ->called.self.name = "n3";
-  row("exchanged directory calls", LinkError::wrong_member, Row::acceptor, "exchanged")
+  row("exchanged directory calls", LinkError::wrong_member, Row::acceptor, "swapped")
       ->caller.self.name = "n3";
   row("unknown member", LinkError::unknown_member, Row::acceptor, "not a member")->caller.self =
       identity(9);

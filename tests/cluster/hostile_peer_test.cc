@@ -206,7 +206,7 @@ TEST_F(HostilePeer, NonsenseAfterTheHandshakeEndsOnlyThatLink) {
   peer.raw().send(ping);
   cluster.world.run_for(milliseconds(20));
   EXPECT_FALSE(cluster.node(1).ready.contains(NodeId(3)));
-  EXPECT_TRUE(cluster.node(1).log.has("lost the link"));
+  EXPECT_TRUE(cluster.node(1).log.has("lost the connection"));
   for (const NodeEvent& event : cluster.node(1).events) {
     if (event.kind != Kind::disconnected) continue;
     EXPECT_EQ(event.peer.id, NodeId(3));
@@ -282,7 +282,7 @@ TEST_F(HostilePeer, NonsenseIsReportedOnceAndByItsCause) {
   cluster.world.run_for(milliseconds(50));
   member.raw().close();
   cluster.world.run_for(seconds(1));
-  EXPECT_EQ(cluster.node(1).log.count("sent nonsense"), 1U);
+  EXPECT_EQ(cluster.node(1).log.count("violated the protocol"), 1U);
   EXPECT_FALSE(cluster.node(1).log.has("the other side closed"));
   expect_unharmed();
 }

@@ -82,7 +82,7 @@ TEST(NodeServer, SilentPeerIsNoticedWithinOneAndAHalfSeconds) {
         cluster.run_until([&] { return !cluster.node(1).ready.contains(NodeId(2)); }, seconds(5));
     EXPECT_LE(noticed, milliseconds(1500));
     EXPECT_GE(noticed, milliseconds(600));
-    EXPECT_TRUE(cluster.node(1).log.has("lost the link"));
+    EXPECT_TRUE(cluster.node(1).log.has("lost the connection"));
     EXPECT_TRUE(cluster.node(1).ready.contains(NodeId(3)));
     cluster.network.open_all();
     EXPECT_LE(cluster.run_until([&] { return cluster.all_linked(); }, seconds(10)), seconds(5));
@@ -288,7 +288,7 @@ TEST(NodeServer, EmptiedNodeIsRefusedAndBothSidesSayWhatToDo) {
   EXPECT_FALSE(cluster.node(1).ready.contains(NodeId(2)));
   EXPECT_TRUE(cluster.node(1).log.has("the identity of member n2 (0000000000000002) is lost"));
   EXPECT_TRUE(cluster.node(1).log.has("replace this member"));
-  EXPECT_TRUE(emptied.log.has("its identity is lost"));
+  EXPECT_TRUE(emptied.log.has("the member's identity is lost"));
   EXPECT_TRUE(emptied.log.has("replace this member"));
   EXPECT_LE(cluster.node(1).log.lines.size(), 4u) << "the log is not flooded";
   EXPECT_NE(cluster.node(1).status().peers[0].last_error.find("replace"), std::string::npos);
@@ -310,7 +310,7 @@ TEST(NodeServer, ExchangedDirectoriesAreRefused) {
   cluster.start();
   cluster.world.run_for(seconds(5));
   EXPECT_TRUE(cluster.node(1).ready.empty());
-  EXPECT_TRUE(cluster.node(1).log.has("exchanged"));
+  EXPECT_TRUE(cluster.node(1).log.has("swapped"));
 }
 
 TEST(NodeServer, WrongSecretAndStrangersAreRefused) {

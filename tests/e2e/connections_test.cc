@@ -36,7 +36,7 @@ TEST_F(Connections, ACrowdTakesNothingFromTheNodeAndItsClients) {
   connect_many();
   // The last ones are turned away at once.
   EXPECT_TRUE(crowd.back()->ends_within(seconds(5)));
-  EXPECT_TRUE(cluster.logged(crowded, "connections are closed at once")) << cluster.log(crowded);
+  EXPECT_TRUE(cluster.logged(crowded, "too many connections: rejecting")) << cluster.log(crowded);
   // New files for the log and the state, through a connection that was there before.
   const std::string large(1'000'000, 'x');
   for (int i = 0; i < 60; ++i) {
@@ -72,7 +72,7 @@ TEST(OpenFiles, TooFewAreRefusedWithTheNumberAndWhatToDo) {
   cluster.processes().start(0);
   EXPECT_EQ(cluster.processes().wait_end(0, seconds(20)), exit_usage);
   EXPECT_TRUE(cluster.logged(0,
-                             "this process may have 100 files open, and needs 256: raise the "
+                             "the open file limit is 100, but a node needs at least 256: raise the "
                              "hard limit"))
       << cluster.log(0);
 }

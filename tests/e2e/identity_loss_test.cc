@@ -15,7 +15,7 @@ namespace {
 namespace fs = std::filesystem;
 using std::chrono::seconds;
 
-constexpr const char* advice = "identity is lost, replace this member";
+constexpr const char* advice = "identity is lost: replace this member";
 
 Identity read_identity(const std::string& directory) {
   const auto identity = decode_identity(read_text(directory + "/identity"));

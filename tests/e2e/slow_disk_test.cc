@@ -47,8 +47,7 @@ TEST(SlowDisk, ALeaderWhoseDiskBecomesSlowHandsOver) {
   }));
   clients.stop();
   EXPECT_EQ(failed, 0U);
-  EXPECT_TRUE(cluster.logged(leader, "the disk of this node is the slow one"))
-      << cluster.log(leader);
+  EXPECT_TRUE(cluster.logged(leader, "this node's disk is slow")) << cluster.log(leader);
   const HttpAnswer metrics = cluster.http(leader, "/metrics");
   EXPECT_NE(metrics.body.find("\naspen_slow_disk_transfers_total 1\n"), std::string::npos);
 }
@@ -73,7 +72,7 @@ TEST(SlowDisk, ADiskThatDoesNotAnswerEndsTheProcess) {
   const std::optional<int> status = cluster.processes().wait_end(leader, seconds(30));
   ASSERT_TRUE(status.has_value());
   EXPECT_EQ(*status, 5);
-  EXPECT_TRUE(cluster.logged(leader, "an actor hangs")) << cluster.log(leader);
+  EXPECT_TRUE(cluster.logged(leader, "an actor is hung")) << cluster.log(leader);
   std::filesystem::remove(hung);
   cluster.processes().start(leader);
   EXPECT_TRUE(eventually([&] { return cluster.hashes_equal(); }));

@@ -45,7 +45,7 @@ TEST(Supervision, WhatRestartsDoNotHealEndsTheProcessWithStatus5) {
   // call that caused it is answered.
   EXPECT_GE(answered, 5);
   EXPECT_GE(asked, 6);
-  EXPECT_TRUE(cluster.logged(0, "an actor is restarted"));
+  EXPECT_TRUE(cluster.logged(0, "restarting a failed actor"));
   EXPECT_TRUE(cluster.logged(0, "a supervisor gave up"));
   cluster.processes().start(0);
   EXPECT_TRUE(eventually([&] { return cluster.get(0, "k") == "v"; }));

@@ -222,7 +222,7 @@ TEST_F(WatchNodes, AChangeThatExpectsAFormerConfigurationIsRefusedAndSaysWhatToD
         stubs[node]->RemoveNode(context(seconds(10)).get(), request, &response);
     EXPECT_EQ(told.error_code(), grpc::StatusCode::ABORTED) << told.error_message();
     EXPECT_EQ(told.error_message(),
-              "the membership has changed meanwhile: read the state and try again");
+              "the membership has changed since it was read: read the cluster state and try again");
   }
   EXPECT_EQ(state(leader).members_size(), 3);
 }

@@ -48,7 +48,7 @@ def is_worth_nothing_alone(cluster):
         elif name != "log":
             os.remove(path)
     cluster.start(0)
-    wait_until(lambda: "only its log is left" in cluster.log(0), "the node begins anew")
+    wait_until(lambda: "gone except for its log" in cluster.log(0), "the node begins anew")
     cluster.init()
     cluster.wait_ready()
     assert "hello" not in told(cluster, "get", "hello")

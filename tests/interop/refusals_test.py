@@ -85,7 +85,7 @@ def init_with_a_node_that_has_data(cluster):
     cluster.start(1)
     cluster.wait_started(1)
     told(cluster, 1, 1, *cluster.init_of(1, 0),
-         says=["belongs to a cluster already", "start it with an empty data directory", "(n1)"])
+         says=["already belongs to a cluster", "start it with an empty data directory", "(n1)"])
     status = json.loads(told(cluster, 1, 0, "-o", "json", "cluster", "status", quiet=True).stdout)
     check("not initialised" in status["members"][0]["condition"], f"nothing changed: {status}")
     # A log of which nobody knows whose it is.
@@ -105,7 +105,7 @@ def a_node_of_another_cluster(cluster):
     told(cluster, 1, 0, *cluster.init_of(1), quiet=True)
     cluster.wait_ready([1])
     told(cluster, 0, 1, "member", "add", "--member", cluster.member_argument(1),
-         says=["belongs to a cluster already", "start it with an empty data directory"])
+         says=["already belongs to a cluster", "start it with an empty data directory"])
     # etcd adds a member before it has ever answered.
     etcdctl_told(cluster, 0, 0, "member", "add", "n2", "--learner",
                  f"--peer-urls=http://{cluster.peer[1]}",
@@ -114,7 +114,7 @@ def a_node_of_another_cluster(cluster):
     line = logged(cluster, 0, "belongs to cluster")
     check("start it with an empty data directory" in line, line)
     line = logged(cluster, 1, "belongs to cluster")
-    check("another cluster's data directory or this node's address" in line, line)
+    check("another cluster's data directory, or it dials this node's address" in line, line)
     # Neither cluster is impressed.
     for node in range(2):
         status = told(cluster, node, 0, "cluster", "status").stdout
@@ -123,7 +123,7 @@ def a_node_of_another_cluster(cluster):
         told(cluster, node, 0, "put", "a", "1", quiet=True)
     learner = learner_id(cluster)
     told(cluster, 0, 1, "member", "promote", learner, "--wait", "1",
-         says=["has not caught up in time and stays a learner"])
+         says=["did not catch up in time and remains a learner"])
     cluster.kill(1)
     cluster.wipe(1)
     cluster.start(1)
@@ -152,7 +152,7 @@ def a_node_with_another_secret(cluster):
 
 def the_last_voter(cluster):
     told(cluster, 0, 1, "member", "remove", "n1",
-         says=["the last voter cannot be removed: add another one first"])
+         says=["the last voter cannot be removed: add another voter first"])
     etcdctl_told(cluster, 0, 1, "member", "remove", listed(cluster, 0)[0]["node_id"],
                  says=["Error: etcdserver: re-configuration failed due to not enough started "
                        "members"])
@@ -175,7 +175,7 @@ def a_lagging_learner(cluster):
          quiet=True)
     cluster.kill(1)
     told(cluster, 0, 1, "member", "promote", "n2", "--wait", "2",
-         says=["n2 has not caught up in time and stays a learner",
+         says=["n2 did not catch up in time and remains a learner",
                "`aspenctl member promote n2` later"])
     etcdctl_told(cluster, 0, 1, "member", "promote", learner_id(cluster),
                  says=["Error: etcdserver: can only promote a learner member which is in sync with "
@@ -200,7 +200,7 @@ def a_damaged_snapshot(cluster):
         told(cluster, 0, 1, "snapshot", "verify", bad, says=[advice])
         told(cluster, 0, 1, "snapshot", "restore", bad, "--data-dir", cluster.data_dir(1),
              "--member", cluster.member_argument(1), says=[advice])
-    told(cluster, 0, 1, "snapshot", "verify", whole + ".none", says=["there is no such file"])
+    told(cluster, 0, 1, "snapshot", "verify", whole + ".none", says=["no such file"])
     told(cluster, 0, 1, "snapshot", "restore", whole, "--data-dir", cluster.data_dir(0),
          "--member", cluster.member_argument(0), says=["the data directory is not empty"])
     # What a refused one has left is in nobody's way.

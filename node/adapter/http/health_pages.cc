@@ -58,7 +58,7 @@ Checks readiness_checks(const Health& health, Versions versions) {
   return {live,
           {corruption_check, health.ready || !member.corrupt, "alarm activated: CORRUPT"},
           {"serializable_read", health.ready || (health.live && member.serializable),
-           "this member cannot read from its own state"},
+           "this member cannot serve local reads"},
           {"linearizable_read", health.ready || (health.live && member.linearizable),
            member.leaderless ? "etcdserver: no leader" : "this member is behind the cluster"},
           ready};

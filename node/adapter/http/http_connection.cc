@@ -50,7 +50,7 @@ void HttpConnection::on_deadline(Time now) {
     state_ = State::over;
     return;
   }
-  answer({408, "text/plain; charset=utf-8", "the request did not end in time\n"}, now);
+  answer({408, "text/plain; charset=utf-8", "timed out reading the request\n"}, now);
 }
 
 void HttpConnection::read(Time now) {

@@ -157,7 +157,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::start(const std::vector<std::str
                                                       PageSources sources,
                                                       tcp::Admission* admission) {
   if (listen.empty()) {
-    return fail(Code::invalid_argument, "an HTTP listen address is needed, as host:port");
+    return fail(Code::invalid_argument, "an HTTP listen address is required, as host:port");
   }
   std::vector<tcp::Acceptor> acceptors;
   std::vector<std::uint16_t> ports;

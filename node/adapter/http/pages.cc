@@ -22,10 +22,11 @@ bool is_page(std::string_view path, const PageSources& sources) {
 }
 
 HttpResponse nothing_there(const PageSources& sources) {
-  return {404, plain,
-          sources.actors != nullptr
-              ? "there are /metrics, /livez, /readyz, /health, /version and /actors\n"
-              : "there are /metrics, /livez, /readyz, /health and /version\n"};
+  return {
+      404, plain,
+      sources.actors != nullptr
+          ? "not found; the paths are /metrics, /livez, /readyz, /health, /version and /actors\n"
+          : "not found; the paths are /metrics, /livez, /readyz, /health and /version\n"};
 }
 
 HttpResponse version(const std::string& own, Versions versions) {

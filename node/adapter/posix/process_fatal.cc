@@ -29,7 +29,7 @@ std::string ProcessFatal::describe_damage() const {
 }
 
 void ProcessFatal::fail(std::string_view component, const Error& error) noexcept {
-  log_.error(component, "the node ends: this cannot be healed by a retry",
+  log_.error(component, "unrecoverable error; exiting",
              {{"error", error}, {"where", describe_damage()}});
   ::_exit(exit_status_of(error.code));
 }

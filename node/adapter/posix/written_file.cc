@@ -16,10 +16,11 @@ namespace {
 tl::unexpected<Error> cannot_read(int error) noexcept {
   const auto detail = static_cast<std::uint64_t>(error);
   if (error == ENOENT) return fail(Code::not_found, "no such file", detail);
-  if (error == ENOTDIR) return fail(Code::not_found, "a part of its path is no folder", detail);
-  if (error == EISDIR) return fail(Code::invalid_argument, "it is a folder, not a file", detail);
+  if (error == ENOTDIR)
+    return fail(Code::not_found, "a component of the path is not a directory", detail);
+  if (error == EISDIR) return fail(Code::invalid_argument, "it is a directory, not a file", detail);
   if (error == EACCES || error == EPERM) {
-    return fail(Code::permission_denied, "the file may not be read by this process", detail);
+    return fail(Code::permission_denied, "no permission to read the file", detail);
   }
   return fail(Code::io_error, "the file cannot be read", detail);
 }
@@ -65,7 +66,7 @@ Result<std::string> read_written_bytes(const std::string& path, std::size_t byte
   if (error != 0) return cannot_read(error);
   ASPEN_ASSERT(size_bytes <= text.size());
   if (size_bytes > bytes_max) {
-    return fail(Code::invalid_argument, "the file is too long", bytes_max);
+    return fail(Code::invalid_argument, "the file is too large", bytes_max);
   }
   text.resize(size_bytes);
   return text;

@@ -78,7 +78,7 @@ Result<std::vector<Entry>> decode_entries(Reader& in, const Bytes& record) {
   const std::uint64_t first = in.u64();
   const std::uint32_t count = in.u32();
   if (!in.ok() || in.left() / entry_row_bytes < count) {
-    return fail(Code::corrupt, "a record's entry table is cut short");
+    return fail(Code::corrupt, "a record's entry table is truncated");
   }
   std::vector<Entry> entries(count);
   Reader rows(in.raw(count * entry_row_bytes));
@@ -123,7 +123,8 @@ Result<SegmentHeader> decode_header(std::string_view block) {
   Reader in(covered.substr(segment_magic.size()));
   const std::uint32_t version = in.u32();
   if (version > format_version) {
-    return fail(Code::unsupported, "the log has a newer format than this program", version);
+    return fail(Code::unsupported, "the log has a newer format than this release supports",
+                version);
   }
   static_cast<void>(in.u32());
   SegmentHeader header;

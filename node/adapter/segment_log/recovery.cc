@@ -47,14 +47,15 @@ bool fits(LogId purged, const EntryIndex& index) noexcept {
 
 // What is wrong with a mark whose segments are here; null if nothing is.
 const char* contradiction(const MarkBody& mark, std::uint64_t newest, const EntryIndex& index) {
-  if (mark.oldest_generation > newest) return "the purge mark names a segment that never was";
+  if (mark.oldest_generation > newest)
+    return "the purge mark refers to a segment that does not exist";
   if (mark.purged.index < index.floor() || mark.purged.index > index.last()) {
-    return "the log does not reach from its purge mark";
+    return "the purge mark is outside the range of the log";
   }
   if (index.last_in(mark.oldest_generation - 1) > mark.purged.index) {
-    return "the purge mark gives up a segment that is needed";
+    return "the purge mark discards a segment that is still needed";
   }
-  if (!fits(mark.purged, index)) return "the purge mark names an entry that never was";
+  if (!fits(mark.purged, index)) return "the purge mark refers to an entry that does not exist";
   return nullptr;
 }
 
@@ -157,7 +158,7 @@ Result<Found> Scanner::open(std::uint64_t generation) {
   }
   auto size = found.file->size_bytes();
   if (!size) return tl::unexpected(size.error());
-  if (*size != header->segment_bytes) return damaged(found.path, *size, "a segment was cut short");
+  if (*size != header->segment_bytes) return damaged(found.path, *size, "a segment is truncated");
   if (header->generation != generation) return damaged(found.path, 0, "a segment was renamed");
   return found;
 }
@@ -168,10 +169,10 @@ Result<void> Scanner::check_links(std::size_t number) {
   const Found& before = found_[number - 1];
   if (recovery_.tail != found.header.previous_bytes ||
       recovery_.chain != found.header.chain_start) {
-    return damaged(before.path, recovery_.tail, "a record that was durable is damaged");
+    return damaged(before.path, recovery_.tail, "a synced record is damaged");
   }
   if (found.header.first_index != recovery_.index.last() + 1) {
-    return damaged(found.path, 0, "a segment does not follow the one before");
+    return damaged(found.path, 0, "a segment does not follow the previous segment");
   }
   return {};
 }
@@ -182,11 +183,11 @@ Result<void> Scanner::scan(std::size_t number) {
   const std::uint64_t end =
       newest ? found.header.segment_bytes : found_[number + 1].header.previous_bytes;
   if (end > found.header.segment_bytes || end < header_block_bytes) {
-    return damaged(found.path, 0, "two segments do not fit together");
+    return damaged(found.path, 0, "two consecutive segments are inconsistent");
   }
   auto bytes = read_bytes(*found.file, 0, end);
   if (!bytes) return tl::unexpected(bytes.error());
-  if (bytes->size() != end) return damaged(found.path, bytes->size(), "a segment was cut short");
+  if (bytes->size() != end) return damaged(found.path, bytes->size(), "a segment is truncated");
   const std::uint64_t salt = segment_salt(options_.self, found.header.generation);
   std::uint64_t& at = recovery_.tail;
   at = header_block_bytes;
@@ -220,7 +221,7 @@ Result<void> Scanner::replay(const Found& found, const RecordHeader& header, con
   auto mark = decode_mark(record.view().substr(record_header_bytes, header.body_bytes));
   if (!mark) return damaged(found.path, header.offset, mark.error().what);
   if (mark->hard_state.term < recovery_.hard_state.term) {
-    return damaged(found.path, header.offset, "a term goes back");
+    return damaged(found.path, header.offset, "the term decreases");
   }
   recovery_.hard_state = mark->hard_state;
   mark_ = std::move(*mark);
@@ -242,13 +243,13 @@ Result<void> Scanner::replay_batch(const RecordHeader& header, const Bytes& reco
   if (body->truncate_from) {
     const Index from = *body->truncate_from;
     if (from <= index.purged().index || from > index.last() + 1) {
-      return fail(Code::corrupt, "a truncation lies beyond the log");
+      return fail(Code::corrupt, "a truncation is past the end of the log");
     }
     index.truncate(from);
   }
   if (body->hard_state) {
     if (body->hard_state->term < recovery_.hard_state.term) {
-      return fail(Code::corrupt, "a term goes back");
+      return fail(Code::corrupt, "the term decreases");
     }
     recovery_.hard_state = *body->hard_state;
   }
@@ -258,7 +259,7 @@ Result<void> Scanner::replay_batch(const RecordHeader& header, const Bytes& reco
   }
   Term term = index.runs().empty() ? index.purged().term : index.runs().back().term;
   for (const Entry& entry : body->entries) {
-    if (entry.id.term < term) return fail(Code::corrupt, "an entry's term goes back");
+    if (entry.id.term < term) return fail(Code::corrupt, "an entry's term decreases");
     term = entry.id.term;
   }
   index.append(body->entries, {header.generation, static_cast<std::uint32_t>(header.offset),
@@ -276,7 +277,7 @@ Result<void> Scanner::check_tail(const Found& found, std::string_view bytes) {
     const auto header = find_record(bytes.substr(at), at, found.header.generation, salt);
     if (!header) continue;
     if (header->synced > tail) {
-      return damaged(found.path, tail, "a record that was durable is damaged");
+      return damaged(found.path, tail, "a synced record is damaged");
     }
     proven_ = std::max(proven_, header->synced);
     const std::uint64_t end = std::min(at + header->record_bytes(), std::uint64_t{bytes.size()});
@@ -286,7 +287,7 @@ Result<void> Scanner::check_tail(const Found& found, std::string_view bytes) {
     if (!record_intact(*header, record, salt)) continue;
     auto successor = decode_hint(record.substr(record_header_bytes, header->body_bytes));
     if (!successor) return damaged(found.path, at, successor.error().what);
-    if (*successor != 0) return damaged(found.path, at, "the segment after this one is missing");
+    if (*successor != 0) return damaged(found.path, at, "the next segment is missing");
   }
   return {};
 }
@@ -295,7 +296,7 @@ Result<void> Scanner::apply_mark() {
   const SegmentHeader& first = found_.front().header;
   const std::uint64_t oldest = mark_ ? mark_->oldest_generation : 1;
   if (first.generation > oldest) {
-    return damaged(options_.directory, 0, "the oldest segment that is needed is missing");
+    return damaged(options_.directory, 0, "the oldest required segment is missing");
   }
   EntryIndex& index = recovery_.index;
   if (!mark_ && index.floor() != Index(0)) {

@@ -88,7 +88,8 @@ Result<std::unique_ptr<SegmentLog>> SegmentLog::open(FileSystem& files, SegmentL
                                                      LogDamage* damage) {
   if (options.segment_bytes < limits::log_segment_bytes_min ||
       options.segment_bytes > limits::log_segment_bytes_max) {
-    return fail(Code::invalid_argument, "a segment is 16 KiB to 256 MiB", options.segment_bytes);
+    return fail(Code::invalid_argument, "the segment size must be 16 KiB to 256 MiB",
+                options.segment_bytes);
   }
   options.segment_bytes -= options.segment_bytes % header_block_bytes;
   if (auto made = files.create_directory(options.directory); !made) {
@@ -126,7 +127,7 @@ Result<void> SegmentLog::start(const std::vector<std::string>& spares) {
 // ---- writing
 
 Result<void> SegmentLog::check() const {
-  if (poisoned_) return fail(Code::io_error, "the log failed before");
+  if (poisoned_) return fail(Code::io_error, "the log is unusable after an earlier failure");
   return {};
 }
 

@@ -42,7 +42,7 @@ Result<std::vector<SegmentLog::ReadRun>> SegmentLog::plan_read(Index lo, Index h
                                                                std::uint64_t bytes_max) const {
   const std::lock_guard lock(mutex_);
   const auto first = index_.find(lo);
-  if (!first || hi > index_.last()) return fail(Code::not_found, "the log does not hold this");
+  if (!first || hi > index_.last()) return fail(Code::not_found, "the entries are not in the log");
   std::vector<ReadRun> runs;
   std::uint64_t planned_bytes = 0;
   for (std::size_t i = *first; i < index_.size(); ++i) {
@@ -93,7 +93,7 @@ tl::unexpected<Error> SegmentLog::read_damaged(const ReadRun& run, std::uint64_t
   const std::lock_guard lock(mutex_);
   if (run.generation < segments_.front().generation) {
     // Purged while it was read, and the file has a new life.
-    return fail(Code::not_found, "the log does not hold this any more");
+    return fail(Code::not_found, "the entries were purged from the log");
   }
   if (!damage_) damage_ = {path(segment_name(run.generation)), offset, "a record is damaged"};
   return fail(Code::corrupt, "a record of the log is damaged", offset);

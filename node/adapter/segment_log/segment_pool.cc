@@ -78,7 +78,7 @@ Result<std::vector<Spare>> SegmentPool::take(std::size_t count, Reserve reserve)
   while (ready_.size() < needed) {
     if (error_) return tl::unexpected(*error_);
     if (full_ && recycled_.empty()) {
-      return fail(Code::no_space, "the disk is full: no room for another log segment");
+      return fail(Code::no_space, "the disk is full: no space for another log segment");
     }
     if (options_.preparation == Preparation::background) {
       changed_.notify_all();
@@ -186,7 +186,7 @@ Result<Spare> SegmentPool::create(const std::string& name) {
   auto free = files_.free_bytes(options_.directory);
   if (!free) return tl::unexpected(free.error());
   if (*free < options_.segment_bytes + options_.keep_free_bytes) {
-    return fail(Code::no_space, "the disk is full: no room for another log segment");
+    return fail(Code::no_space, "the disk is full: no space for another log segment");
   }
   const std::string unfinished = name + std::string(unfinished_suffix);
   auto file = files_.open(path(unfinished), OpenMode::create_new);

@@ -67,7 +67,7 @@ Result<std::vector<Acceptor>> listen_at(const HostPort& address, Admission* admi
 
 Result<Acceptor> listen_at_path(const std::string& path, Admission* admission) {
   const auto failed = [] {
-    return fail(Code::unavailable, "listen: the socket cannot be made",
+    return fail(Code::unavailable, "listen: cannot create the socket",
                 static_cast<std::uint64_t>(errno));
   };
   sockaddr_un address{};

@@ -15,10 +15,10 @@ constexpr Duration line_interval = std::chrono::minutes(1);
 Admission::Admission(Options options, Ports ports)
     : options_(std::move(options)),
       ports_(ports),
-      refused_(
-          ports.telemetry.counter({"aspen_connections_refused_total",
-                                   "Connections closed at once because too many are open, by port.",
-                                   {{"port", options_.port}}})) {
+      refused_(ports.telemetry.counter(
+          {"aspen_connections_refused_total",
+           "Connections rejected because the connection limit was reached, by port.",
+           {{"port", options_.port}}})) {
   ASPEN_ASSERT(options_.files_end > 0);
 }
 
@@ -31,9 +31,8 @@ void Admission::turned_away() noexcept {
   }
   ports_.log.warn(
       "node",
-      "connections are closed at once: as many are open as the limits of open files and "
-      "of memory allow. Find the clients that open them, or raise the limits "
-      "(ulimit -Hn or LimitNOFILE, --memory-limit)",
+      "too many connections: rejecting new ones. Find the clients that open them, or raise the "
+      "limits on open files (ulimit -Hn or LimitNOFILE) and memory (--memory-limit)",
       {{"port", options_.port},
        {"open_files_for_this_port", static_cast<std::uint64_t>(options_.files_end)}});
 }

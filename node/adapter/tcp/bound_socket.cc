@@ -23,7 +23,7 @@ tl::unexpected<Error> listen_error(int error, SocketKind kind) {
     case EADDRNOTAVAIL:
       return fail(Code::unavailable, "listen: this machine has no such address", detail);
     case EACCES:
-      return fail(Code::unavailable, "listen: the port needs privileges", detail);
+      return fail(Code::unavailable, "listen: binding this port requires privileges", detail);
     default:
       return fail(Code::unavailable, "listen: the address cannot be used", detail);
   }

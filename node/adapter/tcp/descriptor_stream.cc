@@ -31,7 +31,8 @@ Result<void> prepare(int fd) {
     return fail(Code::invalid_argument, "the file descriptor is not open", last_error());
   }
   if (S_ISREG(status.st_mode) || S_ISDIR(status.st_mode)) {
-    return fail(Code::invalid_argument, "a file on a disk leads to no other program");
+    return fail(Code::invalid_argument,
+                "the file descriptor must be a pipe, socket or terminal, not a file on disk");
   }
   const int flags = ::fcntl(fd, F_GETFL);
   if (flags < 0 || ::fcntl(fd, F_SETFL, flags | O_NONBLOCK) != 0) {
@@ -93,7 +94,7 @@ Result<OpenFiles> OpenFiles::take(Descriptors descriptors) {
 Result<std::unique_ptr<Stream>> DescriptorStream::open(EventLoop& events, OpenFiles files) {
   auto stream = std::make_unique<DescriptorStream>(events, std::move(files));
   if (stream->watch()) return stream;
-  return fail(Code::invalid_argument, "the file descriptor cannot be waited for", last_error());
+  return fail(Code::invalid_argument, "the file descriptor cannot be polled", last_error());
 }
 
 DescriptorStream::DescriptorStream(EventLoop& events, OpenFiles files)

@@ -49,7 +49,7 @@ Result<std::unique_ptr<Listener>> TcpListener::open(TcpTransport& transport,
   for (Acceptor& acceptor : *acceptors) {
     auto socket = std::make_unique<Socket>(transport, std::move(acceptor), sink);
     if (!socket->watch()) {
-      return fail(Code::unavailable, "listen: the socket cannot be watched",
+      return fail(Code::unavailable, "listen: cannot poll the socket",
                   static_cast<std::uint64_t>(errno));
     }
     listener->sockets_.push_back(std::move(socket));

@@ -52,7 +52,7 @@ TcpStream::TcpStream(TcpTransport& transport, int fd, const SocketAddress& peer)
   ASPEN_ASSERT(fd >= 0);
   send_at_once(fd_);
   if (!transport_.events().watch(fd_, stream_events, key_)) {
-    break_off(Code::unavailable, "tcp: the socket cannot be watched", errno);
+    break_off(Code::unavailable, "tcp: cannot poll the socket", errno);
   }
 }
 
@@ -146,7 +146,8 @@ void TcpStream::on_later() {
 
 void TcpStream::on_resolved(std::vector<SocketAddress> addresses) {
   ASPEN_ASSERT(state_ == State::resolving);
-  if (addresses.empty()) return break_off(Code::unavailable, "tcp: the host name is not known", 0);
+  if (addresses.empty())
+    return break_off(Code::unavailable, "tcp: cannot resolve the host name", 0);
   began_ = transport_.names_.begin(peer_address_, addresses);
   dial(std::move(addresses));
 }
@@ -179,7 +180,7 @@ Result<std::size_t> TcpStream::read(std::span<char> space) {
   close_file();
   state_ = State::broken;
   error_ = Error{Code::connection_lost,
-                 error == 0 ? "tcp: the other side closed" : "tcp: the connection broke",
+                 error == 0 ? "tcp: connection closed by the peer" : "tcp: connection lost",
                  static_cast<std::uint64_t>(error)};
   return broken();
 }
@@ -204,13 +205,12 @@ Result<std::size_t> TcpStream::write(std::span<const std::string_view> parts) {
   // What the other side sent before it closed can still be read: read() will find the end.
   const int error = errno;
   if (error == EPIPE || error == ECONNRESET) {
-    return fail(Code::connection_lost, "tcp: the other side closed",
+    return fail(Code::connection_lost, "tcp: connection closed by the peer",
                 static_cast<std::uint64_t>(error));
   }
   close_file();
   state_ = State::broken;
-  error_ =
-      Error{Code::connection_lost, "tcp: the connection broke", static_cast<std::uint64_t>(error)};
+  error_ = Error{Code::connection_lost, "tcp: connection lost", static_cast<std::uint64_t>(error)};
   return broken();
 }
 

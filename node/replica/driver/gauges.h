@@ -30,63 +30,62 @@ inline void register_early(Telemetry& telemetry) {
 struct RaftActor::Gauges {
   explicit Gauges(Telemetry& telemetry)
       : has_leader(telemetry.gauge({"aspen_raft_has_leader", "1 if a leader is known.", {}})),
-        is_leader(telemetry.gauge({"aspen_raft_is_leader", "1 if this node leads.", {}})),
+        is_leader(telemetry.gauge({"aspen_raft_is_leader", "1 if this node is the leader.", {}})),
         is_learner(telemetry.gauge({"aspen_raft_is_learner", "1 if this node is a learner.", {}})),
         term(telemetry.gauge({"aspen_raft_term", "The current term.", {}})),
         commit_index(telemetry.gauge({"aspen_commit_index", "The commit index.", {}})),
         applied_index(telemetry.gauge({"aspen_applied_index", "The applied index.", {}})),
         stable_index(telemetry.gauge(
-            {"aspen_stable_index", "The last index that is durable on the own disk.", {}})),
+            {"aspen_stable_index", "Last log index that is durable on this node's disk.", {}})),
         proposals_pending(telemetry.gauge(
-            {"aspen_proposals_pending", "Proposals of this node's clients in flight.", {}})),
+            {"aspen_proposals_pending", "Pending proposals from this node's clients.", {}})),
         db_size(
             telemetry.gauge({"aspen_db_size_bytes",
-                             "Bytes of the state store: its files, and at least what is in use.",
+                             "Size of the state store's files; never less than the bytes in use.",
                              {}})),
         db_in_use(telemetry.gauge(
-            {"aspen_db_in_use_bytes", "Bytes of live data in the state store, estimated.", {}})),
+            {"aspen_db_in_use_bytes", "Estimated size of the live data in the state store.", {}})),
         slow_reads(slow_reads_of(telemetry)),
-        quota(telemetry.gauge(
-            {"aspen_quota_bytes", "Size the state store may have; 0: no quota.", {}})),
-        capacity(telemetry.gauge({"aspen_db_capacity_bytes",
-                                  "Size of the state store at which writes are refused: the quota, "
-                                  "or what the disk allows.",
-                                  {}})),
+        quota(telemetry.gauge({"aspen_quota_bytes",
+                               "Storage quota of the state store; 0 if there is no quota.",
+                               {}})),
+        capacity(telemetry.gauge(
+            {"aspen_db_capacity_bytes",
+             "State store size at which writes are refused, set by the quota or by disk space.",
+             {}})),
         quota_exceeded(telemetry.gauge(
             {"aspen_quota_exceeded", "1 while proposals are refused because of the quota.", {}})),
         disk_full(telemetry.gauge(
-            {"aspen_disk_full", "1 while proposals are refused for want of disk space.", {}})),
+            {"aspen_disk_full", "1 while proposals are refused because the disk is full.", {}})),
         corrupt(telemetry.gauge({"aspen_corrupt",
-                                 "1 while an alarm says that this member's data is damaged or "
-                                 "differs from the others'.",
+                                 "1 while this member has a CORRUPT alarm: its data is damaged or "
+                                 "differs from the other members' data.",
                                  {}})),
         repairs(telemetry.counter(
             {"aspen_state_repairs_total",
-             "Times that this member replaced its damaged state by a snapshot from another member.",
+             "Repairs that replaced this member's damaged state with another member's snapshot.",
              {}})),
-        disk_lag(telemetry.gauge(
-            {"aspen_leader_disk_lag_seconds",
-             "How much longer the own log took than a quorum of the others, for the newest write "
-             "of this leader that counts as slow; 0: its disk is not slow.",
-             {}})),
+        disk_lag(telemetry.gauge({"aspen_leader_disk_lag_seconds",
+                                  "Time by which the leader's latest slow log write lagged a "
+                                  "quorum of followers; 0 if its disk is not slow.",
+                                  {}})),
         slow_disk_transfers(telemetry.counter(
             {"aspen_slow_disk_transfers_total",
-             "Times that this node began to hand the leadership over because its own disk is the "
-             "slow one.",
+             "Leadership transfers that this node started because its disk was slow.",
              {}})),
         leader_changes(telemetry.counter(
-            {"aspen_leader_changes_seen_total", "Changes of leader that this node has seen.", {}})),
+            {"aspen_leader_changes_seen_total", "Leader changes seen by this node.", {}})),
         proposals_committed(telemetry.counter(
-            {"aspen_proposals_committed_total", "Entries committed, as this node knows.", {}})),
+            {"aspen_proposals_committed_total", "Committed entries known to this node.", {}})),
         proposals_applied(telemetry.counter(
             {"aspen_proposals_applied_total", "Entries applied by this node.", {}})),
         stale_completions(telemetry.counter(
             {"aspen_stale_completions_total",
-             "Completions of disk and state that came after a restart of the replica.",
+             "Log and state completions dropped because they arrived after a replica restart.",
              {}})),
         proposals_failed(
             telemetry.counter({"aspen_proposals_failed_total",
-                               "Proposals of this node's clients that were refused or timed out.",
+                               "Proposals from this node's clients that were refused or timed out.",
                                {}})) {}
 
   // What a running replica says of itself to everybody.

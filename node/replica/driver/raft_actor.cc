@@ -66,9 +66,9 @@ void RaftActor::on(MemberFound&& message, Context&) noexcept {
 // A refusal or silence is found again by the next look.
 void RaftActor::on(MemberPlaced&& message, Context&) noexcept {
   if (message.result) {
-    ports_.log.info("raft", "a member has its place", {{"member", message.member}});
+    ports_.log.info("raft", "a member joined the cluster", {{"member", message.member}});
   } else {
-    ports_.log.warn("raft", "a member did not take its place yet",
+    ports_.log.warn("raft", "a member has not joined the cluster yet",
                     {{"member", message.member}, {"error", message.result.error()}});
   }
 }
@@ -93,7 +93,8 @@ void RaftActor::on(LogDone&& message, Context&) noexcept {
 // acknowledged, so the replica starts again without them, as after a crash.
 void RaftActor::on(LogStalled&& message, Context& context) noexcept {
   if (!is_current(message.boot) || !message.stalled) return;
-  context.interrupt(Error{Code::no_space, "the log has no room for entries that were accepted"});
+  context.interrupt(
+      Error{Code::no_space, "no disk space for log entries that were already accepted"});
 }
 
 void RaftActor::on(AppliedUpTo&& message, Context&) noexcept {
@@ -277,7 +278,7 @@ void RaftActor::on_soft(const raft::SoftState& soft) noexcept {
   const bool elected = leads && (!led || soft.term != former.term);
   if (elected) lease_clock_.lead(consensus_.core->metrics().last.index);
   if (leads && !led) {
-    ports_.log.info("raft", "this node leads", {{"term", soft.term}});
+    ports_.log.info("raft", "this node became the leader", {{"term", soft.term}});
     roster_.forget_introduction();
   } else if (soft.leader != former.leader && soft.leader.value == 0) {
     ports_.log.warn("raft", "no leader is known", {{"term", soft.term}});
@@ -302,13 +303,13 @@ void RaftActor::seal() noexcept {
   sealed.removed = true;
   const Result<void> saved = ports_.identity.save(sealed);
   if (!saved) {
-    ports_.log.error("raft", "the identity of a removed member was not sealed on its disk",
+    ports_.log.error("raft", "cannot record this member's removal in its identity file",
                      {{"error", saved.error()}});
   }
   place_.identity = std::move(sealed);
   // What it said as a member has to leave first: to whoever takes over, and to who asked for it.
   roster_.end_at(consensus_.now() + options_.election_timeout);
-  ports_.log.warn("raft", "the cluster removed this member: it takes part no more",
+  ports_.log.warn("raft", "the cluster removed this member: it has stopped participating",
                   {{"node", place_.identity.self.id}});
   consensus_.soft.leader = NodeId();
   consensus_.soft.role = raft::RoleState::follower;
@@ -343,7 +344,7 @@ void RaftActor::every_tenth_tick() noexcept {
 void RaftActor::measure_disk() noexcept {
   if (quota_.measured(feed_.sizes().in_use_bytes)) {
     if (quota_.exceeded()) {
-      ports_.log.error("raft", quota_.words() + "; writes are refused until there is room");
+      ports_.log.error("raft", quota_.words() + "; writes are refused until space is freed");
     } else {
       ports_.log.info("raft", "the state is within its quota again: writes are accepted");
     }
@@ -354,9 +355,9 @@ void RaftActor::measure_disk() noexcept {
   if (!disk_.measured(found)) return;
   if (disk_.full()) {
     ports_.log.error("raft",
-                     disk_.words() + "; writes are refused, other than deletes and compactions");
+                     disk_.words() + "; writes are refused, except deletes and compactions");
   } else {
-    ports_.log.info("raft", "there is room on the disk again: writes are accepted");
+    ports_.log.info("raft", "the disk has free space again: writes are accepted");
   }
 }
 

@@ -132,8 +132,9 @@ void RaftActor::on(Initialised&& message, Context& context) noexcept {
   if (place_.identity.initialised()) return;
   Result<Identity> identity = ports_.identity.load();
   if (!identity || !identity->initialised()) {
-    return ports_.fatal.fail(
-        "identity", identity ? Error{Code::corrupt, "the identity is gone"} : identity.error());
+    return ports_.fatal.fail("identity", identity
+                                             ? Error{Code::corrupt, "the identity file is missing"}
+                                             : identity.error());
   }
   place_.identity = std::move(*identity);
   opening_.campaign = message.campaign;
@@ -178,7 +179,7 @@ void RaftActor::on_opened(Result<OpenedLog>&& opened, Context& context) noexcept
   if (!opened && opened.error().code == Code::no_space) {
     ASPEN_MAYBE(disk_.measured({ports_.free_bytes(), 0, true, false}));
     if (!opening_.waits_for_room) {
-      ports_.log.error("raft", "there is no room for the log: waiting; " + disk_.words());
+      ports_.log.error("raft", "waiting for disk space for the log; " + disk_.words());
     }
     opening_.waits_for_room = true;
     opening_.again = context.after(open_again_delay, OpenAgain{});
@@ -196,7 +197,7 @@ void RaftActor::open_when_released(Context& context) noexcept {
   ASPEN_ASSERT(!consensus_.core.has_value());
   ++opening_.held;
   if (opening_.held > opens_held_max) {
-    return context.fail(Error{Code::unavailable, "the log is not released"});
+    return context.fail(Error{Code::unavailable, "the log is still in use"});
   }
   opening_.again = context.after(open_held_delay, OpenAgain{});
 }

@@ -44,8 +44,8 @@ void RaftActor::give_up_repair() noexcept {
       consensus_.core->config().members.size() == 1
           ? "the only member of the cluster cannot repair its state: move the data directory "
             "aside and restore a backup (docs/backup.md)"
-          : "no other member offers a sound state: start the others and then this one; if all are "
-            "damaged, restore a backup (docs/backup.md)";
+          : "no other member can provide an intact state: start the other members, then this one; "
+            "if all are damaged, restore a backup (docs/backup.md)";
   ports_.log.error("repair", text, {{"damage", repair_.damage()}});
   ports_.fatal.fail("state", Error{Code::corrupt, "the state is damaged"});
 }
@@ -57,7 +57,7 @@ void RaftActor::finish_repair(Context& context) noexcept {
   ASPEN_ASSERT(installation_.has_value());
   ports_.memory->repaired_at = consensus_.now();
   gauges_->repairs.add(1);
-  ports_.log.warn("repair", "the damaged state was replaced by a snapshot from another member",
+  ports_.log.warn("repair", "replaced the damaged state with a snapshot from another member",
                   {{"index", installation_->meta().id.index}});
   context.interrupt(Error{Code::unavailable, "the state was repaired"});
 }

@@ -30,7 +30,7 @@ void RaftActor::on(TakeSnapshot&& message, actor::Responder<SnapshotTaken>&& res
     return responder.fail(place_.identity.initialised() ? error_starting : error_uninitialised);
   }
   if (!children_.exporter) {
-    return responder.fail(Error{Code::unsupported, "this node makes no snapshots"});
+    return responder.fail(Error{Code::unsupported, "this node does not support snapshots"});
   }
   if (repair_.active()) return responder.fail(error_corrupt);
   // Without a majority it may be all that is left of the data.

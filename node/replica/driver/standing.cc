@@ -51,8 +51,8 @@ Standing standing_of_replica(const StandingFacts& facts) {
   if (facts.draining) return not_ready(phase, "the node is drained");
   if (facts.corrupt) {
     return not_ready(phase,
-                     "the data of this member differs from that of the others (alarm CORRUPT): "
-                     "replace its disk, or disarm the alarm if it is sound");
+                     "this member's data differs from the other members' data (alarm CORRUPT): "
+                     "replace its disk, or disarm the alarm if the data is intact");
   }
   if (!replica.has_leader) {
     const std::string& why = replica.no_leader;
@@ -67,9 +67,9 @@ Standing standing_of_replica(const StandingFacts& facts) {
 
 Standing standing_of(const StandingFacts& facts) {
   if (facts.removed) {
-    return not_ready(NodePhase::removed,
-                     "this member was removed from the cluster: started again, its node is a new "
-                     "one that can be added");
+    return not_ready(
+        NodePhase::removed,
+        "this member was removed from the cluster: to add the node again, restart it first");
   }
   // Who leads or follows has its identity: then those who refuse it are wrong.
   const bool has_leader = facts.replica && facts.replica->has_leader;
@@ -84,13 +84,13 @@ Standing standing_of(const StandingFacts& facts) {
   }
   if (!facts.replica) {
     return not_ready(NodePhase::starting, facts.waits_for_room
-                                              ? "there is no room for the log: " + facts.full_disk
+                                              ? "no disk space for the log: " + facts.full_disk
                                               : "the node is starting: the log is being read");
   }
   Standing standing = standing_of_replica(facts);
   standing.current = has_leader && lag_of(facts).empty();
   if (!facts.full_disk.empty()) {
-    standing.warning = facts.full_disk + "; writes are refused, other than deletes and compactions";
+    standing.warning = facts.full_disk + "; writes are refused, except deletes and compactions";
   }
   ASPEN_ASSERT(standing.ready == standing.reason.empty());
   return standing;

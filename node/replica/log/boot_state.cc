@@ -31,8 +31,8 @@ Result<void> read_position(StateStore& state, Booted& booted) {
   booted.alarms = store->state().alarms;
   if (durable->index >= booted.core.purged.index) return {};
   return fail(Code::corrupt,
-              "the state ends before the log begins: files of it are missing, or its "
-              "CURRENT or MANIFEST file is damaged");
+              "the state ends before the log begins: state files are missing, or the CURRENT or "
+              "MANIFEST file is damaged");
 }
 
 }  // namespace
@@ -62,7 +62,7 @@ Result<Booted> boot_state(raft::BootState begun, const LogRecovered& recovered, 
     core.applied = core.purged.index;
     core.durable = core.applied;
   } else if (core.applied > core.last && !mutant_active(Mutant::lost_end_accepted)) {
-    return fail(Code::corrupt, "the state and the log do not belong together: replace this member",
+    return fail(Code::corrupt, "the state is ahead of the log: replace this member",
                 core.applied.value);
   }
   return booted;

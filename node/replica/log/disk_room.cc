@@ -65,8 +65,8 @@ std::string DiskRoom::words() const {
   if (!full_) return {};
   const std::string free = size_text(found_.free_bytes);
   if (found_.free_bytes >= needed_bytes()) {
-    return "the disk is full: the log gets no room for another segment, although " + free +
-           " look free: is there a quota?";
+    return "the disk is full: cannot allocate another log segment, although " + free +
+           " appear free: check for a file system quota";
   }
   return "the disk is full: " + free + " are free, " + size_text(needed_bytes()) + " are needed";
 }

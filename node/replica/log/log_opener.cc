@@ -29,7 +29,7 @@ LogBatch bootstrap_batch(const Identity& identity) {
 
 Result<void> append_durably(LogStore& log, const LogBatch& batch) {
   if (Result<void> appended = log.append(batch); !appended) return appended;
-  Result<void> synced = fail(Code::io_error, "the log did not answer");
+  Result<void> synced = fail(Code::io_error, "the log did not report the result of a sync");
   log.sync([&synced](Result<void> result) { synced = result; });
   return synced;
 }
@@ -46,7 +46,8 @@ Result<std::shared_ptr<LogStore>> open_begun(const LogOpener::Open& open,
   const bool fresh = recovered.last == Index() && recovered.hard_state == HardState{};
   if (!fresh) return log;
   if (identity.started) {
-    return fail(Code::corrupt, "the log is empty but was not: replace this member");
+    return fail(Code::corrupt,
+                "the log is empty, but this member has written to it before: replace this member");
   }
   Result<void> appended = append_durably(**log, bootstrap_batch(identity));
   if (!appended) return tl::unexpected<Error>(appended.error());
@@ -72,7 +73,7 @@ Result<std::optional<LogBatch>> missing_reset(const LogOpener::Parts& parts,
   const auto config = kv::read_config(parts.state);
   if (!config && report_if_damage(parts.state, config.error())) return std::optional<LogBatch>();
   if (!config) return tl::unexpected<Error>(config.error());
-  if (!config->has_value()) return fail(Code::corrupt, "a state without a configuration");
+  if (!config->has_value()) return fail(Code::corrupt, "the state has no membership configuration");
   ASPEN_ASSERT((*config)->id.index <= applied.index);
   LogBatch batch;
   batch.reset = LogReset{applied, Entry{(*config)->id, EntryKind::config, (*config)->payload}};

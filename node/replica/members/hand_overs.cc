@@ -52,7 +52,7 @@ void HandOvers::complete(std::uint64_t number, const raft::Completion& completio
     return finish(completion);
   }
   if (!parts_.consensus.leads()) return;
-  parts_.log.warn("raft", "the leadership was not handed over: this node goes on");
+  parts_.log.warn("raft", "leadership transfer failed: this node remains the leader");
 }
 
 // ---- asked for
@@ -116,9 +116,10 @@ void HandOvers::hand_over_if_unfit() noexcept {
   ++drained_tries_;
   drained_retry_ = now + drained_retry_after(drained_tries_);
   if (corrupt) {
-    parts_.log.warn("raft", "this node leads and its data is corrupt: it hands over", {{"to", to}});
+    parts_.log.warn("raft", "transferring leadership: this node's data is corrupt", {{"to", to}});
   } else {
-    parts_.log.info("raft", "this node is drained and was elected: it hands over", {{"to", to}});
+    parts_.log.info("raft", "transferring leadership: this node was elected while drained",
+                    {{"to", to}});
   }
   begin(Cause::unfit, to);
 }
@@ -183,7 +184,7 @@ void HandOvers::hand_over_if_disk_is_slow() noexcept {
   if (to.value == 0) return;  // nobody can take over, as its completion will say
   parts_.for_slow_disk.add(1);
   parts_.log.warn(
-      "raft", "the leadership is handed over: the disk of this node is the slow one",
+      "raft", "transferring leadership: this node's disk is slow",
       {{"own_ms", whole_ms(times->own)}, {"others_ms", whole_ms(times->others)}, {"to", to}});
 }
 

@@ -59,8 +59,9 @@ Result<std::size_t> find_self(const InitCluster& request, std::string_view name)
   for (std::size_t i = 0; i < request.members.size(); ++i) {
     if (request.members[i].name == name) return i;
   }
-  return fail(Code::invalid_argument,
-              "init: the node that executes it is not among the members: names must equal --name");
+  return fail(
+      Code::invalid_argument,
+      "init: the node that received the request is not among the members: names must equal --name");
 }
 
 bool same_cluster(const InitCluster& request, ClusterId cluster, const Config& config) {

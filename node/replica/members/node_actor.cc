@@ -12,7 +12,7 @@ namespace aspen::replica {
 namespace {
 
 constexpr const char* member_has_cluster =
-    "init: a member belongs to a cluster already: start it with an empty data directory";
+    "init: a member already belongs to a cluster: start it with an empty data directory";
 
 }  // namespace
 
@@ -73,11 +73,11 @@ void NodeActor::on(InitCluster&& message, actor::Responder<Identity>&& responder
     }
     return responder.fail(
         {Code::already_initialised,
-         "init: this node belongs to a cluster with other members: `aspenctl member add` adds one, "
-         "and a new cluster takes nodes with empty data directories"});
+         "init: this node already belongs to a cluster with other members: use `aspenctl member "
+         "add` to add a member, or empty data directories to create a new cluster"});
   }
   if (init_.has_value()) {
-    return responder.fail({Code::overloaded, "init: another one is going on at this node"});
+    return responder.fail({Code::overloaded, "init: another init is in progress on this node"});
   }
   const Result<std::size_t> self = find_self(message, identity_.name);
   if (!self) return responder.fail(self.error());
@@ -109,23 +109,23 @@ void NodeActor::on(MemberProbed&& message, Context& context) noexcept {
   if (!init_.has_value() || message.round != round_) return;  // an answer to a former Init
   if (init_->phase != Init::Phase::probing) return;
   if (!message.reply) {
-    parts_.log.warn("init", "a member was not reached",
+    parts_.log.warn("init", "cannot reach a member",
                     {{"name", init_->request.members[message.member].name},
                      {"address", init_->request.members[message.member].peer_address},
                      {"error", message.reply.error()}});
     const Error& why = message.reply.error();
     const bool typed = why.code == Code::unauthenticated || why.code == Code::unsupported;
     const char* what =
-        "init: a member was not reached, nothing was changed: start it, or correct "
-        "its peer address";
+        "init: cannot reach a member, so nothing was changed: start it, or correct its peer "
+        "address";
     return end_init(
         {typed ? why.code : Code::unavailable, typed ? why.what : what, message.member + 1});
   }
   if (message.reply->name != init_->request.members[message.member].name) {
-    return end_init({Code::invalid_argument,
-                     "init: the node at a member's address has another name: names must equal "
-                     "--name",
-                     message.member + 1});
+    return end_init(
+        {Code::invalid_argument,
+         "init: the node at a member's address has a different name: names must equal --name",
+         message.member + 1});
   }
   init_->probes[message.member] = std::move(*message.reply);
   ASPEN_ASSERT(init_->open > 0);
@@ -220,7 +220,7 @@ void NodeActor::on(MemberAssigned&& message, Context&) noexcept {
   if (!init_.has_value() || message.round != round_) return;  // an answer to a former Init
   if (init_->phase != Init::Phase::assigning) return;
   if (!message.result) {
-    parts_.log.warn("init", "a member did not take its place",
+    parts_.log.warn("init", "a member did not join the cluster",
                     {{"name", init_->plan.bootstrap.members[message.member].name},
                      {"error", message.result.error()}});
     init_->all_placed = false;
@@ -229,7 +229,7 @@ void NodeActor::on(MemberAssigned&& message, Context&) noexcept {
   ASPEN_ASSERT(init_->open > 0);
   if (--init_->open > 0) return;  // whether nothing was changed is known by all answers only
   if (init_->all_placed) return finish_init();
-  end_assigning("init: a member did not take its place; the same Init again goes on");
+  end_assigning("init: a member did not join the cluster; run the same Init again to resume");
 }
 
 // Whoever is told `unavailable` may conclude that nothing took effect.
@@ -244,8 +244,9 @@ void NodeActor::finish_init() noexcept {
   const Result<void> taken = take_place(init_->plan);
   if (!taken && init_->plan.bootstrap.members.size() == 1) return end_init(taken.error());
   if (!taken) {
-    parts_.log.warn("init", "this node did not take its place", {{"error", taken.error()}});
-    return end_assigning("init: this node did not take its place; the same Init again goes on");
+    parts_.log.warn("init", "this node did not join the cluster", {{"error", taken.error()}});
+    return end_assigning(
+        "init: this node did not join the cluster; run the same Init again to resume");
   }
   ASPEN_MAYBE(parts_.raft.tell(Initialised{true}).has_value());
   parts_.log.info("init", "the cluster is initialised",
@@ -283,16 +284,18 @@ void NodeActor::on(PlaceAssigned&& message, Context&) noexcept {
     }
     if (same) return message.done(identity_.self);
     return message.done(
-        fail(Code::already_initialised, "assign: this node belongs to a cluster already"));
+        fail(Code::already_initialised, "assign: this node already belongs to a cluster"));
   }
   // Its own Init ends with a place too, and other members may have theirs by it.
   if (init_.has_value() || half_done_) {
-    return message.done(fail(Code::overloaded, "assign: this node has an Init of its own to end"));
+    return message.done(
+        fail(Code::overloaded, "assign: this node has an unfinished init of its own"));
   }
   const Member* own = assign.config.find(assign.self.id);
   if (assign.self.incarnation != identity_.self.incarnation || own == nullptr ||
       own->peer != assign.self || assign.cluster.value == 0) {
-    return message.done(fail(Code::wrong_incarnation, "assign: the place is another node's"));
+    return message.done(
+        fail(Code::wrong_incarnation, "assign: the assignment is for another node"));
   }
   Identity place = identity_;
   place.cluster = assign.cluster;
@@ -303,7 +306,7 @@ void NodeActor::on(PlaceAssigned&& message, Context&) noexcept {
     return message.done(tl::unexpected<Error>(taken.error()));
   }
   ASPEN_MAYBE(parts_.raft.tell(Initialised{false}).has_value());
-  parts_.log.info("init", "this node has its place in a cluster",
+  parts_.log.info("init", "this node joined a cluster",
                   {{"cluster", to_hex(identity_.cluster.value)}, {"node", identity_.self.id}});
   message.done(identity_.self);
 }

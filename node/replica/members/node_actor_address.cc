@@ -25,15 +25,15 @@ void NodeActor::compare_addresses() noexcept {
   ASPEN_ASSERT(own != nullptr);
   const Advertised& said = parts_.advertised;
   if (!said.peer_address.empty() && said.peer_address != own->peer_address) {
-    parts_.log.warn("init", "the cluster knows this node by another address than --advertise-peer",
+    parts_.log.warn("init", "this member's registered peer address differs from --advertise-peer",
                     {{"member", own->peer_address}, {"advertised", said.peer_address}});
   }
   const bool differs = !said.client_address.empty() && !own->client_addresses.empty() &&
                        !reached_at(*own, said.client_address);
   if (!differs) return;
   parts_.log.warn("init",
-                  "the cluster knows this node by other addresses than --advertise-client, which "
-                  "counts from the next start on",
+                  "this member's registered client addresses differ from --advertise-client; the "
+                  "flag takes effect at the next start",
                   {{"member", own->client_addresses.front()}, {"advertised", said.client_address}});
 }
 
@@ -68,10 +68,10 @@ void NodeActor::update_own_entry(const ReplicaView& view, Context& context) noex
         self.updates_entry_ = false;  // the next check sees what became of it
         const std::string& address = self.parts_.advertised.client_address;
         if (answer) {
-          self.parts_.log.info("node", "the members know this node's new client address",
+          self.parts_.log.info("node", "updated this member's client address",
                                {{"address", address}});
         } else if (!std::exchange(self.entry_refused_, true)) {
-          self.parts_.log.warn("node", "the members do not know this node's new client address yet",
+          self.parts_.log.warn("node", "cannot update this member's client address yet",
                                {{"address", address}, {"error", answer.error()}});
         }
       });

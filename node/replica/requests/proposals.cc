@@ -237,7 +237,7 @@ void Proposals::forwarded(const ForwardReceived& message) noexcept {
   if (core.config().find(message.from.id) == nullptr) return refuse(Code::unavailable);
   // A request that does not decode must not enter the log, where every member would stumble.
   if (const auto request = kv::decode_request(forward.request.view()); !request) {
-    parts_.log.warn("raft", "a malformed forward was refused",
+    parts_.log.warn("raft", "refused a malformed forwarded request",
                     {{"from", message.from.id}, {"error", request.error()}});
     return refuse(Code::invalid_argument);
   }

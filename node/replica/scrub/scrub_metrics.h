@@ -7,22 +7,21 @@ namespace aspen::replica {
 
 struct ScrubMetrics {
   explicit ScrubMetrics(Telemetry& telemetry)
-      : compared(telemetry.counter(
-            {"aspen_scrub_parts_total",
-             "Parts of the keys that this leader has compared between the members.",
-             {}})),
-        differences(telemetry.counter(
-            {"aspen_scrub_differences_total",
-             "Times that a member's data was found to differ in a part, twice in a row.",
-             {}})),
+      : compared(telemetry.counter({"aspen_scrub_parts_total",
+                                    "Key ranges that this leader has compared across the members.",
+                                    {}})),
+        differences(
+            telemetry.counter({"aspen_scrub_differences_total",
+                               "Key ranges in which a member's data differed twice in a row.",
+                               {}})),
         pass_seconds(telemetry.gauge(
             {"aspen_scrub_pass_seconds",
-             "How long this leader's last comparison of all keys took; 0: none has ended.",
+             "Duration of this leader's last comparison of all keys; 0 until one completes.",
              {}})),
-        audit_seconds(telemetry.gauge(
-            {"aspen_scrub_audit_seconds",
-             "How long this member's last check of its own files and rows took; 0: none has ended.",
-             {}})) {}
+        audit_seconds(telemetry.gauge({"aspen_scrub_audit_seconds",
+                                       "Duration of this member's last self-check of its files and "
+                                       "rows; 0 until one completes.",
+                                       {}})) {}
 
   Counter& compared;
   Counter& differences;

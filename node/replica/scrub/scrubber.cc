@@ -115,9 +115,9 @@ void Scrubber::condemn(const std::set<NodeId>& odd, bool majority, const Part& p
       continue;
     }
     const char* const text =
-        majority ? "the data of a member is not what most others have: it gets the alarm CORRUPT"
-                 : "the data of a member is not what the leader has, and nobody can know who is "
-                   "right: it gets the alarm CORRUPT";
+        majority ? "a member's data differs from the majority's: raising its CORRUPT alarm"
+                 : "a member's data differs from the leader's, and there is no majority to decide "
+                   "which is correct: raising the member's CORRUPT alarm";
     parts_.log.error("scrub", text,
                      {{"member", member},
                       {"revision", static_cast<std::uint64_t>(part.revision)},
@@ -134,7 +134,7 @@ void Scrubber::go_on(Instant now, const ReplicaView& view, const std::string& ne
   for (const kv::Alarm& alarm : view.standing->alarms) {
     if (!ends_by_itself(alarm) || pass_.unproven.contains(alarm.member)) continue;
     if (view.config.find(alarm.member) == nullptr) continue;  // it has ended with its membership
-    parts_.log.info("scrub", "the data of a member is what the others have: its alarm ends",
+    parts_.log.info("scrub", "a member's data matches the other members' data: clearing its alarm",
                     {{"member", alarm.member}});
     alarms_.push_back({false, alarm});
   }

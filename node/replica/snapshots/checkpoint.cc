@@ -37,13 +37,13 @@ Result<Bytes> Checkpoint::read(std::uint32_t number) const {
   BytesBuilder content(place.size_bytes);
   const auto got = (*file)->read(place.offset, content.spare());
   if (!got) return tl::unexpected<Error>(got.error());
-  if (*got != place.size_bytes) return fail(Code::corrupt, "a file of a checkpoint is too short");
+  if (*got != place.size_bytes) return fail(Code::corrupt, "a checkpoint file is truncated");
   content.filled(*got);
   ASPEN_ASSERT(content.left() == 0);
   Bytes chunk = content.finish();
   // What is not what it was must not be offered again and again.
   if (snapshot::hash_content(chunk.view()) != place.hash) {
-    return fail(Code::corrupt, "a file of a checkpoint has changed");
+    return fail(Code::corrupt, "a checkpoint file has changed");
   }
   return chunk;
 }

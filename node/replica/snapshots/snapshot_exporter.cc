@@ -38,7 +38,7 @@ Result<void> SnapshotExporter::pre_start(Context&) noexcept {
   if (ready) ready = remove_checkpoints(parts_.files, parts_.root);
   // A disk that cannot do that will not make a checkpoint either, and says so then.
   if (!ready) {
-    parts_.log.warn(snapshot_component, "old checkpoints cannot be removed",
+    parts_.log.warn(snapshot_component, "cannot remove old checkpoints",
                     {{"error", ready.error()}});
   }
   return {};
@@ -98,7 +98,7 @@ void SnapshotExporter::on(TakeSnapshot&& message, actor::Responder<SnapshotTaken
     return responder.reply(taken());
   }
   if (clients_.size() >= limits::snapshot_clients_max) {
-    return responder.fail(Error{Code::overloaded, "too many wait for a snapshot"});
+    return responder.fail(Error{Code::overloaded, "too many snapshot requests are waiting"});
   }
   clients_.push_back({std::move(responder), message.at_least});
 }
@@ -158,7 +158,7 @@ bool SnapshotExporter::serves(Instant now, const SendSnapshot& request) {
     ASPEN_MAYBE(remove_with_files(parts_.files, current_->directory()));
   // One that fails is tried again for as long as it takes: that is said once.
   if (!failed_at_.contains(request.to.id)) {
-    parts_.log.info(snapshot_component, "a snapshot is sent",
+    parts_.log.info(snapshot_component, "sending a snapshot",
                     {{"to", request.to.id},
                      {"index", source.id.index},
                      {"bytes", current_->manifest().size_bytes()}});
@@ -195,9 +195,9 @@ Result<snapshot::Manifest> SnapshotExporter::read_head(const StateView& view) co
   const auto config = kv::read_config(view);
   if (!config) return tl::unexpected<Error>(config.error());
   if (state->applied.index.value == 0 || !config->has_value()) {
-    return fail(Code::failed_precondition, "nothing was applied yet");
+    return fail(Code::failed_precondition, "no entries have been applied yet");
   }
-  if (state->erasing) return fail(Code::unavailable, "a large delete is under way");
+  if (state->erasing) return fail(Code::unavailable, "a large delete is in progress");
   if ((*config)->id.index > state->applied.index) {
     return fail(Code::corrupt, "state store: the configuration is newer than the state");
   }
@@ -248,7 +248,7 @@ SnapshotTaken SnapshotExporter::taken() const {
 
 void SnapshotExporter::give_up_making(Instant now, const Error& error) {
   ASPEN_ASSERT(making_.has_value());
-  parts_.log.warn(snapshot_component, "a snapshot cannot be made", {{"error", error}});
+  parts_.log.warn(snapshot_component, "cannot create a snapshot", {{"error", error}});
   // A checkpoint's files are the state's own, by hard links.
   if (error.code == Code::corrupt) {
     const std::unique_ptr<StateView> view = std::move(making_->view);
@@ -297,8 +297,7 @@ void SnapshotExporter::read(Instant now, const snapshot::ReadChunk& asked) {
   ASPEN_ASSERT(serving != serving_.end());
   const Result<Bytes> content = serving->second.checkpoint->read(asked.number);
   if (!content) {
-    parts_.log.warn(snapshot_component, "a checkpoint cannot be read",
-                    {{"error", content.error()}});
+    parts_.log.warn(snapshot_component, "cannot read a checkpoint", {{"error", content.error()}});
     current_.reset();  // not what it was
   }
   sender_.chunk_read(now, asked, content);
@@ -311,8 +310,8 @@ void SnapshotExporter::ended(Instant now, const snapshot::SendEnded& end) {
   (installed ? metrics_.sent : metrics_.send_failures).add(1);
   if (installed || !failed_at_.contains(end.to.id)) {
     parts_.log.info(snapshot_component,
-                    installed ? "a snapshot was taken over"
-                              : "a snapshot did not arrive: it is sent again until it does",
+                    installed ? "a member installed the snapshot"
+                              : "snapshot transfer failed; retrying until it succeeds",
                     {{"to", end.to.id}, {"index", end.id.index}});
   }
   if (installed) {

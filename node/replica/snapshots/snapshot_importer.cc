@@ -42,7 +42,7 @@ Result<void> SnapshotImporter::pre_start(Context&) noexcept {
   }
   // A disk that cannot do that takes no snapshot either, and says so then.
   if (!ready) {
-    parts_.log.warn(snapshot_component, "old parts of snapshots cannot be removed",
+    parts_.log.warn(snapshot_component, "cannot remove old partial snapshots",
                     {{"error", ready.error()}});
   }
   return {};
@@ -119,8 +119,7 @@ void SnapshotImporter::perform(Instant now, const snapshot::KeepManifest& work) 
 
 void SnapshotImporter::loaded(Instant now, const Result<bool>& found) {
   if (!found) {
-    parts_.log.warn(snapshot_component, "a snapshot cannot be received",
-                    {{"error", found.error()}});
+    parts_.log.warn(snapshot_component, "cannot receive a snapshot", {{"error", found.error()}});
     metrics_.receive_failures.add(1);
     return receiver_.opened(now, tl::unexpected<Error>(found.error()));
   }
@@ -147,8 +146,7 @@ void SnapshotImporter::on(CheckMore&&, Context& context) noexcept {
   const Instant now = context.now();
   if (!scanned) {
     const Checking ended = *std::exchange(checking_, std::nullopt);
-    parts_.log.warn(snapshot_component, "a snapshot cannot be received",
-                    {{"error", scanned.error()}});
+    parts_.log.warn(snapshot_component, "cannot receive a snapshot", {{"error", scanned.error()}});
     metrics_.receive_failures.add(1);
     if (ended.purpose == Checking::For::opening) {
       receiver_.opened(now, tl::unexpected<Error>(scanned.error()));
@@ -182,10 +180,10 @@ void SnapshotImporter::checked(Instant now) {
   ASPEN_ASSERT(missing_bytes <= total_bytes);
   if (!has_room(missing_bytes)) {
     metrics_.receive_failures.add(1);
-    return receiver_.opened(now, fail(Code::no_space, "no room for the snapshot"));
+    return receiver_.opened(now, fail(Code::no_space, "no disk space for the snapshot"));
   }
   metrics_.resumed_bytes.add(static_cast<double>(total_bytes - missing_bytes));
-  parts_.log.info(snapshot_component, "a snapshot is received",
+  parts_.log.info(snapshot_component, "receiving a snapshot",
                   {{"index", part_->manifest().id.index},
                    {"bytes", total_bytes},
                    {"missing_bytes", missing_bytes}});
@@ -201,9 +199,9 @@ bool SnapshotImporter::has_room(std::uint64_t missing_bytes) {
     note_room({});
     return true;
   }
-  note_room("the volume is too small for a snapshot of the cluster's state, which takes " +
-            size_text(missing_bytes) + ", where " + size_text(room_bytes) +
-            " are left for it: enlarge the volume, or make room");
+  note_room("the volume is too small for a snapshot of the cluster's state: " +
+            size_text(missing_bytes) + " are needed, " + size_text(room_bytes) +
+            " are available; enlarge the volume, or free some space");
   return false;
 }
 
@@ -222,10 +220,11 @@ void SnapshotImporter::perform(Instant now, const snapshot::WriteChunk& work) {
   if (!written) {
     metrics_.receive_failures.add(1);
     if (written.error().code == Code::no_space) {
-      note_room("the disk became full while a snapshot of the cluster's state arrived, " +
-                size_text(parts_.room_bytes()) + " are left: enlarge the volume, or make room");
+      note_room("the disk became full while receiving a snapshot of the cluster's state: " +
+                size_text(parts_.room_bytes()) +
+                " are available; enlarge the volume, or free some space");
     } else {
-      parts_.log.warn(snapshot_component, "a snapshot cannot be received",
+      parts_.log.warn(snapshot_component, "cannot receive a snapshot",
                       {{"error", written.error()}});
     }
   }
@@ -244,7 +243,7 @@ Result<std::unique_ptr<StateView>> SnapshotImporter::open_content() {
   if (!view) return fail(Code::invalid_argument, view.error().what);
   const Result<kv::State> state = kv::read_state(**view);
   if (!state || state->applied != part_->manifest().id) {
-    return fail(Code::invalid_argument, "the snapshot is not what its manifest says");
+    return fail(Code::invalid_argument, "the snapshot does not match its manifest");
   }
   return view;
 }
@@ -261,7 +260,8 @@ void SnapshotImporter::audit_some(Instant now) {
 void SnapshotImporter::finished(Instant now, const Result<void>& result) {
   if (!result) {
     metrics_.receive_failures.add(1);
-    parts_.log.warn(snapshot_component, "a snapshot is not whole", {{"error", result.error()}});
+    parts_.log.warn(snapshot_component, "a received snapshot failed verification",
+                    {{"error", result.error()}});
   }
   receiver_.finished(now, result);
 }
@@ -271,7 +271,7 @@ Result<SnapshotArrived> SnapshotImporter::arrival() const {
   Result<Config> config = decode_config(manifest.config);
   if (!config) return tl::unexpected<Error>(config.error());
   if (manifest.config_id.index > manifest.id.index || manifest.id.term.value == 0) {
-    return fail(Code::invalid_argument, "the snapshot's configuration is from behind it");
+    return fail(Code::invalid_argument, "the snapshot's configuration is newer than its state");
   }
   LogId config_id = manifest.config_id;
   if (mutant_active(Mutant::snapshot_renumbers_config)) config_id = manifest.id;
@@ -297,12 +297,12 @@ void SnapshotImporter::on(ArrivalSettled&& message, Context& context) noexcept {
     const Duration took = context.now() - begun_;
     metrics_.installed.add(1);
     metrics_.restore_seconds.observe(std::chrono::duration<double>(took).count());
-    parts_.log.info(snapshot_component, "a snapshot was taken over", {{"index", id.index}});
+    parts_.log.info(snapshot_component, "installed a snapshot", {{"index", id.index}});
     // What cannot be removed now is when the next one comes.
     ASPEN_MAYBE(part_->remove());
   } else {
     metrics_.receive_failures.add(1);
-    parts_.log.warn(snapshot_component, "a snapshot was not taken over",
+    parts_.log.warn(snapshot_component, "did not install a snapshot",
                     {{"index", id.index}, {"error", message.result.error()}});
   }
   receiver_.installed(message.result);

@@ -8,38 +8,36 @@ namespace aspen::replica {
 struct SnapshotMetrics {
   explicit SnapshotMetrics(Telemetry& telemetry)
       : save_seconds(telemetry.histogram(
-            {"aspen_snapshot_save_seconds", "Time of making a snapshot of the state.", {}},
+            {"aspen_snapshot_save_seconds", "Time to create a snapshot of the state.", {}},
             Buckets::disk_seconds)),
-        restore_seconds(
-            telemetry.histogram({"aspen_snapshot_restore_seconds",
-                                 "Time of taking over a snapshot of a peer, from its offer on.",
-                                 {}},
-                                Buckets::disk_seconds)),
+        restore_seconds(telemetry.histogram(
+            {"aspen_snapshot_restore_seconds",
+             "Time to receive and install a snapshot, measured from the peer's offer.",
+             {}},
+            Buckets::disk_seconds)),
         sent_bytes(telemetry.counter(
-            {"aspen_snapshot_sent_bytes_total", "Content of snapshots sent to peers.", {}})),
-        received_bytes(telemetry.counter({"aspen_snapshot_received_bytes_total",
-                                          "Content of snapshots received from peers.",
-                                          {}})),
+            {"aspen_snapshot_sent_bytes_total", "Snapshot bytes sent to peers.", {}})),
+        received_bytes(telemetry.counter(
+            {"aspen_snapshot_received_bytes_total", "Snapshot bytes received from peers.", {}})),
         resumed_bytes(telemetry.counter(
             {"aspen_snapshot_resumed_bytes_total",
-             "Content of snapshots that was there already when a transfer began or went on.",
+             "Snapshot bytes that were already present when a transfer started or resumed.",
              {}})),
-        sent(telemetry.counter({"aspen_snapshots_sent_total",
-                                "Transfers of snapshots to peers that were taken over.",
-                                {}})),
-        send_failures(telemetry.counter({"aspen_snapshot_send_failures_total",
-                                         "Transfers of snapshots to peers that ended otherwise.",
-                                         {}})),
-        installed(telemetry.counter({"aspen_snapshots_installed_total",
-                                     "Snapshots of peers that this node has taken over.",
-                                     {}})),
-        receive_failures(
-            telemetry.counter({"aspen_snapshot_receive_failures_total",
-                               "Snapshots of peers that were not taken over for a reason of "
-                               "this node.",
+        sent(telemetry.counter(
+            {"aspen_snapshots_sent_total", "Snapshots sent to peers and installed there.", {}})),
+        send_failures(
+            telemetry.counter({"aspen_snapshot_send_failures_total",
+                               "Snapshot transfers to peers that ended without an installation.",
                                {}})),
+        installed(telemetry.counter({"aspen_snapshots_installed_total",
+                                     "Snapshots from peers that this node installed.",
+                                     {}})),
+        receive_failures(telemetry.counter(
+            {"aspen_snapshot_receive_failures_total",
+             "Snapshots from peers that this node failed to install for a local reason.",
+             {}})),
         sending(telemetry.gauge(
-            {"aspen_snapshot_transfers", "Transfers of snapshots to peers under way.", {}})) {}
+            {"aspen_snapshot_transfers", "Snapshot transfers to peers in progress.", {}})) {}
 
   Histogram& save_seconds;
   Histogram& restore_seconds;

@@ -50,7 +50,7 @@ bool Applier::install(const InstallState& message, StateInstalled& done) noexcep
   Result<kv::Store> store = installed ? kv::Store::open(parts_.state, parts_.recent_keys_bytes)
                                       : tl::unexpected<Error>(installed.error());
   if (store && store->applied() != message.id) {
-    store = fail(Code::corrupt, "a snapshot was installed that is not what it was said to be");
+    store = fail(Code::corrupt, "the installed snapshot does not match its metadata");
   }
   if (!store) {
     ended_ = true;

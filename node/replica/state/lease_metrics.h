@@ -7,11 +7,10 @@ namespace aspen::replica {
 
 struct LeaseMetrics {
   explicit LeaseMetrics(Telemetry& telemetry)
-      : leases(telemetry.gauge({"aspen_leases", "Leases that have not ended.", {}})),
-        ended(telemetry.counter(
-            {"aspen_leases_ended_total",
-             "Leases whose time was over, as this node applied it; not those revoked.",
-             {}})) {}
+      : leases(telemetry.gauge({"aspen_leases", "Active leases.", {}})),
+        ended(telemetry.counter({"aspen_leases_ended_total",
+                                 "Lease expirations applied by this node; excludes revoked leases.",
+                                 {}})) {}
 
   Gauge& leases;
   Counter& ended;

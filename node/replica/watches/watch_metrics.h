@@ -7,22 +7,20 @@ namespace aspen::replica {
 
 struct WatchMetrics {
   explicit WatchMetrics(Telemetry& telemetry)
-      : streams(telemetry.gauge(
-            {"aspen_watch_streams", "Watch streams of clients that are open.", {}})),
-        watches(telemetry.gauge({"aspen_watches", "Watches of clients.", {}})),
-        lagging(telemetry.gauge(
-            {"aspen_watches_lagging",
-             "Watches that are not told each change as it happens: their clients are slow, or they "
-             "began in the past.",
-             {}})),
+      : streams(telemetry.gauge({"aspen_watch_streams", "Open client watch streams.", {}})),
+        watches(telemetry.gauge({"aspen_watches", "Active client watches.", {}})),
+        lagging(telemetry.gauge({"aspen_watches_lagging",
+                                 "Watches that are behind the current revision because the client "
+                                 "is slow or the watch started at a past revision.",
+                                 {}})),
         lag(telemetry.gauge({"aspen_watch_lag_revisions",
-                             "Revisions that the watch which lags most has not been told.",
+                             "Number of revisions by which the slowest watch is behind.",
                              {}})),
         events(telemetry.counter(
-            {"aspen_watch_events_total", "Events given to watches of clients.", {}})),
+            {"aspen_watch_events_total", "Events delivered to client watches.", {}})),
         delay(telemetry.histogram(
             {"aspen_watch_delay_seconds",
-             "Time from applying changes until the watches that keep up were given them.",
+             "Time from applying a change to delivering it to the up-to-date watches.",
              {}},
             Buckets::request_seconds)) {}
 

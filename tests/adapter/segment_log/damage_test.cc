@@ -232,13 +232,13 @@ TEST_F(SegmentLogDamage, APurgeMarkThatContradictsTheLogIsTold) {
   const Case cases[] = {
       {last, oldest, last.term, nullptr},
       {purged, oldest, last.term, nullptr},
-      {{Term(2), last.index}, oldest, last.term, "an entry that never was"},
-      {{Term(4), last.index}, oldest, last.term, "an entry that never was"},
-      {{last.term, purged.index}, oldest, last.term, "an entry that never was"},
-      {{last.term, last.index + 1}, oldest, last.term, "does not reach"},
-      {last, newest() + 1, last.term, "a segment that never was"},
-      {purged, newest(), last.term, "a segment that is needed"},
-      {last, oldest, Term(2), "a term goes back"},
+      {{Term(2), last.index}, oldest, last.term, "an entry that does not exist"},
+      {{Term(4), last.index}, oldest, last.term, "an entry that does not exist"},
+      {{last.term, purged.index}, oldest, last.term, "an entry that does not exist"},
+      {{last.term, last.index + 1}, oldest, last.term, "outside the range"},
+      {last, newest() + 1, last.term, "a segment that does not exist"},
+      {purged, newest(), last.term, "a segment that is still needed"},
+      {last, oldest, Term(2), "the term decreases"},
   };
   for (const Case& each : cases) {
     append_mark({each.purged, each.oldest_generation, make_hard_state(each.term, NodeId(1)), {}});

@@ -108,7 +108,7 @@ TEST(Boot, ANodeWithoutRoomForItsLogWaitsForIt) {
   cluster.run_for(seconds(20));
   EXPECT_TRUE(node.fatal.errors.empty());
   EXPECT_TRUE(node.health.last.live);
-  EXPECT_NE(node.health.last.reason.find("no room"), std::string::npos);
+  EXPECT_NE(node.health.last.reason.find("no disk space"), std::string::npos);
   ASSERT_TRUE(write->has_value());
   EXPECT_EQ((*write)->error().code, Code::no_leader);
   node.log_faults.open_full = false;

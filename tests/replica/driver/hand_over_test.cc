@@ -13,8 +13,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr const char* slow_disk_words =
-    "the leadership is handed over: the disk of this node is the slow one";
+constexpr const char* slow_disk_words = "transferring leadership: this node's disk is slow";
 
 class HandOverTest : public ::testing::Test {
  protected:

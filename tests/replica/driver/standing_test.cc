@@ -53,7 +53,7 @@ TEST(Standing, AFullDiskIsAWarningWhileTheStateIsFresh) {
   const Standing standing = standing_of(facts);
   EXPECT_TRUE(standing.ready);
   EXPECT_EQ(standing.warning,
-            "the disk is full: 1 is free; writes are refused, other than deletes and compactions");
+            "the disk is full: 1 is free; writes are refused, except deletes and compactions");
   EXPECT_EQ(errors_of(standing), std::vector<std::string>{standing.warning});
 }
 
@@ -86,7 +86,7 @@ TEST(Standing, ANodeBeforeItsLogIsOpenSaysWhatItWaitsFor) {
   EXPECT_EQ(standing_of(facts).phase, NodePhase::starting);
   facts.waits_for_room = true;
   facts.full_disk = "the disk is full";
-  EXPECT_EQ(standing_of(facts).reason, "there is no room for the log: the disk is full");
+  EXPECT_EQ(standing_of(facts).reason, "no disk space for the log: the disk is full");
 }
 
 }  // namespace

@@ -30,7 +30,8 @@ TEST(DiskRoom, AFullDiskNeedsSomeMoreThanTheReserveToHaveRoomAgain) {
 TEST(DiskRoom, ALogThatGetsNoRoomIsAFullDiskWhateverLooksFree) {
   DiskRoom disk(48 * mib);
   EXPECT_TRUE(disk.measured({3072 * mib, mib, true, true}));
-  EXPECT_NE(disk.words().find("3.0 GiB look free: is there a quota?"), std::string::npos);
+  EXPECT_NE(disk.words().find("3.0 GiB appear free: check for a file system quota"),
+            std::string::npos);
   EXPECT_TRUE(disk.measured({3072 * mib, mib, false, true}));
   EXPECT_FALSE(disk.full());
 }

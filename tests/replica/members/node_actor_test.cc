@@ -127,7 +127,7 @@ TEST(NodeActor, AnInitThatMayHaveTakenEffectIsOfUnknownOutcome) {
     EXPECT_EQ(cluster.at(1).identity.identity->initialised(), another_took_its_place);
     EXPECT_EQ(outcome_unknown(failed.error().code), another_took_its_place);
     EXPECT_EQ(certainly_not_applied(failed.error().code), !another_took_its_place);
-    EXPECT_NE(std::string_view(failed.error().what).find("the same Init again goes on"),
+    EXPECT_NE(std::string_view(failed.error().what).find("the same Init again to resume"),
               std::string_view::npos);
     cluster.at(1).identity.full = false;
     cluster.at(2).start();

@@ -57,7 +57,7 @@ class StateRepair : public testing::Test {
     });
   }
   void expect_whole(std::size_t i, std::size_t sound) {
-    ASSERT_TRUE(cluster.run_until([&] { return said(i, "was replaced by a snapshot"); }));
+    ASSERT_TRUE(cluster.run_until([&] { return said(i, "replaced the damaged state"); }));
     ASSERT_TRUE(cluster.run_until([&] { return at(i).health.last.ready && !alarmed(sound); }));
     put_some(i, 3);
     cluster.run_for(seconds(1));

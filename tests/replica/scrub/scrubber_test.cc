@@ -139,7 +139,7 @@ TEST_F(ScrubberTest, WithoutAMajorityTheLeaderIsRightAndTheLogSaysThatNobodyKnow
   looks(30);
   EXPECT_EQ(alarmed(), std::vector{NodeId(3)});
   ASSERT_EQ(log_.warnings.size(), 1U);
-  EXPECT_NE(log_.warnings[0].find("nobody can know"), std::string::npos);
+  EXPECT_NE(log_.warnings[0].find("no majority to decide"), std::string::npos);
 }
 
 TEST_F(ScrubberTest, WhoCannotSayIsLeftOut) {

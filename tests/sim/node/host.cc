@@ -647,22 +647,20 @@ void Host::note(std::string_view message, std::initializer_list<LogField> fields
   const auto number = [&value](const char* name, int base) {
     return std::strtoull(value(name).c_str(), nullptr, base);
   };
-  // The receiver's words; the sender's name the receiver, too.
-  const bool here = fields.size() == 1;
   const Index through(number("index", 10));
-  if (message == "a snapshot is sent") {
+  if (message == "sending a snapshot") {
     world_.transfers().begun(number_, NodeId(number("to", 16)), through, number("bytes", 10));
-  } else if (message == "a snapshot is received") {
+  } else if (message == "receiving a snapshot") {
     world_.transfers().received(number_, number("bytes", 10), number("missing_bytes", 10));
-  } else if (here && message == "a snapshot was taken over") {
+  } else if (message == "installed a snapshot") {
     world_.transfers().taken_over(number_, through);
-  } else if (message == "linked with a member") {
+  } else if (message == "connected to a member") {
     note_link(NodeId(number("peer", 16)));
-  } else if (message == "the leadership is handed over: the disk of this node is the slow one") {
+  } else if (message == "transferring leadership: this node's disk is slow") {
     world_.coverage().hit(Site::slow_disk_handed_over);
-  } else if (message == "the disk has no room for the log: waiting") {
+  } else if (message.starts_with("waiting for disk space for the log")) {
     world_.coverage().hit(Site::full_disk_at_start);
-  } else if (message.starts_with("the damaged state was replaced")) {
+  } else if (message.starts_with("replaced the damaged state")) {
     world_.coverage().hit(Site::state_repaired);
   } else if (message.starts_with("the state of this member is damaged") && !ever_damaged_) {
     world_.violate("a sound state is never taken for damaged", name_ + ": " + value("damage"));
