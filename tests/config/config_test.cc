@@ -195,7 +195,7 @@ TEST(Config, BadValuesNameTheFlagAndWhatIsAccepted) {
 TEST(Config, TheFileIsAFileAndMeansWhatItSays) {
   const CommandLine folder = parse({"--config=" + testing::TempDir()});
   EXPECT_FALSE(folder.config.has_value());
-  EXPECT_NE(folder.text.find("it is a folder"), std::string::npos) << folder.text;
+  EXPECT_NE(folder.text.find("it is a directory"), std::string::npos) << folder.text;
   for (const char* wrong : {"\"ture\"", "\"yes\"", "1"}) {
     const ConfigFile file(std::string("grpc-reflection = ") + wrong + "\n");
     const CommandLine line = parse({file.flag()});

@@ -279,7 +279,7 @@ TEST_F(CertificateFiles, MissingAndUnreadableFilesAreRefusedByName) {
   EXPECT_NE(load().error().text.find("tls.key: no such file"), std::string::npos);
   std::filesystem::create_directory(paths().key);
   EXPECT_EQ(load().error().code, Code::invalid_argument);
-  EXPECT_NE(load().error().text.find("it is a folder"), std::string::npos);
+  EXPECT_NE(load().error().text.find("it is a directory"), std::string::npos);
 }
 
 TEST_F(CertificateFiles, ServerOfClientsNeedsNoBundleAndMayHaveAnotherIssuer) {

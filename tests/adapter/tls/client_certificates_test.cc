@@ -56,7 +56,7 @@ TEST_F(ClientFiles, FaultsNameTheFlagAndTheFile) {
     std::string says;
   } cases[] = {
       {{path("none"), "", ""}, "--cacert " + path("none") + ": no such file"},
-      {{folder.path(), "", ""}, "it is a folder"},
+      {{folder.path(), "", ""}, "it is a directory"},
       {{key, "", ""}, "--cacert " + key + ": no certificate found, only 'PRIVATE KEY'"},
       {{old, "", ""}, "--cacert " + old + ": all CA certificates in the file have expired"},
       {{"", cert, ""}, "--key " + cert + ": no private key found"},
