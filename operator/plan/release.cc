@@ -1,5 +1,6 @@
 #include "operator/plan/release.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <cstdlib>
@@ -20,6 +21,9 @@ std::optional<Release> release_of(const std::string& version) {
   if (major.ec != std::errc() || major.ptr == end || *major.ptr != '.') return std::nullopt;
   const auto minor = std::from_chars(major.ptr + 1, end, release.minor);
   if (minor.ec != std::errc() || release.major < 0 || release.minor < 0) return std::nullopt;
+  // The programs, images and resources of release 0.2.0 all say 0.1.0, so 0.1 counts as 0.2.
+  // Release 0.1.0 itself rolls to 0.3 and back as well (tests/released).
+  if (release.major == 0) release.minor = std::max<std::int64_t>(release.minor, 2);
   return release;
 }
 

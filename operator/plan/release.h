@@ -7,7 +7,7 @@
 
 namespace aspen::plan {
 
-// What has to be rolled to between `from` and `to`, such as "0.2"; empty: nothing. Also of versions
+// What has to be rolled to between `from` and `to`, such as "0.3"; empty: nothing. Also of versions
 // that are none, such as that of a build of one's own.
 [[nodiscard]] std::string release_between(const std::string& from, const std::string& to);
 

@@ -24,7 +24,7 @@ Ruling await_template(const View& view) {
   const auto& before = view.cluster().status.operation;
   ASPEN_ASSERT(!before || !before->type.empty());
   Decision decision = rolling("Observing", before ? before->subject : std::string(),
-                              "The StatefulSet has changed and is not looked at yet");
+                              "Waiting for the StatefulSet controller to observe the change");
   if (before) decision.operation = before->type;
   ASPEN_ASSERT(std::holds_alternative<Nothing>(decision.step));
   return decision;
@@ -46,7 +46,7 @@ Ruling await_pods(const View& view) {
         decision.trouble = "UpgradeBlocked";
       } else if (view.lasts("Roll", name)) {
         decision.trouble = "UpgradeBlocked";
-        decision.message = name + " runs with the new template and does not become ready";
+        decision.message = name + " does not become ready with the new pod template";
       }
       return decision;
     }
@@ -54,7 +54,8 @@ Ruling await_pods(const View& view) {
       return rolling("WaitingForPod", name, name + " has not caught up yet");
     }
     if (!view.outdated(*pod) && view.facts().now - pod->ready_since < soak_seconds) {
-      return rolling("Soaking", name, name + " shows that it stays ready");
+      return rolling("Soaking", name,
+                     name + " must stay ready for a while before the next pod restarts");
     }
   }
   return std::nullopt;
@@ -98,8 +99,8 @@ std::string missing_step(const View& view) {
     const std::string between = release_between(report.version, wanted);
     if (between.empty()) continue;
     return pod_name(view.cluster(), ordinal) + " runs " + report.version +
-           ", and only neighbouring releases work together: set spec.version to one of " + between +
-           " before " + wanted;
+           ", and a minor version cannot be skipped: set spec.version to " + between +
+           ".x before " + wanted;
   }
   return {};
 }
@@ -123,7 +124,9 @@ Ruling roll(const View& view) {
   const bool votes = member != nullptr && member->voter;
   // One voter alone cannot be restarted without a pause.
   if (votes && voters.size() > 1 && !view.safe(voters, member->node_id)) {
-    Decision decision = rolling("Blocked", pod.name, "The others are no caught-up majority");
+    Decision decision =
+        rolling("Blocked", pod.name,
+                "The restart would lose quorum: too few of the other voters are caught up");
     decision.trouble = "UpgradeBlocked";
     return decision;
   }
@@ -135,15 +138,16 @@ Ruling roll(const View& view) {
   if (votes && member->node_id == view.leader()->node_id && voters.size() > 1) {
     const std::uint64_t to = view.best(voters, member->node_id);
     ASPEN_ASSERT(to != 0);  // the others are a majority
-    Decision decision = rolling("HandingOver", pod.name, "The leader hands over, then restarts");
+    Decision decision =
+        rolling("HandingOver", pod.name, "Transferring leadership before restarting the leader");
     decision.step = TransferLeadership{to, view.find(to)->name};
     return decision;
   }
   if (pod.terminating) return rolling("WaitingForPod", pod.name, pod.name + " is stopping");
-  const char* const goal = pod.needs_remount ? "to expand its volume" : "with the new template";
+  const char* const goal = pod.needs_remount ? "to expand its volume" : "with the new pod template";
   Decision decision = rolling("Restarting", pod.name, pod.name + " restarts " + goal);
   decision.step = end_of(pod, pod.needs_remount ? "its file system grows only at the next mount"
-                                                : "its template is outdated");
+                                                : "its pod template is outdated");
   return decision;
 }
 

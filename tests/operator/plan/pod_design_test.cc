@@ -79,6 +79,28 @@ TEST(EachRelease, KeepsItsPodsAndItsFileUnderANewerOperator) {
   }
 }
 
+// Goal: the resources of both releases say 0.1.0, and go straight to 0.3.0 and back.
+TEST(EachRelease, UpgradesToTheThirdInOneStepAndRollsBack) {
+  for (const Json& made : all_releases()) {
+    Json object = made.at("cluster");
+    if (object.at("spec").contains("image")) continue;
+    ASSERT_EQ(object.at("spec").at("version"), "0.1.0");
+    Json workload = of_kind(made.at("children").get<std::vector<Json>>(), "StatefulSet");
+    const auto image_for = [&](const char* version) {
+      object["spec"]["version"] = version;
+      const api::Cluster cluster = decode(object);
+      const PodDesign design = design_pods(cluster, newer_operator, {&workload});
+      workload = stateful_set(cluster, design);
+      return design.pod.at("spec").at("containers").at(0).at("image").get<std::string>();
+    };
+    EXPECT_EQ(image_for("0.1.0"), "registry.example/aspen/node:0.1.0");
+    EXPECT_EQ(image_for("0.4.0"), "registry.example/aspen/node:0.1.0");
+    EXPECT_EQ(image_for("0.3.0"), "other/node:0.3.0");
+    EXPECT_EQ(image_for("0.5.0"), "other/node:0.3.0");
+    EXPECT_EQ(image_for("0.1.0"), "other/node:0.1.0");
+  }
+}
+
 // Goal: what is new in the resource changes nothing for those who ask for nothing new.
 TEST(EachRelease, ItsServicesBudgetAndNamesAreThoseOfToday) {
   for (const Json& made : all_releases()) {
@@ -116,7 +138,7 @@ TEST(PodDesign, StaysUntilSomethingIsAskedForThatConcernsPods) {
   EXPECT_TRUE(stays({{"replicas", 5}}));
   EXPECT_TRUE(stays({{"paused", true}}));
   EXPECT_TRUE(stays({{"replaceAfter", "10m"}, {"hibernated", true}, {"deletionProtection", true}}));
-  EXPECT_TRUE(stays({{"version", "0.3.0"}})) << "no release is skipped";
+  EXPECT_TRUE(stays({{"version", "0.4.0"}})) << "no release is skipped";
   EXPECT_TRUE(stays({{"storage", {{"size", "100Gi"}}}})) << "volumes grow without a restart";
   EXPECT_TRUE(stays({{"clientService", {{"type", "NodePort"}}}}));
   EXPECT_TRUE(stays({{"tls", {{"mode", "Managed"}, {"extraNames", {"a.b"}}}}}))

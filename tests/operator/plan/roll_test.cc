@@ -55,15 +55,26 @@ TEST(Roll, ARefusalNamesTheReleaseBetween) {
     const api::Condition& degraded = condition(plan, "Degraded");
     return degraded.reason == "UpgradeBlocked" ? degraded.message : std::string();
   };
-  EXPECT_NE(refusal("0.3.0").find("c-0 runs 0.1.0"), std::string::npos);
-  EXPECT_NE(refusal("0.3.0").find("one of 0.2 before 0.3.0"), std::string::npos);
-  EXPECT_NE(refusal("2.0.0").find("one of 1.0 before 2.0.0"), std::string::npos);
-  EXPECT_NE(refusal("0.4294967297.0").find("one of 0.2 before"), std::string::npos);
-  for (const char* version : {"0.2.0", "0.2.7-rc.1", "0.1.9", "1.0.0", "0.1.0"}) {
+  const auto run = [&sample](const char* version) {
+    for (auto& [ordinal, report] : sample.facts.reports) report.version = version;
+  };
+  // The programs of the releases 0.1.0 and 0.2.0 both report this.
+  run("0.1.0");
+  EXPECT_NE(refusal("0.4.0").find("c-0 runs 0.1.0"), std::string::npos);
+  EXPECT_NE(refusal("0.4.0").find("to 0.3.x before 0.4.0"), std::string::npos);
+  EXPECT_NE(refusal("2.0.0").find("to 1.0.x before 2.0.0"), std::string::npos);
+  EXPECT_NE(refusal("0.4294967297.0").find("to 0.3.x before"), std::string::npos);
+  for (const char* version : {"0.3.0", "0.3.7-rc.1", "0.2.0", "0.1.9", "1.0.0", "0.1.0"}) {
     EXPECT_EQ(refusal(version), "") << version;
   }
-  for (auto& [ordinal, report] : sample.facts.reports) report.version = "0.4.1";
-  EXPECT_NE(refusal("0.1.0").find("one of 0.3 before 0.1.0"), std::string::npos);
+  run("0.3.0");
+  EXPECT_EQ(refusal("0.1.0"), "") << "a rollback";
+  EXPECT_EQ(refusal("0.4.0"), "");
+  EXPECT_NE(refusal("0.5.0").find("to 0.4.x before 0.5.0"), std::string::npos);
+  run("0.4.1");
+  EXPECT_NE(refusal("0.1.0").find("to 0.3.x before 0.1.0"), std::string::npos);
+  run("1.1.0");
+  EXPECT_NE(refusal("1.3.0").find("to 1.2.x before 1.3.0"), std::string::npos);
 }
 
 TEST(Roll, TransfersToTheLongestLog) {
