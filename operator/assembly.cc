@@ -47,7 +47,7 @@ struct OperatorAssembly::Parts {
                    controller_options(wanted)) {}
 
   [[nodiscard]] Health health() const {
-    if (stopping) return {true, false, "the operator stops"};
+    if (stopping) return {true, false, "the operator is shutting down"};
     return controller.health();
   }
 
@@ -74,7 +74,9 @@ std::optional<std::string> OperatorAssembly::start() {
   Parts& parts = *parts_;
   ASPEN_ASSERT(parts.http == nullptr);
   parts.telemetry
-      .gauge({"aspen_operator_build_info", "1; what runs, by label.", {{"version", version}}})
+      .gauge({"aspen_operator_build_info",
+              "Always 1. The label gives the operator's version.",
+              {{"version", version}}})
       .set(1);
   auto http = adapter::HttpServer::start(
       {parts.options.listen_http},

@@ -30,30 +30,33 @@ struct Flag {
 };
 
 constexpr Flag flags[] = {
-    {"kubeconfig", "File that says how to reach the API server; default: as a pod of the cluster",
+    {"kubeconfig", "Path to a kubeconfig file; default: the pod's service account", ""},
+    {"watch-namespaces", "Comma-separated namespaces to watch for clusters; default: all", ""},
+    {"namespace", "Namespace of the operator and its leader lease; default: the pod's namespace",
      ""},
-    {"watch-namespaces",
-     "Namespaces with clusters to look after, separated by commas; default: all", ""},
-    {"namespace", "Namespace of this operator; default: that of its pod", ""},
     {"identity",
-     "Name of this process in the lease; default: name and uid of its pod, or a random part", ""},
-    {"listen-http", "host:port for metrics and health; no host: every address", "[::]:8080"},
+     "Holder identity in the leader lease; default: the pod's name and UID, or the host name and a "
+     "random suffix",
+     ""},
+    {"listen-http",
+     "host:port for metrics and health checks; omit the host to listen on all addresses",
+     "[::]:8080"},
     {"node-image",
-     "Image of the nodes where a cluster names none; default: aspen/node of this "
-     "operator's version",
+     "Image for clusters without spec.image. Jobs use it as given; members use the tag in "
+     "spec.version. Default: aspen/node with the operator's version",
      ""},
     {"node-pull-secrets",
-     "Secrets that pull the nodes' images, separated by commas; each in the cluster's namespace",
+     "Comma-separated image pull Secrets for member pods; each must exist in the cluster's "
+     "namespace",
      ""},
     {"pod-user",
-     "User and group of the nodes' pods; none: whoever admits pods sets both, as OpenShift does",
+     "UID and GID of member pods, or none to let an admission controller set them, as on OpenShift",
      "65532"},
     {"ca-grace",
-     "How long clients have to read their certificates again, at each of two steps, while a CA is "
-     "exchanged",
+     "Time that clients get to reload their certificates at each of the two steps of a CA rotation",
      "24h"},
-    {"log-format", "text or json", "json"},
-    {"log-level", "debug, info, warn or error", "info"},
+    {"log-format", "Log format: text or json", "json"},
+    {"log-level", "Log level: debug, info, warn or error", "info"},
 };
 
 // Values as text, before they are checked.
@@ -188,14 +191,15 @@ Wrong check_namespaces(const Raw& raw, const Surroundings& surroundings, Operato
   const std::string& list = raw.at("watch-namespaces");
   for (const std::string& name : split(list)) {
     if (!valid_namespace(name)) {
-      return raw.refuse("watch-namespaces", "expected names of namespaces, such as prod,test");
+      return raw.refuse("watch-namespaces", "expected namespace names, such as prod,test");
     }
     if (std::ranges::count(options.watch_namespaces, name) == 0) {
       options.watch_namespaces.push_back(name);
     }
   }
   if (options.watch_namespaces.size() > watched_namespaces_max) {
-    return std::string("--watch-namespaces: expected at most 64; leave it out to watch all");
+    return std::string(
+        "--watch-namespaces: expected at most 64; omit the flag to watch all namespaces");
   }
   const std::string& file = surroundings.namespace_file;
   options.own_namespace = raw.at("namespace");
@@ -207,8 +211,8 @@ Wrong check_namespaces(const Raw& raw, const Surroundings& surroundings, Operato
   }
   if (options.own_namespace.empty()) {
     return std::string(
-        "this is no pod of a cluster: expected --kubeconfig FILE, or --namespace NAME and a "
-        "service account's files");
+        "not running in a pod: expected --kubeconfig FILE, or --namespace NAME and a mounted "
+        "service account");
   }
   if (valid_namespace(options.own_namespace)) return std::nullopt;
   return raw.refuse("namespace", "expected the name of a namespace");
@@ -233,7 +237,8 @@ Wrong check_grace(const Raw& raw, OperatorOptions& options) {
   const auto seconds =
       std::chrono::duration_cast<std::chrono::seconds>(grace.value_or(Duration{0})).count();
   if (!grace || seconds > seconds_max) {
-    return raw.refuse("ca-grace", "expected 90s, 10m, 24h or 7d, a year at most");
+    return raw.refuse("ca-grace",
+                      "expected a duration of at most a year, such as 90s, 10m, 24h or 7d");
   }
   options.ca_grace_seconds = seconds;
   return std::nullopt;
@@ -314,8 +319,9 @@ ImageName split_image(const std::string& image) {
 
 OperatorCommand parse_operator_command(const std::vector<std::string>& arguments,
                                        const Surroundings& surroundings) {
-  CLI::App app("Turns AspenCluster resources of a Kubernetes cluster into running clusters.",
-               "aspen-operator");
+  CLI::App app(
+      "Kubernetes operator that creates and manages Aspen clusters from AspenCluster resources.",
+      "aspen-operator");
   Raw raw;
   for (const Flag& flag : flags) {
     raw.values[flag.name] = flag.fallback;
@@ -326,11 +332,12 @@ OperatorCommand parse_operator_command(const std::vector<std::string>& arguments
   app.set_version_flag("--version", std::string("aspen-operator ") + version);
   app.fallthrough();
   app.footer(
-      "Every flag may come from the environment (ASPEN_OPERATOR_LOG_LEVEL=debug); the command "
-      "line\n"
-      "wins. Exit status: 0 clean, 1 selfcheck found something missing, 2 usage.");
+      "Every flag can also be set as an environment variable "
+      "(ASPEN_OPERATOR_LOG_LEVEL=debug).\nFlags take precedence.\nExit status: 0 success, 1 "
+      "selfcheck failed, 2 usage or configuration error.");
   const CLI::App* selfcheck = app.add_subcommand(
-      "selfcheck", "say whether the API server is reached and what this operator may not do there");
+      "selfcheck",
+      "Check the connection to the API server, the CRD and the operator's RBAC permissions");
   if (auto wrong = flag_without_value(arguments, known_keys())) return refused(*wrong);
   std::vector<std::string> words = split_empty_values(arguments);
   std::ranges::reverse(words);  // CLI11 takes a vector from its back

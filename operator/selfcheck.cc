@@ -53,15 +53,16 @@ class Check {
     request.path = "/version";
     const Result<KubeReply> reply = transport_.send(request, stop_);
     if (!reply) {
-      return wrong(std::string("the API server is not reached: ") + reply.error().what);
+      return wrong(std::string("the API server is unreachable: ") + reply.error().what);
     }
     if (reply->status != 200) {
-      return wrong("the API server answers " + std::to_string(reply->status) + " to /version");
+      return wrong("the API server returned HTTP " + std::to_string(reply->status) +
+                   " for /version");
     }
     const Json version = Json::parse(reply->body, nullptr, false);
     const std::string text =
         version.is_object() ? version.value("gitVersion", std::string("?")) : "?";
-    right("the API server is reached: Kubernetes " + text);
+    right("the API server is reachable: Kubernetes " + text);
     return true;
   }
 
@@ -107,11 +108,11 @@ class Check {
     request.content_type = "application/json";
     request.body = review_of(question).dump();
     const Result<KubeReply> reply = transport_.send(request, stop_);
-    if (!reply) return std::string("no answer: ") + reply.error().what;
+    if (!reply) return std::string("no response: ") + reply.error().what;
     const Json review = Json::parse(reply->body, nullptr, false);
     const bool answered = reply->status == 201 && review.is_object() && review.contains("status") &&
                           review["status"].is_object();
-    if (!answered) return "the server answers " + std::to_string(reply->status);
+    if (!answered) return "the API server returned HTTP " + std::to_string(reply->status);
     const Json& status = review["status"];
     const auto allowed = status.find("allowed");
     if (allowed != status.end() && allowed->is_boolean() && allowed->get<bool>()) {
@@ -140,9 +141,9 @@ class Check {
 
 const std::vector<Right>& rights_at(Where where) {
   // An apply that makes its object needs `create` beside `patch`.
-  constexpr const char* backups = "backups are neither made nor restored";
+  constexpr const char* backups = "backup and restore do not work";
   constexpr const char* clients = "AspenClients get no credentials";
-  constexpr const char* issuers = "issuers of cert-manager sign no CA";
+  constexpr const char* issuers = "spec.tls.issuerRef does not work";
   // The admission plugin OwnerReferencesPermissionEnforcement asks for `delete`.
   constexpr const char* adoption = "on OpenShift, objects without an owner are not adopted";
   static const std::vector<Right> watched{
@@ -165,37 +166,37 @@ const std::vector<Right>& rights_at(Where where) {
       {"aspen.io", "aspenbackups", {"list", "create", "delete"}, backups},
       {"aspen.io", "aspenbackups/status", {"patch"}, backups},
       {"aspen.io", "aspenbackups", {"patch"}, "copies of finished AspenBackups run again"},
-      {"", "pods/log", {"get"}, "the status does not follow continuous backup"},
+      {"", "pods/log", {"get"}, "the status does not show the progress of continuous backup"},
       {"batch", "jobs", {"list", "create", "delete"}, backups},
       {"apps",
        "deployments",
        {"list", "create", "patch", "delete"},
-       "what changes between backups is not kept"},
-      {"", "persistentvolumeclaims", {"create"}, "no cluster begins with a backup"},
+       "continuous backup does not work"},
+      {"", "persistentvolumeclaims", {"create"}, "clusters cannot bootstrap from a backup"},
       {"events.k8s.io", "events", {"create", "patch"}},
       {"events.k8s.io",
        "events",
        {"list"},
        "conditions do not say why Kubernetes refuses a pod or a volume"},
-      {"", "pods", {"patch"}, "no cluster takes over a running etcd"},
-      {"batch", "jobs", {"patch"}, "no cluster takes over a running etcd"},
+      {"", "pods", {"patch"}, "migration from etcd does not work"},
+      {"batch", "jobs", {"patch"}, "migration from etcd does not work"},
       {"cert-manager.io", "certificates", {"get", "create", "patch", "delete"}, issuers},
       {"cert-manager.io",
        "certificaterequests",
        {"list"},
-       "conditions do not say why an issuer signs no CA"},
+       "conditions do not say why an issuer has not signed the CA"},
   };
   static const std::vector<Right> own{
       {"coordination.k8s.io", "leases", {"get", "create", "update"}},
   };
-  constexpr const char* healing = "members on nodes of Kubernetes that are gone are not replaced";
+  constexpr const char* healing = "members on deleted Nodes are not replaced";
   static const std::vector<Right> everywhere{
       {"", "nodes", {"get", "list"}, healing},
       {"", "persistentvolumes", {"get"}, healing},
       {"storage.k8s.io",
        "storageclasses",
        {"get"},
-       "volumes that cannot grow are not exchanged for larger ones"},
+       "volumes that cannot grow are not replaced with larger ones"},
   };
   switch (where) {
     case Where::watched_namespaces:

@@ -79,7 +79,7 @@ std::optional<Complaint> read_service(const Json& service, ClientService& out) {
   if (type.empty()) return std::nullopt;
   out.type = type;
   if (type == "ClusterIP" || type == "NodePort" || type == "LoadBalancer") return std::nullopt;
-  return "spec.clientService.type: '" + type + "' is none of ClusterIP, NodePort, LoadBalancer";
+  return "spec.clientService.type: '" + type + "' is not one of ClusterIP, NodePort, LoadBalancer";
 }
 
 std::optional<Complaint> read_enums(const Json& spec, Spec& out) {
@@ -90,22 +90,22 @@ std::optional<Complaint> read_enums(const Json& spec, Spec& out) {
   if (retention == "Retain") {
     out.storage.retention = Retention::retain;
   } else if (!retention.empty() && retention != "Delete") {
-    return "spec.storage.retention: '" + retention + "' is none of Delete, Retain";
+    return "spec.storage.retention: '" + retention + "' is not one of Delete, Retain";
   }
   if (tls == "Disabled") {
     out.tls = TlsMode::disabled;
   } else if (!tls.empty() && tls != "Managed") {
-    return "spec.tls.mode: '" + tls + "' is none of Managed, Disabled";
+    return "spec.tls.mode: '" + tls + "' is not one of Managed, Disabled";
   }
   if (transport == "quic") {
     out.peer_transport = PeerTransport::quic;
   } else if (!transport.empty() && transport != "tcp") {
-    return "spec.peerTransport: '" + transport + "' is none of tcp, quic";
+    return "spec.peerTransport: '" + transport + "' is not one of tcp, quic";
   }
   if (affinity == "Required") {
     out.placement.anti_affinity = AntiAffinity::required;
   } else if (!affinity.empty() && affinity != "Preferred") {
-    return "spec.placement.antiAffinity: '" + affinity + "' is none of Preferred, Required";
+    return "spec.placement.antiAffinity: '" + affinity + "' is not one of Preferred, Required";
   }
   return std::nullopt;
 }
@@ -142,7 +142,7 @@ std::optional<Complaint> read_issuer(const Json& tls, Spec& out) {
   issuer.name = text_of(reference, "name");
   if (issuer.name.empty()) return "spec.tls.issuerRef.name: expected the name of an issuer";
   if (text_of(tls, "mode") == "Disabled") {
-    return "spec.tls.issuerRef: with mode Disabled there is no CA to sign";
+    return "spec.tls.issuerRef: cannot be set when spec.tls.mode is Disabled";
   }
   if (std::string kind = text_of(reference, "kind"); !kind.empty()) issuer.kind = std::move(kind);
   if (std::string group = text_of(reference, "group"); !group.empty()) {
@@ -193,7 +193,7 @@ std::optional<Complaint> read_replace_after(const Json& spec, Spec& out) {
   const std::int64_t seconds =
       std::chrono::duration_cast<std::chrono::seconds>(wait.value_or(Duration{0})).count();
   if (seconds < replace_after_min || seconds > replace_after_max) {
-    return "spec.replaceAfter: '" + text + "' is no duration from 1m to 168h, such as 10m";
+    return "spec.replaceAfter: '" + text + "' is not a duration from 1m to 168h, such as 10m";
   }
   out.replace_after = seconds;
   return std::nullopt;
@@ -205,7 +205,7 @@ std::optional<Complaint> read_recovery(const Json& spec, Spec& out) {
   RecoveryWish wish{text_of(recovery, "survivor"), text_of(recovery, "clusterId")};
   if (wish.survivor.empty()) return "spec.recovery.survivor: expected the name of a member";
   if (parse_id(wish.cluster_id) == 0) {
-    return "spec.recovery.clusterId: expected the lost cluster's id, as status.clusterId has it";
+    return "spec.recovery.clusterId: expected the ID of the lost cluster, from status.clusterId";
   }
   out.recovery = std::move(wish);
   return std::nullopt;
@@ -217,7 +217,7 @@ std::optional<Complaint> read_spec(const Json& spec, Spec& out) {
     if (!replicas->is_number_integer()) return "spec.replicas: not a whole number";
     const auto count = replicas->get<std::int64_t>();
     if (count < 1 || count > replicas_max) {
-      return "spec.replicas: " + std::to_string(count) + " is not from 1 to " +
+      return "spec.replicas: " + std::to_string(count) + " is outside the range 1 to " +
              std::to_string(replicas_max);
     }
     out.replicas = static_cast<int>(count);

@@ -61,7 +61,8 @@ tl::expected<BackupPlace, std::string> read_place(const Json& place, const std::
     const std::string style = word_of(s3, "addressingStyle");
     if (!style.empty()) out.bucket->addressing = style == "Virtual" ? "virtual" : "path";
     if (out.bucket->name.empty() || (out.bucket->secret.empty() && out.service_account.empty())) {
-      return tl::unexpected(path + ": s3.bucket is needed, and s3.secret or serviceAccountName");
+      return tl::unexpected(path +
+                            ": s3.bucket is required, with either s3.secret or serviceAccountName");
     }
   }
   out.claim = word_of(place, "claim");

@@ -22,7 +22,7 @@ tl::expected<Client, std::string> decode_client(const Json& object) {
   client.space = text_at(object, "/metadata/namespace");
   client.uid = text_at(object, "/metadata/uid");
   if (client.name.empty() || client.space.empty() || client.uid.empty()) {
-    return tl::unexpected(std::string("metadata: name, namespace and uid are needed"));
+    return tl::unexpected(std::string("metadata: name, namespace and uid are required"));
   }
   client.cluster = text_at(object, "/spec/cluster");
   if (client.cluster.empty()) {

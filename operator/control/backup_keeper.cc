@@ -31,9 +31,10 @@ std::vector<MetricSpec> specs_of(const NamespacedName& cluster) {
                                                                 {"name", cluster.name}};
   return {
       {"aspen_operator_backup_last_success_timestamp_seconds",
-       "When the newest backup of a cluster that is whole was begun; 0: there is none.", labels},
+       "Start time of the cluster's latest successful backup, or 0 if there is none.", labels},
       {"aspen_operator_backup_due_timestamp_seconds",
-       "Since when a cluster's scheduled backup is due and not there; 0: none is.", labels}};
+       "Time at which the cluster's outstanding scheduled backup became due, or 0 if none is due.",
+       labels}};
 }
 
 }  // namespace
@@ -65,7 +66,7 @@ bool BackupKeeper::collect(const ApiResource& resource, const Selection& selecti
     scoped.space = space;
     ApiResult<ObjectList> list = ports_.api.list(resource, scoped, stop);
     const std::string about = std::string(resource.plural) + (space.empty() ? "" : " in " + space);
-    complain(about, list ? "" : "backups are not looked after: " + to_string(list.error()));
+    complain(about, list ? "" : "cannot reconcile backups: " + to_string(list.error()));
     if (!list) return false;
     std::ranges::move(list->items, std::back_inserter(out));
   }
@@ -222,8 +223,11 @@ void BackupKeeper::record_result(const api::Backup& backup, const std::stop_toke
       {"uid", backup.uid}, {"annotations", {{api::result_annotation, api::encode_result(backup)}}}};
   const ApiResult<Json> written =
       ports_.api.patch(resources::aspen_backups, {backup.space, backup.name}, patch, stop);
-  complain("results in " + backup.space,
-           written ? "" : "copies of finished AspenBackups would run again: the patch failed");
+  complain(
+      "results in " + backup.space,
+      written
+          ? ""
+          : "cannot annotate a finished AspenBackup with its result; a copy of it would run again");
 }
 
 void BackupKeeper::publish(const api::Cluster& cluster, const Object& resource,
@@ -320,8 +324,11 @@ plan::ChangeLog BackupKeeper::observe_changes(const api::Cluster& cluster, const
   if (running != pods.end()) {
     const NamespacedName name{cluster.space, text_field(*running, {"metadata", "name"})};
     const auto tail = ports_.api.log_tail(name, plan::client_container, stop);
-    complain("log of " + cluster.space + "/" + plan::changes_name(cluster),
-             tail ? "" : "restorableUntil does not advance: " + to_string(tail.error()));
+    complain(
+        "log of " + cluster.space + "/" + plan::changes_name(cluster),
+        tail ? ""
+             : "cannot read the continuous backup's log, so restorableUntil does not advance: " +
+                   to_string(tail.error()));
     log = read_change_log(tail.value_or(""), now());
   } else if (const Json* const pending = pending_pod(pods)) {
     if (now() - creation_time(*pending) >= plan::job_stuck_seconds) {

@@ -104,7 +104,7 @@ void CaIssuer::follow() {
     ports_.record.rested_at = now_;
   } else if (trouble_.empty()) {
     trouble_ = issuer() + " has not signed the CA of this cluster (Certificate " + name() +
-               "): " + (why.empty() ? "its Secret is not there yet" : why);
+               "): " + (why.empty() ? "its Secret does not exist yet" : why);
   }
 }
 
@@ -134,7 +134,7 @@ void CaIssuer::take(const Json& secret) {
 std::string CaIssuer::foreign_secret() const {
   const ApiResult<Json> there = ports_.api.get(resources::secrets, name());
   if (!there || is_from_cert_manager(*there, name())) return {};
-  return "Secret " + name() + ", which cert-manager would write over, exists already: delete or " +
+  return "Secret " + name() + " already exists, and cert-manager would overwrite it: delete or " +
          "rename it";
 }
 
@@ -145,14 +145,14 @@ std::string CaIssuer::obstacle(const ApiResult<Json>& found) const {
     if (is_orphan_of(*found, cluster_)) {
       return confirm_owner(ports_.api, cluster_) ? "" : what + " is not adopted yet";
     }
-    return what + " exists already and belongs to " + controller_of(*found) +
+    return what + " already exists and belongs to " + controller_of(*found) +
            ": delete or rename it";
   }
   if (found.error().kind != ApiErrorKind::not_found) return what + ": " + to_string(found.error());
   // Of a kind that it knows the server says that there is no such object.
   if (found.error().reason == "NotFound") return foreign_secret();
-  return "spec.tls.issuerRef needs cert-manager, which this Kubernetes does not have: install it, "
-         "or leave issuerRef out";
+  return "spec.tls.issuerRef needs cert-manager, which is not installed: install it, or remove "
+         "issuerRef";
 }
 
 Object CaIssuer::ask() {
@@ -179,7 +179,7 @@ std::string CaIssuer::complaint(const Json& certificate) const {
   const Json* const ready = condition_of(certificate, "Ready");
   const auto generation = number_field(certificate, {"metadata", "generation"});
   const bool seen = ready != nullptr && number_field(*ready, {"observedGeneration"}) >= generation;
-  if (!seen) return "cert-manager has not looked at it yet";
+  if (!seen) return "cert-manager has not processed it yet";
   if (text_field(*ready, {"status"}) == "True") return {};
   if (std::string words = newest_refusal(); !words.empty()) return words;
   const std::string words = text_field(*ready, {"message"});

@@ -85,10 +85,10 @@ StepResult<Object> ChildWriter::find(const ApiResource& resource, const std::str
   }
   if (is_orphan_of(*object, cluster_)) return adopt(resource, *object);
   if (is_owned_by_another(*object, cluster_.uid) && controller_of(*object) == name_of(cluster_)) {
-    return Obstacle::failed(what + " of the former cluster of this name is not gone yet");
+    return Obstacle::failed(what + " of a deleted cluster with the same name still exists");
   }
   return tl::unexpected<Obstacle>(Obstacle{
-      Obstacle::Kind::foreign, what + " exists already and belongs to " + controller_of(*object) +
+      Obstacle::Kind::foreign, what + " already exists and belongs to " + controller_of(*object) +
                                    ": delete or rename it, or give this cluster another name"});
 }
 

@@ -129,7 +129,7 @@ StepResult<> resize(const Growth& growth, const plan::Claim& claim, const std::s
   only_as_seen(patch.body, claim.uid, claim.version);
   const ApiResult<Json> grown = growth.api.patch(resources::claims, claim.name, patch);
   if (grown) {
-    growth.events.tell("VolumeGrows", "Resize", claim.name + " is to have " + wanted);
+    growth.events.tell("VolumeGrows", "Resize", claim.name + " is being expanded to " + wanted);
     return {};
   }
   if (grown.error().kind == ApiErrorKind::conflict) return Obstacle::outdated();
@@ -151,8 +151,8 @@ void note_refusal(const Growth& growth, plan::Claim& claim, const Json& object,
     mark_outgrown(growth.api, growth.facts, claim);
   } else if (growth.facts.volumes.empty()) {
     growth.facts.volumes = "PersistentVolumeClaim " + claim.name + " stays at " + size + ": " +
-                           why + ". To exchange its volume for one of " + wanted +
-                           ", delete the claim";
+                           why + ". To replace its volume with one of " + wanted +
+                           ", delete the PVC";
   }
 }
 
@@ -308,13 +308,14 @@ void grow_full_volumes(ClusterApi& api, ClusterEvents& events, plan::Facts& fact
       const StepResult<> grown = resize({api, events, facts}, claim, next, Cause::auto_grow);
       const bool refused = !grown && grown.error().kind != Obstacle::Kind::outdated;
       if (refused && facts.volumes.empty()) {
-        facts.volumes = "The volume of " + claim.name + " is filling up and stays at " + size +
-                        ": " + grown.error().why +
-                        ". For larger ones raise storage.size, or delete keys";
+        facts.volumes = "The volume of " + claim.name + " is filling up and cannot grow beyond " +
+                        size + ": " + grown.error().why +
+                        ". Raise storage.size to get larger volumes, or delete keys";
       }
     } else if (facts.volumes.empty()) {
-      facts.volumes = "The volume of " + claim.name + " is filling up, and has the " + limit +
-                      " that storage.autoGrow.limit allows: raise it, or delete keys";
+      facts.volumes = "The volume of " + claim.name + " is filling up and has reached the " +
+                      limit +
+                      " that storage.autoGrow.limit allows: raise the limit, or delete keys";
     }
   }
 }

@@ -41,7 +41,8 @@ std::optional<std::vector<Json>> ClientKeeper::collect(const ApiResource& resour
     const std::string about = std::string(resource.plural) + " " + space;
     if (!list) {
       if (complaints_.insert(about).second) {
-        ports_.log.warn("clients", "AspenClients get no certificates: " + to_string(list.error()));
+        ports_.log.warn("clients", "cannot list AspenClients to issue their certificates: " +
+                                       to_string(list.error()));
       }
       return std::nullopt;
     }
@@ -83,10 +84,10 @@ tl::expected<ClientKeeper::Granted, std::string> ClientKeeper::grant(
     return tl::unexpected(
         client.space == client.cluster_space
             ? "there is no " + who
-            : who + " does not exist, or its spec.clientNamespaces does not have " + client.space);
+            : who + " does not exist, or its spec.clientNamespaces does not list " + client.space);
   }
   if ((*cluster)->spec.tls == api::TlsMode::disabled) {
-    return tl::unexpected(who + " speaks no TLS: its clients need no credentials");
+    return tl::unexpected(who + " has TLS disabled: its clients need no credentials");
   }
   const NamespacedName secret{name.space, secret_name(**cluster, SecretKind::authority)};
   const Object authority = ports_.caches.store(resources::secrets).find(secret);
@@ -118,15 +119,16 @@ tl::expected<std::int64_t, std::string> ClientKeeper::issue(const api::Client& c
                                                             const std::stop_token& stop) {
   const std::int64_t now = ports_.clock.wall().ns / nanoseconds;
   const std::string who = "Secret " + client.secret;
-  const std::string foreign =
-      who + " is there already, and somebody else's: delete it, or name another one";
+  const std::string foreign = who +
+                              " already exists and does not belong to this AspenClient: delete it, "
+                              "or choose another Secret name";
   const bool owned = present != nullptr && is_controlled_by(*present, client.uid);
   if (present != nullptr && !owned && !is_orphan(*present)) return tl::unexpected(foreign);
   // An orphan is adopted with a new certificate: it may have been another client's.
   const auto made =
       SecretMaker(ports_.authority, now)
           .make_client(client, granted.cluster, granted.authority, owned ? present : nullptr);
-  if (!made) return tl::unexpected(who + " cannot be made: " + made.error().what);
+  if (!made) return tl::unexpected(who + " cannot be created: " + made.error().what);
   const Json* secret = present;
   if (*made) {
     Json object = **made;

@@ -97,9 +97,9 @@ Health Controller::health() const {
   health.live = queue_.longest_turn() < stuck;
   health.ready = caches_.usable();
   if (!health.live) {
-    health.reason = "a pass over a cluster does not end";
+    health.reason = "a reconcile is stuck";
   } else if (!health.ready) {
-    health.reason = "the caches are not filled yet";
+    health.reason = "the informer caches have not synced yet";
     for (const Caches::Trouble& trouble : caches_.troubles()) {
       health.reason += "; " + trouble.resource + ": " + to_string(trouble.error);
     }
@@ -169,7 +169,7 @@ std::string Controller::denied(const NamespacedName& key) const {
     if (!here || trouble.error.kind != ApiErrorKind::forbidden) continue;
     list += (list.empty() ? "" : "; ") + trouble.resource + ": " + to_string(trouble.error);
   }
-  return list.empty() ? list : "The operator may not watch what it needs: " + list;
+  return list.empty() ? list : "The operator lacks RBAC permission to watch: " + list;
 }
 
 void Controller::reconcile(const NamespacedName& key, const std::stop_token& stop) {

@@ -53,10 +53,10 @@ EventRecorder::EventRecorder(const Ports& ports, std::string instance)
     : ports_(ports),
       instance_(cut(std::move(instance), field_bytes_max)),
       written_(ports.telemetry.counter(
-          {"aspen_operator_events_written_total", "Events and refreshed series written.", {}})),
+          {"aspen_operator_events_written_total", "Kubernetes Events created or updated.", {}})),
       dropped_(ports.telemetry.counter(
           {"aspen_operator_events_dropped_total",
-           "Events that were not written: too many, or refused by the server.",
+           "Kubernetes Events dropped by the rate limit or rejected by the API server.",
            {}})) {
   ASPEN_ASSERT(!instance_.empty());
   ports_.prng = ports.prng.split("event_recorder");
@@ -154,7 +154,7 @@ EventRecorder::Outcome EventRecorder::create(Occurrence& occurrence, const std::
   const Event& event = occurrence.event;
   const char* const kind = event.type == EventType::normal ? "/normal" : "/warning";
   if (!occurrence.admitted && !within_burst(event.regarding.uid + kind, now)) {
-    ports_.log.info("events", "too many events of one object, this one is not written",
+    ports_.log.info("events", "dropped an event: too many events for this object",
                     {{"object", to_string(event.regarding.name)},
                      {"reason", event.reason},
                      {"note", event.note}});
@@ -203,7 +203,7 @@ EventRecorder::Outcome EventRecorder::outcome_of(const ApiError& error) {
     case ApiErrorKind::unexpected:
       break;
   }
-  ports_.log.warn("events", "an event was refused", {{"error", to_string(error)}});
+  ports_.log.warn("events", "the API server rejected an event", {{"error", to_string(error)}});
   return Outcome::dropped;
 }
 

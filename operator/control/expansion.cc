@@ -91,7 +91,10 @@ void follow_expansion(ClusterApi& api, plan::Facts& facts, int ordinal, const Js
     return;
   }
   std::string why = resize_error(object);
-  if (offline) why = "its driver expands only detached volumes; set spec.hibernated for a while";
+  if (offline)
+    why =
+        "its CSI driver expands only detached volumes; set spec.hibernated to true until the "
+        "expansion is done";
   if (why.empty() && facts.now - resizing_since(facts) >= expansion_seconds_max) {
     why = newest_refusal(events, facts.now);
     if (why.empty()) why = "the storage has not finished the expansion";
@@ -146,17 +149,17 @@ const plan::Claim* next_to_replace(const plan::Facts& facts) {
 
 void note_probe_failure(plan::Facts& facts, const plan::Claim& claim, const std::string& why) {
   if (!facts.volumes.empty()) return;
-  facts.volumes = "PersistentVolumeClaim " + claim.name + " cannot grow, and the probe claim " +
+  facts.volumes = "PersistentVolumeClaim " + claim.name + " cannot grow, and the probe PVC " +
                   probe_name(facts.cluster) + " gets no volume of " +
                   facts.cluster.spec.storage.size + ": " + why + lower_size_hint +
-                  ". To replace the volume without a probe, delete the claim " + claim.name;
+                  ". To replace the volume without a probe, delete the PVC " + claim.name;
 }
 
 void read_probe(ClusterApi& api, plan::Facts& facts, const Json& probe, plan::Claim& claim) {
   ASPEN_ASSERT(claim.outgrown);
   claim.unproven = capacity_of_claim(probe).empty();
   if (!claim.unproven) return;
-  facts.resizing = "The probe claim " + probe_name(facts.cluster) + " waits for a volume of " +
+  facts.resizing = "The probe PVC " + probe_name(facts.cluster) + " must get a volume of " +
                    facts.cluster.spec.storage.size + " before " + claim.name + " is replaced";
   std::string why = newest_refusal(events_about(api, probe), facts.now);
   if (why.empty() && facts.now - created_at(probe).value_or(facts.now) >= expansion_seconds_max) {

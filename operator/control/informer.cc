@@ -55,13 +55,13 @@ Informer::Informer(const Ports& ports, Store& store, Selection selection, Sink s
       backoff_(backoff_bounds,
                ports.prng.split(std::string(store.resource().plural) + "/" + selection_.space)),
       restarts_(ports.telemetry.counter(
-          metric("aspen_operator_watch_restarts_total", "Watches that were begun.", store))),
+          metric("aspen_operator_watch_restarts_total", "Watches started.", store))),
       malformed_(ports.telemetry.counter(metric("aspen_operator_watch_malformed_total",
-                                                "Lines of watches that were no events.", store))),
-      last_event_(ports.telemetry.gauge(
-          metric_of_watch("aspen_operator_watch_last_event_timestamp_seconds",
-                          "When a list, an event or a bookmark came last, or a watch was accepted.",
-                          store, selection_.space))),
+                                                "Watch lines that could not be parsed as events.",
+                                                store))),
+      last_event_(ports.telemetry.gauge(metric_of_watch(
+          "aspen_operator_watch_last_event_timestamp_seconds",
+          "Time of the last list, event, bookmark or accepted watch.", store, selection_.space))),
       objects_(ports.telemetry.gauge(
           metric("aspen_operator_cache_objects", "Objects in the cache.", store))) {
   store_.add_scope(selection_.space);
@@ -100,7 +100,7 @@ Duration Informer::list(const std::stop_token& stop) {
   if (!list) {
     if (stop.stop_requested()) return Duration{0};
     note(list.error());
-    ports_.log.warn("informer", "a list failed",
+    ports_.log.warn("informer", "list failed",
                     {{"resource", std::string(store_.resource().plural)},
                      {"namespace", selection_.space},
                      {"error", to_string(list.error())}});
@@ -190,7 +190,7 @@ Duration Informer::conclude(const Session& session, const std::optional<ApiError
   if (error && error->kind == ApiErrorKind::gone) {
     // Normal after a long silence of a rare kind: no more than a hint for people.
     version_.clear();
-    ports_.log.info("informer", "the version to watch from is forgotten, listing anew",
+    ports_.log.info("informer", "resource version expired, listing again",
                     {{"resource", std::string(store_.resource().plural)}});
     return session.events > 0 ? Duration{0} : backoff_.next();
   }
@@ -199,7 +199,7 @@ Duration Informer::conclude(const Session& session, const std::optional<ApiError
     // The first list that succeeds says that the right is there again; events may be long in
     // coming.
     if (error->kind == ApiErrorKind::forbidden) version_.clear();
-    ports_.log.warn("informer", "a watch broke",
+    ports_.log.warn("informer", "watch failed",
                     {{"resource", std::string(store_.resource().plural)},
                      {"namespace", selection_.space},
                      {"lived_ms", std::uint64_t(lived / std::chrono::milliseconds(1))},

@@ -149,13 +149,13 @@ void KubeApi::count(KubeMethod method, int status, Instant began) {
   const bool answered = status >= 100 && status <= 599;
   ports_.telemetry
       .counter({"aspen_operator_rest_client_requests_total",
-                "Requests to the Kubernetes API, by method and HTTP status (error: no answer).",
+                "Requests to the Kubernetes API, by method and HTTP status (error: no response).",
                 {{"method", name_of(method)},
                  {"code", answered ? std::to_string(status) : std::string("error")}}})
       .add(1);
   ports_.telemetry
       .histogram({"aspen_operator_rest_client_request_duration_seconds",
-                  "Time until requests to the Kubernetes API, other than watches, were answered.",
+                  "Latency of requests to the Kubernetes API, excluding watches.",
                   {{"method", name_of(method)}}},
                  Buckets::request_seconds)
       .observe(std::chrono::duration<double>(ports_.clock.now() - began).count());
@@ -183,7 +183,7 @@ ApiResult<Json> KubeApi::send_for_object(const KubeRequest& request, const std::
   if (!reply) return tl::unexpected(reply.error());
   auto object = parse_json(reply->body);
   if (object && object->is_object()) return std::move(*object);
-  ApiError error = unexpected("the server's answer is no object");
+  ApiError error = unexpected("the response is not a JSON object");
   // What was asked for was done; what came of it is not known.
   if (request.method != KubeMethod::get) error.kind = ApiErrorKind::unknown_outcome;
   error.status = reply->status;
@@ -222,7 +222,7 @@ ApiResult<ObjectList> KubeApi::list_once(const ApiResource& resource, const Sele
   std::string next;
   // A page may be empty and not the last, where what it had is filtered out.
   for (std::size_t pages = 0; pages == 0 || !next.empty(); ++pages) {
-    if (pages == pages_max) return tl::unexpected(unexpected("a list does not end"));
+    if (pages == pages_max) return tl::unexpected(unexpected("a list has too many pages"));
     KubeRequest request;
     request.path = path_of(resource, {selection.space, {}});
     add_selection(selection, request);

@@ -78,7 +78,8 @@ Duration LeaderElector::lose(const char* why) {
   ASPEN_ASSERT(leading_);
   leading_ = false;
   standing_.set(0);
-  ports_.log.warn("leader_elector", "the lease is lost: nothing is written until it is held again",
+  ports_.log.warn("leader_elector",
+                  "lost the leader lease; reconciling stops until it is acquired again",
                   {{"lease", to_string(candidate_.lease)}, {"why", why}});
   if (callbacks_.lost) callbacks_.lost();
   return Duration{0};
@@ -105,7 +106,7 @@ Duration LeaderElector::seek(const std::stop_token& stop) {
       create(began, stop);
       return pace;
     }
-    ports_.log.warn("leader_elector", "the lease cannot be read",
+    ports_.log.warn("leader_elector", "failed to read the leader lease",
                     {{"lease", to_string(candidate_.lease)}, {"error", to_string(lease.error())}});
     return pace;
   }
@@ -139,7 +140,7 @@ bool LeaderElector::create(Instant began, const std::stop_token& stop) {
       {"spec", record()}};
   auto created = ports_.api.within(call_max).create(resources::leases, lease, stop);
   if (!created) {
-    ports_.log.info("leader_elector", "the lease was not created",
+    ports_.log.info("leader_elector", "failed to create the leader lease",
                     {{"error", to_string(created.error())}});
     return false;
   }
@@ -159,7 +160,7 @@ bool LeaderElector::take_over(Json lease, Instant began, const std::stop_token& 
   auto taken = ports_.api.within(call_max).replace(resources::leases, lease, stop);
   if (!taken) {
     // A conflict is the normal way to come second.
-    ports_.log.info("leader_elector", "the lease was not taken over",
+    ports_.log.info("leader_elector", "failed to acquire the leader lease",
                     {{"from", before}, {"error", to_string(taken.error())}});
     return false;
   }
@@ -178,7 +179,7 @@ void LeaderElector::win(Json lease, Instant began) {
     return;
   }
   standing_.set(1);
-  ports_.log.info("leader_elector", "this process leads",
+  ports_.log.info("leader_elector", "acquired the leader lease",
                   {{"lease", to_string(candidate_.lease)}, {"identity", candidate_.identity}});
   if (callbacks_.started) callbacks_.started();
 }
@@ -197,7 +198,7 @@ Duration LeaderElector::renew(const std::stop_token& stop) {
     return candidate_.terms.retry;
   }
   if (stop.stop_requested()) return candidate_.terms.retry;
-  ports_.log.warn("leader_elector", "the lease was not renewed",
+  ports_.log.warn("leader_elector", "failed to renew the leader lease",
                   {{"error", to_string(renewed.error())}});
   const bool differs = renewed.error().kind == ApiErrorKind::conflict ||
                        renewed.error().kind == ApiErrorKind::not_found;
@@ -232,8 +233,10 @@ void LeaderElector::release(const std::stop_token& stop) {
   lease["spec"]["renewTime"] = format_micros(ports_.clock.wall());
   const auto released = ports_.api.within(call_max).replace(resources::leases, lease, stop);
   if (!released) {
-    ports_.log.warn("leader_elector", "the lease was not released and has to expire",
-                    {{"error", to_string(released.error())}});
+    ports_.log.warn(
+        "leader_elector",
+        "failed to release the leader lease; the next operator must wait for it to expire",
+        {{"error", to_string(released.error())}});
   }
 }
 

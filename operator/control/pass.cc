@@ -87,10 +87,9 @@ bool Pass::displaced() {
   const std::string& other = facts_.workload->written_by;
   if (other == own) context_.record.held = true;
   if (other == own || !context_.record.held) return false;
-  const std::string why = "The operator of the lease " + other +
-                          " looks after this cluster by now, and that of " + own +
-                          " leaves it alone until it is restarted: let one of them alone watch "
-                          "this namespace";
+  const std::string why =
+      "Another operator (lease " + other + ") has taken over this cluster. This operator (lease " +
+      own + ") ignores the cluster until it restarts. Let only one operator watch this namespace";
   ports_.log.warn("reconciler", why, {{"cluster", to_string(key_)}});
   events_.warn("OperatorDisplaced", "Observe", why);
   return true;
@@ -121,7 +120,7 @@ bool Pass::settle(const StepResult<>& written, StepResult<>& end) {
     end = written;
     return false;
   }
-  ports_.log.warn("reconciler", "an object could not be written",
+  ports_.log.warn("reconciler", "failed to write an object",
                   {{"cluster", to_string(key_)}, {"why", obstacle.why}});
   if (obstacle.kind == Obstacle::Kind::foreign) {
     facts_.foreign = obstacle.why;
@@ -151,10 +150,10 @@ std::optional<plan::Issuance> Pass::issuance() {
 
 StepResult<> Pass::write_status(const api::Status& status) {
   if (status == facts_.cluster.status) return {};
-  if (!ports_.leads()) return Obstacle::failed("another operator has the lease");
+  if (!ports_.leads()) return Obstacle::failed("another operator holds the leader lease");
   StepResult<> written = control::write_status(api_, events_, facts_.cluster, status);
   if (!written && written.error().kind == Obstacle::Kind::failed) {
-    ports_.log.warn("reconciler", "a status could not be written",
+    ports_.log.warn("reconciler", "failed to update the status",
                     {{"cluster", to_string(key_)}, {"why", written.error().why}});
   }
   return written;
@@ -163,7 +162,7 @@ StepResult<> Pass::write_status(const api::Status& status) {
 void Pass::explain(const std::string& why) {
   ASPEN_ASSERT(!why.empty());
   if (write_status(degraded(facts_.cluster.status, why, facts_.now))) return;
-  ports_.log.warn("reconciler", "a cluster cannot be looked after",
+  ports_.log.warn("reconciler", "failed to reconcile the cluster",
                   {{"cluster", to_string(key_)}, {"why", why}});
 }
 
@@ -183,7 +182,7 @@ Reconciler::Outcome Pass::step(const plan::Plan& plan) {
   StepTaker taker({api_, events_, ports_.nodes, workload_, certificates_}, facts_);
   if (const auto taken = taker.take(plan.step); !taken) return hindered(plan, taken.error());
   context_.record.step.forget();
-  ports_.log.info("reconciler", "a step was taken",
+  ports_.log.info("reconciler", "step completed",
                   {{"cluster", to_string(key_)},
                    {"step", plan::name_of(plan.step)},
                    {"subject", plan::subject_of(plan.step)}});
@@ -206,7 +205,7 @@ Reconciler::Outcome Pass::hindered(const plan::Plan& plan, const Obstacle& obsta
     return outcome_of(obstacle);
   }
   if (plan.status.operation) context_.metrics.step_failed(plan.status.operation->type);
-  ports_.log.warn("reconciler", "a step did not succeed",
+  ports_.log.warn("reconciler", "step failed",
                   {{"cluster", to_string(key_)}, {"step", name}, {"why", obstacle.why}});
   if (lasting) events_.warn(name + "Failed", name, obstacle.why);
   return outcome_of(obstacle);

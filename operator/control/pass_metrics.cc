@@ -38,48 +38,47 @@ std::vector<MetricSpec> specs_of(const NamespacedName& cluster) {
     more.emplace_back("name", cluster.name);
     return more;
   };
-  const char* members = "Members of a cluster as its leader knows them, by role.";
-  return {{"aspen_operator_cluster_ready", "1 if a cluster is as it was asked for, 0 if not.",
-           labels({})},
-          {"aspen_operator_cluster_members", members, labels({{"role", "voter"}})},
-          {"aspen_operator_cluster_members", members, labels({{"role", "learner"}})},
-          {"aspen_operator_cluster_paused", "1 while a cluster is paused, 0 if not.", labels({})},
-          {"aspen_operator_certificate_expiry_timestamp_seconds",
-           "When the first of a cluster's certificates ends; 0 without any.", labels({})}};
+  const char* members = "Members of the cluster as reported by its leader, by role.";
+  return {
+      {"aspen_operator_cluster_ready", "1 if the cluster matches its spec, 0 if not.", labels({})},
+      {"aspen_operator_cluster_members", members, labels({{"role", "voter"}})},
+      {"aspen_operator_cluster_members", members, labels({{"role", "learner"}})},
+      {"aspen_operator_cluster_paused", "1 while a cluster is paused, 0 if not.", labels({})},
+      {"aspen_operator_certificate_expiry_timestamp_seconds",
+       "Earliest expiry time of the cluster's certificates, or 0 if it has none.", labels({})}};
 }
 
 }  // namespace
 
 PassMetrics::PassMetrics(Telemetry& telemetry)
     : telemetry_(telemetry),
-      errors_(telemetry.counter(
-          {"aspen_operator_reconcile_errors_total", "Passes over a cluster that failed.", {}})),
+      errors_(
+          telemetry.counter({"aspen_operator_reconcile_errors_total", "Failed reconciles.", {}})),
       seconds_(telemetry.histogram(
-          {"aspen_operator_reconcile_time_seconds", "Time that passes over a cluster took.", {}},
+          {"aspen_operator_reconcile_time_seconds", "Duration of reconciles.", {}},
           Buckets::pass_seconds)) {
   for (const auto& [result, name] : results) {
-    passes_[result] = &telemetry.counter({"aspen_operator_reconcile_total",
-                                          "Passes over a cluster, by how they ended.",
-                                          {{"result", name}}});
+    passes_[result] = &telemetry.counter(
+        {"aspen_operator_reconcile_total", "Reconciles, by result.", {{"result", name}}});
   }
   for (const char* type : operation_types) {
     const auto count = [&](const char* result) {
       return &telemetry.counter(
           {"aspen_operator_operations_total",
-           "Operations on clusters that ended, and steps of them that failed.",
+           "Completed cluster operations and failed steps, by type and result.",
            {{"type", type}, {"result", result}}});
     };
-    operations_[type] = {
-        count("success"), count("error"),
-        &telemetry.histogram({"aspen_operator_operation_duration_seconds",
-                              "Time from the beginning of an operation to its end.",
-                              {{"type", type}}},
-                             Buckets::step_seconds)};
+    operations_[type] = {count("success"), count("error"),
+                         &telemetry.histogram({"aspen_operator_operation_duration_seconds",
+                                               "Duration of cluster operations.",
+                                               {{"type", type}}},
+                                              Buckets::step_seconds)};
   }
   for (const char* gate : gates) {
-    gates_[gate] = &telemetry.counter({"aspen_operator_gate_deferred_total",
-                                       "Passes that left a step for later, by what they wait for.",
-                                       {{"gate", gate}}});
+    gates_[gate] =
+        &telemetry.counter({"aspen_operator_gate_deferred_total",
+                            "Reconciles that deferred a step, by the gate that they waited for.",
+                            {{"gate", gate}}});
   }
 }
 

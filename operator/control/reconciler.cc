@@ -27,7 +27,7 @@ Reconciler::Outcome Reconciler::reconcile(const NamespacedName& key, const std::
   auto cluster = api::decode_cluster(*resource);
   if (!cluster) {
     // The schema lets nothing of this kind through; it may be older than the schema.
-    ports_.log.warn("reconciler", "a resource cannot be used",
+    ports_.log.warn("reconciler", "invalid AspenCluster",
                     {{"cluster", to_string(key)}, {"why", cluster.error()}});
     ports_.events.record({EventType::warning, "SpecInvalid", "Reconcile", cluster.error(),
                           ObjectReference::of(*resource)});

@@ -165,8 +165,7 @@ Result<std::optional<Json>> SecretMaker::make_authority(const api::Cluster& clus
     const auto content = read_secret(*present);
     if (!content) {
       return fail(Code::invalid_argument,
-                  "it has to hold ca.crt, tls.crt and tls.key; deleted, it "
-                  "is made anew");
+                  "it must contain ca.crt, tls.crt and tls.key; delete it to have it recreated");
     }
     const char* const unfit = authority_.unfit(content->pair, content->authorities, now_);
     if (unfit == nullptr) return std::optional<Json>();

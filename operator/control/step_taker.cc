@@ -16,7 +16,7 @@ namespace {
 StepResult<> answer_of(const ChangeResult& result) {
   if (result) return {};
   const std::string& message = result.error().message;
-  return Obstacle::failed(message.empty() ? "no node answered" : message);
+  return Obstacle::failed(message.empty() ? "no member responded" : message);
 }
 
 }  // namespace
@@ -73,12 +73,13 @@ StepResult<> StepTaker::take_one(const plan::Nothing&) {
 StepResult<> StepTaker::take_one(const plan::ChooseClusterId& step) {
   if (!step.survivor.empty()) {
     ports_.events.tell("ClusterRecovered", "Recover",
-                       "The lost cluster " + facts_.cluster.status.cluster_id + " goes on as " +
-                           to_hex(step.cluster_id) + ", with the data of " + step.survivor);
+                       "The lost cluster " + facts_.cluster.status.cluster_id +
+                           " was recovered as " + to_hex(step.cluster_id) + " from the data of " +
+                           step.survivor);
     return {};
   }
   ports_.events.tell("ClusterIdChosen", "ChooseClusterId",
-                     "The cluster id is " + to_hex(step.cluster_id));
+                     "The cluster ID is " + to_hex(step.cluster_id));
   return {};
 }
 
@@ -115,7 +116,7 @@ StepResult<> StepTaker::take_one(const plan::AddLearner& step) {
     ports_.events.tell(
         "MemberAdded", "AddLearner",
         member.name + (step.replaces == 0 ? " joined as a learner"
-                                          : " joined anew, to replace its lost disk"));
+                                          : " rejoined as a learner after losing its disk"));
   }
   return done;
 }
@@ -127,7 +128,7 @@ StepResult<> StepTaker::take_one(const plan::ChangeVoters& step) {
       ports_.nodes.change_voters(members(), VoterChange{step.expect, step.voters, leaving}));
   if (done) {
     ports_.events.tell("VotersChanged", "ChangeVoters",
-                       std::to_string(step.voters.size()) + " members vote");
+                       std::to_string(step.voters.size()) + " members are voters");
   }
   return done;
 }
@@ -136,7 +137,7 @@ StepResult<> StepTaker::take_one(const plan::RemoveMember& step) {
   StepResult<> done = answer_of(ports_.nodes.remove(members(), step.expect, step.node_id));
   if (done) {
     ports_.events.tell("MemberRemoved", "RemoveMember",
-                       step.name + " (" + to_hex(step.node_id) + ") is no member any more");
+                       step.name + " (" + to_hex(step.node_id) + ") was removed from the cluster");
   }
   return done;
 }
@@ -144,7 +145,7 @@ StepResult<> StepTaker::take_one(const plan::RemoveMember& step) {
 StepResult<> StepTaker::take_one(const plan::TransferLeadership& step) {
   StepResult<> done = answer_of(ports_.nodes.transfer(members(), step.to));
   if (done) {
-    ports_.events.tell("LeadershipTransferred", "TransferLeadership", step.name + " leads");
+    ports_.events.tell("LeadershipTransferred", "TransferLeadership", step.name + " is the leader");
   }
   return done;
 }
@@ -191,17 +192,18 @@ StepResult<> StepTaker::take_one(const plan::ExchangeAuthority& step) {
   if (StepResult<> done = ports_.certificates.exchange(step); !done) return done;
   switch (step.to) {
     case plan::AuthorityStage::announced:
-      ports_.events.tell(
-          "CAAnnounced", "ExchangeAuthority",
-          "A new CA is trusted beside the old one, and will sign once all nodes know it");
+      ports_.events.tell("CAAnnounced", "ExchangeAuthority",
+                         "The new CA was added to the trust bundle; it signs certificates once all "
+                         "members trust it");
       break;
     case plan::AuthorityStage::signing:
-      ports_.events.tell(
-          "CAExchanged", "ExchangeAuthority",
-          "The new CA signs; the old one is trusted until all show new certificates");
+      ports_.events.tell("CAExchanged", "ExchangeAuthority",
+                         "The new CA signs certificates; the old CA stays trusted until all "
+                         "certificates are rotated");
       break;
     case plan::AuthorityStage::single:
-      ports_.events.tell("CARenewed", "ExchangeAuthority", "The old CA is not trusted any more");
+      ports_.events.tell("CARenewed", "ExchangeAuthority",
+                         "The old CA was removed from the trust bundle");
       break;
   }
   return {};

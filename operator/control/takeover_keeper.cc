@@ -240,8 +240,8 @@ ApiResult<void> TakeoverKeeper::tell(const api::Cluster& cluster, const Object& 
   Event event;
   event.reason = "EtcdTakenOver";
   event.action = "TakeOver";
-  event.note = "All that the etcd had at its revision " + std::to_string(record.revision) +
-               " is here, and it refuses writes";
+  event.note = "Cutover complete: all keys up to etcd revision " + std::to_string(record.revision) +
+               " are migrated, and the source etcd rejects writes";
   event.regarding = ObjectReference::of(*resource);
   ports_.events.record(std::move(event));
   return {};

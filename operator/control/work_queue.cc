@@ -21,23 +21,23 @@ WorkQueue::WorkQueue(const Clock& clock, Telemetry& telemetry, Prng prng)
     : clock_(clock),
       queue_(prng),
       depth_(telemetry.gauge(
-          {"aspen_operator_workqueue_depth", "Clusters that wait for a pass.", {}})),
+          {"aspen_operator_workqueue_depth", "Clusters waiting to be reconciled.", {}})),
       unfinished_(telemetry.gauge({"aspen_operator_workqueue_longest_running_seconds",
-                                   "Age of the oldest pass under way.",
+                                   "Age of the longest running reconcile.",
                                    {}})),
       adds_(telemetry.counter({"aspen_operator_workqueue_adds_total",
-                               "Times a cluster was asked to be looked at.",
+                               "Reconcile requests added to the work queue.",
                                {}})),
-      retries_(telemetry.counter({"aspen_operator_workqueue_retries_total",
-                                  "Passes that are tried again because they failed.",
-                                  {}})),
+      retries_(telemetry.counter(
+          {"aspen_operator_workqueue_retries_total", "Reconciles retried after a failure.", {}})),
       queue_seconds_(telemetry.histogram({"aspen_operator_workqueue_queue_duration_seconds",
-                                          "Time that clusters waited for a pass.",
+                                          "Time that clusters waited in the work queue.",
                                           {}},
                                          Buckets::request_seconds)),
-      work_seconds_(telemetry.histogram(
-          {"aspen_operator_workqueue_work_duration_seconds", "Time that passes took.", {}},
-          Buckets::request_seconds)) {}
+      work_seconds_(telemetry.histogram({"aspen_operator_workqueue_work_duration_seconds",
+                                         "Time taken to process an item of the work queue.",
+                                         {}},
+                                        Buckets::request_seconds)) {}
 
 void WorkQueue::publish_locked() {
   depth_.set(static_cast<double>(queue_.depth()));

@@ -65,7 +65,8 @@ StepResult<> WorkloadWriter::adopt_stateful_set() {
   if (live == nullptr || !is_orphan_of(*live, facts_.cluster)) return {};
   const auto adopted = ports_.children.find(resources::stateful_sets, facts_.cluster.name);
   if (!adopted) return tl::unexpected<Obstacle>(adopted.error());
-  ports_.events.tell("Adopted", "Adopt", "StatefulSet " + facts_.cluster.name + " had no owner");
+  ports_.events.tell("Adopted", "Adopt",
+                     "StatefulSet " + facts_.cluster.name + " had no owner and was adopted");
   return Obstacle::outdated();
 }
 

@@ -218,11 +218,11 @@ class Planner {
         status.message =
             "spec.to is missing, and AspenCluster " + facts_.cluster.name + " has no spec.backup";
       } else if (!serves()) {
-        status.message = "the cluster does not serve, or is paused";
+        status.message = "the cluster is unavailable or paused";
       } else if (running_) {
-        status.message = "another backup of the cluster is being made";
+        status.message = "another backup of the cluster is running";
       } else if (same != stuck_.end()) {
-        status.message = "waits for AspenBackup " + (*same)->name +
+        status.message = "waiting for AspenBackup " + (*same)->name +
                          " to the same location: " + (*same)->status.message;
       } else {
         plan_.steps.emplace_back(StartJob{backup});

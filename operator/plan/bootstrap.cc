@@ -35,9 +35,9 @@ Decision conflict(const std::set<std::uint64_t>& ids) {
   ASPEN_ASSERT(ids.size() > 1);
   std::string list;
   for (const std::uint64_t id : ids) list += (list.empty() ? "" : ", ") + to_hex(id);
-  return stop("ClusterIdConflict",
-              "Disks of different clusters: " + list +
-                  ". Delete the claims that are not of this cluster; no data is touched by itself");
+  return stop("ClusterIdConflict", "The volumes belong to different clusters: " + list +
+                                       ". Delete the PVCs that do not belong to this cluster; the "
+                                       "operator does not touch their data");
 }
 
 Decision waiting(std::string message) {
@@ -58,7 +58,7 @@ std::string silence(const View& view, int ordinal) {
   if (pod == nullptr) return name + " does not exist yet";
   const api::NodeReport* const report = view.report(ordinal);
   if (report == nullptr || report->condition == api::NodeCondition::unreachable) {
-    return name + " does not answer yet";
+    return name + " is not responding yet";
   }
   return report->condition == api::NodeCondition::starting ? name + " is starting" : std::string();
 }
@@ -69,7 +69,7 @@ Ruling create_pods(const View& view) {
   ASPEN_ASSERT(needed >= view.voters_wanted());
   // Never fewer than there are: the status may be lost and the pods members. Shrinking follows.
   if (workload && workload->replicas >= needed) return std::nullopt;
-  Decision decision = waiting("Pods are made");
+  Decision decision = waiting("Creating pods");
   decision.stage = "Creating";
   decision.step = view.scaled(needed);
   return decision;
@@ -130,8 +130,8 @@ Ruling choose_id(const View& view) {
   decision.stage = "ChoosingClusterId";
   decision.step =
       ChooseClusterId{on_disks.empty() ? view.facts().fresh_cluster_id : *on_disks.begin()};
-  decision.message = on_disks.empty() ? "A cluster id is chosen"
-                                      : "The cluster id that the disks carry is adopted";
+  decision.message =
+      on_disks.empty() ? "Choosing a cluster ID" : "Adopting the cluster ID found on the volumes";
   return decision;
 }
 
@@ -179,7 +179,8 @@ Ruling exchange_unformed(const View& view) {
     const api::NodeReport* const report = view.report(ordinal);
     const bool empty = report != nullptr && report->condition == api::NodeCondition::uninitialised;
     if (!view.volume_leaves(ordinal) || pod.terminating || !empty) continue;
-    Decision decision = waiting(pod.name + " begins with another volume: its claim was deleted");
+    Decision decision =
+        waiting(pod.name + " restarts with a new volume because its PVC was deleted");
     decision.step = end_of(pod, decision.message);
     return decision;
   }
@@ -194,7 +195,7 @@ Ruling init(const View& view) {
     step.ordinals.push_back(ordinal);
   }
   ASPEN_ASSERT(step.cluster_id != 0 && !step.ordinals.empty());
-  Decision decision = waiting("The nodes become a cluster");
+  Decision decision = waiting("Initializing the cluster");
   decision.stage = "Initialising";
   decision.step = std::move(step);
   return decision;
@@ -211,7 +212,7 @@ Ruling forbid(const View& view) {
   }
   if (view.spec().paused) {
     Decision decision;
-    decision.message = "Paused: nothing is changed";
+    decision.message = "Paused: the operator makes no changes";
     decision.again_seconds = 60;
     return decision;
   }
@@ -250,7 +251,7 @@ Ruling bootstrap(const View& view) {
     const auto& workload = view.facts().workload;
     if (any_data || !all_answer || !workload) return std::nullopt;
     if (workload->replicas < view.pods_of_volumes()) {
-      Decision decision = waiting("Pods are made for volumes that may have the data");
+      Decision decision = waiting("Creating pods for volumes that may hold the cluster's data");
       decision.step = view.scaled(view.pods_of_volumes());
       return decision;
     }
@@ -259,8 +260,8 @@ Ruling bootstrap(const View& view) {
       if (std::string why = silence(view, ordinal); !why.empty()) return waiting(std::move(why));
     }
     return stop("DataLost",
-                "All disks are empty although the cluster was initialised. Restore a snapshot into "
-                "a new cluster");
+                "The cluster was initialized, but all its volumes are empty. Restore a backup or "
+                "snapshot into a new cluster");
   }
   if (Ruling create = create_pods(view)) return create;
   if (Ruling mend = unblock(view)) return mend;
@@ -284,8 +285,8 @@ Ruling unblock(const View& view) {
     decision.operation = view.cluster().status.is("Initialized") ? "Roll" : "Bootstrap";
     decision.stage = "Recreating";
     decision.subject = pod.name;
-    decision.message =
-        pod.name + " does not start (" + pod.waiting + ") and is made anew of the present template";
+    decision.message = pod.name + " cannot start (" + pod.waiting +
+                       ") and is recreated from the current pod template";
     decision.step = end_of(pod, decision.message);
     return decision;
   }

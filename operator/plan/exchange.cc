@@ -20,7 +20,7 @@ Ruling leaving_volume(const View& view, int ordinal) {
   if (!view.safe(view.voters(), member->node_id)) return std::nullopt;
   const std::string name = pod_name(view.cluster(), ordinal);
   ASPEN_ASSERT(pod->name == name);
-  Decision decision = replacing(name, "Rebuilding", "The claim of " + name + " was deleted");
+  Decision decision = replacing(name, "Rebuilding", "The PVC of " + name + " was deleted");
   decision.step = end_of(*pod, decision.message);
   return decision;
 }
@@ -44,8 +44,9 @@ Ruling outgrown_volume(const View& view, int ordinal) {
   }
   if (claim->unproven || !view.safe(view.voters(), member->node_id)) return std::nullopt;
   const std::string name = pod_name(view.cluster(), ordinal);
-  Decision decision = replacing(
-      name, "Rebuilding", "The volume of " + name + " cannot grow: a larger one takes its place");
+  Decision decision =
+      replacing(name, "Rebuilding",
+                "The volume of " + name + " cannot grow and is being replaced with a larger one");
   decision.step = DeleteClaim{claim->name, claim->uid, claim->version, decision.message};
   return decision;
 }
@@ -55,9 +56,9 @@ Ruling outgrown_volume(const View& view, int ordinal) {
 std::string leaving_message(const View& view, int ordinal) {
   const std::string name = pod_name(view.cluster(), ordinal);
   ASPEN_ASSERT(view.volume_leaves(ordinal));
-  return "The claim data-" + name +
-         " was deleted: the volume goes with the pod, and the others are " +
-         "no majority without it. Ask for more replicas before anything restarts " + name;
+  return "The PVC data-" + name +
+         " was deleted: its volume is lost when the pod stops, and the other members have " +
+         "no quorum without it. Raise spec.replicas before anything restarts " + name;
 }
 
 Ruling exchange_volumes(const View& view) {
@@ -97,8 +98,8 @@ std::string outgrown_message(const View& view) {
       continue;
     }
     return "The volume of " + pod_name(view.cluster(), ordinal) +
-           " cannot grow, and no other member could stand in for it while a larger one takes its "
-           "place. Ask for more replicas until that is done";
+           " cannot grow, and no other member can keep the data while the volume is replaced. "
+           "Raise spec.replicas until the replacement is done";
   }
   return {};
 }

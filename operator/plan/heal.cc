@@ -19,7 +19,8 @@ Ruling confirm(const View& view, const std::string& subject, const std::string& 
   const std::int64_t left =
       since ? *since + confirm_seconds - view.facts().now : std::int64_t{confirm_seconds};
   if (since && left <= 0) return std::nullopt;
-  Decision decision = replacing(subject, "Confirming", what + "; seen again before it is replaced");
+  Decision decision = replacing(subject, "Confirming",
+                                what + "; waiting to confirm this before replacing the member");
   decision.again_seconds = static_cast<int>(left < 1 ? 1 : left);
   return decision;
 }
@@ -27,7 +28,8 @@ Ruling confirm(const View& view, const std::string& subject, const std::string& 
 namespace {
 
 Decision at_risk(const std::string& subject, const std::string& what) {
-  Decision decision = replacing(subject, "Blocked", what + ", but the others are no majority");
+  Decision decision =
+      replacing(subject, "Blocked", what + ", but the other members have no quorum");
   decision.trouble = "QuorumAtRisk";
   return decision;
 }
@@ -63,7 +65,7 @@ Ruling finish(const View& view, int ordinal) {
   ASPEN_ASSERT(!view.joint());
   if (ordinal >= view.spec().replicas) {
     // It is not wanted any more: what has no vote goes first, the rest is shrinking.
-    Decision decision = replacing(name, "Removing", name + " is not needed any more");
+    Decision decision = replacing(name, "Removing", name + " is no longer needed");
     const auto* learner = members[0]->voter ? members[1] : members[0];
     if (learner->voter) return std::nullopt;
     decision.step = RemoveMember{expect, learner->node_id, name};
@@ -75,7 +77,7 @@ Ruling finish(const View& view, int ordinal) {
     const auto* learner = members[0]->voter ? members[1] : members[0];
     const bool lost_again = report != nullptr && !first && disk_lost(*report, *learner);
     if (!lost_again || learner->voter) {
-      return await_fresh(view, ordinal, name + " has not told its new identity yet");
+      return await_fresh(view, ordinal, name + " has not reported its new identity yet");
     }
     Decision decision = replacing(name, "CatchingUp", name + " lost its disk again");
     decision.step = RemoveMember{expect, learner->node_id, name};
@@ -84,12 +86,12 @@ Ruling finish(const View& view, int ordinal) {
   const api::ReportedMember& fresh = first ? *members[0] : *members[1];
   const api::ReportedMember& old = first ? *members[1] : *members[0];
   if (!old.voter) {
-    Decision decision = replacing(name, "Removing", "The member of the lost disk is removed");
+    Decision decision = replacing(name, "Removing", "Removing the member that lost its disk");
     decision.step = RemoveMember{expect, old.node_id, name};
     return decision;
   }
   if (!view.caught_up(fresh.node_id)) {
-    return await_fresh(view, ordinal, name + " catches up on its new disk");
+    return await_fresh(view, ordinal, name + " is catching up on its new disk");
   }
   Ids voters = view.voters();
   voters.erase(old.node_id);
@@ -97,7 +99,8 @@ Ruling finish(const View& view, int ordinal) {
   if (!view.safe(view.voters(), old.node_id) || !view.safe(voters, 0)) {
     return at_risk(name, name + " has caught up on its new disk");
   }
-  Decision decision = replacing(name, "Promoting", "The new disk takes the place of the lost one");
+  Decision decision =
+      replacing(name, "Promoting", "Promoting the replacement member in place of the lost one");
   decision.step = ChangeVoters{expect, {voters.begin(), voters.end()}, Leavers::removed};
   return decision;
 }
@@ -117,7 +120,7 @@ Ruling hold(const View& view, int ordinal) {
                       report->condition == api::NodeCondition::starting;
   if (!silent || view.facts().now - before->started_at > held_seconds) return std::nullopt;
   Decision decision =
-      replacing(before->subject, "Confirming", name + " lost its disk, and does not answer now");
+      replacing(before->subject, "Confirming", name + " lost its disk and is not responding");
   decision.again_seconds = 2;
   return decision;
 }
@@ -147,11 +150,12 @@ Ruling lost_disk(const View& view, int ordinal) {
   if (sealed) {
     // The directory of a member that was removed before came back: at its next start the node moves
     // it aside and is a new one.
-    Decision decision = replacing(subject, "BeginningAnew", name + " begins with a new directory");
+    Decision decision =
+        replacing(subject, "BeginningAnew", name + " restarts with an empty data directory");
     decision.step = end_of(*pod, decision.message);
     return decision;
   }
-  Decision decision = replacing(subject, "Adding", what + ": it is added anew as a learner");
+  Decision decision = replacing(subject, "Adding", what + ": adding it again as a learner");
   decision.step = AddLearner{ordinal, view.leader()->config_id, member->node_id};
   return decision;
 }
@@ -173,7 +177,8 @@ Ruling strange_disk(const View& view, int ordinal) {
   const std::string subject = name + " " + report->incarnation;
   const std::string what = name + " has the disk of a former member";
   if (Ruling wait = confirm(view, subject, what)) return wait;
-  Decision decision = replacing(subject, "BeginningAnew", name + " begins with a new directory");
+  Decision decision =
+      replacing(subject, "BeginningAnew", name + " restarts with an empty data directory");
   if (claim->terminating) {
     decision.step = end_of(*pod, decision.message);
   } else if (view.spec().storage.retention != api::Retention::retain) {
@@ -187,7 +192,7 @@ Ruling strange_disk(const View& view, int ordinal) {
 
 // The Node whose disk had the volume, by its name where that is known.
 std::string loss_of(const View& view, const Claim& claim, const std::string& member) {
-  if (claim.host.empty()) return "No Node is left that has the volume of " + member;
+  if (claim.host.empty()) return "No remaining Node has the volume of " + member;
   const auto host = view.facts().hosts.find(claim.host);
   const bool there = host != view.facts().hosts.end() && host->second.state != HostState::gone;
   return "The Node " + claim.host + " with the volume of " + member +
@@ -211,7 +216,7 @@ Decision rebuild(const View& view, int ordinal) {
   ASPEN_ASSERT(!claim.uid.empty());
   const std::string what = loss_of(view, claim, name);
   if (Ruling wait = confirm(view, subject, what)) return *std::move(wait);
-  Decision decision = replacing(subject, "Rebuilding", what + ": pod and claim are made anew");
+  Decision decision = replacing(subject, "Rebuilding", what + ": recreating its pod and PVC");
   if (!claim.terminating) {
     decision.step = DeleteClaim{claim.name, claim.uid, claim.version, what};
   } else if (pod != nullptr && !pod->terminating) {
@@ -236,8 +241,8 @@ Ruling lost_volume(const View& view, int ordinal) {
 }  // namespace
 
 std::string stranger_message(const std::string& pod_name) {
-  return pod_name + " has the disk of a former member that was not told of its end: delete the " +
-         "claim data-" + pod_name + " and it begins anew";
+  return pod_name + " has the disk of a former member that missed its own removal: delete the " +
+         "PVC data-" + pod_name + " so that it rejoins with an empty volume";
 }
 
 Ruling rebuild_unformed(const View& view) {
@@ -260,14 +265,14 @@ Ruling settle(const View& view) {
       decision.operation = view.recovers() ? "Recover" : "Resume";
       if (view.recovers()) decision.subject = view.spec().recovery->survivor;
       decision.stage = "Starting";
-      decision.message = "The pods are made again, and elect a leader";
+      decision.message = "Waiting for the pods to start and elect a leader";
       return decision;
     }
     explain_no_leader(view, decision);
     return decision;
   }
   if (!view.at_rest()) {
-    decision.message = "A change of the members is under way";
+    decision.message = "A membership change is in progress";
     ASPEN_ASSERT(view.leader() != nullptr);
     const auto& before = view.cluster().status.operation;
     if (before) {

@@ -25,12 +25,13 @@ Ruling prepare(const View& view) {
   const bool late = since && view.facts().now - *since >= order_seconds;
   if (view.leader() == nullptr || late) return std::nullopt;
   if (!view.at_rest()) {
-    return falling_asleep("ChangingVoters", "A change of the members comes to its end first");
+    return falling_asleep("ChangingVoters", "Waiting for a membership change to finish");
   }
   const api::ReportedMember* const first = view.member_of(0);
   const bool able = first != nullptr && first->voter && view.caught_up(first->node_id);
   if (!able || view.leader()->node_id == first->node_id) return std::nullopt;
-  Decision decision = falling_asleep("HandingOver", first->name + " is to lead, and ends last");
+  Decision decision =
+      falling_asleep("HandingOver", first->name + " becomes the leader and stops last");
   decision.step = TransferLeadership{first->node_id, first->name};
   return decision;
 }
@@ -49,20 +50,21 @@ Ruling hibernate(const View& view) {
     // Its data would go with the pod: the volume is exchanged first, as ever.
     if (view.volume_leaves(ordinal)) return std::nullopt;
   }
-  if (!workload) return falling_asleep("WaitingForPods", "Pods without a StatefulSet end");
+  if (!workload)
+    return falling_asleep("WaitingForPods", "Waiting for pods without a StatefulSet to stop");
   ASPEN_ASSERT(workload->replicas >= 0);
   if (workload->replicas > 1) {
     if (Ruling first = prepare(view)) return first;
-    Decision decision = falling_asleep("EndingPods", "All pods but the first end");
+    Decision decision = falling_asleep("EndingPods", "Stopping all pods except the first");
     decision.step = view.scaled(1);
     return decision;
   }
   for (const auto& [ordinal, pod] : view.facts().pods) {
     // One whose Node does not answer never does.
     if (ordinal == 0 || view.lasts(hibernating, "")) continue;
-    return falling_asleep("WaitingForPods", pod.name + " ends");
+    return falling_asleep("WaitingForPods", pod.name + " is stopping");
   }
-  Decision decision = falling_asleep("EndingPods", "The last pod ends");
+  Decision decision = falling_asleep("EndingPods", "Stopping the last pod");
   if (workload->replicas > 0) decision.step = view.scaled(0);
   ASPEN_ASSERT(!view.asleep());
   return decision;

@@ -27,7 +27,7 @@ Ruling await_ready(const View& view) {
   decision.operation = operation->type == "Hibernate" ? "Resume" : operation->type;
   decision.stage = "WaitingForReady";
   decision.subject = members_subject;
-  decision.message = "Members become ready";
+  decision.message = "Waiting for members to become ready";
   decision.again_seconds = 2;
   return decision;
 }
@@ -64,7 +64,7 @@ void show_failing(const View& view, Decision& decision) {
   }
   decision.trouble = "StepFailed";
   decision.message = failing.name + (failing.subject.empty() ? "" : " " + failing.subject) +
-                     " does not succeed: " + failing.why;
+                     " failed: " + failing.why;
 }
 
 struct Named {

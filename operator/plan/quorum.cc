@@ -45,7 +45,7 @@ std::vector<Known> members_known(const View& view) {
 Remnant look_at(const View& view, const std::string& name) {
   using enum api::NodeCondition;
   const auto ordinal = ordinal_of(view.cluster(), name);
-  if (!ordinal) return {name, Fate::away, "no pod of this cluster"};
+  if (!ordinal) return {name, Fate::away, "not a pod of this cluster"};
   ASPEN_ASSERT(*ordinal >= 0);
   const api::NodeReport* const report = view.report(*ordinal);
   if (report != nullptr && report->condition != unreachable) {
@@ -54,7 +54,7 @@ Remnant look_at(const View& view, const std::string& name) {
   }
   const Claim* const claim = view.claim(*ordinal);
   const std::string host = view.host(*ordinal);
-  if (claim == nullptr) return {name, Fate::lost, "its claim was deleted"};
+  if (claim == nullptr) return {name, Fate::lost, "its PVC was deleted"};
   if (view.volume_lost(*claim)) {
     ASPEN_ASSERT(claim->local);
     return {name, Fate::lost, "its disk is gone with its Node" + (host.empty() ? "" : " " + host)};
@@ -62,13 +62,13 @@ Remnant look_at(const View& view, const std::string& name) {
   const auto its = view.facts().hosts.find(host);
   if (its != view.facts().hosts.end() && its->second.state != HostState::ready) {
     const bool silent = its->second.state == HostState::silent;
-    return {name, Fate::away, "its Node " + host + (silent ? " does not answer" : " is gone")};
+    return {name, Fate::away, "its Node " + host + (silent ? " is not responding" : " is gone")};
   }
   if (std::string why = view.obstruction(*ordinal); !why.empty()) {
     return {name, Fate::unheard, std::move(why)};
   }
   const bool missing = view.pod(*ordinal) == nullptr;
-  return {name, Fate::unheard, missing ? "its pod does not exist" : "it does not answer"};
+  return {name, Fate::unheard, missing ? "its pod does not exist" : "it is not responding"};
 }
 
 }  // namespace
@@ -94,12 +94,13 @@ namespace {
 std::string outlook_of(std::size_t needed, std::size_t there, std::size_t lost, std::size_t all) {
   ASPEN_ASSERT(there < needed && there + lost <= all);
   if (all - lost < needed) {
-    return "Too few disks are left for the cluster to come back by itself. What was written last "
-           "may have been on the lost ones alone";
+    return "Too few disks are left to regain quorum automatically. The latest writes may have been "
+           "only on the lost disks";
   }
-  return "The cluster comes back by itself, with all data, once " + std::to_string(needed - there) +
-         " more of them answer with their disks: bring their Nodes back, and delete no claim. If "
-         "they are lost for good, so may be what was written last";
+  return "The cluster regains quorum automatically, with all data, once " +
+         std::to_string(needed - there) +
+         " more of them return with their disks: bring their Nodes back, and do not delete any "
+         "PVC. If they are lost permanently, the latest writes may be lost too";
 }
 
 }  // namespace
@@ -107,7 +108,8 @@ std::string outlook_of(std::size_t needed, std::size_t there, std::size_t lost, 
 void explain_no_leader(const View& view, Decision& decision) {
   ASPEN_ASSERT(view.leader() == nullptr);
   decision.trouble = "NoLeader";
-  decision.message = "No node leads a majority: nothing is changed until one does";
+  decision.message =
+      "The cluster has no leader: the operator makes no changes until one is elected";
   std::string missing;
   std::vector<Remnant> voters = members_left(view);
   std::erase_if(voters, [](const Remnant& member) { return !member.votes; });
@@ -123,7 +125,7 @@ void explain_no_leader(const View& view, Decision& decision) {
   ASPEN_ASSERT(there + unheard <= voters.size());
   const bool elects = there + (leaderless(view) ? 0 : unheard) >= needed;
   std::string refused = recovery_refusal(view);
-  if (!refused.empty()) refused.insert(0, ". spec.recovery is not followed: ");
+  if (!refused.empty()) refused.insert(0, ". spec.recovery is blocked: ");
   if (voters.empty() || elects) {
     if (!missing.empty()) decision.message += ". Missing: " + missing;
     decision.message += refused;
@@ -132,9 +134,9 @@ void explain_no_leader(const View& view, Decision& decision) {
   decision.trouble = "QuorumLost";
   decision.message =
       std::to_string(voters.size() - there) + " of " + std::to_string(voters.size()) +
-      " voters are missing, so nothing is written: " + missing + ". " +
+      " voters are missing, so the cluster has lost quorum and rejects writes: " + missing + ". " +
       outlook_of(needed, there, count[static_cast<std::size_t>(Fate::lost)], voters.size()) +
-      ". What to do: " + runbook + refused;
+      ". Runbook: " + runbook + refused;
 }
 
 }  // namespace aspen::plan

@@ -63,8 +63,9 @@ Decision recovery(const api::RecoveryWish& wish, const char* stage, std::string 
 Ruling confirm_loss(const View& view, const api::RecoveryWish& wish) {
   const auto since = view.under_way(recovering, wish.survivor);
   if (since && view.facts().now - *since >= confirm_seconds) return std::nullopt;
-  return recovery(wish, confirming,
-                  "The majority is lost for good; seen again before " + wish.survivor + " goes on");
+  return recovery(
+      wish, confirming,
+      "Waiting to confirm permanent quorum loss before recovering from " + wish.survivor);
 }
 
 // A pod whose Node is gone may stay for minutes, and runs nothing.
@@ -92,12 +93,14 @@ std::string recovery_refusal(const View& view) {
       members, [](const Remnant& each) { return each.votes && each.fate == Fate::lost; });
   ASPEN_ASSERT(lost <= voters);
   if (voters == 0 || (voters - lost) * 2 > voters) {
-    return "the majority may come back. Delete the Nodes or claims of those that never will";
+    return "the missing voters may come back. Delete the Nodes or PVCs of the members that are "
+           "lost permanently";
   }
   const api::NodeReport* const survivor = view.report(*ordinal);
-  if (!has_data(view, survivor)) return wish->survivor + " does not answer with its data";
+  if (!has_data(view, survivor))
+    return wish->survivor + " is not responding or does not have the cluster's data";
   if (const std::string newer = newer_than(view, *survivor); !newer.empty()) {
-    return newer + " has a newer log than " + wish->survivor + ": name that one";
+    return newer + " has a newer log than " + wish->survivor + ": set it as spec.recovery.survivor";
   }
   // Also one that only learns: it may have heard more than the voters that are left. Not if nobody
   // wants it any more.
@@ -106,7 +109,7 @@ std::string recovery_refusal(const View& view) {
     const auto its = ordinal_of(view.cluster(), member.name);
     if (!member.votes && its && *its >= view.spec().replicas) continue;
     return member.name + " may have a newer log (" + member.why +
-           "): bring it back, or delete its Node or claim if it never will be";
+           "): bring it back, or delete its Node or PVC if it is lost permanently";
   }
   return leaderless(view) ? std::string()
                           : "the members have had too little time to elect a leader";
@@ -123,33 +126,33 @@ Ruling recover(const View& view) {
   ASPEN_ASSERT(ordinal.has_value());
   const Claim* const claim = view.claim(*ordinal);
   if (claim == nullptr || view.volume_leaves(*ordinal)) {
-    Decision decision =
-        recovery(*wish, "Blocked", "The claim of " + wish->survivor + " was deleted");
+    Decision decision = recovery(*wish, "Blocked", "The PVC of " + wish->survivor + " was deleted");
     decision.trouble = "RecoveryFailed";
     return decision;
   }
   const std::uint64_t id = recovered_id(view.cluster());
   ASPEN_ASSERT(id != 0 && id != api::parse_id(wish->cluster_id));
   if (is_recovered(view.cluster(), claim->recovery)) {
-    Decision decision = recovery(*wish, "ChoosingClusterId",
-                                 "The data of " + wish->survivor + " goes on as a new cluster");
+    Decision decision =
+        recovery(*wish, "ChoosingClusterId",
+                 "Recovering the data of " + wish->survivor + " under a new cluster ID");
     decision.step = ChooseClusterId{id, wish->survivor};
     return decision;
   }
   const auto& workload = view.facts().workload;
   if (workload && workload->replicas > 0) {
     Decision decision =
-        recovery(*wish, "EndingPods", "All pods end, so that nobody uses the volume");
+        recovery(*wish, "EndingPods", "Stopping all pods to release the survivor's volume");
     decision.step = view.scaled(0);
     return decision;
   }
   if (const std::string pod = running_pod(view); !pod.empty()) {
-    return recovery(*wish, "WaitingForPods", pod + " ends");
+    return recovery(*wish, "WaitingForPods", pod + " is stopping");
   }
   const std::string job = recovery_job_name(view.cluster());
   Decision decision =
       recovery(*wish, recovery_job_stage,
-               "Job " + job + " makes a new cluster of the data of " + wish->survivor);
+               "Job " + job + " is creating a new cluster from the data of " + wish->survivor);
   if (claim->recovery.starts_with("failed")) {
     decision.trouble = "RecoveryFailed";
     decision.message = "Job " + job + " " + claim->recovery;
@@ -164,16 +167,17 @@ Ruling replace_given_up(const View& view) {
     const Claim* const claim = view.claim(ordinal);
     if (!view.given_up(report) || pod == nullptr || claim == nullptr || pod->terminating) continue;
     ASPEN_ASSERT(report.cluster_id != view.leader()->cluster_id);
-    Decision decision = replacing(pod->name, "BeginningAnew",
-                                  pod->name + " has the data of the lost cluster, and begins anew");
+    Decision decision = replacing(
+        pod->name, "BeginningAnew",
+        pod->name + " has the data of the lost cluster and restarts with an empty data directory");
     if (claim->terminating) {
       decision.step = end_of(*pod, decision.message);
     } else if (view.spec().storage.retention != api::Retention::retain) {
       decision.step = DeleteClaim{claim->name, claim->uid, claim->version, decision.message};
     } else {
       decision.trouble = "RemovedMember";
-      decision.message = pod->name + " has the data of the lost cluster: delete the claim " +
-                         claim->name + " and it begins anew";
+      decision.message = pod->name + " has the data of the lost cluster: delete the PVC " +
+                         claim->name + " so that it rejoins with an empty volume";
     }
     return decision;
   }

@@ -29,9 +29,9 @@ std::string former_volumes_message(const View& view, const std::vector<int>& ord
   if (view.spec().storage.log) {
     for (const int ordinal : ordinals) names += ", log-" + pod_name(view.cluster(), ordinal);
   }
-  return "There are PersistentVolumeClaims of a former cluster: " + names +
-         ". Delete them to begin with " + what +
-         ", or leave spec.bootstrap out to go on with what is on them";
+  return "PersistentVolumeClaims of a former cluster still exist: " + names +
+         ". Delete them to bootstrap from " + what +
+         ", or remove spec.bootstrap to keep their data";
 }
 
 Ruling clear_remains(const View& view) {
@@ -48,9 +48,9 @@ Ruling clear_remains(const View& view) {
     decision.stage = "ClearingRemains";
     decision.subject = claim.name;
     decision.message =
-        "The claim " + claim.name +
+        "The PVC " + claim.name +
         (claim.oversized ? " never got a volume, and is recreated with the lower storage.size"
-                         : " of a former cluster never had a volume, and is made anew");
+                         : " of a former cluster never got a volume, and is recreated");
     decision.step = DeleteClaim{claim.name, claim.uid, claim.version, decision.message};
     return decision;
   }
@@ -76,7 +76,7 @@ Ruling finish_init(const View& view) {
     Decision decision;
     decision.operation = "Bootstrap";
     decision.stage = "Initialising";
-    decision.message = "An Init that stopped half-way goes on";
+    decision.message = "Resuming an interrupted cluster initialization";
     decision.step = InitCluster{id, {ordinals.begin(), ordinals.end()}};
     decision.again_seconds = 2;
     return decision;

@@ -39,14 +39,14 @@ std::string awaited(const View& view, const Authority& authority) {
     const api::NodeReport* const report = view.report(ordinal);
     // It may be cut off from its kubelet as well, and still serve: it is waited for without end.
     if (report == nullptr || report->condition == api::NodeCondition::unreachable) {
-      return name + " does not answer";
+      return name + " is not responding";
     }
     ASPEN_ASSERT(view.pod(ordinal) != nullptr);
     const bool tells = report->client_port.certificate != 0;
     const bool done =
         tells ? uses(report->client_port, authority) && uses(report->peer_port, authority)
               : lasted >= handed_over_seconds;
-    if (!done) return name + " has not taken its certificates yet";
+    if (!done) return name + " has not loaded its new certificates yet";
   }
   return {};
 }
@@ -73,20 +73,22 @@ Ruling renew(const View& view) {
   if (begins && !due(view, *authority)) return std::nullopt;
   ASPEN_ASSERT(!authority->uid.empty());
   const bool announced = authority->stage == AuthorityStage::announced;
-  const std::string what = announced ? "A new CA is trusted beside the old one"
-                                     : "The new CA signs, the old one is trusted still";
+  const std::string what = announced
+                               ? "The new CA is trusted alongside the old one"
+                               : "The new CA signs certificates, and the old one is still trusted";
   if (!begins) {
     if (const std::string who = awaited(view, *authority); !who.empty()) {
       return renewing(what + ": " + who);
     }
     const std::int64_t end = authority->since + view.facts().client_grace;
     if (const std::int64_t left = end - view.facts().now; left > 0) {
-      Decision decision = renewing(what + ": clients have until " + api::to_timestamp(end));
+      Decision decision = renewing(what + ": clients have until " + api::to_timestamp(end) +
+                                   " to reload their certificates");
       decision.again_seconds = static_cast<int>(std::min<std::int64_t>(left, 60));
       return decision;
     }
   }
-  Decision decision = renewing("The CA is exchanged for a new one");
+  Decision decision = renewing("Rotating the CA");
   const AuthorityStage next = begins      ? AuthorityStage::announced
                               : announced ? AuthorityStage::signing
                                           : AuthorityStage::single;

@@ -17,7 +17,7 @@ Ruling await_restore(const View& view) {
   decision.operation = "Bootstrap";
   decision.stage = "Restoring";
   decision.subject = restore_job_name(view.cluster());
-  decision.message = "The backup is restored by Job " + decision.subject;
+  decision.message = "Restoring the backup with Job " + decision.subject;
   // What the volumes of a former cluster hold may be newer than any backup.
   std::vector<int> former;
   for (const auto& [ordinal, claim] : view.facts().claims) {

@@ -34,8 +34,9 @@ Ids wanted(const View& view) {
 Decision begin_anew(const View& view, int ordinal) {
   const Pod& pod = *view.pod(ordinal);
   const Claim* const claim = view.claim(ordinal);
-  Decision decision = scaling("ScaleUp", "BeginningAnew", pod.name,
-                              pod.name + " begins anew: its disk is that of a removed member");
+  Decision decision = scaling(
+      "ScaleUp", "BeginningAnew", pod.name,
+      pod.name + " restarts with an empty data directory: its disk belongs to a removed member");
   const bool keep = view.spec().storage.retention == api::Retention::retain;
   if (!keep && claim != nullptr && !claim->terminating) {
     decision.step = DeleteClaim{claim->name, claim->uid, claim->version, decision.message};
@@ -51,7 +52,7 @@ Ruling join(const View& view, int ordinal) {
   const std::string name = pod_name(view.cluster(), ordinal);
   const Pod* const pod = view.pod(ordinal);
   const api::NodeReport* const report = view.report(ordinal);
-  Decision decision = scaling("ScaleUp", "WaitingForPod", name, name + " does not answer yet");
+  Decision decision = scaling("ScaleUp", "WaitingForPod", name, name + " is not responding yet");
   if (const std::string why = view.obstruction(ordinal); !why.empty()) {
     decision.message = name + ": " + why;
   }
@@ -70,7 +71,7 @@ Ruling join(const View& view, int ordinal) {
   }
   if (report->condition == api::NodeCondition::uninitialised ||
       report->condition == api::NodeCondition::identity_lost) {
-    decision = scaling("ScaleUp", "Adding", name, name + " joins as a learner");
+    decision = scaling("ScaleUp", "Adding", name, name + " is joining as a learner");
     decision.step = AddLearner{ordinal, view.leader()->config_id, 0};
   }
   return decision;
@@ -105,20 +106,20 @@ Ruling promote(const View& view) {
   for (const std::uint64_t id : missing) {
     const std::string name = view.find(id)->name;
     if (view.caught_up(id)) continue;
-    Decision decision =
-        scaling("ScaleUp", "CatchingUp", name, name + " catches up before it votes");
+    Decision decision = scaling("ScaleUp", "CatchingUp", name,
+                                name + " is catching up before its promotion to voter");
     // The present template may be what lets it keep up.
     const auto ordinal = view.ordinal(*view.find(id));
     const Pod* const pod = ordinal ? view.pod(*ordinal) : nullptr;
     if (pod != nullptr && view.outdated(*pod) && !pod->terminating) {
-      decision.step = end_of(*pod, "its template is outdated");
+      decision.step = end_of(*pod, "its pod template is outdated");
     }
     return decision;
   }
-  Decision decision = scaling("ScaleUp", "Promoting", "", "Learners that caught up get a vote");
+  Decision decision = scaling("ScaleUp", "Promoting", "", "Promoting caught-up learners to voters");
   if (!view.safe(target, 0) || !view.safe(now, 0)) {
     decision.trouble = "QuorumAtRisk";
-    decision.message = "Votes change only while a majority of the voters has caught up";
+    decision.message = "Cannot change the voters until a majority of them has caught up";
     return decision;
   }
   if (Ruling first = hand_over(view, target, decision)) return first;
@@ -160,21 +161,22 @@ Ruling demote(const View& view) {
   ASPEN_ASSERT(std::ranges::includes(now, target));  // the others were promoted before
   if (target == now) return std::nullopt;
   keep_data(view, target);
-  Decision decision = scaling("ScaleDown", "Demoting", "", "Votes are taken away");
+  Decision decision = scaling("ScaleDown", "Demoting", "", "Demoting voters to learners");
   // Both halves of the joint change have to agree to it.
   if (target.empty() || !view.safe(target, 0) || !view.safe(now, 0)) {
     decision.trouble = "QuorumAtRisk";
-    decision.message = "Votes change only while a majority of the voters has caught up";
+    decision.message = "Cannot change the voters until a majority of them has caught up";
     return decision;
   }
   if (target == now) {
     if (Ruling first = exchange_volumes(view)) return first;
-    decision.message = "Votes stay until the volume of a claim that was deleted is exchanged";
+    decision.message =
+        "Waiting for the volume of a deleted PVC to be replaced before demoting voters";
     if (a_pod_ends(view)) return decision;
     decision.trouble = "QuorumAtRisk";
     decision.message =
-        "The claim of a member that is to stay was deleted, and too few others have the data. Ask "
-        "for more replicas until its volume is exchanged";
+        "The PVC of a remaining member was deleted, and too few other members have the data. Raise "
+        "spec.replicas until its volume is replaced";
     return decision;
   }
   if (Ruling first = hand_over(view, target, decision)) return first;
@@ -194,7 +196,8 @@ Ruling remove_learner(const View& view) {
   for (const api::ReportedMember& member : view.members()) {
     const auto ordinal = view.ordinal(member);
     if (!ordinal || *ordinal < view.spec().replicas || member.voter) continue;
-    Decision decision = scaling("ScaleDown", "Removing", member.name, member.name + " is removed");
+    Decision decision =
+        scaling("ScaleDown", "Removing", member.name, member.name + " is being removed");
     decision.step = RemoveMember{view.leader()->config_id, member.node_id, member.name};
     return decision;
   }
@@ -212,7 +215,8 @@ Ruling drop_pods(const View& view) {
     if (ordinal) kept = std::max(kept, *ordinal + 1);
   }
   if (workload->replicas <= kept) return std::nullopt;
-  Decision decision = scaling("ScaleDown", "RemovingPods", "", "Pods of removed members end");
+  Decision decision =
+      scaling("ScaleDown", "RemovingPods", "", "Stopping the pods of removed members");
   decision.step = view.scaled(kept);
   return decision;
 }
@@ -224,7 +228,7 @@ Ruling drop_claim(const View& view) {
     if (ordinal < view.spec().replicas || claim.terminating) continue;
     if (view.pod(ordinal) != nullptr || !view.members_of(ordinal).empty()) continue;
     Decision decision = scaling("ScaleDown", "DeletingClaim", claim.name,
-                                "The claim " + claim.name + " of a removed member is deleted");
+                                "Deleting the PVC " + claim.name + " of a removed member");
     decision.step = DeleteClaim{claim.name, claim.uid, claim.version, decision.message};
     return decision;
   }
@@ -236,7 +240,7 @@ Ruling enlarge(const View& view) {
   const int replicas = view.spec().replicas;
   ASPEN_ASSERT(view.facts().workload.has_value());  // its pods were restored
   if (view.facts().workload->replicas < replicas) {
-    Decision decision = scaling("ScaleUp", "Creating", "", "Pods are made");
+    Decision decision = scaling("ScaleUp", "Creating", "", "Creating pods");
     decision.step = view.scaled(replicas);
     return decision;
   }
@@ -285,7 +289,7 @@ Ruling restore_pods(const View& view) {
     if (voted || *ordinal < view.spec().replicas) needed = std::max(needed, *ordinal + 1);
   }
   if (workload && workload->replicas >= needed) return std::nullopt;
-  Decision decision = scaling("ScaleUp", "Creating", "", "Pods of members are made again");
+  Decision decision = scaling("ScaleUp", "Creating", "", "Recreating the pods of existing members");
   decision.step = view.scaled(workload ? needed : view.pods_needed());
   return decision;
 }

@@ -132,8 +132,9 @@ tl::expected<Schedule, std::string> Schedule::parse(std::string_view text, UtcOf
       read_field(fields[4], words[4], out.weekdays_)};
   for (std::size_t i = 0; i < good.size(); ++i) {
     if (good[i]) continue;
-    return tl::unexpected(wrong + std::string(words[i]) + " is no " + std::string(fields[i].name) +
-                          ": expected " + std::to_string(fields[i].first) + " to " +
+    return tl::unexpected(wrong + std::string(words[i]) + " is not a valid " +
+                          std::string(fields[i].name) + ": expected " +
+                          std::to_string(fields[i].first) + " to " +
                           std::to_string(fields[i].last) + ", such as 1,5-10 or */2");
   }
   ASPEN_ASSERT(out.minutes_.any() && out.hours_.any());

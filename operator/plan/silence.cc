@@ -43,7 +43,7 @@ bool has_pod(const View& view, const std::string& host) {
 // Node alone.
 std::string cut(const View& view, const std::string& name) {
   const auto& hosts = view.facts().hosts;
-  if (!view.facts().all_hosts) return "not all Nodes can be looked at";
+  if (!view.facts().all_hosts) return "the operator cannot list all Nodes";
   const std::int64_t since = hosts.at(name).silent_since;
   std::string others;
   std::size_t silent = 0;
@@ -55,9 +55,9 @@ std::string cut(const View& view, const std::string& name) {
     if (others.empty() && (together || has_pod(view, other))) others = other;
   }
   ASPEN_ASSERT(silent >= 1);
-  const std::string perhaps = ", so it may be the network";
-  if (!others.empty()) return "the Node " + others + " is silent, too" + perhaps;
-  return silent * 2 >= hosts.size() ? "half of all Nodes are silent" + perhaps : std::string();
+  const std::string perhaps = ", which suggests a network partition";
+  if (!others.empty()) return "the Node " + others + " is also unreachable" + perhaps;
+  return silent * 2 >= hosts.size() ? "half of all Nodes are unreachable" + perhaps : std::string();
 }
 
 // Another one that is no member, or is about to be replaced: one at a time.
@@ -65,7 +65,7 @@ std::string unsettled(const View& view, int except) {
   ASPEN_ASSERT(except >= 0);
   for (int ordinal = 0; ordinal < view.spec().replicas; ++ordinal) {
     if (ordinal == except || view.member_of(ordinal) != nullptr) continue;
-    return pod_name(view.cluster(), ordinal) + " is to become a member first";
+    return pod_name(view.cluster(), ordinal) + " must join the cluster first";
   }
   return {};
 }
@@ -81,16 +81,16 @@ bool most_keep_data(const View& view, const Ids& voters) {
 
 // What speaks against taking the member out of the configuration; empty: nothing.
 std::string objection(const View& view, int ordinal) {
-  if (view.leader() == nullptr) return "no node leads a majority";
+  if (view.leader() == nullptr) return "the cluster has no leader";
   if (std::string why = cut(view, view.host(ordinal)); !why.empty()) return why;
   if (std::string why = unsettled(view, ordinal); !why.empty()) return why;
   Ids rest = view.voters();
   for (const api::ReportedMember* const member : view.members_of(ordinal)) {
-    if (view.active(member->node_id)) return "the other members hear from it";
+    if (view.active(member->node_id)) return "the other members can still reach it";
     rest.erase(member->node_id);
   }
   const bool healthy = !rest.empty() && view.safe(view.voters(), 0) && most_keep_data(view, rest);
-  return healthy ? std::string() : "the others are no caught-up majority";
+  return healthy ? std::string() : "too few of the other voters are caught up";
 }
 
 std::string replacement_of(const View& view, int ordinal) {
@@ -102,7 +102,7 @@ std::string account_of(const View& view, int ordinal) {
   const Host* const host = silent_host(view, ordinal);
   ASPEN_ASSERT(host != nullptr);
   return "The Node " + view.host(ordinal) + " of " + pod_name(view.cluster(), ordinal) +
-         " has not answered since " + api::to_timestamp(host->silent_since);
+         " has been unreachable since " + api::to_timestamp(host->silent_since);
 }
 
 // Out of the configuration. One without a vote goes first, where the member was being replaced.
@@ -114,7 +114,7 @@ Ruling fence(const View& view, int ordinal) {
   const std::string subject = replacement_of(view, ordinal);
   const std::string what = account_of(view, ordinal);
   if (Ruling wait = confirm(view, subject, what)) return wait;
-  Decision decision = replacing(subject, "Removing", what + ": its member is removed");
+  Decision decision = replacing(subject, "Removing", what + ": removing the member");
   ASPEN_ASSERT(view.at_rest());
   const api::LogPosition expect = view.leader()->config_id;
   const auto learner = std::ranges::find(members, false, &api::ReportedMember::voter);
@@ -136,8 +136,8 @@ Ruling let_go(const View& view, int ordinal) {
   const Pod* const pod = view.pod(ordinal);
   if (!view.members_of(ordinal).empty() || !given_up(view, ordinal)) return std::nullopt;
   const std::string what = account_of(view, ordinal);
-  Decision decision = replacing(replacement_of(view, ordinal), "Rebuilding",
-                                what + ": pod and claim are made anew");
+  Decision decision =
+      replacing(replacement_of(view, ordinal), "Rebuilding", what + ": recreating its pod and PVC");
   if (claim != nullptr && !claim->terminating) {
     decision.step = DeleteClaim{claim->name, claim->uid, claim->version, what};
   } else if (pod != nullptr) {
@@ -155,15 +155,15 @@ std::string outlook(const View& view, int ordinal) {
   const std::int64_t patience = view.spec().replace_after;
   if (patience == 0 || host->silent_since == 0) {
     return "The member is replaced once the Node is deleted or has the taint "
-           "node.kubernetes.io/out-of-service, or after spec.replaceAfter where that is set";
+           "node.kubernetes.io/out-of-service, or after spec.replaceAfter if that is set";
   }
   if (!given_up(view, ordinal)) {
-    return "The member is replaced at " + api::to_timestamp(host->silent_since + patience) +
-           " if that is still so";
+    return "The member will be replaced at " + api::to_timestamp(host->silent_since + patience) +
+           " unless the Node returns";
   }
   const std::string why = objection(view, ordinal);
-  if (view.members_of(ordinal).empty() || why.empty()) return "The member is replaced";
-  return "The member is not replaced by itself: " + why +
+  if (view.members_of(ordinal).empty() || why.empty()) return "The member is being replaced";
+  return "The member is not replaced automatically: " + why +
          ". Delete the Node if it does not come back";
 }
 
@@ -178,7 +178,7 @@ std::string silent_message(const View& view) {
     list += (list.empty() ? "" : ", ") + pod_name(view.cluster(), ordinal) + " on " +
             view.host(ordinal);
   }
-  return list.empty() ? list : list + ": the Node does not answer. " + then;
+  return list.empty() ? list : list + ": the Node is unreachable. " + then;
 }
 
 Ruling replace_silent(const View& view) {

@@ -79,7 +79,7 @@ api::MemberStatus member_status(const View& view, int ordinal) {
   } else if (report != nullptr && !report->error.empty()) {
     out.message = report->error;
   } else if (view.leader() == nullptr && !out.node_id.empty()) {
-    out.message = "no node leads a majority; this is what was known last";
+    out.message = "the cluster has no leader; this is the member's last known state";
   }
   return out;
 }
@@ -136,7 +136,7 @@ std::string full_disks(const View& view) {
   }
   if (list.empty()) return {};
   return "The disk of " + list + " is full" +
-         (refuses_writes(view) ? ", and writes are refused" : ", and takes no new entries") +
+         (refuses_writes(view) ? ", and writes are rejected" : ", and accepts no new log entries") +
          ": delete keys and compact old revisions, or enlarge the volume" + numbers;
 }
 
@@ -180,7 +180,7 @@ std::string certificate_end(const View& view) {
   ASPEN_ASSERT(facts.certificate.not_after != 0);
   const std::string why = lasting_issuance(view);
   return "The certificate in Secret " + facts.certificate.secret +
-         (left > 0 ? " ends at " : " has ended at ") +
+         (left > 0 ? " expires at " : " expired at ") +
          api::to_timestamp(facts.certificate.not_after) + " and was not renewed" +
          (why.empty() ? "" : ": " + why);
 }
@@ -286,8 +286,8 @@ void set_ready(const View& view, const Decision& decision,
     const int learners = replicas - view.voters_wanted();
     const std::string note = learners == 0
                                  ? ""
-                                 : "; " + std::to_string(view.voters_wanted()) + " vote, " +
-                                       std::to_string(learners) + " only learn";
+                                 : "; " + std::to_string(view.voters_wanted()) + " voting, " +
+                                       std::to_string(learners) + " non-voting";
     conditions.set(
         "Ready", Truth::yes, "AllMembersReady",
         std::to_string(replicas) + " of " + std::to_string(replicas) + " members are ready" + note);
@@ -312,7 +312,7 @@ std::string init_sent_to(const View& view, const Decision& decision) {
 // All is as it was asked for, but nothing is served. There is no Ready condition: kstatus, which
 // Helm and Flux wait by, takes any value but True for a rollout in progress.
 void set_asleep(Conditions& conditions) {
-  const std::string how = "Hibernated: with spec.hibernated false it comes back with its data";
+  const std::string how = "Hibernated: set spec.hibernated to false to resume with the same data";
   for (const char* const type : {"Available", "Progressing"}) {
     conditions.set(type, Truth::no, "Hibernated", how);
   }
@@ -325,7 +325,7 @@ void set_awake(const View& view, const Decision& decision,
   ASPEN_ASSERT(!view.asleep() || !decision.trouble.empty());
   set_ready(view, decision, members, conditions);
   if (view.leader() != nullptr) {
-    conditions.set("Available", Truth::yes, "LeaderElected", "A leader with a majority serves");
+    conditions.set("Available", Truth::yes, "LeaderElected", "The cluster has a leader and quorum");
   } else {
     const bool formed = view.cluster().status.is("Initialized");
     const bool asked = decision.operation == "Hibernate" || decision.operation == "Resume";
@@ -353,7 +353,8 @@ void set_awake(const View& view, const Decision& decision,
 void set_hibernated(const View& view, Conditions& conditions) {
   const bool asked = view.spec().hibernated;
   if (view.asleep()) {
-    conditions.set("Hibernated", Truth::yes, "AllPodsEnded", "No pod runs, and all volumes stay");
+    conditions.set("Hibernated", Truth::yes, "AllPodsEnded",
+                   "All pods are stopped, and all volumes are kept");
   } else if (asked || view.cluster().status.condition("Hibernated") != nullptr) {
     conditions.set("Hibernated", Truth::no, asked ? "PodsRun" : "NotAskedFor", "");
   }

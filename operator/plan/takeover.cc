@@ -127,7 +127,8 @@ TakeoverPlan follow(const api::Cluster& cluster, const std::optional<TakeoverJob
   if (!job->lingers.empty() && job->state == TakeoverJob::State::copies) {
     if (job->suspended) plan.step = TakeoverStep::nothing;
     plan.record.message =
-        job->lingers + " has not ended: the import goes on when it has, or when its Node is gone";
+        job->lingers +
+        " has not terminated: the import resumes when it does, or when its Node is deleted";
   }
   if (job->outdated || job->over) plan.step = TakeoverStep::remove_job;
   return plan;
@@ -182,7 +183,7 @@ TakeoverPlan plan_takeover(const api::Cluster& cluster, const std::optional<Take
     // People write here once they are told.
     if (may_run || (job && job->runs)) return plan;
     plan.record = {TakeoverPhase::stopped, 0,
-                   "spec.bootstrap.etcd was taken away: the keys that were copied stay"};
+                   "spec.bootstrap.etcd was removed: the keys copied so far are kept"};
   } else if (cluster.spec.hibernated) {
     if (job) plan.step = TakeoverStep::remove_job;
   } else if (cluster.status.is("Available") && !cluster.status.cluster_id.empty()) {
@@ -204,13 +205,13 @@ Ruling await_takeover(const View& view) {
   Decision decision;
   decision.operation = "Bootstrap";
   decision.stage = "TakingOver";
-  decision.message = "The cluster is to take over an etcd";
+  decision.message = "Preparing the migration from etcd";
   // Its import deletes what the etcd does not have.
   if (!view.facts().claims.empty()) {
     decision.trouble = "VolumesExist";
     std::vector<int> ordinals;
     for (const auto& [ordinal, claim] : view.facts().claims) ordinals.push_back(ordinal);
-    decision.message = former_volumes_message(view, ordinals, "the data of the etcd");
+    decision.message = former_volumes_message(view, ordinals, "the source etcd");
     return decision;
   }
   if (cluster.takeover.phase != TakeoverPhase::none) return std::nullopt;

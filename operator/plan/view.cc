@@ -42,9 +42,9 @@ std::string refused_mount(const Facts& facts, const Pod& pod, const Claim& claim
   if (host == facts.hosts.end() || host->second.state != HostState::ready) return {};
   const std::string label = unmet_label(claim, pod.host, host->second.labels);
   if (label.empty()) return {};
-  return "the volume of the claim " + claim.name + " cannot be mounted on the Node " + pod.host +
+  return "the volume of the PVC " + claim.name + " cannot be mounted on the Node " + pod.host +
          ", which does not meet its node affinity: set the Node's label " + label +
-         " as the volume asks";
+         " to the value that the volume requires";
 }
 }  // namespace
 
@@ -233,8 +233,8 @@ std::string View::obstruction(int ordinal) const {
     ASPEN_ASSERT(!claim->bound);
     const std::string of = claim->storage_class.empty()
                                ? " without a storage class"
-                               : " of the storage class " + claim->storage_class;
-    return "the claim " + claim->name + of + " has no volume: " + claim->refused;
+                               : " with the storage class " + claim->storage_class;
+    return "the PVC " + claim->name + of + " has no volume: " + claim->refused;
   }
   if (!pod->waiting.empty()) {
     return pod->waiting + (pod->message.empty() ? "" : ": " + pod->message);

@@ -125,7 +125,7 @@ TEST(OperatorOptions, WrongValuesAreRefusedWithWhatIsAccepted) {
   EXPECT_NE(refusal({"--listen-http=8080"}).find("host:port"), std::string::npos);
   EXPECT_NE(refusal({"--listen-http=a:99999"}).find("host:port"), std::string::npos);
   for (const char* list : {"A", "a,,b", "a b", "-a", ","}) {
-    EXPECT_NE(refusal({std::string("--watch-namespaces=") + list}).find("names of namespaces"),
+    EXPECT_NE(refusal({std::string("--watch-namespaces=") + list}).find("namespace names"),
               std::string::npos)
         << list;
   }
@@ -133,7 +133,7 @@ TEST(OperatorOptions, WrongValuesAreRefusedWithWhatIsAccepted) {
   EXPECT_EQ(parse({"--ca-grace=0s"}).options->ca_grace_seconds, 0);
   EXPECT_EQ(parse({"--ca-grace=7d"}).options->ca_grace_seconds, 7 * 86'400);
   for (const char* time : {"24", "h", "-1h", "1 month", "400d", "99999999999999999999d"}) {
-    EXPECT_NE(refusal({std::string("--ca-grace=") + time}).find("expected 90s"), std::string::npos)
+    EXPECT_NE(refusal({std::string("--ca-grace=") + time}).find("such as 90s"), std::string::npos)
         << time;
   }
   EXPECT_NE(refusal({"--listen-http=https://a:1"}).find("no TLS"), std::string::npos);

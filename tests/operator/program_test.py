@@ -89,7 +89,7 @@ users: [{{name: me, user: {{token: abc}}}}]
     def test_selfcheck_says_what_is_missing_and_ends_with_1(self):
         ended = run("selfcheck", "--kubeconfig", self.kubeconfig)
         self.assertEqual(ended.returncode, 1, ended)
-        self.assertIn("[+] the API server is reached: Kubernetes v1.99.0", ended.stdout)
+        self.assertIn("[+] the API server is reachable: Kubernetes v1.99.0", ended.stdout)
         self.assertIn("is not installed", ended.stdout)
         self.assertIn("[-] not allowed", ended.stdout)
 

@@ -87,12 +87,12 @@ std::string check_server(const std::string& server) {
   const std::size_t scheme = server.find("://");
   const std::string name = server.substr(0, scheme == std::string::npos ? 0 : scheme);
   if (name != "https" && name != "http") {
-    return "server is '" + server + "'; accepted are https:// and http:// addresses";
+    return "server is '" + server + "'; expected an https:// or http:// URL";
   }
   if (server.compare(scheme + 3, 1, "[") == 0) {
     return "server is '" + server +
-           "', an IPv6 literal, which cannot be reached; use a host name for it and, if the "
-           "certificate is for another one, tls-server-name";
+           "', but an IPv6 literal is not supported; use a host name, and set tls-server-name if "
+           "the certificate is for a different name";
   }
   return {};
 }
@@ -111,8 +111,7 @@ std::string read_user(const YAML::Node& user, const Folder& folder, ClusterAcces
   for (const char* name : {"exec", "auth-provider", "username", "as"}) {
     if (user[name].IsDefined()) {
       return std::string("the user's ") + name +
-             " is not supported; accepted are token, tokenFile and client-certificate with "
-             "client-key";
+             " is not supported; use token, tokenFile, or client-certificate with client-key";
     }
   }
   access.token.text = text_of(user, "token");
@@ -122,15 +121,15 @@ std::string read_user(const YAML::Node& user, const Folder& folder, ClusterAcces
   std::string wrong = read_material(user, "client-certificate", folder, access.certificate);
   if (wrong.empty()) wrong = read_material(user, "client-key", folder, access.key);
   if (wrong.empty() && access.certificate.given() != access.key.given()) {
-    wrong = "client-certificate and client-key belong together";
+    wrong = "client-certificate and client-key must be set together";
   }
   return wrong;
 }
 
 AccessResult access_of(const YAML::Node& root, const Folder& folder) {
-  if (!root.IsMap()) return tl::unexpected<std::string>("it is no YAML map");
+  if (!root.IsMap()) return tl::unexpected<std::string>("the file is not a YAML map");
   const std::string current = text_of(root, "current-context");
-  if (current.empty()) return tl::unexpected<std::string>("it has no current-context");
+  if (current.empty()) return tl::unexpected<std::string>("current-context is not set");
   const auto context = entry(root, "contexts", "context", current);
   if (!context) return tl::unexpected("there is no context '" + current + "'");
   const std::string cluster_name = text_of(*context, "cluster");
@@ -196,8 +195,8 @@ PodEnvironment PodEnvironment::current() {
 AccessResult in_cluster_access(const PodEnvironment& pod) {
   if (pod.service_host.empty() || pod.service_port.empty()) {
     return tl::unexpected<std::string>(
-        "not in a cluster: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set; "
-        "--kubeconfig names a file instead");
+        "not running in a pod: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set; "
+        "use --kubeconfig outside Kubernetes");
   }
   ClusterAccess access;
   // The library reaches no IPv6 literal; the name is in the server's certificate as well.

@@ -72,16 +72,16 @@ Error error_of(const http::http_exception& thrown) {
       {"Failed to connect", "the API server does not accept connections"},
       {"Error resolving", "the API server's name does not resolve"},
       {"Error in SSL handshake", "TLS with the API server failed: check its CA and name"},
-      {"Failed to set TLS SNI", "the API server's name is no host name"},
+      {"Failed to set TLS SNI", "the API server's name is not a valid host name"},
   }};
   for (const auto& [begin, what] : before_sending) {
     if (text.starts_with(begin)) return Error{Code::unavailable, what};
   }
   const auto number = static_cast<std::uint64_t>(thrown.error_code().value());
   if (thrown.error_code() == std::errc::timed_out) {
-    return Error{Code::timed_out, "the API server went silent", number};
+    return Error{Code::timed_out, "the connection to the API server timed out", number};
   }
-  return Error{Code::connection_lost, "the connection to the API server broke", number};
+  return Error{Code::connection_lost, "the connection to the API server was lost", number};
 }
 
 // Ends every chain: a task whose exception nobody takes ends the process.
@@ -95,7 +95,7 @@ void deliver(pplx::task<T> task, std::shared_ptr<Outcome<T>> outcome) {
     } catch (const pplx::task_canceled&) {
       outcome->fail({Code::connection_lost, "the call was cancelled"});
     } catch (const std::exception&) {
-      outcome->fail({Code::connection_lost, "the connection to the API server broke"});
+      outcome->fail({Code::connection_lost, "the connection to the API server was lost"});
     }
   });
 }
@@ -185,7 +185,7 @@ class Exchange {
     try {
       deliver(client.request(request, cancel_.get_token()), outcome);
     } catch (const std::exception&) {
-      return aspen::fail(Code::invalid_argument, "the request has no valid form");
+      return aspen::fail(Code::invalid_argument, "the request is malformed");
     }
     auto response = await(outcome, deadline);
     if (response) body_ = response->body().streambuf();
@@ -237,7 +237,7 @@ class Exchange {
     } catch (const http::http_exception& thrown) {
       return tl::unexpected(error_of(thrown));
     } catch (const std::exception&) {
-      return aspen::fail(Code::connection_lost, "the connection to the API server broke");
+      return aspen::fail(Code::connection_lost, "the connection to the API server was lost");
     }
   }
 
@@ -333,7 +333,7 @@ class CpprestTransport final : public KubeTransport {
       if (chunk->empty()) return reply;
       reply.body += *chunk;
       if (reply.body.size() + exchange.waiting() > bounds_.body_bytes) {
-        return fail(Code::overloaded, "the API server's answer is too large");
+        return fail(Code::overloaded, "the API server's response is too large");
       }
     }
   }
@@ -375,7 +375,7 @@ class CpprestTransport final : public KubeTransport {
       }
       rest.erase(0, begin);
       if (rest.size() > bounds_.line_bytes || exchange.waiting() > bounds_.body_bytes) {
-        return fail(Code::overloaded, "the API server sent more than can be taken");
+        return fail(Code::overloaded, "the API server's stream exceeded the buffer limit");
       }
     }
     if (!rest.empty()) static_cast<void>(take(rest));

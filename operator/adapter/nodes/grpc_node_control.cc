@@ -58,7 +58,7 @@ std::vector<api::NodeReport> GrpcNodeControl::report(const NodeTargets& targets,
                                                      Duration deadline) {
   const Instant until = clock_.now() + deadline;
   const std::size_t count = targets.endpoints.size();
-  std::vector<api::NodeReport> reports(count, unreachable("there are too many nodes to be asked"));
+  std::vector<api::NodeReport> reports(count, unreachable("too many members to query"));
   const std::size_t asked = std::min(count, limits::members_max);
   {
     std::vector<std::jthread> threads;
@@ -92,7 +92,7 @@ api::NodeReport GrpcNodeControl::report_of(const std::string& endpoint,
 template <class Call>
 ChangeResult GrpcNodeControl::change(const NodeTargets& targets, const Call& call) {
   const Instant until = clock_.now() + options_.change_timeout;
-  ChangeFailure last{ChangeConclusion::unreachable, "there is no node to be asked"};
+  ChangeFailure last{ChangeConclusion::unreachable, "no member to send the request to"};
   for (const std::string& endpoint : targets.endpoints) {
     const Duration left = until - clock_.now();
     if (left <= Duration::zero()) break;

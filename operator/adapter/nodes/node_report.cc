@@ -51,7 +51,7 @@ api::NodeReport node_report_of(const aspen::v1::StateResponse& state,
   api::NodeReport report;
   report.condition = condition_of(state.state());
   if (report.condition == NodeCondition::unreachable) {
-    return unreachable("it is in a state that this version does not know");
+    return unreachable("the member reports a state that this operator version does not know");
   }
   report.cluster_id = state.cluster_id();
   report.node_id = state.node_id();

@@ -164,11 +164,12 @@ KeyPtr make_key() {
 const char* wrong_with(const std::string& common_name, const Period& period) {
   const bool named = !common_name.empty() && common_name.size() <= common_name_bytes_max &&
                      common_name.find('\0') == std::string::npos;
-  if (!named) return "certificate: a common name of 1 to 64 bytes";
+  if (!named) return "certificate: the common name must have 1 to 64 bytes";
   const bool ordered = period.begin < period.end;
-  if (!ordered) return "certificate: it would end before it begins";
+  if (!ordered) return "certificate: notAfter must be later than notBefore";
   const bool possible = period.begin >= 0 && period.end <= seconds_max;
-  return possible ? nullptr : "certificate: times from 1970 to 9999";
+  return possible ? nullptr
+                  : "certificate: the validity period must be within the years 1970 to 9999";
 }
 
 // Null if a name is malformed.
@@ -302,7 +303,7 @@ Result<KeyPair> X509Authority::make_authority(const std::string& common_name,
   if (const char* wrong = wrong_with(common_name, period)) return refuse(wrong);
   const KeyPtr key = make_key();
   const CertificatePtr own = begin_certificate(common_name, period, key.get());
-  if (own == nullptr) return refuse("certificate: a common name in UTF-8");
+  if (own == nullptr) return refuse("certificate: the common name must be valid UTF-8");
   ASPEN_ASSERT(::X509_set_issuer_name(own.get(), ::X509_get_subject_name(own.get())) == 1);
   add_extension(own.get(), own.get(), NID_basic_constraints, "critical,CA:TRUE");
   add_extension(own.get(), own.get(), NID_key_usage, "critical,keyCertSign,cRLSign");
@@ -315,21 +316,24 @@ const char* X509Authority::unfit(const KeyPair& authority, const std::string& bu
                                  std::int64_t at) {
   const std::size_t longest =
       std::max({authority.certificate.size(), authority.key.size(), bundle.size()});
-  if (longest > limits::certificate_file_bytes_max) return "one of its files is over 256 KiB";
+  if (longest > limits::certificate_file_bytes_max)
+    return "one of its files is larger than 256 KiB";
   const Chain chain = tls::parse_chain(authority.certificate);
-  if (chain.empty()) return "tls.crt is no certificate in PEM";
-  if (::X509_check_ca(chain.front().get()) != 1) return "tls.crt is no CA";
-  if (!parse_issuer(authority)) return "tls.key is not the key of tls.crt, in PEM and unencrypted";
+  if (chain.empty()) return "tls.crt is not a PEM certificate";
+  if (::X509_check_ca(chain.front().get()) != 1) return "tls.crt is not a CA certificate";
+  if (!parse_issuer(authority))
+    return "tls.key is not the key of tls.crt, or is not an unencrypted PEM key";
   const bool whole = leads_to_root(chain.front().get(), tls::parse_chain(bundle));
   ::ERR_clear_error();
-  if (!whole) return "ca.crt has to hold tls.crt and the CAs above it, up to a root";
+  if (!whole) return "ca.crt must contain tls.crt and its chain up to a root CA";
   if (end_of_chain(chain) <= at) return "its CA has expired";
   return nullptr;
 }
 
 Result<KeyPair> X509Authority::issue(const KeyPair& authority, const CertificateRequest& request) {
   const std::optional<Issuer> issuer = parse_issuer(authority);
-  if (!issuer) return refuse("certificate: its authority is no CA, or the key is another one's");
+  if (!issuer)
+    return refuse("certificate: the issuer is not a CA, or the key does not match the issuer");
   X509* above = issuer->certificate.get();
   const Period period{request.not_before, std::min(request.not_after, issuer->end)};
   if (const char* wrong = wrong_with(request.common_name, period)) return refuse(wrong);
@@ -337,7 +341,7 @@ Result<KeyPair> X509Authority::issue(const KeyPair& authority, const Certificate
   if (names == nullptr) return refuse("certificate: a host name or an address is malformed");
   const KeyPtr key = make_key();
   const CertificatePtr leaf = begin_certificate(request.common_name, period, key.get());
-  if (leaf == nullptr) return refuse("certificate: a common name in UTF-8");
+  if (leaf == nullptr) return refuse("certificate: the common name must be valid UTF-8");
   ASPEN_ASSERT(::X509_set_issuer_name(leaf.get(), ::X509_get_subject_name(above)) == 1);
   add_leaf_extensions(leaf.get(), above, request);
   if (sk_GENERAL_NAME_num(names.get()) > 0) {
@@ -353,7 +357,7 @@ Result<CertificateFacts> X509Authority::inspect(const std::string& pem) {
     return fail(Code::corrupt, "certificate: longer than 256 KiB");
   }
   const Chain chain = tls::parse_chain(pem);
-  if (chain.empty()) return fail(Code::corrupt, "certificate: no PEM, or a malformed one");
+  if (chain.empty()) return fail(Code::corrupt, "certificate: missing or malformed PEM");
   X509* certificate = chain.front().get();
   CertificateFacts facts;
   const X509_NAME* subject = ::X509_get_subject_name(certificate);
@@ -391,12 +395,12 @@ Result<AdoptedAuthority> X509Authority::adopt(const KeyPair& issued, const std::
                                               const CertificateRequest& leaf, std::int64_t at) {
   const std::size_t longest =
       std::max({issued.certificate.size(), issued.key.size(), above.size()});
-  if (longest > limits::certificate_file_bytes_max) return refuse("a file is over 256 KiB");
+  if (longest > limits::certificate_file_bytes_max) return refuse("a file is larger than 256 KiB");
   // Those above it are in one of the files or in the other, or in both.
   Chain known = tls::parse_chain(issued.certificate);
-  if (known.empty()) return refuse("tls.crt is no certificate in PEM");
+  if (known.empty()) return refuse("tls.crt is not a PEM certificate");
   const std::optional<Issuer> issuer = parse_issuer(issued);
-  if (!issuer) return refuse("tls.crt is no CA, or tls.key is not its key");
+  if (!issuer) return refuse("tls.crt is not a CA certificate, or tls.key is not its key");
   std::ranges::move(tls::parse_chain(above), std::back_inserter(known));
   std::vector<X509*> line = line_of(issuer->certificate.get(), known);
   const CertificatePtr twin = twin_of(*issuer);

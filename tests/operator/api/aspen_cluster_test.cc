@@ -74,7 +74,7 @@ TEST(Spec, SaysHowLongANodeMayBeSilentAndWhetherItSleeps) {
   EXPECT_EQ(spec_of({{"replaceAfter", "168h"}}).replace_after, 7 * 86'400);
   EXPECT_TRUE(spec_of({{"hibernated", true}}).hibernated);
   for (const char* const text : {"59s", "169h", "10", "soon", "", "-10m"}) {
-    EXPECT_NE(complaint_of({{"replaceAfter", text}}).find("no duration from 1m to 168h"),
+    EXPECT_NE(complaint_of({{"replaceAfter", text}}).find("not a duration from 1m to 168h"),
               std::string::npos)
         << text;
   }
@@ -173,19 +173,20 @@ TEST(Spec, IsPausedByTheAnnotation) {
 TEST(Spec, OfAnOlderSchemaIsRefusedByTheNameOfItsField) {
   const std::uint64_t huge = std::numeric_limits<std::uint64_t>::max();
   const std::vector<std::pair<Json, std::string>> bad{
-      {{{"replicas", 0}}, "spec.replicas: 0 is not from 1 to 64"},
-      {{{"replicas", 65}}, "spec.replicas: 65 is not from 1 to 64"},
-      {{{"replicas", huge}}, "is not from 1 to 64"},
+      {{{"replicas", 0}}, "spec.replicas: 0 is outside the range 1 to 64"},
+      {{{"replicas", 65}}, "spec.replicas: 65 is outside the range 1 to 64"},
+      {{{"replicas", huge}}, "is outside the range 1 to 64"},
       {{{"replicas", "3"}}, "spec.replicas: not a whole number"},
       {{{"replicas", 1.5}}, "spec.replicas: not a whole number"},
       {{{"replicas", nullptr}}, "spec.replicas: not a whole number"},
-      {{{"storage", {{"retention", "Keep"}}}}, "none of Delete, Retain"},
-      {{{"tls", {{"mode", "On"}}}}, "none of Managed, Disabled"},
+      {{{"storage", {{"retention", "Keep"}}}}, "not one of Delete, Retain"},
+      {{{"tls", {{"mode", "On"}}}}, "not one of Managed, Disabled"},
       {{{"tls", {{"issuerRef", {{"kind", "Issuer"}}}}}}, "spec.tls.issuerRef.name: expected"},
-      {{{"tls", {{"mode", "Disabled"}, {"issuerRef", {{"name", "a"}}}}}}, "there is no CA to sign"},
-      {{{"peerTransport", "udp"}}, "spec.peerTransport: 'udp' is none of tcp, quic"},
-      {{{"clientService", {{"type", "ExternalName"}}}}, "none of ClusterIP, NodePort"},
-      {{{"placement", {{"antiAffinity", "No"}}}}, "none of Preferred, Required"},
+      {{{"tls", {{"mode", "Disabled"}, {"issuerRef", {{"name", "a"}}}}}},
+       "cannot be set when spec.tls.mode is Disabled"},
+      {{{"peerTransport", "udp"}}, "spec.peerTransport: 'udp' is not one of tcp, quic"},
+      {{{"clientService", {{"type", "ExternalName"}}}}, "not one of ClusterIP, NodePort"},
+      {{{"placement", {{"antiAffinity", "No"}}}}, "not one of Preferred, Required"},
       {{{"settings", {{"logLevel", "info\"\nx=\""}}}}, "spec.settings.logLevel"},
       {{{"settings", {{"memoryLimit", "1\\GiB"}}}}, "spec.settings.memoryLimit"},
       {{{"settings", {{"segmentBytes", "64\tMiB"}}}}, "spec.settings.segmentBytes"},

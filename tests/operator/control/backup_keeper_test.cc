@@ -246,7 +246,7 @@ TEST_F(BackupKeeperTest, WithoutTheDefinitionOrTheRightItSaysSoOnce) {
                : std::nullopt;
   };
   for (int i = 0; i < 3; ++i) round();
-  EXPECT_EQ(count(world_.log.warnings, "backups are not looked after"), 1U);
+  EXPECT_EQ(count(world_.log.warnings, "cannot reconcile backups"), 1U);
   EXPECT_TRUE(jobs().empty());
 }
 

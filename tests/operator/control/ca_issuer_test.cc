@@ -132,7 +132,7 @@ TEST_F(Issuer, IsAskedForAnotherCaByTheAnnotation) {
   exchange();
   EXPECT_TRUE(signs(ca));
   EXPECT_NE(text_field(issuer_.certificate(), {"spec", "commonName"}), name);
-  EXPECT_TRUE(tells("cert-manager has not looked at it yet")) << told();
+  EXPECT_TRUE(tells("cert-manager has not processed it yet")) << told();
   const std::string next = issuer_.sign();
   exchange();
   EXPECT_TRUE(signs(next));
@@ -264,7 +264,8 @@ TEST_F(Issuer, WritesOverNobodysSecret) {
   }
   EXPECT_TRUE(issuer_.certificate().is_null());
   EXPECT_EQ(issuer_.secret(), theirs);
-  EXPECT_TRUE(tells("Secret c-issued-ca, which cert-manager would write over")) << told();
+  EXPECT_TRUE(tells("Secret c-issued-ca already exists, and cert-manager would overwrite it"))
+      << told();
 }
 
 // Goal: a CA that ran out while cert-manager was away gives way at once, without the steps.

@@ -93,7 +93,7 @@ TEST_F(Children, AnObjectOfSomebodyElseIsNeverWrittenOrRemoved) {
       const StepResult<> result = apply(1);
       ASSERT_FALSE(result);
       EXPECT_EQ(result.error().kind, Obstacle::Kind::foreign);
-      EXPECT_NE(result.error().why.find("Service c-client exists already"), std::string::npos);
+      EXPECT_NE(result.error().why.find("Service c-client already exists"), std::string::npos);
       EXPECT_NE(result.error().why.find(*owner == '\0' ? "nobody" : "Other other"),
                 std::string::npos);
       EXPECT_TRUE(writer_.drop(resources::services, "c-client"));
@@ -111,7 +111,7 @@ TEST_F(Children, AnObjectOfAFormerClusterOfThatNameIsWaitedFor) {
   const StepResult<> result = apply(1);
   ASSERT_FALSE(result);
   EXPECT_EQ(result.error().kind, Obstacle::Kind::failed);
-  EXPECT_NE(result.error().why.find("of the former cluster"), std::string::npos);
+  EXPECT_NE(result.error().why.find("of a deleted cluster"), std::string::npos);
 }
 
 TEST_F(Children, WhatTheServerSaysIsToldWithTheObject) {

@@ -58,7 +58,7 @@ TEST_F(ClientKeeperTest, AClientGetsItsSecretOnceAndForItself) {
 
 TEST_F(ClientKeeperTest, AnotherNamespaceNeedsTheClustersConsent) {
   ask("green", "shop", {{"clusterNamespace", "blue"}});
-  EXPECT_TRUE(has(look_at("green", "shop").message, "spec.clientNamespaces does not have green"));
+  EXPECT_TRUE(has(look_at("green", "shop").message, "spec.clientNamespaces does not list green"));
   EXPECT_TRUE(secret("green", "shop").is_null());
   world_.ask_for(1, {{"clientNamespaces", {"green"}}});
   EXPECT_TRUE(look_at("green", "shop").ready);
@@ -95,7 +95,7 @@ TEST_F(ClientKeeperTest, SomebodyElsesSecretIsLeftAlone) {
   const Json foreign = world_.kube.put(resources::secrets,
                                        {{"metadata", {{"namespace", "blue"}, {"name", "shop"}}}});
   ask("blue", "shop", Json::object());
-  EXPECT_TRUE(has(look_at("blue", "shop").message, "somebody else's"));
+  EXPECT_TRUE(has(look_at("blue", "shop").message, "does not belong to this AspenClient"));
   EXPECT_EQ(secret("blue", "shop"), foreign);
 }
 
@@ -120,7 +120,7 @@ TEST_F(ClientKeeperTest, WhatCannotBeGivenIsSaid) {
   EXPECT_EQ(look_at("blue", "x").message, "there is no AspenCluster blue/d");
   ask("blue", "plain", Json::object());
   world_.ask_for(1, {{"tls", {{"mode", "Disabled"}}}});
-  EXPECT_TRUE(has(look_at("blue", "plain").message, "speaks no TLS"));
+  EXPECT_TRUE(has(look_at("blue", "plain").message, "has TLS disabled"));
 }
 
 }  // namespace

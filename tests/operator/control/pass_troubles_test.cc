@@ -18,7 +18,7 @@ TEST(Pass, AnObjectOfSomebodyElseIsLeftAloneAndTold) {
   EXPECT_EQ(theirs["data"], Json({{"theirs", "yes"}}));
   EXPECT_EQ(world.condition("Degraded").reason, "OwnershipConflict");
   EXPECT_EQ(world.condition("Ready").reason, "OwnershipConflict");
-  EXPECT_TRUE(has(world.condition("Degraded").message, "ConfigMap c-config exists already"));
+  EXPECT_TRUE(has(world.condition("Degraded").message, "ConfigMap c-config already exists"));
   ASSERT_EQ(world.events_of("OwnershipConflict").size(), 1U);
   EXPECT_TRUE(has(text_field(world.events_of("OwnershipConflict")[0], {"note"}), "c-config"));
   EXPECT_EQ(steps_in(world), 0U);
@@ -53,7 +53,7 @@ TEST(Pass, AForeignStatefulSetIsNotScaledAndItsPodsAreNotOurs) {
   EXPECT_TRUE(world.nodes.changes.empty());
   const auto events = world.events_of("SetReplicasFailed");
   ASSERT_FALSE(events.empty());
-  EXPECT_TRUE(has(text_field(events[0], {"note"}), "StatefulSet c exists already"));
+  EXPECT_TRUE(has(text_field(events[0], {"note"}), "StatefulSet c already exists"));
 }
 
 TEST(Pass, MissingRightsAreToldAndAskedForAgainWithGrowingPauses) {
@@ -142,7 +142,7 @@ TEST(Pass, ASecretOfAFormerClusterIsNotUsed) {
   world.clock.advance(std::chrono::seconds(10));
   EXPECT_TRUE(world.pass().failed);
   EXPECT_EQ(world.condition("Degraded").reason, "ReconcileFailed");
-  EXPECT_TRUE(has(world.condition("Degraded").message, "Secret c-ca of the former cluster"));
+  EXPECT_TRUE(has(world.condition("Degraded").message, "Secret c-ca of a deleted cluster"));
 }
 
 // Goal: two operators whose leases differ do not take turns at a cluster. Method: another one

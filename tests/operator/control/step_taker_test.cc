@@ -50,7 +50,7 @@ TEST_F(Steps, WhatANodeRefusesIsNotToldAsDone) {
     const StepResult<> taken = take(plan::RemoveMember{{}, 7, "c-2"});
     ASSERT_FALSE(taken);
     EXPECT_EQ(taken.error().kind, Obstacle::Kind::failed);
-    EXPECT_EQ(taken.error().why, *message == '\0' ? "no node answered" : message);
+    EXPECT_EQ(taken.error().why, *message == '\0' ? "no member responded" : message);
   }
   EXPECT_TRUE(world_.events_of("MemberRemoved").empty());
 }

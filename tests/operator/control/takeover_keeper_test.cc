@@ -212,7 +212,7 @@ TEST_F(TakeoverKeeperTest, NeverDoTwoImportsRun) {
   put_pod("old", "of-another-job", {{"phase", "Running"}});
   for (int i = 0; i < 3; ++i) EXPECT_EQ(round(), "Copying");
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
-  EXPECT_TRUE(has(world_.cluster().takeover.message, "Pod old has not ended"));
+  EXPECT_TRUE(has(world_.cluster().takeover.message, "Pod old has not terminated"));
   world_.kube.erase(resources::pods, {"blue", "old"});
   EXPECT_EQ(round(), "Copying");
   EXPECT_FALSE(is_true(job(), {"spec", "suspend"})) << job().dump();

@@ -71,7 +71,7 @@ def exchange(world):
     world.objects.patch("aspenclusters", SPACE, NAME,
                         {"metadata": {"annotations": {"aspen.io/renew-ca": "now"}}})
     reached("CAAnnounced")
-    wait("its kubelet is waited for", told(f"{NAME}-1 has not taken"))
+    wait("its kubelet is waited for", told(f"{NAME}-1 has not loaded"))
     world.operator.kill()
     world.operator.start()
     time.sleep(GRACE + 5)  # what is tested is that time alone does not do

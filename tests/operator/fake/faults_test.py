@@ -87,7 +87,7 @@ class Points:
             raise Cut
 
     def _line(self, line):
-        if line.get("message") == "a step was taken":
+        if line.get("message") == "step completed":
             self._meet(("taken", line["step"]))
 
 

@@ -39,7 +39,7 @@ TEST(Bootstrap, WaitsForEachVoterToAnswer) {
   EXPECT_EQ(message(sample), "c-2: ImagePullBackOff: no such image");
   sample = Sample::unformed(4);
   sample.facts.reports[0] = {};
-  EXPECT_EQ(message(sample), "c-0 does not answer yet");
+  EXPECT_EQ(message(sample), "c-0 is not responding yet");
   sample.facts.reports[0].condition = api::NodeCondition::starting;
   EXPECT_EQ(message(sample), "c-0 is starting");
   sample = Sample::unformed(4);
@@ -255,7 +255,7 @@ TEST(Bootstrap, AsksADiskThatIsBeingDeletedWhileItHasAPod) {
   sample.facts.claims[0].terminating = true;
   sample.facts.reports[0] = {};
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
-  EXPECT_EQ(condition(sample.decide(), "Ready").message, "c-0 does not answer yet");
+  EXPECT_EQ(condition(sample.decide(), "Ready").message, "c-0 is not responding yet");
   sample.facts.reports[0] = running_report(0);
   ASSERT_NE(as<ChooseClusterId>(sample.decide()), nullptr);
   EXPECT_EQ(as<ChooseClusterId>(sample.decide())->cluster_id, sample_cluster_id);

@@ -75,7 +75,7 @@ TEST(EnlargeVolumes, AsksForReplicasWhereNobodyElseHasTheData) {
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
   const api::Condition degraded = condition(sample.decide(), "Degraded");
   EXPECT_EQ(degraded.reason, "VolumeNotExpanded");
-  EXPECT_NE(degraded.message.find("Ask for more replicas"), std::string::npos) << degraded.message;
+  EXPECT_NE(degraded.message.find("Raise spec.replicas"), std::string::npos) << degraded.message;
 }
 
 }  // namespace

@@ -32,8 +32,9 @@ TEST(QuorumLost, SaysWhoIsMissingAndThatTheyMayComeBack) {
   EXPECT_NE(as<Nothing>(plan), nullptr);
   EXPECT_EQ(condition(plan, "Degraded").reason, "QuorumLost");
   EXPECT_TRUE(tells(plan, "3 of 5 voters are missing"));
-  EXPECT_TRUE(tells(plan, "c-1 (it does not answer), c-2 (its Node node-2 does not answer), c-3"));
-  EXPECT_TRUE(tells(plan, "comes back by itself, with all data, once 1 more of them"));
+  EXPECT_TRUE(
+      tells(plan, "c-1 (it is not responding), c-2 (its Node node-2 is not responding), c-3"));
+  EXPECT_TRUE(tells(plan, "regains quorum automatically, with all data, once 1 more of them"));
   EXPECT_TRUE(tells(plan, "runbooks.md#aspenquorumlost"));
 }
 
@@ -47,9 +48,9 @@ TEST(QuorumLost, SaysThatDisksAreGoneAndWhatMayBeLost) {
   const Plan plan = sample.decide();
   EXPECT_EQ(condition(plan, "Degraded").reason, "QuorumLost");
   EXPECT_TRUE(tells(plan, "c-1 (its disk is gone with its Node node-1)"));
-  EXPECT_TRUE(tells(plan, "c-3 (its claim was deleted)"));
+  EXPECT_TRUE(tells(plan, "c-3 (its PVC was deleted)"));
   EXPECT_TRUE(tells(plan, "Too few disks are left"));
-  EXPECT_TRUE(tells(plan, "What was written last may have been on the lost ones alone"));
+  EXPECT_TRUE(tells(plan, "The latest writes may have been only on the lost disks"));
   sample.facts.reports[3] = empty_report(3);
   EXPECT_TRUE(tells(sample.decide(), "c-3 (its disk is empty)"));
 }
@@ -62,7 +63,7 @@ TEST(QuorumLost, IsNotSaidAtOnceNorOfAnElection) {
   sample = without({1, 2});
   const Plan plan = sample.decide();
   EXPECT_EQ(condition(plan, "Degraded").reason, "NoLeader");
-  EXPECT_TRUE(tells(plan, "Missing: c-1 (it does not answer), c-2"));
+  EXPECT_TRUE(tells(plan, "Missing: c-1 (it is not responding), c-2"));
 }
 
 // Goal: nobody is forgotten with the last pod. Method: none answers; the status names the voters.

@@ -43,7 +43,7 @@ struct RecoveryRule : testing::Test {
   bool is_refused(const std::string& why) {
     const Plan plan = sample.decide();
     const std::string& words = condition(plan, "Degraded").message;
-    EXPECT_NE(words.find("spec.recovery is not followed: " + why), std::string::npos) << words;
+    EXPECT_NE(words.find("spec.recovery is blocked: " + why), std::string::npos) << words;
     EXPECT_FALSE(plan.status.operation.has_value());
     return as<Nothing>(plan) != nullptr;
   }
@@ -63,7 +63,7 @@ TEST_F(RecoveryRule, NothingHappensUntilItIsAskedForOfThisCluster) {
 TEST_F(RecoveryRule, ItIsRefusedWhileAMajorityMayComeBack) {
   sample.set_host(2, HostState::silent);
   ask("c-4");
-  EXPECT_TRUE(is_refused("the majority may come back"));
+  EXPECT_TRUE(is_refused("the missing voters may come back"));
 }
 
 TEST_F(RecoveryRule, ItIsRefusedWhereAnotherMemberHasOrMayHaveNewerData) {
@@ -72,7 +72,7 @@ TEST_F(RecoveryRule, ItIsRefusedWhereAnotherMemberHasOrMayHaveNewerData) {
   facts.reports[4] = {};
   EXPECT_TRUE(is_refused("c-4 may have a newer log"));
   ask("c-4");
-  EXPECT_TRUE(is_refused("c-4 does not answer with its data"));
+  EXPECT_TRUE(is_refused("c-4 is not responding or does not have the cluster's data"));
   ask("c-9x");
   EXPECT_TRUE(is_refused("there is no member c-9x"));
 }
@@ -139,7 +139,7 @@ TEST_F(RecoveryRule, VolumesOfTheLostClusterGiveWayOnceThereIsALeader) {
   ASSERT_NE(as<DeletePod>(sample.decide()), nullptr);
   facts.claims[0].terminating = false;
   facts.cluster.spec.storage.retention = api::Retention::retain;
-  EXPECT_NE(condition(sample.decide(), "Degraded").message.find("delete the claim data-c-0"),
+  EXPECT_NE(condition(sample.decide(), "Degraded").message.find("delete the PVC data-c-0"),
             std::string::npos);
 }
 

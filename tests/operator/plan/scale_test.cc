@@ -89,7 +89,7 @@ TEST(Grow, ToAnEvenNumberAddsALearner) {
   const Plan plan = sample.decide();
   EXPECT_NE(as<Nothing>(plan), nullptr);
   EXPECT_EQ(condition(plan, "Ready").status, api::Truth::yes);
-  EXPECT_NE(condition(plan, "Ready").message.find("3 vote, 1 only learn"), std::string::npos);
+  EXPECT_NE(condition(plan, "Ready").message.find("3 voting, 1 non-voting"), std::string::npos);
 }
 
 // Goal: no member on a disk that goes as soon as its pod does.

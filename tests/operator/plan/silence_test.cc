@@ -89,13 +89,13 @@ TEST(SilentNode, IsSeenTwice) {
 TEST(SilentNode, KeepsAMemberThatTheOthersHearFrom) {
   Sample sample = silent_node();
   sample.peer(1).active = true;
-  EXPECT_TRUE(says(sample, "the other members hear from it"));
+  EXPECT_TRUE(says(sample, "the other members can still reach it"));
 }
 
 TEST(SilentNode, KeepsItsMemberWithoutACaughtUpMajorityOfTheRest) {
   Sample sample = silent_node();
   sample.peer(2).match_index = 10;
-  EXPECT_TRUE(says(sample, "no caught-up majority"));
+  EXPECT_TRUE(says(sample, "too few of the other voters are caught up"));
   EXPECT_NE(as<Nothing>(silent_node(2).decide()), nullptr);  // one votes, and leads
 }
 
@@ -105,19 +105,19 @@ TEST(SilentNode, KeepsItsMemberWhereItMayBeTheNetwork) {
   Sample sample = silent_node(5);
   for (int i = 10; i < 20; ++i) sample.facts.hosts["node-" + std::to_string(i)] = {};
   sample.facts.hosts["node-10"] = {HostState::silent, {}, sample_now - patience - 299};
-  EXPECT_TRUE(says(sample, "the Node node-10 is silent, too"));
+  EXPECT_TRUE(says(sample, "the Node node-10 is also unreachable"));
   sample.facts.hosts["node-10"].silent_since -= 1;
   EXPECT_NE(as<ChangeVoters>(sample.decide()), nullptr) << "it is silent for another reason";
   sample.facts.hosts["node-4"] = {HostState::silent, {}, sample_now - day};
-  EXPECT_TRUE(says(sample, "the Node node-4 is silent, too"));
+  EXPECT_TRUE(says(sample, "the Node node-4 is also unreachable"));
   sample.facts.hosts["node-4"] = {};
   for (int i = 10; i < 20; ++i) {
     sample.facts.hosts["node-" + std::to_string(i)] = {HostState::silent, {}, sample_now - day};
   }
-  EXPECT_TRUE(says(sample, "half of all Nodes are silent"));
+  EXPECT_TRUE(says(sample, "half of all Nodes are unreachable"));
   sample = silent_node();
   sample.facts.all_hosts = false;
-  EXPECT_TRUE(says(sample, "not all Nodes can be looked at"));
+  EXPECT_TRUE(says(sample, "the operator cannot list all Nodes"));
 }
 
 // Goal: no majority of the rest relies on a volume that goes with its pod.

@@ -135,7 +135,7 @@ TEST(Status, AFullDiskIsDegradedAndSaysWhatHelps) {
     sample.facts.reports[2].disk_full = other == 2;
     plan = sample.decide();
     EXPECT_EQ(condition(plan, "Ready").reason, "DiskFull");
-    EXPECT_NE(condition(plan, "Ready").message.find("writes are refused"), std::string::npos);
+    EXPECT_NE(condition(plan, "Ready").message.find("writes are rejected"), std::string::npos);
   }
 }
 
@@ -163,7 +163,7 @@ TEST(Status, NamesClaimAndClassOfAVolumeThatCannotBeMade) {
   sample.facts.claims[1].refused = "storageclass.storage.k8s.io \"fsat\" not found";
   const Plan plan = sample.decide();
   const std::string words =
-      "c-1: the claim data-c-1 of the storage class fsat has no volume: "
+      "c-1: the PVC data-c-1 with the storage class fsat has no volume: "
       "storageclass.storage.k8s.io \"fsat\" not found";
   EXPECT_EQ(condition(plan, "Degraded").reason, "VolumeRefused");
   EXPECT_NE(condition(plan, "Degraded").message.find(words), std::string::npos);
@@ -179,9 +179,9 @@ TEST(Status, NamesTheLabelThatANodeLacksToMountItsVolume) {
   EXPECT_EQ(said().find("label"), std::string::npos) << said();
   sample.facts.hosts["node-1"].labels["kubernetes.io/hostname"] = "another";
   EXPECT_EQ(said(),
-            "c-1: the volume of the claim data-c-1 cannot be mounted on the Node node-1, which "
-            "does not meet its node affinity: set the Node's label kubernetes.io/hostname as the "
-            "volume asks");
+            "c-1: the volume of the PVC data-c-1 cannot be mounted on the Node node-1, which does "
+            "not meet its node affinity: set the Node's label kubernetes.io/hostname to the value "
+            "that the volume requires");
   // A volume that was mounted before stays so.
   sample.facts.reports[1] = running_report(1);
   sample.facts.reports[1].reason = "no leader is known";
@@ -285,7 +285,7 @@ TEST(Status, AStepThatKeepsFailingIsShownAsLongAsItIsDecided) {
   EXPECT_NE(as<SetReplicas>(failing), nullptr);
   for (const char* type : {"Ready", "Progressing", "Degraded"}) {
     EXPECT_EQ(condition(failing, type).reason, "StepFailed");
-    EXPECT_EQ(condition(failing, type).message, "SetReplicas 5 does not succeed: forbidden");
+    EXPECT_EQ(condition(failing, type).message, "SetReplicas 5 failed: forbidden");
   }
   EXPECT_EQ(failing.status.operation, plan.status.operation);
   sample.facts.failing->subject = "4";
@@ -329,7 +329,7 @@ TEST(Status, WithoutALeaderMembersAreWhatTheyWereButNotReady) {
     EXPECT_EQ(plan.status.members[0].role, "Voter") << "it leads nobody";
     EXPECT_EQ(plan.status.members[1].role, "Voter");
     EXPECT_EQ(plan.status.members[3].role, "Learner");
-    EXPECT_NE(plan.status.members[1].message.find("known last"), std::string::npos);
+    EXPECT_NE(plan.status.members[1].message.find("last known state"), std::string::npos);
     EXPECT_EQ(plan.status.members[2].message, "no leader is known");
     EXPECT_EQ(plan.status.leader, "");
     EXPECT_EQ(plan.status.ready_members, "0/4");
@@ -376,12 +376,12 @@ TEST(Status, ACertificateThatWasNotRenewedIsDegradedBeforeItEnds) {
   sample.facts.certificate.not_after = sample_now + 13 * day;
   const Plan plan = sample.decide();
   EXPECT_EQ(condition(plan, "Degraded").reason, "CertExpiresSoon");
-  EXPECT_NE(condition(plan, "Degraded").message.find("c-peer-tls ends at"), std::string::npos);
+  EXPECT_NE(condition(plan, "Degraded").message.find("c-peer-tls expires at"), std::string::npos);
   sample.facts.trouble = "Secret c-peer-tls: forbidden";
   EXPECT_EQ(condition(sample.decide(), "Degraded").reason, "CertExpiresSoon");
   EXPECT_NE(condition(sample.decide(), "Degraded").message.find("forbidden"), std::string::npos);
   sample.facts.certificate.not_after = sample_now - day;
-  EXPECT_NE(condition(sample.decide(), "Degraded").message.find("has ended at"), std::string::npos);
+  EXPECT_NE(condition(sample.decide(), "Degraded").message.find("expired at"), std::string::npos);
   sample.facts.foreign = "Service c-peer is not ours";
   EXPECT_EQ(condition(sample.decide(), "Degraded").reason, "OwnershipConflict") << "it comes first";
 }

@@ -11,7 +11,7 @@ std::string World::revision() const {
 void World::heed() {
   const api::Condition* const degraded = cluster_.status.condition("Degraded");
   if (degraded == nullptr) return;
-  if (degraded->message.find("for more replicas") != std::string::npos) {
+  if (degraded->message.find("Raise spec.replicas") != std::string::npos) {
     trace("replicas 3 by hand");
     cluster_.spec.replicas = std::max(cluster_.spec.replicas, 3);
     ++cluster_.generation;

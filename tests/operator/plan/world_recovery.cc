@@ -91,7 +91,7 @@ void World::choose_survivor() {
   const api::Condition* const degraded = cluster_.status.condition("Degraded");
   const std::string said = degraded == nullptr ? std::string() : degraded->message;
   std::string other = word_before(said, "has a newer log than");
-  if (other.empty() && !word_before(said, "does not answer with its data").empty()) {
+  if (other.empty() && !word_before(said, "is not responding or does not have").empty()) {
     const auto any = dice_.below(static_cast<std::uint64_t>(cluster_.spec.replicas));
     other = name_of_member(static_cast<int>(any));
   }

@@ -74,9 +74,9 @@ TEST(ClusterAccess, RefusesWhatItCannotDo) {
   };
   const std::string user = "    token: t\n";
   const std::vector<Case> cases{
-      {"", "no YAML map"},
+      {"", "not a YAML map"},
       {"a: [", "yaml-cpp"},
-      {"apiVersion: v1\n", "no current-context"},
+      {"apiVersion: v1\n", "current-context is not set"},
       {"current-context: gone\n", "no context 'gone'"},
       {"current-context: a\ncontexts: [{name: a, context: {cluster: c}}]\n", "no cluster 'c'"},
       {config("    server: ftp://x\n", user), "https://"},
@@ -86,7 +86,7 @@ TEST(ClusterAccess, RefusesWhatItCannotDo) {
        "certificate-authority-data is not base64"},
       {config(server_line, "    exec:\n      command: aws\n"), "exec"},
       {config(server_line, "    username: u\n"), "username"},
-      {config(server_line, "    client-certificate: c.pem\n"), "belong together"},
+      {config(server_line, "    client-certificate: c.pem\n"), "must be set together"},
   };
   for (const Case& each : cases) {
     const auto access = parse_kubeconfig(each.text, "");

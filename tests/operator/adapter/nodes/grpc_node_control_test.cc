@@ -208,7 +208,7 @@ TEST(NodeReport, AStateOfANewerNodeIsUnreachableAndSaysSo) {
   for (const int number : {0, 8, 99}) {
     state.set_state(static_cast<aspen::v1::NodeState>(number));
     EXPECT_EQ(node_report_of(state, {}),
-              unreachable("it is in a state that this version does not know"));
+              unreachable("the member reports a state that this operator version does not know"));
   }
 }
 

@@ -319,9 +319,9 @@ TEST_F(Company, WhoseLimitsNodesWouldBreakIsRefused) {
   make();
   EXPECT_EQ(refusal(), "");
   issued = *x509.issue(root, leaf());
-  EXPECT_EQ(refusal(), "tls.crt is no CA, or tls.key is not its key");
+  EXPECT_EQ(refusal(), "tls.crt is not a CA certificate, or tls.key is not its key");
   issued = {};
-  EXPECT_EQ(refusal(), "tls.crt is no certificate in PEM");
+  EXPECT_EQ(refusal(), "tls.crt is not a PEM certificate");
 }
 
 TEST_F(Authority, SaysWhyAnAuthorityIsUnfit) {
@@ -340,7 +340,7 @@ TEST_F(Authority, SaysWhyAnAuthorityIsUnfit) {
   EXPECT_NE(why(ca, other.certificate).find("ca.crt"), std::string::npos);
   EXPECT_NE(why({ca.certificate, other.key}, ca.certificate).find("tls.key"), std::string::npos);
   EXPECT_NE(why({"", ca.key}, ca.certificate).find("PEM"), std::string::npos);
-  EXPECT_NE(why(*x509.issue(ca, node()), ca.certificate).find("no CA"), std::string::npos);
+  EXPECT_NE(why(*x509.issue(ca, node()), ca.certificate).find("not a CA"), std::string::npos);
   EXPECT_NE(why(other, other.certificate, now + 2 * day).find("expired"), std::string::npos);
 }
 
