@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""The examples, built outside the checkout: each prints what its last lines say, and docs/actors.md
-quotes them word by word.
+"""The examples, built outside the checkout: each prints what its last lines say, and the pages of
+docs/actors/ quote them word by word.
 
 usage: package_test.py installed BUILD     against what cmake --install puts into an empty folder
        package_test.py fetched             against the sources, taken in by FetchContent
+       package_test.py pages               only the quotations; builds nothing
 Exit status: 0 passed, 1 failed.
 """
 import os
@@ -68,16 +69,21 @@ def check_pkg_config(prefix, folder):
     check(run(program) == "42\n", "the counter counts without CMake")
 
 
-def check_page():
+def check_pages():
     # What needs a network stands with its test.
     paths = [*sorted(EXAMPLES.rglob("*.cc")), SOURCE / "tests" / "ractor" / "echo_node.cc"]
     examples = "".join(path.read_text() for path in paths)
-    page = (SOURCE / "docs" / "actors.md").read_text()
-    quoted = re.findall(r"^```cpp\n(.*?)^```$", page, re.M | re.S)
-    check(len(quoted) > 5, "docs/actors.md has examples")
+    pages = "".join(path.read_text() for path in sorted((SOURCE / "docs" / "actors").glob("*.md")))
+    quoted = re.findall(r"^```cpp\n(.*?)^```$", pages, re.M | re.S)
+    check(len(quoted) > 5, "docs/actors/ has examples")
     for block in quoted:
-        check(block in examples, f"docs/actors.md quotes no example: {block[:200]}")
-    for path, law in re.findall(r"`(\w+_test\.cc)`: (\w+)", page):
+        check(block in examples, f"docs/actors/ quotes no example: {block[:200]}")
+    printed = "".join(re.findall(r"^// prints: (.*\n)", examples, re.M))
+    for block in re.findall(r"^```text\n(.*?)^```$", pages, re.M | re.S):
+        check(block in printed, f"docs/actors/ shows what no example prints: {block[:200]}")
+    laws = re.findall(r"`(\w+_test\.cc)`: (\w+)", pages)
+    check(len(laws) > 5, "docs/actors/ names the tests of its guarantees")
+    for path, law in laws:
         folder = next(SOURCE / "tests" / module for module in ("actor", "remote")
                       if (SOURCE / "tests" / module / path).exists())
         tests = (folder / path).read_text()
@@ -96,7 +102,9 @@ def main(arguments):
             for name in ("child_node", "partition"):
                 check_program(folder / "build", f"remote/{name}")
             check_pkg_config(prefix, folder)
-            check_page()
+            check_pages()
+        elif arguments[0] == "pages":
+            check_pages()
         else:
             build(folder / "build", "-DASPEN_GIT=unused",
                   f"-DFETCHCONTENT_SOURCE_DIR_ASPEN={SOURCE}",
