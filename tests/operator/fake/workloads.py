@@ -22,6 +22,7 @@ import budgets
 from objects import SOURCE, Refused, timestamp
 
 BINARIES = os.environ.get("ASPEN_BIN", os.path.join(SOURCE, "build/release/bin"))
+IMAGES = {}  # image: the folder of its programs, where that is not BINARIES
 TICK = 0.1          # seconds between looks
 RESTART_AFTER = 1   # seconds, where a kubelet waits ten
 PROTECTION = "kubernetes.io/pvc-protection"
@@ -136,8 +137,11 @@ class Pod:
             values[each["name"]] = value
         return {"PATH": os.environ["PATH"], **values}
 
+    def _program(self, name):
+        return os.path.join(IMAGES.get(self.container["image"], BINARIES), name)
+
     def _start(self):
-        program = os.path.join(BINARIES, "aspen-node")
+        program = self._program("aspen-node")
         arguments = [self._replace(each) for each in self.container.get("args", [])]
         for name, port in (("client", 2379), ("peer", 2380), ("http", 2381)):
             arguments.append(f"--listen-{name}={self.address}:{port}")
@@ -152,7 +156,7 @@ class Pod:
             hook = self.container.get("lifecycle", {}).get("preStop", {}).get("exec", {})
             command = [self._replace(each) for each in hook.get("command", [])]
             if command:
-                command[0] = os.path.join(BINARIES, command[0])
+                command[0] = self._program(command[0])
                 subprocess.run(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                                timeout=self.item["spec"]["terminationGracePeriodSeconds"],
                                check=False)
@@ -224,8 +228,8 @@ class Workloads:
     """All controllers, and Nodes n1.internal to n5.internal, whose labels say n1 to n5 as on many
     clouds. Begins with `with`."""
 
-    def __init__(self, objects, folder, hosts_file):
-        self.objects, self.folder = objects, folder
+    def __init__(self, objects, folder, hosts_file, domain=".internal"):
+        self.objects, self.folder, self.domain = objects, folder, domain
         self.hosts = Hosts(hosts_file)
         self.stopped = threading.Event()
         self.frozen = False         # nothing is started
@@ -238,7 +242,7 @@ class Workloads:
         self._thread = threading.Thread(target=self._run, daemon=True)
         for name in self._nodes:
             labels = {"kubernetes.io/hostname": name}
-            objects.create("nodes", "", {"metadata": {"name": f"{name}.internal", "labels": labels},
+            objects.create("nodes", "", {"metadata": {"name": name + domain, "labels": labels},
                                          "spec": {},
                                          "status": {"conditions": [condition("Ready", True)]}})
 
@@ -432,7 +436,7 @@ class Workloads:
             return None
         volume = self.objects.get("persistentvolumes", "", found["spec"]["volumeName"])
         (term,) = volume["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"]
-        return term["matchExpressions"][0]["values"][0] + ".internal"
+        return term["matchExpressions"][0]["values"][0] + self.domain
 
     # ---- owners
 

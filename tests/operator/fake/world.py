@@ -65,11 +65,11 @@ users: [{{name: me, user: {{tokenFile: {self.token}}}}}]
             file.write(text)
         os.rename(self.token + ".new", self.token)
 
-    def start(self):
+    def start(self, programs=BINARIES):
         with self._mutex:
             self.starts += 1
             self.process = subprocess.Popen(
-                [os.path.join(BINARIES, "aspen-operator"), "--kubeconfig", self._kubeconfig,
+                [os.path.join(programs, "aspen-operator"), "--kubeconfig", self._kubeconfig,
                  "--identity=operator", f"--listen-http=127.0.0.1:{self.port}",
                  *self.arguments],
                 stderr=subprocess.PIPE, text=True)
@@ -135,11 +135,11 @@ users: [{{name: me, user: {{tokenFile: {self.token}}}}}]
 class World:
     """Begins with `with`; the operator is started by the test."""
 
-    def __init__(self, hosts_file):
+    def __init__(self, hosts_file, **workloads):
         self.folder = tempfile.mkdtemp(prefix="aspen-fake-")
         self.objects = Objects()
         self.server = ApiServer(self.objects)
-        self.workloads = Workloads(self.objects, self.folder, hosts_file)
+        self.workloads = Workloads(self.objects, self.folder, hosts_file, **workloads)
         self.operator = None
         self.writers = []
 
