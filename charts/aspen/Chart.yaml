@@ -1,6 +1,6 @@
 apiVersion: v2
 name: aspen
-description: Operator of Aspen, a strongly consistent key-value service with etcd's API
+description: Kubernetes operator for Aspen, a strongly consistent key-value store with the etcd v3 API
 type: application
 version: 0.3.0
 appVersion: "0.3.0"

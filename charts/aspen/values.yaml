@@ -1,68 +1,69 @@
-# -- How many operators; one works at a time, the others wait for its Lease.
+# -- Number of operator pods, from 0 to 5. One is the elected leader; the others are standbys.
 replicas: 1
 
 image:
-  # -- Where the operator's image is.
+  # -- Repository of the operator image.
   repository: aspen/operator
-  # -- Its tag; empty: the chart's appVersion.
+  # -- Tag of the operator image. Defaults to the chart's appVersion.
   tag: ""
-  # -- Its digest (sha256:...), which wins over the tag.
+  # -- Digest of the operator image (sha256:...). Overrides the tag.
   digest: ""
-  # -- Always, IfNotPresent or Never.
+  # -- Image pull policy: Always, IfNotPresent or Never.
   pullPolicy: IfNotPresent
 
-# -- Secrets with credentials of the registry, in the release's namespace: [{name: ...}].
+# -- Pull secrets for the operator image, in the release's namespace: [{name: ...}].
 imagePullSecrets: []
 
 nodeImage:
-  # -- Where the image of the nodes is, for clusters that name none.
-  # The tag is each cluster's spec.version.
+  # -- Repository of the node image, without a tag, for clusters that do not set spec.image. Members
+  # use their cluster's spec.version as the tag; backup and other Jobs use the chart's appVersion.
   repository: aspen/node
-  # -- Secrets with credentials of its registry, in the namespace of each cluster: [{name: ...}].
+  # -- Pull secrets for the node image: [{name: ...}]. They must exist in each cluster's namespace.
   pullSecrets: []
 
-# -- User and group of the operator's pods and of new clusters': a number, none (whoever admits pods
-# sets both), or auto: none on OpenShift, 65532 elsewhere.
+# -- User and group ID of the operator's pods and of new clusters: a number, none or auto. With none,
+# the admission controller assigns the IDs. auto means none on OpenShift and 65532 elsewhere.
 podUser: auto
 
 ca:
-  # -- How long clients have to read their certificates again, at each of two steps, while the CA of a
-  # cluster is exchanged: 90s, 10m, 24h, 7d; a year at most.
+  # -- How long clients have to reload their certificates at each of the two waits in a CA rotation,
+  # such as 90s, 10m, 24h or 7d. At most 366d.
   grace: 24h
 
-# -- Namespaces whose AspenClusters are served, at most 64. Empty: all, which takes a ClusterRole;
-# otherwise the operator gets a Role in each of them and may not read a Secret anywhere else.
+# -- Namespaces that the operator watches, at most 64. If empty, it watches all namespaces and gets a
+# ClusterRole. Otherwise it gets a Role in each listed namespace and cannot read Secrets elsewhere.
 watchNamespaces: []
 
 crds:
-  # -- Install and upgrade AspenCluster and AspenBackup. They stay when the release is uninstalled,
-  # and so do all clusters.
+  # -- Install and upgrade the CRDs (AspenCluster, AspenBackup, AspenClient) and the deletion
+  # protection policy. helm uninstall keeps them and all clusters.
   enabled: true
 
 rbac:
-  # -- Create the roles of the operator; without, somebody else has to.
+  # -- Create the operator's roles and role bindings. If false, create them yourself.
   create: true
-  # -- Let it read Nodes, PersistentVolumes and StorageClasses, so that a member whose machine is gone
-  # is replaced, and so is a volume that cannot grow.
+  # -- Allow the operator to read Nodes, PersistentVolumes and StorageClasses. It needs this to
+  # replace members on lost Nodes and volumes that cannot be expanded.
   readNodes: true
-  # -- Add AspenClusters to the roles view, edit and admin of the users.
+  # -- Add the Aspen resources to the built-in ClusterRoles view, edit and admin.
   aggregate: true
 
 serviceAccount:
-  # -- Create the operator's account.
+  # -- Create the operator's ServiceAccount.
   create: true
-  # -- Its name; empty: the release's full name.
+  # -- Name of the ServiceAccount. Defaults to the name of the operator's Deployment, or to "default"
+  # if create is false.
   name: ""
-  # -- Annotations of the account.
+  # -- Annotations of the ServiceAccount.
   annotations: {}
 
 log:
-  # -- debug, info, warn or error.
+  # -- Log level of the operator: debug, info, warn or error.
   level: info
-  # -- json or text.
+  # -- Log format of the operator: json or text.
   format: json
 
-# -- Of the operator's container.
+# -- Resource requests and limits of the operator container.
 resources:
   requests:
     cpu: 100m
@@ -70,54 +71,57 @@ resources:
   limits:
     memory: 256Mi
 
-# -- Further labels of the operator's pods.
+# -- Additional labels for the operator's pods.
 podLabels: {}
-# -- Further annotations of the operator's pods.
+# -- Additional annotations for the operator's pods.
 podAnnotations: {}
-# -- Where the operator's pods run.
+# -- Node selector of the operator's pods.
 nodeSelector: {}
-# -- Taints they tolerate.
+# -- Tolerations of the operator's pods.
 tolerations: []
-# -- Their affinity.
+# -- Affinity rules of the operator's pods.
 affinity: {}
-# -- Their priority class; empty: the cluster's default.
+# -- PriorityClass of the operator's pods. Defaults to the global default PriorityClass.
 priorityClassName: ""
 
 podDisruptionBudget:
-  # -- Keep one operator when there are several and nodes are drained.
+  # -- Create a PodDisruptionBudget that keeps one operator pod running. Applies if replicas > 1.
   enabled: true
 
 networkPolicy:
-  # -- Restrict how the operator is reached (metrics and health only) and what it reaches.
+  # -- Create a NetworkPolicy for the operator that limits ingress to its metrics and health port,
+  # and egress to DNS, the API server and the members.
   enabled: true
-  # -- Ports of the API server itself, not of its Service: often 6443, 8443 or 16443. Empty: the
-  # operator may use every TCP port; otherwise only these, DNS and those of the clusters.
+  # -- Ports on which the API server itself listens (not its Service), often 6443, 8443 or 16443.
+  # If empty, the policy allows egress to every TCP port.
   apiServerPorts: []
 
 metrics:
-  # -- prometheus.io/* annotations on the operator's pods, for a Prometheus without its operator. The
-  # pods of clusters always have them.
+  # -- Add prometheus.io/* annotations to the operator's pods, for Prometheus without the Prometheus
+  # Operator. Member pods always have these annotations.
   annotations: true
   serviceMonitor:
-    # -- ServiceMonitor of the operator and PodMonitor of the clusters' pods, if their kinds exist.
+    # -- Create a ServiceMonitor for the operator and a PodMonitor for the members, if the Prometheus
+    # Operator's CRDs are installed.
     enabled: true
-    # -- How often they are scraped; empty: Prometheus's own interval.
+    # -- Scrape interval. Defaults to the global interval of Prometheus.
     interval: ""
-    # -- Labels by which a Prometheus selects its monitors.
+    # -- Additional labels for both monitors, to match the selectors of your Prometheus.
     labels: {}
   prometheusRule:
-    # -- Recording and alert rules, if their kind exists.
+    # -- Create a PrometheusRule with recording and alerting rules, if its CRD is installed.
     enabled: true
-    # -- Labels by which a Prometheus selects its rules.
+    # -- Additional labels for the PrometheusRule, to match the rule selector of your Prometheus.
     labels: {}
-    # -- Where your people find the chart's runbooks.md: what alerts link to begins with this.
+    # -- URL prefix for the alerts' runbook_url: where you publish the chart's runbooks.md, with a
+    # trailing slash.
     runbooks: ""
   dashboard:
-    # -- ConfigMap with the Grafana dashboard, for Grafana's sidecar.
+    # -- Create a ConfigMap with the Grafana dashboard, for Grafana's dashboard sidecar.
     enabled: true
-    # -- Namespace of the ConfigMap; empty: that of the release.
+    # -- Namespace of the ConfigMap. Defaults to the release's namespace.
     namespace: ""
-    # -- Label that the sidecar looks for.
+    # -- The label key that the sidecar selects.
     label: grafana_dashboard
-    # -- Its value.
+    # -- The value of that label.
     labelValue: "1"

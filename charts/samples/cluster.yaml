@@ -1,4 +1,5 @@
-# Three members, each with a volume of the default storage class; certificates come from the operator.
+# A three-member cluster with volumes of the default StorageClass and operator-issued certificates.
+# It runs the version of the installed chart. In production, pin the version with spec.version.
 apiVersion: aspen.io/v1beta1
 kind: AspenCluster
 metadata:
@@ -14,4 +15,4 @@ spec:
     limits:
       memory: 512Mi
   settings:
-    autoCompaction: 1h # history that stays
+    autoCompaction: 1h # retain one hour of history

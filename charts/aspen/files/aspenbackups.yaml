@@ -6,7 +6,7 @@ metadata:
     app.kubernetes.io/name: aspen
     app.kubernetes.io/part-of: aspen
   annotations:
-    # To take the definition away forgets where backups are.
+    # Deleting this CRD deletes the records of all backups.
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -27,213 +27,231 @@ spec:
       additionalPrinterColumns:
         - name: Cluster
           type: string
-          description: Whose data it is
+          description: The AspenCluster that is backed up
           jsonPath: .spec.cluster
         - name: Phase
           type: string
-          description: How far it is
+          description: The phase of the backup
           jsonPath: .status.phase
         - name: Revision
           type: integer
-          description: The cluster's revision in it
+          description: The revision that the backup contains
           jsonPath: .status.revision
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
         - name: File
           type: string
-          description: Where it is
+          description: Path or URL of the backup file
           priority: 1
           jsonPath: .status.file
         - name: Message
           type: string
-          description: Why it waits or failed
+          description: Why the backup is pending or failed
           priority: 1
           jsonPath: .status.message
       schema:
         openAPIV3Schema:
           type: object
-          description: One backup of an AspenCluster. The file outlives this resource.
+          description: >-
+            AspenBackup is one backup of an AspenCluster. Create one to take an on-demand backup; the operator
+            creates one for each scheduled backup. Deleting the resource does not delete the backup file. The
+            name must have at most 63 characters.
           required: [spec]
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 63
-              message: the name may have at most 63 characters
+              message: the name must have at most 63 characters
           properties:
             apiVersion:
               type: string
-              description: The version of this schema, aspen.io/v1beta1.
+              description: The API version of this resource, aspen.io/v1beta1.
             kind:
               type: string
-              description: AspenBackup.
+              description: The kind of this resource, AspenBackup.
             metadata:
               type: object
             spec:
               type: object
-              description: What is asked for.
+              description: The requested backup. To change it, create another AspenBackup.
               required: [cluster]
               x-kubernetes-validations:
                 - rule: self == oldSelf
-                  message: a backup does not change; make another one
+                  message: spec is immutable; create another AspenBackup
                   reason: FieldValueForbidden
               properties:
                 cluster:
                   type: string
                   minLength: 1
                   maxLength: 40
-                  description: The AspenCluster of this namespace.
+                  description: Name of the AspenCluster to back up, in the same namespace.
                 to:
                   type: object
                   description: >-
-                    Where it goes, to stay until somebody removes it. If it is left out: where spec.backup of the cluster says, among those.
+                    A location for this backup, where no retention policy applies. Set exactly one of s3 and
+                    claim. By default the backup goes to the cluster's spec.backup.to and is subject to its
+                    retention policy.
                   x-kubernetes-validations:
                     - rule: has(self.s3) != has(self.claim)
-                      message: expected either s3 or claim
+                      message: exactly one of s3 and claim must be set
                     - rule: "!has(self.s3) || has(self.s3.secret) || has(self.serviceAccountName)"
-                      message: expected a Secret with an access key, or serviceAccountName beside s3
+                      message: s3.secret is required unless serviceAccountName is set
                       fieldPath: .s3.secret
                   properties:
                     s3:
                       type: object
-                      description: A bucket of S3, or of a store that speaks its protocol, such as MinIO or Ceph.
+                      description: A bucket in Amazon S3 or an S3-compatible store such as MinIO or Ceph.
                       required: [bucket]
                       properties:
                         bucket:
                           type: string
                           minLength: 3
                           maxLength: 63
-                          description: The bucket's name.
+                          description: Name of the bucket.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9][-a-z0-9.]*[a-z0-9]$')
-                              message: expected lower-case letters, digits, '-' and '.', such as backups
+                              message: >-
+                                must be a bucket name of lowercase letters, digits, '-' and '.', such as
+                                backups
                         endpoint:
                           type: string
                           minLength: 8
                           maxLength: 253
-                          description: Where the store answers; Amazon's S3 if it is left out.
+                          description: >-
+                            URL of an S3-compatible store, such as https://minio.example.com:9000. Defaults to
+                            Amazon S3.
                           x-kubernetes-validations:
                             - rule: self.matches('^https?://[A-Za-z0-9]([-A-Za-z0-9._:]*[A-Za-z0-9])?$')
-                              message: expected http:// or https:// with a host and a port, such as https://minio.example.com:9000
+                              message: >-
+                                must be an http:// or https:// URL without a path, such as
+                                https://minio.example.com:9000
                         region:
                           type: string
                           minLength: 1
                           maxLength: 63
-                          description: The bucket's region; us-east-1 if it is left out.
+                          description: Region of the bucket. Defaults to us-east-1.
                           x-kubernetes-validations:
                             - rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?$')
-                              message: expected a region such as eu-central-1
+                              message: must be a region such as eu-central-1
                         secret:
                           type: string
                           minLength: 1
                           maxLength: 253
                           description: >-
-                            A Secret of this namespace with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Its
-                            other keys become variables as well, such as AWS_SESSION_TOKEN.
+                            Name of a Secret in this namespace with the keys AWS_ACCESS_KEY_ID and
+                            AWS_SECRET_ACCESS_KEY. All its keys become environment variables, so it can also
+                            hold AWS_SESSION_TOKEN. Required unless serviceAccountName is set.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                              message: expected the name of a Secret, such as backup-credentials
+                              message: must be the name of a Secret, such as backup-credentials
                         caSecret:
                           type: string
                           minLength: 1
                           maxLength: 253
                           description: >-
-                            A Secret of this namespace whose entry ca.crt is the CA of the endpoint. Default: the public CAs.
+                            Name of a Secret in this namespace whose key ca.crt holds the CA certificate of
+                            the endpoint. By default the public CAs are trusted.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                              message: expected the name of a Secret, such as store-ca
+                              message: must be the name of a Secret, such as store-ca
                         addressingStyle:
                           type: string
                           enum: [Path, Virtual]
-                          description: Whether the bucket is in the path or the host name. Default is Path with an endpoint.
+                          description: >-
+                            Whether requests name the bucket in the URL path or in the host name. Defaults to
+                            Virtual for Amazon S3 and to Path for other stores.
                     serviceAccountName:
                       type: string
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        The ServiceAccount of the pods that use this location. With IRSA or EKS Pod Identity it
-                        replaces s3.secret.
+                        ServiceAccount of the pods that access this location. With IRSA or EKS Pod Identity,
+                        it replaces s3.secret.
                       x-kubernetes-validations:
                         - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                          message: expected the name of a ServiceAccount, such as backups
+                          message: must be the name of a ServiceAccount, such as backups
                     encryptionSecret:
                       type: string
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        A Secret of this namespace whose entry key encrypts the backups and reads them again; aspenctl
-                        backup key makes one. Left out: they are written as they are.
+                        Name of a Secret in this namespace whose entry "key" holds the key that encrypts and
+                        decrypts the backups. Generate the key with "aspenctl backup key". By default backups
+                        are not encrypted.
                       x-kubernetes-validations:
                         - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                          message: expected the name of a Secret, such as backup-key
+                          message: must be the name of a Secret, such as backup-key
                     claim:
                       type: string
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        A PersistentVolumeClaim of this namespace that pods on any Node can use.
+                        Name of a PersistentVolumeClaim in this namespace that holds the backups. Pods on any
+                        Node must be able to mount it.
                       x-kubernetes-validations:
                         - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                          message: expected the name of a PersistentVolumeClaim, such as backups
+                          message: must be the name of a PersistentVolumeClaim, such as backups
                     path:
                       type: string
                       minLength: 1
                       maxLength: 512
                       description: >-
-                        The folder below it, of this cluster alone; NAMESPACE/NAME of the cluster if it is left out.
+                        Directory in the bucket or volume. Each cluster needs its own. Defaults to
+                        NAMESPACE/NAME of the cluster.
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*(/[A-Za-z0-9_][-A-Za-z0-9_.]*)*$')
-                          message: expected a path such as team/shop, without a slash at its ends
+                          message: must be a relative path without a trailing slash, such as team/shop
             status:
               type: object
-              description: What became of it.
+              description: The result of the backup, written by the operator.
               properties:
                 phase:
                   type: string
                   enum: [Pending, Running, Succeeded, Failed]
-                  description: How far it is.
+                  description: Phase of the backup.
                 startedAt:
                   type: string
                   format: date-time
                   maxLength: 64
-                  description: When it was begun.
+                  description: Start time of the backup.
                 completedAt:
                   type: string
                   format: date-time
                   maxLength: 64
-                  description: When it ended.
+                  description: Time at which the backup succeeded or failed.
                 file:
                   type: string
                   maxLength: 4096
-                  description: Where it is.
+                  description: Path or URL of the backup file.
                 revision:
                   type: integer
                   format: int64
                   minimum: 0
-                  description: The cluster's revision in it.
+                  description: The revision that the backup contains.
                 sizeBytes:
                   type: integer
                   format: int64
                   minimum: 0
-                  description: The size of the data.
+                  description: Size of the backed-up data in bytes.
                 member:
                   type: string
                   maxLength: 253
-                  description: The member that gave it.
+                  description: The member from which the backup was taken.
                 clusterId:
                   type: string
                   maxLength: 16
-                  description: The id of the cluster that it was made for.
+                  description: ID of the cluster that was backed up.
                 restorableFrom:
                   type: string
                   format: date-time
                   maxLength: 64
-                  description: The earliest time that its location could restore when it finished.
+                  description: Start of the location's recovery window when this backup finished.
                 restorableUntil:
                   type: string
                   format: date-time
                   maxLength: 64
-                  description: The latest time that its location could restore when it finished.
+                  description: End of the location's recovery window when this backup finished.
                 message:
                   type: string
                   maxLength: 4096
-                  description: Why it waits or failed.
+                  description: Why the backup is pending or failed.

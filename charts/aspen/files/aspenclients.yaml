@@ -6,7 +6,7 @@ metadata:
     app.kubernetes.io/name: aspen
     app.kubernetes.io/part-of: aspen
   annotations:
-    # To take the definition away would take the clients' credentials along.
+    # Deleting this CRD deletes the clients' Secrets.
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -27,81 +27,84 @@ spec:
       additionalPrinterColumns:
         - name: Cluster
           type: string
-          description: Whose client it is
+          description: The AspenCluster that the credentials are for
           jsonPath: .spec.cluster
         - name: Ready
           type: boolean
-          description: Whether the Secret is there
+          description: Whether the Secret holds a valid certificate
           jsonPath: .status.ready
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
         - name: Message
           type: string
-          description: Why it is not ready
+          description: Why the credentials are not ready
           priority: 1
           jsonPath: .status.message
       schema:
         openAPIV3Schema:
           type: object
           description: >-
-            Credentials for one application: a Secret in its own namespace with a certificate of its own,
-            the cluster's CA and where to connect, renewed in time.
+            AspenClient requests credentials for one application. The operator creates a Secret in the same
+            namespace with a client certificate (tls.crt, tls.key), the cluster's CA (ca.crt) and its
+            endpoints, and renews the certificate before it expires.
           required: [spec]
           properties:
             apiVersion:
               type: string
-              description: The version of this schema, aspen.io/v1beta1.
+              description: The API version of this resource, aspen.io/v1beta1.
             kind:
               type: string
-              description: AspenClient.
+              description: The kind of this resource, AspenClient.
             metadata:
               type: object
             spec:
               type: object
-              description: What is asked for.
+              description: The requested credentials.
               required: [cluster]
               x-kubernetes-validations:
                 - rule: has(self.secretName) == has(oldSelf.secretName) && (!has(self.secretName) || self.secretName == oldSelf.secretName)
-                  message: the Secret's name does not change; make another AspenClient
+                  message: secretName is immutable; create another AspenClient
                   reason: FieldValueForbidden
               properties:
                 cluster:
                   type: string
                   minLength: 1
                   maxLength: 40
-                  description: The AspenCluster.
+                  description: Name of the AspenCluster to connect to.
                 clusterNamespace:
                   type: string
                   minLength: 1
                   maxLength: 63
                   description: >-
-                    Its namespace, if that is another one; the cluster has to name this one in
-                    spec.clientNamespaces then.
+                    Namespace of the AspenCluster. Defaults to the namespace of this resource. A cluster in
+                    another namespace must list this resource's namespace in spec.clientNamespaces.
                   x-kubernetes-validations:
                     - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                      message: expected the name of a namespace, such as databases
+                      message: must be the name of a namespace, such as databases
                 secretName:
                   type: string
                   minLength: 1
                   maxLength: 253
-                  description: The name of the Secret to make; that of this resource if it is left out.
+                  description: Name of the Secret to create. Defaults to the name of this resource.
                   x-kubernetes-validations:
                     - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                      message: expected the name of a Secret, such as shop-credentials
+                      message: must be the name of a Secret, such as shop-credentials
             status:
               type: object
-              description: What became of it.
+              description: The state of the credentials, written by the operator.
               properties:
                 ready:
                   type: boolean
-                  description: Whether the Secret is there, with a certificate that is good.
+                  description: Whether the Secret exists and holds a valid certificate.
                 notAfter:
                   type: string
                   format: date-time
                   maxLength: 64
-                  description: When the certificate ends; it is renewed when a third of its life is left.
+                  description: >-
+                    Expiry time of the certificate. The operator renews it when one third of its lifetime
+                    remains.
                 message:
                   type: string
                   maxLength: 1024
-                  description: Why it is not ready.
+                  description: Why the credentials are not ready.

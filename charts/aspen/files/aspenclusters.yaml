@@ -6,7 +6,7 @@ metadata:
     app.kubernetes.io/name: aspen
     app.kubernetes.io/part-of: aspen
   annotations:
-    # To take the definition away takes every cluster with it.
+    # Deleting this CRD deletes every cluster.
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
@@ -32,15 +32,15 @@ spec:
       additionalPrinterColumns:
         - name: Ready
           type: string
-          description: Whether the cluster is as it was asked for
+          description: Whether all members are ready and the cluster matches its spec
           jsonPath: .status.conditions[?(@.type=="Ready")].status
         - name: Members
           type: string
-          description: How many members are ready, of how many
+          description: Ready members out of the desired members
           jsonPath: .status.readyMembers
         - name: Leader
           type: string
-          description: The member that leads
+          description: The current leader
           jsonPath: .status.leader
         - name: Version
           type: string
@@ -51,44 +51,46 @@ spec:
           jsonPath: .metadata.creationTimestamp
         - name: Status
           type: string
-          description: Why the cluster is ready or not
+          description: The reason of the Ready condition
           priority: 1
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
         - name: Term
           type: integer
-          description: The term of the leader
+          description: The current Raft term
           priority: 1
           jsonPath: .status.term
         - name: Backup
           type: date
-          description: When the newest backup that is whole was begun
+          description: Start time of the latest successful backup
           priority: 1
           jsonPath: .status.backup.succeededAt
       schema:
         openAPIV3Schema:
           type: object
-          description: A strongly consistent key-value store of one or more nodes, with the etcd v3 API.
+          description: >-
+            AspenCluster is a cluster of Aspen, a strongly consistent key-value store with the etcd v3 API.
+            The name must be a DNS label of at most 40 characters that starts with a letter.
           required: [spec]
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 40
-              message: the name may have at most 40 characters
+              message: the name must have at most 40 characters
             - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
               message: >-
-                the name has to begin with a letter and to consist of lowercase letters, digits and
-                '-'
+                the name must start with a letter, end with a letter or digit, and contain only lowercase
+                letters, digits and '-'
             # A schedule that is never due is refused on creation, when there is no status, and on a change. A
             # rule on the field would block every update of a resource that has one, before Kubernetes 1.30.
             - rule: >-
                 has(self.status) || !has(self.spec.backup) || !has(self.spec.backup.schedule) ||
                 !self.spec.backup.schedule.matches('(?i)^[^ ]+ [^ ]+ ((30-31|3[01])(/[0-9]+)?(,(30-31|3[01])(/[0-9]+)?)* (0?2|FEB)(,(0?2|FEB))*|31 (0?[2469]|11|FEB|APR|JUN|SEP|NOV)(,(0?[2469]|11|FEB|APR|JUN|SEP|NOV))*) [*]')
-              message: this schedule is never due, because these months do not have these days
+              message: the schedule would never run, because the selected months do not have the selected days
               fieldPath: .spec.backup.schedule
             - rule: >-
                 !has(self.status) || !has(self.spec.backup) || !has(self.spec.backup.schedule) ||
                 (has(oldSelf.spec.backup) && has(oldSelf.spec.backup.schedule) &&
                 oldSelf.spec.backup.schedule == self.spec.backup.schedule) ||
                 !self.spec.backup.schedule.matches('(?i)^[^ ]+ [^ ]+ ((30-31|3[01])(/[0-9]+)?(,(30-31|3[01])(/[0-9]+)?)* (0?2|FEB)(,(0?2|FEB))*|31 (0?[2469]|11|FEB|APR|JUN|SEP|NOV)(,(0?[2469]|11|FEB|APR|JUN|SEP|NOV))*) [*]')
-              message: this schedule is never due, because these months do not have these days
+              message: the schedule would never run, because the selected months do not have the selected days
               fieldPath: .spec.backup.schedule
             - rule: >-
                 !has(self.spec.storage) || !has(oldSelf.spec.storage) ||
@@ -97,23 +99,21 @@ spec:
                 (has(oldSelf.status) && has(oldSelf.status.volumeSize) &&
                 isQuantity(oldSelf.status.volumeSize) &&
                 quantity(self.spec.storage.size).compareTo(quantity(oldSelf.status.volumeSize)) >= 0)
-              message: >-
-                storage.size can only grow, as volumes cannot be made smaller; a size that the volumes
-                have not reached can be lowered as far as status.volumeSize
+              message: storage.size cannot be decreased below status.volumeSize, because volumes cannot shrink
               fieldPath: .spec.storage.size
               reason: FieldValueForbidden
           properties:
             apiVersion:
               type: string
-              description: The version of this schema, aspen.io/v1beta1.
+              description: The API version of this resource, aspen.io/v1beta1.
             kind:
               type: string
-              description: AspenCluster.
+              description: The kind of this resource, AspenCluster.
             metadata:
               type: object
             spec:
               type: object
-              description: What is asked for.
+              description: The desired state of the cluster.
               x-kubernetes-validations:
                 - rule: >-
                     !has(self.settings) || !has(self.settings.memoryLimit) ||
@@ -123,7 +123,7 @@ spec:
                     !isQuantity(string(self.resources.limits.memory)) ||
                     quantity(self.settings.memoryLimit.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(
                     quantity(string(self.resources.limits.memory))) <= 0
-                  message: settings.memoryLimit may be at most resources.limits.memory
+                  message: settings.memoryLimit must not exceed resources.limits.memory
                   fieldPath: .settings
                 - rule: >-
                     !has(self.settings) || !has(self.settings.segmentBytes) || !has(self.storage) ||
@@ -131,7 +131,7 @@ spec:
                     !isQuantity(self.storage.size) ||
                     quantity(self.settings.segmentBytes.upperAscii().find('[0-9.]+[KMGT]') + 'i').asApproximateFloat() * 16.0 <=
                     quantity(self.storage.size).asApproximateFloat()
-                  message: settings.segmentBytes may be at most a 16th of storage.size
+                  message: settings.segmentBytes must not exceed 1/16 of storage.size
                   fieldPath: .settings
               properties:
                 replicas:
@@ -141,175 +141,191 @@ spec:
                   maximum: 64
                   default: 3
                   description: >-
-                    How many members, from 1 to 64. The largest odd number of them, at most 7, votes;
-                    the others hold a copy of the data and only learn.
+                    Number of members. The number of voters is the largest odd number that fits, at most 7.
+                    The other members are learners, which replicate the data but do not vote.
                 version:
                   type: string
                   minLength: 5
                   maxLength: 64
                   default: 0.3.0
                   description: >-
-                    The version of Aspen that the members run, such as 0.1.0; it is the tag of the
-                    image. A change restarts one member at a time, the leader last.
+                    The Aspen version that the members run, used as the image tag. Changing it starts a
+                    rolling upgrade, with the leader last. The default is the version of the installed CRD.
+                    Set this field in your manifest, because kubectl replace resets an omitted version to that
+                    default.
                   x-kubernetes-validations:
                     - rule: >-
                         self.matches('^(0|[1-9][0-9]*)[.](0|[1-9][0-9]*)[.](0|[1-9][0-9]*)(-[0-9A-Za-z]+([.-][0-9A-Za-z]+)*)?$')
-                      message: expected a semantic version without build metadata, such as 0.1.0 or 0.2.0-rc.1
+                      message: >-
+                        must be a semantic version without a leading v or build metadata, such as 0.3.0 or
+                        0.3.0-rc.1
                 image:
                   type: string
                   minLength: 1
                   maxLength: 512
                   description: >-
-                    The whole reference of the members' image, such as
-                    registry.example/aspen/node:0.1.0. By default the operator's repository with the
-                    tag of the version.
+                    Full image reference for the members, with a tag or digest, such as
+                    registry.example/aspen/node:0.3.0. Overrides version. Defaults to the chart's
+                    nodeImage.repository with version as the tag. Changing it starts a rolling upgrade.
                   x-kubernetes-validations:
                     - rule: >-
                         self.matches('^[a-zA-Z0-9]([a-zA-Z0-9._-]*[a-zA-Z0-9])?(:[0-9]+)?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*(:[A-Za-z0-9_][A-Za-z0-9_.-]*)?(@sha256:[a-f0-9]{64})?$')
                         && (self.contains('@') || self.matches(':[^/]+$'))
                       message: >-
-                        expected an image reference with its tag, such as
-                        registry.example/aspen/node:0.1.0, or one that ends in @sha256: and a digest
+                        must be an image reference with a tag or a sha256 digest, such as
+                        registry.example/aspen/node:0.3.0
                 storage:
                   type: object
                   default: {}
-                  description: The volume of each member.
+                  description: Persistent storage of each member.
                   x-kubernetes-validations:
                     - rule: >-
                         has(self.className) == has(oldSelf.className) && (!has(self.className) ||
                         self.className == oldSelf.className)
-                      message: storage.className cannot change once the cluster exists
+                      message: storage.className is immutable
                       fieldPath: .className
                       reason: FieldValueForbidden
                     - rule: >-
                         has(self.log) == has(oldSelf.log) && (!has(self.log) || self.log == oldSelf.log)
-                      message: storage.log cannot change once the cluster exists
+                      message: storage.log is immutable
                       fieldPath: .log
                       reason: FieldValueForbidden
                   properties:
                     log:
                       type: object
                       description: >-
-                        A volume of its own for the log of each member, so that its syncs wait for no other writes.
+                        A separate volume for each member's write-ahead log (WAL), so that its fsyncs do not
+                        wait for other writes. Can be set only when the cluster is created.
                       required: [size]
                       properties:
                         size:
                           type: string
                           minLength: 1
                           maxLength: 20
-                          description: What each volume asks for.
+                          description: Size of each WAL volume, at least 256Mi.
                           x-kubernetes-validations:
                             - rule: isQuantity(self) && quantity(self).compareTo(quantity('256Mi')) >= 0
-                              message: expected a quantity of at least 256Mi, such as 4Gi
+                              message: must be a quantity of at least 256Mi, such as 4Gi
                         className:
                           type: string
                           minLength: 1
                           maxLength: 253
-                          description: The StorageClass; the default one if it is left out.
+                          description: StorageClass of the WAL volumes. Defaults to the default StorageClass.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                              message: expected the name of a StorageClass, such as fast-ssd
+                              message: must be the name of a StorageClass, such as fast-ssd
                     size:
                       type: string
                       minLength: 1
                       maxLength: 20
                       default: 10Gi
                       description: >-
-                        How large the volume is, at least 256Mi. Existing volumes are expanded where
-                        their StorageClass allows it. It can be lowered as far as status.volumeSize.
+                        Size of each data volume, at least 256Mi. Increasing it expands the existing volumes,
+                        or replaces them if their StorageClass does not allow expansion. It cannot be
+                        decreased below status.volumeSize.
                       x-kubernetes-validations:
                         - rule: isQuantity(self) && quantity(self).compareTo(quantity('256Mi')) >= 0
-                          message: expected a quantity of at least 256Mi, such as 10Gi
+                          message: must be a quantity of at least 256Mi, such as 10Gi
                     className:
                       type: string
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        The StorageClass of the volume; the cluster's default one if it is left out.
-                        It cannot change once the cluster exists.
+                        StorageClass of the data volumes. Defaults to the default StorageClass. Can be set
+                        only when the cluster is created.
                       x-kubernetes-validations:
                         - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                          message: expected the name of a StorageClass, such as standard
+                          message: must be the name of a StorageClass, such as standard
                     retention:
                       type: string
                       enum: [Delete, Retain]
                       default: Delete
                       description: >-
-                        What becomes of the volumes of members that are removed and of a cluster that
-                        is deleted: Delete takes them away, Retain keeps them.
+                        What happens to the PersistentVolumeClaims when a member is removed or the cluster is
+                        deleted. Delete deletes them, and Retain keeps them.
                     labels:
                       type: object
                       maxProperties: 32
-                      description: Further labels of the members' PersistentVolumeClaims.
+                      description: >-
+                        Additional labels for the members' PersistentVolumeClaims. Labels that the operator
+                        sets are reserved.
                       additionalProperties:
                         type: string
                         maxLength: 63
-                        description: The value.
+                        description: The label value.
                       x-kubernetes-validations:
                         - rule: >-
                             self.all(key, key.size() <= 317 &&
                             key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
-                          message: expected names such as example.com/team
+                          message: keys must be qualified names, such as example.com/team
                         - rule: self.all(key, self[key].matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$'))
                           message: >-
-                            expected values of labels: letters, digits, '-', '_' and '.', beginning
-                            and ending with a letter or digit
+                            label values must contain only letters, digits, '-', '_' and '.', and must start
+                            and end with a letter or digit
                         - rule: >-
                             !self.exists(key, key.startsWith('aspen.io/') ||
                             key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/component',
                             'app.kubernetes.io/part-of', 'app.kubernetes.io/managed-by'])
-                          message: labels that the operator or Kubernetes sets cannot be given
+                          message: >-
+                            must not contain labels reserved for the operator or Kubernetes, such as
+                            aspen.io/* and app.kubernetes.io/name
                     annotations:
                       type: object
                       maxProperties: 32
-                      description: Further annotations of the members' PersistentVolumeClaims.
+                      description: >-
+                        Additional annotations for the members' PersistentVolumeClaims. Annotations that the
+                        operator or Kubernetes sets are reserved.
                       additionalProperties:
                         type: string
                         maxLength: 4096
-                        description: The value.
+                        description: The annotation value.
                       x-kubernetes-validations:
                         - rule: >-
                             self.all(key, key.size() <= 317 &&
                             key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
-                          message: expected names such as example.com/team
+                          message: keys must be qualified names, such as example.com/team
                         - rule: >-
                             !self.exists(key, key.startsWith('aspen.io/') || key.startsWith('pv.kubernetes.io/') ||
                             key.startsWith('volume.kubernetes.io/') || key.startsWith('volume.beta.kubernetes.io/'))
-                          message: annotations that the operator or Kubernetes sets cannot be given
+                          message: >-
+                            must not contain annotations reserved for the operator or Kubernetes (aspen.io/*,
+                            pv.kubernetes.io/*, volume.kubernetes.io/*, volume.beta.kubernetes.io/*)
                     autoGrow:
                       type: object
                       description: >-
-                        Lets a volume grow by half when less than a fifth of it is free, where its
-                        StorageClass allows it. Left out: volumes grow when size does.
+                        Automatic volume expansion. The operator expands a data volume by 50% when less than
+                        20% or less than 256Mi of it is free. Requires a StorageClass that allows expansion.
+                        Disabled by default.
                       required: [limit]
                       properties:
                         limit:
                           type: string
                           minLength: 1
                           maxLength: 20
-                          description: How large a volume may become, such as 100Gi.
+                          description: >-
+                            Maximum size to which a volume is expanded automatically, such as 100Gi.
                           x-kubernetes-validations:
                             - rule: isQuantity(self) && quantity(self).compareTo(quantity('256Mi')) >= 0
-                              message: expected a quantity of at least 256Mi, such as 100Gi
+                              message: must be a quantity of at least 256Mi, such as 100Gi
                 resources:
                   type: object
                   description: >-
-                    Requests and limits of each member's container, as of any container. A change
-                    restarts one member at a time.
+                    Resource requests and limits of each member's container. A request must not exceed its
+                    limit. Changing them starts a rolling restart.
                   x-kubernetes-validations:
                     - rule: >-
                         !has(self.requests) || !has(self.limits) || !has(self.requests.cpu) ||
                         !has(self.limits.cpu) || !isQuantity(string(self.requests.cpu)) ||
                         !isQuantity(string(self.limits.cpu)) ||
                         quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0
-                      message: requests.cpu may be at most limits.cpu
+                      message: requests.cpu must not exceed limits.cpu
                       fieldPath: .requests
                     - rule: >-
                         !has(self.requests) || !has(self.limits) || !has(self.requests.memory) ||
                         !has(self.limits.memory) || !isQuantity(string(self.requests.memory)) ||
                         !isQuantity(string(self.limits.memory)) ||
                         quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0
-                      message: requests.memory may be at most limits.memory
+                      message: requests.memory must not exceed limits.memory
                       fieldPath: .requests
                     - rule: >-
                         !has(self.requests) || !has(self.limits) ||
@@ -319,74 +335,73 @@ spec:
                         !isQuantity(string(self.limits.ephemeral__dash__storage)) ||
                         quantity(string(self.requests.ephemeral__dash__storage)).compareTo(
                         quantity(string(self.limits.ephemeral__dash__storage))) <= 0
-                      message: requests.ephemeral-storage may be at most limits.ephemeral-storage
+                      message: requests.ephemeral-storage must not exceed limits.ephemeral-storage
                       fieldPath: .requests
                   properties:
                     requests:
                       type: object
-                      description: What is set aside for each member.
+                      description: Resources reserved for each member.
                       properties:
                         cpu:
                           x-kubernetes-int-or-string: true
                           anyOf: [{type: integer}, {type: string}]
                           maxLength: 20
-                          description: Processor time in cores, such as 2 or 500m.
+                          description: CPU in cores, such as 2 or 500m.
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && quantity(string(self)).isGreaterThan(quantity('0'))
-                              message: expected a quantity above zero, such as 2 or 500m
+                              message: must be a quantity greater than zero, such as 2 or 500m
                         memory:
                           x-kubernetes-int-or-string: true
                           anyOf: [{type: integer}, {type: string}]
                           maxLength: 20
-                          description: Memory in bytes, such as 1Gi, at least 64Mi.
+                          description: Memory in bytes, at least 64Mi.
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('64Mi')) >= 0
-                              message: expected a quantity of at least 64Mi, such as 1Gi
+                              message: must be a quantity of at least 64Mi, such as 1Gi
                         ephemeral-storage:
                           x-kubernetes-int-or-string: true
                           anyOf: [{type: integer}, {type: string}]
                           maxLength: 20
-                          description: Room on the Node's own disk in bytes, such as 256Mi.
+                          description: Local ephemeral storage in bytes, such as 256Mi.
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && quantity(string(self)).isGreaterThan(quantity('0'))
-                              message: expected a quantity above zero, such as 256Mi
+                              message: must be a quantity greater than zero, such as 256Mi
                     limits:
                       type: object
-                      description: What each member may use at most.
+                      description: Maximum resources that each member may use.
                       properties:
                         cpu:
                           x-kubernetes-int-or-string: true
                           anyOf: [{type: integer}, {type: string}]
                           maxLength: 20
-                          description: Processor time in cores, such as 2 or 500m.
+                          description: CPU in cores, such as 2 or 500m.
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && quantity(string(self)).isGreaterThan(quantity('0'))
-                              message: expected a quantity above zero, such as 2 or 500m
+                              message: must be a quantity greater than zero, such as 2 or 500m
                         memory:
                           x-kubernetes-int-or-string: true
                           anyOf: [{type: integer}, {type: string}]
                           maxLength: 20
                           description: >-
-                            Memory in bytes, such as 1Gi, at least 256Mi. A member sizes its caches
-                            by it.
+                            Memory in bytes, at least 256Mi. A member sizes its caches from this limit.
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('256Mi')) >= 0
-                              message: expected a quantity of at least 256Mi, such as 1Gi
+                              message: must be a quantity of at least 256Mi, such as 1Gi
                         ephemeral-storage:
                           x-kubernetes-int-or-string: true
                           anyOf: [{type: integer}, {type: string}]
                           maxLength: 20
-                          description: Room on the Node's own disk in bytes, such as 256Mi.
+                          description: Local ephemeral storage in bytes, such as 256Mi.
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && quantity(string(self)).isGreaterThan(quantity('0'))
-                              message: expected a quantity above zero, such as 256Mi
+                              message: must be a quantity greater than zero, such as 256Mi
                 tls:
                   type: object
                   default: {}
-                  description: How members and clients are secured.
+                  description: TLS for client and peer connections.
                   x-kubernetes-validations:
                     - rule: "!has(self.issuerRef) || !has(self.mode) || self.mode != 'Disabled'"
-                      message: with tls.mode Disabled there is no CA that an issuer could sign
+                      message: tls.issuerRef requires tls.mode Managed
                       fieldPath: .issuerRef
                   properties:
                     mode:
@@ -394,77 +409,74 @@ spec:
                       enum: [Managed, Disabled]
                       default: Managed
                       description: >-
-                        Managed: the operator issues and renews certificates, and members and clients
-                        prove who they are. Disabled: plain text. It cannot change once the cluster
-                        exists.
+                        With Managed, the operator issues and renews certificates, and all connections use
+                        mutual TLS. With Disabled, all connections are plaintext and unauthenticated.
                       x-kubernetes-validations:
                         - rule: self == oldSelf
-                          message: tls.mode cannot change once the cluster exists
+                          message: tls.mode is immutable
                           reason: FieldValueForbidden
                     issuerRef:
                       type: object
                       required: [name]
                       description: >-
-                        An issuer of cert-manager that signs the cluster's CA, which signs all its
-                        certificates. Left out, the operator makes the CA. It can be set, changed and
-                        taken away at any time; nothing restarts.
+                        A cert-manager issuer that signs the cluster's CA. That CA signs all other
+                        certificates of the cluster. By default the operator creates a self-signed CA. You can
+                        set, change or remove this field at any time without a restart. Requires mode Managed.
                       x-kubernetes-validations:
                         - rule: >-
                             !has(self.kind) || self.kind == 'Issuer' || self.kind == 'ClusterIssuer' ||
                             (has(self.group) && self.group != 'cert-manager.io')
-                          message: expected Issuer or ClusterIssuer; an issuer of another kind needs its group
+                          message: must be Issuer or ClusterIssuer; for an external issuer, also set group
                           fieldPath: .kind
                       properties:
                         name:
                           type: string
                           minLength: 1
                           maxLength: 253
-                          description: The name of the issuer.
+                          description: Name of the issuer.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                              message: expected the name of an issuer, such as company-ca
+                              message: must be the name of an issuer, such as company-ca
                         kind:
                           type: string
                           minLength: 1
                           maxLength: 63
                           description: >-
-                            Issuer, which is one of the cluster's own namespace, if it is left out; or
-                            ClusterIssuer.
+                            Kind of the issuer, either Issuer (in the cluster's namespace) or ClusterIssuer.
+                            Any other kind also requires group. Defaults to Issuer.
                           x-kubernetes-validations:
                             - rule: self.matches('^[A-Za-z][A-Za-z0-9]*$')
-                              message: expected a kind, such as ClusterIssuer
+                              message: must be a kind, such as ClusterIssuer
                         group:
                           type: string
                           minLength: 1
                           maxLength: 253
-                          description: >-
-                            The API group of the issuer; cert-manager.io if it is left out.
+                          description: API group of the issuer. Defaults to cert-manager.io.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                              message: expected an API group, such as cert-manager.io
+                              message: must be an API group, such as cert-manager.io
                     extraNames:
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: set
                       description: >-
-                        Further DNS names and IP addresses that clients connect to, for the members'
-                        certificates.
+                        Additional DNS names and IP addresses (SANs) for the members' certificates. List the
+                        names that clients outside Kubernetes connect to.
                       items:
                         type: string
                         minLength: 1
                         maxLength: 253
-                        description: A name such as kv.example.com or *.example.com, or an address.
+                        description: A DNS name, such as kv.example.com or *.example.com, or an IP address.
                         x-kubernetes-validations:
                           - rule: >-
                               self.matches('^([*][.][A-Za-z0-9_]([-A-Za-z0-9_]{0,61}[A-Za-z0-9_])?[.])?([A-Za-z0-9_]([-A-Za-z0-9_]{0,61}[A-Za-z0-9_])?[.])*[A-Za-z]([-A-Za-z0-9_]{0,61}[A-Za-z0-9_])?$') ||
                               self.matches('^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])[.]){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])$') ||
                               self.matches('^(([0-9A-Fa-f]{1,4}:){7}[0-9A-Fa-f]{1,4}|([0-9A-Fa-f]{1,4}:){1,7}:|([0-9A-Fa-f]{1,4}:){1,6}(:[0-9A-Fa-f]{1,4}){1,1}|([0-9A-Fa-f]{1,4}:){1,5}(:[0-9A-Fa-f]{1,4}){1,2}|([0-9A-Fa-f]{1,4}:){1,4}(:[0-9A-Fa-f]{1,4}){1,3}|([0-9A-Fa-f]{1,4}:){1,3}(:[0-9A-Fa-f]{1,4}){1,4}|([0-9A-Fa-f]{1,4}:){1,2}(:[0-9A-Fa-f]{1,4}){1,5}|([0-9A-Fa-f]{1,4}:){1,1}(:[0-9A-Fa-f]{1,4}){1,6}|:(:[0-9A-Fa-f]{1,4}){1,7}|::)$')
-                            message: expected a DNS name or an IP address, without scheme and port
+                            message: must be a DNS name or an IP address, without a scheme or port
                 settings:
                   type: object
                   description: >-
-                    Keys of the members' configuration; what is left out is theirs to choose. A change
-                    restarts one member at a time.
+                    Configuration of aspen-node on each member. Changing it starts a rolling restart.
                   x-kubernetes-validations:
                     - rule: >-
                         !has(self.heartbeatInterval) ||
@@ -475,8 +487,8 @@ spec:
                         duration(self.heartbeatInterval) <=
                         duration(has(self.electionTimeout) ? self.electionTimeout : '1s')
                       message: >-
-                        settings.heartbeatInterval may be at most a third of settings.electionTimeout
-                        (1s if it is left out)
+                        settings.heartbeatInterval must not exceed one third of settings.electionTimeout
+                        (default 1s)
                       fieldPath: .heartbeatInterval
                   properties:
                     electionTimeout:
@@ -484,87 +496,88 @@ spec:
                       minLength: 2
                       maxLength: 16
                       description: >-
-                        A follower waits between this and twice this for its leader: from 100ms to
-                        50s, 1s if it is left out.
+                        Raft election timeout, from 100ms to 50s. A follower starts an election after one to
+                        two timeouts without contact from the leader. Defaults to 1s.
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$') &&
                             (!self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
                             duration(self) >= duration('100ms') && duration(self) <= duration('50s'))
-                          message: expected a duration from 100ms to 50s, such as 500ms or 1s
+                          message: must be a duration from 100ms to 50s, such as 500ms or 1s
                     heartbeatInterval:
                       type: string
                       minLength: 2
                       maxLength: 16
                       description: >-
-                        How often a leader shows that it lives: from 10ms to a third of the election
-                        timeout, a tenth of it if it is left out.
+                        Interval between the leader's heartbeats, from 10ms to one third of electionTimeout.
+                        Defaults to one tenth of electionTimeout.
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$') &&
                             (!self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
                             duration(self) >= duration('10ms'))
-                          message: expected a duration of at least 10ms, such as 100ms
+                          message: must be a duration of at least 10ms, such as 100ms
                     memoryLimit:
                       type: string
                       minLength: 2
                       maxLength: 16
                       description: >-
-                        What a member may use of memory, at least 256MiB; if it is left out, what its
-                        container may use.
+                        Memory budget of each member, at least 256MiB and at most resources.limits.memory.
+                        Defaults to the container's memory limit.
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('(?i)^[+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[+]?[0-9]+)? *(b|bytes?|[kmgtpe](ib?)?)?$') &&
                             !self.matches('^[0-9.]{1,7}$') &&
                             (!self.matches('(?i)^[0-9]{1,9}([.][0-9]{1,3})?[KMGT](iB?)?$') ||
                             quantity(self.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(quantity('256Mi')) >= 0)
-                          message: expected a size of at least 256MiB, such as 512MiB or 2GiB
+                          message: must be a size of at least 256MiB, such as 512MiB or 2GiB
                     quotaBytes:
                       type: string
                       minLength: 2
                       maxLength: 16
                       description: >-
-                        What the data of a member may take, at least 16MiB; if it is left out, what
-                        the volume has. Above it writes are refused, but for those that make room.
+                        Storage quota of each member, at least 16MiB. Above the quota, the cluster rejects all
+                        writes except deletes and compactions. By default only the volume size limits the
+                        data.
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('(?i)^[+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[+]?[0-9]+)? *(b|bytes?|[kmgtpe](ib?)?)?$') &&
                             !self.matches('^[0-9.]{1,7}$') &&
                             (!self.matches('(?i)^[0-9]{1,9}([.][0-9]{1,3})?[KMGT](iB?)?$') ||
                             quantity(self.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(quantity('16Mi')) >= 0)
-                          message: expected a size of at least 16MiB, such as 512MiB or 2GiB
+                          message: must be a size of at least 16MiB, such as 512MiB or 2GiB
                     autoCompaction:
                       type: string
                       minLength: 1
                       maxLength: 16
                       description: >-
-                        History that stays: an age such as 1h, or a number of revisions such as
-                        10000; all of it if this is left out.
+                        History that automatic compaction retains, either an age such as 1h or a number of
+                        revisions such as "10000". By default the history is never compacted automatically.
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('^[1-9][0-9]{0,8}$') || self.matches('[1-9]') &&
                             self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$')
-                          message: expected an age such as 1h, or a number of revisions such as "10000"
+                          message: must be an age such as 1h, or a number of revisions such as "10000"
                     watchProgressInterval:
                       type: string
                       minLength: 2
                       maxLength: 16
                       description: >-
-                        How often an idle watch gets a progress notification, if it asked for them:
-                        from 100ms to 24h, 10m if it is left out. Use 5s for a kube-apiserver.
+                        Interval between progress notifications on idle watches that request them, from 100ms
+                        to 24h. Use 5s for kube-apiserver. Defaults to 10m.
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$') &&
                             (!self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
                             duration(self) >= duration('100ms') && duration(self) <= duration('24h'))
-                          message: expected a duration from 100ms to 24h, such as 5s
+                          message: must be a duration from 100ms to 24h, such as 5s
                     segmentBytes:
                       type: string
                       minLength: 2
                       maxLength: 16
                       description: >-
-                        The size of one file of the log, from 16MiB to 256MiB and at most a 16th of
-                        the volume; if it is left out 64MiB, or less for a volume under 2Gi.
+                        Size of one WAL segment file, from 16MiB to 256MiB and at most 1/16 of storage.size.
+                        Defaults to 64MiB, or less on a volume smaller than 2Gi.
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('(?i)^[+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[+]?[0-9]+)? *(b|bytes?|[kmgtpe](ib?)?)?$') &&
@@ -572,207 +585,220 @@ spec:
                             (!self.matches('(?i)^[0-9]{1,9}([.][0-9]{1,3})?[KMGT](iB?)?$') ||
                             quantity(self.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(quantity('16Mi')) >= 0 &&
                             quantity(self.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(quantity('256Mi')) <= 0)
-                          message: expected a size from 16MiB to 256MiB, such as 64MiB
+                          message: must be a size from 16MiB to 256MiB, such as 64MiB
                     logLevel:
                       type: string
                       enum: [debug, info, warn, error]
-                      description: What members write to their logs at least; info if it is left out.
+                      description: Minimum severity of the members' log messages. Defaults to info.
                 placement:
                   type: object
                   default: {}
-                  description: On which Nodes the members may run.
+                  description: >-
+                    Scheduling constraints for the members' pods. Changing them starts a rolling restart.
                   properties:
                     antiAffinity:
                       type: string
                       enum: [Preferred, Required]
                       default: Preferred
                       description: >-
-                        Whether two members may share a Node: Preferred only if there is no other,
-                        Required never.
+                        Pod anti-affinity between the members. With Preferred, two members share a Node only
+                        if no other Node fits. With Required, they never do.
                     nodeSelector:
                       type: object
                       maxProperties: 16
-                      description: Labels that a Node has to have.
+                      description: Labels that a Node must have to run a member.
                       additionalProperties:
                         type: string
                         maxLength: 63
-                        description: The value of the label.
+                        description: The label value.
                       x-kubernetes-validations:
                         - rule: >-
                             self.all(key, key.size() <= 317 &&
                             key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
-                          message: expected names of labels, such as topology.kubernetes.io/zone
+                          message: keys must be label keys, such as topology.kubernetes.io/zone
                         - rule: self.all(key, self[key].matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$'))
                           message: >-
-                            expected values of labels: letters, digits, '-', '_' and '.', beginning
-                            and ending with a letter or digit
+                            label values must contain only letters, digits, '-', '_' and '.', and must start
+                            and end with a letter or digit
                     tolerations:
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: atomic
-                      description: Taints of Nodes that the members tolerate, as of any pod.
+                      description: Tolerations of the members' pods, as in a Pod spec.
                       items:
                         type: object
-                        description: One toleration.
+                        description: A toleration.
                         x-kubernetes-validations:
                           - rule: (has(self.key) && self.key != '') || (has(self.operator) && self.operator == 'Exists')
-                            message: without a key the operator has to be Exists
+                            message: operator must be Exists when key is empty
                           - rule: >-
                               !has(self.operator) || self.operator != 'Exists' || !has(self.value) ||
                               self.value == ''
-                            message: the operator Exists takes no value
+                            message: value must be empty when operator is Exists
                           - rule: >-
                               !has(self.tolerationSeconds) ||
                               (has(self.effect) && self.effect == 'NoExecute')
-                            message: tolerationSeconds needs the effect NoExecute
+                            message: tolerationSeconds requires effect NoExecute
                         properties:
                           key:
                             type: string
                             maxLength: 317
-                            description: The taint's key; empty together with Exists means every taint.
+                            description: >-
+                              The taint key to tolerate. An empty key with operator Exists matches all taints.
                             x-kubernetes-validations:
                               - rule: >-
                                   self.matches('^(([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
-                                message: expected the key of a taint, such as node.kubernetes.io/not-ready
+                                message: must be the key of a taint, such as node.kubernetes.io/not-ready
                           operator:
                             type: string
                             enum: [Exists, Equal]
-                            description: How key and value are compared; Equal if it is left out.
+                            description: >-
+                              Equal matches the taint's key and value, and Exists matches only its key.
+                              Defaults to Equal.
                           value:
                             type: string
                             maxLength: 63
-                            description: The taint's value, with Equal.
+                            description: The taint value to match. Must be empty with operator Exists.
                             x-kubernetes-validations:
                               - rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
-                                message: expected letters, digits, '-', '_' and '.'
+                                message: >-
+                                  must contain only letters, digits, '-', '_' and '.', and must start and end
+                                  with a letter or digit
                           effect:
                             type: string
                             enum: [NoSchedule, PreferNoSchedule, NoExecute]
-                            description: Which effect is tolerated; every one if it is left out.
+                            description: The taint effect to tolerate. By default all effects are tolerated.
                           tolerationSeconds:
                             type: integer
                             format: int64
                             description: >-
-                              With NoExecute: for how many seconds; without end if it is left out.
+                              How many seconds the pod tolerates a NoExecute taint before it is evicted. By
+                              default it is never evicted.
                     priorityClassName:
                       type: string
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        The PriorityClass of the members' pods; the cluster's default one if it is
-                        left out.
+                        PriorityClass of the members' pods. Defaults to the global default PriorityClass.
                       x-kubernetes-validations:
                         - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                          message: expected the name of a PriorityClass, such as system-cluster-critical
+                          message: must be the name of a PriorityClass, such as system-cluster-critical
                     topologySpreadConstraints:
                       type: array
                       maxItems: 8
                       x-kubernetes-list-type: atomic
                       description: >-
-                        How the members spread, as of any pod. If it is left out, they spread over
-                        zones as far as that is possible; an empty list asks for nothing.
+                        Topology spread constraints of the members' pods, as in a Pod spec. By default the
+                        members are spread across zones where possible. An empty list disables that default.
                       items:
                         type: object
-                        description: One constraint.
+                        description: A topology spread constraint.
                         required: [maxSkew, topologyKey, whenUnsatisfiable]
                         x-kubernetes-validations:
                           - rule: "!has(self.minDomains) || self.whenUnsatisfiable == 'DoNotSchedule'"
-                            message: minDomains needs whenUnsatisfiable DoNotSchedule
+                            message: minDomains requires whenUnsatisfiable DoNotSchedule
                         properties:
                           maxSkew:
                             type: integer
                             format: int32
                             minimum: 1
-                            description: By how many members two places may differ.
+                            description: >-
+                              Maximum difference in the number of matching pods between two topology domains.
                           topologyKey:
                             type: string
                             minLength: 1
                             maxLength: 317
                             pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                             description: >-
-                              Nodes with one value of this label are one place, such as
+                              The Node label that defines a topology domain, such as
                               topology.kubernetes.io/zone.
                           whenUnsatisfiable:
                             type: string
                             enum: [DoNotSchedule, ScheduleAnyway]
-                            description: Whether a member waits rather than break the constraint.
+                            description: >-
+                              Whether a pod that would violate the constraint stays pending or is scheduled
+                              anyway.
                           minDomains:
                             type: integer
                             format: int32
                             minimum: 1
-                            description: How many places there have to be at least.
+                            description: >-
+                              Minimum number of eligible domains. Requires whenUnsatisfiable DoNotSchedule.
                           nodeAffinityPolicy:
                             type: string
                             enum: [Honor, Ignore]
                             description: >-
-                              Whether only Nodes count that the members may run on; Honor if it is
-                              left out.
+                              With Honor, only Nodes that match the pod's node affinity and node selector are
+                              counted. Defaults to Honor.
                           nodeTaintsPolicy:
                             type: string
                             enum: [Honor, Ignore]
                             description: >-
-                              Whether only Nodes count whose taints are tolerated; Ignore if it is
-                              left out.
+                              With Honor, only Nodes whose taints the pod tolerates are counted. Defaults to
+                              Ignore.
                           labelSelector:
                             type: object
-                            description: >-
-                              Which pods are counted; those of this cluster if it is left out.
+                            description: Selects the pods to count. Defaults to the members of this cluster.
                             properties:
                               matchLabels:
                                 type: object
                                 maxProperties: 16
-                                description: Labels that the pods have.
+                                description: Labels that a pod must have.
                                 additionalProperties:
                                   type: string
                                   maxLength: 63
                                   pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
-                                  description: The value of the label.
+                                  description: The label value.
                               matchExpressions:
                                 type: array
                                 maxItems: 8
                                 x-kubernetes-list-type: atomic
-                                description: Conditions that all have to hold.
+                                description: Label requirements that a pod must all meet.
                                 items:
                                   type: object
-                                  description: One condition.
+                                  description: A label requirement.
                                   required: [key, operator]
                                   x-kubernetes-validations:
                                     - rule: >-
                                         (self.operator == 'In' || self.operator == 'NotIn') == (has(self.values) && size(self.values) > 0)
-                                      message: In and NotIn need values, Exists and DoesNotExist take none
+                                      message: >-
+                                        values is required for In and NotIn, and must be empty for Exists and
+                                        DoesNotExist
                                   properties:
                                     key:
                                       type: string
                                       maxLength: 317
                                       pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
-                                      description: The label.
+                                      description: The label key.
                                     operator:
                                       type: string
                                       enum: [In, NotIn, Exists, DoesNotExist]
-                                      description: How the label is compared with the values.
+                                      description: How the label is compared with values.
                                     values:
                                       type: array
                                       maxItems: 32
                                       x-kubernetes-list-type: atomic
-                                      description: What the label is compared with.
+                                      description: >-
+                                        The values to compare with. Required for In and NotIn; must be empty
+                                        for Exists and DoesNotExist.
                                       items:
                                         type: string
                                         maxLength: 63
                                         pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
-                                        description: One value.
+                                        description: A label value.
                     affinity:
                       type: object
                       description: >-
-                        Further rules, as of any pod. That members keep apart is asked for by
-                        antiAffinity.
+                        Additional affinity rules of the members' pods, as in a Pod spec. Use antiAffinity to
+                        keep the members apart from each other.
                       properties:
                         nodeAffinity:
                           type: object
-                          description: On which Nodes the members may run.
+                          description: Rules that select the Nodes on which the members run.
                           properties:
                             requiredDuringSchedulingIgnoredDuringExecution:
                               type: object
-                              description: What has to hold.
+                              description: Rules that must be met to schedule a member.
                               required: [nodeSelectorTerms]
                               properties:
                                 nodeSelectorTerms:
@@ -780,56 +806,59 @@ spec:
                                   minItems: 1
                                   maxItems: 8
                                   x-kubernetes-list-type: atomic
-                                  description: One of them has to hold.
+                                  description: Node selector terms. A Node must match at least one.
                                   items:
                                     type: object
-                                    description: Conditions on a Node.
+                                    description: A node selector term.
                                     minProperties: 1
                                     properties:
                                       matchExpressions:
                                         type: array
                                         maxItems: 8
                                         x-kubernetes-list-type: atomic
-                                        description: >-
-                                          Conditions on labels of the Node, which all have to hold.
+                                        description: Label requirements that a Node must all meet.
                                         items:
                                           type: object
-                                          description: One condition.
+                                          description: A label requirement.
                                           required: [key, operator]
                                           x-kubernetes-validations:
                                             - rule: >-
                                                 (self.operator == 'Exists' || self.operator == 'DoesNotExist') != (has(self.values) && size(self.values) > 0)
                                                 && (!(self.operator == 'Gt' || self.operator == 'Lt') ||
                                                 (size(self.values) == 1 && self.values[0].matches('^[0-9]+$')))
-                                              message: In and NotIn need values, Gt and Lt one number, Exists and DoesNotExist none
+                                              message: >-
+                                                values is required for In and NotIn, must be one integer for Gt and
+                                                Lt, and must be empty for Exists and DoesNotExist
                                           properties:
                                             key:
                                               type: string
                                               maxLength: 317
                                               pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
-                                              description: The label.
+                                              description: The label key.
                                             operator:
                                               type: string
                                               enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]
-                                              description: How the label is compared with the values.
+                                              description: How the label is compared with values.
                                             values:
                                               type: array
                                               maxItems: 32
                                               x-kubernetes-list-type: atomic
-                                              description: What the label is compared with.
+                                              description: >-
+                                                The values to compare with. Required for In and NotIn; one integer for
+                                                Gt and Lt; must be empty for Exists and DoesNotExist.
                                               items:
                                                 type: string
                                                 maxLength: 63
                                                 pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
-                                                description: One value.
+                                                description: A label value.
                             preferredDuringSchedulingIgnoredDuringExecution:
                               type: array
                               maxItems: 8
                               x-kubernetes-list-type: atomic
-                              description: What is preferred.
+                              description: Rules that the scheduler prefers to meet.
                               items:
                                 type: object
-                                description: One wish.
+                                description: A weighted scheduling preference.
                                 required: [weight, preference]
                                 properties:
                                   weight:
@@ -837,136 +866,146 @@ spec:
                                     format: int32
                                     minimum: 1
                                     maximum: 100
-                                    description: How much it counts, from 1 to 100.
+                                    description: >-
+                                      Weight of this preference. The scheduler favors the Node with the
+                                      highest sum.
                                   preference:
                                     type: object
-                                    description: Conditions on a Node.
+                                    description: A node selector term.
                                     minProperties: 1
                                     properties:
                                       matchExpressions:
                                         type: array
                                         maxItems: 8
                                         x-kubernetes-list-type: atomic
-                                        description: >-
-                                          Conditions on labels of the Node, which all have to hold.
+                                        description: Label requirements that a Node must all meet.
                                         items:
                                           type: object
-                                          description: One condition.
+                                          description: A label requirement.
                                           required: [key, operator]
                                           x-kubernetes-validations:
                                             - rule: >-
                                                 (self.operator == 'Exists' || self.operator == 'DoesNotExist') != (has(self.values) && size(self.values) > 0)
                                                 && (!(self.operator == 'Gt' || self.operator == 'Lt') ||
                                                 (size(self.values) == 1 && self.values[0].matches('^[0-9]+$')))
-                                              message: In and NotIn need values, Gt and Lt one number, Exists and DoesNotExist none
+                                              message: >-
+                                                values is required for In and NotIn, must be one integer for Gt and
+                                                Lt, and must be empty for Exists and DoesNotExist
                                           properties:
                                             key:
                                               type: string
                                               maxLength: 317
                                               pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
-                                              description: The label.
+                                              description: The label key.
                                             operator:
                                               type: string
                                               enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt]
-                                              description: How the label is compared with the values.
+                                              description: How the label is compared with values.
                                             values:
                                               type: array
                                               maxItems: 32
                                               x-kubernetes-list-type: atomic
-                                              description: What the label is compared with.
+                                              description: >-
+                                                The values to compare with. Required for In and NotIn; one integer for
+                                                Gt and Lt; must be empty for Exists and DoesNotExist.
                                               items:
                                                 type: string
                                                 maxLength: 63
                                                 pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
-                                                description: One value.
+                                                description: A label value.
                         podAffinity:
                           type: object
-                          description: Pods that the members run near to.
+                          description: >-
+                            Rules that schedule the members in the same topology domain as other pods.
                           properties:
                             requiredDuringSchedulingIgnoredDuringExecution:
                               type: array
                               maxItems: 8
                               x-kubernetes-list-type: atomic
-                              description: What has to hold.
+                              description: Rules that must be met to schedule a member.
                               items:
                                 type: object
-                                description: Pods, and what counts as one place.
+                                description: A set of pods and the topology domain that the rule applies to.
                                 required: [labelSelector, topologyKey]
                                 properties:
                                   labelSelector:
                                     type: object
-                                    description: Which pods.
+                                    description: Selects the pods that the rule applies to.
                                     properties:
                                       matchLabels:
                                         type: object
                                         maxProperties: 16
-                                        description: Labels that the pods have.
+                                        description: Labels that a pod must have.
                                         additionalProperties:
                                           type: string
                                           maxLength: 63
                                           pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
-                                          description: The value of the label.
+                                          description: The label value.
                                       matchExpressions:
                                         type: array
                                         maxItems: 8
                                         x-kubernetes-list-type: atomic
-                                        description: Conditions that all have to hold.
+                                        description: Label requirements that a pod must all meet.
                                         items:
                                           type: object
-                                          description: One condition.
+                                          description: A label requirement.
                                           required: [key, operator]
                                           x-kubernetes-validations:
                                             - rule: >-
                                                 (self.operator == 'In' || self.operator == 'NotIn') == (has(self.values) && size(self.values) > 0)
-                                              message: In and NotIn need values, Exists and DoesNotExist take none
+                                              message: >-
+                                                values is required for In and NotIn, and must be empty for Exists and
+                                                DoesNotExist
                                           properties:
                                             key:
                                               type: string
                                               maxLength: 317
                                               pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
-                                              description: The label.
+                                              description: The label key.
                                             operator:
                                               type: string
                                               enum: [In, NotIn, Exists, DoesNotExist]
-                                              description: How the label is compared with the values.
+                                              description: How the label is compared with values.
                                             values:
                                               type: array
                                               maxItems: 32
                                               x-kubernetes-list-type: atomic
-                                              description: What the label is compared with.
+                                              description: >-
+                                                The values to compare with. Required for In and NotIn; must be empty
+                                                for Exists and DoesNotExist.
                                               items:
                                                 type: string
                                                 maxLength: 63
                                                 pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
-                                                description: One value.
+                                                description: A label value.
                                   namespaces:
                                     type: array
                                     maxItems: 16
                                     x-kubernetes-list-type: atomic
                                     description: >-
-                                      The namespaces of these pods; that of the cluster if it is
-                                      left out.
+                                      Namespaces of the selected pods. Defaults to the namespace of the
+                                      AspenCluster.
                                     items:
                                       type: string
                                       maxLength: 63
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
-                                      description: One namespace.
+                                      description: A namespace name.
                                   topologyKey:
                                     type: string
                                     minLength: 1
                                     maxLength: 317
                                     pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                     description: >-
-                                      Nodes with one value of this label are one place, such as
+                                      The Node label that defines a topology domain, such as
                                       kubernetes.io/hostname.
                             preferredDuringSchedulingIgnoredDuringExecution:
                               type: array
                               maxItems: 8
                               x-kubernetes-list-type: atomic
-                              description: What is preferred.
+                              description: Rules that the scheduler prefers to meet.
                               items:
                                 type: object
-                                description: One wish.
+                                description: A weighted scheduling preference.
                                 required: [weight, podAffinityTerm]
                                 properties:
                                   weight:
@@ -974,167 +1013,177 @@ spec:
                                     format: int32
                                     minimum: 1
                                     maximum: 100
-                                    description: How much it counts, from 1 to 100.
+                                    description: >-
+                                      Weight of this preference. The scheduler favors the Node with the
+                                      highest sum.
                                   podAffinityTerm:
                                     type: object
-                                    description: Pods, and what counts as one place.
+                                    description: >-
+                                      A set of pods and the topology domain that the rule applies to.
                                     required: [labelSelector, topologyKey]
                                     properties:
                                       labelSelector:
                                         type: object
-                                        description: Which pods.
+                                        description: Selects the pods that the rule applies to.
                                         properties:
                                           matchLabels:
                                             type: object
                                             maxProperties: 16
-                                            description: Labels that the pods have.
+                                            description: Labels that a pod must have.
                                             additionalProperties:
                                               type: string
                                               maxLength: 63
                                               pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
-                                              description: The value of the label.
+                                              description: The label value.
                                           matchExpressions:
                                             type: array
                                             maxItems: 8
                                             x-kubernetes-list-type: atomic
-                                            description: Conditions that all have to hold.
+                                            description: Label requirements that a pod must all meet.
                                             items:
                                               type: object
-                                              description: One condition.
+                                              description: A label requirement.
                                               required: [key, operator]
                                               x-kubernetes-validations:
                                                 - rule: >-
                                                     (self.operator == 'In' || self.operator == 'NotIn') == (has(self.values) && size(self.values) > 0)
-                                                  message: In and NotIn need values, Exists and DoesNotExist take none
+                                                  message: >-
+                                                    values is required for In and NotIn, and must be empty for Exists and
+                                                    DoesNotExist
                                               properties:
                                                 key:
                                                   type: string
                                                   maxLength: 317
                                                   pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
-                                                  description: The label.
+                                                  description: The label key.
                                                 operator:
                                                   type: string
                                                   enum: [In, NotIn, Exists, DoesNotExist]
-                                                  description: >-
-                                                    How the label is compared with the values.
+                                                  description: How the label is compared with values.
                                                 values:
                                                   type: array
                                                   maxItems: 32
                                                   x-kubernetes-list-type: atomic
-                                                  description: What the label is compared with.
+                                                  description: >-
+                                                    The values to compare with. Required for In and NotIn; must be empty
+                                                    for Exists and DoesNotExist.
                                                   items:
                                                     type: string
                                                     maxLength: 63
                                                     pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
-                                                    description: One value.
+                                                    description: A label value.
                                       namespaces:
                                         type: array
                                         maxItems: 16
                                         x-kubernetes-list-type: atomic
                                         description: >-
-                                          The namespaces of these pods; that of the cluster if it is
-                                          left out.
+                                          Namespaces of the selected pods. Defaults to the namespace of the
+                                          AspenCluster.
                                         items:
                                           type: string
                                           maxLength: 63
                                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
-                                          description: One namespace.
+                                          description: A namespace name.
                                       topologyKey:
                                         type: string
                                         minLength: 1
                                         maxLength: 317
                                         pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                         description: >-
-                                          Nodes with one value of this label are one place, such as
+                                          The Node label that defines a topology domain, such as
                                           kubernetes.io/hostname.
                         podAntiAffinity:
                           type: object
-                          description: Pods that the members keep away from.
+                          description: Rules that keep the members out of the topology domain of other pods.
                           properties:
                             requiredDuringSchedulingIgnoredDuringExecution:
                               type: array
                               maxItems: 8
                               x-kubernetes-list-type: atomic
-                              description: What has to hold.
+                              description: Rules that must be met to schedule a member.
                               items:
                                 type: object
-                                description: Pods, and what counts as one place.
+                                description: A set of pods and the topology domain that the rule applies to.
                                 required: [labelSelector, topologyKey]
                                 properties:
                                   labelSelector:
                                     type: object
-                                    description: Which pods.
+                                    description: Selects the pods that the rule applies to.
                                     properties:
                                       matchLabels:
                                         type: object
                                         maxProperties: 16
-                                        description: Labels that the pods have.
+                                        description: Labels that a pod must have.
                                         additionalProperties:
                                           type: string
                                           maxLength: 63
                                           pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
-                                          description: The value of the label.
+                                          description: The label value.
                                       matchExpressions:
                                         type: array
                                         maxItems: 8
                                         x-kubernetes-list-type: atomic
-                                        description: Conditions that all have to hold.
+                                        description: Label requirements that a pod must all meet.
                                         items:
                                           type: object
-                                          description: One condition.
+                                          description: A label requirement.
                                           required: [key, operator]
                                           x-kubernetes-validations:
                                             - rule: >-
                                                 (self.operator == 'In' || self.operator == 'NotIn') == (has(self.values) && size(self.values) > 0)
-                                              message: In and NotIn need values, Exists and DoesNotExist take none
+                                              message: >-
+                                                values is required for In and NotIn, and must be empty for Exists and
+                                                DoesNotExist
                                           properties:
                                             key:
                                               type: string
                                               maxLength: 317
                                               pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
-                                              description: The label.
+                                              description: The label key.
                                             operator:
                                               type: string
                                               enum: [In, NotIn, Exists, DoesNotExist]
-                                              description: How the label is compared with the values.
+                                              description: How the label is compared with values.
                                             values:
                                               type: array
                                               maxItems: 32
                                               x-kubernetes-list-type: atomic
-                                              description: What the label is compared with.
+                                              description: >-
+                                                The values to compare with. Required for In and NotIn; must be empty
+                                                for Exists and DoesNotExist.
                                               items:
                                                 type: string
                                                 maxLength: 63
                                                 pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
-                                                description: One value.
+                                                description: A label value.
                                   namespaces:
                                     type: array
                                     maxItems: 16
                                     x-kubernetes-list-type: atomic
                                     description: >-
-                                      The namespaces of these pods; that of the cluster if it is
-                                      left out.
+                                      Namespaces of the selected pods. Defaults to the namespace of the
+                                      AspenCluster.
                                     items:
                                       type: string
                                       maxLength: 63
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
-                                      description: One namespace.
+                                      description: A namespace name.
                                   topologyKey:
                                     type: string
                                     minLength: 1
                                     maxLength: 317
                                     pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                     description: >-
-                                      Nodes with one value of this label are one place, such as
+                                      The Node label that defines a topology domain, such as
                                       kubernetes.io/hostname.
                             preferredDuringSchedulingIgnoredDuringExecution:
                               type: array
                               maxItems: 8
                               x-kubernetes-list-type: atomic
-                              description: What is preferred.
+                              description: Rules that the scheduler prefers to meet.
                               items:
                                 type: object
-                                description: One wish.
+                                description: A weighted scheduling preference.
                                 required: [weight, podAffinityTerm]
                                 properties:
                                   weight:
@@ -1142,167 +1191,177 @@ spec:
                                     format: int32
                                     minimum: 1
                                     maximum: 100
-                                    description: How much it counts, from 1 to 100.
+                                    description: >-
+                                      Weight of this preference. The scheduler favors the Node with the
+                                      highest sum.
                                   podAffinityTerm:
                                     type: object
-                                    description: Pods, and what counts as one place.
+                                    description: >-
+                                      A set of pods and the topology domain that the rule applies to.
                                     required: [labelSelector, topologyKey]
                                     properties:
                                       labelSelector:
                                         type: object
-                                        description: Which pods.
+                                        description: Selects the pods that the rule applies to.
                                         properties:
                                           matchLabels:
                                             type: object
                                             maxProperties: 16
-                                            description: Labels that the pods have.
+                                            description: Labels that a pod must have.
                                             additionalProperties:
                                               type: string
                                               maxLength: 63
                                               pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
-                                              description: The value of the label.
+                                              description: The label value.
                                           matchExpressions:
                                             type: array
                                             maxItems: 8
                                             x-kubernetes-list-type: atomic
-                                            description: Conditions that all have to hold.
+                                            description: Label requirements that a pod must all meet.
                                             items:
                                               type: object
-                                              description: One condition.
+                                              description: A label requirement.
                                               required: [key, operator]
                                               x-kubernetes-validations:
                                                 - rule: >-
                                                     (self.operator == 'In' || self.operator == 'NotIn') == (has(self.values) && size(self.values) > 0)
-                                                  message: In and NotIn need values, Exists and DoesNotExist take none
+                                                  message: >-
+                                                    values is required for In and NotIn, and must be empty for Exists and
+                                                    DoesNotExist
                                               properties:
                                                 key:
                                                   type: string
                                                   maxLength: 317
                                                   pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
-                                                  description: The label.
+                                                  description: The label key.
                                                 operator:
                                                   type: string
                                                   enum: [In, NotIn, Exists, DoesNotExist]
-                                                  description: >-
-                                                    How the label is compared with the values.
+                                                  description: How the label is compared with values.
                                                 values:
                                                   type: array
                                                   maxItems: 32
                                                   x-kubernetes-list-type: atomic
-                                                  description: What the label is compared with.
+                                                  description: >-
+                                                    The values to compare with. Required for In and NotIn; must be empty
+                                                    for Exists and DoesNotExist.
                                                   items:
                                                     type: string
                                                     maxLength: 63
                                                     pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
-                                                    description: One value.
+                                                    description: A label value.
                                       namespaces:
                                         type: array
                                         maxItems: 16
                                         x-kubernetes-list-type: atomic
                                         description: >-
-                                          The namespaces of these pods; that of the cluster if it is
-                                          left out.
+                                          Namespaces of the selected pods. Defaults to the namespace of the
+                                          AspenCluster.
                                         items:
                                           type: string
                                           maxLength: 63
                                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
-                                          description: One namespace.
+                                          description: A namespace name.
                                       topologyKey:
                                         type: string
                                         minLength: 1
                                         maxLength: 317
                                         pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$
                                         description: >-
-                                          Nodes with one value of this label are one place, such as
+                                          The Node label that defines a topology domain, such as
                                           kubernetes.io/hostname.
                 podLabels:
                   type: object
                   maxProperties: 32
                   description: >-
-                    Further labels of all pods of the cluster. A change restarts one member at a time.
+                    Additional labels for all pods of the cluster. Labels that the operator or Kubernetes sets
+                    are reserved. Changing them starts a rolling restart.
                   additionalProperties:
                     type: string
                     maxLength: 63
-                    description: The value.
+                    description: The label value.
                   x-kubernetes-validations:
                     - rule: >-
                         self.all(key, key.size() <= 317 &&
                         key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
-                      message: expected names such as example.com/team
+                      message: keys must be qualified names, such as example.com/team
                     - rule: self.all(key, self[key].matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$'))
                       message: >-
-                        expected values of labels: letters, digits, '-', '_' and '.', beginning
-                        and ending with a letter or digit
+                        label values must contain only letters, digits, '-', '_' and '.', and must start and
+                        end with a letter or digit
                     - rule: >-
                         !self.exists(key, key.startsWith('aspen.io/') || key == 'controller-revision-hash' ||
                         key.startsWith('statefulset.kubernetes.io/') || key == 'apps.kubernetes.io/pod-index' ||
                         key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/component',
                         'app.kubernetes.io/part-of', 'app.kubernetes.io/managed-by'])
-                      message: labels that the operator or Kubernetes sets cannot be given
+                      message: >-
+                        must not contain labels reserved for the operator or Kubernetes, such as aspen.io/*
+                        and app.kubernetes.io/name
                 podAnnotations:
                   type: object
                   maxProperties: 32
                   description: >-
-                    Further annotations of all pods of the cluster, such as a time at which members are to
-                    restart: a change restarts one member at a time.
+                    Additional annotations for all pods of the cluster. The prefix aspen.io/ is reserved.
+                    Changing them starts a rolling restart, so you can set a timestamp here to request one.
                   additionalProperties:
                     type: string
                     maxLength: 4096
-                    description: The value.
+                    description: The annotation value.
                   x-kubernetes-validations:
                     - rule: >-
                         self.all(key, key.size() <= 317 &&
                         key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
-                      message: expected names such as example.com/team
+                      message: keys must be qualified names, such as example.com/team
                     - rule: >-
                         !self.exists(key, key.startsWith('aspen.io/'))
-                      message: annotations of aspen.io are the operator's
+                      message: the annotation prefix aspen.io/ is reserved for the operator
                 clientService:
                   type: object
-                  description: The Service that clients find the members by.
+                  description: The Service NAME-client, through which clients reach the members.
                   properties:
                     type:
                       type: string
                       enum: [ClusterIP, NodePort, LoadBalancer]
                       description: >-
-                        From where it is reached; ClusterIP if it is left out. Clients from outside
-                        connect to names or addresses that tls.extraNames has.
+                        Type of the Service. Defaults to ClusterIP. For external clients, also list the
+                        external names and addresses in tls.extraNames.
                     annotations:
                       type: object
                       maxProperties: 32
                       description: >-
-                        Further annotations of the Service, such as those of a cloud's load balancer.
+                        Additional annotations for the Service, such as those that configure a cloud load
+                        balancer. The prefix aspen.io/ is reserved.
                       additionalProperties:
                         type: string
                         maxLength: 4096
-                        description: The value.
+                        description: The annotation value.
                       x-kubernetes-validations:
                         - rule: >-
                             self.all(key, key.size() <= 317 &&
                             key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
-                          message: expected names such as example.com/team
+                          message: keys must be qualified names, such as example.com/team
                         - rule: >-
                             !self.exists(key, key.startsWith('aspen.io/'))
-                          message: annotations of aspen.io are the operator's
+                          message: the annotation prefix aspen.io/ is reserved for the operator
                 peerTransport:
                   type: string
                   enum: [tcp, quic]
                   description: >-
-                    What the members' links to each other run over; tcp if it is left out. With quic
-                    they use UDP port 2380 too, which network policies have to let through.
+                    Transport for peer connections. With quic the members also use UDP port 2380, which
+                    network policies must allow. Defaults to tcp. Changing it starts a rolling restart.
                 clusterDomain:
                   type: string
                   minLength: 1
                   maxLength: 190
                   description: >-
-                    The DNS domain of this Kubernetes, for the members' certificates; cluster.local
-                    if it is left out.
+                    DNS domain of the Kubernetes cluster, used in the members' certificates. Defaults to
+                    cluster.local.
                   x-kubernetes-validations:
                     - rule: self.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?([.][a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$')
-                      message: expected a DNS domain without a point at its end, such as cluster.local
+                      message: must be a lowercase DNS domain without a trailing dot, such as cluster.local
                 backup:
                   type: object
-                  description: Backups of this cluster.
+                  description: Scheduled and continuous backup, and retention.
                   required: [to]
                   properties:
                     schedule:
@@ -1310,8 +1369,9 @@ spec:
                       minLength: 6
                       maxLength: 100
                       description: >-
-                        When backups are made, as cron has it and in timeZone, such as 0 3 * * * for three o'clock each
-                        night, or @hourly. The first one is made at once. Left out: only AspenBackups are.
+                        Backup schedule in five-field cron format, such as "0 3 * * *" for 03:00 every day, or
+                        a shorthand such as @hourly. The first backup starts immediately. Without a schedule,
+                        backups run only when you create an AspenBackup.
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('^@(hourly|daily|midnight|weekly|monthly|yearly)$') ||
@@ -1322,592 +1382,643 @@ spec:
                             self.split(' ')[3].matches('(?i)^([*]|(0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC)(-(0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC))?)(/[1-9][0-9]?)?(,([*]|(0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC)(-(0?[1-9]|1[0-2]|JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC))?)(/[1-9][0-9]?)?)*$') &&
                             self.split(' ')[4].matches('(?i)^([*]|([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)(-([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT))?)(/[1-9][0-9]?)?(,([*]|([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT)(-([0-7]|SUN|MON|TUE|WED|THU|FRI|SAT))?)(/[1-9][0-9]?)?)*$'))
                           message: >-
-                            expected minute, hour, day, month and weekday as cron has them, such as 0 3 * * *, or
-                            @hourly, @daily, @weekly, @monthly, @yearly
+                            must be a cron schedule with five fields (minute, hour, day, month, weekday), such
+                            as "0 3 * * *", or one of @hourly, @daily, @weekly, @monthly and @yearly
                     timeZone:
                       type: string
                       minLength: 1
                       maxLength: 64
-                      description: The time zone of the schedule, an IANA name such as Europe/Berlin. Default is UTC.
+                      description: IANA time zone of the schedule, such as Europe/Berlin. Defaults to UTC.
                       x-kubernetes-validations:
                         # getHours() fails with "unknown time zone" for a name that does not exist.
                         - rule: >-
                             self.matches('^[A-Z][-+_/A-Za-z0-9]*$') && self != 'Local' &&
                             timestamp('2030-01-01T00:00:00Z').getHours(self) >= 0
-                          message: expected a time zone such as Europe/Berlin
+                          message: must be an IANA time zone, such as Europe/Berlin
                     keepFor:
                       type: string
                       minLength: 2
                       maxLength: 20
                       description: >-
-                        Backups younger than this stay, such as 30d or 36h. A backup is deleted only if neither keep nor
-                        keepFor keeps it.
+                        Retention by age, such as 30d or 36h. A backup is deleted only when it is older than
+                        keepFor and not among the newest keep backups.
                       x-kubernetes-validations:
                         - rule: >-
                             self.matches('[1-9]') &&
                             self.matches('^(([0-9]{1,4}([.][0-9]{1,3})? *(d|days?)|[0-9]{1,5}([.][0-9]{1,3})? *(h|hrs?|hours?)|[0-9]{1,7}([.][0-9]{1,3})? *(m|mins?|minutes?)|[0-9]{1,9}([.][0-9]{1,3})? *(s|secs?|seconds?)) *){1,4}$')
-                          message: expected a duration in d, h, m or s, such as 30d
+                          message: must be a duration in d, h, m or s, such as 30d
                     changes:
                       type: boolean
                       description: >-
-                        Whether what changes between the backups is kept as well, by a pod of its own, so that a new
-                        cluster can begin with any minute.
+                        Enables continuous backup for point-in-time recovery. A Deployment saves all changes
+                        between backups to the backup location. Defaults to false.
                     keep:
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 10000
                       default: 30
-                      description: How many stay; the oldest go when a new one is whole.
+                      description: >-
+                        Retention by count, the number of backups to keep. Older backups are deleted after a
+                        new backup has been verified.
                     to:
                       type: object
-                      description: >-
-                        Where they go.
+                      description: The backup location. Set exactly one of s3 and claim.
                       x-kubernetes-validations:
                         - rule: has(self.s3) != has(self.claim)
-                          message: expected either s3 or claim
+                          message: exactly one of s3 and claim must be set
                         - rule: "!has(self.s3) || has(self.s3.secret) || has(self.serviceAccountName)"
-                          message: expected a Secret with an access key, or serviceAccountName beside s3
+                          message: s3.secret is required unless serviceAccountName is set
                           fieldPath: .s3.secret
                       properties:
                         s3:
                           type: object
-                          description: A bucket of S3, or of a store that speaks its protocol, such as MinIO or Ceph.
+                          description: A bucket in Amazon S3 or an S3-compatible store such as MinIO or Ceph.
                           required: [bucket]
                           properties:
                             bucket:
                               type: string
                               minLength: 3
                               maxLength: 63
-                              description: The bucket's name.
+                              description: Name of the bucket.
                               x-kubernetes-validations:
                                 - rule: self.matches('^[a-z0-9][-a-z0-9.]*[a-z0-9]$')
-                                  message: expected lower-case letters, digits, '-' and '.', such as backups
+                                  message: >-
+                                    must be a bucket name of lowercase letters, digits, '-' and '.', such as
+                                    backups
                             endpoint:
                               type: string
                               minLength: 8
                               maxLength: 253
-                              description: Where the store answers; Amazon's S3 if it is left out.
+                              description: >-
+                                URL of an S3-compatible store, such as https://minio.example.com:9000.
+                                Defaults to Amazon S3.
                               x-kubernetes-validations:
                                 - rule: self.matches('^https?://[A-Za-z0-9]([-A-Za-z0-9._:]*[A-Za-z0-9])?$')
-                                  message: expected http:// or https:// with a host and a port, such as https://minio.example.com:9000
+                                  message: >-
+                                    must be an http:// or https:// URL without a path, such as
+                                    https://minio.example.com:9000
                             region:
                               type: string
                               minLength: 1
                               maxLength: 63
-                              description: The bucket's region; us-east-1 if it is left out.
+                              description: Region of the bucket. Defaults to us-east-1.
                               x-kubernetes-validations:
                                 - rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?$')
-                                  message: expected a region such as eu-central-1
+                                  message: must be a region such as eu-central-1
                             secret:
                               type: string
                               minLength: 1
                               maxLength: 253
                               description: >-
-                                A Secret of this namespace with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Its
-                                other keys become variables as well, such as AWS_SESSION_TOKEN.
+                                Name of a Secret in this namespace with the keys AWS_ACCESS_KEY_ID and
+                                AWS_SECRET_ACCESS_KEY. All its keys become environment variables, so it can
+                                also hold AWS_SESSION_TOKEN. Required unless serviceAccountName is set.
                               x-kubernetes-validations:
                                 - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                  message: expected the name of a Secret, such as backup-credentials
+                                  message: must be the name of a Secret, such as backup-credentials
                             caSecret:
                               type: string
                               minLength: 1
                               maxLength: 253
                               description: >-
-                                A Secret of this namespace whose entry ca.crt is the CA of the endpoint. Default: the public CAs.
+                                Name of a Secret in this namespace whose key ca.crt holds the CA certificate
+                                of the endpoint. By default the public CAs are trusted.
                               x-kubernetes-validations:
                                 - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                  message: expected the name of a Secret, such as store-ca
+                                  message: must be the name of a Secret, such as store-ca
                             addressingStyle:
                               type: string
                               enum: [Path, Virtual]
-                              description: Whether the bucket is in the path or the host name. Default is Path with an endpoint.
+                              description: >-
+                                Whether requests name the bucket in the URL path or in the host name. Defaults
+                                to Virtual for Amazon S3 and to Path for other stores.
                         serviceAccountName:
                           type: string
                           minLength: 1
                           maxLength: 253
                           description: >-
-                            The ServiceAccount of the pods that use this location. With IRSA or EKS Pod Identity it
-                            replaces s3.secret.
+                            ServiceAccount of the pods that access this location. With IRSA or EKS Pod
+                            Identity, it replaces s3.secret.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                              message: expected the name of a ServiceAccount, such as backups
+                              message: must be the name of a ServiceAccount, such as backups
                         encryptionSecret:
                           type: string
                           minLength: 1
                           maxLength: 253
                           description: >-
-                            A Secret of this namespace whose entry key encrypts the backups and reads them again; aspenctl
-                            backup key makes one. Left out: they are written as they are.
+                            Name of a Secret in this namespace whose entry "key" holds the key that encrypts
+                            and decrypts the backups. Generate the key with "aspenctl backup key". By default
+                            backups are not encrypted.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                              message: expected the name of a Secret, such as backup-key
+                              message: must be the name of a Secret, such as backup-key
                         claim:
                           type: string
                           minLength: 1
                           maxLength: 253
                           description: >-
-                            A PersistentVolumeClaim of this namespace that pods on any Node can use.
+                            Name of a PersistentVolumeClaim in this namespace that holds the backups. Pods on
+                            any Node must be able to mount it.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                              message: expected the name of a PersistentVolumeClaim, such as backups
+                              message: must be the name of a PersistentVolumeClaim, such as backups
                         path:
                           type: string
                           minLength: 1
                           maxLength: 512
                           description: >-
-                            The folder below it, of this cluster alone; NAMESPACE/NAME of the cluster if it is left out.
+                            Directory in the bucket or volume. Each cluster needs its own. Defaults to
+                            NAMESPACE/NAME of the cluster.
                           x-kubernetes-validations:
                             - rule: >-
                                 self.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*(/[A-Za-z0-9_][-A-Za-z0-9_.]*)*$')
-                              message: expected a path such as team/shop, without a slash at its ends
+                              message: must be a relative path without a trailing slash, such as team/shop
                 bootstrap:
                   type: object
-                  description: What a new cluster begins with. Of no effect on one that has data.
+                  description: >-
+                    The initial data of a new cluster. Set at most one of backup and etcd. Ignored once the
+                    cluster has data.
                   x-kubernetes-validations:
                     - rule: "!has(self.backup) || !has(self.etcd)"
-                      message: expected either backup or etcd
+                      message: backup and etcd are mutually exclusive
                   properties:
                     etcd:
                       type: object
                       description: >-
-                        A running etcd whose keys and leases are copied and followed until switch. status.etcd says how far that is.
+                        Migrates from a running etcd cluster. The operator copies all keys and leases and
+                        replicates changes until you set switch. status.etcd shows the progress.
                       required: [endpoints]
                       properties:
                         endpoints:
                           type: array
                           minItems: 1
                           maxItems: 16
-                          description: The client addresses of its members.
+                          description: Client endpoints of the etcd members.
                           items:
                             type: string
                             minLength: 3
                             maxLength: 253
-                            description: One address.
+                            description: >-
+                              An endpoint with host and port, such as https://etcd.example.com:2379.
                             x-kubernetes-validations:
                               - rule: self.matches('^(https?://)?([A-Za-z0-9]([-A-Za-z0-9._]*[A-Za-z0-9])?|[[][0-9A-Fa-f:.]+[]]):[0-9]{1,5}$')
-                                message: expected a host and a port, such as https://etcd.example.com:2379
+                                message: must be a host and a port, such as https://etcd.example.com:2379
                         secret:
                           type: string
                           minLength: 1
                           maxLength: 253
                           description: >-
-                            A Secret of this namespace with ca.crt, tls.crt and tls.key, for an etcd that speaks TLS.
+                            Name of a Secret in this namespace with ca.crt, tls.crt and tls.key for connecting
+                            to etcd over TLS. By default the connection is plaintext.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                              message: expected the name of a Secret, such as etcd-client
+                              message: must be the name of a Secret, such as etcd-client
                         switch:
                           type: boolean
                           description: >-
-                            Whether this cluster is to be the only one: the etcd refuses writes from then on, what is left is copied,
-                            and it is not followed any more.
+                            Set to true to cut over. The operator makes etcd reject all writes except deletes,
+                            copies the remaining changes and stops replicating.
                     backup:
                       type: object
                       description: >-
-                        The data of a backup, with a revision above all that the former cluster can have given out.
+                        Restores a backup. The restored cluster starts at a revision above any that the source
+                        cluster can have issued. Set at most one of name, until and revision.
                       required: [from]
                       x-kubernetes-validations:
                         - rule: "!has(self.name) || !has(self.until)"
-                          message: expected either name or until
+                          message: name and until are mutually exclusive
                         - rule: "!has(self.revision) || (!has(self.name) && !has(self.until))"
-                          message: expected only one of name, until and revision
+                          message: revision cannot be combined with name or until
                       properties:
                         from:
                           type: object
                           description: >-
-                            Where backups are: what spec.backup.to of the former cluster was.
+                            The location to restore from, as in spec.backup.to of the source cluster. Set
+                            exactly one of s3 and claim.
                           x-kubernetes-validations:
                             - rule: has(self.s3) != has(self.claim)
-                              message: expected either s3 or claim
+                              message: exactly one of s3 and claim must be set
                             - rule: "!has(self.s3) || has(self.s3.secret) || has(self.serviceAccountName)"
-                              message: expected a Secret with an access key, or serviceAccountName beside s3
+                              message: s3.secret is required unless serviceAccountName is set
                               fieldPath: .s3.secret
                           properties:
                             s3:
                               type: object
-                              description: A bucket of S3, or of a store that speaks its protocol, such as MinIO or Ceph.
+                              description: >-
+                                A bucket in Amazon S3 or an S3-compatible store such as MinIO or Ceph.
                               required: [bucket]
                               properties:
                                 bucket:
                                   type: string
                                   minLength: 3
                                   maxLength: 63
-                                  description: The bucket's name.
+                                  description: Name of the bucket.
                                   x-kubernetes-validations:
                                     - rule: self.matches('^[a-z0-9][-a-z0-9.]*[a-z0-9]$')
-                                      message: expected lower-case letters, digits, '-' and '.', such as backups
+                                      message: >-
+                                        must be a bucket name of lowercase letters, digits, '-' and '.', such
+                                        as backups
                                 endpoint:
                                   type: string
                                   minLength: 8
                                   maxLength: 253
-                                  description: Where the store answers; Amazon's S3 if it is left out.
+                                  description: >-
+                                    URL of an S3-compatible store, such as https://minio.example.com:9000.
+                                    Defaults to Amazon S3.
                                   x-kubernetes-validations:
                                     - rule: self.matches('^https?://[A-Za-z0-9]([-A-Za-z0-9._:]*[A-Za-z0-9])?$')
-                                      message: expected http:// or https:// with a host and a port, such as https://minio.example.com:9000
+                                      message: >-
+                                        must be an http:// or https:// URL without a path, such as
+                                        https://minio.example.com:9000
                                 region:
                                   type: string
                                   minLength: 1
                                   maxLength: 63
-                                  description: The bucket's region; us-east-1 if it is left out.
+                                  description: Region of the bucket. Defaults to us-east-1.
                                   x-kubernetes-validations:
                                     - rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?$')
-                                      message: expected a region such as eu-central-1
+                                      message: must be a region such as eu-central-1
                                 secret:
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   description: >-
-                                    A Secret of this namespace with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Its
-                                    other keys become variables as well, such as AWS_SESSION_TOKEN.
+                                    Name of a Secret in this namespace with the keys AWS_ACCESS_KEY_ID and
+                                    AWS_SECRET_ACCESS_KEY. All its keys become environment variables, so it
+                                    can also hold AWS_SESSION_TOKEN. Required unless serviceAccountName is
+                                    set.
                                   x-kubernetes-validations:
                                     - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                      message: expected the name of a Secret, such as backup-credentials
+                                      message: must be the name of a Secret, such as backup-credentials
                                 caSecret:
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   description: >-
-                                    A Secret of this namespace whose entry ca.crt is the CA of the endpoint. Default: the public CAs.
+                                    Name of a Secret in this namespace whose key ca.crt holds the CA
+                                    certificate of the endpoint. By default the public CAs are trusted.
                                   x-kubernetes-validations:
                                     - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                      message: expected the name of a Secret, such as store-ca
+                                      message: must be the name of a Secret, such as store-ca
                                 addressingStyle:
                                   type: string
                                   enum: [Path, Virtual]
-                                  description: Whether the bucket is in the path or the host name. Default is Path with an endpoint.
+                                  description: >-
+                                    Whether requests name the bucket in the URL path or in the host name.
+                                    Defaults to Virtual for Amazon S3 and to Path for other stores.
                             serviceAccountName:
                               type: string
                               minLength: 1
                               maxLength: 253
                               description: >-
-                                The ServiceAccount of the pods that use this location. With IRSA or EKS Pod Identity it
-                                replaces s3.secret.
+                                ServiceAccount of the pods that access this location. With IRSA or EKS Pod
+                                Identity, it replaces s3.secret.
                               x-kubernetes-validations:
                                 - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                  message: expected the name of a ServiceAccount, such as backups
+                                  message: must be the name of a ServiceAccount, such as backups
                             encryptionSecret:
                               type: string
                               minLength: 1
                               maxLength: 253
                               description: >-
-                                A Secret of this namespace whose entry key encrypts the backups and reads them again; aspenctl
-                                backup key makes one. Left out: they are written as they are.
+                                Name of a Secret in this namespace whose entry "key" holds the key that
+                                encrypts and decrypts the backups. Generate the key with "aspenctl backup
+                                key". By default backups are not encrypted.
                               x-kubernetes-validations:
                                 - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                  message: expected the name of a Secret, such as backup-key
+                                  message: must be the name of a Secret, such as backup-key
                             claim:
                               type: string
                               minLength: 1
                               maxLength: 253
                               description: >-
-                                A PersistentVolumeClaim of this namespace that pods on any Node can use.
+                                Name of a PersistentVolumeClaim in this namespace that holds the backups. Pods
+                                on any Node must be able to mount it.
                               x-kubernetes-validations:
                                 - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                  message: expected the name of a PersistentVolumeClaim, such as backups
+                                  message: must be the name of a PersistentVolumeClaim, such as backups
                             path:
                               type: string
                               minLength: 1
                               maxLength: 512
                               description: >-
-                                The folder below it, of the former cluster; NAMESPACE/NAME of this cluster if it is left out.
+                                Directory of the source cluster's backups in the bucket or volume. Defaults to
+                                NAMESPACE/NAME of the new cluster.
                               x-kubernetes-validations:
                                 - rule: >-
                                     self.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*(/[A-Za-z0-9_][-A-Za-z0-9_.]*)*$')
-                                  message: expected a path such as team/shop, without a slash at its ends
+                                  message: must be a relative path without a trailing slash, such as team/shop
                         revision:
                           type: integer
                           format: int64
                           minimum: 1
-                          description: What the former cluster had at this revision. Needs its spec.backup.changes.
+                          description: >-
+                            Point-in-time recovery to this revision. Requires that the source cluster had
+                            spec.backup.changes enabled.
                         until:
                           type: string
                           minLength: 12
                           maxLength: 64
                           description: >-
-                            What the former cluster had at this time, such as 2031-04-01T12:30:00Z. Its changes must have
-                            been kept (spec.backup.changes).
+                            Point-in-time recovery to this time, which must include a time zone, such as
+                            2031-04-01T12:30:00Z. Requires that the source cluster had spec.backup.changes
+                            enabled.
                           x-kubernetes-validations:
                             - rule: self.matches('^[0-9]{4}-?[01]?[0-9]-?[0-3]?[0-9][Tt ][0-2]?[0-9]:?[0-5]?[0-9](:?[0-6]?[0-9]([.,][0-9]+)?)? *([Zz]|[-+][0-2][0-9](:?[0-5][0-9])?)$')
-                              message: expected a time with a zone, such as 2031-04-01T12:30:00Z
+                              message: must be a timestamp with a time zone, such as 2031-04-01T12:30:00Z
                         name:
                           type: string
                           minLength: 1
                           maxLength: 253
                           description: >-
-                            The file's name, as AspenBackups show it; the newest one that is whole if it is left out.
+                            File name of the backup to restore, the last part of an AspenBackup's status.file.
+                            Defaults to the latest intact backup.
                           x-kubernetes-validations:
                             - rule: self.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*$')
-                              message: expected a file's name such as aspen-20310401T030000Z.db
+                              message: >-
+                                must be a file name without a directory, such as aspen-20310401T030000Z.db
                 clientNamespaces:
                   type: array
                   maxItems: 100
                   x-kubernetes-list-type: set
                   description: >-
-                    Other namespaces whose AspenClients get credentials for this cluster; "*" stands for
-                    all. Those of its own namespace always do.
+                    Other namespaces whose AspenClients may get credentials for this cluster. "*" allows all
+                    namespaces. The cluster's own namespace is always allowed.
                   items:
                     type: string
                     minLength: 1
                     maxLength: 63
-                    description: A namespace, or "*".
+                    description: A namespace name, or "*".
                     x-kubernetes-validations:
                       - rule: self == '*' || self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                        message: expected the name of a namespace, or "*"
+                        message: must be the name of a namespace, or "*"
                 recovery:
                   type: object
                   required: [survivor, clusterId]
                   description: >-
-                    Asks for a new cluster out of what one member has left, when so many disks are
-                    gone for good that the majority can never come back. It is refused while that is
-                    not so, or while another member may have newer data.
+                    Requests disaster recovery after permanent quorum loss. The operator builds a new cluster
+                    from the data of one surviving member. It refuses while the quorum can still return, or
+                    while another member may have newer data.
                   properties:
                     survivor:
                       type: string
                       minLength: 1
                       maxLength: 63
-                      description: The name of the member whose data goes on, such as demo-2.
+                      description: Name of the member whose data is recovered, such as demo-2.
                     clusterId:
                       type: string
                       minLength: 1
                       maxLength: 64
                       description: >-
-                        The lost cluster's id, as status.clusterId has it. The new one has another id,
-                        so that nothing follows from the request once it is fulfilled.
+                        ID of the cluster that lost its quorum, from status.clusterId. The recovered cluster
+                        has a new ID, so the request takes effect only once.
                       x-kubernetes-validations:
                         - rule: self.matches('^[0-9a-f]{16}$')
-                          message: expected the 16 hex digits of status.clusterId
+                          message: must be the 16 hex digits of status.clusterId
                 replaceAfter:
                   type: string
                   minLength: 2
                   maxLength: 16
                   description: >-
-                    The member of a Node that has not answered for so long, from 1m to 168h, is
-                    removed and made anew on another Node, with a new volume. If it is left out, only
-                    members of Nodes that were deleted or taken out of service are.
+                    How long a Node may be unreachable before the operator replaces its member on another Node
+                    with a new volume, from 1m to 168h. By default a member is replaced only when its Node is
+                    deleted or has the out-of-service taint.
                   x-kubernetes-validations:
                     - rule: >-
                         self.matches('(?i)^([+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[-+]?[0-9]+)? *([num]?s|(msec|millisecond|sec|second|min|minute|hr|hour|day)s?|[mhd]) *)+$') &&
                         !self.matches('^([89]|[1-9][0-9]+) *d') &&
                         (!self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
                         duration(self) >= duration('1m') && duration(self) <= duration('168h'))
-                      message: expected a duration from 1m to 168h, such as 10m
+                      message: must be a duration from 1m to 168h, such as 10m
                 hibernated:
                   type: boolean
                   description: >-
-                    All pods end, the leader's last, and all volumes stay. With false the same cluster
-                    comes back with its data.
+                    Set to true to stop all pods, the leader last, and keep all volumes. Set to false to
+                    resume the cluster with its data.
                 deletionProtection:
                   type: boolean
                   description: >-
-                    The API server refuses to delete this resource until this is false; by a
-                    ValidatingAdmissionPolicy of the chart, on Kubernetes 1.30 or newer.
+                    If true, the API server rejects the deletion of this resource. Requires the chart's
+                    ValidatingAdmissionPolicy and Kubernetes 1.30 or newer.
                 paused:
                   type: boolean
                   description: >-
-                    The operator changes nothing of this cluster, and only says how it is; so with
-                    the annotation aspen.io/paused=true. Deletion still works.
+                    If true, the operator stops reconciling this cluster but still updates its status. The
+                    annotation aspen.io/paused=true has the same effect. A paused cluster can still be
+                    deleted.
             status:
               type: object
-              description: What the operator found.
+              description: The observed state of the cluster, written by the operator.
               # Without an observedGeneration, kstatus (Helm, Flux) takes a new cluster for ready.
               default: {}
               properties:
                 volumeSize:
                   type: string
                   maxLength: 20
-                  description: The last storage.size that all volumes reached; 0 before the first.
+                  description: >-
+                    The last spec.storage.size that all volumes reached, or 0 if they have not reached any
+                    yet.
                 observedGeneration:
                   type: integer
                   format: int64
                   minimum: 0
                   default: 0
-                  description: The generation of the specification that the operator saw last.
+                  description: The metadata.generation that the operator last reconciled.
                 conditions:
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   description: >-
-                    Ready, Available, Progressing, Degraded, Initialized and Paused, each with the
-                    reason; Hibernated where it was asked for; Resizing while volumes expand. A
-                    hibernated cluster has no condition Ready.
+                    The conditions Ready, Available, Progressing, Degraded, Initialized and Paused. Hibernated
+                    appears once hibernation has been requested, and Resizing while volumes expand. A
+                    hibernated cluster has no Ready condition.
                   items:
                     type: object
-                    description: One condition.
+                    description: A condition.
                     required: [type, status, reason, lastTransitionTime]
                     properties:
                       type:
                         type: string
                         minLength: 1
                         maxLength: 316
-                        description: Which condition.
+                        description: Type of the condition.
                       status:
                         type: string
                         enum: ['True', 'False', Unknown]
-                        description: Whether it holds.
+                        description: Status of the condition.
                       reason:
                         type: string
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
-                        description: Why, as one word in CamelCase.
+                        description: Machine-readable reason for the status, in CamelCase.
                       message:
                         type: string
                         maxLength: 32768
-                        description: Why, for people.
+                        description: Human-readable details.
                       observedGeneration:
                         type: integer
                         format: int64
                         minimum: 0
-                        description: The generation of the specification that this is said of.
+                        description: The metadata.generation that the condition refers to.
                       lastTransitionTime:
                         type: string
                         format: date-time
                         maxLength: 64
-                        description: When the status changed last.
+                        description: Time of the last status change.
                 etcd:
                   type: object
-                  description: How far the etcd of spec.bootstrap is taken over.
+                  description: Progress of the migration from etcd (spec.bootstrap.etcd).
                   properties:
                     phase:
                       type: string
                       enum: [Pending, Copying, Following, Switching, Switched, Stopped]
                       description: >-
-                        Following when both are equal but for moments, Switched when all is here and the etcd refuses writes.
+                        Phase of the migration. Following means that the initial copy is complete and changes
+                        are being replicated. Switched means that the cutover is complete and etcd rejects
+                        writes.
                     revision:
                       type: integer
                       format: int64
                       minimum: 0
-                      description: The revision of the etcd when all was here.
+                      description: The etcd revision at the cutover.
                     message:
                       type: string
                       maxLength: 4096
-                      description: What went wrong last.
+                      description: The last error of the migration.
                 clusterId:
                   type: string
                   maxLength: 16
-                  description: The cluster's id in 16 hexadecimal digits, chosen before anything is made.
+                  description: >-
+                    The cluster ID, as 16 hexadecimal digits. The operator assigns it before it creates the
+                    members.
                 leader:
                   type: string
                   maxLength: 255
-                  description: The name of the member that leads; absent while none does.
+                  description: Name of the leader. Absent while there is no leader.
                 term:
                   type: integer
                   format: int64
                   minimum: 0
-                  description: The leader's term.
+                  description: The leader's Raft term.
                 members:
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
-                  description: The members, by ordinal.
+                  description: The members, ordered by pod ordinal.
                   items:
                     type: object
-                    description: One member.
+                    description: A member.
                     required: [name, role, ready]
                     properties:
                       name:
                         type: string
                         minLength: 1
                         maxLength: 63
-                        description: The name of the member and of its pod.
+                        description: Name of the member and its pod.
                       nodeId:
                         type: string
                         maxLength: 16
-                        description: The member's id in 16 hexadecimal digits, as etcdctl prints it.
+                        description: The member ID, as 16 hexadecimal digits. etcdctl prints the same ID.
                       incarnation:
                         type: string
                         maxLength: 32
-                        description: The identity of its data directory in 32 hexadecimal digits.
+                        description: Unique ID of the member's data directory, as 32 hexadecimal digits.
                       role:
                         type: string
                         enum: [Leader, Voter, Learner, Pending]
-                        description: What it does; Pending while it is no member yet.
+                        description: Role of the member. Pending means that it has not joined the cluster yet.
                       version:
                         type: string
                         maxLength: 64
-                        description: The version that it runs.
+                        description: The Aspen version that the member reports.
                       ready:
                         type: boolean
-                        description: Whether it serves.
+                        description: Whether the member serves requests.
                       message:
                         type: string
                         maxLength: 1024
-                        description: Why it is not ready.
+                        description: Why the member is not ready.
                 readyMembers:
                   type: string
                   maxLength: 16
-                  description: How many members are ready, of how many, such as 3/3.
+                  description: Ready members out of the desired members, such as 3/3.
                 replicas:
                   type: integer
                   format: int32
                   minimum: 0
-                  description: How many pods there are.
+                  description: Number of member pods.
                 selector:
                   type: string
                   maxLength: 1024
-                  description: The label selector of the pods.
+                  description: Label selector of the member pods, for the scale subresource.
                 version:
                   type: string
                   maxLength: 64
-                  description: The version that all members run; absent while they differ.
+                  description: The version that all members report. Absent while their versions differ.
                 backup:
                   type: object
-                  description: What is known of the backups.
+                  description: Status of the backups.
                   properties:
                     scheduledAt:
                       type: string
                       format: date-time
                       maxLength: 64
-                      description: When the last one was due.
+                      description: Time at which the last scheduled backup was due.
                     succeededAt:
                       type: string
                       format: date-time
                       maxLength: 64
-                      description: When the newest one that is whole was begun.
+                      description: Start time of the latest successful backup.
                     file:
                       type: string
                       maxLength: 4096
-                      description: Where that one is.
+                      description: Path or URL of the latest successful backup.
                     revision:
                       type: integer
                       format: int64
                       minimum: 0
-                      description: The cluster's revision in it.
+                      description: The revision that the latest successful backup contains.
                     restorableFrom:
                       type: string
                       format: date-time
                       maxLength: 64
-                      description: The earliest time that can be restored from spec.backup.to.
+                      description: >-
+                        Start of the recovery window, the earliest time that can be restored from
+                        spec.backup.to.
                     restorableUntil:
                       type: string
                       format: date-time
                       maxLength: 64
-                      description: The latest one. With spec.backup.changes it advances between backups.
+                      description: >-
+                        End of the recovery window. With spec.backup.changes it advances between backups.
                     message:
                       type: string
                       maxLength: 4096
-                      description: Why backups fail or do not run.
+                      description: Why backups are failing or not running.
                 operation:
                   type: object
-                  description: What is under way; absent if nothing is.
+                  description: The operation in progress. Absent if there is none.
                   required: [type, startedAt]
                   properties:
                     type:
                       type: string
                       enum: [Bootstrap, ScaleUp, ScaleDown, Replace, Roll, Hibernate, Resume, Recover]
-                      description: What is done.
+                      description: Type of the operation.
                     step:
                       type: string
                       maxLength: 64
-                      description: How far it is.
+                      description: Current step of the operation.
                     subject:
                       type: string
                       maxLength: 253
-                      description: The member that it is done to.
+                      description: The member that the operation applies to.
                     startedAt:
                       type: string
                       format: date-time
                       maxLength: 64
-                      description: When it began.
+                      description: Start time of the operation.

@@ -1,5 +1,5 @@
-# An AspenCluster with spec.deletionProtection is not deleted. The API server itself sees to it, with
-# or without an operator: Kubernetes 1.30 or newer.
+# Rejects the deletion of an AspenCluster that has spec.deletionProtection or is a Helm upgrade hook.
+# The API server enforces this even if no operator runs. Requires Kubernetes 1.30 or newer.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -23,10 +23,10 @@ spec:
   validations:
   - expression: '!has(oldObject.spec.deletionProtection) || !oldObject.spec.deletionProtection'
     reason: Forbidden
-    message: spec.deletionProtection is true, take the protection away first
+    message: spec.deletionProtection is true; set it to false before you delete the cluster
     messageExpression: >-
-      "the cluster " + oldObject.metadata.name + " has spec.deletionProtection, and its data would go
-      with it. To delete it, take the protection away first: kubectl patch aspen " +
+      "cluster " + oldObject.metadata.name + " has spec.deletionProtection enabled. To delete the
+      cluster, disable the protection first: kubectl patch aspen " +
       oldObject.metadata.name + " -n " + oldObject.metadata.namespace +
       " --type merge -p '{\"spec\":{\"deletionProtection\":false}}'"
   # Helm deletes an upgrade hook before it creates it again, which would empty the cluster. The
@@ -39,8 +39,8 @@ spec:
       'system:serviceaccount:kube-system:generic-garbage-collector']
     reason: Forbidden
     message: >-
-      this cluster is a Helm hook, and each upgrade would delete it with its data. Make it an
-      ordinary template (see docs/gitops.md). To delete it, first remove its annotation helm.sh/hook
+      this cluster is a Helm hook, so every Helm upgrade would delete it and its data. Make it a
+      regular template (see docs/gitops.md). To delete it, first remove its helm.sh/hook annotation
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -112,7 +112,7 @@ def check_schedules(server):
                        ({"spec": {"replicas": 5}}, "")):
         status, answer = patch(body, part)
         check(status == 200, f"{body} with a stored schedule: {answer.get('message')}")
-    refused("another one", patch({"spec": backup(schedule="0 0 31 2 *")}), "never due")
+    refused("another one", patch({"spec": backup(schedule="0 0 31 2 *")}), "would never run")
     status, answer = patch({"spec": backup(timeZone="Europe/Berlni")})
     check(status == 422 and "unknown time zone" in answer["message"], f"a misspelt zone: {answer}")
     check(server.call("DELETE", f"{CLUSTERS}/old")[0] == 200, "it is deleted")
@@ -138,6 +138,44 @@ def fill_in(server, version):
         {"spec": {"version": "0.2.0", "paused": True,
                   "storage": {"retention": "Retain", "size": "20Gi"}}}))
     check(done.returncode == 0, f"a change: {done.stderr}")
+
+
+def change_default_version(server, version):
+    """The table "The default version" of docs/kubernetes.md: which updates of a resource that never
+    named a version keep the one that an older CRD filled in."""
+    def set_default(value):
+        path = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/version/default"
+        server.kubectl("patch", "crd/aspenclusters.aspen.io", "--type=json", "-p",
+                       json.dumps([{"op": "replace", "path": path, "value": value}]))
+        end = time.monotonic() + 60
+        while server.call("POST", f"{CLUSTERS}?dryRun=All",
+                          cluster("new", {}))[1].get("spec", {}).get("version") != value:
+            if time.monotonic() > end:
+                sys.exit("the changed default does not take effect")
+
+    def write(command, name, spec):
+        done = server.kubectl(*command.split(), "-f", "-", text=json.dumps(cluster(name, spec)))
+        check(done.returncode == 0, f"kubectl {command} of {name}: {done.stderr}")
+        return server.call("GET", f"{CLUSTERS}/{name}")[1]["spec"]["version"]
+
+    old, server_side = "0.1.0", "apply --server-side"
+    # Name: how it is created and with what, how it is updated and with what, the version then.
+    cases = {"applied": ("apply", {}, "apply", {"paused": True}, old),
+             "server-side": (server_side, {}, server_side, {"paused": True}, old),
+             "replaced": ("apply", {}, "replace", {}, version),
+             "switched": ("apply", {}, server_side, {"paused": True}, version),
+             "unpinned": ("apply", {"version": old}, "apply", {}, version),
+             "pinned": ("apply", {}, "replace", {"version": old}, old)}
+    set_default(old)
+    for name, (create, spec, *_) in cases.items():
+        check(write(create, name, {"replicas": 3, **spec}) == old, f"{name} begins with {old}")
+    set_default(version)
+    for name, (_, _, update, spec, expected) in cases.items():
+        stored = server.call("GET", f"{CLUSTERS}/{name}")[1]["spec"]["version"]
+        check(stored == old, f"the new CRD alone changes {name} to {stored}")
+        found = write(update, name, {"replicas": 3, **spec})
+        check(found == expected, f"{name} has version {found}, not {expected}")
+        server.call("DELETE", f"{CLUSTERS}/{name}")
 
 
 def sample_status():
@@ -196,7 +234,7 @@ def back_up(server):
     check(status == 201, f"a backup: {made}")
     done = server.kubectl("patch", "aspenbackup", "now", "--type=merge", "-p",
                           '{"spec": {"cluster": "d"}}')
-    check("a backup does not change" in done.stderr, f"a change: {done.stderr}")
+    check("spec is immutable" in done.stderr, f"a change: {done.stderr}")
     server.call("PATCH", f"{BACKUP_PATH}/now/status{STRICT}",
                 {"status": {"phase": "Succeeded", "revision": 7}}, "application/merge-patch+json")
     lines = server.kubectl("get", "aspenbackups").stdout.splitlines()
@@ -221,7 +259,7 @@ def let_in(server):
     check(status == 201, f"a client: {made}")
     done = server.kubectl("patch", "aspenclient", "shop", "--type=merge", "-p",
                           '{"spec": {"secretName": "other"}}')
-    check("name does not change" in done.stderr, f"another Secret: {done.stderr}")
+    check("secretName is immutable" in done.stderr, f"another Secret: {done.stderr}")
     server.call("PATCH", f"{CLIENT_PATH}/shop/status{STRICT}", {"status": {"ready": True}},
                 "application/merge-patch+json")
     lines = server.kubectl("get", "aspenclients").stdout.splitlines()
@@ -242,7 +280,7 @@ def protect(server):
             break
     for path in (f"{CLUSTERS}/kept", f"{CLUSTERS}?dryRun=All"):
         status, body = server.call("DELETE", path)
-        check(status == 403 and "take the protection away first" in body.get("message", ""),
+        check(status == 403 and "disable the protection first" in body.get("message", ""),
               f"DELETE {path}: {status} {body.get('message')}")
     check(server.call("GET", f"{CLUSTERS}/kept")[0] == 200, "a protected cluster was deleted")
     # As the message says.
@@ -346,6 +384,7 @@ def main():
         tell_bad_ones(server)
         accept_good_ones(server)
         check_schedules(server)
+        change_default_version(server, version)
         fill_in(server, version)
         show(server)
         scale(server)
