@@ -3,9 +3,9 @@ project(aspen VERSION 0.3.0 LANGUAGES C CXX)
 
 # For other projects that take this one in, and machines without the other libraries.
 if(PROJECT_IS_TOP_LEVEL)
-  option(ASPEN_ACTORS_ONLY "the actor library alone, which needs hardly another one" OFF)
+  option(ASPEN_ACTORS_ONLY "build only the actor library, which has few dependencies" OFF)
 else()
-  option(ASPEN_ACTORS_ONLY "the actor library alone, which needs hardly another one" ON)
+  option(ASPEN_ACTORS_ONLY "build only the actor library, which has few dependencies" ON)
 endif()
 if(ASPEN_ACTORS_ONLY)
   if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE)
@@ -41,11 +41,16 @@ foreach(folder
     node/adapter/tls node/adapter/quic node/adapter/http node/adapter/prometheus node/adapter/log
     node/adapter/json node/adapter/s3 node/adapter/age node/adapter/http2
     node/config node/data_directory node/adapter/tcp_node examples/remote node/client node/cli node
-    examples/replicated
-    operator/api operator/plan operator/port operator/control operator/adapter/kube
-    operator/adapter/x509 operator/adapter/nodes operator/adapter/zoneinfo operator)
+    examples/replicated)
   add_subdirectory(${folder})
 endforeach()
+if(ASPEN_OPERATOR)
+  foreach(folder
+      operator/api operator/plan operator/port operator/control operator/adapter/kube
+      operator/adapter/x509 operator/adapter/nodes operator/adapter/zoneinfo operator)
+    add_subdirectory(${folder})
+  endforeach()
+endif()
 include(ActorLibrary)
 include(RemoteLibrary)
 include(Package)

@@ -72,34 +72,19 @@ set(ASPEN_INSTALLED aspen-node aspenctl aspen-operator)
 set(ASPEN_JEMALLOC aspen-node aspen-bench aspen-sim aspen-sim-node)
 
 set(ASPEN_WARNINGS -Wall -Wextra -Wconversion -Wshadow -Wold-style-cast -Wswitch-enum
-    -Wnon-virtual-dtor -Woverloaded-virtual -Werror)
+    -Wnon-virtual-dtor -Woverloaded-virtual)
+# The presets turn it on. Warnings about another architecture's code stop no release.
+option(ASPEN_WERROR "treat compiler warnings as errors" OFF)
+if(ASPEN_WERROR AND NOT CMAKE_CROSSCOMPILING)
+  list(APPEND ASPEN_WARNINGS -Werror)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   list(APPEND ASPEN_WARNINGS -Wlogical-op -Wduplicated-cond -Wuseless-cast)
   # A source that is compiled with others looks like a header to it.
   list(APPEND ASPEN_WARNINGS -Wno-subobject-linkage)
 endif()
 
-# What this compiler says of another architecture's code is told, but stops no release.
-if(CMAKE_CROSSCOMPILING)
-  list(REMOVE_ITEM ASPEN_WARNINGS -Werror)
-endif()
-
-find_package(Threads REQUIRED)
-find_package(Protobuf REQUIRED)
-find_package(gRPC CONFIG REQUIRED)
-find_package(RocksDB CONFIG REQUIRED)
-find_package(prometheus-cpp CONFIG REQUIRED)
-find_package(OpenSSL REQUIRED)
-find_package(nlohmann_json CONFIG REQUIRED)
-find_package(CLI11 CONFIG REQUIRED)
-find_package(spdlog CONFIG REQUIRED)
-find_package(fmt CONFIG REQUIRED)
-find_package(CURL REQUIRED)
-find_package(pugixml CONFIG REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
-pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
-pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
+include(Dependencies)
 
 # Links the whole archive of a module, so that a symbol it uses without declaring where it comes
 # from is an error, though every program happens to link that library too.

@@ -22,9 +22,11 @@
 #include "node/adapter/posix/open_files.h"
 #include "node/adapter/posix/process_fatal.h"
 #include "node/adapter/prometheus/prometheus_telemetry.h"
+#ifndef ASPEN_WITHOUT_QUIC
 #include "node/adapter/quic/dual_transport.h"
 #include "node/adapter/quic/node_key.h"
 #include "node/adapter/quic/quic_transport.h"
+#endif
 #include "node/adapter/rocksdb/rocksdb_state_store.h"
 #include "node/adapter/segment_log/segment_log.h"
 #include "node/adapter/tcp/admission.h"
@@ -166,9 +168,11 @@ struct Assembly::Parts {
   std::unique_ptr<adapter::rocksdb::RocksdbStateStore> state;
   std::unique_ptr<adapter::tcp::TcpTransport> transport;
   std::unique_ptr<adapter::tls::TlsTransport> tls_transport;  // over the other; null: plaintext
+#ifndef ASPEN_WITHOUT_QUIC
   std::optional<adapter::quic::NodeKey> node_key;
   std::unique_ptr<adapter::quic::QuicTransport> quic_transport;
   std::unique_ptr<adapter::quic::DualTransport> dual_transport;
+#endif
   Transport* links = nullptr;  // the one of these that carries them
   cluster::NodeMemory memory;
   std::unique_ptr<ClusterPeers> peers;
@@ -319,6 +323,12 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_transport() {
 }
 
 std::unique_ptr<StartFailure> Assembly::Parts::open_quic() {
+#ifdef ASPEN_WITHOUT_QUIC
+  return std::make_unique<StartFailure>(
+      StartFailure{exit_usage,
+                   "--peer-transport quic: this aspen-node was built without QUIC; use "
+                   "--peer-transport tcp, or rebuild with -DASPEN_QUIC=ON"});
+#else
   using adapter::quic::NodeKey;
   NodeKey::Seed seed;
   entropy.fill(seed);
@@ -339,6 +349,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_quic() {
       std::make_unique<adapter::quic::DualTransport>(transport->events(), *quic_transport, *links);
   links = dual_transport.get();
   return nullptr;
+#endif
 }
 
 Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) {

@@ -7,7 +7,9 @@
 #include <ctime>
 #include <thread>
 
+#ifndef ASPEN_WITHOUT_QUIC
 #include "node/adapter/quic/quic_transport.h"
+#endif
 #include "node/adapter/tls/tls_transport.h"
 #include "tests/cluster/tcp_cluster.h"
 #include "tests/support/certificates.h"
@@ -134,12 +136,14 @@ TEST(RemoteCastBench, MutualTls) {
   });
 }
 
+#ifndef ASPEN_WITHOUT_QUIC
 TEST(RemoteCastBench, Quic) {
   const adapter::quic::NodeKey key(adapter::quic::NodeKey::Seed{std::byte{1}});
   print_table("quic", [&](adapter::tcp::TcpTransport& tcp) {
     return std::move(*adapter::quic::QuicTransport::create({tcp.events(), key}));
   });
 }
+#endif
 
 }  // namespace
 }  // namespace aspen::cluster

@@ -2,8 +2,10 @@
 
 #include <chrono>
 
+#ifndef ASPEN_WITHOUT_QUIC
 #include "node/adapter/quic/dual_transport.h"
 #include "node/adapter/quic/quic_transport.h"
+#endif
 #include "node/adapter/tcp/tcp_transport.h"
 #include "node/adapter/tls/tls_transport.h"
 #include "node/base/prng.h"
@@ -107,6 +109,7 @@ class TlsWorld final : public TransportWorld {
   std::unique_ptr<adapter::tls::TlsTransport> right_ = over(world_.right());
 };
 
+#ifndef ASPEN_WITHOUT_QUIC
 // Over both kinds of proof, and over both families of addresses.
 class QuicWorld final : public TransportWorld {
  public:
@@ -166,6 +169,7 @@ MakeTransportWorld quic_world(QuicWorld::Shows shows, const std::string& host,
                               QuicWorld::Beside beside = QuicWorld::Beside::nothing) {
   return [=] { return std::make_unique<QuicWorld>(shows, host, beside); };
 }
+#endif
 
 INSTANTIATE_TEST_SUITE_P(Tcp, TransportContract, testing::Values(MakeTransportWorld([] {
                            return std::make_unique<TcpWorld>();
@@ -179,12 +183,14 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Values(MakeTransportWorld([] { return std::make_unique<TlsWorld<TcpWorld>>(); }),
                     MakeTransportWorld([] { return std::make_unique<TlsWorld<SimWorld>>(3U); })));
 
+#ifndef ASPEN_WITHOUT_QUIC
 INSTANTIATE_TEST_SUITE_P(Quic, TransportContract,
                          testing::Values(quic_world(QuicWorld::Shows::keys, "127.0.0.1"),
                                          quic_world(QuicWorld::Shows::certificates, "127.0.0.1"),
                                          quic_world(QuicWorld::Shows::keys, "[::1]"),
                                          quic_world(QuicWorld::Shows::keys, "127.0.0.1",
                                                     QuicWorld::Beside::tcp)));
+#endif
 
 }  // namespace
 }  // namespace aspen

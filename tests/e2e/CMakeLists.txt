@@ -51,5 +51,8 @@ if(TARGET aspen-node)
   set_target_properties(aspen_slow_sync PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
   if(TARGET processes_test)
     add_dependencies(processes_test aspen-node aspenctl aspen_slow_sync)
+    if(NOT ASPEN_QUIC)
+      target_link_libraries(processes_test PRIVATE aspen_quic)  # for its macro
+    endif()
   endif()
 endif()

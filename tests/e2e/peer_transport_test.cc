@@ -125,9 +125,19 @@ TEST_P(PeerTransport, HealsAfterKillsCutsAndStops) {
   ASSERT_NO_FATAL_FAILURE(linked.expect_whole());
 }
 
-INSTANTIATE_TEST_SUITE_P(Each, PeerTransport,
-                         testing::Values(Speaks::tcp, Speaks::mutual_tls, Speaks::quic,
-                                         Speaks::quic_with_certificates),
+INSTANTIATE_TEST_SUITE_P(OverTcp, PeerTransport, testing::Values(Speaks::tcp, Speaks::mutual_tls),
+                         [](const auto& speaks) { return name_of(speaks.param); });
+
+#ifdef ASPEN_WITHOUT_QUIC
+TEST(PeerTransportQuic, ABuildWithoutQuicRejectsTheFlag) {
+  Linked linked;
+  linked.start_node(0, Speaks::quic);
+  EXPECT_EQ(linked.cluster.processes().wait_end(0, seconds(30)), exit_usage);
+  EXPECT_NE(linked.cluster.log(0).find("built without QUIC"), std::string::npos);
+}
+#else
+INSTANTIATE_TEST_SUITE_P(OverQuic, PeerTransport,
+                         testing::Values(Speaks::quic, Speaks::quic_with_certificates),
                          [](const auto& speaks) { return name_of(speaks.param); });
 
 TEST(PeerTransportQuic, LossReorderingAndNewAddressesStopNobody) {
@@ -163,6 +173,7 @@ TEST(PeerTransportQuic, AClusterGoesFromTcpToQuicAndBackNodeByNode) {
                 eventually([&] { return linked.network.datagrams() > datagrams; }));
   }
 }
+#endif
 
 }  // namespace
 }  // namespace aspen::e2e

@@ -12,7 +12,7 @@ namespace aspen::adapter::quic {
 
 namespace {
 
-constexpr Error other_side_closed{Code::connection_lost, "quic: the other side closed"};
+constexpr Error other_side_closed{Code::connection_lost, "quic: connection closed by the peer"};
 
 }  // namespace
 

@@ -62,7 +62,7 @@ std::unique_ptr<Stream> Connection::stream() {
 void Connection::on_resolved(std::vector<tcp::SocketAddress> addresses) {
   if (over()) return;
   if (addresses.empty()) {
-    return break_off({Code::unavailable, "quic: the host name is not known", EHOSTUNREACH});
+    return break_off({Code::unavailable, "quic: cannot resolve the host name", EHOSTUNREACH});
   }
   began_ = transport_.names().begin(peer_address_, addresses);
   dial(std::move(addresses));
@@ -105,7 +105,7 @@ void Connection::accept(const Caller& caller, const ngtcp2_path& path) {
   ASPEN_ASSERT(!dialled() && phase_ == Phase::resolving);
   engine_ = Engine::accept(transport_.parts_for(*this), path, caller);
   phase_ = Phase::shaking;
-  if (engine_ == nullptr) break_off({Code::overloaded, "quic: no memory for a connection"});
+  if (engine_ == nullptr) break_off({Code::overloaded, "quic: out of memory for a new connection"});
 }
 
 void Connection::on_shaken() {
@@ -119,7 +119,7 @@ void Connection::on_shaken() {
   if (began_.has_value()) transport_.names().answered(peer_address_, *began_);
   const std::int64_t stream = engine_->open_stream(*channels_[0]);
   if (stream < 0) {
-    return end({{Code::unavailable, "quic: the other side takes no streams", EPROTO}});
+    return end({{Code::unavailable, "quic: the peer accepts no streams", EPROTO}});
   }
   channels_[0]->open(stream, engine_->identity(stream), false);
 }
@@ -219,7 +219,7 @@ void Connection::flush() {
   if (ending.has_value()) return end(*ending);
   if (nobody_there_) {
     const Code code = phase_ == Phase::open ? Code::connection_lost : Code::unavailable;
-    return end({{code, "quic: nobody listens there", ECONNREFUSED}, true});
+    return end({{code, "quic: connection refused", ECONNREFUSED}, true});
   }
   set_clock();
 }
@@ -322,7 +322,7 @@ void Connection::on_bytes(Channel& channel, std::string_view bytes, bool last) {
 }
 
 void Connection::on_reset(Channel& channel) {
-  channel.end_reading({Code::connection_lost, "quic: the other side gave the stream up"});
+  channel.end_reading({Code::connection_lost, "quic: stream reset by the peer"});
 }
 
 void Connection::on_acknowledged(Channel& channel, std::size_t bytes) {
@@ -357,7 +357,7 @@ void Connection::say_farewell() {
 
 void Connection::close() {
   if (engine_ != nullptr) say_farewell();
-  break_off({Code::connection_lost, "quic: this side has closed"});
+  break_off({Code::connection_lost, "quic: connection closed by this node"});
 }
 
 void Connection::end(const Ending& ending) {

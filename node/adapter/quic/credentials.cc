@@ -46,12 +46,11 @@ tl::expected<Shown, Refused> judge_key(std::string_view der,
                                        const std::optional<PublicKey>& expected) {
   const Result<PublicKey> key = public_key_of_der(der);
   if (!key) {
-    return refuse({Code::unauthenticated, "quic: refused: the other side's key is not Ed25519"});
+    return refuse({Code::unauthenticated, "quic: peer rejected: its key is not Ed25519"});
   }
   if (expected.has_value() && *key != *expected) {
     return refuse({Code::unauthenticated,
-                   "quic: refused: the other side has another key than "
-                   "its address says"});
+                   "quic: peer rejected: its key does not match the key in its address"});
   }
   return Shown(*key);
 }
@@ -90,7 +89,7 @@ Result<std::shared_ptr<const Credentials>> Credentials::of_certificates(
                                                          GNUTLS_X509_FMT_PEM, nullptr, 0);
   if (set >= 0) return credentials;
   return fail(Code::invalid_argument,
-              "quic: the certificate or its key cannot be used: expected RSA, EC P-256, EC P-384 "
+              "quic: unsupported certificate or key: expected RSA, EC P-256, EC P-384 "
               "or Ed25519",
               static_cast<std::uint64_t>(-std::int64_t{set}));
 }
@@ -121,14 +120,12 @@ tl::expected<Shown, Refused> Credentials::judge(gnutls_session_t session,
   unsigned int count = 0;
   const gnutls_datum_t* chain = ::gnutls_certificate_get_peers(session, &count);
   if (chain == nullptr || count == 0) {
-    return refuse(
-        {Code::unauthenticated, "quic: refused: the other side shows neither key nor certificate"});
+    return refuse({Code::unauthenticated, "quic: peer rejected: it sent no key or certificate"});
   }
   if (check_ == nullptr) return judge_key(view(chain[0]), expected.key);
   if (expected.key.has_value()) {
-    return refuse({Code::unauthenticated,
-                   "quic: a key was asked for, but certificates are in "
-                   "use"});
+    return refuse(
+        {Code::unauthenticated, "quic: the address names a key, but this node uses certificates"});
   }
   std::vector<std::string_view> ders;
   for (unsigned int i = 0; i < count; ++i) ders.push_back(view(chain[i]));

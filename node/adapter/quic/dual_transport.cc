@@ -143,7 +143,8 @@ Result<std::unique_ptr<Listener>> DualTransport::listen(const std::string& addre
   const Result<tcp::HostPort> parts = tcp::split_address(address);
   if (!parts) return tl::unexpected(parts.error());
   const int tries = parts->port == "0" ? free_ports_tried_max : 1;
-  Result<std::unique_ptr<Listener>> quic = fail(Code::unavailable, "listen: no port is free");
+  Result<std::unique_ptr<Listener>> quic =
+      fail(Code::unavailable, "listen: no port is free for both TCP and UDP");
   for (int i = 0; i < tries && !quic; ++i) {
     Result<std::unique_ptr<Listener>> tcp = tcp_.listen(address, sink);
     if (!tcp) return tcp;

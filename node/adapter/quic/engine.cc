@@ -74,8 +74,8 @@ Error words_for_alert(int alert) {
     return tls::alert_error(alert);
   }
   return {Code::unauthenticated,
-          "quic: one side has certificates and the other has none: give every node "
-          "--peer-tls-cert, --peer-tls-key and --peer-tls-ca, or none of them",
+          "quic: only one of the two nodes uses certificates; set --peer-tls-cert, "
+          "--peer-tls-key and --peer-tls-ca on all nodes or on none",
           static_cast<std::uint64_t>(alert)};
 }
 
@@ -194,9 +194,10 @@ Engine::Engine(const Parts& parts, Role role)
       credentials_(parts.credentials),
       reset_secret_(parts.reset_secret),
       role_(role),
-      session_(credentials_->make_session(role)) {
+      session_(credentials_->make_session(role)),
+      latest_(parts.now) {
   ::ngtcp2_path_storage_zero(&path_);
-  ::ngtcp2_connection_close_error_set_application_error(&farewell_, closed_code, nullptr, 0);
+  ngtcp2::set_application_error(&farewell_, closed_code, nullptr, 0);
   reference_ = {&Calls::connection, this};
   ::gnutls_session_set_ptr(session_.get(), &reference_);
   ::gnutls_session_set_verify_function(session_.get(), &Calls::judge);
@@ -233,9 +234,9 @@ std::unique_ptr<Engine> Engine::accept(const Parts& parts, const ngtcp2_path& pa
   const ngtcp2_callbacks calls = Calls::all();
   ngtcp2_settings settings = settings_for(parts);
   ngtcp2_transport_params parameters = parameters_for(parts, Role::accepts);
-  parameters.original_dcid = caller.original_id;
+  ngtcp2::set_original_id(parameters, caller.original_id);
   if (caller.retried) {
-    settings.token = caller.header.token;
+    ngtcp2::set_retry_token(settings, caller.header);
     parameters.retry_scid = caller.header.dcid;
     parameters.retry_scid_present = 1;
   }
@@ -268,10 +269,17 @@ int Engine::judge_peer() {
 
 // ---- datagrams and time
 
+// A batch of datagrams shares one reading of the clock, which may be older than this engine or than
+// its last call. ngtcp2 1.x aborts if time goes backwards.
+ngtcp2_tstamp Engine::timestamp(Instant now) noexcept {
+  latest_ = std::max(latest_, now);
+  return to_ns(latest_);
+}
+
 std::optional<Ending> Engine::receive(std::span<const std::uint8_t> datagram,
                                       const ngtcp2_path& path, Instant now) {
   const int result = ngtcp2_conn_read_pkt(connection_.get(), &path, nullptr, datagram.data(),
-                                          datagram.size(), to_ns(now));
+                                          datagram.size(), timestamp(now));
   if (result == 0) return std::nullopt;
   return ending_of(result);
 }
@@ -282,7 +290,7 @@ Instant Engine::expiry() const noexcept {
 }
 
 std::optional<Ending> Engine::on_time(Instant now) {
-  const int result = ::ngtcp2_conn_handle_expiry(connection_.get(), to_ns(now));
+  const int result = ::ngtcp2_conn_handle_expiry(connection_.get(), timestamp(now));
   if (result == 0) return std::nullopt;
   return ending_of(result);
 }
@@ -293,7 +301,7 @@ Engine::Written Engine::write(std::span<std::uint8_t> space, const Offer& offer,
       offer.last ? NGTCP2_WRITE_STREAM_FLAG_FIN : NGTCP2_WRITE_STREAM_FLAG_NONE;
   const ngtcp2_ssize written = ngtcp2_conn_writev_stream(
       connection_.get(), &path_.path, nullptr, space.data(), space.size(), &taken, flags,
-      offer.stream, offer.bytes.data(), offer.bytes.size(), to_ns(now));
+      offer.stream, offer.bytes.data(), offer.bytes.size(), timestamp(now));
   Written result;
   if (written >= 0) {
     result.datagram_bytes = static_cast<std::size_t>(written);
@@ -310,8 +318,9 @@ Engine::Written Engine::write(std::span<std::uint8_t> space, const Offer& offer,
 }
 
 std::size_t Engine::write_farewell(std::span<std::uint8_t> space, Instant now) {
-  const ngtcp2_ssize written = ngtcp2_conn_write_connection_close(
-      connection_.get(), &path_.path, nullptr, space.data(), space.size(), &farewell_, to_ns(now));
+  const ngtcp2_ssize written =
+      ngtcp2_conn_write_connection_close(connection_.get(), &path_.path, nullptr, space.data(),
+                                         space.size(), &farewell_, timestamp(now));
   return written > 0 ? static_cast<std::size_t>(written) : 0;
 }
 
@@ -330,7 +339,7 @@ void Engine::extend(std::int64_t stream, std::size_t bytes) {
 }
 
 void Engine::stop_reading(std::int64_t stream) {
-  static_cast<void>(::ngtcp2_conn_shutdown_stream_read(connection_.get(), stream, closed_code));
+  ngtcp2::stop_reading(connection_.get(), stream, closed_code);
 }
 
 // The number of the stream is part of it: what is proved over one stream holds for that one alone.
@@ -360,38 +369,36 @@ Ending Engine::ending_of(int error) {
       return refused_handshake();
     case NGTCP2_ERR_RETRY:
     case NGTCP2_ERR_DROP_CONN:
-      return {{lost, "quic: no connection begins like that"}, true};
+      return {{lost, "quic: invalid initial packet"}, true};
     case NGTCP2_ERR_IDLE_CLOSE:
-      return {{lost, "quic: the other side was silent for too long", ETIMEDOUT}, true};
+      return {{lost, "quic: idle timeout: the peer stopped responding", ETIMEDOUT}, true};
     case NGTCP2_ERR_HANDSHAKE_TIMEOUT:
-      return {{lost, "quic: the handshake was not over in time", ETIMEDOUT}, true};
+      return {{lost, "quic: the handshake timed out", ETIMEDOUT}, true};
     case NGTCP2_ERR_RECV_VERSION_NEGOTIATION:
-      return {{lost, "quic: the other side speaks another version of QUIC", EPROTO}, true};
+      return {{lost, "quic: the peer does not support QUIC version 1", EPROTO}, true};
     default:
       break;
   }
-  ::ngtcp2_connection_close_error_set_transport_error_liberr(&farewell_, error, nullptr, 0);
-  return {{lost, "quic: the connection broke", static_cast<std::uint64_t>(-std::int64_t{error})}};
+  ngtcp2::set_library_error(&farewell_, error, nullptr, 0);
+  return {{lost, "quic: the connection failed", static_cast<std::uint64_t>(-std::int64_t{error})}};
 }
 
 Ending Engine::ending_by_peer() {
   const Code lost = shaken_ ? Code::connection_lost : Code::unavailable;
   if (reset_) {
-    return {
-        {lost, "quic: the other side does not know this connection: it was restarted", ECONNRESET},
-        true};
+    return {{lost, "quic: connection reset: the peer has restarted", ECONNRESET}, true};
   }
-  ngtcp2_connection_close_error why{};
-  ::ngtcp2_conn_get_connection_close_error(connection_.get(), &why);
+  const ngtcp2::CloseError why = ngtcp2::close_error_of_peer(connection_.get());
   const std::uint64_t code = why.error_code;
-  const bool by_quic = why.type == NGTCP2_CONNECTION_CLOSE_ERROR_CODE_TYPE_TRANSPORT;
+  const bool by_quic = why.type == ngtcp2::transport_close;
   if (!by_quic || code == NGTCP2_NO_ERROR)
-    return {{lost, "quic: the other side closed", code}, true};
+    return {{lost, "quic: connection closed by the peer", code}, true};
   if (code == NGTCP2_CONNECTION_REFUSED) {
-    return {{lost, "quic: the other side takes no more connections", ECONNREFUSED}, true};
+    return {{lost, "quic: connection refused: the peer has too many connections", ECONNREFUSED},
+            true};
   }
   if (code < NGTCP2_CRYPTO_ERROR || code > NGTCP2_CRYPTO_ERROR + 0xff) {
-    return {{lost, "quic: the other side gave up", code}, true};
+    return {{lost, "quic: the peer closed the connection with an error", code}, true};
   }
   const int alert = static_cast<int>(code - NGTCP2_CRYPTO_ERROR);
   return {words_for_alert(alert), true};
@@ -401,7 +408,7 @@ Ending Engine::ending_by_peer() {
 Ending Engine::refused_handshake() {
   const std::uint8_t alert =
       refused_.has_value() ? refused_->alert : ::ngtcp2_conn_get_tls_alert(connection_.get());
-  ::ngtcp2_connection_close_error_set_transport_error_tls_alert(&farewell_, alert, nullptr, 0);
+  ngtcp2::set_tls_alert(&farewell_, alert, nullptr, 0);
   return {refused_.has_value() ? refused_->error : words_for_alert(alert)};
 }
 

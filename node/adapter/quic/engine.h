@@ -9,9 +9,6 @@
 // write() and on_time(), and must not call the engine from there.
 #pragma once
 
-#include <ngtcp2/ngtcp2.h>
-#include <ngtcp2/ngtcp2_crypto.h>
-
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -21,6 +18,7 @@
 #include <string_view>
 
 #include "node/adapter/quic/credentials.h"
+#include "node/adapter/quic/ngtcp2.h"
 #include "node/adapter/quic/options.h"
 #include "node/base/error.h"
 #include "node/base/time.h"
@@ -125,6 +123,7 @@ class Engine {
  private:
   struct Calls;
   Engine(const Parts& parts, Role role);
+  [[nodiscard]] ngtcp2_tstamp timestamp(Instant now) noexcept;
   [[nodiscard]] int judge_peer();
   [[nodiscard]] Ending ending_of(int error);
   [[nodiscard]] Ending ending_by_peer();
@@ -142,7 +141,8 @@ class Engine {
   };
   std::unique_ptr<ngtcp2_conn, Deleted> connection_;
   ngtcp2_path_storage path_{};
-  ngtcp2_connection_close_error farewell_{};
+  ngtcp2::CloseError farewell_{};
+  Instant latest_;  // that ngtcp2 has been told
   std::optional<Shown> shown_;
   std::optional<Refused> refused_;
   bool shaken_ = false;

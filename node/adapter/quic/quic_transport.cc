@@ -175,7 +175,7 @@ Result<QuicTransport::Ports> QuicTransport::bind(const tcp::HostPort& address) {
     if (ports.back()->watch()) continue;
     const auto error = static_cast<std::uint64_t>(errno);
     drop_unused_ports();
-    return fail(Code::unavailable, "listen: the socket cannot be watched", error);
+    return fail(Code::unavailable, "listen: cannot add the socket to epoll", error);
   }
   return ports;
 }

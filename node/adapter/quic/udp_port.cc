@@ -119,12 +119,12 @@ void UdpPort::on_caller(std::span<const std::uint8_t> datagram, const ngtcp2_pat
   if (accepted == NGTCP2_ERR_RETRY) return ask_for_proof(caller.header, path);
   if (accepted != 0) return;
   caller.original_id = caller.header.dcid;
-  const ngtcp2_vec& token = caller.header.token;
-  if (token.len > 0 && token.base[0] == NGTCP2_CRYPTO_TOKEN_MAGIC_RETRY) {
+  const std::span<const std::uint8_t> token = ngtcp2::token_of(caller.header);
+  if (!token.empty() && token[0] == NGTCP2_CRYPTO_TOKEN_MAGIC_RETRY) {
     const Digest& secret = transport_.address_secret();
     caller.retried =
         ::ngtcp2_crypto_verify_retry_token(
-            &caller.original_id, token.base, token.len, secret.data(), secret.size(),
+            &caller.original_id, token.data(), token.size(), secret.data(), secret.size(),
             caller.header.version, path.remote.addr, path.remote.addrlen, &caller.header.dcid,
             proof_ns_max, static_cast<std::uint64_t>(now_.ns)) == 0;
     if (!caller.retried) return refuse(caller.header, NGTCP2_INVALID_TOKEN, path);

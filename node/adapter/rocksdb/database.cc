@@ -68,7 +68,7 @@ class Iterator final : public StateIterator {
     if (failure_) return;
     const std::uint64_t before = failed_loads_of_thread();
     call();
-    if (failed_loads_of_thread() == before) return;
+    if (failed_loads_of_thread() == before && (rows_->Valid() || rows_->status().ok())) return;
     const ::rocksdb::Status told = rows_->status();
     failure_ =
         told.ok() ? database_->read_failed_silently(lower_, upper_) : database_->read_failed(told);

@@ -1,5 +1,7 @@
 #include "node/adapter/rocksdb/failed_loads.h"
 
+#include <rocksdb/version.h>
+
 namespace aspen::adapter::rocksdb {
 namespace {
 
@@ -29,7 +31,8 @@ class FailedLoads final : public ::rocksdb::Statistics {
 }  // namespace
 
 std::shared_ptr<::rocksdb::Statistics> count_failed_loads() {
-  return std::make_shared<FailedLoads>();
+  constexpr bool drops_errors = ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR < 807;
+  return drops_errors ? std::make_shared<FailedLoads>() : nullptr;
 }
 
 std::uint64_t failed_loads_of_thread() noexcept {

@@ -6,6 +6,9 @@
 // loaded and its checksum holds, so a miss without an addition is a failed read; a table that
 // cannot be opened has a counter of its own. This holds for reads with fill_cache, the default.
 //
+// Later releases report these errors themselves, and they look blocks up ahead of a scan, which
+// would count as failed reads. With them nothing is counted.
+//
 // Any thread; each has its own count.
 #pragma once
 
@@ -16,7 +19,7 @@
 
 namespace aspen::adapter::rocksdb {
 
-// For Options::statistics.
+// For Options::statistics. Null from RocksDB 8.7 on.
 [[nodiscard]] std::shared_ptr<::rocksdb::Statistics> count_failed_loads();
 
 // Differs before and after a call of an iterator if that call failed to load a block or table.

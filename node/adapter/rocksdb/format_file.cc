@@ -73,7 +73,7 @@ Error error_of(const ::rocksdb::Status& status) noexcept {
   if (status.IsNoSpace() || waits_for_space(status))
     return {Code::no_space, "state store: the disk is full"};
   if (status.IsCorruption()) return error_damaged;
-  return {Code::io_error, "state store: I/O failed"};
+  return {Code::io_error, "state store: I/O error"};
 }
 
 Result<void> prepare_directory(::rocksdb::Env& env, const std::string& directory) {
@@ -84,7 +84,7 @@ Result<void> prepare_directory(::rocksdb::Env& env, const std::string& directory
   const auto read = ::rocksdb::ReadFileToString(&env, directory + "/FORMAT", &text);
   if (read.IsNotFound() || read.IsPathNotFound()) {
     if (env.FileExists(directory + "/db").ok() || env.FileExists(directory + "/LIVE").ok()) {
-      return fail(Code::corrupt, "state directory: a database without a FORMAT file");
+      return fail(Code::corrupt, "state directory: the FORMAT file is missing");
     }
     return write_format(env, directory);
   }
@@ -92,7 +92,8 @@ Result<void> prepare_directory(::rocksdb::Env& env, const std::string& directory
   const auto format = parse(text);
   if (!format) return tl::unexpected(format.error());
   if (*format > state_format) {
-    return fail(Code::unsupported, "state directory: a newer format, upgrade this node", *format);
+    return fail(Code::unsupported, "state directory: written in a newer format; upgrade this node",
+                *format);
   }
   ASPEN_ASSERT(*format == state_format);
   return {};

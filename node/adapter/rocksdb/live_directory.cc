@@ -79,7 +79,7 @@ Result<std::string> live_database(::rocksdb::Env& env, const std::string& direct
   }
   const std::string path = directory + "/" + text;
   if (!env.FileExists(path).ok()) {
-    return fail(Code::corrupt, "state directory: the database that LIVE names is missing");
+    return fail(Code::corrupt, "state directory: the database named in LIVE is missing");
   }
   return path;
 }

@@ -4,6 +4,9 @@
 #include <utility>
 #include <vector>
 
+#if __has_include(<rocksdb/advanced_cache.h>)  // defines Cache from RocksDB 8.0 on
+#include <rocksdb/advanced_cache.h>
+#endif
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
@@ -229,7 +232,7 @@ Result<std::unique_ptr<StateView>> RocksdbStateStore::view_checkpoint(
   options.info_log = std::make_shared<NoLog>();  // it would be a file among the others
   const auto status = ::rocksdb::DB::OpenForReadOnly(options, directory, &opened);
   std::unique_ptr<::rocksdb::DB> database(opened);
-  if (is_damage(status)) return fail(Code::corrupt, "state store: not a sound copy of a state");
+  if (is_damage(status)) return fail(Code::corrupt, "state store: the checkpoint is corrupt");
   if (!status.ok()) return tl::unexpected(error_of(status));
   ASPEN_ASSERT(database != nullptr);
   return std::unique_ptr<StateView>(std::make_unique<DatabaseView>(

@@ -1,6 +1,7 @@
 #include "node/adapter/s3/exchange.h"
 
 #include <curl/curl.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -170,7 +171,18 @@ struct Exchange::Transfer {
     set(CURLOPT_NOPROGRESS, 0L);
     set(CURLOPT_XFERINFOFUNCTION, static_cast<curl_xferinfo_callback>(cancel_if_stopped));
     set(CURLOPT_XFERINFODATA, &access.stop);
-    if (!access.ca_file.empty()) set(CURLOPT_CAINFO, access.ca_file.c_str());
+    if (!access.ca_file.empty()) return set(CURLOPT_CAINFO, access.ca_file.c_str());
+    find_system_cas();
+  }
+  // libcurl knows the CA bundle of the distribution that built it. The tarball runs on others too.
+  void find_system_cas() {
+    const char* known = nullptr;
+    if (curl_easy_getinfo(handle, CURLINFO_CAINFO, &known) != CURLE_OK) return;
+    if (known == nullptr || ::access(known, R_OK) == 0) return;
+    for (const char* bundle :
+         {"/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
+      if (::access(bundle, R_OK) == 0) return set(CURLOPT_CAINFO, bundle);
+    }
   }
   template <class Value>
   void set(CURLoption option, Value value) {

@@ -1,6 +1,3 @@
-find_package(cpprestsdk CONFIG REQUIRED)
-find_package(Boost 1.74 REQUIRED COMPONENTS system)
-find_package(yaml-cpp CONFIG REQUIRED)
 aspen_module(operator_kube WAITS
              DEPS aspen_base aspen_port aspen_posix aspen_tls aspen_operator_port
              SYSTEM_DEPS cpprestsdk::cpprest Boost::system OpenSSL::SSL yaml-cpp Threads::Threads)

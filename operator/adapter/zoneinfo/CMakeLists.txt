@@ -1,2 +1,1 @@
-find_package(absl CONFIG REQUIRED)
 aspen_module(operator_zoneinfo DEPS aspen_operator_port SYSTEM_DEPS absl::time)

@@ -177,7 +177,7 @@ TEST(QuicIdentity, AnotherKeyThanTheAddressSaysIsRefused) {
   const auto bad = left.dial(to_hex(left.key.public_key()) + "@" + address);
   const Error error = end_of(*bad, {&left, &right});
   EXPECT_EQ(error.code, Code::unauthenticated);
-  EXPECT_NE(std::string_view(error.what).find("another key"), std::string_view::npos);
+  EXPECT_NE(std::string_view(error.what).find("does not match"), std::string_view::npos);
   EXPECT_FALSE(left.transport->connect("1234@" + address));
 }
 
@@ -238,10 +238,9 @@ TEST(QuicIdentity, BadCertificatesAreRefusedAndBothSidesKnowWhy) {
     const char* refused_says;
   };
   const Case cases[] = {
-      {Fixed(foreign, named("n1"), both), "no CA of --peer-tls-ca issued it",
-       "does not hold the CA"},
-      {Fixed(authority, expired, both), "has expired", "it has expired: renew it"},
-      {Fixed(authority, server_alone, both), "serverAuth and clientAuth", "refuses this node"},
+      {Fixed(foreign, named("n1"), both), "its CA is not in --peer-tls-ca", "add the issuing CA"},
+      {Fixed(authority, expired, both), "has expired", "certificate as expired: renew it"},
+      {Fixed(authority, server_alone, both), "serverAuth and clientAuth", "rejected this node"},
   };
   for (const Case& each : cases) {
     QuicNode left(1, &each.shown);
