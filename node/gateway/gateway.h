@@ -9,8 +9,8 @@
 #include "node/port/clock.h"
 #include "node/port/entropy.h"
 #include "node/port/health.h"
-#include "node/replica/driver/raft_actor.h"
-#include "node/replica/members/node_actor.h"
+#include "node/replica/members/node_protocol.h"
+#include "node/replica/protocols.h"
 
 namespace aspen::gateway {
 
