@@ -54,7 +54,7 @@ TcpNode::TcpNode(std::unique_ptr<tcp::TcpTransport> its_transport, TcpNodeOption
 
 Result<std::unique_ptr<TcpNode>> TcpNode::start(TcpNodeOptions options) {
   if (options.secret.size() < tls::secret_bytes_min) {
-    return fail(Code::invalid_argument, "the secret of the nodes has 16 bytes or more");
+    return fail(Code::invalid_argument, "the secret must be at least 16 bytes long");
   }
   Result<std::unique_ptr<tcp::TcpTransport>> transport = tcp::TcpTransport::create();
   if (!transport) return tl::unexpected<Error>(transport.error());
