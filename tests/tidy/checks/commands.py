@@ -16,16 +16,20 @@ def together(file):
     return [str(SOURCE / name) for name in INCLUDED.findall(file.read_text())]
 
 
+def for_source(entry, source):
+    """An entry of compile_commands.json, for another source; without the precompiled headers, which
+    only the build's compiler reads."""
+    command = PRECOMPILED.sub("", entry["command"].replace(entry["file"], shlex.quote(source)))
+    return {"file": source, "directory": entry["directory"], "command": command}
+
+
 def read(build):
-    """Entries as in compile_commands.json, one for each file that was written by hand; without the
-    precompiled headers, which only the build's compiler reads."""
+    """Entries as in compile_commands.json, one for each file that was written by hand."""
     path = build / "compile_commands.json"
     entries = json.loads(path.read_text()) if path.is_file() else []
     for entry in entries:
         for source in together(pathlib.Path(entry["file"])):
-            command = entry["command"].replace(entry["file"], shlex.quote(source))
-            command = PRECOMPILED.sub("", command)
-            yield {"file": source, "directory": entry["directory"], "command": command}
+            yield for_source(entry, source)
 
 
 def standard_headers(build):
@@ -46,11 +50,3 @@ def first_sources(build):
         built = pathlib.Path(entry["directory"], words[words.index("-o") + 1])
         if built.is_file() and file.is_file():
             yield built, file
-
-
-def write_apart(build):
-    """The folder of a compile_commands.json with these, for tools that look at one file."""
-    folder = build / "tidy" / "apart"
-    folder.mkdir(parents=True, exist_ok=True)
-    (folder / "compile_commands.json").write_text(json.dumps(list(read(build)), indent=1))
-    return folder
