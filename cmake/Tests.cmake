@@ -1,57 +1,68 @@
 # The functions that declare tests.
-#   aspen_test(NAME LABEL label [TIMEOUT seconds] [SOURCES file...] [DEPS target...]
+#   aspen_test(NAME LABEL label [EXTENDED] [TIMEOUT seconds] [SOURCES file...] [DEPS target...]
 #              [PARTS test=suites...] [COMPUTES])
 #       a GoogleTest program from the *_test.cc files of the current folder (or SOURCES), as one
 #       ctest; it exits 77 (skipped) when every test that ran was skipped. PARTS: suites that are
 #       a ctest of their own, as in tls_test=Tls*:Certificates*. COMPUTES: it is worth optimising
-#   aspen_script_test(NAME LABEL label [TIMEOUT seconds] [NEEDS target...] COMMAND word...)
-#       any other program as a ctest; exit status 77 means skipped. Made when all of NEEDS are
-#       targets. Its environment has ASPEN_BIN, the folder of the built programs, and ASPEN_SOURCE,
-#       the checkout
+#   aspen_script_test(NAME LABEL label [EXTENDED] [TIMEOUT seconds] [NEEDS target...] COMMAND ...)
+#       any other program as a ctest; exit status 77 means skipped. Its environment has ASPEN_BIN,
+#       the folder of the built programs, and ASPEN_SOURCE, the checkout
+#   aspen_python_test(NAME [SCRIPT file argument...] ...)
+#       the same for a Python script of the current folder, by default NAME.py
+#   EXTENDED: `tests/run --all` runs the test and plain `tests/run` does not, because it is slow or
+#       needs a tool of docker/packages-test-all.txt
 #   aspen_tests_give_way(TEST...)
 #       these compute under `nice`, and no clock decides whether they pass. They run beside the
 #       others, on what those leave of the processors. All of label sim do
 # What may take longest starts first (COST), so that nothing long is left for the end.
 # For each processor tests/run has two `places`, and a `spare` one for the tests that give way.
 # Tests of real processes (interop) mostly wait, and take one place; the rest take two.
-# All that the tests need is the target aspen_tests, but for those of label kube and bench.
+# tests/run selects tests, and the targets that they need, from tests.txt in the build folder.
 
 # The programs build without the test libraries; tests/run insists on them.
 set(ASPEN_TESTS AUTO CACHE STRING "build the tests: ON, OFF, or AUTO (if GoogleTest is there)")
-if(ASPEN_TESTS STREQUAL "ON")
-  find_package(GTest CONFIG REQUIRED)
-  find_package(benchmark CONFIG REQUIRED)
-elseif(ASPEN_TESTS STREQUAL "AUTO")
-  find_package(GTest CONFIG QUIET)
-  find_package(benchmark CONFIG QUIET)
+if(ASPEN_TESTS MATCHES "^(ON|AUTO)$")
+  set(insist QUIET)
+  if(ASPEN_TESTS STREQUAL "ON")
+    set(insist REQUIRED)
+  endif()
+  find_package(GTest CONFIG ${insist})
+  find_package(benchmark CONFIG ${insist})
+  find_package(Python3 3.9 ${insist} COMPONENTS Interpreter)
 endif()
-if(GTest_FOUND AND benchmark_FOUND)
+if(GTest_FOUND AND benchmark_FOUND AND Python3_FOUND)
   set(ASPEN_BUILD_TESTS ON)
 else()
   set(ASPEN_BUILD_TESTS OFF)
-  message(STATUS "Tests are not built: ASPEN_TESTS is ${ASPEN_TESTS}, "
-                 "GoogleTest found: '${GTest_FOUND}', benchmark found: '${benchmark_FOUND}'")
+  message(STATUS "Tests are not built: ASPEN_TESTS is ${ASPEN_TESTS}, GoogleTest found: "
+                 "'${GTest_FOUND}', benchmark: '${benchmark_FOUND}', Python: '${Python3_FOUND}'")
 endif()
 if(ASPEN_BUILD_TESTS)
   # What PATH has may be a script that chooses a version, and takes longer than many a test.
-  find_package(Python3 COMPONENTS Interpreter)
-  if(Python3_Interpreter_FOUND)
-    execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executable)"
-                    OUTPUT_VARIABLE Python3_EXECUTABLE OUTPUT_STRIP_TRAILING_WHITESPACE)
-  endif()
+  execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executable)"
+                  OUTPUT_VARIABLE Python3_EXECUTABLE OUTPUT_STRIP_TRAILING_WHITESPACE)
   add_library(aspen_test_main STATIC ${CMAKE_SOURCE_DIR}/cmake/test_main.cc)
   target_link_libraries(aspen_test_main PUBLIC GTest::gtest GTest::gmock)
   target_compile_options(aspen_test_main PRIVATE ${ASPEN_WARNINGS})
 endif()
 
-add_custom_target(aspen_tests)
-function(aspen_needed_by_tests label)
-  if(ARGN AND NOT label MATCHES "^(kube|bench)$")
-    add_dependencies(aspen_tests ${ARGN})
-  endif()
-endfunction()
+file(WRITE ${CMAKE_BINARY_DIR}/tests.txt "")
 
-function(aspen_test_properties name label timeout)
+# A line of tests.txt: name, label, tier, folder, and the targets that the test needs (ARGN).
+function(aspen_register_test name label extended timeout)
+  if(NOT label MATCHES "^(unit|contract|sim|interop|kube|bench|tidy)$")
+    message(FATAL_ERROR "Test ${name}: tests/run knows no label '${label}'")
+  endif()
+  set(tier quick)
+  if(label MATCHES "^(kube|bench)$")
+    set(tier special)
+  elseif(extended)
+    set(tier extended)
+  endif()
+  file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
+  string(JOIN " " line ${name} ${label} ${tier} ./${folder} ${ARGN})
+  file(APPEND ${CMAKE_BINARY_DIR}/tests.txt "${line}\n")
+
   set(cost ${timeout})
   set(weight 2)
   if(label STREQUAL "interop")
@@ -74,7 +85,7 @@ function(aspen_tests_give_way)
 endfunction()
 
 function(aspen_test name)
-  cmake_parse_arguments(ARG "COMPUTES" "LABEL;TIMEOUT" "SOURCES;DEPS;PARTS" ${ARGN})
+  cmake_parse_arguments(ARG "COMPUTES;EXTENDED" "LABEL;TIMEOUT" "SOURCES;DEPS;PARTS" ${ARGN})
   if(NOT ASPEN_BUILD_TESTS)
     return()
   endif()
@@ -96,7 +107,6 @@ function(aspen_test name)
     target_compile_options(${name} PRIVATE -g0)  # a test that fails names its line itself
   endif()
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} aspen_test_main)
-  aspen_needed_by_tests(${ARG_LABEL} ${name})
   set(program $<TARGET_FILE:${name}>)
   if(ARG_LABEL STREQUAL "sim")
     list(PREPEND program nice)
@@ -111,10 +121,13 @@ function(aspen_test name)
     list(APPEND tests ${test})
     list(APPEND others ${suites})
   endforeach()
-  list(JOIN others ":" others)
-  add_test(NAME ${name} COMMAND ${program} --gtest_filter=-${others})
+  if(others)
+    list(JOIN others ":" others)
+    list(APPEND program --gtest_filter=-${others})
+  endif()
+  add_test(NAME ${name} COMMAND ${program})
   foreach(test ${tests})
-    aspen_test_properties(${test} ${ARG_LABEL} ${ARG_TIMEOUT})
+    aspen_register_test(${test} ${ARG_LABEL} ${ARG_EXTENDED} ${ARG_TIMEOUT} ${name})
     if(ASPEN_SANITIZE MATCHES "thread")
       set_property(TEST ${test} PROPERTY ENVIRONMENT
                    TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp)
@@ -126,19 +139,33 @@ function(aspen_test name)
 endfunction()
 
 function(aspen_script_test name)
-  cmake_parse_arguments(ARG "" "LABEL;TIMEOUT" "NEEDS;COMMAND" ${ARGN})
-  foreach(target IN LISTS ARG_NEEDS)
-    if(NOT TARGET ${target})
-      message(STATUS "Test ${name} is left out: there is no target ${target}")
-      return()
-    endif()
-  endforeach()
+  cmake_parse_arguments(ARG "EXTENDED" "LABEL;TIMEOUT" "NEEDS;COMMAND" ${ARGN})
+  if(aspen-operator IN_LIST ARG_NEEDS AND NOT ASPEN_OPERATOR)
+    return()
+  endif()
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 300)
   endif()
   add_test(NAME ${name} COMMAND ${ARG_COMMAND})
-  aspen_needed_by_tests(${ARG_LABEL} ${ARG_NEEDS})
-  aspen_test_properties(${name} ${ARG_LABEL} ${ARG_TIMEOUT})
+  aspen_register_test(${name} ${ARG_LABEL} ${ARG_EXTENDED} ${ARG_TIMEOUT} ${ARG_NEEDS})
   set_property(TEST ${name} PROPERTY ENVIRONMENT ASPEN_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
                ASPEN_SOURCE=${CMAKE_SOURCE_DIR})
+endfunction()
+
+function(aspen_python_test name)
+  cmake_parse_arguments(ARG "EXTENDED" "LABEL;TIMEOUT" "NEEDS;SCRIPT" ${ARGN})
+  if(NOT ARG_SCRIPT)
+    set(ARG_SCRIPT ${name}.py)
+  endif()
+  list(POP_FRONT ARG_SCRIPT script)
+  set(script ${CMAKE_CURRENT_SOURCE_DIR}/${script})
+  if(NOT EXISTS ${script})
+    message(FATAL_ERROR "Test ${name}: there is no ${script}")
+  endif()
+  set(tier "")
+  if(ARG_EXTENDED)
+    set(tier EXTENDED)
+  endif()
+  aspen_script_test(${name} LABEL ${ARG_LABEL} ${tier} TIMEOUT ${ARG_TIMEOUT} NEEDS ${ARG_NEEDS}
+                    COMMAND ${Python3_EXECUTABLE} ${script} ${ARG_SCRIPT})
 endfunction()

@@ -123,7 +123,7 @@ def wait_for_data(prometheus, wanted, process):
 def main():
     for needed in ("prometheus", "etcdctl"):
         if not shutil.which(needed):
-            print(f"skipped: there is no {needed} (docker/install-packages test)")
+            print(f"skipped: there is no {needed} (docker/install-packages test-all)")
             return 77
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Operator)
     threading.Thread(target=server.serve_forever, daemon=True).start()

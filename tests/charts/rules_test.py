@@ -114,6 +114,6 @@ class Dashboard(unittest.TestCase):
 
 if __name__ == "__main__":
     if not shutil.which("promtool"):
-        print("skipped: there is no promtool (docker/install-packages test)")
+        print("skipped: there is no promtool (docker/install-packages test-all)")
         sys.exit(77)
     unittest.main()

@@ -9,7 +9,7 @@ if(TARGET aspen-node)
   aspen_script_test(chaos_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspen-chaos
     COMMAND $<TARGET_FILE:aspen-chaos> --node $<TARGET_FILE:aspen-node> --seed 1
             --cycles 6)
-  aspen_script_test(chaos_members_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspen-chaos
+  aspen_script_test(chaos_members_test LABEL interop EXTENDED NEEDS aspen-node aspen-chaos
     COMMAND $<TARGET_FILE:aspen-chaos> --node $<TARGET_FILE:aspen-node> --seed 1
             --clients 16 members)
   aspen_script_test(chaos_all_at_once_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspen-chaos
@@ -17,17 +17,13 @@ if(TARGET aspen-node)
             --cycles 3 --all-at-once)
 
   # It goes on until every kind of actor has been killed.
-  aspen_script_test(chaos_actors_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspen-chaos
+  aspen_script_test(chaos_actors_test LABEL interop EXTENDED NEEDS aspen-node aspen-chaos
     COMMAND $<TARGET_FILE:aspen-chaos> --node $<TARGET_FILE:aspen-node> --seed 1
             --cycles 1 --actors)
 
-  if(Python3_Interpreter_FOUND)
-    aspen_script_test(quickstart_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl
-      COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/quickstart_test.py)
-    aspen_script_test(install_test LABEL interop NEEDS aspen-node aspenctl aspen-operator
-      COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install_test.py
-              ${CMAKE_BINARY_DIR})
-  endif()
+  aspen_python_test(quickstart_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+  aspen_python_test(install_test LABEL interop EXTENDED NEEDS aspen-node aspenctl aspen-operator
+    SCRIPT install_test.py ${CMAKE_BINARY_DIR})
 
   # They run the programs beside them, and need most of the same headers.
   file(GLOB e2e_sources CONFIGURE_DEPENDS *_test.cc)
@@ -40,7 +36,7 @@ if(TARGET aspen-node)
   else()
     list(FILTER e2e_sources EXCLUDE REGEX "/node_control_test")
   endif()
-  aspen_test(processes_test LABEL interop TIMEOUT 400 PARTS ${parts}
+  aspen_test(processes_test LABEL interop EXTENDED TIMEOUT 400 PARTS ${parts}
     SOURCES ${e2e_sources} test_cluster.cc tls_cluster.cc peer_network.cc dialler.cc
             actor_client.cc cluster_client.cc processes.cc
     DEPS aspen_base aspen_test_support aspen_test_certificates aspen_tls aspen_rocksdb aspen_proto

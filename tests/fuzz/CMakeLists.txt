@@ -1,5 +1,5 @@
 # In the fuzz preset each target is a program that libFuzzer drives. Elsewhere the program fuzz
-# holds all of them, and each is a unit test that replays its corpus and so many mutations.
+# holds all of them, and each has two tests: one replays its corpus, one adds so many mutations.
 set(tests
     frame 20000 handshake 20000 link_message 20000 raft_message 20000 control_message 20000
     snapshot_message 20000 remote_message 20000 ractor_message 20000 etcd_request 20000
@@ -49,13 +49,10 @@ add_executable(fuzz ${sources} ${helpers} replay_main.cc mutation.cc target.cc m
 target_compile_options(fuzz PRIVATE ${ASPEN_WARNINGS} -Og)
 target_link_libraries(fuzz PRIVATE ${modules})
 
-aspen_needed_by_tests(unit fuzz)
 while(tests)
   list(POP_FRONT tests target mutations)
-  set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${target})
-  if(NOT EXISTS ${corpus})
-    set(corpus)
-  endif()
-  add_test(NAME fuzz_${target} COMMAND fuzz ${target} --mutations ${mutations} ${corpus})
-  aspen_test_properties(fuzz_${target} unit 300)
+  set(replay fuzz ${target} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${target}.hex)
+  aspen_script_test(fuzz_${target} LABEL unit NEEDS fuzz COMMAND ${replay})
+  aspen_script_test(fuzz_${target}_mutations LABEL unit EXTENDED NEEDS fuzz
+                    COMMAND ${replay} --mutations ${mutations})
 endwhile()

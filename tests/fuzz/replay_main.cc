@@ -1,6 +1,7 @@
-// Drives a target without libFuzzer. It tries the inputs in the files and folders given; with
-// --mutations also the target's seeds, and so many seeded mutations of them all. An input that
-// breaks a law is written to a file, and the command that tries it again is printed.
+// Drives a target without libFuzzer. It tries the inputs in the files and folders given (a *.hex
+// file is a corpus, with one input a line); with --mutations also the target's seeds, and so many
+// seeded mutations of them all. An input that breaks a law is written to a file, and the command
+// that tries it again is printed.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -70,9 +71,23 @@ void attempt(const aspen::fuzz::Target& target, std::string input) {
   target({exact.data(), exact.size()});
 }
 
+bool read_corpus(std::istream& in, std::vector<std::string>& inputs) {
+  for (std::string line; std::getline(in, line);) {
+    if (line.size() % 2 != 0) return false;
+    std::string& input = inputs.emplace_back();
+    for (const char* at = line.data(); at != line.data() + line.size(); at += 2) {
+      unsigned char byte = 0;
+      if (std::from_chars(at, at + 2, byte, 16).ptr != at + 2) return false;
+      input.push_back(static_cast<char>(byte));
+    }
+  }
+  return true;
+}
+
 bool read_file(const std::filesystem::path& path, std::vector<std::string>& inputs) {
   std::ifstream in(path, std::ios::binary);
   if (!in) return false;
+  if (path.extension() == ".hex") return read_corpus(in, inputs);
   inputs.emplace_back(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
   return true;
 }

@@ -197,7 +197,7 @@ def check_medium_load(binary, cluster):
 def main():
     options, tools = etcdctl.command_line("--perf", "--perf-medium")
     if options.perf and not os.environ.get("ASPEN_LONG"):
-        print("left out: check perf takes a minute; ASPEN_LONG=1 runs it, as .ci/run does")
+        print("left out: check perf takes a minute; ASPEN_LONG=1 runs it, as tests/run --all does")
         return etcdctl.EXIT_SKIPPED
     with clusters.EtcdCluster() if options.etcd else clusters.Cluster() as cluster:
         cluster.start_all()

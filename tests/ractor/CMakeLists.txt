@@ -6,7 +6,5 @@ if(TARGET ractor_test)
 endif()
 
 aspen_program(ractor-echo SOURCES echo_node.cc DEPS aspen_ractor aspen_tcp aspen_posix)
-if(Python3_Interpreter_FOUND)
-  aspen_script_test(ractor_peer_test LABEL interop TIMEOUT 600 NEEDS ractor-echo
-    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/rust_peer_test.py)
-endif()
+aspen_python_test(ractor_peer_test LABEL interop EXTENDED TIMEOUT 600 NEEDS ractor-echo
+  SCRIPT rust_peer_test.py)

@@ -11,7 +11,7 @@ target_compile_options(aspen_batch PRIVATE ${ASPEN_WARNINGS})
 
 add_library(aspen_sim_command_line STATIC command_line.cc)
 target_include_directories(aspen_sim_command_line PUBLIC ${CMAKE_SOURCE_DIR})
-target_link_libraries(aspen_sim_command_line PUBLIC aspen_batch CLI11::CLI11)
+target_link_libraries(aspen_sim_command_line PUBLIC aspen_batch aspen_version CLI11::CLI11)
 target_compile_options(aspen_sim_command_line PRIVATE ${ASPEN_WARNINGS})
 
 # The world knows the core by its header alone: a program links either the core as it is or the one
@@ -43,7 +43,7 @@ aspen_test(wgl_test LABEL unit SOURCES wgl_test.cc DEPS aspen_wgl)
 aspen_test(batch_test LABEL unit SOURCES batch_test.cc DEPS aspen_batch)
 aspen_test(sim_test LABEL sim TIMEOUT 900 SOURCES share_test.cc
            DEPS aspen_sim aspen_raft_and_clients)
-aspen_test(sim_mutants_test LABEL sim SOURCES mutants_test.cc
+aspen_test(sim_mutants_test LABEL sim EXTENDED SOURCES mutants_test.cc
            DEPS aspen_sim aspen_raft_mutants_and_clients)
 
 add_subdirectory(node)

@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include "node/version.h"
 #include "tests/sim/command_line.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/runner.h"
@@ -81,7 +82,7 @@ int main(int argc, char** argv) {
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   if (asks_for_node(argc, argv)) return exec_beside(argv, "-node");
   CLI::App app("Deterministic simulator of Aspen's consensus (rung S1)");
-  app.set_version_flag("--version", "aspen-sim 0.1.0");
+  app.set_version_flag("--version", std::string("aspen-sim ") + aspen::version);
   app.require_subcommand(1);
   Arguments a;
   CLI::App* run_command = app.add_subcommand("run", "run seeds; exit 1 on a violation");

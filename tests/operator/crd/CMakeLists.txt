@@ -3,7 +3,4 @@ target_compile_definitions(crd_schema_test PRIVATE
   ASPEN_CRD="${CMAKE_SOURCE_DIR}/charts/aspen/files/aspenclusters.yaml"
   ASPEN_PROJECT_VERSION="${PROJECT_VERSION}")
 
-if(Python3_Interpreter_FOUND)
-  aspen_script_test(crd_test LABEL kube TIMEOUT 300
-    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/crd_test.py ${PROJECT_VERSION})
-endif()
+aspen_python_test(crd_test LABEL kube SCRIPT crd_test.py ${PROJECT_VERSION})

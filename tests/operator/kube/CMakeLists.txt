@@ -3,25 +3,19 @@ if(TARGET aspen_client)
   target_compile_options(aspen-writers PRIVATE -Og)  # it waits for the nodes most of its time
 endif()
 
-if(Python3_Interpreter_FOUND)
-  aspen_script_test(kube_life_test LABEL kube TIMEOUT 900
-    NEEDS aspen-node aspenctl aspen-operator aspen-writers
-    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/life_test.py)
-  aspen_script_test(kube_backup_test LABEL kube TIMEOUT 900
-    NEEDS aspen-node aspenctl aspen-operator aspen-writers
-    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/backup_test.py)
-  aspen_script_test(kube_takeover_test LABEL kube TIMEOUT 600
-    NEEDS aspen-node aspenctl aspen-operator aspen-writers
-    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/takeover_test.py)
-  aspen_script_test(kube_volumes_test LABEL kube TIMEOUT 900
-    NEEDS aspen-node aspenctl aspen-operator aspen-writers
-    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/volumes_test.py)
-  # There is one definition of AspenCluster in a Kubernetes: one test at a time installs it. Those
-  # tests take the longest and begin first.
-  if(TEST kube_life_test)
-    set_tests_properties(kube_life_test PROPERTIES RESOURCE_LOCK kubernetes COST 300)
-    set_tests_properties(kube_backup_test PROPERTIES RESOURCE_LOCK kubernetes COST 200)
-    set_tests_properties(kube_takeover_test PROPERTIES RESOURCE_LOCK kubernetes COST 100)
-    set_tests_properties(kube_volumes_test PROPERTIES RESOURCE_LOCK kubernetes COST 150)
-  endif()
+aspen_python_test(kube_life_test LABEL kube TIMEOUT 900
+  NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT life_test.py)
+aspen_python_test(kube_backup_test LABEL kube TIMEOUT 900
+  NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT backup_test.py)
+aspen_python_test(kube_takeover_test LABEL kube TIMEOUT 600
+  NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT takeover_test.py)
+aspen_python_test(kube_volumes_test LABEL kube TIMEOUT 900
+  NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT volumes_test.py)
+# There is one definition of AspenCluster in a Kubernetes: one test at a time installs it. Those
+# tests take the longest and begin first.
+if(TEST kube_life_test)
+  set_tests_properties(kube_life_test PROPERTIES RESOURCE_LOCK kubernetes COST 300)
+  set_tests_properties(kube_backup_test PROPERTIES RESOURCE_LOCK kubernetes COST 200)
+  set_tests_properties(kube_takeover_test PROPERTIES RESOURCE_LOCK kubernetes COST 100)
+  set_tests_properties(kube_volumes_test PROPERTIES RESOURCE_LOCK kubernetes COST 150)
 endif()

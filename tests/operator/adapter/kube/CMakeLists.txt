@@ -9,8 +9,5 @@ aspen_test(operator_kube_test LABEL contract
 
 aspen_program(real_api_server_test SOURCES real_api_server_test.cc
               DEPS aspen_operator_kube aspen_operator_control aspen_posix aspen_test_main)
-if(Python3_Interpreter_FOUND)
-  aspen_script_test(operator_api_server_test LABEL kube TIMEOUT 400
-    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/real_api_server_test.py
-            $<TARGET_FILE:real_api_server_test>)
-endif()
+aspen_python_test(operator_api_server_test LABEL kube TIMEOUT 400 NEEDS real_api_server_test
+  SCRIPT real_api_server_test.py $<TARGET_FILE:real_api_server_test>)
