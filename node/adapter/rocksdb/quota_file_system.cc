@@ -95,8 +95,9 @@ class QuotaFileSystem final : public ::rocksdb::FileSystemWrapper {
 
 }  // namespace
 
-std::unique_ptr<::rocksdb::Env> with_quotas(::rocksdb::Env& base) {
-  return ::rocksdb::NewCompositeEnv(std::make_shared<QuotaFileSystem>(base.GetFileSystem()));
+std::shared_ptr<::rocksdb::FileSystem> with_quotas(
+    const std::shared_ptr<::rocksdb::FileSystem>& base) {
+  return std::make_shared<QuotaFileSystem>(base);
 }
 
 }  // namespace aspen::adapter::rocksdb

@@ -6,12 +6,11 @@
 
 #include <memory>
 
-#include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
 
 namespace aspen::adapter::rocksdb {
 
-// `base` outlives it.
-[[nodiscard]] std::unique_ptr<::rocksdb::Env> with_quotas(::rocksdb::Env& base);
+[[nodiscard]] std::shared_ptr<::rocksdb::FileSystem> with_quotas(
+    const std::shared_ptr<::rocksdb::FileSystem>& base);
 
 }  // namespace aspen::adapter::rocksdb

@@ -11,6 +11,7 @@
 #include <rocksdb/write_buffer_manager.h>
 
 #include "node/adapter/rocksdb/failed_loads.h"
+#include "node/adapter/rocksdb/portable_manifest.h"
 #include "node/adapter/rocksdb/quota_file_system.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
@@ -67,6 +68,7 @@ void set_tables(::rocksdb::Options& options, const std::shared_ptr<::rocksdb::Ca
   table.pin_l0_filter_and_index_blocks_in_cache = true;
   table.filter_policy.reset(::rocksdb::NewBloomFilterPolicy(bloom_bits));
   table.whole_key_filtering = true;
+  // Fixed, so that RocksDB 7.8 reads what a newer release wrote: 9.0 defaults to version 6.
   table.checksum = ::rocksdb::kXXH3;
   table.format_version = 5;
   options.table_factory.reset(::rocksdb::NewBlockBasedTableFactory(table));
@@ -96,7 +98,8 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
   RocksdbSettings out;
   out.quota_bytes = options.quota_bytes;
   ::rocksdb::Options& o = out.options;
-  out.env = with_quotas(options.env != nullptr ? *options.env : *::rocksdb::Env::Default());
+  const ::rocksdb::Env& base = options.env != nullptr ? *options.env : *::rocksdb::Env::Default();
+  out.env = ::rocksdb::NewCompositeEnv(with_portable_manifests(with_quotas(base.GetFileSystem())));
   o.env = out.env.get();
   o.create_if_missing = true;
   o.avoid_flush_during_shutdown = options.on_close == RocksdbOptions::OnClose::abandon;
