@@ -53,7 +53,7 @@ Outcome<void> RangeWalk::read_page() {
   if (cluster() != 0 && page->header().cluster_id() != cluster()) {
     return tl::unexpected(
         Failure{Conclusion::refused,
-                "the cluster ID changed during the read: the endpoint belongs to another cluster",
+                "the cluster ID changed during the read: the endpoint serves a different cluster",
                 "", Code::wrong_cluster});
   }
   page_ = std::move(*page);

@@ -176,7 +176,7 @@ std::optional<Failure> Watch::take(const etcdserverpb::WatchResponse& response,
   const std::uint64_t cluster = response.header().cluster_id();
   if (cluster_ != 0 && cluster != cluster_) {
     return Failure{Conclusion::refused,
-                   "cannot resume the watch: the endpoint belongs to another cluster", server,
+                   "cannot resume the watch: the endpoint serves a different cluster", server,
                    Code::wrong_cluster};
   }
   if (response.compact_revision() > 0) {
