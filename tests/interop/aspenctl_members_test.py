@@ -173,7 +173,7 @@ def shrinks(cluster):
     cluster.wait_started(leader)
     status, body = health(cluster, leader)
     # Others that were removed may still take it for the member that it was.
-    fresh = "uninitialised" in body or "its identity is lost" in body
+    fresh = "uninitialised" in body or "identity is lost" in body
     check(status == 503 and fresh, f"after a restart: {body}")
     found = [name for name in os.listdir(cluster.data_dir(leader)) if name.startswith("removed-")]
     check(len(found) == 1, f"moved aside: {found}")

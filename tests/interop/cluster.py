@@ -196,7 +196,7 @@ class Cluster(_Processes):
             done = self.aspenctl("-o", "json", "--timeout", "20", *self.init_arguments(), *extra,
                                  endpoints=self.client[0])
             # On a slow machine a member may be late; a node says when to ask again.
-            if done.returncode != 0 and "the same Init again goes on" not in done.stderr:
+            if done.returncode != 0 and "the same Init again" not in done.stderr:
                 raise ClusterError(f"init failed: {done.stderr}")
             return json.loads(done.stdout) if done.returncode == 0 else None
 
