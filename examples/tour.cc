@@ -163,7 +163,7 @@ struct Till : aspen::Actor<Till, Pay> {
 
 void print_all(aspen::System& system) {
   for (const aspen::ActorStats& line : system.snapshot()) {
-    system.inspect(line.id, [name = line.name](aspen::Inspection&& seen) {
+    (void)system.inspect(line.id, [name = line.name](aspen::Inspection&& seen) {
       for (const auto& [key, value] : seen.description.lines()) {
         std::printf("%s: %s %s\n", name.c_str(), value.c_str(), key.c_str());
       }
