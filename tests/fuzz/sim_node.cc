@@ -12,6 +12,8 @@
 #include "node/data_directory/data_directory.h"
 #include "node/gateway/gateway.h"
 #include "node/health_board.h"
+#include "node/replica/driver/raft_actor.h"
+#include "node/replica/members/node_actor.h"
 #include "node/sim/toy_authenticator.h"
 
 namespace aspen::fuzz {
