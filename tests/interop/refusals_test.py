@@ -163,7 +163,7 @@ def a_member_under_another_name(cluster):
     cluster.wait_started(1)
     told(cluster, 0, 1, "member", "add", "--member",
          cluster.member_argument(1).replace("name=n2", "name=db2"),
-         says=["has another name, nothing was changed: names must equal --name"])
+         says=["has a different name, so nothing was changed", "must match the node's --name"])
     check(len(listed(cluster, 0)) == 1, f"nothing was changed: {listed(cluster, 0)}")
     cluster.kill(1)
 
