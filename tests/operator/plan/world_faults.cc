@@ -30,7 +30,7 @@ void World::heed() {
   }
   if (degraded->reason != "RemovedMember") return;
   for (const auto& [ordinal, claim] : kube_.claims()) {
-    if (degraded->message.find("the claim data-c-" + std::to_string(ordinal) + " ") ==
+    if (degraded->message.find("the PVC data-c-" + std::to_string(ordinal) + " ") ==
         std::string::npos) {
       continue;
     }
