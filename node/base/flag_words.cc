@@ -47,8 +47,9 @@ std::optional<std::string> flag_without_value(const Words& words, const Words& k
     if (!is_flag(flag) || flag.find('=') != std::string::npos) continue;
     const std::string& value = words[++i];
     if (!is_flag(value)) continue;
-    return flag + ": expected a value, not the flag " + value +
-           " (to pass it as the value, write " + flag + "=" + value + ")";
+    std::string error = flag + ": expected a value, not the flag ";
+    error.append(value).append(" (to pass it as the value, write ");
+    return error.append(flag).append("=").append(value).append(")");
   }
   return std::nullopt;
 }

@@ -98,9 +98,9 @@ std::string missing_step(const View& view) {
   for (const auto& [ordinal, report] : view.facts().reports) {
     const std::string between = release_between(report.version, wanted);
     if (between.empty()) continue;
-    return pod_name(view.cluster(), ordinal) + " runs " + report.version +
-           ", and a minor version cannot be skipped: set spec.version to " + between +
-           ".x before " + wanted;
+    std::string text = pod_name(view.cluster(), ordinal) + " runs " + report.version;
+    text.append(", and a minor version cannot be skipped: set spec.version to ");
+    return text.append(between).append(".x before ").append(wanted);
   }
   return {};
 }

@@ -5,6 +5,7 @@
 
 #include <atomic>
 
+#include "etcd/rpc.grpc.pb.h"
 #include "node/client/wait.h"
 #include "tests/client/fake_member.h"
 

@@ -45,8 +45,8 @@ void World::lose_majority() {
   if (config.voters() < 3) return;
   std::vector<Member> voters;
   std::ranges::copy_if(config.members, std::back_inserter(voters), &Member::voter);
-  std::ranges::rotate(voters,
-                      voters.begin() + static_cast<std::ptrdiff_t>(dice_.below(voters.size())));
+  const auto first = static_cast<std::ptrdiff_t>(dice_.below(voters.size()));
+  std::rotate(voters.begin(), voters.begin() + first, voters.end());
   // One has to be left to go on with: an earlier fault may have taken some.
   const auto left =
       std::ranges::find_if(voters, [this](const Member& each) { return is_left(each); });

@@ -10,7 +10,7 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr kv::Digest sound{1, 10, {}};
+const kv::Digest sound{1, 10, {}};
 constexpr std::uint64_t other_sum = 666;
 
 // Node 1 leads; the test is the members, and the state that the alarms go to.
