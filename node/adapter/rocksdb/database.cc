@@ -99,8 +99,16 @@ Database::~Database() {
   if (retired_ && !path_.empty()) remove_database(*env_, path_);
 }
 
-void Database::start_reclaiming(std::uint64_t quota_bytes) {
+void Database::start_writing(std::shared_ptr<StalledWrites> stalls, std::uint64_t quota_bytes) {
+  stalls_ = std::move(stalls);
   reclaimer_ = std::make_unique<Reclaimer>(*db_, quota_bytes);
+}
+
+::rocksdb::Status Database::write(::rocksdb::WriteBatch& writes) {
+  ASPEN_ASSERT(stalls_ != nullptr);
+  ::rocksdb::WriteOptions options;
+  options.disableWAL = true;
+  return stalls_->write(*db_, options, writes);
 }
 
 void Database::retire() {

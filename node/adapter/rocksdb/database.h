@@ -18,6 +18,7 @@
 
 #include "node/adapter/rocksdb/reclaimer.h"
 #include "node/adapter/rocksdb/settings.h"
+#include "node/adapter/rocksdb/stalled_writes.h"
 #include "node/base/error.h"
 #include "node/port/state_store.h"
 
@@ -34,7 +35,10 @@ class Database {
 
   // Null if it is not open.
   [[nodiscard]] ::rocksdb::DB* db() const noexcept { return db_.get(); }
-  void start_reclaiming(std::uint64_t quota_bytes);
+  // `stalls`: a listener that it was opened with.
+  void start_writing(std::shared_ptr<StalledWrites> stalls, std::uint64_t quota_bytes);
+  // Precondition: start_writing() was called.
+  [[nodiscard]] ::rocksdb::Status write(::rocksdb::WriteBatch& writes);
   // Null if it is only read.
   [[nodiscard]] Reclaimer* reclaimer() const noexcept { return reclaimer_.get(); }
   // Ends its background work; its files are removed with its last owner.
@@ -57,9 +61,10 @@ class Database {
   const ::rocksdb::Options uncached_;
   const std::string path_;
   std::unique_ptr<::rocksdb::DB> db_;
-  std::unique_ptr<Reclaimer> reclaimer_;  // null: it is only read
-  bool retired_ = false;                  // set before the last owner drops it
-  mutable std::mutex mutex_;              // of damage_
+  std::unique_ptr<Reclaimer> reclaimer_;   // null: it is only read
+  std::shared_ptr<StalledWrites> stalls_;  // likewise
+  bool retired_ = false;                   // set before the last owner drops it
+  mutable std::mutex mutex_;               // of damage_
   std::optional<std::string> damage_;
 };
 

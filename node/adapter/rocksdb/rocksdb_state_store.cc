@@ -93,9 +93,11 @@ Result<std::shared_ptr<Database>> RocksdbStateStore::open_database(const std::st
                                                                    std::string& finding) const {
   ::rocksdb::DB* opened = nullptr;
   ::rocksdb::Status status;
+  const auto stalls = std::make_shared<StalledWrites>();
+  ::rocksdb::Options options = settings_->options;
+  options.listeners.push_back(stalls);
   // RocksDB names the threads that flush and compact, but not the one that keeps its timers.
-  do_on_thread("rocksdb:timer",
-               [&] { status = ::rocksdb::DB::Open(settings_->options, path, &opened); });
+  do_on_thread("rocksdb:timer", [&] { status = ::rocksdb::DB::Open(options, path, &opened); });
   if (!status.ok()) {
     finding = status.ToString();
     return tl::unexpected(is_damage(status) ? error_damaged : error_of(status));
@@ -103,7 +105,7 @@ Result<std::shared_ptr<Database>> RocksdbStateStore::open_database(const std::st
   ASPEN_ASSERT(opened != nullptr);
   auto database =
       std::make_shared<Database>(std::unique_ptr<::rocksdb::DB>(opened), path, *settings_);
-  database->start_reclaiming(settings_->quota_bytes);
+  database->start_writing(stalls, settings_->quota_bytes);
   return database;
 }
 
@@ -163,10 +165,8 @@ Result<void> RocksdbStateStore::write(const StateBatch& batch) {
     if (!added.ok()) return tl::unexpected(error_of(added));
   }
   ASPEN_ASSERT(static_cast<std::size_t>(writes.Count()) == batch.size());
-  ::rocksdb::WriteOptions options;
-  options.disableWAL = true;
   settings_->hints->use(!erases_ranges);
-  return written(*database, database->db()->Write(options, &writes));
+  return written(*database, database->write(writes));
 }
 
 std::unique_ptr<StateView> RocksdbStateStore::snapshot() const {
