@@ -30,16 +30,20 @@ WRITES_IN_EACH_STATE = 5
 
 class ReleasedCluster(clusters.Cluster):
     """The nodes of an archive, at the addresses that its members have. Each runs the programs of a
-    folder of its own."""
+    folder of its own. Without an archive the nodes are new."""
 
     def __init__(self, archive, folder):
-        with tarfile.open(archive) as tar:
-            tar.extractall(folder)
+        if archive is not None:
+            with tarfile.open(archive) as tar:
+                tar.extractall(folder)
         super().__init__(NODES, os.path.join(folder, "data"),
                          segment="16MiB", flags=["--memory-limit", "300MiB"])
         self.client, self.peer, self.http = (
             [f"127.0.0.1:170{node}{port}" for node in range(1, NODES + 1)] for port in range(3))
         self.programs = [self.binaries] * NODES
+
+    def use(self, programs):
+        self.binaries, self.programs = programs, [programs] * NODES
 
     def data_dir(self, i):
         return os.path.join(self.dir, self.name(i))
@@ -132,6 +136,12 @@ def check_snapshot(binary, cluster):
     say("the snapshot is whole")
 
 
+def check_archive(binary, cluster):
+    for part in (check_data, check_snapshot, check_backup):
+        part(binary, cluster)
+        cluster.stop_all()
+
+
 class Writer:
     """Writes one key after the other through all members and keeps those that were acknowledged."""
 
@@ -222,7 +232,7 @@ def check_roll(binary, cluster, released):
 
 
 def run(part, binary, archive):
-    release = archive.name.split(".")[0]
+    release = archive.name.removesuffix(".tar.xz")
     with tempfile.TemporaryDirectory(prefix="aspen-released-") as folder:
         old = os.path.join(folder, "programs")
         os.mkdir(old)
@@ -235,11 +245,7 @@ def run(part, binary, archive):
             if part == "roll":
                 check_roll(binary, cluster, released)
             else:
-                check_data(binary, cluster)
-                cluster.stop_all()
-                check_snapshot(binary, cluster)
-                cluster.stop_all()
-                check_backup(binary, cluster)
+                check_archive(binary, cluster)
     return True
 
 
@@ -251,7 +257,9 @@ def main():
     if not found:
         print("etcdctl is missing: Debian package etcd-client")
         return etcdctl.EXIT_SKIPPED
-    ran = [run(sys.argv[1], found[-1][1], archive) for archive in sorted(HERE.glob("*.tar.xz"))]
+    # Only the archives that are named after a commit have programs to roll from.
+    archives = sorted(HERE.glob("*.tar.xz" if sys.argv[1] == "data" else "[0-9a-f]*.tar.xz"))
+    ran = [run(sys.argv[1], found[-1][1], archive) for archive in archives]
     return status() or (0 if any(ran) else etcdctl.EXIT_SKIPPED)
 
 

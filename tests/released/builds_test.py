@@ -1,0 +1,174 @@
+#!/usr/bin/env python3
+"""Builds against different RocksDB and ngtcp2 releases, such as those of Debian 12 and 13, read
+each other's data directories, snapshots and backups, and work together in one cluster.
+
+usage: builds_test.py                  compares ASPEN_BIN with ASPEN_OTHER_BIN; 77 without it
+       builds_test.py write FILE.tar.xz     an archive for released_test.py, written by ASPEN_BIN
+ASPEN_OTHER_BIN can be the bin/ of a tarball that docker/tarball made on the other system.
+"""
+import json
+import os
+import pathlib
+import re
+import sys
+import tarfile
+import tempfile
+from unittest import mock
+
+sys.dont_write_bytecode = True
+import released_test as released  # noqa: E402
+from released_test import NODES, check, clusters, etcdctl, say, status  # noqa: E402
+from gateway_client import GatewayClient, coded  # noqa: E402
+
+MIB = 1 << 20
+
+
+def succeeded(done):
+    if done.returncode != 0:
+        raise clusters.ClusterError(f"{done.args}: {done.stderr}")
+    return done.stdout
+
+
+def fill(binary, cluster):
+    """Compressed and uncompressed tables, deleted keys and ranges, history and a lease."""
+    client = GatewayClient(cluster.client[0])
+    for number in range(30):
+        client.call("kv/put", key=coded(f"key/{number % 12}"), value=coded(f"{number} " * 300))
+    for batch in range(20):
+        client.call("kv/txn", success=[{"request_put": {"key": coded(f"gone/{batch}/{number}")}}
+                                       for number in range(100)])
+    client.call("kv/deleterange", key=coded("gone/"), range_end=coded("gone0"))
+    client.compact(10)
+    succeeded(etcdctl.run(binary, cluster.endpoints(), ["--command-timeout=30s", "defrag"]))
+    lease = client.call("lease/grant", TTL=10**9)["ID"]
+    client.call("kv/put", key=coded("held/by-a-lease"), lease=lease)
+    pathlib.Path(cluster.dir, "lease").write_text(f"{int(lease):016x}\n")
+
+
+def write_archive(binary, programs, archive):
+    """What tests/released/README.md describes."""
+    with tempfile.TemporaryDirectory(prefix="aspen-builds-") as folder:
+        with released.ReleasedCluster(None, folder) as cluster:
+            home = pathlib.Path(cluster.dir)
+            cluster.use(programs)
+            cluster.start_all()
+            cluster.init()
+            cluster.wait_ready()
+            fill(binary, cluster)
+            succeeded(cluster.aspenctl("snapshot", "save", home / "snapshot.db"))
+            succeeded(cluster.aspenctl("put", "after-the-snapshot", "x"))
+            succeeded(cluster.aspenctl("backup", "key", home / "backup.key"))
+            (home / "backups").mkdir()
+            with mock.patch.dict(os.environ, ASPEN_BACKUP_KEY_FILE=str(home / "backup.key")):
+                succeeded(cluster.aspenctl("backup", "create", home / "backups"))
+            for name, revision in (("content.json", 0), ("content-at-20.json", 20)):
+                (home / name).write_text(succeeded(etcdctl.run(
+                    binary, cluster.endpoints(),
+                    ["get", "", "--prefix", "-w", "json", "--rev", str(revision)])))
+            cluster.kill(0)
+            for node in range(1, NODES):
+                cluster.terminate(node)
+        with tarfile.open(archive, "w:xz", preset=1) as tar:
+            tar.add(home, "data", lambda entry: None if entry.name.endswith(".out") else entry)
+
+
+def check_files(binary, writer, reader):
+    with tempfile.TemporaryDirectory(prefix="aspen-builds-") as folder:
+        archive = os.path.join(folder, "written.tar.xz")
+        write_archive(binary, writer, archive)
+        with released.ReleasedCluster(archive, folder) as cluster:
+            cluster.use(reader)
+            released.check_archive(binary, cluster)
+
+
+def metric(cluster, node, name):
+    found = re.search(rf"^{name}(?:{{.*}})? (\S+)$",
+                      clusters.http_get(cluster.http[node], "/metrics")[1], re.M)
+    return float(found[1]) if found else 0
+
+
+def check_equal(binary, cluster):
+    def equal():
+        done = etcdctl.run(binary, cluster.endpoints(), ["endpoint", "hashkv", "-w", "json"])
+        rows = [row["HashKV"] for row in json.loads(done.stdout)]
+        return len(rows) == NODES and len({(r["hash"], r["header"]["revision"]) for r in rows}) == 1
+
+    clusters.wait_until(equal, "all members have the same HashKV")
+
+
+def udp_sockets(pid):
+    """How many connected UDP sockets a process has: one for each QUIC link that it dialled."""
+    own = {os.readlink(link) for link in pathlib.Path(f"/proc/{pid}/fd").iterdir()}
+    rows = [line.split() for line in pathlib.Path("/proc/net/udp").read_text().splitlines()[1:]]
+    return sum(row[3] == "01" and f"socket:[{row[9]}]" in own for row in rows)
+
+
+def check_transfer(binary, sender, receiver, transport):
+    """The last member runs the other build, and falls behind until only a snapshot helps."""
+    away = NODES - 1
+    with tempfile.TemporaryDirectory(prefix="aspen-builds-") as folder:
+        with released.ReleasedCluster(None, folder) as cluster:
+            cluster.use(sender)
+            cluster.programs[away] = receiver
+            cluster.flags += ["--peer-transport", transport, "--log-keep-bytes", "32MiB"]
+            cluster.start_all()
+            cluster.init()
+            cluster.wait_ready()
+            fill(binary, cluster)
+            released.check_lead(cluster, 0)
+            cluster.kill(away)
+            client = GatewayClient(cluster.client[0])
+            for number in range(120):
+                client.call("kv/put", key=coded(f"big/{number % 7}"), value=coded("v" * MIB))
+            clusters.wait_until(
+                lambda: all(metric(cluster, node, "aspen_log_size_bytes") < 100 * MIB
+                            for node in range(away)), "the log is purged")
+            cluster.start(away)
+            cluster.wait_ready()
+            check_equal(binary, cluster)
+            check(metric(cluster, away, "aspen_snapshots_installed_total") >= 1,
+                  "the member has installed a snapshot")
+            links = NODES * (NODES - 1) // 2 if transport == "quic" else 0
+            clusters.wait_until(
+                lambda: sum(udp_sockets(cluster.pid(node)) for node in range(NODES)) == links,
+                f"all links use {transport}")
+            released.check_lead(cluster, away)
+            succeeded(cluster.aspenctl("put", "after-the-transfer", "x"))
+            # This database has files and manifest records of both builds by now.
+            for programs in (sender, receiver):
+                released.exchange(cluster, away, programs)
+                succeeded(cluster.aspenctl("put", "after-the-restart", programs))
+                check_equal(binary, cluster)
+            check("corrupt" not in cluster.log(away).lower(), "no member has repaired itself")
+
+
+def main():
+    found = etcdctl.find()
+    if not found:
+        print("etcdctl is missing: Debian package etcd-client")
+        return etcdctl.EXIT_SKIPPED
+    binary, ours, other = found[-1][1], os.environ["ASPEN_BIN"], os.environ.get("ASPEN_OTHER_BIN")
+    if len(sys.argv) == 3 and sys.argv[1] == "write":
+        write_archive(binary, ours, sys.argv[2])
+        return 0
+    if len(sys.argv) > 1:
+        print(__doc__)
+        return 2
+    if not other:
+        print("ASPEN_OTHER_BIN is not set: a folder with aspen-node and aspenctl of another build")
+        return etcdctl.EXIT_SKIPPED
+    for first, second in ((ours, other), (other, ours)):
+        say(f"from {first} to {second}")
+        check_files(binary, first, second)
+        for transport in ("tcp", "quic"):
+            check_transfer(binary, first, second, transport)
+            say(f"a snapshot was transferred over {transport}")
+    return status()
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except clusters.ClusterError as error:
+        print(f"builds_test: {error}")
+        sys.exit(1)
