@@ -1,0 +1,64 @@
+#!/usr/bin/env python3
+"""The CMake options, on a machine that seems to lack libraries or whose compiler warns."""
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+SOURCE = pathlib.Path(os.environ.get("ASPEN_SOURCE", pathlib.Path(__file__).parents[2]))
+HIDDEN = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("cpprestsdk", "yaml-cpp")]
+
+WARNING_PROJECT = """cmake_minimum_required(VERSION 3.25)
+project(warns C)
+add_compile_options(-Wall $<$<BOOL:${ASPEN_WERROR}>:-Werror>)
+add_executable(aspen-node main.c)
+add_executable(aspenctl main.c)
+"""
+
+
+class Options(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.home = pathlib.Path(folder.name)
+
+    def configure(self, *options):
+        return subprocess.run(
+            ["cmake", "-S", SOURCE, "-B", self.home / "build", "-G", "Ninja", *HIDDEN, *options],
+            capture_output=True, text=True, env={**os.environ, "PKG_CONFIG_PATH": str(self.home)})
+
+    def test_a_missing_library_names_the_option_that_avoids_it(self):
+        (self.home / "libngtcp2.pc").write_text("Name: n\nDescription: old\nVersion: 0.1.0\n")
+
+        done = self.configure()
+        self.assertNotEqual(done.returncode, 0)
+        self.assertRegex(done.stderr, r"libngtcp2 0\.12 or newer.*-DASPEN_QUIC=OFF")
+        self.assertRegex(done.stderr, r"cpprestsdk 2\.10\.18 or newer.*-DASPEN_OPERATOR=OFF")
+
+        done = self.configure("-DASPEN_QUIC=OFF", "-DASPEN_OPERATOR=OFF")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        rules = (self.home / "build/build.ninja").read_text()
+        self.assertTrue("bin/aspen-node" in rules and "-DASPEN_WITHOUT_QUIC" in rules)
+        for absent in ("ngtcp2", "cpprest", "bin/aspen-operator", " -Werror"):
+            self.assertFalse(absent in rules, absent)
+
+    def test_the_quickstart_builds_despite_a_warning(self):
+        for folder in ("node", "docker"):
+            (self.home / folder).mkdir()
+        shutil.copy(SOURCE / "node/quickstart", self.home / "node")
+        shutil.copy(SOURCE / "CMakePresets.json", self.home)
+        (self.home / "docker/install-packages").symlink_to("/bin/true")
+        (self.home / "CMakeLists.txt").write_text(WARNING_PROJECT)
+        (self.home / "main.c").write_text("int main(void) { int unused; return 0; }\n")
+        environment = {name: value for name, value in os.environ.items() if name != "ASPEN_BIN"}
+        # It stops after the build, at the directory that cannot be made.
+        done = subprocess.run([self.home / "node/quickstart", "--dir", self.home / "main.c/nodes"],
+                              capture_output=True, text=True, env=environment)
+        self.assertIn("without -Werror", done.stdout, done.stderr)
+        self.assertIn("up to date", done.stdout, done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
