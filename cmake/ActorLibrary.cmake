@@ -11,7 +11,7 @@ foreach(header tl/expected.hpp:libexpected-dev xxhash.h:libxxhash-dev)
   list(GET header 1 package)
   find_path(ASPEN_${package} ${file})
   if(NOT ASPEN_${package})
-    message(FATAL_ERROR "Aspen's actors need <${file}>: on Debian, apt install ${package}")
+    message(FATAL_ERROR "The actor library needs <${file}>: on Debian, apt install ${package}")
   endif()
 endforeach()
 

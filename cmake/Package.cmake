@@ -18,15 +18,16 @@ set(CPACK_DEBIAN_ACTOR-DEV_PACKAGE_RECOMMENDS libssl-dev)
 set(CPACK_COMPONENT_ACTOR-DEV_DESCRIPTION "actors for C++20 programs
 Isolated actors with typed messages, supervision with restarts, timers, pools of
 workers and process groups, on threads or in a simulator that replays from a seed.
-They reach those of other nodes over TCP, and over streams that a program brings.")
+Actors on different nodes communicate over TCP or a custom transport.")
 
 set(about_aspen-node "strongly consistent key-value store with etcd's API
-A member of a cluster that keeps what it has acknowledged as long as a majority
-of its members lives.")
-set(about_aspenctl "command line of Aspen clusters
-Starts, shows, changes, backs up and restores them, and holds locks for scripts.")
-set(about_aspen-operator "Kubernetes operator of Aspen clusters
-Runs them as the resources of kind AspenCluster say.")
+The server. A cluster stays available and keeps every acknowledged write as long
+as a majority of its members is up.")
+set(about_aspenctl "command-line client for Aspen clusters
+Reads and writes keys, manages members, takes and restores backups, and runs
+commands under a distributed lock.")
+set(about_aspen-operator "Kubernetes operator for Aspen clusters
+Deploys and manages the clusters that AspenCluster resources describe.")
 foreach(program ${ASPEN_INSTALLED})
   if(TARGET ${program})
     string(TOUPPER ${program} component)
@@ -50,4 +51,10 @@ if(TARGET aspen-node)
 endif()
 
 set(CPACK_DEBIAN_ASPEN-OPERATOR_PACKAGE_RECOMMENDS tzdata)
+
+foreach(component IN LISTS CPACK_COMPONENTS_ALL)
+  string(TOUPPER ${component} upper)
+  install(FILES ${PROJECT_SOURCE_DIR}/LICENSE ${PROJECT_SOURCE_DIR}/NOTICE COMPONENT ${component}
+          DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/${CPACK_DEBIAN_${upper}_PACKAGE_NAME})
+endforeach()
 include(CPack)

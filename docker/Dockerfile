@@ -1,39 +1,46 @@
 # Both images from source: docker build -f docker/Dockerfile --target node (or operator) .
-# docker/build does that, names the results and writes them to archives.
+# docker/build does that, tags the results and writes them to archives.
 ARG BASE=debian:bookworm-slim
 
-# What the programs need to run, and how they are started.
-FROM ${BASE} AS run-node
-COPY docker/prepare-root docker/install-packages docker/packages-run.txt /aspen-build/
-RUN ASPEN_IMAGE_ROOT=1 /aspen-build/prepare-root run && rm -rf /aspen-build
+# Leaves the programs and the package list of each image in /out. docker/build --binaries provides
+# the same files itself and keeps only the image's stage, which ends at the next empty line.
+FROM ${BASE} AS build
+COPY docker/install-packages docker/packages-build.txt /aspen-build/
+RUN /aspen-build/install-packages build
+COPY CMakeLists.txt CMakePresets.json LICENSE NOTICE /src/
+COPY cmake /src/cmake
+COPY proto /src/proto
+COPY node /src/node
+COPY operator /src/operator
+COPY examples /src/examples
+ARG PROGRAMS="aspen-node aspenctl aspen-operator"
+RUN cmake --preset release -S /src -B /build -DASPEN_TESTS=OFF -DASPEN_WERROR=OFF >/dev/null && \
+    cmake --build /build --target $PROGRAMS && \
+    mkdir /out && for program in $PROGRAMS; do strip -o /out/$program /build/bin/$program; done
+COPY docker/image-packages docker/packages-run.txt docker/packages-run-operator.txt /aspen-build/
+RUN cd /out && \
+    { [ ! -e aspenctl ] || /aspen-build/image-packages run aspen-node aspenctl >packages-node.txt; } && \
+    { [ ! -e aspen-operator ] || \
+      /aspen-build/image-packages run-operator aspen-operator >packages-operator.txt; }
+
+FROM ${BASE} AS node
+COPY docker/prepare-root docker/install-packages /aspen-build/
+COPY --from=build /out/packages-node.txt /aspen-build/
+RUN ASPEN_IMAGE_ROOT=1 /aspen-build/prepare-root node && rm -rf /aspen-build
+COPY LICENSE NOTICE /usr/share/doc/aspen/
+COPY --from=build /out/aspen-node /out/aspenctl /usr/local/bin/
 LABEL org.opencontainers.image.title="Aspen node"
 USER 65532:65532
 EXPOSE 2379 2380 2381
 ENTRYPOINT ["/usr/local/bin/aspen-node"]
 
-FROM ${BASE} AS run-operator
-COPY docker/prepare-root docker/install-packages docker/packages-run-operator.txt /aspen-build/
-RUN ASPEN_IMAGE_ROOT=1 /aspen-build/prepare-root run-operator && rm -rf /aspen-build
+FROM ${BASE} AS operator
+COPY docker/prepare-root docker/install-packages /aspen-build/
+COPY --from=build /out/packages-operator.txt /aspen-build/
+RUN ASPEN_IMAGE_ROOT=1 /aspen-build/prepare-root operator && rm -rf /aspen-build
+COPY LICENSE NOTICE /usr/share/doc/aspen/
+COPY --from=build /out/aspen-operator /usr/local/bin/
 LABEL org.opencontainers.image.title="Aspen operator"
 USER 65532:65532
 EXPOSE 8080
 ENTRYPOINT ["/usr/local/bin/aspen-operator"]
-
-FROM ${BASE} AS build
-COPY docker/install-packages docker/packages-build.txt /aspen-build/
-RUN /aspen-build/install-packages build
-COPY CMakeLists.txt CMakePresets.json /src/
-COPY cmake /src/cmake
-COPY proto /src/proto
-COPY node /src/node
-COPY operator /src/operator
-ARG PROGRAMS="aspen-node aspenctl aspen-operator"
-RUN cmake --preset release -S /src -B /build -DASPEN_TESTS=OFF >/dev/null && \
-    cmake --build /build --target $PROGRAMS && \
-    cd /build/bin && strip $PROGRAMS
-
-FROM run-node AS node
-COPY --from=build /build/bin/aspen-node /build/bin/aspenctl /usr/local/bin/
-
-FROM run-operator AS operator
-COPY --from=build /build/bin/aspen-operator /usr/local/bin/

@@ -83,6 +83,8 @@ def check_tree(name, root):
         if path.is_file() or (path.is_dir() and not mode & 0o1000):
             check(not mode & 0o002, f"{name}: everybody may write {path.relative_to(root)}")
     check(f"aspen:x:{USER}:{USER}:" in (root / "etc/passwd").read_text(), f"{name}: the user")
+    for file in ("LICENSE", "NOTICE"):
+        check((root / "usr/share/doc/aspen" / file).is_file(), f"{name}: {file}")
     check(not any((root / "var/lib/apt/lists").iterdir()), f"{name}: package lists stay outside")
 
 

@@ -71,7 +71,7 @@ class Release(Case):
     def test_a_version_without_notes_is_refused(self):
         self.write("CHANGELOG.md", "## 1.2.0\n\n## 1.1.0\n\nOld.\n")
         self.commit()
-        self.refused("say what users get")
+        self.refused("write the release notes")
 
     def test_a_version_that_was_released_before_is_refused(self):
         self.write("CHANGELOG.md", "## 1.3.0\n\nNew.\n\n## 1.2.0\n\nNews.\n")

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""cmake --install into an empty prefix: the programs run from there, and the lists of packages in
-docker/ name what they need, no less and no more.
+"""cmake --install into an empty prefix: the programs run from there, with their license. The
+package lists in docker/ cover what they link, and an image gets no more than that.
 
 usage: install_test.py BUILD      exit status: 0 passed, 1 failed, 77 no dpkg
 """
@@ -13,8 +13,7 @@ import tempfile
 
 SOURCE = os.environ["ASPEN_SOURCE"]
 # The programs of each image, and its list.
-IMAGES = (("packages-run.txt", ("aspen-node", "aspenctl")),
-          ("packages-run-operator.txt", ("aspen-operator",)))
+IMAGES = (("run", ("aspen-node", "aspenctl")), ("run-operator", ("aspen-operator",)))
 NOT_LINKED = {"ca-certificates", "tzdata"}  # read at run time
 failures = []
 
@@ -30,8 +29,12 @@ def output_of(*command):
 
 
 def listed_packages(name):
-    with open(os.path.join(SOURCE, "docker", name)) as file:
-        return {line.split("#")[0].strip() for line in file} - {""}
+    """What docker/install-packages installs for a list."""
+    with open(os.path.join(SOURCE, "docker", f"packages-{name}.txt")) as file:
+        names = {line.split("#")[0].strip() for line in file} - {""}
+    parents = [each.removeprefix("libs:") for each in names if each.startswith("libs:")]
+    depends = output_of("dpkg-query", "-W", "-f", "${Depends},", *parents)
+    return names | {each for each in re.findall(r"lib[^\s,:]+", depends) if "-dev" not in each}
 
 
 def with_dependencies(packages):
@@ -81,12 +84,15 @@ def check_image(name, programs):
         check(re.fullmatch(os.path.basename(program) + r" \d+\.\d+\.\d+\n", version),
               f"--version: {version!r}")
         needed |= packages_of(program)
-    listed = listed_packages(name)
-    allowed = with_dependencies(listed)
-    for library, package in sorted(needed.items()):
-        check(package in allowed, f"{library} is of {package}, which {name} lacks")
-    for package in sorted(listed - NOT_LINKED - set(needed.values())):
-        check(False, f"{name} lists {package}, which nothing links")
+        documents = "/share/doc/".join(program.rsplit("/bin/", 1))
+        check(sorted(os.listdir(documents)) == ["LICENSE", "NOTICE"], f"{documents}: the license")
+    image = set(output_of(os.path.join(SOURCE, "docker/image-packages"), name, *programs).split())
+    for what, listed in ((f"the list {name}", listed_packages(name)), ("its image", image)):
+        allowed = with_dependencies(listed)
+        for library, package in sorted(needed.items()):
+            check(package in allowed, f"{library} is of {package}, which {what} lacks")
+    for package in sorted(image - NOT_LINKED - set(needed.values())):
+        check(False, f"the image of {name} has {package}, which nothing links")
 
 
 def main():
