@@ -68,7 +68,7 @@ TEST(EachRelease, KeepsItsPodsAndItsFileUnderANewerOperator) {
     const Json workload = of_kind(children, "StatefulSet");
     PodDesign design = design_pods(cluster, newer_operator, {&workload});
     EXPECT_EQ(design.pod, workload.at("spec").at("template"));
-    EXPECT_EQ(design.config, config.at("data").at("aspen.toml"));
+    EXPECT_EQ(design.config, config.at("data").at("aspen.toml").get<std::string>());
     // And so it stays, once it is written down.
     Json written = stateful_set(cluster, design);
     EXPECT_EQ(design_pods(cluster, newer_operator, {&written}), design);
