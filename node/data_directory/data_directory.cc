@@ -130,8 +130,8 @@ std::unique_ptr<StartFailure> DataDirectory::be_born(const std::string& name) {
   }
   // The same sight as a volume that is not mounted, which only people can tell apart.
   parts_.log.info("node",
-                  "the data directory is empty: starting as a new node. If this node had data, "
-                  "stop it and mount its volume",
+                  "the data directory has no member data: starting as a new node. If this node had "
+                  "data, stop it and mount its volume",
                   {{"data_dir", path_}});
   return nullptr;
 }

@@ -192,11 +192,11 @@ def a_damaged_snapshot(cluster):
         content = file.read()
     half = len(content) // 2
     bad = os.path.join(cluster.dir, "bad.snap")
-    advice = "save or copy it again"
     for damaged in (content[:half] + bytes([content[half] ^ 1]) + content[half + 1:],
                     content[:half], b""):
         with open(bad, "wb") as file:
             file.write(damaged)
+        advice = "save or copy it again" if damaged else "save or copy this one again"
         told(cluster, 0, 1, "snapshot", "verify", bad, says=[advice])
         told(cluster, 0, 1, "snapshot", "restore", bad, "--data-dir", cluster.data_dir(1),
              "--member", cluster.member_argument(1), says=[advice])

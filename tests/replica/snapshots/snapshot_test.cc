@@ -107,7 +107,7 @@ TEST_F(Snapshots, AMemberWithoutRoomForOneSaysSoAndAnswersNobody) {
   ASSERT_TRUE(cluster.run_until([&] {
     return reason().find("the volume is too small") != std::string::npos;
   })) << reason();
-  EXPECT_NE(reason().find("1.4 MiB are left"), std::string::npos) << reason();
+  EXPECT_NE(reason().find("1.4 MiB are available"), std::string::npos) << reason();
   cluster.run_for(seconds(30));
   EXPECT_FALSE(behind().health.last.ready);
   EXPECT_EQ(behind().get_local("key0").error(), error_stale);
