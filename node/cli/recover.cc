@@ -57,6 +57,11 @@ client::Outcome<Report> recover(const RecoverArguments& arguments) {
     if (!remains) return failed(remains.error());
     return report_of(*remains);
   }
+  if (arguments.cluster_id == arguments.given_up) {
+    return tl::unexpected(client::Failure{
+        client::Conclusion::refused,
+        "--cluster-id must differ from --give-up: the new cluster needs a new id", ""});
+  }
   adapter::posix::PosixEntropy entropy;
   const auto recovered = data_directory::recover(
       files, entropy, {directory, ClusterId(arguments.given_up), ClusterId(arguments.cluster_id)});

@@ -68,6 +68,8 @@ def main():
         survivor = max(left, key=lambda node: position(left[node]))
         code, text = recover(cluster, survivor, "--give-up", "000000000000beef")
         check(code == 1 and "another cluster" in text, f"no other cluster's: {text}")
+        code, text = recover(cluster, survivor, "--give-up", cluster_id, "--cluster-id", cluster_id)
+        check(code == 1 and "must differ" in text, f"the old id is rejected: {text}")
         code, text = recover(cluster, survivor, "--give-up", cluster_id)
         check(code == 0, f"recovered: {text}")
         made = json.loads(text)
