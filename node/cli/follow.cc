@@ -222,7 +222,7 @@ Outcome<void> Follower::run() {
     if (!now) return tl::unexpected(now.error());
     if (now->cluster != cluster_) {
       return tl::unexpected(
-          refusal("the endpoints now belong to another cluster: restart the command"));
+          refusal("the endpoints now serve a different cluster: restart the command"));
     }
     live_.progress("the changes from revision " + std::to_string(kept_ + 1) + " to " +
                    std::to_string(now->sighting.revision) +

@@ -120,7 +120,7 @@ Outcome<std::int64_t> Import::compare(const See& see, const std::stop_token& sto
       return tl::unexpected(newer.error());
     }
     if (cluster_there_ != 0 && there.cluster() != cluster_there_) {
-      return tl::unexpected(refusal_of("the source endpoints now belong to another cluster"));
+      return tl::unexpected(refusal_of("the source endpoints now serve a different cluster"));
     }
     // Each change would be copied onto itself, and be a change.
     if (there.cluster() == here.cluster()) {

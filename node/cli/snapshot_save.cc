@@ -138,7 +138,7 @@ Attempt<Saved> save_from(const Source& source, const SaveArguments& arguments) {
     return of_member(source, "the member sent a damaged snapshot: " + reason_of(manifest.error()));
   }
   if (manifest->cluster.value != source.state.cluster_id()) {
-    return of_member(source, "the endpoint now belongs to another cluster");
+    return of_member(source, "the endpoint now serves a different cluster");
   }
   if (manifest->revision < source.revision) {
     return of_member(source, "the member's data is stale: its snapshot is at revision " +
