@@ -45,7 +45,7 @@ def check_jobs(binary, cluster):
 
 def main():
     found = etcdctl.find()
-    for archive in sorted(HERE.glob("*.tar.xz")):
+    for archive in sorted(HERE.glob("[0-9a-f]*.tar.xz")):
         release = archive.name.split(".")[0]
         with tempfile.TemporaryDirectory(prefix="aspen-released-") as folder:
             if not found or unpack(release, folder) is None:
