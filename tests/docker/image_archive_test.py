@@ -133,7 +133,8 @@ class Build(Case):
     def test_wrong_usage_is_refused(self):
         for words, said in ((["--only", "both"], "node or operator"),
                             (["--with", "kaniko"], "docker, buildah or none"),
-                            (["--tag", "a b"], "is not a tag"), (["--frob"], "unknown argument"),
+                            (["--tag", "a b"], "not a valid image tag"),
+                            (["--frob"], "unknown argument"),
                             (["--arch", "riscv64"], "amd64 and arm64, not 'riscv64'"),
                             (["--arch", ""], "needs amd64, arm64 or both")):
             done = self.build(*words)
@@ -142,8 +143,8 @@ class Build(Case):
 
     @unittest.skipUnless(platform.machine() == "x86_64", "only amd64 makes images for both")
     def test_what_cannot_be_made_for_arm64_is_refused(self):
-        for words, said in ((["--with", "docker"], "this machine's architecture alone"),
-                            (["--binaries", str(self.home)], "programs of one architecture")):
+        for words, said in ((["--with", "docker"], "builds only amd64 images"),
+                            (["--binaries", str(self.home)], "takes a single architecture")):
             done = self.build("--arch", "amd64,arm64", *words)
             self.assertEqual(done.returncode, 2, words)
             self.assertIn(said, done.stderr)
@@ -151,7 +152,7 @@ class Build(Case):
     def test_a_folder_without_the_programs_is_named(self):
         done = self.build("--binaries", str(self.home))
         self.assertEqual(done.returncode, 1)
-        self.assertIn("there is no aspen", done.stderr)
+        self.assertIn(f"not found in {self.home}", done.stderr)
 
 
 if __name__ == "__main__":
