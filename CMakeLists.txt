@@ -7,6 +7,7 @@ if(PROJECT_IS_TOP_LEVEL)
 else()
   option(ASPEN_ACTORS_ONLY "build only the actor library, which has few dependencies" ON)
 endif()
+include(cmake/OldIncludes.cmake)
 if(ASPEN_ACTORS_ONLY)
   if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE)
     set(CMAKE_BUILD_TYPE Release)
@@ -35,13 +36,14 @@ enable_testing()
 
 # In the order of the layers.
 foreach(folder
-    proto node/base node/port node/sim node/raft node/kv node/snapshot node/membership node/wire
-    node/actor node/cluster node/remote node/ractor node/replica node/gateway node/services
-    node/adapter/posix node/adapter/segment_log node/adapter/rocksdb node/adapter/tcp
-    node/adapter/tls node/adapter/quic node/adapter/http node/adapter/prometheus node/adapter/log
-    node/adapter/json node/adapter/s3 node/adapter/age node/adapter/http2
-    node/config node/data_directory node/adapter/tcp_node examples/remote node/client node/cli node
-    examples/replicated)
+    proto node/base node/port node/sim node/raft node/kv node/storage/snapshot node/membership
+    node/wire node/actor node/cluster node/remote node/ractor node/replica
+    node/platform/posix node/platform/prometheus node/platform/log
+    node/storage/wal node/storage/rocksdb node/storage/data_directory
+    node/net/tcp node/net/tls node/net/quic node/net/http node/net/http2 node/net/tcp_node
+    node/api/pipeline node/api/services node/api/json
+    node/client node/backup/s3 node/backup/age node/cli
+    node/server/config node/server examples/remote examples/replicated)
   add_subdirectory(${folder})
 endforeach()
 if(ASPEN_OPERATOR)

@@ -3,11 +3,11 @@
 #include <atomic>
 #include <utility>
 
-#include "node/adapter/http/http_server.h"
-#include "node/adapter/posix/clock.h"
-#include "node/adapter/posix/entropy.h"
-#include "node/adapter/prometheus/prometheus_telemetry.h"
 #include "node/base/assert.h"
+#include "node/net/http/http_server.h"
+#include "node/platform/posix/clock.h"
+#include "node/platform/posix/entropy.h"
+#include "node/platform/prometheus/prometheus_telemetry.h"
 #include "node/version.h"
 #include "operator/adapter/kube/condition_sleeper.h"
 #include "operator/adapter/nodes/grpc_node_control.h"
@@ -52,16 +52,16 @@ struct OperatorAssembly::Parts {
   }
 
   const OperatorOptions& options;
-  adapter::posix::PosixClock clock;
-  adapter::posix::PosixEntropy entropy;
+  platform::posix::PosixClock clock;
+  platform::posix::PosixEntropy entropy;
   adapter::kube::ConditionSleeper sleeper;
-  adapter::PrometheusTelemetry telemetry;
+  platform::PrometheusTelemetry telemetry;
   adapter::nodes::GrpcNodeControl nodes{clock};
   adapter::x509::X509Authority x509;
   adapter::x509::RememberingAuthority authority{x509};
   std::atomic<bool> stopping{false};
   control::Controller controller;
-  std::unique_ptr<adapter::HttpServer> http;
+  std::unique_ptr<net::HttpServer> http;
 };
 
 OperatorAssembly::OperatorAssembly(const OperatorOptions& options, KubeTransport& transport,
@@ -78,10 +78,10 @@ std::optional<std::string> OperatorAssembly::start() {
               "Always 1. The label gives the operator's version.",
               {{"version", version}}})
       .set(1);
-  auto http = adapter::HttpServer::start(
+  auto http = net::HttpServer::start(
       {parts.options.listen_http},
       {[&parts] { return parts.telemetry.serialize(); }, [&parts] { return parts.health(); },
-       version, adapter::Versions::own_alone});
+       version, net::Versions::own_alone});
   if (!http) return "--listen-http " + parts.options.listen_http + ": " + http.error().what;
   parts.http = std::move(*http);
   parts.controller.start();

@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "node/adapter/log/log_sink.h"
-#include "node/adapter/posix/entropy.h"
-#include "node/adapter/posix/stop_signals.h"
+#include "node/platform/log/log_sink.h"
+#include "node/platform/posix/entropy.h"
+#include "node/platform/posix/stop_signals.h"
 #include "node/version.h"
 #include "operator/adapter/kube/cpprest_transport.h"
 #include "operator/assembly.h"
@@ -31,7 +31,7 @@ aspen::Surroundings surroundings() {
   if (file) found.namespace_file.assign(std::istreambuf_iterator<char>(file), {});
   std::array<char, 256> host{};
   if (::gethostname(host.data(), host.size() - 1) == 0) found.host_name = host.data();
-  found.random = aspen::adapter::posix::PosixEntropy().u64();
+  found.random = aspen::platform::posix::PosixEntropy().u64();
   return found;
 }
 
@@ -46,9 +46,9 @@ int check_itself(const aspen::OperatorOptions& options, aspen::KubeTransport& tr
 int run(const aspen::OperatorOptions& options, aspen::KubeTransport& transport,
         const sigset_t& signals) {
   const bool json = options.log_format == aspen::OperatorLogFormat::json;
-  const auto log = aspen::adapter::make_log_sink(
-      {json ? aspen::adapter::LineFormat::json : aspen::adapter::LineFormat::text,
-       aspen::adapter::level_of(options.log_level), options.identity});
+  const auto log = aspen::platform::make_log_sink(
+      {json ? aspen::platform::LineFormat::json : aspen::platform::LineFormat::text,
+       aspen::platform::level_of(options.log_level), options.identity});
   aspen::OperatorAssembly assembly(options, transport, *log);
   if (const auto wrong = assembly.start()) {
     log->error("operator", *wrong);
@@ -66,7 +66,7 @@ int run(const aspen::OperatorOptions& options, aspen::KubeTransport& transport,
 }  // namespace
 
 int main(int argc, char** argv) {
-  const sigset_t signals = aspen::adapter::posix::block_stop_signals();
+  const sigset_t signals = aspen::platform::posix::block_stop_signals();
   // gRPC's own lines are no JSON, and what failed stands in the reports of nodes.
   ::setenv("GRPC_VERBOSITY", "NONE", 0);
   // Dozens of threads that mostly wait would have a heap each.

@@ -1,12 +1,14 @@
 set(folders
-    support released base raft kv snapshot membership wire actor cluster remote ractor replica
-    gateway services adapter/posix adapter/segment_log adapter/rocksdb adapter/tcp adapter/tls
-    adapter/quic adapter/http adapter/prometheus adapter/log adapter/json adapter/s3 adapter/age
-    adapter/http2 adapter/grpc adapter/interop config data_directory client cli node
-    operator contract sim fuzz bench interop e2e tidy docker charts)
+    support released base raft kv storage/snapshot membership wire actor cluster remote ractor
+    replica platform/posix platform/prometheus platform/log
+    storage/wal storage/rocksdb storage/data_directory
+    net/tcp net/tls net/quic net/http net/http2
+    api/pipeline api/services api/json api/grpc api/grpc_interop
+    client backup/s3 backup/age cli
+    server/config server operator contract sim fuzz bench interop e2e tidy docker charts)
 # The program of the fuzz targets holds decoders of both.
 if(NOT ASPEN_QUIC)
-  list(REMOVE_ITEM folders adapter/quic fuzz)
+  list(REMOVE_ITEM folders net/quic fuzz)
 endif()
 if(NOT ASPEN_OPERATOR)
   list(REMOVE_ITEM folders operator fuzz)

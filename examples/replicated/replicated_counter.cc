@@ -18,8 +18,8 @@
 #include <utility>
 #include <vector>
 
-#include "node/adapter/log/log_sink.h"
-#include "node/assembly.h"
+#include "node/platform/log/log_sink.h"
+#include "node/server/assembly.h"
 #include "node/kv/command.h"
 
 namespace kv = aspen::kv;
@@ -126,7 +126,7 @@ int main(int argc, char** argv) {
   const std::vector<std::string> words(argv + 1, argv + argc);
   if (words.size() < 2) return 2;
   const auto self = member(words[1]);
-  const auto log = aspen::adapter::make_log_sink({.level = aspen::LogLevel::error});
+  const auto log = aspen::platform::make_log_sink({.level = aspen::LogLevel::error});
   aspen::Assembly node({.name = self.name,
                         .data_dir = words[0],
                         .listen_client = self.client_addresses[0],

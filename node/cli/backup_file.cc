@@ -6,11 +6,11 @@
 #include <system_error>
 #include <utility>
 
-#include "node/adapter/age/sealed_files.h"
+#include "node/backup/age/sealed_files.h"
 #include "node/base/assert.h"
 #include "node/base/ids.h"
 #include "node/cli/file_words.h"
-#include "node/snapshot/container.h"
+#include "node/storage/snapshot/container.h"
 
 namespace aspen::cli {
 namespace {
@@ -31,7 +31,7 @@ Result<void> must_be_free(const std::string& path) {
 }  // namespace
 
 BackupFile::BackupFile(FileSystem& files, Entropy& entropy, std::string path,
-                       const std::optional<adapter::age::Keys>& keys)
+                       const std::optional<backup::age::Keys>& keys)
     : files_(files), path_(std::move(path)), part_(path_ + "." + to_hex(entropy.u64()) + ".part") {
   if (keys) sealer_.emplace(*keys, entropy);
 }
@@ -67,7 +67,7 @@ Result<snapshot::Manifest> BackupFile::verify() {
   if (whole) whole = file_->sync();
   if (!whole) return tl::unexpected<Error>(whole.error());
   if (!sealer_) return snapshot::verify_container(files_, part_);
-  adapter::age::SealedFiles files(files_, {}, sealer_->key());
+  backup::age::SealedFiles files(files_, {}, sealer_->key());
   return snapshot::verify_container(files, part_);
 }
 

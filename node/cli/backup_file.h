@@ -10,12 +10,12 @@
 #include <string>
 #include <string_view>
 
-#include "node/adapter/age/sealer.h"
+#include "node/backup/age/sealer.h"
 #include "node/base/error.h"
 #include "node/cli/backup_target.h"
 #include "node/port/entropy.h"
 #include "node/port/file_system.h"
-#include "node/snapshot/manifest.h"
+#include "node/storage/snapshot/manifest.h"
 
 namespace aspen::cli {
 
@@ -23,7 +23,7 @@ class BackupFile final : public BackupTarget {
  public:
   // `files` outlives it. With keys the file is encrypted.
   BackupFile(FileSystem& files, Entropy& entropy, std::string path,
-             const std::optional<adapter::age::Keys>& keys = {});
+             const std::optional<backup::age::Keys>& keys = {});
   ~BackupFile() override;
 
   // invalid_argument: the path is a folder's.
@@ -42,7 +42,7 @@ class BackupFile final : public BackupTarget {
   const std::string path_;
   const std::string part_;
   std::unique_ptr<File> file_;
-  std::optional<adapter::age::Sealer> sealer_;
+  std::optional<backup::age::Sealer> sealer_;
   std::uint64_t size_bytes_ = 0;
 };
 

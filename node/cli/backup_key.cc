@@ -5,11 +5,11 @@
 #include <string_view>
 #include <utility>
 
-#include "node/adapter/posix/entropy.h"
-#include "node/adapter/posix/file_system.h"
-#include "node/adapter/posix/written_file.h"
 #include "node/base/assert.h"
 #include "node/cli/file_words.h"
+#include "node/platform/posix/entropy.h"
+#include "node/platform/posix/file_system.h"
+#include "node/platform/posix/written_file.h"
 
 namespace aspen::cli {
 namespace {
@@ -24,7 +24,7 @@ client::Failure failure_of(const std::string& path, const Error& error) {
 }
 
 Result<void> write_new(const std::string& path, std::string_view text) {
-  adapter::posix::PosixFileSystem files;
+  platform::posix::PosixFileSystem files;
   const auto file = files.open(path, OpenMode::create_new);
   if (!file) return tl::unexpected<Error>(file.error());
   if (Result<void> written = (*file)->write(0, std::span(&text, 1)); !written) return written;
@@ -33,23 +33,23 @@ Result<void> write_new(const std::string& path, std::string_view text) {
 
 }  // namespace
 
-client::Outcome<std::optional<adapter::age::Keys>> backup_keys() {
+client::Outcome<std::optional<backup::age::Keys>> backup_keys() {
   const char* const path = std::getenv(backup_key_variable);
-  if (path == nullptr || *path == '\0') return std::optional<adapter::age::Keys>();
-  const auto text = adapter::posix::read_written_text(path, key_file_bytes_max);
+  if (path == nullptr || *path == '\0') return std::optional<backup::age::Keys>();
+  const auto text = platform::posix::read_written_text(path, key_file_bytes_max);
   if (!text) {
     const std::string about = std::string(backup_key_variable) + ": " + path;
     return tl::unexpected(client::Failure{client::Conclusion::refused,
                                           about + ": " + text.error().what, "", text.error().code});
   }
-  auto keys = adapter::age::parse_keys(*text);
+  auto keys = backup::age::parse_keys(*text);
   if (!keys) return tl::unexpected(failure_of(path, keys.error()));
   return std::optional(*std::move(keys));
 }
 
 client::Outcome<Report> make_backup_key(const std::string& path) {
-  adapter::posix::PosixEntropy entropy;
-  const std::string text = adapter::age::make_key_file(entropy);
+  platform::posix::PosixEntropy entropy;
+  const std::string text = backup::age::make_key_file(entropy);
   const auto written = write_new(path, text);
   if (!written) {
     client::Failure failure = file_failure(path, written.error());

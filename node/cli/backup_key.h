@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "node/adapter/age/keys.h"
+#include "node/backup/age/keys.h"
 #include "node/cli/report.h"
 #include "node/client/client.h"
 
@@ -15,7 +15,7 @@ namespace aspen::cli {
 
 inline constexpr const char* backup_key_variable = "ASPEN_BACKUP_KEY_FILE";
 
-[[nodiscard]] client::Outcome<std::optional<adapter::age::Keys>> backup_keys();
+[[nodiscard]] client::Outcome<std::optional<backup::age::Keys>> backup_keys();
 
 // `aspenctl backup key`: writes a new one, which nobody else has. The file must not exist.
 [[nodiscard]] client::Outcome<Report> make_backup_key(const std::string& path);

@@ -4,8 +4,8 @@
 #include <chrono>
 #include <utility>
 
-#include "node/adapter/age/sealed_files.h"
-#include "node/adapter/s3/object_files.h"
+#include "node/backup/age/sealed_files.h"
+#include "node/backup/s3/object_files.h"
 #include "node/base/assert.h"
 #include "node/cli/backup_place.h"
 #include "node/cli/file_words.h"
@@ -22,26 +22,26 @@ constexpr Error object_exists{Code::already_exists,
                               "the object already exists: choose another name"};
 
 // Cleanup also runs after a stop, and must end within a pod's default grace period of 30 s.
-adapter::s3::Access for_cleanup(adapter::s3::Access access) {
+backup::s3::Access for_cleanup(backup::s3::Access access) {
   access.stop = {};
   access.attempts_max = std::min(access.attempts_max, 3);
   access.attempt_limit_s = 5;
   return access;
 }
 
-void abort_upload(const adapter::s3::Access& access, const std::string& bucket,
-                  const adapter::s3::Bucket::Upload& upload) {
-  ASPEN_MAYBE(adapter::s3::Bucket(for_cleanup(access), bucket).abandon(upload).has_value());
+void abort_upload(const backup::s3::Access& access, const std::string& bucket,
+                  const backup::s3::Bucket::Upload& upload) {
+  ASPEN_MAYBE(backup::s3::Bucket(for_cleanup(access), bucket).abandon(upload).has_value());
 }
 
 }  // namespace
 
-BackupObject::BackupObject(Machine& machine, adapter::s3::Access access, std::string path,
-                           const std::optional<adapter::age::Keys>& keys)
+BackupObject::BackupObject(Machine& machine, backup::s3::Access access, std::string path,
+                           const std::optional<backup::age::Keys>& keys)
     : local_(machine.files),
       access_(std::move(access)),
       path_(std::move(path)),
-      place_(adapter::s3::parse_place(path_).value()),
+      place_(backup::s3::parse_place(path_).value()),
       bucket_(access_, place_.bucket) {
   ASPEN_ASSERT(!place_.key.empty());
   if (keys) sealer_.emplace(*keys, machine.entropy);
@@ -76,12 +76,12 @@ Result<void> BackupObject::open() {
 // name of this object, of a backup or of a change log. Failure does not affect the backup.
 void BackupObject::abort_stale_uploads() const {
   const std::string folder = place_.key.substr(0, place_.key.rfind('/') + 1);
-  adapter::s3::Access access = for_cleanup(access_);
+  backup::s3::Access access = for_cleanup(access_);
   access.stop = access_.stop;
-  adapter::s3::Bucket bucket(access, place_.bucket);
+  backup::s3::Bucket bucket(access, place_.bucket);
   const auto stale = bucket.uploads_older_than(folder, stale_upload_age);
   if (!stale) return;
-  for (const adapter::s3::Bucket::Upload& upload : *stale) {
+  for (const backup::s3::Bucket::Upload& upload : *stale) {
     const std::string name = upload.key.substr(folder.size());
     const bool ours = upload.key == place_.key || is_backup_name(name) || parse_changes_name(name);
     if (!ours) continue;
@@ -134,9 +134,9 @@ Result<void> BackupObject::publish() {
 }
 
 Result<void> BackupObject::read_back() {
-  adapter::s3::ObjectFiles objects(local_, access_);
+  backup::s3::ObjectFiles objects(local_, access_);
   const auto key = sealer_ ? std::optional(sealer_->key()) : std::nullopt;
-  adapter::age::SealedFiles files(objects, {}, key);
+  backup::age::SealedFiles files(objects, {}, key);
   const auto read = snapshot::verify_container(files, path_);
   if (read) return {};
   // A failed request says nothing against the object, which was verified on its way: keep it.

@@ -7,11 +7,11 @@
 #include <stop_token>
 #include <string>
 
-#include "node/adapter/age/sealer.h"
-#include "node/adapter/s3/bucket.h"
+#include "node/backup/age/sealer.h"
+#include "node/backup/s3/bucket.h"
 #include "node/cli/backup_target.h"
 #include "node/port/file_system.h"
-#include "node/snapshot/container.h"
+#include "node/storage/snapshot/container.h"
 
 namespace aspen::cli {
 
@@ -19,8 +19,8 @@ class BackupObject final : public BackupTarget {
  public:
   // Precondition: `path` names an object, s3://BUCKET/NAME. `machine` outlives it. With keys the
   // object is encrypted.
-  BackupObject(Machine& machine, adapter::s3::Access access, std::string path,
-               const std::optional<adapter::age::Keys>& keys);
+  BackupObject(Machine& machine, backup::s3::Access access, std::string path,
+               const std::optional<backup::age::Keys>& keys);
   ~BackupObject() override;
 
   [[nodiscard]] Result<void> open() override;
@@ -37,12 +37,12 @@ class BackupObject final : public BackupTarget {
   void abort_stale_uploads() const;
 
   FileSystem& local_;
-  std::optional<adapter::age::Sealer> sealer_;
-  const adapter::s3::Access access_;
+  std::optional<backup::age::Sealer> sealer_;
+  const backup::s3::Access access_;
   const std::string path_;
-  const adapter::s3::Place place_;
-  adapter::s3::Bucket bucket_;
-  std::optional<adapter::s3::Bucket::Upload> upload_;
+  const backup::s3::Place place_;
+  backup::s3::Bucket bucket_;
+  std::optional<backup::s3::Bucket::Upload> upload_;
   std::optional<std::stop_callback<std::function<void()>>> abort_on_stop_;
   bool may_exist_ = false;    // the store refused to say whether the name is free
   std::string read_failure_;  // why the stored object could not be read back

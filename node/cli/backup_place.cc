@@ -5,10 +5,8 @@
 #include <span>
 #include <utility>
 
-#include "node/adapter/age/sealer.h"
-#include "node/adapter/posix/entropy.h"
-#include "node/adapter/posix/file_system.h"
-#include "node/adapter/s3/bucket.h"
+#include "node/backup/age/sealer.h"
+#include "node/backup/s3/bucket.h"
 #include "node/base/assert.h"
 #include "node/base/ids.h"
 #include "node/cli/backup_file.h"
@@ -16,6 +14,8 @@
 #include "node/cli/catalog.h"
 #include "node/cli/file_words.h"
 #include "node/cli/snapshot_files.h"
+#include "node/platform/posix/entropy.h"
+#include "node/platform/posix/file_system.h"
 
 namespace aspen::cli {
 namespace {
@@ -69,8 +69,8 @@ class Folder final : public BackupPlace {
   [[nodiscard]] client::Outcome<void> put(const std::string& name,
                                           std::string_view content) override {
     ASPEN_ASSERT(is_ours(name));
-    adapter::posix::PosixFileSystem files;
-    adapter::posix::PosixEntropy entropy;
+    platform::posix::PosixFileSystem files;
+    platform::posix::PosixEntropy entropy;
     const std::string part = path_of(name) + "." + to_hex(entropy.u64()) + ".part";
     Result<void> stored = write(files, part, content);
     if (stored) stored = files.rename(part, path_of(name));
@@ -106,7 +106,7 @@ class Folder final : public BackupPlace {
 
 class BucketPart final : public BackupPlace {
  public:
-  BucketPart(const adapter::s3::Access& access, adapter::s3::Place place)
+  BucketPart(const backup::s3::Access& access, backup::s3::Place place)
       : place_(std::move(place)), bucket_(access, place_.bucket) {
     ASPEN_ASSERT(place_.key.empty() || place_.key.ends_with('/'));
   }
@@ -123,7 +123,7 @@ class BucketPart final : public BackupPlace {
       return tl::unexpected(std::move(why));
     }
     Stored found;
-    for (const adapter::s3::Object& object : *objects) {
+    for (const backup::s3::Object& object : *objects) {
       sort_in(object.key.substr(place_.key.size()), object.size_bytes, found);
     }
     return sorted(std::move(found));
@@ -147,13 +147,13 @@ class BucketPart final : public BackupPlace {
     return failure;
   }
 
-  const adapter::s3::Place place_;
-  adapter::s3::Bucket bucket_;
+  const backup::s3::Place place_;
+  backup::s3::Bucket bucket_;
 };
 
 client::Outcome<std::unique_ptr<BackupPlace>> place_at(const std::string& where) {
-  if (!adapter::s3::is_place(where)) return std::make_unique<Folder>(where);
-  auto place = adapter::s3::parse_place(where);
+  if (!backup::s3::is_place(where)) return std::make_unique<Folder>(where);
+  auto place = backup::s3::parse_place(where);
   if (!place) return tl::unexpected(refusal(place.error()));
   if (!place->key.empty() && !place->key.ends_with('/')) place->key += '/';
   const auto access = bucket_access();
@@ -191,8 +191,8 @@ client::Outcome<std::unique_ptr<BackupPlace>> BackupPlace::at(const std::string&
 
 client::Outcome<void> BackupPlace::store(const std::string& name, std::string_view content) {
   if (!keys_) return put(name, content);
-  adapter::posix::PosixEntropy entropy;
-  return put(name, adapter::age::seal_whole(*keys_, entropy, content));
+  platform::posix::PosixEntropy entropy;
+  return put(name, backup::age::seal_whole(*keys_, entropy, content));
 }
 
 }  // namespace aspen::cli

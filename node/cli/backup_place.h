@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/adapter/age/keys.h"
+#include "node/backup/age/keys.h"
 #include "node/base/time.h"
 #include "node/cli/changes_name.h"
 #include "node/client/client.h"
@@ -52,7 +52,7 @@ class BackupPlace {
                                                   std::string_view content) = 0;
 
  private:
-  std::optional<adapter::age::Keys> keys_;  // nothing: files are written as they are
+  std::optional<backup::age::Keys> keys_;  // nothing: files are written as they are
 };
 
 }  // namespace aspen::cli

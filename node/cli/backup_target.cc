@@ -11,10 +11,10 @@ client::Outcome<std::unique_ptr<BackupTarget>> backup_target(Machine& machine,
                                                              const std::string& path) {
   const auto keys = backup_keys();
   if (!keys) return tl::unexpected(keys.error());
-  if (!adapter::s3::is_place(path)) {
+  if (!backup::s3::is_place(path)) {
     return std::make_unique<BackupFile>(machine.files, machine.entropy, path, *keys);
   }
-  const auto place = adapter::s3::parse_place(path);
+  const auto place = backup::s3::parse_place(path);
   if (!place) return tl::unexpected(refusal(place.error()));
   if (place->key.empty() || place->key.ends_with('/')) {
     return tl::unexpected(

@@ -9,11 +9,11 @@
 #include <string>
 #include <string_view>
 
-#include "node/adapter/posix/entropy.h"
-#include "node/adapter/posix/file_system.h"
 #include "node/base/error.h"
 #include "node/client/client.h"
-#include "node/snapshot/manifest.h"
+#include "node/platform/posix/entropy.h"
+#include "node/platform/posix/file_system.h"
+#include "node/storage/snapshot/manifest.h"
 
 namespace aspen::cli {
 
@@ -39,8 +39,8 @@ class BackupTarget {
 };
 
 struct Machine {
-  adapter::posix::PosixFileSystem files{};
-  adapter::posix::PosixEntropy entropy{};
+  platform::posix::PosixFileSystem files{};
+  platform::posix::PosixEntropy entropy{};
   std::stop_token stop{};  // aborts an upload
 };
 

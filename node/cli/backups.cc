@@ -6,9 +6,9 @@
 #include <thread>
 #include <utility>
 
-#include "node/adapter/posix/clock.h"
 #include "node/cli/location.h"
 #include "node/cli/trail.h"
+#include "node/platform/posix/clock.h"
 
 namespace aspen::cli {
 namespace {
@@ -41,7 +41,7 @@ void add_window(Location& location, const std::vector<StoredBackup>& backups, Fa
 
 // Names go by the second: where this one is taken, the next is waited for.
 std::string free_name(const std::vector<StoredBackup>& present) {
-  const adapter::posix::PosixClock clock;
+  const platform::posix::PosixClock clock;
   const WallTime now = clock.wall();
   std::string name = backup_name(now);
   if (std::ranges::count(present, name, &StoredBackup::name) == 0) return name;

@@ -1,4 +1,4 @@
-// Files of changes (node/snapshot/changes_file.h) by their names, such as
+// Files of changes (node/storage/snapshot/changes_file.h) by their names, such as
 // aspen-0000000000000002000-0000000000000003000-20310401T123000Z.changes: from which revision to
 // which one they lead, and until when they are complete. So the names alone, in their order, show
 // whether one is missing. A cluster that was restored to an earlier point repeats revisions that

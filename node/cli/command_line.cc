@@ -5,13 +5,13 @@
 #include <optional>
 #include <ostream>
 
-#include "node/adapter/posix/clock.h"
-#include "node/adapter/tls/client_certificates.h"
 #include "node/base/assert.h"
 #include "node/cli/empty_values.h"
 #include "node/cli/grammar.h"
 #include "node/cli/manual.h"
 #include "node/cli/usage_error.h"
+#include "node/net/tls/client_certificates.h"
+#include "node/platform/posix/clock.h"
 #include "node/version.h"
 
 namespace aspen::cli {
@@ -80,9 +80,9 @@ tl::expected<client::Options, std::string> options_of(const Flags& flags, const 
 // What is wrong with a file of the flags is said here: the other side would only refuse it.
 tl::expected<client::Credentials, std::string> credentials_of(const Flags& flags,
                                                               std::vector<std::string>& doubts) {
-  const adapter::posix::PosixClock clock;
+  const platform::posix::PosixClock clock;
   auto loaded =
-      adapter::tls::load_client_certificates({flags.cacert, flags.cert, flags.key}, clock.wall());
+      net::tls::load_client_certificates({flags.cacert, flags.cert, flags.key}, clock.wall());
   if (!loaded) return tl::unexpected(loaded.error().text);
   doubts = std::move(loaded->doubts);
   client::Credentials credentials;

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "node/data_directory/layout.h"
+#include "node/storage/data_directory/layout.h"
 
 namespace aspen::cli {
 

@@ -1,7 +1,7 @@
 #include "node/cli/etcd_warning.h"
 
-#include "node/adapter/s3/place.h"
-#include "node/snapshot/etcd_backup.h"
+#include "node/backup/s3/place.h"
+#include "node/storage/snapshot/etcd_backup.h"
 
 namespace aspen::cli {
 
@@ -10,7 +10,7 @@ void add_etcd_warning(FileSystem& files, const std::string& file, Report& report
   if (!snapshot::EtcdBackup::is_one(files, file).value_or(false)) return;
   // etcd keeps member/wal beside member/snap/db.
   const std::string folder = file.substr(0, file.rfind('/') + 1);
-  const std::string wal = adapter::s3::is_place(file) ? "" : folder + "../wal";
+  const std::string wal = backup::s3::is_place(file) ? "" : folder + "../wal";
   const Completeness found =
       snapshot::EtcdBackup::completeness(files, file, wal).value_or(Completeness::unknown);
   if (found == Completeness::complete) return;

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "node/adapter/posix/clock.h"
 #include "node/base/assert.h"
 #include "node/cli/backup_key.h"
 #include "node/cli/base_backup.h"
@@ -17,6 +16,7 @@
 #include "node/client/prefix.h"
 #include "node/client/wait.h"
 #include "node/client/watch.h"
+#include "node/platform/posix/clock.h"
 
 namespace aspen::cli {
 namespace {
@@ -40,7 +40,7 @@ Outcome<Seen> see(client::Client& client) {
   request.set_key(std::string(1, '\0'));
   const auto read = client.range(request);  // linearizable
   if (!read) return tl::unexpected(read.error());
-  const std::int64_t now_ms = adapter::posix::PosixClock().wall().ns / 1'000'000;
+  const std::int64_t now_ms = platform::posix::PosixClock().wall().ns / 1'000'000;
   return Seen{ClusterId(read->header().cluster_id()), {now_ms, read->header().revision()}};
 }
 

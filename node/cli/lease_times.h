@@ -4,7 +4,7 @@
 #include <span>
 
 #include "node/client/client.h"
-#include "node/snapshot/change.h"
+#include "node/storage/snapshot/change.h"
 
 namespace aspen::cli {
 

@@ -7,8 +7,8 @@
 #include "node/cli/backup_key.h"
 #include "node/cli/trail.h"
 #include "node/cli/unpacked_snapshot.h"
-#include "node/snapshot/changes_file.h"
-#include "node/snapshot/container.h"
+#include "node/storage/snapshot/changes_file.h"
+#include "node/storage/snapshot/container.h"
 
 namespace aspen::cli {
 namespace {
@@ -244,7 +244,7 @@ client::Outcome<void> Location::remove(const std::string& name) {
 
 bool Location::needs_no_catalog() const {
   const auto keys = backup_keys();
-  const bool plain_folder = keys && !*keys && !adapter::s3::is_place(place_->path_of(""));
+  const bool plain_folder = keys && !*keys && !backup::s3::is_place(place_->path_of(""));
   const bool one_cluster = std::ranges::all_of(manifests_, [this](const auto& entry) {
     return !entry.second || is_owner(entry.second->cluster);
   });

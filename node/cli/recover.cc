@@ -1,10 +1,10 @@
 #include "node/cli/recover.h"
 
-#include "node/adapter/posix/entropy.h"
-#include "node/adapter/posix/file_system.h"
 #include "node/base/ids.h"
 #include "node/cli/file_words.h"
-#include "node/data_directory/recover.h"
+#include "node/platform/posix/entropy.h"
+#include "node/platform/posix/file_system.h"
+#include "node/storage/data_directory/recover.h"
 
 namespace aspen::cli {
 
@@ -44,7 +44,7 @@ Report report_of(const data_directory::Recovered& recovered) {
 }  // namespace
 
 client::Outcome<Report> recover(const RecoverArguments& arguments) {
-  adapter::posix::PosixFileSystem files;
+  platform::posix::PosixFileSystem files;
   const std::string& directory = arguments.data_directory;
   const auto failed = [&directory](const Error& error) {
     client::Failure failure = file_failure("--data-dir " + directory, error);
@@ -62,7 +62,7 @@ client::Outcome<Report> recover(const RecoverArguments& arguments) {
         client::Conclusion::refused,
         "--cluster-id must differ from --give-up: the new cluster needs a new id", ""});
   }
-  adapter::posix::PosixEntropy entropy;
+  platform::posix::PosixEntropy entropy;
   const auto recovered = data_directory::recover(
       files, entropy, {directory, ClusterId(arguments.given_up), ClusterId(arguments.cluster_id)});
   if (!recovered) return failed(recovered.error());

@@ -1,4 +1,4 @@
-// A new cluster out of what a member of a lost one has left: node/data_directory/recover.h.
+// A new cluster out of what a member of a lost one has left: node/storage/data_directory/recover.h.
 //
 // Thread: one; calls block.
 #pragma once

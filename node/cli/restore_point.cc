@@ -4,7 +4,7 @@
 #include <limits>
 
 #include "node/cli/trail.h"
-#include "node/snapshot/container.h"
+#include "node/storage/snapshot/container.h"
 
 namespace aspen::cli {
 

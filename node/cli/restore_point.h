@@ -13,7 +13,7 @@
 #include "node/cli/snapshot_files.h"
 #include "node/cli/trail.h"
 #include "node/client/client.h"
-#include "node/data_directory/restore.h"
+#include "node/storage/data_directory/restore.h"
 
 namespace aspen::cli {
 

@@ -5,11 +5,11 @@
 #include <filesystem>
 #include <vector>
 
-#include "node/adapter/posix/file_system.h"
-#include "node/adapter/s3/place.h"
+#include "node/backup/s3/place.h"
 #include "node/cli/backup_key.h"
 #include "node/cli/file_words.h"
-#include "node/snapshot/container.h"
+#include "node/platform/posix/file_system.h"
+#include "node/storage/snapshot/container.h"
 
 namespace aspen::cli {
 namespace {
@@ -35,7 +35,7 @@ void remove_abandoned(FileSystem& files, const std::string& parent) {
 
 Result<std::unique_ptr<Scratch>> scratch_in(const std::string& parent, std::uint64_t size_bytes,
                                             const std::stop_token& stop) {
-  adapter::posix::PosixFileSystem files;
+  platform::posix::PosixFileSystem files;
   remove_abandoned(files, parent);
   std::string path = parent + "/" + std::string(scratch_prefix) + "XXXXXX";
   if (::mkdtemp(path.data()) == nullptr) {
@@ -63,7 +63,7 @@ client::Outcome<std::unique_ptr<Scratch>> Scratch::make(const std::string& backu
                                                         const std::stop_token& stop) {
   // Plain text must not reach the storage that holds encrypted backups.
   const auto keys = backup_keys();
-  if (keys && !*keys && !adapter::s3::is_place(backup)) {
+  if (keys && !*keys && !backup::s3::is_place(backup)) {
     // The backup that is being saved needs the same space again.
     std::error_code ignored;
     const bool saved = std::filesystem::exists(backup, ignored);

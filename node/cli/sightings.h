@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/snapshot/changes_file.h"
+#include "node/storage/snapshot/changes_file.h"
 
 namespace aspen::cli {
 

@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
-#include "node/adapter/posix/entropy.h"
 #include "node/base/ids.h"
 #include "node/cli/etcd_warning.h"
 #include "node/cli/file_words.h"
 #include "node/cli/scratch.h"
 #include "node/cli/snapshot_files.h"
-#include "node/snapshot/container.h"
-#include "node/snapshot/etcd_backup.h"
+#include "node/platform/posix/entropy.h"
+#include "node/storage/snapshot/container.h"
+#include "node/storage/snapshot/etcd_backup.h"
 
 namespace aspen::cli {
 namespace {
@@ -52,7 +52,7 @@ client::Outcome<void> try_restore(SnapshotFiles& files, const std::string& file,
   request.member.name = "verify";
   request.member.peer_address = "localhost:2380";
   request.member.client_addresses = {"localhost:2379"};
-  adapter::posix::PosixEntropy entropy;
+  platform::posix::PosixEntropy entropy;
   const auto restored = data_directory::restore(files.files(), entropy, request);
   if (restored) return {};
   const data_directory::RestoreFailure& failure = restored.error();
@@ -112,7 +112,7 @@ client::Outcome<Report> snapshot_restore(const data_directory::RestoreRequest& r
   const auto opened = SnapshotFiles::at(request.file);
   if (!opened) return tl::unexpected(opened.error());
   SnapshotFiles& files = **opened;
-  adapter::posix::PosixEntropy entropy;
+  platform::posix::PosixEntropy entropy;
   const auto restored = data_directory::restore(files.files(), entropy, request);
   if (!restored) {
     const auto& [path, error, reached] = restored.error();

@@ -1,4 +1,4 @@
-// The verbs of aspenctl for snapshot files: node/snapshot/container.h.
+// The verbs of aspenctl for snapshot files: node/storage/snapshot/container.h.
 //
 // Thread: one; calls block.
 #pragma once
@@ -11,8 +11,8 @@
 
 #include "node/cli/report.h"
 #include "node/client/client.h"
-#include "node/data_directory/restore.h"
-#include "node/snapshot/manifest.h"
+#include "node/storage/data_directory/restore.h"
+#include "node/storage/snapshot/manifest.h"
 
 namespace aspen::cli {
 

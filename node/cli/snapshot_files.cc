@@ -12,8 +12,8 @@ client::Failure refusal(std::string message) {
   return {client::Conclusion::refused, std::move(message), "", Code::invalid_argument};
 }
 
-client::Outcome<adapter::s3::Access> bucket_access() {
-  auto access = adapter::s3::access_of([](const char* name) {
+client::Outcome<backup::s3::Access> bucket_access() {
+  auto access = backup::s3::access_of([](const char* name) {
     const char* const value = std::getenv(name);
     return std::string(value == nullptr ? "" : value);
   });
@@ -24,12 +24,12 @@ client::Outcome<adapter::s3::Access> bucket_access() {
 client::Outcome<std::unique_ptr<SnapshotFiles>> SnapshotFiles::at(const std::string& path) {
   auto keys = backup_keys();
   if (!keys) return tl::unexpected(keys.error());
-  std::vector<adapter::age::Key> secret;
+  std::vector<backup::age::Key> secret;
   if (*keys) secret = std::move((**keys).secret);
-  if (!adapter::s3::is_place(path)) {
+  if (!backup::s3::is_place(path)) {
     return std::make_unique<SnapshotFiles>(std::nullopt, std::move(secret));
   }
-  if (const auto place = adapter::s3::parse_place(path); !place) {
+  if (const auto place = backup::s3::parse_place(path); !place) {
     return tl::unexpected(refusal(place.error()));
   }
   auto access = bucket_access();
@@ -37,9 +37,9 @@ client::Outcome<std::unique_ptr<SnapshotFiles>> SnapshotFiles::at(const std::str
   return std::make_unique<SnapshotFiles>(*std::move(access), std::move(secret));
 }
 
-SnapshotFiles::SnapshotFiles(std::optional<adapter::s3::Access> access,
-                             std::vector<adapter::age::Key> secret)
-    : objects_(access ? std::optional<adapter::s3::ObjectFiles>(std::in_place, local_, *access)
+SnapshotFiles::SnapshotFiles(std::optional<backup::s3::Access> access,
+                             std::vector<backup::age::Key> secret)
+    : objects_(access ? std::optional<backup::s3::ObjectFiles>(std::in_place, local_, *access)
                       : std::nullopt),
       sealed_(objects_ ? static_cast<FileSystem&>(*objects_) : local_, std::move(secret)) {}
 

@@ -8,25 +8,25 @@
 #include <string>
 #include <vector>
 
-#include "node/adapter/age/sealed_files.h"
-#include "node/adapter/posix/file_system.h"
-#include "node/adapter/s3/object_files.h"
+#include "node/backup/age/sealed_files.h"
+#include "node/backup/s3/object_files.h"
 #include "node/client/client.h"
+#include "node/platform/posix/file_system.h"
 
 namespace aspen::cli {
 
 [[nodiscard]] client::Failure refusal(std::string message);
 
-// By the variables that the tools of AWS know: node/adapter/s3/access.h.
-[[nodiscard]] client::Outcome<adapter::s3::Access> bucket_access();
+// By the variables that the tools of AWS know: node/backup/s3/access.h.
+[[nodiscard]] client::Outcome<backup::s3::Access> bucket_access();
 
 // Owner: the command. Thread: one.
 class SnapshotFiles {
  public:
   // For what stands at `path`.
   [[nodiscard]] static client::Outcome<std::unique_ptr<SnapshotFiles>> at(const std::string& path);
-  explicit SnapshotFiles(std::optional<adapter::s3::Access> access,
-                         std::vector<adapter::age::Key> secret);
+  explicit SnapshotFiles(std::optional<backup::s3::Access> access,
+                         std::vector<backup::age::Key> secret);
   SnapshotFiles(const SnapshotFiles&) = delete;
   SnapshotFiles& operator=(const SnapshotFiles&) = delete;
   ~SnapshotFiles() = default;
@@ -36,9 +36,9 @@ class SnapshotFiles {
   [[nodiscard]] client::Failure failure(const std::string& file, const Error& error) const;
 
  private:
-  adapter::posix::PosixFileSystem local_{adapter::posix::Access::read_only};
-  std::optional<adapter::s3::ObjectFiles> objects_;
-  adapter::age::SealedFiles sealed_;  // over the two
+  platform::posix::PosixFileSystem local_{platform::posix::Access::read_only};
+  std::optional<backup::s3::ObjectFiles> objects_;
+  backup::age::SealedFiles sealed_;  // over the two
 };
 
 }  // namespace aspen::cli

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "node/cli/changes_name.h"
-#include "node/snapshot/changes_file.h"
+#include "node/storage/snapshot/changes_file.h"
 
 namespace aspen::cli {
 

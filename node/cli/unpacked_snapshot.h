@@ -12,11 +12,11 @@
 #include <string_view>
 #include <utility>
 
-#include "node/adapter/posix/file_system.h"
 #include "node/cli/scratch.h"
 #include "node/client/client.h"
-#include "node/data_directory/checked_state.h"
-#include "node/snapshot/container.h"
+#include "node/platform/posix/file_system.h"
+#include "node/storage/data_directory/checked_state.h"
+#include "node/storage/snapshot/container.h"
 
 namespace aspen::cli {
 
@@ -44,7 +44,7 @@ class UnpackedSnapshot {
 
   const std::string backup_;
   const std::stop_token stop_;
-  adapter::posix::PosixFileSystem files_;
+  platform::posix::PosixFileSystem files_;
   client::Outcome<void> status_;
   snapshot::ContainerSink head_sink_;  // until it has the manifest
   std::string head_;

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
-#include "node/snapshot/sha256.h"
+#include "node/storage/snapshot/sha256.h"
 
 namespace aspen::ractor {
 

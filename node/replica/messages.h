@@ -30,7 +30,7 @@
 #include "node/raft/core.h"
 #include "node/replica/driver/standing.h"
 #include "node/replica/state/lease_clock.h"
-#include "node/snapshot/message.h"
+#include "node/storage/snapshot/message.h"
 #include "node/wire/cluster_codec.h"
 #include "node/wire/control_codec.h"
 #include "node/wire/digest_codec.h"

@@ -5,7 +5,7 @@
 
 #include "node/base/bytes.h"
 #include "node/base/error.h"
-#include "node/snapshot/message.h"
+#include "node/storage/snapshot/message.h"
 
 namespace aspen::wire {
 

@@ -4,7 +4,7 @@ target_include_directories(aspen_fsync_baseline PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(aspen_fsync_baseline PUBLIC aspen_base aspen_port PRIVATE fmt::fmt)
 target_compile_options(aspen_fsync_baseline PRIVATE ${ASPEN_WARNINGS})
 aspen_program(log_bench SOURCES log_bench.cc
-              DEPS aspen_fsync_baseline aspen_segment_log aspen_posix fmt::fmt)
+              DEPS aspen_fsync_baseline aspen_wal aspen_posix fmt::fmt)
 aspen_program(kv_bench SOURCES kv_bench.cc DEPS aspen_kv aspen_rocksdb)
 aspen_program(aspen-bench
               SOURCES aspen_bench.cc aspen_bench_load.cc aspen_bench_connection.cc

@@ -7,8 +7,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "node/adapter/prometheus/process_stat.h"
 #include "node/client/client.h"
+#include "node/platform/prometheus/process_stat.h"
 #include "tests/bench/aspen_bench_load.h"
 #include "tests/support/child_process.h"
 #include "tests/support/eventually.h"
@@ -172,7 +172,7 @@ Use BenchCluster::use() const {
 double BenchCluster::resident_bytes_max() const {
   double most = 0;
   for (const pid_t pid : pids_) {
-    const auto stat = adapter::read_process_stat("/proc/" + std::to_string(pid) + "/stat");
+    const auto stat = platform::read_process_stat("/proc/" + std::to_string(pid) + "/stat");
     if (stat) most = std::max(most, stat->resident_bytes);
   }
   return most;

@@ -10,8 +10,8 @@
 #include <memory>
 #include <thread>
 
-#include "node/adapter/posix/clock.h"
-#include "node/adapter/posix/file_system.h"
+#include "node/platform/posix/clock.h"
+#include "node/platform/posix/file_system.h"
 #include "tests/bench/aspen_bench_cluster.h"
 #include "tests/bench/fsync_baseline.h"
 
@@ -149,8 +149,8 @@ tl::expected<void, std::string> judge(const Cells& cells) {
 }
 
 void print_baseline(const std::string& directory, const char* when) {
-  adapter::posix::PosixFileSystem files;
-  adapter::posix::PosixClock clock;
+  platform::posix::PosixFileSystem files;
+  platform::posix::PosixClock clock;
   const auto baseline = measure_fsync_baseline(files, clock, directory, std::chrono::seconds(1));
   if (!baseline) {
     fmt::print("disk {}: not measured: {}\n", when, baseline.error().what);

@@ -14,10 +14,10 @@
 #include <string>
 #include <vector>
 
-#include "node/adapter/rocksdb/rocksdb_state_store.h"
 #include "node/base/prng.h"
 #include "node/kv/command.h"
 #include "node/kv/store.h"
+#include "node/storage/rocksdb/rocksdb_state_store.h"
 
 namespace aspen::kv {
 namespace {
@@ -192,10 +192,10 @@ class Bench {
 
 void run(const std::string& directory, std::uint64_t puts, bool soak) {
   std::filesystem::remove_all(directory);
-  adapter::rocksdb::RocksdbOptions options;
+  storage::rocksdb::RocksdbOptions options;
   options.directory = directory;
   options.memory_bytes = memory_bytes;
-  const auto state = must(adapter::rocksdb::RocksdbStateStore::open(options));
+  const auto state = must(storage::rocksdb::RocksdbStateStore::open(options));
   Bench bench(*state, Prng(1));
   std::printf("%llu keys, values of %zu bytes, %s\n", static_cast<unsigned long long>(keys),
               value_bytes, directory.c_str());

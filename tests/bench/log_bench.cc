@@ -4,16 +4,16 @@
 
 #include <cstdlib>
 
-#include "node/adapter/posix/clock.h"
-#include "node/adapter/posix/file_system.h"
-#include "node/adapter/segment_log/segment_log.h"
+#include "node/platform/posix/clock.h"
+#include "node/platform/posix/file_system.h"
+#include "node/storage/wal/segment_log.h"
 #include "tests/bench/fsync_baseline.h"
 
 namespace aspen::bench {
 namespace {
 
-using adapter::segment_log::SegmentLog;
-using adapter::segment_log::SegmentLogOptions;
+using storage::wal::SegmentLog;
+using storage::wal::SegmentLogOptions;
 
 struct BatchShape {
   std::size_t entries;
@@ -64,8 +64,8 @@ void print_append_cost(SegmentLog& log, const Clock& clock, BatchShape shape) {
 }
 
 int run(const std::string& directory, Duration each) {
-  adapter::posix::PosixFileSystem files;
-  const adapter::posix::PosixClock clock;
+  platform::posix::PosixFileSystem files;
+  const platform::posix::PosixClock clock;
   auto baseline = files.create_directory(directory).and_then(
       [&] { return measure_fsync_baseline(files, clock, directory, each); });
   if (!baseline) {

@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "node/adapter/prometheus/process_stat.h"
+#include "node/platform/prometheus/process_stat.h"
 
 namespace aspen::bench {
 namespace {
@@ -51,7 +51,7 @@ std::string page_of(const std::string& address, const std::string& path) {
 Use use_of(pid_t process) {
   const std::string folder = "/proc/" + std::to_string(process);
   Use use;
-  const auto stat = adapter::read_process_stat(folder + "/stat");
+  const auto stat = platform::read_process_stat(folder + "/stat");
   if (stat) use.cpu_seconds = stat->cpu_seconds;
   // Threads that have ended take their count along; those of servers stay.
   std::error_code gone;

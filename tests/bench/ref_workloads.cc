@@ -8,14 +8,14 @@
 #include <string>
 #include <utility>
 
-#include "node/adapter/tcp_node/tcp_node.h"
+#include "node/net/tcp_node/tcp_node.h"
 #include "tests/support/ports.h"
 
 namespace aspen::bench {
 namespace {
 
 using namespace std::chrono_literals;
-using adapter::TcpNode;
+using net::TcpNode;
 
 // 40 bytes, and whatever is added to them.
 struct Crate {

@@ -9,12 +9,12 @@
 #include <utility>
 
 #include "node/actor/thread_system.h"
-#include "node/adapter/posix/clock.h"
-#include "node/adapter/posix/entropy.h"
-#include "node/adapter/tcp/tcp_transport.h"
-#include "node/adapter/tls/hmac_authenticator.h"
 #include "node/cluster/node_server.h"
 #include "node/cluster/remote_ref.h"
+#include "node/net/tcp/tcp_transport.h"
+#include "node/net/tls/hmac_authenticator.h"
+#include "node/platform/posix/clock.h"
+#include "node/platform/posix/entropy.h"
 #include "tests/support/ports.h"
 
 namespace aspen::bench {
@@ -95,14 +95,13 @@ class RemoteNode {
   cluster::NodeRef server;
 
  private:
-  adapter::posix::PosixClock clock_;
-  adapter::posix::PosixEntropy entropy_;
-  adapter::tls::HmacAuthenticator authenticator_;
+  platform::posix::PosixClock clock_;
+  platform::posix::PosixEntropy entropy_;
+  net::tls::HmacAuthenticator authenticator_;
   NullLog log_;
   NullTelemetry telemetry_;
   cluster::NodeMemory memory_;
-  std::unique_ptr<adapter::tcp::TcpTransport> transport_ =
-      std::move(*adapter::tcp::TcpTransport::create());
+  std::unique_ptr<net::tcp::TcpTransport> transport_ = std::move(*net::tcp::TcpTransport::create());
 };
 
 struct Pair {

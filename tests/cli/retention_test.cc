@@ -11,7 +11,7 @@
 #include "node/cli/backups.h"
 #include "node/cli/commands.h"
 #include "node/cli/unpacked_snapshot.h"
-#include "tests/data_directory/sample_snapshot.h"
+#include "tests/storage/data_directory/sample_snapshot.h"
 
 namespace aspen::cli {
 namespace {

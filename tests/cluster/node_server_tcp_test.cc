@@ -67,8 +67,7 @@ class Proxy final : public ListenerSink {
   }
 
   std::string target_;
-  std::unique_ptr<adapter::tcp::TcpTransport> transport_ =
-      std::move(*adapter::tcp::TcpTransport::create());
+  std::unique_ptr<net::tcp::TcpTransport> transport_ = std::move(*net::tcp::TcpTransport::create());
   std::vector<std::unique_ptr<Pair>> pairs_;
   std::unique_ptr<Listener> listener_;
   std::atomic<bool> stopped_{false};

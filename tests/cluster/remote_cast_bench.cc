@@ -8,9 +8,9 @@
 #include <thread>
 
 #ifndef ASPEN_WITHOUT_QUIC
-#include "node/adapter/quic/quic_transport.h"
+#include "node/net/quic/quic_transport.h"
 #endif
-#include "node/adapter/tls/tls_transport.h"
+#include "node/net/tls/tls_transport.h"
 #include "tests/cluster/tcp_cluster.h"
 #include "tests/support/certificates.h"
 
@@ -131,16 +131,16 @@ TEST(RemoteCastBench, Tcp) {
 
 TEST(RemoteCastBench, MutualTls) {
   const BenchCertificates certificates;
-  print_table("mutual tls", [&](adapter::tcp::TcpTransport& tcp) {
-    return std::move(*adapter::tls::TlsTransport::create(tcp, certificates));
+  print_table("mutual tls", [&](net::tcp::TcpTransport& tcp) {
+    return std::move(*net::tls::TlsTransport::create(tcp, certificates));
   });
 }
 
 #ifndef ASPEN_WITHOUT_QUIC
 TEST(RemoteCastBench, Quic) {
-  const adapter::quic::NodeKey key(adapter::quic::NodeKey::Seed{std::byte{1}});
-  print_table("quic", [&](adapter::tcp::TcpTransport& tcp) {
-    return std::move(*adapter::quic::QuicTransport::create({tcp.events(), key}));
+  const net::quic::NodeKey key(net::quic::NodeKey::Seed{std::byte{1}});
+  print_table("quic", [&](net::tcp::TcpTransport& tcp) {
+    return std::move(*net::quic::QuicTransport::create({tcp.events(), key}));
   });
 }
 #endif

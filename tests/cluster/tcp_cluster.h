@@ -15,12 +15,12 @@
 #include <vector>
 
 #include "node/actor/thread_system.h"
-#include "node/adapter/posix/clock.h"
-#include "node/adapter/posix/entropy.h"
-#include "node/adapter/tcp/tcp_transport.h"
-#include "node/adapter/tls/hmac_authenticator.h"
 #include "node/cluster/node_server.h"
 #include "node/cluster/remote_ref.h"
+#include "node/net/tcp/tcp_transport.h"
+#include "node/net/tls/hmac_authenticator.h"
+#include "node/platform/posix/clock.h"
+#include "node/platform/posix/entropy.h"
 
 namespace aspen::cluster {
 
@@ -45,7 +45,7 @@ inline Result<Said> decode_said(const PeerId& from, GroupId group, const Bytes& 
 class TcpNode {
  public:
   // Makes what carries the links out of the poller's TCP; none: that itself does.
-  using Over = std::function<std::unique_ptr<Transport>(adapter::tcp::TcpTransport& tcp)>;
+  using Over = std::function<std::unique_ptr<Transport>(net::tcp::TcpTransport& tcp)>;
 
   explicit TcpNode(std::uint64_t number, const std::string& secret = "0123456789abcdef",
                    const Over& over = nullptr)
@@ -132,17 +132,16 @@ class TcpNode {
   std::function<void(const PeerId& from, const Bytes& payload)> on_cast;
 
  private:
-  adapter::posix::PosixClock clock_;
-  adapter::posix::PosixEntropy entropy_;
-  adapter::tls::HmacAuthenticator authenticator_;
+  platform::posix::PosixClock clock_;
+  platform::posix::PosixEntropy entropy_;
+  net::tls::HmacAuthenticator authenticator_;
   NullLog log_;
   NullTelemetry telemetry_;
   NodeMemory memory_;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::map<NodeId, std::uint64_t> ready_;
-  std::unique_ptr<adapter::tcp::TcpTransport> transport_ =
-      std::move(*adapter::tcp::TcpTransport::create());
+  std::unique_ptr<net::tcp::TcpTransport> transport_ = std::move(*net::tcp::TcpTransport::create());
   std::unique_ptr<Transport> over_;
   std::unique_ptr<actor::ThreadSystem> system_;
 };

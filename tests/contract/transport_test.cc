@@ -3,12 +3,12 @@
 #include <chrono>
 
 #ifndef ASPEN_WITHOUT_QUIC
-#include "node/adapter/quic/dual_transport.h"
-#include "node/adapter/quic/quic_transport.h"
+#include "node/net/quic/dual_transport.h"
+#include "node/net/quic/quic_transport.h"
 #endif
-#include "node/adapter/tcp/tcp_transport.h"
-#include "node/adapter/tls/tls_transport.h"
 #include "node/base/prng.h"
+#include "node/net/tcp/tcp_transport.h"
+#include "node/net/tls/tls_transport.h"
 #include "node/sim/sim_transport.h"
 #include "tests/contract/sim_events.h"
 #include "tests/support/certificates.h"
@@ -43,10 +43,8 @@ class TcpWorld final : public TransportWorld {
     right_->wait(milliseconds(1));
   }
 
-  std::unique_ptr<adapter::tcp::TcpTransport> left_ =
-      std::move(*adapter::tcp::TcpTransport::create());
-  std::unique_ptr<adapter::tcp::TcpTransport> right_ =
-      std::move(*adapter::tcp::TcpTransport::create());
+  std::unique_ptr<net::tcp::TcpTransport> left_ = std::move(*net::tcp::TcpTransport::create());
+  std::unique_ptr<net::tcp::TcpTransport> right_ = std::move(*net::tcp::TcpTransport::create());
 };
 
 class SimWorld final : public TransportWorld {
@@ -97,16 +95,16 @@ class TlsWorld final : public TransportWorld {
   void run_a_while() override { world_.run_a_while(); }
 
  private:
-  std::unique_ptr<adapter::tls::TlsTransport> over(Transport& below) {
+  std::unique_ptr<net::tls::TlsTransport> over(Transport& below) {
     // Keys are renewed often, so that it happens under the test.
     return std::move(
-        *adapter::tls::TlsTransport::create(below, certificates_, {.records_per_key = 100}));
+        *net::tls::TlsTransport::create(below, certificates_, {.records_per_key = 100}));
   }
 
   FixedCertificates certificates_;
   World world_;
-  std::unique_ptr<adapter::tls::TlsTransport> left_ = over(world_.left());
-  std::unique_ptr<adapter::tls::TlsTransport> right_ = over(world_.right());
+  std::unique_ptr<net::tls::TlsTransport> left_ = over(world_.left());
+  std::unique_ptr<net::tls::TlsTransport> right_ = over(world_.right());
 };
 
 #ifndef ASPEN_WITHOUT_QUIC
@@ -118,13 +116,13 @@ class QuicWorld final : public TransportWorld {
   enum class Beside { nothing, tcp };
   QuicWorld(Shows shows, std::string host, Beside beside) : host_(std::move(host)) {
     for (Side* side : {&left_, &right_}) {
-      side->quic = std::move(*adapter::quic::QuicTransport::create(
+      side->quic = std::move(*net::quic::QuicTransport::create(
           {side->poller->events(), side->key,
            shows == Shows::certificates ? &certificates_ : nullptr}));
       if (beside == Beside::nothing) continue;
       // On a busy machine QUIC takes longer than a node would wait for it.
-      side->dual = std::make_unique<adapter::quic::DualTransport>(
-          side->poller->events(), *side->quic, *side->poller, std::chrono::hours(1));
+      side->dual = std::make_unique<net::quic::DualTransport>(side->poller->events(), *side->quic,
+                                                              *side->poller, std::chrono::hours(1));
     }
   }
   Transport& left() override { return left_.transport(); }
@@ -146,12 +144,11 @@ class QuicWorld final : public TransportWorld {
 
  private:
   struct Side {
-    explicit Side(std::byte seed) : key(adapter::quic::NodeKey::Seed{seed}) {}
-    adapter::quic::NodeKey key;
-    std::unique_ptr<adapter::tcp::TcpTransport> poller =
-        std::move(*adapter::tcp::TcpTransport::create());
-    std::unique_ptr<adapter::quic::QuicTransport> quic;
-    std::unique_ptr<adapter::quic::DualTransport> dual;
+    explicit Side(std::byte seed) : key(net::quic::NodeKey::Seed{seed}) {}
+    net::quic::NodeKey key;
+    std::unique_ptr<net::tcp::TcpTransport> poller = std::move(*net::tcp::TcpTransport::create());
+    std::unique_ptr<net::quic::QuicTransport> quic;
+    std::unique_ptr<net::quic::DualTransport> dual;
     Transport& transport() { return dual != nullptr ? *dual : static_cast<Transport&>(*quic); }
   };
   void turn() {

@@ -1,6 +1,6 @@
 // Alarms on real processes: one that a client raises, and the one for a member whose disk returns
 // other data than it was given.
-#include "node/adapter/rocksdb/rocksdb_state_store.h"
+#include "node/storage/rocksdb/rocksdb_state_store.h"
 #include "tests/e2e/test_cluster.h"
 
 namespace aspen::e2e {
@@ -46,10 +46,10 @@ class AlarmProcesses : public testing::Test {
 
   // Another value at one key of a node that has stopped, in a row that is sound by itself.
   void damage(std::size_t node, std::string_view key) {
-    adapter::rocksdb::RocksdbOptions options;
+    storage::rocksdb::RocksdbOptions options;
     options.directory = cluster.node(node).directory + "/state";
     options.memory_bytes = limits::state_store_memory_bytes_min;
-    auto state = adapter::rocksdb::RocksdbStateStore::open(options);
+    auto state = storage::rocksdb::RocksdbStateStore::open(options);
     ASSERT_TRUE(state.has_value()) << state.error().what;
     const std::string versions = "v" + std::string(key);
     const auto rows = (*state)->iterator(versions, "w");

@@ -1,16 +1,16 @@
 // An encrypted file's front, a file of keys, and what stands behind a sound front. The choice:
 // which of them. The laws: a refusal says why; who holds the key finds the payload behind the
 // header; nothing is read from a payload but what was sealed.
-#include "node/adapter/age/header.h"
-#include "node/adapter/age/payload.h"
-#include "node/adapter/age/sealed_files.h"
+#include "node/backup/age/header.h"
+#include "node/backup/age/payload.h"
+#include "node/backup/age/sealed_files.h"
 #include "tests/contract/sim_file_system.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::age_file {
 namespace {
 
-using namespace adapter::age;
+using namespace backup::age;
 
 constexpr int keys = 1;
 constexpr int payload = 2;

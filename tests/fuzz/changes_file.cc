@@ -1,9 +1,9 @@
 // A file of changes. The choice: whether its sum is made right first, or no mutation would get past
 // it. The laws: a refusal says why; changes come in order, none from outside of the file's
 // revisions; and what was read, written again, is read as the same.
-#include "node/snapshot/changes_file.h"
+#include "node/storage/snapshot/changes_file.h"
 
-#include "node/snapshot/sha256.h"
+#include "node/storage/snapshot/sha256.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::changes_file {

@@ -24,9 +24,9 @@ constexpr int then_sleeps = 12;  // with both bits: for as long as the shortest 
 // Not here: streams that need a thread (Snapshot, WatchNodes, Health.Watch), and the services that
 // read next to nothing of a request. New ones go to the end, so that kept inputs mean what they
 // did.
-const std::vector<gateway::MethodName>& methods() {
-  static const std::vector<gateway::MethodName> all = [] {
-    std::vector<gateway::MethodName> names;
+const std::vector<pipeline::MethodName>& methods() {
+  static const std::vector<pipeline::MethodName> all = [] {
+    std::vector<pipeline::MethodName> names;
     const auto add = [&names](const char* service, std::initializer_list<const char*> its) {
       for (const char* const method : its) names.push_back({service, method});
     };
@@ -51,7 +51,7 @@ const std::vector<gateway::MethodName>& methods() {
 struct Step {
   explicit Step(Reader in)
       : method(methods()[in.u8() % methods().size()]), choice(in.u8()), request(in.rest()) {}
-  const gateway::MethodName& method;
+  const pipeline::MethodName& method;
   const int choice;
   const std::string_view request;
 };
@@ -83,15 +83,15 @@ class Visit {
     });
     ASPEN_ASSERT(method != served.end());
     const auto call = std::make_shared<PlayedCall>(
-        site_.world, (*method)->method, gateway::Caller{node.service().latest_deadline()});
+        site_.world, (*method)->method, pipeline::Caller{node.service().latest_deadline()});
     calls_.push_back(call);
     call->start(step.request);
     site_.world.run_for(pause_of(step.choice));
     return call->answered();
   }
 
-  [[nodiscard]] gateway::NodeView view() {
-    std::optional<gateway::NodeView> seen;
+  [[nodiscard]] pipeline::NodeView view() {
+    std::optional<pipeline::NodeView> seen;
     nodes_[0].service().view({}, [&seen](auto&& reply) { seen = reply.value().body; });
     site_.world.run_until_idle();
     return seen.value();
@@ -120,7 +120,7 @@ class Script {
 
   // `request` is in protobuf's text format, and must be answered.
   Script& call(std::string_view method, const std::string& request, int choice = 0) {
-    const auto name = std::ranges::find(methods(), method, &gateway::MethodName::method);
+    const auto name = std::ranges::find(methods(), method, &pipeline::MethodName::method);
     const auto message = message_of(*declared(*name).input_type());
     ASPEN_ASSERT(google::protobuf::TextFormat::ParseFromString(request, message.get()));
     const std::string step = input_of({static_cast<int>(name - methods().begin()), choice},

@@ -1,5 +1,5 @@
 // The configuration file. The laws: it is taken or a line of it is named; each key has one value.
-#include "node/config/config_file.h"
+#include "node/server/config/config_file.h"
 
 #include <set>
 

@@ -10,20 +10,20 @@
 #include <utility>
 #include <vector>
 
-#include "node/adapter/http2/conversation.h"
-#include "node/adapter/http2/home.h"
-#include "node/services/open_streams.h"
-#include "node/services/served_method.h"
-#include "node/services/status.h"
-#include "tests/adapter/grpc/fake_service.h"
+#include "node/api/services/open_streams.h"
+#include "node/api/services/served_method.h"
+#include "node/api/services/status.h"
+#include "node/net/http2/conversation.h"
+#include "node/net/http2/home.h"
+#include "tests/api/grpc/fake_service.h"
 #include "tests/contract/counting_telemetry.h"
 
 namespace aspen::fuzz {
 
 // Sends what it was made with, or what it gets.
-class Echo final : public gateway::StreamHandler {
+class Echo final : public pipeline::StreamHandler {
  public:
-  Echo(std::shared_ptr<gateway::Stream> stream, std::string answer)
+  Echo(std::shared_ptr<pipeline::Stream> stream, std::string answer)
       : stream_(std::move(stream)), answer_(std::move(answer)) {}
   void on_open() override { stream_->receive(); }
   void on_request(std::string_view message) override {
@@ -33,32 +33,33 @@ class Echo final : public gateway::StreamHandler {
   void on_sent(std::size_t /*size_bytes*/) override { stream_->receive(); }
 
  private:
-  const std::shared_ptr<gateway::Stream> stream_;
+  const std::shared_ptr<pipeline::Stream> stream_;
   const std::string answer_;
 };
 
 // `answer`: always the same; empty: the request.
-inline gateway::Method echo_once(const gateway::MethodName& name, const std::string& answer = {}) {
-  const auto serve = [answer](gateway::Call& call, gateway::MessageParts request) {
+inline pipeline::Method echo_once(const pipeline::MethodName& name,
+                                  const std::string& answer = {}) {
+  const auto serve = [answer](pipeline::Call& call, pipeline::MessageParts request) {
     const std::string_view message = answer.empty() ? request.front() : std::string_view(answer);
     call.answer(message.size(), [message](char* to) { message.copy(to, message.size()); });
   };
-  return {name, gateway::Shape::unary, gateway::ServeCall(serve), services::etcd_status};
+  return {name, pipeline::Shape::unary, pipeline::ServeCall(serve), services::etcd_status};
 }
 
-inline gateway::Method echo_always(const gateway::MethodName& name,
-                                   const std::string& answer = {}) {
-  const auto serve = [answer](std::shared_ptr<gateway::Stream> stream, std::string_view) {
+inline pipeline::Method echo_always(const pipeline::MethodName& name,
+                                    const std::string& answer = {}) {
+  const auto serve = [answer](std::shared_ptr<pipeline::Stream> stream, std::string_view) {
     return std::make_shared<Echo>(std::move(stream), answer);
   };
-  return {name, gateway::Shape::bidi, gateway::MakeStreamHandler(serve), services::etcd_status};
+  return {name, pipeline::Shape::bidi, pipeline::MakeStreamHandler(serve), services::etcd_status};
 }
 
-class EchoServer final : public adapter::http2::Deeds {
+class EchoServer final : public net::http2::Deeds {
  public:
   EchoServer() {
     // What clients of JSON can ask for: a count, and a lease.
-    for (gateway::Method& method : std::vector<gateway::Method>{
+    for (pipeline::Method& method : std::vector<pipeline::Method>{
              echo_once({"fuzz.Echo", "Once"}), echo_always({"fuzz.Echo", "Always"}),
              echo_once({"etcdserverpb.KV", "Range"}, "\x20\x07"),
              echo_always({"etcdserverpb.Lease", "LeaseKeepAlive"}, "\x10\x07")}) {
@@ -68,7 +69,7 @@ class EchoServer final : public adapter::http2::Deeds {
     }
     methods_.emplace(table_);
   }
-  void post(adapter::http2::Deed deed) override { deeds_.push_back(deed); }
+  void post(net::http2::Deed deed) override { deeds_.push_back(deed); }
 
   // `check` is called with all that the client hears in one go. Afterwards each call has ended, and
   // holds nothing.
@@ -97,22 +98,22 @@ class EchoServer final : public adapter::http2::Deeds {
       for (const auto& deed : std::exchange(deeds_, {})) deed.call->perform(deed.kind);
     }
   }
-  std::string heard(adapter::http2::Conversation& session) {
+  std::string heard(net::http2::Conversation& session) {
     std::string all;
     perform();
     while (session.produce(all, SIZE_MAX)) perform();
     return all;
   }
 
-  adapter::SteadyClock clock_;
+  net::SteadyClock clock_;
   CountingTelemetry telemetry_;
-  adapter::FakeService service_{clock_};
+  net::FakeService service_{clock_};
   services::OpenStreams streams_{service_};
   services::Shared shared_{service_, clock_, services::AnswerBudget(SIZE_MAX), streams_};
   std::vector<std::unique_ptr<services::ServedMethod>> table_;
-  std::optional<adapter::http2::Methods> methods_;
-  std::vector<adapter::http2::Deed> deeds_;
-  adapter::http2::Calls calls_{*this, 1024 * 1024};
+  std::optional<net::http2::Methods> methods_;
+  std::vector<net::http2::Deed> deeds_;
+  net::http2::Calls calls_{*this, 1024 * 1024};
 };
 
 }  // namespace aspen::fuzz

@@ -6,7 +6,7 @@
 
 #include "node/base/checksum.h"
 #include "node/base/limits.h"
-#include "node/data_directory/data_directory.h"
+#include "node/storage/data_directory/data_directory.h"
 #include "tests/contract/sim_file_system.h"
 #include "tests/fuzz/target.h"
 

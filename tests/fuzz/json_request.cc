@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
-#include "node/adapter/json/json_reader.h"
-#include "node/adapter/json/json_writer.h"
+#include "node/api/json/json_reader.h"
+#include "node/api/json/json_writer.h"
 #include "node/wire/etcd_codec.h"
 #include "tests/fuzz/target.h"
 
@@ -25,10 +25,10 @@ const std::array<const Message*, 4>& kinds() {
 }
 
 void check_end(std::string_view text, std::size_t cut) {
-  const std::size_t end = adapter::json::JsonEnd().find(text);
+  const std::size_t end = api::json::JsonEnd().find(text);
   ASPEN_ASSERT(end == std::string_view::npos || end <= text.size());
   if (text.empty() || text.front() != '{') return;
-  adapter::json::JsonEnd in_pieces;
+  api::json::JsonEnd in_pieces;
   const std::size_t early = in_pieces.find(text.substr(0, cut));
   ASPEN_ASSERT((early == std::string_view::npos ? in_pieces.find(text) : early) == end);
 }
@@ -38,18 +38,18 @@ void attempt(std::string_view input) {
   const Message& kind = *kinds()[in.u8() % kinds().size()];
   const std::string_view text = in.rest();
   check_end(text, text.size() / 2);
-  const auto bytes = adapter::json::read_json(text, *kind.GetDescriptor());
+  const auto bytes = api::json::read_json(text, *kind.GetDescriptor());
   if (!bytes) {
     ASPEN_ASSERT(!bytes.error().empty());
     return;
   }
   const std::unique_ptr<Message> message(kind.New());
   ASPEN_ASSERT(message->ParseFromString(*bytes));
-  adapter::json::JsonWriter writer(*kind.GetDescriptor(), *bytes);
+  api::json::JsonWriter writer(*kind.GetDescriptor(), *bytes);
   std::string written;
   while (writer.write(written, written.size() + 10)) {
   }
-  ASPEN_ASSERT(adapter::json::read_json(written, *kind.GetDescriptor()).value() == *bytes);
+  ASPEN_ASSERT(api::json::read_json(written, *kind.GetDescriptor()).value() == *bytes);
 }
 
 std::vector<std::string> seeds() {

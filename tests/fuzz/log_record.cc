@@ -3,15 +3,15 @@
 #include <array>
 #include <cstring>
 
-#include "node/adapter/segment_log/format.h"
 #include "node/base/checksum.h"
 #include "node/base/limits.h"
+#include "node/storage/wal/format.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::log_record {
 namespace {
 
-using namespace adapter::segment_log;
+using namespace storage::wal;
 
 constexpr std::uint64_t salt = 7;
 

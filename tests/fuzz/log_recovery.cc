@@ -10,15 +10,15 @@
 #include <algorithm>
 #include <span>
 
-#include "node/adapter/segment_log/recovery.h"
-#include "node/adapter/segment_log/segment_log.h"
+#include "node/storage/wal/recovery.h"
+#include "node/storage/wal/segment_log.h"
 #include "tests/contract/sim_file_system.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::log_recovery {
 namespace {
 
-using namespace adapter::segment_log;
+using namespace storage::wal;
 using contract::SimFileSystem;
 
 constexpr std::size_t segments_max = 4;

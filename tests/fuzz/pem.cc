@@ -1,6 +1,6 @@
 // Files of certificates and keys. The laws: what is missing is explained in a line; what is found
 // is found again in what is made of it.
-#include "node/adapter/tls/pem.h"
+#include "node/net/tls/pem.h"
 
 #include "tests/fuzz/target.h"
 
@@ -23,7 +23,7 @@ std::vector<std::string> seeds() {
 }
 
 void attempt(std::string_view input) {
-  using namespace adapter::tls;
+  using namespace net::tls;
   const PemContent content = parse_pem(input);
   ASPEN_ASSERT(content.certificates.empty() != content.no_certificates.empty());
   ASPEN_ASSERT(!content.keys.empty() || !content.no_keys.empty());

@@ -11,23 +11,23 @@ std::unique_ptr<google::protobuf::Message> message_of(const google::protobuf::De
       google::protobuf::MessageFactory::generated_factory()->GetPrototype(&type)->New());
 }
 
-const google::protobuf::MethodDescriptor& declared(const gateway::MethodName& name) {
+const google::protobuf::MethodDescriptor& declared(const pipeline::MethodName& name) {
   const auto* const found = google::protobuf::DescriptorPool::generated_pool()->FindMethodByName(
       name.service + "." + name.method);
   ASPEN_ASSERT(found != nullptr);
   return *found;
 }
 
-PlayedCall::PlayedCall(actor::SimWorld& world, const gateway::Method& method,
-                       gateway::Caller caller)
+PlayedCall::PlayedCall(actor::SimWorld& world, const pipeline::Method& method,
+                       pipeline::Caller caller)
     : world_(world), method_(method), caller_(std::move(caller)) {}
 
 void PlayedCall::start(std::string_view request) {
-  if (const auto* const serve = std::get_if<gateway::ServeCall>(&method_.serve)) {
+  if (const auto* const serve = std::get_if<pipeline::ServeCall>(&method_.serve)) {
     return (*serve)(*this, {&request, 1});
   }
-  if (method_.shape == gateway::Shape::bidi) unread_ = std::exchange(request, {});
-  handler_ = std::get<gateway::MakeStreamHandler>(method_.serve)(shared_from_this(), request);
+  if (method_.shape == pipeline::Shape::bidi) unread_ = std::exchange(request, {});
+  handler_ = std::get<pipeline::MakeStreamHandler>(method_.serve)(shared_from_this(), request);
   handler_->on_open();
 }
 
@@ -38,7 +38,7 @@ void PlayedCall::leave() {
 void PlayedCall::take(const std::string& answer) {
   ASPEN_ASSERT(message_of(*declared(method_.name).output_type())->ParseFromString(answer));
   ++answers_;
-  ASPEN_ASSERT(answers_ == 1 || method_.shape != gateway::Shape::unary);
+  ASPEN_ASSERT(answers_ == 1 || method_.shape != pipeline::Shape::unary);
 }
 
 void PlayedCall::answer(std::size_t size_bytes, const Write& write) {
@@ -49,31 +49,31 @@ void PlayedCall::answer(std::size_t size_bytes, const Write& write) {
   end_ = Error{Code::ok};
 }
 
-void PlayedCall::refuse(const Error& error, const gateway::StatusOf& status_of) {
+void PlayedCall::refuse(const Error& error, const pipeline::StatusOf& status_of) {
   ASPEN_ASSERT(!ended());
-  ASPEN_ASSERT(status_of(error).code != gateway::StatusCode::ok);
+  ASPEN_ASSERT(status_of(error).code != pipeline::StatusCode::ok);
   end_ = error;
 }
 
-void PlayedCall::tell(std::function<void(gateway::StreamHandler&)> what) {
+void PlayedCall::tell(std::function<void(pipeline::StreamHandler&)> what) {
   world_.schedule(world_.now(), [self = shared_from_this(), what = std::move(what)] {
     if (!self->ended()) what(*self->handler_);
   });
 }
 
 void PlayedCall::receive() {
-  tell([request = std::exchange(unread_, std::nullopt)](gateway::StreamHandler& handler) {
+  tell([request = std::exchange(unread_, std::nullopt)](pipeline::StreamHandler& handler) {
     request ? handler.on_request(*request) : handler.on_half_close();
   });
 }
 
-void PlayedCall::send(gateway::StreamMessage message) {
+void PlayedCall::send(pipeline::StreamMessage message) {
   if (ended()) return;
   std::string bytes;
   for (const Bytes& part : message) bytes.append(part.view());
   take(bytes);
-  if (method_.shape == gateway::Shape::unary) return;
-  tell([size = bytes.size()](gateway::StreamHandler& handler) { handler.on_sent(size); });
+  if (method_.shape == pipeline::Shape::unary) return;
+  tell([size = bytes.size()](pipeline::StreamHandler& handler) { handler.on_sent(size); });
 }
 
 void PlayedCall::end(const Error& error) {

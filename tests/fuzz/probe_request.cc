@@ -3,19 +3,18 @@
 // lines alone.
 #include <algorithm>
 
-#include "node/adapter/http/request_reader.h"
+#include "node/net/http/request_reader.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::probe_request {
 namespace {
 
-using adapter::RequestReader;
+using net::RequestReader;
 
 // Empty: the request is not whole.
 std::string answer_to(std::string_view said, std::size_t piece_bytes) {
-  static const adapter::PageSources sources{[] { return "metrics\n"; }, [] { return Health(); },
-                                            "0.1.0", adapter::Versions::of_node,
-                                            [] { return "{}"; }};
+  static const net::PageSources sources{[] { return "metrics\n"; }, [] { return Health(); },
+                                        "0.1.0", net::Versions::of_node, [] { return "{}"; }};
   RequestReader reader;
   while (!said.empty()) {
     const RequestReader::State state = reader.take(said.substr(0, piece_bytes));
@@ -23,7 +22,7 @@ std::string answer_to(std::string_view said, std::size_t piece_bytes) {
     if (state == RequestReader::State::incomplete) continue;
     const bool whole = state == RequestReader::State::whole;
     return response_text(whole ? page(reader.request(), sources) : reader.refusal(),
-                         adapter::BodySent::no);
+                         net::BodySent::no);
   }
   return {};
 }

@@ -5,16 +5,16 @@
 #include <optional>
 #include <utility>
 
-#include "node/adapter/segment_log/segment_log.h"
+#include "node/api/pipeline/gateway.h"
 #include "node/base/assert.h"
 #include "node/cluster/node_server.h"
-#include "node/cluster_peers.h"
-#include "node/data_directory/data_directory.h"
-#include "node/gateway/gateway.h"
-#include "node/health_board.h"
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/members/node_actor.h"
+#include "node/server/cluster_peers.h"
+#include "node/server/health_board.h"
 #include "node/sim/toy_authenticator.h"
+#include "node/storage/data_directory/data_directory.h"
+#include "node/storage/wal/segment_log.h"
 
 namespace aspen::fuzz {
 namespace {
@@ -24,7 +24,7 @@ constexpr std::size_t node_workers = 7;  // as ReplicaOptions counts them
 constexpr Duration stop_time_max = std::chrono::seconds(30);
 
 Result<std::shared_ptr<LogStore>> open_segments(FileSystem& files, const Identity& identity) {
-  using namespace adapter::segment_log;
+  using namespace storage::wal;
   SegmentLogOptions options;
   options.directory = std::string(data_folder) + "/log";
   options.cluster = identity.cluster;
@@ -62,7 +62,7 @@ struct SimNode::Process {
   std::optional<data_directory::DataDirectory> directory;
   std::optional<ClusterPeers> peers;
   std::optional<actor::SimSystem> system;
-  std::optional<gateway::Gateway> gateway;
+  std::optional<pipeline::Gateway> gateway;
   std::optional<services::ClientServices> services;
 };
 
@@ -133,8 +133,8 @@ void SimNode::spawn_actors() {
                                         p.log,       *this,         raft};
   const auto node = p.system->spawn<replica::NodeActor>(child, parts).value();
   connect_handlers(p.memory, ClusterTargets{raft, node, p.log});
-  p.gateway.emplace(gateway::Gateway::Parts{site_.world, p.health, raft, node, site_.entropy},
-                    gateway::GatewayOptions{election_timeout});
+  p.gateway.emplace(pipeline::Gateway::Parts{site_.world, p.health, raft, node, site_.entropy},
+                    pipeline::GatewayOptions{election_timeout});
 }
 
 void SimNode::stop() {
@@ -153,7 +153,7 @@ void SimNode::start_again() {
   start();
 }
 
-gateway::Service& SimNode::service() {
+pipeline::Service& SimNode::service() {
   return *process_->gateway;
 }
 

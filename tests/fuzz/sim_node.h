@@ -1,6 +1,6 @@
-// A whole node with its client services, wired as node/assembly.cc wires it, on a simulated disk
-// and network. Nothing goes wrong around it, so it aborts the program when the node ends by itself
-// or one of its actors fails.
+// A whole node with its client services, wired as node/server/assembly.cc wires it, on a simulated
+// disk and network. Nothing goes wrong around it, so it aborts the program when the node ends by
+// itself or one of its actors fails.
 //
 // Owner: a target. Thread: one. The site outlives it.
 #pragma once
@@ -10,10 +10,10 @@
 #include <string>
 
 #include "node/actor/sim_system.h"
-#include "node/gateway/service.h"
+#include "node/api/pipeline/service.h"
+#include "node/api/services/client_services.h"
 #include "node/port/entropy.h"
 #include "node/port/fatal.h"
-#include "node/services/client_services.h"
 #include "node/sim/sim_transport.h"
 #include "tests/contract/memory_state_store.h"
 #include "tests/contract/sim_file_system.h"
@@ -52,7 +52,7 @@ class SimNode final : private Fatal {
   // Another process, on what the last one has left. Precondition: it was stopped.
   void start_again();
 
-  [[nodiscard]] gateway::Service& service();
+  [[nodiscard]] pipeline::Service& service();
   [[nodiscard]] const services::ClientServices& client_services() const;
 
  private:

@@ -2,11 +2,11 @@
 // or a manifest and contents that a file is made of, and how many bytes come at a time. The laws:
 // however it is cut, the verdict is the same; what is verified can be restored, and what was
 // restored can be saved again as the same file.
-#include "node/snapshot/container.h"
+#include "node/storage/snapshot/container.h"
 
 #include <algorithm>
 
-#include "node/snapshot/foreign_file.h"
+#include "node/storage/snapshot/foreign_file.h"
 #include "tests/contract/sim_file_system.h"
 #include "tests/fuzz/snapshot_seal.h"
 #include "tests/fuzz/target.h"

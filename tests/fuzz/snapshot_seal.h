@@ -7,7 +7,7 @@
 
 #include "node/base/bytes.h"
 #include "node/base/limits.h"
-#include "node/snapshot/manifest.h"
+#include "node/storage/snapshot/manifest.h"
 
 namespace aspen::fuzz {
 

@@ -2,9 +2,8 @@
 // versions and the names of backups. The first byte chooses the decoder.
 #include <array>
 
-#include "node/adapter/quic/node_key.h"
-#include "node/adapter/s3/credentials.h"
-#include "node/adapter/s3/place.h"
+#include "node/backup/s3/credentials.h"
+#include "node/backup/s3/place.h"
 #include "node/base/flag_words.h"
 #include "node/base/quantity.h"
 #include "node/base/timestamp.h"
@@ -12,6 +11,7 @@
 #include "node/base/written_text.h"
 #include "node/cli/changes_name.h"
 #include "node/client/endpoint.h"
+#include "node/net/quic/node_key.h"
 #include "operator/api/quantity.h"
 #include "operator/plan/release.h"
 #include "operator/plan/schedule.h"
@@ -94,7 +94,7 @@ void check_releases(std::string_view text) {
 }
 
 void check_aws_text(std::string_view text) {
-  namespace s3 = adapter::s3;
+  namespace s3 = backup::s3;
   const auto sections = s3::parse_sections(text);
   ASPEN_ASSERT(sections || !sections.error().empty());
   for (const auto& loaded : {s3::parse_sts_response(text), s3::parse_container_response(text)}) {
@@ -109,15 +109,15 @@ void check_backup_name(std::string_view text) {
     const auto again = cli::parse_changes_name(cli::changes_name(*changes));
     ASPEN_ASSERT(again && again->last == changes->last && again->until == changes->until);
   }
-  if (!adapter::s3::is_place(text)) return;
-  const auto place = adapter::s3::parse_place(text);
-  ASPEN_ASSERT(place ? !adapter::s3::url_of_bucket({}, place->bucket).empty()
+  if (!backup::s3::is_place(text)) return;
+  const auto place = backup::s3::parse_place(text);
+  ASPEN_ASSERT(place ? !backup::s3::url_of_bucket({}, place->bucket).empty()
                      : !place.error().empty());
 }
 
 void check_public_key(std::string_view text) {
-  comes_back(text, adapter::quic::parse_public_key,
-             [](const adapter::quic::PublicKey& key) { return adapter::quic::to_hex(key); });
+  comes_back(text, net::quic::parse_public_key,
+             [](const net::quic::PublicKey& key) { return net::quic::to_hex(key); });
 }
 
 constexpr std::array<void (*)(std::string_view), 9> checks{

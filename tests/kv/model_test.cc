@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <memory>
 
-#include "node/adapter/rocksdb/rocksdb_state_store.h"
+#include "node/storage/rocksdb/rocksdb_state_store.h"
 #include "tests/contract/memory_state_store.h"
 #include "tests/kv/machine.h"
 #include "tests/kv/model.h"
@@ -123,17 +123,17 @@ TEST(Model, RocksdbAgreesWithTheModelOverRestarts) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     std::filesystem::remove_all(directory);
-    adapter::rocksdb::RocksdbOptions options;
+    storage::rocksdb::RocksdbOptions options;
     options.directory = directory;
     options.memory_bytes = 32 * 1024 * 1024;
-    options.on_close = adapter::rocksdb::RocksdbOptions::OnClose::abandon;
+    options.on_close = storage::rocksdb::RocksdbOptions::OnClose::abandon;
     MemoryStateStore steady_state;
     Machine steady(steady_state);
     Model model;
     RandomRequests requests{Prng(seed)};
     std::vector<Entry> log;
     for (int boot = 0; boot < 6; ++boot) {
-      auto state = adapter::rocksdb::RocksdbStateStore::open(options);
+      auto state = storage::rocksdb::RocksdbStateStore::open(options);
       ASSERT_TRUE(state.has_value());
       Machine machine(**state);
       for (const Entry& entry : log) machine.append(entry);

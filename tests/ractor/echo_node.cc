@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "node/actor/thread_system.h"
-#include "node/adapter/posix/entropy.h"
-#include "node/adapter/tcp/tcp_transport.h"
+#include "node/net/tcp/tcp_transport.h"
+#include "node/platform/posix/entropy.h"
 #include "node/ractor/arguments.h"
 #include "node/ractor/node.h"
 #include "node/ractor/remote_actor.h"
@@ -137,8 +137,8 @@ bool use(actor::System& system, const ractor::NodeRef& node, std::uint64_t calls
 }
 
 int serve(const Arguments& arguments) {
-  const auto transport = std::move(*adapter::tcp::TcpTransport::create());
-  adapter::posix::PosixEntropy entropy;
+  const auto transport = std::move(*net::tcp::TcpTransport::create());
+  platform::posix::PosixEntropy entropy;
   NullLog log;
   std::promise<void> ready;
   bool was_ready = false;

@@ -1,7 +1,7 @@
 // Two nodes that speak ractor's protocol, and strangers who do not.
 #include "tests/ractor/sim_nodes.h"
 
-#include "node/adapter/tls/tls_transport.h"
+#include "node/net/tls/tls_transport.h"
 #include "tests/ractor/transcript.h"
 #include "tests/support/certificates.h"
 
@@ -175,8 +175,8 @@ class OneCertificate final : public CertificateSource {
 TEST(RactorNodeTest, TheyMeetOverTlsToo) {
   const OneCertificate certificates;
   SimPair pair;
-  pair.a.carrier = *adapter::tls::TlsTransport::create(pair.network.host("a"), certificates);
-  pair.b.carrier = *adapter::tls::TlsTransport::create(pair.network.host("b"), certificates);
+  pair.a.carrier = *net::tls::TlsTransport::create(pair.network.host("a"), certificates);
+  pair.b.carrier = *net::tls::TlsTransport::create(pair.network.host("b"), certificates);
   pair.link();
   EXPECT_EQ(pair.b.find({.name = "echo-a"}).size(), 1U);
 }

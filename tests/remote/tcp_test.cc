@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "node/actor/detail/thread_gate.h"
-#include "node/adapter/tcp_node/tcp_node.h"
 #include "node/base/assert.h"
+#include "node/net/tcp_node/tcp_node.h"
 #include "tests/remote/counter.h"
 #include "tests/support/ports.h"
 
@@ -22,7 +22,7 @@ namespace {
 
 using namespace std::chrono_literals;
 using actor::Context;
-using adapter::TcpNode;
+using net::TcpNode;
 
 std::string free_address() {
   return "127.0.0.1:" + std::to_string(support::free_port());
@@ -30,7 +30,7 @@ std::string free_address() {
 
 std::unique_ptr<TcpNode> start_node(const std::string& name, const std::string& address,
                                     const std::string& peer = {}, NodeOptions others = {}) {
-  adapter::TcpNodeOptions options{.name = name, .address = address, .secret = "0123456789abcdef"};
+  net::TcpNodeOptions options{.name = name, .address = address, .secret = "0123456789abcdef"};
   if (!peer.empty()) options.peers = {peer};
   options.others = std::move(others);
   options.system.workers = 2;

@@ -7,7 +7,7 @@
 #include "node/kv/store.h"
 #include "node/replica/mutants.h"
 #include "node/replica/repair/damage.h"
-#include "node/snapshot/part_directory.h"
+#include "node/storage/snapshot/part_directory.h"
 
 namespace aspen::replica {
 

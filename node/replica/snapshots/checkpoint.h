@@ -11,7 +11,7 @@
 #include "node/base/bytes.h"
 #include "node/base/error.h"
 #include "node/port/file_system.h"
-#include "node/snapshot/manifest.h"
+#include "node/storage/snapshot/manifest.h"
 
 namespace aspen::replica {
 

@@ -25,7 +25,7 @@
 #include "node/replica/protocols.h"
 #include "node/replica/snapshots/checkpoint.h"
 #include "node/replica/snapshots/snapshot_metrics.h"
-#include "node/snapshot/sender.h"
+#include "node/storage/snapshot/sender.h"
 
 namespace aspen::replica {
 

@@ -23,8 +23,8 @@
 #include "node/replica/peers.h"
 #include "node/replica/protocols.h"
 #include "node/replica/snapshots/snapshot_metrics.h"
-#include "node/snapshot/part_directory.h"
-#include "node/snapshot/receiver.h"
+#include "node/storage/snapshot/part_directory.h"
+#include "node/storage/snapshot/receiver.h"
 
 namespace aspen::replica {
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/adapter/posix/written_file.h"
+#include "node/platform/posix/written_file.h"
 
 namespace aspen::adapter::kube {
 namespace {
@@ -151,7 +151,7 @@ AccessResult access_of(const YAML::Node& root, const Folder& folder) {
 
 std::optional<std::string> Material::read() const {
   if (file.empty()) return text;
-  Result<std::string> bytes = posix::read_written_bytes(file, file_bytes_max);
+  Result<std::string> bytes = platform::posix::read_written_bytes(file, file_bytes_max);
   return bytes ? std::optional(std::move(*bytes)) : std::nullopt;
 }
 
@@ -166,8 +166,9 @@ CertificatesResult certificates_of(const ClusterAccess& access) {
                   {"client-key", access.key, ""}};
   for (Part& part : parts) {
     const std::string& file = part.material.file;
-    Result<std::string> content = file.empty() ? Result<std::string>(part.material.text)
-                                               : posix::read_written_bytes(file, file_bytes_max);
+    Result<std::string> content = file.empty()
+                                      ? Result<std::string>(part.material.text)
+                                      : platform::posix::read_written_bytes(file, file_bytes_max);
     if (!content) return tl::unexpected(part.name + (" " + file) + ": " + content.error().what);
     if (part.material.given() && content->empty()) {
       return tl::unexpected(part.name + (" " + file) + ": the file is empty");
@@ -176,11 +177,12 @@ CertificatesResult certificates_of(const ClusterAccess& access) {
   }
   const auto named = [](const Part& part) {
     const std::string& file = part.material.file;
-    return tls::NamedContent{file.empty() ? part.name : part.name + (" " + file), part.content};
+    return net::tls::NamedContent{file.empty() ? part.name : part.name + (" " + file),
+                                  part.content};
   };
   const auto now = std::chrono::system_clock::now().time_since_epoch();
-  auto parsed = tls::parse_client_certificates({named(parts[0]), named(parts[1]), named(parts[2])},
-                                               WallTime{Duration(now).count()});
+  auto parsed = net::tls::parse_client_certificates(
+      {named(parts[0]), named(parts[1]), named(parts[2])}, WallTime{Duration(now).count()});
   if (!parsed) return tl::unexpected(parsed.error().text);
   return std::move(*parsed);
 }
@@ -222,7 +224,7 @@ AccessResult parse_kubeconfig(const std::string& text, const std::string& folder
 }
 
 AccessResult kubeconfig_access(const std::string& path) {
-  const Result<std::string> text = posix::read_written_text(path, file_bytes_max);
+  const Result<std::string> text = platform::posix::read_written_text(path, file_bytes_max);
   if (!text) return tl::unexpected(path + ": " + text.error().what);
   const std::size_t slash = path.rfind('/');
   auto access =

@@ -5,7 +5,7 @@
 #include <string>
 #include <tl/expected.hpp>
 
-#include "node/adapter/tls/client_certificates.h"
+#include "node/net/tls/client_certificates.h"
 
 namespace aspen::adapter::kube {
 
@@ -36,7 +36,7 @@ struct ClusterAccess {
 using AccessResult = tl::expected<ClusterAccess, std::string>;
 
 // Whom to trust and what to show, read now and written as OpenSSL takes it.
-using CertificatesResult = tl::expected<tls::ClientCertificates, std::string>;
+using CertificatesResult = tl::expected<net::tls::ClientCertificates, std::string>;
 [[nodiscard]] CertificatesResult certificates_of(const ClusterAccess& access);
 
 struct PodEnvironment {

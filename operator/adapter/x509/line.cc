@@ -20,11 +20,11 @@ bool has_issued(X509* above, X509* certificate) {
 
 // Not by X509_verify_cert: of two CAs of one name, as they are while one is exchanged, it takes the
 // first.
-std::vector<X509*> line_of(X509* certificate, const tls::Chain& bundle) {
+std::vector<X509*> line_of(X509* certificate, const net::tls::Chain& bundle) {
   ASPEN_ASSERT(certificate != nullptr);
   std::vector<X509*> line{certificate};
   while (line.size() < line_max && !has_issued(line.back(), line.back())) {
-    const auto above = std::ranges::find_if(bundle, [&line](const tls::CertificatePtr& each) {
+    const auto above = std::ranges::find_if(bundle, [&line](const net::tls::CertificatePtr& each) {
       return has_issued(each.get(), line.back());
     });
     if (above == bundle.end()) break;
@@ -36,15 +36,15 @@ std::vector<X509*> line_of(X509* certificate, const tls::Chain& bundle) {
 
 const char* rejection_of(X509* leaf, const std::vector<X509*>& line, std::int64_t at) {
   ASPEN_ASSERT(leaf != nullptr && !line.empty());
-  const tls::StackPtr trusted(sk_X509_new_null());
-  const tls::StackPtr shown(sk_X509_new_null());
+  const net::tls::StackPtr trusted(sk_X509_new_null());
+  const net::tls::StackPtr shown(sk_X509_new_null());
   ASPEN_ASSERT(trusted != nullptr && shown != nullptr);
   for (X509* const each : line) {
-    const tls::StackPtr& stack = each == line.back() ? trusted : shown;
+    const net::tls::StackPtr& stack = each == line.back() ? trusted : shown;
     ASPEN_ASSERT(sk_X509_push(stack.get(), each) > 0);
   }
   for (const int purpose : {X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT}) {
-    const tls::StoreContextPtr check(::X509_STORE_CTX_new());
+    const net::tls::StoreContextPtr check(::X509_STORE_CTX_new());
     ASPEN_ASSERT(check != nullptr);
     ASPEN_ASSERT(::X509_STORE_CTX_init(check.get(), nullptr, leaf, shown.get()) == 1);
     ::X509_STORE_CTX_set0_trusted_stack(check.get(), trusted.get());

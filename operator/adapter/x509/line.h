@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "node/adapter/tls/openssl.h"
+#include "node/net/tls/openssl.h"
 
 namespace aspen::adapter::x509 {
 
@@ -16,7 +16,7 @@ namespace aspen::adapter::x509 {
 
 // The certificate itself, then who signed it, and so on, as far as the bundle holds them; ends with
 // the root if it is there. Bound: line_max. They live as long as the arguments.
-[[nodiscard]] std::vector<X509*> line_of(X509* certificate, const tls::Chain& bundle);
+[[nodiscard]] std::vector<X509*> line_of(X509* certificate, const net::tls::Chain& bundle);
 inline constexpr std::size_t line_max = 9;
 
 // Why a server and client of this certificate is not accepted by those who trust the last of `line`

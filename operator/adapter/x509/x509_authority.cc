@@ -13,21 +13,21 @@
 #include <string_view>
 #include <utility>
 
-#include "node/adapter/tls/openssl.h"
-#include "node/adapter/tls/pem.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/net/tls/openssl.h"
+#include "node/net/tls/pem.h"
 #include "operator/adapter/x509/line.h"
 
 namespace aspen::adapter::x509 {
 
 namespace {
 
-using tls::BioPtr;
-using tls::CertificatePtr;
-using tls::Chain;
-using tls::FreedBy;
-using tls::KeyPtr;
+using net::tls::BioPtr;
+using net::tls::CertificatePtr;
+using net::tls::Chain;
+using net::tls::FreedBy;
+using net::tls::KeyPtr;
 
 using BignumPtr = std::unique_ptr<BIGNUM, FreedBy<&::BN_free>>;
 using NamesPtr = std::unique_ptr<GENERAL_NAMES, FreedBy<&::GENERAL_NAMES_free>>;
@@ -222,8 +222,8 @@ struct Issuer {
 
 // Nothing if it cannot issue.
 std::optional<Issuer> parse_issuer(const KeyPair& authority) {
-  Chain chain = tls::parse_chain(authority.certificate);
-  KeyPtr key = tls::parse_key(authority.key);
+  Chain chain = net::tls::parse_chain(authority.certificate);
+  KeyPtr key = net::tls::parse_key(authority.key);
   if (chain.empty() || key == nullptr) return std::nullopt;
   if (::X509_check_ca(chain.front().get()) != 1) return std::nullopt;
   if (::X509_check_private_key(chain.front().get(), key.get()) != 1) return std::nullopt;
@@ -318,12 +318,12 @@ const char* X509Authority::unfit(const KeyPair& authority, const std::string& bu
       std::max({authority.certificate.size(), authority.key.size(), bundle.size()});
   if (longest > limits::certificate_file_bytes_max)
     return "one of its files is larger than 256 KiB";
-  const Chain chain = tls::parse_chain(authority.certificate);
+  const Chain chain = net::tls::parse_chain(authority.certificate);
   if (chain.empty()) return "tls.crt is not a PEM certificate";
   if (::X509_check_ca(chain.front().get()) != 1) return "tls.crt is not a CA certificate";
   if (!parse_issuer(authority))
     return "tls.key is not the key of tls.crt, or is not an unencrypted PEM key";
-  const bool whole = leads_to_root(chain.front().get(), tls::parse_chain(bundle));
+  const bool whole = leads_to_root(chain.front().get(), net::tls::parse_chain(bundle));
   ::ERR_clear_error();
   if (!whole) return "ca.crt must contain tls.crt and its chain up to a root CA";
   if (end_of_chain(chain) <= at) return "its CA has expired";
@@ -356,7 +356,7 @@ Result<CertificateFacts> X509Authority::inspect(const std::string& pem) {
   if (pem.size() > limits::certificate_file_bytes_max) {
     return fail(Code::corrupt, "certificate: longer than 256 KiB");
   }
-  const Chain chain = tls::parse_chain(pem);
+  const Chain chain = net::tls::parse_chain(pem);
   if (chain.empty()) return fail(Code::corrupt, "certificate: missing or malformed PEM");
   X509* certificate = chain.front().get();
   CertificateFacts facts;
@@ -378,9 +378,9 @@ bool X509Authority::fits(const std::string& pem, const std::string& key,
                          const std::string& authorities) {
   const std::size_t longest = std::max({pem.size(), key.size(), authorities.size()});
   if (longest > limits::certificate_file_bytes_max) return false;
-  const Chain chain = tls::parse_chain(pem);
-  const Chain bundle = tls::parse_chain(authorities);
-  const KeyPtr parsed = tls::parse_key(key);
+  const Chain chain = net::tls::parse_chain(pem);
+  const Chain bundle = net::tls::parse_chain(authorities);
+  const KeyPtr parsed = net::tls::parse_key(key);
   if (chain.empty() || bundle.empty() || parsed == nullptr) return false;
   X509* leaf = chain.front().get();
   const bool own_key = ::X509_check_private_key(leaf, parsed.get()) == 1;
@@ -397,11 +397,11 @@ Result<AdoptedAuthority> X509Authority::adopt(const KeyPair& issued, const std::
       std::max({issued.certificate.size(), issued.key.size(), above.size()});
   if (longest > limits::certificate_file_bytes_max) return refuse("a file is larger than 256 KiB");
   // Those above it are in one of the files or in the other, or in both.
-  Chain known = tls::parse_chain(issued.certificate);
+  Chain known = net::tls::parse_chain(issued.certificate);
   if (known.empty()) return refuse("tls.crt is not a PEM certificate");
   const std::optional<Issuer> issuer = parse_issuer(issued);
   if (!issuer) return refuse("tls.crt is not a CA certificate, or tls.key is not its key");
-  std::ranges::move(tls::parse_chain(above), std::back_inserter(known));
+  std::ranges::move(net::tls::parse_chain(above), std::back_inserter(known));
   std::vector<X509*> line = line_of(issuer->certificate.get(), known);
   const CertificatePtr twin = twin_of(*issuer);
   if (twin == nullptr) return refuse("its key cannot sign");
@@ -411,7 +411,7 @@ Result<AdoptedAuthority> X509Authority::adopt(const KeyPair& issued, const std::
       issue({adopted.pair.certificate + text_of(line.front()), adopted.pair.key}, leaf);
   if (!trial) return tl::unexpected<Error>(trial.error());
   if (has_issued(line.back(), line.back())) {
-    const Chain shown = tls::parse_chain(trial->certificate);
+    const Chain shown = net::tls::parse_chain(trial->certificate);
     if (const char* why = rejection_of(shown.front().get(), line, at)) return refuse(why);
     if (line.size() > 1) line.pop_back();  // who accepts it has it
   }
@@ -428,7 +428,7 @@ std::string X509Authority::shown_with(const std::string& authority) {
   const bool several =
       first != std::string::npos && authority.find(begin, first + 1) != std::string::npos;
   if (!several) return {};
-  const Chain chain = tls::parse_chain(authority);
+  const Chain chain = net::tls::parse_chain(authority);
   const bool twins = begins_with_twins(chain);
   std::string shown;
   for (std::size_t i = 1; twins && i < chain.size(); ++i) shown += text_of(chain[i].get());

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """gRPC's own program for Go finds nothing wrong with the product's server: the table is in
-tests/adapter/interop/README.md. Exit 77: there is no go, or gRPC's module cannot be had.
+tests/api/grpc_interop/README.md. Exit 77: there is no go, or gRPC's module cannot be had.
 """
 import os
 import subprocess

@@ -3,8 +3,8 @@ add_library(aspen_sim_node STATIC border.cc coverage.cc faults.cc history.cc hol
             laggard.cc minimise.cc operator.cc plan.cc runner.cc trace.cc transfers.cc watchers.cc
             workload.cc workload_checks.cc world.cc ../promises.cc)
 target_include_directories(aspen_sim_node PUBLIC ${CMAKE_SOURCE_DIR})
-target_link_libraries(aspen_sim_node PUBLIC aspen_data_directory aspen_node_peers aspen_gateway
-                      aspen_replica aspen_cluster aspen_segment_log aspen_posix aspen_log_contract
+target_link_libraries(aspen_sim_node PUBLIC aspen_data_directory aspen_node_peers aspen_pipeline
+                      aspen_replica aspen_cluster aspen_wal aspen_posix aspen_log_contract
                       aspen_state_contract aspen_sim_transport aspen_wgl aspen_batch fmt::fmt)
 # gcc 12 takes the unused members of a moved variant for uninitialised reads.
 target_compile_options(aspen_sim_node PRIVATE ${ASPEN_WARNINGS}

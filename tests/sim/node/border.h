@@ -10,7 +10,7 @@
 
 #include "node/port/log_store.h"
 #include "node/replica/peers.h"
-#include "node/snapshot/message.h"
+#include "node/storage/snapshot/message.h"
 #include "tests/sim/promises.h"
 
 namespace aspen::sim::node {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/gateway/gateway.h"
+#include "node/api/pipeline/gateway.h"
 #include "node/kv/errors.h"
 #include "tests/sim/dice.h"
 #include "tests/sim/node/world.h"
@@ -51,7 +51,7 @@ void Holders::grant(std::size_t holder) {
   const Time asked = world_.now();
   host.gateway().grant_lease(
       {h.lease, h.ttl_s}, {Instant{} + to_duration(asked + lease_timeout)},
-      [this, holder, turn, asked](Result<gateway::Reply<kv::LeaseGrantResponse>>&& granted) {
+      [this, holder, turn, asked](Result<pipeline::Reply<kv::LeaseGrantResponse>>&& granted) {
         Holder& own = holders_[holder];
         if (own.turn != turn || stopped_) return;
         if (!granted) return begin_later(holder, lease_pause);
@@ -72,7 +72,7 @@ void Holders::attach(std::size_t holder) {
   put.lease = h.lease;
   host.gateway().put(
       std::move(put), {Instant{} + to_duration(world_.now() + lease_timeout)},
-      [this, holder, turn = h.turn](Result<gateway::Reply<kv::PutResponse>>&& done) {
+      [this, holder, turn = h.turn](Result<pipeline::Reply<kv::PutResponse>>&& done) {
         Holder& own = holders_[holder];
         if (own.turn != turn || stopped_) return;
         const bool lost = !done && done.error() == kv::errors::lease_not_found;
@@ -104,7 +104,7 @@ void Holders::renew(std::size_t holder) {
   host.gateway().renew_lease(
       holders_[holder].lease, {Instant{} + to_duration(asked + lease_timeout)},
       [this, holder, asked,
-       turn = holders_[holder].turn](Result<gateway::Reply<kv::LeaseRenewal>>&& renewed) {
+       turn = holders_[holder].turn](Result<pipeline::Reply<kv::LeaseRenewal>>&& renewed) {
         Holder& own = holders_[holder];
         if (own.turn != turn || stopped_) return;
         if (renewed && renewed->body.ttl_s == 0) {

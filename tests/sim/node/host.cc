@@ -6,11 +6,11 @@
 #include <cstdlib>
 #include <utility>
 
-#include "node/adapter/segment_log/segment_log.h"
 #include "node/base/assert.h"
-#include "node/data_directory/data_directory.h"
 #include "node/kv/layout.h"
 #include "node/kv/read_state.h"
+#include "node/storage/data_directory/data_directory.h"
+#include "node/storage/wal/segment_log.h"
 #include "tests/sim/node/border.h"
 #include "tests/sim/node/slips.h"
 #include "tests/sim/node/transfers.h"
@@ -55,7 +55,7 @@ struct Host::Process {
   std::unique_ptr<actor::SimSystem> system;
   actor::Ref<replica::RaftProtocol> raft;
   actor::Ref<replica::NodeProtocol> node;
-  std::unique_ptr<gateway::Gateway> gateway;
+  std::unique_ptr<pipeline::Gateway> gateway;
 };
 
 Host::Host(World& world, std::size_t number)
@@ -143,19 +143,19 @@ void Host::take_identity(const Identity& identity) {
 }
 
 Result<std::shared_ptr<LogStore>> Host::open_log(const Identity& identity) {
-  adapter::segment_log::SegmentLogOptions options;
+  storage::wal::SegmentLogOptions options;
   options.directory = std::string(data_dir) + "/log";
   options.cluster = identity.cluster;
   options.self = identity.self;
   options.segment_bytes = world_.plan().disk.segment_bytes;
   options.keep_free_bytes = options.segment_bytes;
-  options.creation = identity.started ? adapter::segment_log::Creation::never
-                                      : adapter::segment_log::Creation::if_absent;
-  options.preparation = adapter::segment_log::Preparation::in_line;
-  adapter::segment_log::LogDamage damage;
-  auto opened = adapter::segment_log::SegmentLog::open(disk_->files, options, &damage);
+  options.creation =
+      identity.started ? storage::wal::Creation::never : storage::wal::Creation::if_absent;
+  options.preparation = storage::wal::Preparation::in_line;
+  storage::wal::LogDamage damage;
+  auto opened = storage::wal::SegmentLog::open(disk_->files, options, &damage);
   if (!opened) {
-    if (!damage.file.empty()) world_.trace(number_, adapter::segment_log::describe(damage));
+    if (!damage.file.empty()) world_.trace(number_, storage::wal::describe(damage));
     return tl::unexpected<Error>(opened.error());
   }
   if ((*opened)->recovered().purged.index.value > 0) world_.coverage().hit(Site::log_purged);
@@ -232,12 +232,12 @@ void Host::spawn() {
                                                     *p.peers, *this, *this, p.raft})
                .value();
   connect_handlers(p.memory, ClusterTargets{p.raft, p.node, *this});
-  p.gateway = std::make_unique<gateway::Gateway>(
-      gateway::Gateway::Parts{clock_, p.health, p.raft, p.node, entropy_},
-      gateway::GatewayOptions{replica.election_timeout});
+  p.gateway = std::make_unique<pipeline::Gateway>(
+      pipeline::Gateway::Parts{clock_, p.health, p.raft, p.node, entropy_},
+      pipeline::GatewayOptions{replica.election_timeout});
 }
 
-gateway::Gateway& Host::gateway() noexcept {
+pipeline::Gateway& Host::gateway() noexcept {
   ASPEN_ASSERT(process_ != nullptr && process_->gateway != nullptr);
   return *process_->gateway;
 }

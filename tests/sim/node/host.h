@@ -1,7 +1,7 @@
-// One machine and the node's process on it, wired as production wires it (node/assembly.cc) over
-// simulated ports: a file system that forgets what was not synced, a state store that loses what
-// was not flushed, a disk that takes its time, and clocks. The disk outlives the process. A process
-// that ends by itself is started again after a while, as a service manager does.
+// One machine and the node's process on it, wired as production wires it (node/server/assembly.cc)
+// over simulated ports: a file system that forgets what was not synced, a state store that loses
+// what was not flushed, a disk that takes its time, and clocks. The disk outlives the process. A
+// process that ends by itself is started again after a while, as a service manager does.
 #pragma once
 
 #include <functional>
@@ -9,13 +9,13 @@
 #include <string>
 
 #include "node/actor/sim_system.h"
+#include "node/api/pipeline/gateway.h"
 #include "node/cluster/node_server.h"
-#include "node/cluster_peers.h"
-#include "node/data_directory/file_identity_store.h"
-#include "node/gateway/gateway.h"
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/members/node_actor.h"
+#include "node/server/cluster_peers.h"
 #include "node/sim/toy_authenticator.h"
+#include "node/storage/data_directory/file_identity_store.h"
 #include "tests/contract/memory_state_store.h"
 #include "tests/contract/sim_file_system.h"
 #include "tests/sim/dice.h"
@@ -102,7 +102,7 @@ class Host final : private Fatal, private LogSink {
   [[nodiscard]] bool serves() const noexcept;
   [[nodiscard]] std::uint32_t boots() const noexcept { return boots_; }
   // Precondition: up().
-  [[nodiscard]] gateway::Gateway& gateway() noexcept;
+  [[nodiscard]] pipeline::Gateway& gateway() noexcept;
   [[nodiscard]] std::size_t number() const noexcept { return number_; }
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] std::string peer_address() const { return name_ + ":2380"; }

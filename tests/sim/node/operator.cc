@@ -224,7 +224,7 @@ void Operator::transfer(const Config& config, Dice& dice) {
   world_.trace(asked, fmt::format("the leadership is to go to {:x}", to.value));
   world_.host(asked).gateway().transfer_leadership(
       to, {world_.sim().now() + to_duration(patience)},
-      [this](Result<gateway::Reply<membership::TransferResult>>&& reply) {
+      [this](Result<pipeline::Reply<membership::TransferResult>>&& reply) {
         if (reply) world_.coverage().hit(Site::leadership_transferred);
       });
 }
@@ -236,7 +236,7 @@ void Operator::hand_over(std::size_t machine) {
   if (healing_ || member == nullptr || !leads || !world_.host(*leads).serves()) return;
   world_.host(*leads).gateway().transfer_leadership(
       member->peer.id, {world_.sim().now() + to_duration(patience)},
-      [](Result<gateway::Reply<membership::TransferResult>>&&) {});
+      [](Result<pipeline::Reply<membership::TransferResult>>&&) {});
 }
 
 void Operator::lose_disk(Family how, std::size_t machine, Dice& dice) {
@@ -280,7 +280,7 @@ void Operator::take_snapshots() {
   for (std::size_t i = 0; i < world_.nodes(); ++i) {
     if (!world_.host(i).serves()) continue;
     world_.host(i).gateway().snapshot(
-        {}, [this](Result<gateway::Reply<gateway::SnapshotResult>>&& reply) {
+        {}, [this](Result<pipeline::Reply<pipeline::SnapshotResult>>&& reply) {
           if (reply) world_.coverage().hit(Site::snapshot_for_client);
         });
   }
@@ -323,7 +323,7 @@ void Operator::ask(membership::Change request, Site done, Then then) {
     world_.after(patience + second, [finish] { finish(Error{Code::timed_out, "no answer"}); });
     return world_.host(at).gateway().change_membership(
         std::move(request), {world_.sim().now() + to_duration(patience)},
-        [this, finish, stale, newest](Result<gateway::Reply<membership::Changed>>&& reply) {
+        [this, finish, stale, newest](Result<pipeline::Reply<membership::Changed>>&& reply) {
           // A change that leaves all as it is appends nothing, and is done whatever is expected.
           if (reply && stale && reply->body.config.id > newest) {
             world_.violate("a change follows the configuration that it expects",

@@ -13,8 +13,8 @@
 #include <optional>
 #include <vector>
 
+#include "node/api/pipeline/gateway.h"
 #include "node/base/identity.h"
-#include "node/gateway/gateway.h"
 #include "tests/sim/dice.h"
 #include "tests/sim/node/coverage.h"
 #include "tests/sim/node/plan.h"

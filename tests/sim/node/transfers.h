@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "node/base/ids.h"
-#include "node/snapshot/message.h"
+#include "node/storage/snapshot/message.h"
 #include "tests/sim/dice.h"
 #include "tests/sim/node/plan.h"
 

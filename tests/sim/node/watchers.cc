@@ -71,8 +71,8 @@ void Watchers::open(std::size_t watcher) {
   const std::uint64_t turn = w.turn;
   host.gateway().watch(
       std::make_shared<Sink>(*this, watcher, turn),
-      watcher == 0 ? gateway::LeaderNeeded::yes : gateway::LeaderNeeded::no, {},
-      [this, watcher, turn](Result<gateway::Reply<std::shared_ptr<WatchStream>>>&& opened) {
+      watcher == 0 ? pipeline::LeaderNeeded::yes : pipeline::LeaderNeeded::no, {},
+      [this, watcher, turn](Result<pipeline::Reply<std::shared_ptr<WatchStream>>>&& opened) {
         Watcher& own = watchers_[watcher];
         if (own.turn != turn || stopped_) return;
         if (!opened) return open_later(watcher);

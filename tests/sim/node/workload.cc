@@ -182,13 +182,13 @@ void Workload::arrive(AttemptId id) {
   send(id, host.gateway());
 }
 
-gateway::Caller Workload::caller_of(const Attempt& attempt) const {
+pipeline::Caller Workload::caller_of(const Attempt& attempt) const {
   return {Instant{} + to_duration(clients_[attempt.client].deadline)};
 }
 
 template <class T>
-gateway::Done<T> Workload::taking(AttemptId id) {
-  return [this, id](Result<gateway::Reply<T>>&& reply) {
+pipeline::Done<T> Workload::taking(AttemptId id) {
+  return [this, id](Result<pipeline::Reply<T>>&& reply) {
     // What a process says while it ends reaches nobody.
     if (owed_.erase(id) == 0) return;
     Answer answer;
@@ -203,7 +203,7 @@ gateway::Done<T> Workload::taking(AttemptId id) {
   };
 }
 
-void Workload::send(AttemptId id, gateway::Gateway& gateway) {
+void Workload::send(AttemptId id, pipeline::Gateway& gateway) {
   if (writes(at(id).operation.kind)) return send_write(id, gateway);
   if (at(id).operation.kind != Kind::compact) return send_read(id, gateway);
   kv::CompactRequest request;
@@ -211,9 +211,9 @@ void Workload::send(AttemptId id, gateway::Gateway& gateway) {
   gateway.compact(request, caller_of(at(id)), taking<kv::CompactResponse>(id));
 }
 
-void Workload::send_write(AttemptId id, gateway::Gateway& gateway) {
+void Workload::send_write(AttemptId id, pipeline::Gateway& gateway) {
   const Operation operation = at(id).operation;
-  const gateway::Caller caller = caller_of(at(id));
+  const pipeline::Caller caller = caller_of(at(id));
   const std::uint32_t most = world_.plan().workload.payload_bytes;
   const auto put = [&](const std::string& key) {
     kv::PutRequest request;
@@ -249,9 +249,9 @@ void Workload::send_write(AttemptId id, gateway::Gateway& gateway) {
   gateway.txn(std::move(txn), caller, taking<kv::TxnResponse>(id));
 }
 
-void Workload::send_read(AttemptId id, gateway::Gateway& gateway) {
+void Workload::send_read(AttemptId id, pipeline::Gateway& gateway) {
   const Operation operation = at(id).operation;
-  const gateway::Caller caller = caller_of(at(id));
+  const pipeline::Caller caller = caller_of(at(id));
   const auto range = [](const std::string& key) {
     kv::RangeRequest request;
     request.key = key;

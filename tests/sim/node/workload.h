@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "node/gateway/gateway.h"
+#include "node/api/pipeline/gateway.h"
 #include "tests/sim/dice.h"
 #include "tests/sim/node/history.h"
 #include "tests/sim/node/plan.h"
@@ -115,12 +115,12 @@ class Workload {
   [[nodiscard]] std::size_t endpoint(std::size_t node) const;
   void try_once(std::size_t client);
   void arrive(AttemptId id);
-  void send(AttemptId id, gateway::Gateway& gateway);
-  void send_write(AttemptId id, gateway::Gateway& gateway);
-  void send_read(AttemptId id, gateway::Gateway& gateway);
-  [[nodiscard]] gateway::Caller caller_of(const Attempt& attempt) const;
+  void send(AttemptId id, pipeline::Gateway& gateway);
+  void send_write(AttemptId id, pipeline::Gateway& gateway);
+  void send_read(AttemptId id, pipeline::Gateway& gateway);
+  [[nodiscard]] pipeline::Caller caller_of(const Attempt& attempt) const;
   template <class T>
-  [[nodiscard]] gateway::Done<T> taking(AttemptId id);
+  [[nodiscard]] pipeline::Done<T> taking(AttemptId id);
   void read_into(Answer& answer, const kv::RangeResponse& response) const;
   void read_into(Answer&, const kv::PutResponse&) const {}
   void read_into(Answer& answer, const kv::DeleteRangeResponse& response) const;

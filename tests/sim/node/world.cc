@@ -192,7 +192,7 @@ void World::initialise() {
   if (initialised_) return;
   after(second, [this] { initialise(); });
   if (!hosts_[0]->serves()) return;
-  gateway::InitRequest request;
+  pipeline::InitRequest request;
   for (std::size_t i = 0; i < plan_.nodes; ++i) {
     const std::string& name = hosts_[i]->name();
     request.members.push_back({name, hosts_[i]->peer_address(), {name + ":2379"}});
@@ -202,7 +202,7 @@ void World::initialise() {
                             [this](auto&& reply) { on_initialised(reply); });
 }
 
-void World::on_initialised(const Result<gateway::Reply<gateway::InitResult>>& reply) {
+void World::on_initialised(const Result<pipeline::Reply<pipeline::InitResult>>& reply) {
   if (reply) {
     initialised_ = true;
     trace(0, "Init is done");
@@ -356,7 +356,7 @@ std::optional<std::vector<kv::HashKvResponse>> World::ask_hashes() {
     ++asked;
     ++answers->owed;
     host->gateway().hash_kv(0, {sim_.now() + to_duration(10 * second)},
-                            [answers](Result<gateway::Reply<kv::HashKvResponse>>&& reply) {
+                            [answers](Result<pipeline::Reply<kv::HashKvResponse>>&& reply) {
                               --answers->owed;
                               if (reply) answers->hashes.push_back(reply->body);
                             });

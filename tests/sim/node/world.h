@@ -112,7 +112,7 @@ class World {
 
  private:
   void initialise();
-  void on_initialised(const Result<gateway::Reply<gateway::InitResult>>& reply);
+  void on_initialised(const Result<pipeline::Reply<pipeline::InitResult>>& reply);
   void observe_all();
   void count_leader();
   // Runs until `done()` holds or the time is over; false in the second case, and on a violation.

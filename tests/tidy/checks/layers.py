@@ -6,7 +6,7 @@ from . import source
 # Library headers and where they may appear; tests may use what the module they mirror may.
 ADAPTERS_ONLY = ("rocksdb/", "prometheus/", "cpprest/", "pplx/")
 GRPC_ALSO = ("node/client", "node/cli", "tests/bench", "tests/interop", "tests/e2e")
-PROTO_ALSO = GRPC_ALSO + ("node/wire", "node/services")
+PROTO_ALSO = GRPC_ALSO + ("node/wire", "node/api/services")
 
 
 def read_layers(path):

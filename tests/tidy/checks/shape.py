@@ -65,11 +65,11 @@ def check_namespace(file):
     module = source.module_of(file.path)
     if not file.path.startswith(("node/", "operator/")) or file.path.endswith("/main.cc"):
         return
-    layer, part = module.split("/")[:2]
-    flat = layer == "operator" or part in ("base", "port", "main")
-    want = "aspen" if flat else f"aspen::{part}"
-    if not re.search(rf"^namespace {want}\b", file.code, re.M):
-        yield 1, "namespace", f"no namespace {want}"
+    layer, *parts = module.split("/")
+    flat = layer == "operator" or parts in (["base"], ["port"], ["server"])
+    wanted = ["aspen"] if flat else [f"aspen::{part}" for part in parts]
+    if not re.search(rf"^namespace ({'|'.join(wanted)})\b", file.code, re.M):
+        yield 1, "namespace", f"no namespace {' or '.join(wanted)}"
 
 
 def check_functions(file, found):
@@ -129,7 +129,7 @@ def check_readmes(root, files):
 
 def mirrors_module(root, module):
     folder = source.mirrored(module).removesuffix("/main")
-    return module == "tests/adapter" or (root / folder).is_dir()
+    return (root / folder).is_dir()
 
 
 def functions_of(file):

@@ -75,13 +75,17 @@ def is_script(path):
         return file.read(2) == b"#!"
 
 
+# Folders of node/ and tests/ whose subfolders are modules of their own.
+GROUPS = {"api", "backup", "net", "platform", "server", "storage"}
+
+
 def module_of(path):
-    """The module a file belongs to: node/raft, node/adapter/http, node/main, tests/sim, proto."""
+    """The module a file belongs to: node/raft, node/net/http, operator/main, tests/sim, proto."""
     parts = pathlib.PurePosixPath(path).parts
     if parts[0] in ("node", "operator"):
         if len(parts) == 2:
             return parts[0] + "/main"
-        if parts[1] == "adapter" and len(parts) > 3:
+        if parts[1] in (GROUPS if parts[0] == "node" else {"adapter"}) and len(parts) > 3:
             return "/".join(parts[:3])
         return "/".join(parts[:2])
     if parts[0] == "tests":
@@ -89,7 +93,7 @@ def module_of(path):
             return "tests"
         if parts[1:3] == ("operator", "adapter") and len(parts) > 4:
             return "/".join(parts[:4])
-        if parts[1] in ("adapter", "operator") and len(parts) > 3:
+        if parts[1] in GROUPS | {"operator"} and len(parts) > 3:
             return "/".join(parts[:3])
         return "/".join(parts[:2])
     return parts[0]
@@ -100,18 +104,20 @@ def mirrored(module):
     rest = module.removeprefix("tests/")
     if rest.startswith("operator"):
         return rest if "/" in rest else "operator/main"
-    return "node/main" if rest == "node" else "node/" + rest
+    return "node/" + rest
 
 
 def in_adapter(module):
     """Code at the rim, and its tests."""
     if module.startswith("tests/"):
         module = mirrored(module)
-    return module.startswith(("node/adapter", "operator/adapter"))
+    return module.startswith(("node/net", "node/platform", "node/storage/wal",
+                              "node/storage/rocksdb", "node/backup/", "node/api/json",
+                              "node/api/grpc", "operator/adapter"))
 
 
 PURE = {"node/base", "node/raft", "node/kv", "operator/api", "operator/plan"}
 DETERMINISTIC = PURE | {"node/actor", "node/wire", "node/replica", "node/cluster", "node/remote",
-                        "node/sim", "node/ractor", "node/gateway", "node/snapshot",
+                        "node/sim", "node/ractor", "node/api/pipeline", "node/storage/snapshot",
                         "operator/control"}
-DENSE = PURE | {"node/actor", "node/snapshot"}   # where asserts are counted
+DENSE = PURE | {"node/actor", "node/storage/snapshot"}   # where asserts are counted

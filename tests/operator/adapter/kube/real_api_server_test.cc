@@ -9,7 +9,7 @@
 #include <string>
 #include <thread>
 
-#include "node/adapter/posix/clock.h"
+#include "node/platform/posix/clock.h"
 #include "operator/adapter/kube/condition_sleeper.h"
 #include "operator/adapter/kube/cpprest_transport.h"
 #include "operator/api/aspen_cluster.h"
@@ -62,7 +62,7 @@ class RealApiServer : public testing::Test {
     return support::eventually(holds, patience);
   }
 
-  posix::PosixClock clock_;
+  platform::posix::PosixClock clock_;
   ConditionSleeper sleeper_;
   NullTelemetry telemetry_;
   NullLog log_;

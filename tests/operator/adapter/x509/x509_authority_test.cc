@@ -6,17 +6,17 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "node/adapter/tls/certificate_check.h"
-#include "node/adapter/tls/pem.h"
-#include "node/adapter/tls/tls_context.h"
-#include "node/adapter/tls/tls_stream.h"
 #include "node/base/assert.h"
+#include "node/net/tls/certificate_check.h"
+#include "node/net/tls/pem.h"
+#include "node/net/tls/tls_context.h"
+#include "node/net/tls/tls_stream.h"
 #include "tests/support/temporary_folder.h"
 
 namespace aspen::adapter::x509 {
 namespace {
 
-using tls::CertificateUse;
+using net::tls::CertificateUse;
 
 constexpr std::int64_t now = 1'790'000'000;
 constexpr std::int64_t day = 86'400;
@@ -42,11 +42,12 @@ class Authority : public testing::Test {
     return request;
   }
   // What a node says of it when it starts.
-  static tls::Checked<tls::AcceptedCertificates> check(const KeyPair& pair,
-                                                       const std::string& ca_bundle,
-                                                       CertificateUse use, std::int64_t at = now) {
+  static net::tls::Checked<net::tls::AcceptedCertificates> check(const KeyPair& pair,
+                                                                 const std::string& ca_bundle,
+                                                                 CertificateUse use,
+                                                                 std::int64_t at = now) {
     const Certificates certificates{pair.certificate, pair.key, ca_bundle};
-    return tls::check(certificates, {"tls.crt", "tls.key", "ca.crt"}, use, WallTime{at * ns});
+    return net::tls::check(certificates, {"tls.crt", "tls.key", "ca.crt"}, use, WallTime{at * ns});
   }
 
   X509Authority x509;
@@ -78,15 +79,16 @@ TEST_F(Authority, NodesAcceptItsCertificatesOnBothPortsUntilTheyEnd) {
   EXPECT_FALSE(check(pair, ca.certificate, CertificateUse::peer, now - day).has_value());
   const KeyPair other = *x509.make_authority("c-ca", now - 60, now + 3650 * day);
   EXPECT_FALSE(check(pair, other.certificate, CertificateUse::peer).has_value());
-  EXPECT_TRUE(tls::make_link_context({pair.certificate, pair.key, ca.certificate}).has_value());
+  EXPECT_TRUE(
+      net::tls::make_link_context({pair.certificate, pair.key, ca.certificate}).has_value());
   // A client's own is no server's.
   EXPECT_FALSE(check(*x509.issue(ca, client()), ca.certificate, CertificateUse::peer).has_value());
 }
 
 TEST_F(Authority, AWildcardNamesEachPodAndNothingElse) {
   const KeyPair pair = *x509.issue(ca, node());
-  const tls::CertifiedIdentity shown(std::move(tls::parse_chain(pair.certificate).front()),
-                                     std::string(32, 'b'));
+  const net::tls::CertifiedIdentity shown(
+      std::move(net::tls::parse_chain(pair.certificate).front()), std::string(32, 'b'));
   EXPECT_TRUE(shown.names("c-0.c-peer.default.svc"));
   EXPECT_TRUE(shown.names("c-12.c-peer.default.svc"));
   EXPECT_TRUE(shown.names("::1"));

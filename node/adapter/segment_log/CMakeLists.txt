@@ -1,1 +1,0 @@
-aspen_module(segment_log DEPS aspen_base aspen_port)

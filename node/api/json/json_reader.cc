@@ -1,0 +1,302 @@
+#include "node/api/json/json_reader.h"
+
+#include <charconv>
+#include <cmath>
+#include <cstdint>
+#include <limits>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "node/api/json/base64.h"
+#include "node/base/assert.h"
+#include "node/base/bytes.h"
+
+namespace aspen::api::json {
+
+using google::protobuf::Descriptor;
+using google::protobuf::FieldDescriptor;
+
+namespace {
+
+constexpr std::size_t depth_max = 100;  // as protobuf reads messages
+constexpr std::size_t shown_bytes_max = 64;
+constexpr double int64_end = 9223372036854775808.0;
+
+enum class WireKind : std::uint8_t { varint = 0, length_delimited = 2 };
+
+// Takes what the parser of JSON finds, and writes it as the wire has it. Each function returns
+// false to stop the parser.
+class MessageWriter {
+ public:
+  explicit MessageWriter(const Descriptor& type) : type_(type) {}
+
+  [[nodiscard]] std::string take() { return message_.take(); }
+  [[nodiscard]] const std::string& refusal() const noexcept { return refusal_; }
+
+  // ---- as the parser calls them
+  bool null() { return !levels_.empty() || refuse("the request must be a JSON object"); }
+  bool boolean(bool value) {
+    if (skips()) return true;
+    const FieldDescriptor* field = scalar();
+    if (field == nullptr) return false;
+    if (field->cpp_type() != FieldDescriptor::CPPTYPE_BOOL) return misfit(value ? "true" : "false");
+    put(value ? 1 : 0);
+    return true;
+  }
+  bool number_integer(std::int64_t value) { return number(std::to_string(value)); }
+  bool number_unsigned(std::uint64_t value) { return number(std::to_string(value)); }
+  bool number_float(double value, const std::string& text) {
+    const bool whole = std::abs(value) < int64_end && std::trunc(value) == value;
+    return number(whole ? std::to_string(static_cast<std::int64_t>(value)) : text);
+  }
+  bool string(std::string& value);
+  bool binary(std::vector<std::uint8_t>&) { return false; }
+  bool start_object(std::size_t);
+  bool key(std::string& name);
+  bool end_object();
+  bool start_array(std::size_t);
+  bool end_array();
+  bool parse_error(std::size_t, const std::string&, const nlohmann::json::exception& error) {
+    // Behind the library's own name of it.
+    const std::string text = error.what();
+    const std::size_t mark = text.find("] ");
+    return refuse(mark == std::string::npos ? text : text.substr(mark + 2));
+  }
+
+ private:
+  struct Level {
+    const Descriptor* type = nullptr;
+    const FieldDescriptor* field = nullptr;  // whose value comes next; null: nobody knows it
+    bool list = false;                       // of the field, which is open
+    Writer bytes = {};
+  };
+
+  [[nodiscard]] bool skips() const noexcept {
+    return skipped_ > 0 || (!levels_.empty() && levels_.back().field == nullptr);
+  }
+  [[nodiscard]] const FieldDescriptor* scalar();
+  bool number(const std::string& text);
+  bool enumerator(const std::string& name);
+  void put(std::uint64_t value) { tag(WireKind::varint).varint(value); }
+  Writer& tag(WireKind kind);
+  bool refuse(std::string why) {
+    refusal_ = std::move(why);
+    return false;
+  }
+  bool misfit(std::string_view value);
+
+  const Descriptor& type_;
+  std::vector<Level> levels_;
+  std::size_t skipped_ = 0;  // levels of what nobody knows
+  Writer message_;
+  std::string refusal_;
+};
+
+Writer& MessageWriter::tag(WireKind kind) {
+  Level& level = levels_.back();
+  ASPEN_ASSERT(level.field != nullptr);
+  constexpr unsigned kind_bits = 3;
+  const auto number = static_cast<std::uint64_t>(level.field->number());
+  return level.bytes.varint(number << kind_bits | static_cast<std::uint64_t>(kind));
+}
+
+bool MessageWriter::misfit(std::string_view value) {
+  const FieldDescriptor& field = *levels_.back().field;
+  std::string text = "invalid value for ";
+  text.append(field.type_name()).append(" field ").append(field.name()).append(": ");
+  return refuse(text.append(value.substr(0, shown_bytes_max)));
+}
+
+// The field that a scalar is for. Null: there is none, and the refusal says why.
+const FieldDescriptor* MessageWriter::scalar() {
+  if (levels_.empty()) {
+    refuse("the request must be a JSON object");
+    return nullptr;
+  }
+  const Level& level = levels_.back();
+  const bool fits = level.list == level.field->is_repeated() &&
+                    level.field->cpp_type() != FieldDescriptor::CPPTYPE_MESSAGE;
+  if (fits) return level.field;
+  misfit("a single value");
+  return nullptr;
+}
+
+template <class T>
+std::optional<T> number_in(std::string_view text) {
+  T value{};
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return value;
+}
+
+// Negative numbers take ten bytes on the wire, whatever their type.
+std::optional<std::uint64_t> wire_number(const FieldDescriptor& field, std::string_view text) {
+  const auto of = [text]<class T>(T) -> std::optional<std::uint64_t> {
+    const std::optional<T> value = number_in<T>(text);
+    if (!value) return std::nullopt;
+    return static_cast<std::uint64_t>(*value);
+  };
+  switch (field.cpp_type()) {
+    case FieldDescriptor::CPPTYPE_INT32:
+    case FieldDescriptor::CPPTYPE_ENUM:
+      return of(std::int32_t{});
+    case FieldDescriptor::CPPTYPE_INT64:
+      return of(std::int64_t{});
+    case FieldDescriptor::CPPTYPE_UINT32:
+      return of(std::uint32_t{});
+    case FieldDescriptor::CPPTYPE_UINT64:
+      return of(std::uint64_t{});
+    case FieldDescriptor::CPPTYPE_BOOL:
+    case FieldDescriptor::CPPTYPE_STRING:
+    case FieldDescriptor::CPPTYPE_MESSAGE:
+    case FieldDescriptor::CPPTYPE_FLOAT:
+    case FieldDescriptor::CPPTYPE_DOUBLE:
+      break;
+  }
+  return std::nullopt;
+}
+
+bool MessageWriter::number(const std::string& text) {
+  if (skips()) return true;
+  const FieldDescriptor* field = scalar();
+  if (field == nullptr) return false;
+  const std::optional<std::uint64_t> value = wire_number(*field, text);
+  if (!value) return misfit(text);
+  put(*value);
+  return true;
+}
+
+bool MessageWriter::enumerator(const std::string& name) {
+  const auto* value = levels_.back().field->enum_type()->FindValueByName(name);
+  if (value == nullptr) return misfit("\"" + name + "\"");
+  put(static_cast<std::uint64_t>(static_cast<std::int64_t>(value->number())));
+  return true;
+}
+
+bool MessageWriter::string(std::string& value) {
+  if (skips()) return true;
+  const FieldDescriptor* field = scalar();
+  if (field == nullptr) return false;
+  if (field->type() == FieldDescriptor::TYPE_STRING) {
+    tag(WireKind::length_delimited).bytes(value);
+    return true;
+  }
+  if (field->type() == FieldDescriptor::TYPE_BYTES) {
+    const std::string shown = "\"" + value.substr(0, shown_bytes_max) + "\"";
+    const std::optional<std::string> bytes = decode_base64(std::move(value));
+    if (!bytes) return misfit(shown);
+    tag(WireKind::length_delimited).bytes(*bytes);
+    return true;
+  }
+  if (field->cpp_type() == FieldDescriptor::CPPTYPE_ENUM) return enumerator(value);
+  const std::optional<std::uint64_t> as_number = wire_number(*field, value);
+  if (!as_number) return misfit("\"" + value + "\"");
+  put(*as_number);
+  return true;
+}
+
+bool MessageWriter::start_object(std::size_t) {
+  if (skips()) {
+    ++skipped_;
+    return true;
+  }
+  if (levels_.empty()) {
+    levels_.push_back({&type_});
+    return true;
+  }
+  const Level& level = levels_.back();
+  const bool fits = level.field->cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE &&
+                    level.list == level.field->is_repeated();
+  if (!fits) return misfit("an object");
+  if (levels_.size() == depth_max) return refuse("the request is nested too deeply");
+  levels_.push_back({level.field->message_type()});
+  return true;
+}
+
+bool MessageWriter::key(std::string& name) {
+  if (skipped_ > 0) return true;
+  Level& level = levels_.back();
+  level.field = level.type->FindFieldByName(name);
+  if (level.field == nullptr) level.field = level.type->FindFieldByCamelcaseName(name);
+  return true;
+}
+
+bool MessageWriter::end_object() {
+  if (skipped_ > 0) {
+    --skipped_;
+    return true;
+  }
+  const std::string bytes = levels_.back().bytes.take();
+  levels_.pop_back();
+  if (levels_.empty()) {
+    message_.raw(bytes);
+  } else {
+    tag(WireKind::length_delimited).bytes(bytes);
+  }
+  return true;
+}
+
+bool MessageWriter::start_array(std::size_t) {
+  if (skips()) {
+    ++skipped_;
+    return true;
+  }
+  if (levels_.empty()) return refuse("the request must be a JSON object");
+  Level& level = levels_.back();
+  if (level.list || !level.field->is_repeated()) return misfit("a list");
+  level.list = true;
+  return true;
+}
+
+bool MessageWriter::end_array() {
+  if (skipped_ > 0) {
+    --skipped_;
+  } else {
+    levels_.back().list = false;
+  }
+  return true;
+}
+
+constexpr bool is_space(char c) noexcept {
+  return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+}
+
+}  // namespace
+
+tl::expected<std::string, std::string> read_json(std::string_view text, const Descriptor& type) {
+  while (!text.empty() && is_space(text.front())) text.remove_prefix(1);
+  if (text.empty()) return std::string();
+  MessageWriter writer(type);
+  constexpr bool more_may_follow = false;  // the parser's `strict`
+  if (!nlohmann::json::sax_parse(text, &writer, nlohmann::json::input_format_t::json,
+                                 more_may_follow)) {
+    return tl::unexpected(writer.refusal());
+  }
+  return writer.take();
+}
+
+std::size_t JsonEnd::find(std::string_view text) noexcept {
+  ASPEN_ASSERT(at_ <= text.size());
+  while (depth_ == 0 && at_ < text.size() && is_space(text[at_])) ++at_;
+  if (at_ == text.size()) return std::string_view::npos;
+  if (depth_ == 0 && text[at_] != '{') return text.size();
+  for (; at_ < text.size(); ++at_) {
+    const char c = text[at_];
+    if (std::exchange(escaped_, false)) continue;
+    if (quoted_) {
+      escaped_ = c == '\\';
+      quoted_ = c != '"';
+    } else if (c == '"') {
+      quoted_ = true;
+    } else if (c == '{') {
+      ++depth_;
+    } else if (c == '}' && --depth_ == 0) {
+      return ++at_;
+    }
+  }
+  return std::string_view::npos;
+}
+
+}  // namespace aspen::api::json

@@ -1,0 +1,47 @@
+// Writes a message as JSON from its bytes on the wire. It goes on where it stopped, so that a large
+// answer needs neither the memory nor the time for all of its text at once.
+//
+// Owner: a call. Thread: one at a time. Bound: one field more than what is asked for.
+#pragma once
+
+#include <google/protobuf/descriptor.h>
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/base/bytes.h"
+
+namespace aspen::api::json {
+
+class JsonWriter {
+ public:
+  // `message` outlives this. Preconditions: it is well-formed, and the entries of a list follow
+  // each other, as protobuf writes them; no field is a floating-point number.
+  JsonWriter(const google::protobuf::Descriptor& type, std::string_view message);
+
+  // Appends until `output` has `bytes_max`, or one field more. False: that was all.
+  [[nodiscard]] bool write(std::string& output, std::size_t bytes_max);
+
+ private:
+  using Field = google::protobuf::FieldDescriptor;
+  // A message that is being written.
+  struct Level {
+    const google::protobuf::Descriptor* type = nullptr;
+    std::size_t left_at_end = 0;  // of the input, when this message ends
+    const Field* list = nullptr;  // that is open
+    bool empty = true;
+  };
+
+  void write_field(std::string& output);
+  void write_packed(const Field& field, std::string& output);
+  void write_value(const Field& field, std::string& output);
+  void close_message(std::string& output);
+
+  Reader input_;
+  std::vector<Level> levels_;
+  bool begun_ = false;
+};
+
+}  // namespace aspen::api::json

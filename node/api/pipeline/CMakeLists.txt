@@ -1,0 +1,3 @@
+aspen_module(pipeline
+             DEPS aspen_base aspen_port aspen_actor aspen_raft aspen_kv aspen_replica
+                  aspen_snapshot)

@@ -1,0 +1,99 @@
+#include "node/api/pipeline/range_parts.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "node/base/assert.h"
+#include "node/kv/errors.h"
+#include "node/kv/validate.h"
+
+namespace aspen::pipeline {
+namespace {
+
+// etcd's texts.
+constexpr Error sorted{Code::unsupported, "RangeStream does not support custom sort orders"};
+constexpr Error filtered{Code::unsupported, "RangeStream does not support revision filters"};
+
+// What etcd's clients take as one message.
+constexpr std::size_t message_bytes_max = INT32_MAX;
+// What a pair takes beside its key and value: in memory, and at least as much on the wire.
+constexpr std::size_t pair_bytes = 128;
+
+std::size_t size_bytes(const kv::RangeResponse& response) {
+  std::size_t bytes = 0;
+  for (const kv::KeyValue& pair : response.kvs) {
+    bytes += pair_bytes + pair.key.size() + pair.value.size();
+  }
+  return bytes;
+}
+
+}  // namespace
+
+Result<void> validate_streamed(const kv::RangeRequest& request) {
+  if (auto valid = kv::validate(request); !valid) return valid;
+  // etcd accepts any target without an order. As in Range, that means ascending by the target; a
+  // sorted answer is a single part.
+  const bool by_key = request.sort_target == kv::SortTarget::key;
+  const bool accepted = request.sort_order == kv::SortOrder::none ||
+                        (request.sort_order == kv::SortOrder::ascend && by_key);
+  if (!accepted) return tl::unexpected(sorted);
+  const bool all = request.min_mod_revision == 0 && request.max_mod_revision == 0 &&
+                   request.min_create_revision == 0 && request.max_create_revision == 0;
+  if (!all) return tl::unexpected(filtered);
+  return {};
+}
+
+std::optional<kv::RangeRequest> rest_of(kv::RangeRequest asked,
+                                        const Reply<kv::RangeResponse>& part) {
+  const auto found = static_cast<std::int64_t>(part.body.kvs.size());
+  const bool limited = asked.limit > 0;
+  ASPEN_ASSERT(!limited || found <= asked.limit);
+  if (!part.body.more || (limited && found == asked.limit)) return std::nullopt;
+  ASPEN_ASSERT(found > 0);
+  asked.key = part.body.kvs.back().key + '\0';
+  if (limited) asked.limit -= found;
+  if (asked.revision <= 0) asked.revision = part.body.revision;
+  asked.serializable = true;  // the state that gave the first part has that revision
+  return asked;
+}
+
+bool AnswerRoom::take(std::size_t bytes) noexcept {
+  const std::size_t before = used_.fetch_add(bytes, std::memory_order_relaxed);
+  if (before + bytes <= bytes_max_) return true;
+  give_back(bytes);
+  return false;
+}
+
+void AnswerRoom::give_back(std::size_t bytes) noexcept {
+  const std::size_t before = used_.fetch_sub(bytes, std::memory_order_relaxed);
+  ASPEN_ASSERT(before >= bytes);
+}
+
+void WholeRange::follow(const kv::RangeRequest& asked, Reply<kv::RangeResponse>&& part) {
+  std::optional<kv::RangeRequest> rest = rest_of(asked, part);
+  if (!add(std::move(part))) return done_(tl::unexpected<Error>(kv::errors::response_too_large));
+  if (!rest) return done_(std::move(*whole_));
+  read_(*rest, [self = shared_from_this(), rest = *rest](auto&& next) {
+    if (!next) return self->done_(tl::unexpected<Error>(next.error()));
+    self->follow(rest, std::move(*next));
+  });
+}
+
+bool WholeRange::add(Reply<kv::RangeResponse>&& part) {
+  const std::size_t bytes = size_bytes(part.body);
+  if (held_bytes_ + bytes > message_bytes_max || !room_.take(bytes)) return false;
+  held_bytes_ += bytes;
+  if (!whole_) {
+    whole_ = std::move(part);
+    return true;
+  }
+  kv::RangeResponse& whole = whole_->body;
+  std::ranges::move(part.body.kvs, std::back_inserter(whole.kvs));
+  whole.more = part.body.more;
+  whole.count += part.body.count;
+  ASPEN_ASSERT(whole.count >= static_cast<std::int64_t>(whole.kvs.size()));
+  return true;
+}
+
+}  // namespace aspen::pipeline

@@ -1,0 +1,64 @@
+// A range that is read part by part (Service::range_part), all of one revision: for a service that
+// sends the parts on, and for one that wants them in a single answer.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "node/api/pipeline/service.h"
+
+namespace aspen::pipeline {
+
+// What etcd's RangeStream takes: no explicit order but ascending by key, and no filters.
+// Possible errors: invalid_argument, unsupported.
+[[nodiscard]] Result<void> validate_streamed(const kv::RangeRequest& request);
+
+// Asks for what a part has left of its range; nothing: the part was the last.
+[[nodiscard]] std::optional<kv::RangeRequest> rest_of(kv::RangeRequest asked,
+                                                      const Reply<kv::RangeResponse>& part);
+
+// Memory that answers share while they are put together. Thread: any.
+class AnswerRoom {
+ public:
+  explicit AnswerRoom(std::size_t bytes_max) noexcept : bytes_max_(bytes_max) {}
+  // False, and nothing is taken: there is not so much left.
+  [[nodiscard]] bool take(std::size_t bytes) noexcept;
+  void give_back(std::size_t bytes) noexcept;
+
+ private:
+  const std::size_t bytes_max_;
+  std::atomic<std::size_t> used_{0};
+};
+
+// Puts the parts of one range together. Owner: itself, until `done` is called. Thread: that of each
+// answer, one at a time. Bound: the room, and what etcd's clients take as one message.
+class WholeRange final : public std::enable_shared_from_this<WholeRange> {
+ public:
+  // `read` is called once for each part, with a request for it. Both live as long as this object.
+  using Read = std::function<void(kv::RangeRequest, Done<kv::RangeResponse>)>;
+  WholeRange(AnswerRoom& room, Read read, Done<kv::RangeResponse> done)
+      : room_(room), read_(std::move(read)), done_(std::move(done)) {}
+  ~WholeRange() { room_.give_back(held_bytes_); }
+  WholeRange(const WholeRange&) = delete;
+  WholeRange& operator=(const WholeRange&) = delete;
+
+  // Adds a part, the first one from outside, and asks for the next. Possible errors of `done`: as
+  // Service::range(), and overloaded: there is no room for the whole.
+  void follow(const kv::RangeRequest& asked, Reply<kv::RangeResponse>&& part);
+
+ private:
+  // False if there is no room for it.
+  [[nodiscard]] bool add(Reply<kv::RangeResponse>&& part);
+
+  AnswerRoom& room_;
+  const Read read_;
+  const Done<kv::RangeResponse> done_;
+  std::optional<Reply<kv::RangeResponse>> whole_;
+  std::size_t held_bytes_ = 0;
+};
+
+}  // namespace aspen::pipeline

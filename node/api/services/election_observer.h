@@ -1,0 +1,74 @@
+// One stream of v3electionpb.Election.Observe: who leads, each new leader and each value that a
+// leader proclaims, in their order.
+//
+// It watches the leader's key, and when that ends asks who was the first at that very revision;
+// while nobody leads it watches for the first candidate.
+//
+// Owner: the stream's server. Thread: any. Bound: what the node holds outstanding on a stream of
+// watches.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "etcd/election.pb.h"
+#include "node/api/pipeline/service.h"
+#include "node/api/pipeline/stream.h"
+
+namespace aspen::services {
+
+// Precondition: somebody leads.
+void set_leader(kv::RangeResponse&& found, v3electionpb::LeaderResponse& out);
+
+class ElectionObserver final : public pipeline::StreamHandler,
+                               public WatchSink,
+                               public std::enable_shared_from_this<ElectionObserver> {
+ public:
+  // `request`: a LeaderRequest.
+  ElectionObserver(pipeline::Service& service, std::shared_ptr<pipeline::Stream> stream,
+                   std::string request)
+      : service_(service), stream_(std::move(stream)), request_(std::move(request)) {}
+
+  void on_open() override;
+  void on_sent(std::size_t size_bytes) override;
+  void on_closed(const Error& why) override;
+
+  // From the node's watch.
+  void deliver(std::vector<WatchMessage>&& messages) noexcept override;
+  void end(const Error& error) noexcept override { stream_->end(error); }
+
+ private:
+  enum class Watched : std::uint8_t { nothing, leader, candidates };
+
+  // Who led at that revision, or leads now (0).
+  void look(kv::Revision revision);
+  void on_looked(kv::Revision revision, pipeline::Reply<kv::RangeResponse>&& found);
+
+  // Preconditions of all: the lock is held.
+  void watch_leader(const std::string& key, kv::Revision from);
+  void watch_candidates(kv::Revision from);
+  void watch(WatchSpec spec);
+  void stop_watch();
+  // What is to be looked for next, or -1.
+  [[nodiscard]] kv::Revision take(const WatchMessage& message);
+  void send(v3electionpb::LeaderResponse&& response, kv::Revision revision);
+
+  pipeline::Service& service_;
+  const std::shared_ptr<pipeline::Stream> stream_;
+  const std::string request_;
+  std::string name_;
+
+  std::mutex mutex_;  // of what follows
+  bool closed_ = false;
+  pipeline::Header header_;
+  std::shared_ptr<WatchStream> watches_;  // null: not open yet, or closed
+  Watched watched_ = Watched::nothing;
+  WatchId watch_ = 0;                // the newest
+  std::deque<std::size_t> untaken_;  // of the node's messages, for each of ours
+};
+
+}  // namespace aspen::services

@@ -1,0 +1,76 @@
+#include "node/api/services/snapshot_stream.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "etcd/rpc.pb.h"
+#include "node/base/assert.h"
+#include "node/base/limits.h"
+#include "node/wire/etcd_names.h"
+
+namespace aspen::services {
+
+void SnapshotStream::on_open() {
+  has_place_ = ports_.places.take();
+  if (!has_place_) {
+    return stream_->end({Code::overloaded, "too many concurrent snapshot downloads"});
+  }
+  ports_.service.snapshot(stream_->caller(), [self = shared_from_this()](auto&& opened) {
+    self->on_opened(std::forward<decltype(opened)>(opened));
+  });
+}
+
+void SnapshotStream::on_opened(Result<pipeline::Reply<pipeline::SnapshotResult>>&& opened) {
+  if (!opened) return stream_->end(opened.error());
+  const std::lock_guard lock(mutex_);
+  // After the server's stop the ports may be gone, but no stream is open.
+  if (closed_) return;
+  header_ = opened->header;
+  reader_ = std::move(opened->body.reader);
+  ASPEN_ASSERT(reader_ != nullptr);
+  left_bytes_ = reader_->size_bytes();
+  ports_.background.run([self = shared_from_this()] { self->send_next(); });
+}
+
+void SnapshotStream::on_sent(std::size_t) {
+  ports_.background.run([self = shared_from_this()] { self->send_next(); });
+}
+
+void SnapshotStream::on_closed(const Error&) {
+  if (has_place_) ports_.places.give_back();
+  const std::lock_guard lock(mutex_);
+  closed_ = true;
+}
+
+void SnapshotStream::send_next() {
+  {
+    const std::lock_guard lock(mutex_);
+    if (closed_) return;
+  }
+  Result<Bytes> message = next_message();
+  if (!message) return stream_->end(message.error());
+  if (message->empty()) return stream_->end({});
+  stream_->send({std::move(*message)});
+}
+
+Result<Bytes> SnapshotStream::next_message() {
+  if (offset_ == piece_.size()) {
+    Result<std::string> next = reader_->next();
+    if (!next) return tl::unexpected(next.error());
+    if (next->empty()) return Bytes();
+    piece_ = std::move(*next);
+    offset_ = 0;
+  }
+  const std::size_t bytes = std::min(limits::snapshot_chunk_bytes, piece_.size() - offset_);
+  ASPEN_ASSERT(bytes <= left_bytes_);
+  left_bytes_ -= bytes;
+  etcdserverpb::SnapshotResponse response;
+  set_header(header_, *response.mutable_header());
+  response.set_version(wire::etcd_api_version);
+  response.set_blob(piece_.data() + offset_, bytes);
+  response.set_remaining_bytes(left_bytes_);
+  offset_ += bytes;
+  return to_bytes(response);
+}
+
+}  // namespace aspen::services

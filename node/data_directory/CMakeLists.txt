@@ -1,2 +1,0 @@
-aspen_module(data_directory DEPS aspen_base aspen_port aspen_kv aspen_snapshot
-                                       aspen_segment_log aspen_rocksdb)

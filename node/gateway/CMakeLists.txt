@@ -1,3 +1,0 @@
-aspen_module(gateway
-             DEPS aspen_base aspen_port aspen_actor aspen_raft aspen_kv aspen_replica
-                  aspen_snapshot)

@@ -1,0 +1,18 @@
+// Actors on several nodes, over TCP and over streams that a program brings. How to use them stands
+// in node/net/tcp_node/tcp_node.h and node/remote/node.h.
+#pragma once
+
+#include "node/actor/names.h"
+#include "node/base/old_namespaces.h"
+#include "node/net/tcp_node/tcp_node.h"
+
+namespace aspen {
+
+using net::TcpNode;
+using net::TcpNodeOptions;
+using net::tcp::take_standard_streams;
+using remote::Meeting;
+using remote::NodeEvent;
+using remote::UndeliveredNote;
+
+}  // namespace aspen

@@ -1,0 +1,193 @@
+#include "node/net/tls/certificate_check.h"
+
+#include <openssl/err.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <ctime>
+#include <utility>
+
+#include "node/base/assert.h"
+#include "node/base/checksum.h"
+#include "node/base/limits.h"
+#include "node/net/tls/pem.h"
+#include "node/net/tls/tls_stream.h"
+#include "node/net/tls/trial.h"
+#include "node/platform/posix/written_file.h"
+
+namespace aspen::net::tls {
+
+namespace {
+
+WallTime time_of(const ASN1_TIME* at) {
+  std::tm parts{};
+  if (::ASN1_TIME_to_tm(at, &parts) != 1) return {};
+  // Certificates may last longer than nanoseconds can count.
+  return WallTime{std::min<std::int64_t>(::timegm(&parts), INT64_MAX / ns_per_second) *
+                  ns_per_second};
+}
+
+Checked<Expiry> check_times(const Chain& chain, const std::string& where, WallTime now) {
+  ASPEN_ASSERT(!chain.empty());
+  Expiry first;
+  for (const CertificatePtr& certificate : chain) {
+    const ASN1_TIME* end = ::X509_get0_notAfter(certificate.get());
+    const ASN1_TIME* begin = ::X509_get0_notBefore(certificate.get());
+    if (is_past(end, now)) {
+      return fault(Code::failed_precondition, where,
+                   "the certificate expired at " + text_of(end) + ": install a renewed one");
+    }
+    if (!is_past(begin, now)) {
+      return fault(
+          Code::failed_precondition, where,
+          "a certificate is not valid before " + text_of(begin) + ": check this machine's clock");
+    }
+    if (first.text.empty() || time_of(end) < first.at) first = {time_of(end), text_of(end)};
+  }
+  return first;
+}
+
+// An old CA may stay in the bundle beside its successor; with nothing else nobody is trusted.
+bool all_expired(const Chain& authorities, WallTime now) {
+  return std::ranges::all_of(authorities, [now](const CertificatePtr& authority) {
+    return is_past(::X509_get0_notAfter(authority.get()), now);
+  });
+}
+
+// X509_V_OK or why the chain does not lead to one of the authorities.
+int verify(const Chain& chain, const Chain& authorities, WallTime now) {
+  ASPEN_ASSERT(!chain.empty());
+  const StorePtr store(::X509_STORE_new());
+  const StackPtr between(sk_X509_new_null());
+  const StoreContextPtr context(::X509_STORE_CTX_new());
+  ASPEN_ASSERT(store != nullptr && between != nullptr && context != nullptr);
+  for (const CertificatePtr& authority : authorities) {
+    ::X509_STORE_add_cert(store.get(), authority.get());
+  }
+  for (std::size_t i = 1; i < chain.size(); ++i) sk_X509_push(between.get(), chain[i].get());
+  if (::X509_STORE_CTX_init(context.get(), store.get(), chain[0].get(), between.get()) != 1) {
+    return X509_V_ERR_UNSPECIFIED;
+  }
+  ::X509_STORE_CTX_set_time(context.get(), 0, now.ns / ns_per_second);
+  if (::X509_verify_cert(context.get()) == 1) return X509_V_OK;
+  return ::X509_STORE_CTX_get_error(context.get());
+}
+
+bool names_a_host(X509* certificate) {
+  using NamesPtr = std::unique_ptr<GENERAL_NAMES, FreedBy<&::GENERAL_NAMES_free>>;
+  const NamesPtr names(static_cast<GENERAL_NAMES*>(
+      ::X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
+  const int count = names == nullptr ? 0 : sk_GENERAL_NAME_num(names.get());
+  for (int i = 0; i < count; ++i) {
+    const int kind = sk_GENERAL_NAME_value(names.get(), i)->type;
+    if (kind == GEN_DNS || kind == GEN_IPADD) return true;
+  }
+  return false;
+}
+
+// What is wrong with the own certificate for this use; null: nothing.
+const char* unfit_for(X509* certificate, CertificateUse use) {
+  const bool peer = use == CertificateUse::peer;
+  const std::uint32_t extended = ::X509_get_extended_key_usage(certificate);
+  const bool serves = (extended & XKU_SSL_SERVER) != 0;
+  const bool asks = (extended & XKU_SSL_CLIENT) != 0;
+  if (peer && !(serves && asks)) {
+    return "the certificate's extended key usage must allow both serverAuth and clientAuth";
+  }
+  if (!serves) return "the certificate's extended key usage must allow serverAuth";
+  const bool fits = ::X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) == 1 &&
+                    (!peer || ::X509_check_purpose(certificate, X509_PURPOSE_SSL_CLIENT, 0) == 1);
+  if (!fits) return "the certificate's key usage must allow digitalSignature";
+  if (names_a_host(certificate)) return nullptr;
+  return peer ? "the certificate has no DNS or IP subject alternative name (SAN): add this node's "
+                "peer host or its --name; the common name is ignored"
+              : "the certificate has no DNS or IP subject alternative name (SAN): add the host "
+                "that clients connect to; the common name is ignored";
+}
+
+Checked<Chain> check_authorities(const Chain& own, const NamedContent& bundle,
+                                 const std::string& cert_file,
+                                 std::pair<CertificateUse, WallTime> at) {
+  const auto [use, now] = at;
+  PemContent found = parse_pem(bundle.content);
+  if (found.certificates.empty()) {
+    return fault(Code::invalid_argument, bundle.name, found.no_certificates);
+  }
+  if (all_expired(found.certificates, now)) {
+    return fault(Code::failed_precondition, bundle.name,
+                 "all CA certificates in the file have expired");
+  }
+  // The client port's own issuer may be another one.
+  const int verified =
+      use == CertificateUse::client_port ? X509_V_OK : verify(own, found.certificates, now);
+  if (verified == X509_V_OK) return std::move(found.certificates);
+  return fault(Code::invalid_argument, cert_file,
+               "not issued by a CA in " + bundle.name + " (" +
+                   ::X509_verify_cert_error_string(verified) +
+                   "): the bundle must contain the CA of every node's certificate");
+}
+
+}  // namespace
+
+std::string_view name_of(CertificateUse use) {
+  return use == CertificateUse::peer ? "peer" : "client";
+}
+
+std::string flag_of(CertificateUse use, std::string_view part) {
+  return "--" + std::string(name_of(use)) + "-tls-" + std::string(part);
+}
+
+bool names_one_of(const Certificates& certificates, const std::vector<std::string>& names) {
+  if (names.empty()) return true;
+  Chain chain = parse_chain(certificates.chain);
+  ASPEN_ASSERT(!chain.empty());
+  const CertifiedIdentity shown(std::move(chain.front()), std::string(binding_bytes, '\0'));
+  return std::ranges::any_of(names,
+                             [&shown](const std::string& name) { return shown.names(name); });
+}
+
+Checked<std::string> read_certificate_file(const std::string& name, const std::string& path) {
+  const std::string where = name + " " + path;
+  Result<std::string> content =
+      platform::posix::read_written_bytes(path, limits::certificate_file_bytes_max);
+  if (!content) {
+    const bool too_long = content.error().detail == limits::certificate_file_bytes_max;
+    return fault(content.error().code, where,
+                 too_long ? "the file is larger than 256 KiB: expected PEM" : content.error().what);
+  }
+  if (content->empty()) return fault(Code::invalid_argument, where, "the file is empty");
+  return std::move(*content);
+}
+
+Checked<AcceptedCertificates> check(const Certificates& files, const CertificatePaths& paths,
+                                    CertificateUse use, WallTime now) {
+  const NamedContent cert_file{flag_of(use, "cert") + " " + paths.cert, files.chain};
+  const NamedContent key_file{flag_of(use, "key") + " " + paths.key, files.key};
+  const Checked<OwnChain> own = pick_own_chain(cert_file, key_file, now);
+  if (!own) return tl::unexpected(own.error());
+  const Checked<Expiry> expiry = check_times(own->chain, cert_file.name, now);
+  if (!expiry) return tl::unexpected(expiry.error());
+  if (const char* wrong = unfit_for(own->chain[0].get(), use)) {
+    return fault(Code::invalid_argument, cert_file.name, wrong);
+  }
+  AcceptedCertificates accepted;
+  accepted.expiry = *expiry;
+  Certificates& certificates = accepted.certificates;
+  certificates.chain = pem_of(own->chain);
+  certificates.key = pem_of(own->key.get());
+  certificates.chain_file = checksum64(files.chain);
+  if (!paths.ca.empty()) {
+    const NamedContent bundle{flag_of(use, "ca") + " " + paths.ca, files.ca};
+    const Checked<Chain> trusted =
+        check_authorities(own->chain, bundle, cert_file.name, std::pair(use, now));
+    if (!trusted) return tl::unexpected(trusted.error());
+    certificates.ca = pem_of(*trusted);
+    certificates.ca_file = checksum64(files.ca);
+  }
+  const std::string wrong = use == CertificateUse::peer ? try_as_nodes(certificates, now)
+                                                        : try_as_server(certificates, now);
+  if (!wrong.empty()) return fault(Code::invalid_argument, cert_file.name, wrong);
+  return accepted;
+}
+
+}  // namespace aspen::net::tls

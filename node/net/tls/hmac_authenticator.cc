@@ -1,0 +1,105 @@
+#include "node/net/tls/hmac_authenticator.h"
+
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "node/base/assert.h"
+#include "node/base/written_text.h"
+#include "node/platform/posix/written_file.h"
+
+namespace aspen::net::tls {
+
+namespace {
+
+std::string former_secret_of(const std::string& bytes) {
+  return bytes.substr(0, bytes.find_last_not_of("\r\n") + 1);
+}
+
+// What people see when they open the file, so that one secret is the same however it was saved.
+// Random bytes are taken as they are, but for line ends behind them.
+std::string secret_of(const std::string& bytes) {
+  const Result<std::string> text = decode_written_text(bytes);
+  if (text && is_readable(*text)) return std::string(without_trailing_blanks(*text));
+  return former_secret_of(bytes);
+}
+
+// Editors save letters beyond ASCII in several ways. Random bytes nearly always hold controls, too.
+bool looks_ambiguous(std::string_view secret) {
+  const auto beyond = [](char c) { return static_cast<unsigned char>(c) >= 0x80; };
+  const auto control = [](char c) { return static_cast<unsigned char>(c) < 0x20; };
+  return std::ranges::any_of(secret, beyond) && std::ranges::none_of(secret, control);
+}
+
+Digest hmac(const std::string& secret, std::string_view message) {
+  Digest digest{};
+  unsigned int size_bytes = 0;
+  // An empty key is legal for HMAC, a null pointer is not.
+  const unsigned char* done =
+      ::HMAC(::EVP_sha256(), secret.c_str(), static_cast<int>(secret.size()),
+             reinterpret_cast<const unsigned char*>(message.data()), message.size(), digest.data(),
+             &size_bytes);
+  ASPEN_ASSERT(done != nullptr);
+  ASPEN_ASSERT(size_bytes == digest.size());
+  return digest;
+}
+
+}  // namespace
+
+HmacAuthenticator::HmacAuthenticator(std::string secret, std::string former)
+    : secret_(std::move(secret)), former_(std::move(former)) {}
+
+HmacAuthenticator::~HmacAuthenticator() {
+  OPENSSL_cleanse(secret_.data(), secret_.size());
+  OPENSSL_cleanse(former_.data(), former_.size());
+}
+
+Result<HmacAuthenticator::Loaded> HmacAuthenticator::load(const std::string& path) {
+  // UTF-16 takes twice as much.
+  Result<std::string> bytes = platform::posix::read_written_bytes(path, 2 * secret_bytes_max + 16);
+  if (!bytes) return tl::unexpected(bytes.error());
+  std::string secret = secret_of(*bytes);
+  std::string former = former_secret_of(*bytes);
+  if (former == secret) former.clear();
+  OPENSSL_cleanse(bytes->data(), bytes->size());
+  if (secret.size() < secret_bytes_min) {
+    return fail(Code::invalid_argument, "the secret must be at least 16 bytes long", secret.size());
+  }
+  if (secret.size() > secret_bytes_max) {
+    return fail(Code::invalid_argument, "the secret is longer than 4096 bytes", secret.size());
+  }
+  Loaded loaded;
+  if (looks_ambiguous(secret)) {
+    loaded.warnings.push_back(
+        "the peer secret " + path +
+        " contains non-ASCII characters, which editors encode in different ways: if peer "
+        "authentication fails, use only ASCII letters and digits");
+  }
+  loaded.authenticator = std::make_unique<HmacAuthenticator>(std::move(secret), std::move(former));
+  struct stat status = {};
+  const int stated = ::stat(path.c_str(), &status);
+  if (stated == 0 && (status.st_mode & (S_IRWXG | S_IRWXO) & ~mode_t{S_IRGRP}) != 0) {
+    loaded.warnings.push_back("the peer secret " + path +
+                              " is accessible to other users: chmod it to 0600 or 0640");
+  }
+  return loaded;
+}
+
+Digest HmacAuthenticator::mac(std::string_view message) const {
+  return hmac(secret_, message);
+}
+
+std::optional<Digest> HmacAuthenticator::former_mac(std::string_view message) const {
+  if (former_.empty()) return std::nullopt;
+  return hmac(former_, message);
+}
+
+bool HmacAuthenticator::equal(const Digest& a, const Digest& b) const {
+  return ::CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
+}
+
+}  // namespace aspen::net::tls

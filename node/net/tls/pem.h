@@ -1,0 +1,36 @@
+// Certificates and private keys out of files as people and programs write them: PEM with text
+// around it, blocks without a line end between them, indented or on one line, the old labels and
+// those of openssl, several things in one file, DER; in any encoding of base/written_text.
+//
+// Any thread; nothing blocks.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/net/tls/openssl.h"
+
+namespace aspen::net::tls {
+
+struct PemContent {
+  Chain certificates;  // in the file's order; empty if one of them is damaged
+  std::vector<KeyPtr> keys;
+  // Why there are no certificates, or no keys, with what is accepted. Empty if there are some.
+  std::string no_certificates;
+  std::string no_keys;
+};
+
+[[nodiscard]] PemContent parse_pem(std::string_view content);
+
+// As OpenSSL writes them, so that whoever reads them sees nothing unusual.
+[[nodiscard]] std::string pem_of(const Chain& certificates);
+// The caller clears it (OPENSSL_cleanse). Empty for a key that cannot be written.
+[[nodiscard]] std::string pem_of(const EVP_PKEY* key);
+
+// The certificates in `content`; empty if there is none or one is damaged.
+[[nodiscard]] Chain parse_chain(std::string_view content);
+// The first key in it. Null if there is none. An encrypted key is none.
+[[nodiscard]] KeyPtr parse_key(std::string_view content);
+
+}  // namespace aspen::net::tls

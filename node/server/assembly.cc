@@ -1,0 +1,598 @@
+#include "node/server/assembly.h"
+
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <future>
+#include <iterator>
+#include <optional>
+#include <utility>
+
+#include "node/actor/thread_system.h"
+#include "node/net/http/http_server.h"
+#include "node/net/http2/http2_server.h"
+#include "node/platform/posix/clock.h"
+#include "node/platform/posix/entropy.h"
+#include "node/platform/posix/file_system.h"
+#include "node/platform/posix/memory_limit.h"
+#include "node/platform/posix/open_files.h"
+#include "node/platform/posix/process_fatal.h"
+#include "node/platform/prometheus/prometheus_telemetry.h"
+#include "node/server/actors_json.h"
+#ifndef ASPEN_WITHOUT_QUIC
+#include "node/net/quic/dual_transport.h"
+#include "node/net/quic/node_key.h"
+#include "node/net/quic/quic_transport.h"
+#endif
+#include "node/api/pipeline/gateway.h"
+#include "node/base/assert.h"
+#include "node/base/limits.h"
+#include "node/base/written_address.h"
+#include "node/cluster/node_server.h"
+#include "node/net/tcp/admission.h"
+#include "node/net/tcp/tcp_transport.h"
+#include "node/net/tls/certificate_files.h"
+#include "node/net/tls/hmac_authenticator.h"
+#include "node/net/tls/tls_transport.h"
+#include "node/replica/driver/raft_actor.h"
+#include "node/replica/members/node_actor.h"
+#include "node/server/cluster_peers.h"
+#include "node/server/disk_gauge.h"
+#include "node/server/health_board.h"
+#include "node/storage/data_directory/data_directory.h"
+#include "node/storage/rocksdb/rocksdb_state_store.h"
+#include "node/storage/wal/segment_log.h"
+#include "node/version.h"
+
+namespace aspen {
+
+namespace {
+
+constexpr std::size_t consensus_worker = 0;
+// What the workers are for, as replica::ReplicaOptions spreads the actors; the first has the links.
+constexpr const char* worker_names[] = {"consensus", "log",       "state",  "reads",
+                                        "log-reads", "snapshots", "watches"};
+constexpr Duration hand_over_time = std::chrono::seconds(2);
+constexpr Duration drain_time = std::chrono::seconds(3);
+constexpr Duration stop_time = std::chrono::seconds(10);
+
+// The state store's share of the memory limit; the rest is the log's tail, messages and clients.
+constexpr std::uint64_t state_memory(std::uint64_t limit) {
+  return limit * 35 / 100;
+}
+
+// Of that, what the applier remembers of recent keys.
+constexpr std::uint64_t recent_keys_memory(std::uint64_t limit) {
+  return std::min<std::uint64_t>(state_memory(limit) / 5, 256 * 1024 * 1024);
+}
+
+// What requests may occupy that are coming in, and what unread answers may besides.
+constexpr std::uint64_t client_memory(std::uint64_t limit) {
+  return limit / 4;
+}
+
+// What answers may take together that are too large to be read in one step. They are put together,
+// then sent: by then each is in memory twice.
+constexpr std::size_t large_answers_memory(std::uint64_t limit) {
+  return std::max<std::size_t>(limit / 8, limits::response_bytes_max);
+}
+
+// What answers may take that their clients have not read: many usual ones, or one of any size.
+constexpr std::size_t answers_memory(std::uint64_t limit) {
+  constexpr std::size_t others = 16 * 1024 * 1024;
+  return std::max(std::min<std::size_t>(limits::answers_in_flight_bytes_max, client_memory(limit)),
+                  large_answers_memory(limit) + others);
+}
+
+// The memory limit allows one client connection for each of these. One that is idle takes less than
+// 16 KiB.
+constexpr std::uint64_t client_connection_bytes = 128 * 1024;
+
+// For the log.
+std::string tls_mode(const config::TlsFiles& files) {
+  if (!files.on()) return "off";
+  return files.ca.empty() ? "server" : "mutual";
+}
+
+// What others look for in a certificate, as far as this node knows.
+std::vector<std::string> certified_names(const std::string& advertised, const std::string& name) {
+  const Result<WrittenAddress> address = parse_written_address(advertised);
+  if (!address || address->everywhere()) return {};
+  std::vector<std::string> names{address->host};
+  if (!name.empty()) names.push_back(name);
+  return names;
+}
+
+class NoConnections final : public ListenerSink {
+ public:
+  void on_accept(std::unique_ptr<Stream>) override {}
+};
+
+actor::ChildOptions permanent(const char* name) {
+  actor::ChildOptions options;
+  options.name = name;
+  options.worker = consensus_worker;
+  options.mailbox_capacity = limits::replica_mailbox_max;
+  return options;
+}
+
+}  // namespace
+
+struct Assembly::Parts {
+  Parts(const config::NodeConfig& node_config, LogSink& log_sink)
+      : config(node_config),
+        log(log_sink),
+        directory({files, entropy, log_sink}, node_config.data_dir),
+        disk(node_config.data_dir),
+        fatal(log_sink) {}
+
+  [[nodiscard]] std::unique_ptr<StartFailure> share_files();
+  [[nodiscard]] std::unique_ptr<StartFailure> open_directory() { return directory.open(); }
+  [[nodiscard]] std::unique_ptr<StartFailure> load_identity() {
+    return directory.load_identity(config.name);
+  }
+  [[nodiscard]] std::unique_ptr<StartFailure> load_certificates();
+  [[nodiscard]] std::unique_ptr<StartFailure> load_secret();
+  [[nodiscard]] std::unique_ptr<StartFailure> open_state();
+  [[nodiscard]] std::unique_ptr<StartFailure> open_transport();
+  [[nodiscard]] std::unique_ptr<StartFailure> open_quic();
+  [[nodiscard]] std::unique_ptr<StartFailure> spawn_actors();
+  [[nodiscard]] std::unique_ptr<StartFailure> serve();
+  [[nodiscard]] Result<std::shared_ptr<LogStore>> open_log(const Identity& identity);
+  [[nodiscard]] std::uint64_t memory_limit() const;
+  [[nodiscard]] std::string metrics();
+  [[nodiscard]] std::string control_socket() const;
+  [[nodiscard]] replica::ReplicaPorts replica_ports();
+  [[nodiscard]] replica::ReplicaOptions replica_options() const;
+
+  const config::NodeConfig config;
+  LogSink& log;
+  platform::posix::PosixClock clock;
+  platform::posix::PosixEntropy entropy;
+  platform::posix::PosixFileSystem files;
+  data_directory::DataDirectory directory;
+  DiskGauge disk;
+  platform::PrometheusTelemetry telemetry;
+  LockedHealthBoard health;
+  platform::posix::ProcessFatal fatal;
+  platform::posix::OpenFiles open_files;
+  std::unique_ptr<net::tcp::Admission> client_admission;
+  std::unique_ptr<net::tcp::Admission> peer_admission;
+  std::unique_ptr<net::tcp::Admission> http_admission;
+  std::unique_ptr<net::tls::FileCertificates> client_certificates;  // null: plaintext
+  std::unique_ptr<net::tls::FileCertificates> peer_certificates;    // likewise
+  std::unique_ptr<net::tls::HmacAuthenticator> authenticator;
+  std::unique_ptr<storage::rocksdb::RocksdbStateStore> state;
+  std::unique_ptr<net::tcp::TcpTransport> transport;
+  std::unique_ptr<net::tls::TlsTransport> tls_transport;  // over the other; null: plaintext
+#ifndef ASPEN_WITHOUT_QUIC
+  std::optional<net::quic::NodeKey> node_key;
+  std::unique_ptr<net::quic::QuicTransport> quic_transport;
+  std::unique_ptr<net::quic::DualTransport> dual_transport;
+#endif
+  Transport* links = nullptr;  // the one of these that carries them
+  cluster::NodeMemory memory;
+  std::unique_ptr<ClusterPeers> peers;
+  std::unique_ptr<actor::ThreadSystem> system;
+  actor::Ref<replica::RaftProtocol> raft;
+  actor::Ref<replica::NodeProtocol> node;
+  std::unique_ptr<pipeline::Gateway> gateway;
+  std::unique_ptr<pipeline::SystemActors> actors;
+  net::PageSources pages;
+  std::unique_ptr<net::ClientPort> client_port;
+  std::unique_ptr<net::HttpServer> http;
+};
+
+std::unique_ptr<StartFailure> Assembly::Parts::share_files() {
+  using platform::posix::open_files_min;
+  const std::uint64_t limit = platform::posix::raise_open_files_limit();
+  if (limit < open_files_min) {
+    return std::make_unique<StartFailure>(StartFailure{
+        exit_usage, "the open file limit is " + std::to_string(limit) +
+                        ", but a node needs at least " + std::to_string(open_files_min) +
+                        ": raise the hard limit (ulimit -Hn, LimitNOFILE)"});
+  }
+  open_files = platform::posix::share_open_files(limit);
+  if (limit < platform::posix::open_files_advised) {
+    log.warn("node",
+             "the open file limit is low, so few clients can connect: raise it (ulimit -Hn)",
+             {{"open_files_max", limit}});
+  }
+  const auto admission = [this](const char* port, int files_end) {
+    using net::tcp::Admission;
+    return std::make_unique<Admission>(Admission::Options{port, files_end},
+                                       Admission::Ports{clock, log, telemetry});
+  };
+  const std::uint64_t by_memory = memory_limit() / client_connection_bytes;
+  const auto clients_end = static_cast<std::uint64_t>(open_files.clients_end);
+  client_admission = admission("client", static_cast<int>(std::min(clients_end, by_memory)));
+  peer_admission = admission("peer", open_files.links_end);
+  http_admission = admission("http", open_files.links_end);
+  return nullptr;
+}
+
+std::unique_ptr<StartFailure> Assembly::Parts::load_certificates() {
+  using net::tls::CertificateUse;
+  struct Wanted {
+    CertificateUse use;
+    const config::TlsFiles& files;
+    std::unique_ptr<net::tls::FileCertificates>& loaded;
+    std::vector<std::string> names;
+  };
+  for (const Wanted& wanted :
+       {Wanted{CertificateUse::client_port, config.client_tls, client_certificates,
+               certified_names(config.advertise_client, "")},
+        Wanted{CertificateUse::peer, config.peer_tls, peer_certificates,
+               certified_names(config.advertise_peer, config.name)}}) {
+    if (!wanted.files.on()) continue;
+    auto loaded = net::tls::FileCertificates::load(
+        {.paths = {wanted.files.cert, wanted.files.key, wanted.files.ca},
+         .use = wanted.use,
+         .names = wanted.names},
+        {clock, log, telemetry});
+    if (!loaded) {
+      return std::make_unique<StartFailure>(StartFailure{exit_usage, loaded.error().text});
+    }
+    wanted.loaded = std::move(*loaded);
+  }
+  return nullptr;
+}
+
+std::unique_ptr<StartFailure> Assembly::Parts::load_secret() {
+  if (config.peer_secret_file.empty()) {
+    authenticator = std::make_unique<net::tls::HmacAuthenticator>("");
+    if (peer_certificates != nullptr) return nullptr;  // they are the proof
+    log.warn("node", "no --peer-secret-file: any process that can reach the peer port can join");
+    return nullptr;
+  }
+  Result<net::tls::HmacAuthenticator::Loaded> loaded =
+      net::tls::HmacAuthenticator::load(config.peer_secret_file);
+  if (!loaded) {
+    return std::make_unique<StartFailure>(StartFailure{
+        exit_usage, "--peer-secret-file " + config.peer_secret_file + ": " + loaded.error().what});
+  }
+  for (const std::string& warning : loaded->warnings) log.warn("node", warning);
+  authenticator = std::move(loaded->authenticator);
+  return nullptr;
+}
+
+std::uint64_t Assembly::Parts::memory_limit() const {
+  if (config.memory_limit_bytes != 0) return config.memory_limit_bytes;
+  return platform::posix::memory_limit_bytes("/");
+}
+
+std::unique_ptr<StartFailure> Assembly::Parts::open_state() {
+  const std::uint64_t limit = memory_limit();
+  storage::rocksdb::RocksdbOptions options;
+  options.directory = directory.state_directory();
+  options.memory_bytes = std::max<std::uint64_t>(state_memory(limit) - recent_keys_memory(limit),
+                                                 limits::state_store_memory_bytes_min);
+  options.open_files_max = open_files.tables;
+  options.quota_bytes = config.quota_bytes;
+  options.if_damaged = storage::rocksdb::RocksdbOptions::IfDamaged::await_install;
+  if (auto full = directory.make_room_for_state()) return full;
+  Result<std::unique_ptr<storage::rocksdb::RocksdbStateStore>> opened =
+      storage::rocksdb::RocksdbStateStore::open(options);
+  if (!opened) return failure("state store in " + options.directory, opened.error());
+  state = std::move(*opened);
+  log.info("node", "state store open", {{"memory_limit_bytes", limit}});
+  return nullptr;
+}
+
+std::unique_ptr<StartFailure> Assembly::Parts::open_transport() {
+  Result<std::unique_ptr<net::tcp::TcpTransport>> created =
+      net::tcp::TcpTransport::create(peer_admission.get());
+  if (!created) return failure("network", created.error());
+  transport = std::move(*created);
+  if (peer_certificates != nullptr) {
+    auto tls = net::tls::TlsTransport::create(*transport, *peer_certificates);
+    if (!tls) return failure("--peer-tls-cert " + config.peer_tls.cert, tls.error());
+    tls_transport = std::move(*tls);
+  }
+  links = tls_transport != nullptr ? tls_transport.get() : static_cast<Transport*>(transport.get());
+  if (config.peer_transport == config::PeerTransport::quic) {
+    if (auto failed = open_quic()) return failed;
+  }
+  // Said here, where it is a matter of configuration and the cause is known; those who listen for
+  // good come later, and two of them cannot tell what is wrong.
+  NoConnections nobody;
+  // All at once, so that two flags with one port are found as well.
+  std::vector<std::unique_ptr<Listener>> listeners;
+  const std::pair<const char*, const std::string*> ports[] = {
+      {"--listen-peer", &config.listen_peer},
+      {"--listen-client", &config.listen_client},
+      {"--listen-http", &config.listen_http}};
+  for (const auto& [flag, address] : ports) {
+    Transport& by = address == &config.listen_peer ? *links : *transport;
+    Result<std::unique_ptr<Listener>> tried = by.listen(*address, nobody);
+    if (!tried) {
+      const auto has_it = [name = std::string_view(flag), at = address](const auto& other) {
+        return other.first != name && *other.second == *at;
+      };
+      const bool twice = std::ranges::any_of(ports, has_it);
+      const char* why = twice ? "another --listen flag uses the same port" : tried.error().what;
+      return std::make_unique<StartFailure>(
+          StartFailure{exit_usage, std::string(flag) + " " + *address + ": " + why});
+    }
+    listeners.push_back(std::move(*tried));
+  }
+  return nullptr;
+}
+
+std::unique_ptr<StartFailure> Assembly::Parts::open_quic() {
+#ifdef ASPEN_WITHOUT_QUIC
+  return std::make_unique<StartFailure>(
+      StartFailure{exit_usage,
+                   "--peer-transport quic: this aspen-node was built without QUIC; use "
+                   "--peer-transport tcp, or rebuild with -DASPEN_QUIC=ON"});
+#else
+  using net::quic::NodeKey;
+  NodeKey::Seed seed;
+  entropy.fill(seed);
+  const std::string where = "--data-dir " + config.data_dir + ": file node-key";
+  const Result<std::string> kept = directory.node_key(NodeKey(seed).pem());
+  if (!kept) return failure(where, kept.error());
+  const Result<NodeKey> key = NodeKey::parse(*kept);
+  if (!key) {
+    return std::make_unique<StartFailure>(StartFailure{
+        exit_usage, where + ": " + key.error().what + "; delete the file to generate a new key"});
+  }
+  node_key.emplace(*key);
+  auto quic =
+      net::quic::QuicTransport::create({transport->events(), *node_key, peer_certificates.get()});
+  if (!quic) return failure("--peer-tls-cert " + config.peer_tls.cert, quic.error());
+  quic_transport = std::move(*quic);
+  dual_transport =
+      std::make_unique<net::quic::DualTransport>(transport->events(), *quic_transport, *links);
+  links = dual_transport.get();
+  return nullptr;
+#endif
+}
+
+Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) {
+  storage::wal::SegmentLogOptions options;
+  options.directory = directory.log_directory();
+  options.cluster = of.cluster;
+  options.self = of.self;
+  options.segment_bytes = config.segment_bytes;
+  options.keep_free_bytes = config.segment_bytes;
+  options.creation = of.started ? storage::wal::Creation::never : storage::wal::Creation::if_absent;
+  LogDamage damage;
+  Result<std::unique_ptr<storage::wal::SegmentLog>> opened =
+      storage::wal::SegmentLog::open(files, options, &damage);
+  if (!opened) {
+    fatal.note(std::move(damage));
+    return tl::unexpected<Error>(opened.error());
+  }
+  const std::shared_ptr<LogStore> store(std::move(*opened));
+  fatal.watch(store);
+  return store;
+}
+
+replica::ReplicaPorts Assembly::Parts::replica_ports() {
+  return replica::ReplicaPorts{clock,
+                               entropy,
+                               directory.identity_store(),
+                               [this](const Identity& of) { return open_log(of); },
+                               *state,
+                               [this] {
+                                 ASPEN_MAYBE(disk.measure(clock.now()));  // the fullest moment
+                                 return directory.free_bytes();
+                               },
+                               *peers,
+                               health,
+                               telemetry,
+                               log,
+                               fatal,
+                               &files,
+                               directory.snapshot_directory()};
+}
+
+replica::ReplicaOptions Assembly::Parts::replica_options() const {
+  replica::ReplicaOptions options;
+  options.election_timeout = config.election_timeout;
+  options.heartbeat_interval = config.heartbeat_interval;
+  options.long_work_max = 60 * config.hang_after;
+  options.reserve_bytes = 3 * config.segment_bytes;
+  options.log_bytes_max = config.log_keep_bytes;
+  options.quota_bytes = config.quota_bytes;
+  options.recent_keys_bytes = recent_keys_memory(memory_limit());
+  options.history = {config.history_age, config.history_revisions};
+  options.watch.progress_interval = config.watch_progress_interval;
+  return options;
+}
+
+std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
+  actor::ThreadOptions options;
+  options.system.workers = std::size(worker_names);
+  options.names.assign(std::begin(worker_names), std::end(worker_names));
+  options.system.seed = entropy.u64();
+  options.system.on_give_up = [this](const Error& error) {
+    log.error("node", "a supervisor gave up restarting an actor; exiting", {{"error", error}});
+    ::_exit(exit_supervision);
+  };
+  options.system.on_failure = [this](const actor::FailureNote& note) {
+    const bool restarts = note.remedy == actor::Remedy::restart;
+    const auto delay = std::chrono::duration_cast<std::chrono::milliseconds>(note.delay);
+    log.warn(
+        "node",
+        restarts ? "restarting a failed actor" : "an actor failed; escalating to its supervisor",
+        {{"actor", note.name.empty() ? std::string(note.type) : note.name},
+         {"error", note.error},
+         {"delay_ms", static_cast<std::uint64_t>(delay.count())}});
+  };
+  options.on_stuck = [this] {
+    log.error("node", "an actor's handler did not return during shutdown; exiting");
+    ::_exit(exit_supervision);
+  };
+  options.hang_after = config.hang_after;
+  options.on_hang = [this](const actor::HangNote& note) {
+    log.error("node",
+              "an actor is hung, possibly on disk I/O; exiting so that the node can be restarted",
+              {{"actor", note.name.empty() ? std::string(note.type) : note.name},
+               {"seconds", static_cast<std::uint64_t>(note.time / std::chrono::seconds(1))}});
+    ::_exit(exit_supervision);
+  };
+  options.pollers = {transport.get()};
+  system = std::make_unique<actor::ThreadSystem>(std::move(options), clock);
+  const Identity& identity = directory.identity();
+  ASPEN_ASSERT(!identity.removed);
+  memory.identity = {identity.cluster, identity.self, identity.name};
+  memory.client_address = config.advertise_client;
+  memory.members = identity.bootstrap;
+  cluster::NodeServerOptions server_options;
+  server_options.listen_address = config.listen_peer;
+  const auto server = system->spawn<cluster::NodeServer>(
+      permanent("links"),
+      cluster::NodeServerDeps{*links, *authenticator, entropy, log, telemetry, memory},
+      server_options);
+  if (!server) return failure("links", server.error());
+  peers = std::make_unique<ClusterPeers>(*server, config.name);
+  const auto replica =
+      system->spawn<replica::RaftActor>(permanent("raft"), replica_ports(), replica_options());
+  if (!replica) return failure("replica", replica.error());
+  raft = *replica;
+  peers->set_raft(raft);
+  const auto spawned = system->spawn<replica::NodeActor>(
+      permanent("node"),
+      replica::NodeActor::Parts{clock,
+                                entropy,
+                                directory.identity_store(),
+                                *peers,
+                                log,
+                                fatal,
+                                raft,
+                                {config.advertise_peer, config.advertise_client}});
+  if (!spawned) return failure("node", spawned.error());
+  node = *spawned;
+  connect_handlers(memory, ClusterTargets{raft, node, log});
+  system->start();
+  return nullptr;
+}
+
+// On a thread of the HTTP server. What a file system does not tell keeps its last value.
+std::string Assembly::Parts::metrics() {
+  const DiskSpace space = disk.measure(clock.now());
+  if (space.size_bytes != 0) {
+    telemetry
+        .gauge(
+            {"aspen_disk_size_bytes", "Size of the file system that holds the data directory.", {}})
+        .set(static_cast<double>(space.size_bytes));
+    telemetry
+        .gauge({"aspen_disk_free_bytes",
+                "Free space available to this node on the file system of the data directory.",
+                {}})
+        .set(static_cast<double>(space.free_bytes));
+  }
+  return telemetry.serialize();
+}
+
+// Empty if the path is too long for the address of a socket.
+std::string Assembly::Parts::control_socket() const {
+  std::string path = config.data_dir + "/" + data_directory::control_socket;
+  if (path.size() < sizeof(sockaddr_un::sun_path)) return path;
+  log.warn("node", "cannot create the control socket: the data directory path is too long",
+           {{"data_dir", config.data_dir}});
+  return {};
+}
+
+std::unique_ptr<StartFailure> Assembly::Parts::serve() {
+  gateway = std::make_unique<pipeline::Gateway>(
+      pipeline::Gateway::Parts{clock, health, raft, node, entropy},
+      pipeline::GatewayOptions{config.election_timeout, large_answers_memory(memory_limit())});
+  actors = std::make_unique<pipeline::SystemActors>(*system);
+  pages = {[this] { return metrics(); }, [this] { return gateway->health({}); }, version};
+  pages.actors = [this] { return actors_json(*actors, clock.now()); };
+  net::ClientPortOptions options;
+  options.listen = {config.listen_client};
+  options.reflection = config.grpc_reflection ? net::Reflection::on : net::Reflection::off;
+  options.version = version;
+  options.memory_bytes = client_memory(memory_limit());
+  options.answers_bytes_max = answers_memory(memory_limit());
+  options.control_socket = control_socket();
+  Result<std::unique_ptr<net::ClientPort>> served = net::start_http2_server(
+      options, {*gateway, clock, telemetry, client_certificates.get(), &log, actors.get(),
+                peer_certificates.get(), client_admission.get(), &pages,
+                [this] { return disk.measure(clock.now()); }});
+  if (!served) {
+    const bool control = served.error().detail == options.listen.size();
+    return failure(
+        control ? "--data-dir " + config.data_dir : "--listen-client " + config.listen_client,
+        Error{served.error().code, served.error().what});
+  }
+  client_port = std::move(*served);
+  Result<std::unique_ptr<net::HttpServer>> shown =
+      net::HttpServer::start({config.listen_http}, pages, http_admission.get());
+  if (!shown) return failure("--listen-http " + config.listen_http, shown.error());
+  http = std::move(*shown);
+  log.info("node", "serving",
+           {{"client", config.listen_client},
+            {"peer", config.listen_peer},
+            {"http", config.listen_http},
+            {"client_tls", tls_mode(config.client_tls)},
+            {"peer_tls", tls_mode(config.peer_tls)},
+            {"initialised",
+             directory.identity().initialised() ? std::string("yes") : std::string("no")}});
+  return nullptr;
+}
+
+Assembly::Assembly(const config::NodeConfig& config, LogSink& log)
+    : parts_(std::make_unique<Parts>(config, log)) {}
+
+Assembly::~Assembly() = default;
+
+Assembly::Actors Assembly::actors() const {
+  ASPEN_ASSERT(parts_->system != nullptr && parts_->raft && parts_->node);
+  return {*parts_->system, parts_->raft, parts_->node};
+}
+
+std::unique_ptr<StartFailure> Assembly::start() {
+  Parts& parts = *parts_;
+  for (const auto step : {&Parts::share_files, &Parts::load_certificates, &Parts::open_directory,
+                          &Parts::load_identity, &Parts::load_secret, &Parts::open_transport,
+                          &Parts::open_state, &Parts::spawn_actors, &Parts::serve}) {
+    if (auto failed = (parts.*step)()) return failed;
+  }
+  return nullptr;
+}
+
+// Before clients are drained, so that the others need no election. A node that is alone, or whose
+// peers are, goes on with the stop.
+void Assembly::hand_over() {
+  Parts& parts = *parts_;
+  if (!parts.raft) return;
+  const auto done = std::make_shared<std::promise<void>>();
+  std::future<void> handed_over = done->get_future();
+  parts.raft.ask_from_outside(
+      replica::HandOver{}, [done, &log = parts.log](Result<replica::HandedOver>&& answer) {
+        if (!answer) log.info("node", "leadership transfer failed", {{"error", answer.error()}});
+        done->set_value();
+      });
+  if (handed_over.wait_for(hand_over_time) != std::future_status::ready) {
+    parts.log.warn("node", "leadership transfer timed out");
+  }
+}
+
+void Assembly::stop() {
+  Parts& parts = *parts_;
+  // First, so that nobody is sent here while clients are drained.
+  parts.health.stop();
+  hand_over();
+  if (parts.node && !parts.node.tell(replica::Stopping{})) {
+    parts.log.warn("node", "cannot notify the node actor of the shutdown");
+  }
+  if (parts.client_port != nullptr) parts.client_port->stop(drain_time);
+  parts.http.reset();
+  if (parts.system != nullptr) {
+    if (const Result<void> stopped = parts.system->stop(stop_time); !stopped) {
+      parts.log.warn("node", "an actor did not stop in time");
+    }
+  }
+  parts.client_port.reset();
+  parts.state.reset();
+}
+
+}  // namespace aspen

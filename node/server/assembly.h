@@ -1,0 +1,46 @@
+// The composition root: the only place where ports meet adapters. It builds a node from its
+// configuration, starts it, and stops it in order.
+//
+// Owner and thread: main, one thread.
+#pragma once
+
+#include <memory>
+
+#include "node/actor/system.h"
+#include "node/base/start_failure.h"
+#include "node/port/log.h"
+#include "node/replica/members/node_actor.h"
+#include "node/server/config/config.h"
+
+namespace aspen {
+
+class Assembly {
+ public:
+  Assembly(const config::NodeConfig& config, LogSink& log);
+  ~Assembly();
+  Assembly(const Assembly&) = delete;
+  Assembly& operator=(const Assembly&) = delete;
+
+  // Empty if the node runs. Blocks while it opens its stores.
+  [[nodiscard]] std::unique_ptr<StartFailure> start();
+  // Drains clients, stops the actors in order, closes the stores. Blocks, a few seconds at most.
+  void stop();
+
+  // For a program that has actors of its own on this node. Spawned in `system`, they end with the
+  // node; `raft` replicates what they write, and `node` makes a cluster. Precondition: start() has
+  // succeeded, and stop() was not called.
+  struct Actors {
+    actor::System& system;
+    actor::Ref<replica::RaftProtocol> raft;
+    actor::Ref<replica::NodeProtocol> node;
+  };
+  [[nodiscard]] Actors actors() const;
+
+ private:
+  void hand_over();
+
+  struct Parts;
+  std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace aspen

@@ -1,0 +1,281 @@
+#include "node/server/config/config.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/base/limits.h"
+#include "node/base/membership.h"
+#include "node/base/quantity.h"
+#include "node/base/written_address.h"
+#include "node/server/config/config_flags.h"
+#include "node/server/config/foreign_flags.h"
+
+namespace aspen::config {
+
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+constexpr std::uint64_t mib = 1024 * 1024;
+// Below that, not every entry fits with room to spare.
+constexpr std::uint64_t segment_bytes_min = 16 * mib;
+static_assert(segment_bytes_min >= 4 * limits::log_record_bytes_max);
+// Only whole segments are given back, and never the one that is written.
+constexpr std::uint64_t log_segments_min = 2;
+constexpr std::uint64_t log_segments_default = 8;
+constexpr std::uint64_t log_keep_bytes_max = std::uint64_t{1} << 40U;
+constexpr std::uint64_t memory_limit_bytes_min = 256 * mib;
+// Less would be exceeded by what the store itself has in memory.
+constexpr std::uint64_t quota_bytes_min = 16 * mib;
+
+// What is wrong, with the setting, its value and what is accepted.
+using Wrong = std::optional<std::string>;
+
+constexpr const char* no_certificate =
+    "this port does not use TLS: use http://, or configure a certificate (--client-tls-cert for "
+    "the client port, --peer-tls-cert for the peer port; --listen-http never uses TLS)";
+
+// Precondition: the TLS files are set.
+Wrong check_addresses(const Settings& settings, NodeConfig& config) {
+  struct Address {
+    const char* key;
+    std::string& into;
+    bool tls;
+  };
+  const Address addresses[] = {
+      {"listen-client", config.listen_client, config.client_tls.on()},
+      {"listen-peer", config.listen_peer, config.peer_tls.on()},
+      {"listen-http", config.listen_http, false},
+      {"advertise-client", config.advertise_client, config.client_tls.on()},
+      {"advertise-peer", config.advertise_peer, config.peer_tls.on()},
+  };
+  for (const auto& [key, into, tls] : addresses) {
+    const bool optional = std::string_view(key).starts_with("advertise");
+    if (optional && settings[key].empty()) continue;
+    Result<std::string> address = parse_port_address(settings[key], {tls, no_certificate});
+    if (!address) return settings.refuse(key, address.error().what);
+    into = *std::move(address);
+  }
+  return std::nullopt;
+}
+
+// Others would be sent to an address that leads nowhere, or to themselves.
+std::vector<std::string> doubtful_addresses(const Settings& settings) {
+  std::vector<std::string> warnings;
+  for (const char* key : {"advertise-client", "advertise-peer"}) {
+    const Result<WrittenAddress> address = parse_written_address(settings[key]);
+    if (!address || !address->everywhere()) continue;
+    warnings.push_back(settings.refuse(key,
+                                       "clients and peers cannot connect to a wildcard address: "
+                                       "use this node's host name or IP address"));
+  }
+  return warnings;
+}
+
+TlsFiles tls_files(const Settings& settings, const std::string& use) {
+  return {settings[use + "-tls-cert"], settings[use + "-tls-key"], settings[use + "-tls-ca"]};
+}
+
+// Half a configuration is never plaintext by accident.
+Wrong check_tls(const Settings& settings, NodeConfig& config) {
+  config.client_tls = tls_files(settings, "client");
+  config.peer_tls = tls_files(settings, "peer");
+  const TlsFiles& client = config.client_tls;
+  const TlsFiles& peer = config.peer_tls;
+  if (client.cert.empty() != client.key.empty() || (!client.ca.empty() && client.cert.empty())) {
+    return "--client-tls-cert and --client-tls-key must be set together, and --client-tls-ca "
+           "requires both";
+  }
+  const bool any = !peer.cert.empty() || !peer.key.empty() || !peer.ca.empty();
+  if (any && (peer.cert.empty() || peer.key.empty() || peer.ca.empty())) {
+    return "--peer-tls-cert, --peer-tls-key and --peer-tls-ca must be set together: peers use "
+           "mutual TLS";
+  }
+  return std::nullopt;
+}
+
+// etcd has flags with the same names, and reads a bare number as milliseconds.
+std::string refuse_raft_time(const Settings& settings, const char* key, const Error& error) {
+  const std::string& text = settings[key];
+  if (text.empty() || text.find_first_not_of("0123456789") != std::string::npos) {
+    return settings.refuse(key, error.what);
+  }
+  return settings.refuse(key, std::string(error.what) +
+                                  "; to match etcd, which assumes milliseconds, write " + text +
+                                  "ms");
+}
+
+Wrong check_times(const Settings& settings, NodeConfig& config) {
+  const Result<Duration> election = parse_duration(settings["election-timeout"]);
+  if (!election) return refuse_raft_time(settings, "election-timeout", election.error());
+  if (*election < milliseconds(100) || *election > seconds(50)) {
+    return settings.refuse("election-timeout",
+                           "expected a duration from 100ms to 50s, such as 500ms or 1s");
+  }
+  config.election_timeout = *election;
+  const Result<Duration> hang = parse_duration(settings["hang-after"]);
+  if (!hang) return settings.refuse("hang-after", hang.error().what);
+  if (*hang < std::chrono::seconds(1) || *hang > std::chrono::hours(24)) {
+    return settings.refuse("hang-after", "expected a duration from 1s to 24h, such as 1m");
+  }
+  config.hang_after = *hang;
+  const Result<Duration> progress = parse_duration(settings["watch-progress-interval"]);
+  if (!progress) return settings.refuse("watch-progress-interval", progress.error().what);
+  if (*progress < milliseconds(100) || *progress > std::chrono::hours(24)) {
+    return settings.refuse("watch-progress-interval",
+                           "expected a duration from 100ms to 24h, such as 5s");
+  }
+  config.watch_progress_interval = *progress;
+  config.heartbeat_interval = *election / 10;
+  if (settings["heartbeat-interval"].empty()) return std::nullopt;
+  const Result<Duration> heartbeat = parse_duration(settings["heartbeat-interval"]);
+  if (!heartbeat) return refuse_raft_time(settings, "heartbeat-interval", heartbeat.error());
+  if (*heartbeat < milliseconds(10) || *heartbeat * 3 > *election) {
+    return settings.refuse("heartbeat-interval",
+                           "expected a duration from 10ms to a third of the election timeout");
+  }
+  config.heartbeat_interval = *heartbeat;
+  return std::nullopt;
+}
+
+struct SizeRange {
+  std::uint64_t min = 0;
+  std::uint64_t max = 0;
+  std::string expected;
+};
+
+// An empty value leaves `into` as it is.
+Wrong check_size(const Settings& settings, const char* key, const SizeRange& range,
+                 std::uint64_t& into) {
+  if (settings[key].empty()) return std::nullopt;
+  const Result<std::uint64_t> size = parse_size(settings[key]);
+  if (!size) return settings.refuse(key, size.error().what);
+  if (*size < range.min || *size > range.max) return settings.refuse(key, range.expected);
+  into = *size;
+  return std::nullopt;
+}
+
+Wrong check_sizes(const Settings& settings, NodeConfig& config) {
+  const SizeRange segment{segment_bytes_min, limits::log_segment_bytes_max,
+                          "expected a size from 16MiB to 256MiB, such as 64MiB"};
+  if (auto wrong = check_size(settings, "segment-bytes", segment, config.segment_bytes)) {
+    return wrong;
+  }
+  config.log_keep_bytes = log_segments_default * config.segment_bytes;
+  const std::uint64_t kept_min = log_segments_min * config.segment_bytes;
+  const SizeRange kept{kept_min, log_keep_bytes_max,
+                       "expected a size from two segments (" + std::to_string(kept_min) +
+                           ") to 1024GiB, such as 2GiB"};
+  if (auto wrong = check_size(settings, "log-keep-bytes", kept, config.log_keep_bytes)) {
+    return wrong;
+  }
+  const SizeRange quota{quota_bytes_min, UINT64_MAX, "expected a size of at least 16MiB"};
+  if (auto wrong = check_size(settings, "quota-bytes", quota, config.quota_bytes)) return wrong;
+  const SizeRange memory{memory_limit_bytes_min, UINT64_MAX, "expected a size of at least 256MiB"};
+  return check_size(settings, "memory-limit", memory, config.memory_limit_bytes);
+}
+
+// A bare number counts revisions; anything else is an age.
+Wrong check_history(const Settings& settings, NodeConfig& config) {
+  constexpr const char* key = "auto-compaction";
+  constexpr const char* expected =
+      "expected an age from 1s to 10000h, such as 1h, or a number of revisions, such as 10000";
+  const std::string& text = settings[key];
+  if (text.empty()) return std::nullopt;
+  if (text.find_first_not_of("0123456789") == std::string::npos) {
+    const Result<std::uint64_t> count = parse_size(text);
+    if (!count || *count == 0 || *count > INT64_MAX / 2) return settings.refuse(key, expected);
+    config.history_revisions = static_cast<std::int64_t>(*count);
+    return std::nullopt;
+  }
+  const Result<Duration> age = parse_duration(text);
+  if (!age) return settings.refuse(key, expected);
+  if (*age < seconds(1) || *age > std::chrono::hours(10'000)) return settings.refuse(key, expected);
+  config.history_age = *age;
+  return std::nullopt;
+}
+
+// INFO is info.
+std::string lower(std::string word) {
+  for (char& c : word) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  return word;
+}
+
+Wrong check_log(const Settings& settings, NodeConfig& config) {
+  const std::string format = lower(settings["log-format"]);
+  if (format != "text" && format != "json") {
+    return settings.refuse("log-format", "expected text or json");
+  }
+  config.log_format = format == "json" ? LogFormat::json : LogFormat::text;
+  config.log_level = lower(settings["log-level"]);
+  for (const char* level : {"debug", "info", "warn", "error"}) {
+    if (config.log_level == level) return std::nullopt;
+  }
+  return settings.refuse("log-level", "expected debug, info, warn or error");
+}
+
+Wrong check_peer_transport(const Settings& settings, NodeConfig& config) {
+  const std::string transport = lower(settings["peer-transport"]);
+  if (transport != "tcp" && transport != "quic") {
+    return settings.refuse("peer-transport", "expected tcp or quic");
+  }
+  config.peer_transport = transport == "quic" ? PeerTransport::quic : PeerTransport::tcp;
+  return std::nullopt;
+}
+
+Wrong check(const Settings& settings, NodeConfig& config) {
+  config.name = settings["name"];
+  config.data_dir = settings["data-dir"];
+  config.peer_secret_file = settings["peer-secret-file"];
+  if (config.name.empty()) return "--name: expected the name of this member, such as n1";
+  if (!valid_name(config.name)) {
+    return "--name: expected at most 255 bytes of UTF-8 without control characters";
+  }
+  if (config.data_dir.empty()) return "--data-dir: expected a directory, such as /var/lib/aspen";
+  const std::string reflection = lower(settings[reflection_key]);
+  if (reflection != "true" && reflection != "false") {
+    return settings.refuse(reflection_key, switch_values);
+  }
+  config.grpc_reflection = reflection == "true";
+  if (auto wrong = check_tls(settings, config)) return wrong;
+  if (auto wrong = check_peer_transport(settings, config)) return wrong;
+  if (auto wrong = check_addresses(settings, config)) return wrong;
+  if (auto wrong = check_times(settings, config)) return wrong;
+  if (auto wrong = check_sizes(settings, config)) return wrong;
+  if (auto wrong = check_history(settings, config)) return wrong;
+  return check_log(settings, config);
+}
+
+CommandLine refused(const std::string& text) {
+  return CommandLine{std::nullopt, "aspen-node: " + text + "\n", {}, 2};
+}
+
+}  // namespace
+
+CommandLine parse_command_line(const std::vector<std::string>& arguments,
+                               const std::vector<std::string>& environment) {
+  Settings settings;
+  const auto told = read_command_line(arguments, settings);
+  if (!told) return refused(told.error());
+  if (*told) return CommandLine{std::nullopt, (*told)->text, {}, 0};
+  std::vector<std::string> warnings = read_environment(environment, settings);
+  if (!settings["config"].empty()) {
+    auto warned = read_config_file(settings["config"], settings);
+    if (!warned) return refused(warned.error());
+    warnings.insert(warnings.end(), warned->begin(), warned->end());
+  }
+  NodeConfig config;
+  const std::vector<std::string> ignored = etcd_variable_warnings(environment);
+  if (auto wrong = check(settings, config)) {
+    // A user who has set ETCD_NAME needs to learn why the name is missing.
+    for (const std::string& warning : ignored) wrong->append("\n").append(warning);
+    return refused(*wrong);
+  }
+  warnings.insert(warnings.end(), ignored.begin(), ignored.end());
+  const std::vector<std::string> doubts = doubtful_addresses(settings);
+  warnings.insert(warnings.end(), doubts.begin(), doubts.end());
+  return CommandLine{config, "", warnings, 0};
+}
+
+}  // namespace aspen::config

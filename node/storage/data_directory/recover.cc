@@ -1,0 +1,279 @@
+#include "node/storage/data_directory/recover.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "node/base/assert.h"
+#include "node/base/limits.h"
+#include "node/kv/audit.h"
+#include "node/kv/floor.h"
+#include "node/kv/lineage.h"
+#include "node/kv/store.h"
+#include "node/storage/data_directory/aside.h"
+#include "node/storage/data_directory/file_identity_store.h"
+#include "node/storage/data_directory/founding.h"
+#include "node/storage/data_directory/layout.h"
+#include "node/storage/data_directory/restore.h"
+#include "node/storage/data_directory/small_file.h"
+#include "node/storage/wal/segment_log.h"
+
+namespace aspen::data_directory {
+
+namespace {
+
+using storage::wal::SegmentLog;
+
+// A directory that no node uses meanwhile.
+struct Held {
+  std::unique_ptr<FileLock> lock;
+  Identity identity;   // of the lost cluster, or of one that was recovered already
+  bool begun = false;  // a recovery was cut short
+  bool has_log = false;
+  bool log_abandoned = false;  // in part, perhaps: the state has all of it
+};
+
+bool has(const std::vector<std::string>& names, const char* name) {
+  return std::ranges::find(names, name) != names.end();
+}
+
+Result<Held> hold(FileSystem& files, const std::string& directory) {
+  const auto names = files.list(directory);
+  if (!names) return tl::unexpected<Error>(names.error());
+  const bool sealed = has(*names, recovering_file);
+  const bool named = has(*names, identity_file);
+  if (!sealed && !named) return fail(Code::not_found, "the directory holds no member data");
+  Held held;
+  Result<std::unique_ptr<FileLock>> locked = files.lock(directory + "/" + lock_file);
+  if (!locked) return tl::unexpected<Error>(locked.error());
+  held.lock = std::move(*locked);
+  // With both, all was done but to remove the old one.
+  held.begun = !named;
+  const std::string path = directory + "/" + (named ? identity_file : recovering_file);
+  const Result<std::string> bytes = read_small_file(files, path);
+  if (!bytes) return tl::unexpected<Error>(bytes.error());
+  Result<Identity> identity = decode_identity(*bytes);
+  if (!identity) return tl::unexpected<Error>(identity.error());
+  held.identity = std::move(*identity);
+  if (!held.identity.initialised())
+    return fail(Code::not_found, "the directory belongs to no cluster yet");
+  const auto folders = files.list_directories(directory);
+  if (!folders) return tl::unexpected<Error>(folders.error());
+  held.has_log = has(*folders, log_folder);
+  // One on a volume of its own stays, and was abandoned by a recovery that was cut short.
+  const auto in_log = files.list_directories(directory + "/" + log_folder);
+  held.log_abandoned = held.begun && in_log && has(*in_log, abandoned_log_folder);
+  return held;
+}
+
+Result<std::unique_ptr<SegmentLog>> open_log(FileSystem& files, const std::string& directory,
+                                             const Identity& of) {
+  storage::wal::SegmentLogOptions options;
+  options.directory = directory + "/" + log_folder;
+  options.cluster = of.cluster;
+  options.self = of.self;
+  options.creation = storage::wal::Creation::never;
+  options.preparation = storage::wal::Preparation::in_line;
+  return SegmentLog::open(files, options);
+}
+
+// Entries behind the state that follow from it. There are none where the state became that of a
+// snapshot and the log did not follow yet.
+Result<void> replay(const SegmentLog& log, kv::Store& store) {
+  if (!log.recovered().leads_to(store.applied())) return {};
+  const Index last = log.last();
+  while (store.applied().index < last) {
+    const auto entries = log.read(store.applied().index + 1, last, limits::log_read_bytes);
+    if (!entries) return tl::unexpected<Error>(entries.error());
+    ASPEN_ASSERT(!entries->empty());
+    std::span<const Entry> rest(*entries);
+    while (!rest.empty()) {
+      const Result<kv::Applied> applied = store.apply(rest);
+      if (!applied) return tl::unexpected<Error>(applied.error());
+      rest = rest.subspan(applied->entries);
+    }
+  }
+  return {};
+}
+
+// The member of this directory. Two may have its name, of which one took the other's place. The id
+// is another one where a recovery was cut short: then it is the only member.
+Result<Member> own_member(const Identity& identity, const Config& members) {
+  const Member* own = members.find(identity.self.id);
+  const auto named = std::ranges::find(members.members, identity.name, &Member::name);
+  if (own == nullptr && named != members.members.end()) own = &*named;
+  if (identity.removed || own == nullptr) {
+    return fail(Code::failed_precondition, "this member was removed from the cluster");
+  }
+  Member member = *own;
+  member.role = Role::voter;
+  member.outgoing = false;
+  return member;
+}
+
+// Precondition: all of the log was applied.
+Result<Member> own_member(const Identity& identity, const kv::Store& store) {
+  if (!store.config()) return fail(Code::corrupt, "the state has no membership configuration");
+  const Result<Config> members = decode_config(store.config()->payload.view());
+  if (!members) return tl::unexpected<Error>(members.error());
+  return own_member(identity, *members);
+}
+
+// The identity goes first: no node starts without one. It stays readable under the other name.
+Result<void> seal(FileSystem& files, const std::string& directory) {
+  const Result<void> renamed =
+      files.rename(directory + "/" + identity_file, directory + "/" + recovering_file);
+  return renamed ? files.sync_directory(directory) : renamed;
+}
+
+// What is left of the old cluster. Nothing reads it any more, so it does not matter what stays.
+void clear_remains(FileSystem& files, const std::string& directory) {
+  for (const std::string& log : {directory + "/" + abandoned_log_folder,
+                                 directory + "/" + log_folder + "/" + abandoned_log_folder}) {
+    clear_folder(files, log);
+    ASPEN_MAYBE(files.remove_directory(log).has_value());
+  }
+  ASPEN_MAYBE(files.remove(directory + "/" + recovering_file).has_value());
+  ASPEN_MAYBE(files.sync_directory(directory).has_value());
+}
+
+Result<Recovered> describe(const Identity& identity, const std::string& directory) {
+  const auto state = open_state(directory);
+  if (!state) return tl::unexpected<Error>(state.error());
+  const Result<kv::Store> store = kv::Store::open(**state);
+  if (!store) return tl::unexpected<Error>(store.error());
+  return Recovered{identity.cluster, identity.self, identity.name, store->applied(),
+                   store->revision()};
+}
+
+// The state with all of the log in it, of a cluster whose only member is `identity`. Repeated from
+// its start, it gives the same but for another identity and a higher revision.
+struct Founded {
+  Identity identity;
+  kv::AppliedConfig config;
+};
+Result<Founded> take_over(FileSystem& files, Entropy& entropy, const RecoverRequest& request,
+                          const Held& held) {
+  const std::string& directory = request.data_directory;
+  const auto state = open_state(directory);
+  if (!state) return tl::unexpected<Error>(state.error());
+  Result<kv::Store> store = kv::Store::open(**state);
+  if (!store) return tl::unexpected<Error>(store.error());
+  if (held.has_log && !held.log_abandoned) {
+    const auto log = open_log(files, directory, held.identity);
+    if (!log) return tl::unexpected<Error>(log.error());
+    if (Result<void> done = replay(**log, *store); !done)
+      return tl::unexpected<Error>(done.error());
+  }
+  const Result<Member> member = own_member(held.identity, *store);
+  if (!member) return tl::unexpected<Error>(member.error());
+  Identity identity = found_cluster(entropy, *member, request.cluster);
+  kv::AppliedConfig config{store->applied(), Bytes(encode(identity.bootstrap))};
+  if (Result<void> replaced = kv::replace_config(**state, config); !replaced) {
+    return tl::unexpected<Error>(replaced.error());
+  }
+  const Result<void> noted = kv::extend_lineage(**state, {held.identity.cluster, identity.cluster});
+  if (!noted) return tl::unexpected<Error>(noted.error());
+  const auto raised = kv::raise_revision(**state, revision_bump_default);
+  if (!raised) return tl::unexpected<Error>(raised.error());
+  return Founded{std::move(identity), std::move(config)};
+}
+
+// What a former recovery may have left would say that this one's log is abandoned already.
+Result<void> forget_former_log(FileSystem& files, const std::string& directory) {
+  const std::string former = directory + "/" + log_folder + "/" + abandoned_log_folder;
+  clear_folder(files, former);
+  const Result<void> removed = files.remove_directory(former);
+  const bool absent = !removed && removed.error().code == Code::not_found;
+  return absent ? Result<void>() : removed;
+}
+
+Result<void> abandon_log(FileSystem& files, const std::string& directory) {
+  const Result<void> moved = move_aside(files, directory, log_folder, abandoned_log_folder);
+  return moved ? files.sync_directory(directory) : moved;
+}
+
+Result<Remains> look_at(FileSystem& files, const std::string& directory, const Held& held) {
+  const auto state = open_state(directory);
+  if (!state) return tl::unexpected<Error>(state.error());
+  const Result<kv::Store> store = kv::Store::open(**state);
+  if (!store) return tl::unexpected<Error>(store.error());
+  if (Result<void> sound = kv::audit(**state); !sound) return tl::unexpected<Error>(sound.error());
+  Remains remains{held.identity.cluster, held.identity.name, store->applied(), {}};
+  Bytes config =
+      store->config() ? store->config()->payload : Bytes(encode(held.identity.bootstrap));
+  if (held.has_log) {
+    const auto log = open_log(files, directory, held.identity);
+    if (!log) return tl::unexpected<Error>(log.error());
+    const LogRecovered& found = (*log)->recovered();
+    if (found.leads_to(remains.last) && found.last > remains.last.index) {
+      ASPEN_ASSERT(!found.runs.empty());
+      remains.last = {found.runs.back().term, found.last};
+      if (!found.config_entries.empty()) config = found.config_entries.back().payload;
+    }
+  }
+  Result<Config> members = decode_config(config.view());
+  if (!members) return tl::unexpected<Error>(members.error());
+  remains.members = std::move(*members);
+  return remains;
+}
+
+}  // namespace
+
+Result<Remains> look_at_remains(FileSystem& files, const std::string& directory) {
+  const Result<Held> held = hold(files, directory);
+  if (!held) return tl::unexpected<Error>(held.error());
+  return look_at(files, directory, *held);
+}
+
+Result<Recovered> recover(FileSystem& files, Entropy& entropy, const RecoverRequest& request) {
+  const std::string& directory = request.data_directory;
+  ASPEN_ASSERT(request.given_up.value != 0 && request.cluster != request.given_up);
+  const Result<Held> held = hold(files, directory);
+  if (!held) return tl::unexpected<Error>(held.error());
+  const Identity& lost = held->identity;
+  if (request.cluster.value != 0 && lost.cluster == request.cluster) {
+    clear_remains(files, directory);
+    return describe(lost, directory);
+  }
+  if (lost.cluster != request.given_up) {
+    return fail(Code::failed_precondition, "the data is from another cluster");
+  }
+  if (!held->begun) {
+    const Result<Remains> remains = look_at(files, directory, *held);
+    if (!remains) return tl::unexpected<Error>(remains.error());
+    const Result<Member> member = own_member(lost, remains->members);
+    if (!member) return tl::unexpected<Error>(member.error());
+    if (Result<void> none = forget_former_log(files, directory); !none) {
+      return tl::unexpected<Error>(none.error());
+    }
+    if (Result<void> sealed = seal(files, directory); !sealed) {
+      return tl::unexpected<Error>(sealed.error());
+    }
+  }
+  const Result<Founded> founded = take_over(files, entropy, request, *held);
+  if (!founded) return tl::unexpected<Error>(founded.error());
+  // The log goes only when the state has all of it.
+  const Result<kv::Revision> revision = read_back(directory, founded->config);
+  if (!revision) return tl::unexpected<Error>(revision.error());
+  snapshot::Manifest manifest;
+  manifest.id = founded->config.id;
+  if (Result<void> kept = begin_log_behind(files, directory, manifest); !kept) {
+    return tl::unexpected<Error>(kept.error());
+  }
+  if (held->has_log) {
+    if (Result<void> gone = abandon_log(files, directory); !gone) {
+      return tl::unexpected<Error>(gone.error());
+    }
+  }
+  FileIdentityStore identities(files, directory);
+  if (Result<void> saved = identities.save(founded->identity); !saved) {
+    return tl::unexpected<Error>(saved.error());
+  }
+  clear_remains(files, directory);
+  const Identity& identity = founded->identity;
+  return Recovered{identity.cluster, identity.self, identity.name, founded->config.id, *revision};
+}
+
+}  // namespace aspen::data_directory

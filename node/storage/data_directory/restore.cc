@@ -1,0 +1,273 @@
+#include "node/storage/data_directory/restore.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/base/assert.h"
+#include "node/base/limits.h"
+#include "node/kv/floor.h"
+#include "node/kv/lineage.h"
+#include "node/kv/state_copy.h"
+#include "node/kv/store.h"
+#include "node/storage/data_directory/checked_state.h"
+#include "node/storage/data_directory/file_identity_store.h"
+#include "node/storage/data_directory/founding.h"
+#include "node/storage/data_directory/layout.h"
+#include "node/storage/snapshot/changes_file.h"
+#include "node/storage/snapshot/container.h"
+#include "node/storage/snapshot/etcd_backup.h"
+
+namespace aspen::data_directory {
+
+namespace {
+
+// The root of a new volume has it.
+constexpr std::string_view lost_and_found = "lost+found";
+
+Result<void> must_be_empty(FileSystem& files, const std::string& directory) {
+  const auto names = files.list(directory);
+  if (!names && names.error().code == Code::not_found) return {};
+  if (!names) return tl::unexpected<Error>(names.error());
+  const auto folders = files.list_directories(directory);
+  if (!folders) return tl::unexpected<Error>(folders.error());
+  const bool filled =
+      std::ranges::any_of(*folders, [](const std::string& name) { return name != lost_and_found; });
+  if (names->empty() && !filled) return {};
+  return fail(Code::already_exists, "the data directory is not empty");
+}
+
+// A failed attempt leaves the directory as it was, so that the next one may begin.
+void make_empty(FileSystem& files, const std::string& directory) {
+  const auto names = files.list(directory).value_or(std::vector<std::string>());
+  for (const std::string& name : names) {
+    ASPEN_MAYBE(files.remove(directory + "/" + name).has_value());
+  }
+  const auto folders = files.list_directories(directory).value_or(std::vector<std::string>());
+  for (const std::string& name : folders) {
+    if (name == lost_and_found) continue;
+    clear_folder(files, directory + "/" + name);
+    ASPEN_MAYBE(files.remove_directory(directory + "/" + name).has_value());
+  }
+}
+
+// What an attempt left that was killed: it has no identity yet, so no node ever ran on it.
+Result<void> clear_killed_attempt(FileSystem& files, const std::string& directory) {
+  const auto names = files.list(directory).value_or(std::vector<std::string>());
+  const bool killed = std::ranges::find(names, restoring_file) != names.end() &&
+                      std::ranges::find(names, identity_file) == names.end();
+  if (!killed) return {};
+  const auto locked = files.lock(directory + "/" + restoring_file);
+  if (!locked) return tl::unexpected<Error>(locked.error());
+  make_empty(files, directory);
+  return {};
+}
+
+// Of a lease that was over before anybody could ask how long it lasts: whoever holds it has time to
+// come back.
+constexpr std::int64_t unknown_ttl_s = 60;
+
+// Where the data comes from.
+struct Source {
+  std::string checkpoint;  // a folder; empty: from the backup
+  std::optional<snapshot::EtcdBackup> etcd{};
+  ClusterId cluster{};
+  ClusterId successor{};  // the new cluster
+  // The file of changes that is at fault, if one is, and how far those before it go.
+  std::string bad_changes{};
+  std::int64_t reached = 0;
+};
+
+kv::StateCopy::Change copied(const snapshot::Change& change) {
+  const kv::layout::Meta meta{change.create_revision, change.revision, change.version,
+                              change.lease};
+  return {{change.revision, change.number}, change.deletes, change.key, meta, change.value};
+}
+
+Result<void> copy(const snapshot::EtcdBackup& backup, StateStore& store,
+                  const kv::AppliedConfig& config) {
+  const auto floor = [](std::int64_t revision) {
+    return revision == 0 ? kv::compact_revision_initial : revision;
+  };
+  kv::StateCopy state(store, {floor(backup.compacted()), floor(backup.cleaned())});
+  for (const snapshot::EtcdBackup::Lease& lease : backup.leases()) {
+    if (Result<void> added = state.add_lease(lease.id, lease.ttl_s); !added) return added;
+  }
+  const Result<void> walked =
+      backup.walk([&state](const snapshot::Change& change) { return state.add(copied(change)); });
+  return walked ? state.finish(config) : walked;
+}
+
+// Of those behind `reached`.
+Result<void> add_changes(const snapshot::ChangesFile& file, std::int64_t reached,
+                         std::int64_t last_revision, kv::StateCopy& state) {
+  for (const snapshot::Lease& lease : file.head().leases) {
+    const Result<bool> known = state.has_lease(lease.id);
+    if (!known) return tl::unexpected<Error>(known.error());
+    if (lease.ttl_s == 0 && *known) continue;
+    const std::int64_t ttl_s = lease.ttl_s == 0 ? unknown_ttl_s : lease.ttl_s;
+    if (Result<void> added = state.add_lease(lease.id, ttl_s); !added) return added;
+  }
+  return file.walk([&](const snapshot::Change& change) {
+    const bool wanted = change.revision > reached && change.revision <= last_revision;
+    return wanted ? state.add(copied(change)) : Result<void>();
+  });
+}
+
+Result<void> take_on(FileSystem& files, const RestoreRequest& request, StateStore& store,
+                     Source& source) {
+  Result<kv::StateCopy> state = kv::StateCopy::behind(store);
+  if (!state) return tl::unexpected<Error>(state.error());
+  for (const std::string& path : request.changes) {
+    source.bad_changes = path;
+    const auto file = snapshot::ChangesFile::read(files, path);
+    if (!file) return tl::unexpected<Error>(file.error());
+    const snapshot::ChangesHead& head = file->head();
+    if (head.cluster != source.cluster) {
+      return fail(Code::wrong_cluster, "the change log is from another cluster");
+    }
+    if (head.after > source.reached) {
+      return fail(Code::failed_precondition,
+                  "the change log has a gap: earlier changes are missing");
+    }
+    if (Result<void> added = add_changes(*file, source.reached, request.last_revision, *state);
+        !added) {
+      if (added.error().code != Code::corrupt) source.bad_changes.clear();  // it is the disk
+      return added;
+    }
+    source.reached = std::max(source.reached, head.last);
+  }
+  source.bad_changes.clear();
+  return state->finish();
+}
+
+// The state becomes that of the source, with another membership and a higher revision.
+Result<void> fill(FileSystem& files, const RestoreRequest& request, Source& source,
+                  const kv::AppliedConfig& config) {
+  const auto store = open_state(request.data_directory);
+  if (!store) return tl::unexpected<Error>(store.error());
+  const Result<void> filled =
+      source.etcd ? copy(*source.etcd, **store, config) : (*store)->install(source.checkpoint);
+  if (!filled) return tl::unexpected<Error>(filled.error());
+  if (Result<void> sound = check_state(**store, config.id); !sound) {
+    return fail(sound.error().code, sound.error().what);  // the detail is no offset in the file
+  }
+  if (!request.changes.empty()) {
+    if (Result<void> taken = take_on(files, request, **store, source); !taken) return taken;
+  }
+  const Result<kv::Store> state = kv::Store::open(**store);
+  if (!state) return tl::unexpected<Error>(state.error());
+  if (Result<void> replaced = kv::replace_config(**store, config); !replaced) {
+    return replaced;
+  }
+  if (Result<void> noted = kv::extend_lineage(**store, {source.cluster, source.successor});
+      !noted) {
+    return noted;
+  }
+  source.reached = state->revision();
+  if (request.revision_bump == 0) return {};
+  const auto raised = kv::raise_revision(**store, request.revision_bump);
+  return raised ? Result<void>() : tl::unexpected<Error>(raised.error());
+}
+
+// The identity comes last: a directory without one is refused. Precondition: the file was verified.
+Result<Restored> restore_to_empty(FileSystem& files, Entropy& entropy,
+                                  const RestoreRequest& request, Source& source) {
+  const std::string snapshots = request.data_directory + "/" + snapshots_folder;
+  if (Result<void> made = files.create_directory(snapshots); !made) {
+    return tl::unexpected<Error>(made.error());
+  }
+  Result<snapshot::Manifest> manifest;
+  if (source.etcd) {
+    manifest->id = {Term(1), Index(1)};  // as behind the first configuration
+  } else {
+    source.checkpoint = snapshots + "/restored";
+    manifest = snapshot::unpack_container(files, request.file, source.checkpoint);
+  }
+  if (!manifest) return tl::unexpected<Error>(manifest.error());
+  source.cluster = manifest->cluster;
+  source.reached = manifest->revision;
+  const Identity identity = found_cluster(entropy, request.member);
+  source.successor = identity.cluster;
+  const kv::AppliedConfig config{manifest->id, Bytes(encode(identity.bootstrap))};
+  if (Result<void> filled = fill(files, request, source, config); !filled) {
+    return tl::unexpected<Error>(filled.error());
+  }
+  const Result<kv::Revision> revision = read_back(request.data_directory, config);
+  if (!revision) return tl::unexpected<Error>(revision.error());
+  if (Result<void> kept = begin_log_behind(files, request.data_directory, *manifest); !kept) {
+    return tl::unexpected<Error>(kept.error());
+  }
+  FileIdentityStore identities(files, request.data_directory);
+  if (Result<void> saved = identities.save(identity); !saved) {
+    return tl::unexpected<Error>(saved.error());
+  }
+  return Restored{identity.cluster, identity.self, manifest->id, *revision, source.reached};
+}
+
+// Possible errors: as restore(), of the file.
+Result<Source> verified_source(FileSystem& files, const std::string& file) {
+  const Result<bool> of_etcd = snapshot::EtcdBackup::is_one(files, file);
+  if (!of_etcd) return tl::unexpected<Error>(of_etcd.error());
+  if (*of_etcd) {
+    Result<snapshot::EtcdBackup> backup = snapshot::EtcdBackup::open(files, file);
+    if (!backup) return tl::unexpected<Error>(backup.error());
+    return Source{"", std::move(*backup)};
+  }
+  const auto sound = snapshot::verify_container(files, file);
+  if (!sound) return tl::unexpected<Error>(sound.error());
+  return Source{};
+}
+
+Result<void> check(const RestoreRequest& request) {
+  const Member& member = request.member;
+  const auto& clients = member.client_addresses;
+  const bool reachable = valid_address(member.peer_address) && !clients.empty() &&
+                         clients.size() <= limits::member_addresses_max &&
+                         std::ranges::all_of(clients, valid_address);
+  if (!valid_name(member.name) || !reachable) {
+    return fail(Code::invalid_argument,
+                "a member needs a name of up to 255 bytes, a peer address HOST:PORT, and 1 to 16 "
+                "client addresses HOST:PORT");
+  }
+  if (request.revision_bump < 0 || request.revision_bump > revision_bump_max) {
+    return fail(Code::invalid_argument, "the revision bump must be 0 to 1000000000000000");
+  }
+  return {};
+}
+
+}  // namespace
+
+tl::expected<Restored, RestoreFailure> restore(FileSystem& files, Entropy& entropy,
+                                               const RestoreRequest& request) {
+  const std::string& directory = request.data_directory;
+  const auto failed = [](const std::string& path, const Error& error) {
+    return tl::unexpected(RestoreFailure{path, error});
+  };
+  if (Result<void> right = check(request); !right) return failed("", right.error());
+  Result<void> empty = clear_killed_attempt(files, directory);
+  if (empty) empty = must_be_empty(files, directory);
+  if (!empty) return failed(directory, empty.error());
+  Result<Source> source = verified_source(files, request.file);
+  if (!source) return failed(request.file, source.error());
+  const bool of_etcd = source->etcd.has_value();
+  if (Result<void> made = files.create_directory(directory); !made) {
+    return failed(directory, made.error());
+  }
+  const std::string mark = directory + "/" + restoring_file;
+  const auto locked = files.lock(mark);
+  if (!locked) return failed(directory, locked.error());
+  Result<Restored> restored = restore_to_empty(files, entropy, request, *source);
+  if (restored) {
+    ASPEN_MAYBE(files.remove(mark).has_value());
+    return *restored;
+  }
+  make_empty(files, directory);
+  if (!source->bad_changes.empty()) {
+    return tl::unexpected(RestoreFailure{source->bad_changes, restored.error(), source->reached});
+  }
+  // What a backup of etcd holds is seen when it is read.
+  const bool file_is_bad = of_etcd && restored.error().code == Code::corrupt;
+  return failed(file_is_bad ? request.file : directory, restored.error());
+}
+
+}  // namespace aspen::data_directory

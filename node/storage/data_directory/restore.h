@@ -1,0 +1,65 @@
+// Makes a data directory of a snapshot file, or of a backup of etcd: a new cluster of one member,
+// with a new identity, that has all the keys of the old one. Further members are added to it as
+// usual. Files of changes take the state of a snapshot on to a later revision.
+//
+// The lost cluster went on behind the snapshot, and its clients know revisions from then. The new
+// one would give them out a second time, for other changes. So it begins at a revision far above,
+// with all below compacted: a client that goes on watching from one of the lost revisions is told
+// so.
+//
+// Thread: any; it blocks. An error leaves the directory empty, and what an attempt left that was
+// killed is cleared by the next one.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <string>
+#include <vector>
+
+#include "node/base/error.h"
+#include "node/base/ids.h"
+#include "node/base/membership.h"
+#include "node/port/entropy.h"
+#include "node/port/file_system.h"
+
+namespace aspen::data_directory {
+
+// More than a cluster can have given out since its snapshot: 300,000 a second for a year. And 900
+// restores in a row stay below 2^53, up to which JSON's readers are exact.
+inline constexpr std::int64_t revision_bump_default = 10'000'000'000'000;
+inline constexpr std::int64_t revision_bump_max = 1'000'000'000'000'000;
+
+struct RestoreRequest {
+  std::string file;
+  std::string data_directory;  // must not exist, or hold nothing; a volume's lost+found is nothing
+  Member member;               // its name and addresses; it is born here, so it has no id yet
+  // Added to the snapshot's revision. 0: it stays, and so does the history.
+  std::int64_t revision_bump = revision_bump_default;
+  // node/storage/snapshot/changes_file.h, each going on where the one before ends, or earlier.
+  std::vector<std::string> changes{};
+  std::int64_t last_revision = std::numeric_limits<std::int64_t>::max();  // of the changes
+};
+
+struct Restored {
+  ClusterId cluster;
+  PeerId self;
+  LogId id;
+  std::int64_t revision = 0;         // of the new cluster
+  std::int64_t source_revision = 0;  // of the old one, as of which this is
+};
+
+struct RestoreFailure {
+  std::string path;  // the file or the directory that is at fault; empty if it is the member
+  Error error;
+  std::int64_t reached = 0;  // of a file of changes: up to here a restore is possible without it
+};
+
+// Possible errors: invalid_argument (a name, an address or the bump), already_exists (the directory
+// is not empty), corrupt (a damaged file, detail: where), unsupported (of a newer version, or no
+// snapshot), failed_precondition (changes that do not go on where the ones before end),
+// wrong_cluster (changes of another one than the snapshot), not_found, permission_denied, no_space,
+// io_error, unavailable (somebody else restores to this directory).
+[[nodiscard]] tl::expected<Restored, RestoreFailure> restore(FileSystem& files, Entropy& entropy,
+                                                             const RestoreRequest& request);
+
+}  // namespace aspen::data_directory

@@ -1,0 +1,230 @@
+#include "node/storage/rocksdb/database.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <rocksdb/convenience.h>
+#include <rocksdb/metadata.h>
+
+#include "node/base/assert.h"
+#include "node/storage/rocksdb/failed_loads.h"
+#include "node/storage/rocksdb/format_file.h"
+#include "node/storage/rocksdb/live_directory.h"
+
+namespace aspen::storage::rocksdb {
+namespace {
+
+std::string_view view(const ::rocksdb::Slice& text) {
+  return {text.data(), text.size()};
+}
+
+// By name, which begins with a slash.
+std::vector<::rocksdb::LiveFileMetaData> tables_of(::rocksdb::DB& db) {
+  std::vector<::rocksdb::LiveFileMetaData> tables;
+  db.GetLiveFilesMetaData(&tables);
+  std::ranges::sort(
+      tables, {}, [](const auto& table) -> const auto& { return table.name; });
+  return tables;
+}
+
+class Iterator final : public StateIterator {
+ public:
+  Iterator(std::shared_ptr<Database> database, ::rocksdb::ReadOptions options,
+           std::string_view lower, std::string_view upper)
+      : database_(std::move(database)), lower_(lower), upper_(upper) {
+    if (!lower_.empty()) options.iterate_lower_bound = &lower_slice_;
+    if (!upper_.empty()) options.iterate_upper_bound = &upper_slice_;
+    if (database_->db() == nullptr) failure_ = error_damaged;
+    move([&] { rows_.reset(database_->db()->NewIterator(options)); });
+  }
+
+  void seek(std::string_view key) override {
+    move([&] { rows_->Seek(key); });
+  }
+  void seek_for_prev(std::string_view key) override {
+    move([&] { rows_->SeekForPrev(key); });
+  }
+  void next() override {
+    ASPEN_ASSERT(valid());
+    move([&] { rows_->Next(); });
+  }
+  void prev() override {
+    ASPEN_ASSERT(valid());
+    move([&] { rows_->Prev(); });
+  }
+  bool valid() const override { return !failure_ && rows_->Valid(); }
+  std::string_view key() const override { return view(rows_->key()); }
+  std::string_view value() const override { return view(rows_->value()); }
+  Result<void> status() const override {
+    if (failure_) return tl::unexpected(*failure_);
+    if (rows_->status().ok()) return {};
+    return tl::unexpected(database_->read_failed(rows_->status()));
+  }
+
+ private:
+  // A failure is final: a later seek must not hide it from the caller.
+  template <class Call>
+  void move(const Call& call) {
+    if (failure_) return;
+    const std::uint64_t before = failed_loads_of_thread();
+    call();
+    if (failed_loads_of_thread() == before && (rows_->Valid() || rows_->status().ok())) return;
+    const ::rocksdb::Status told = rows_->status();
+    failure_ =
+        told.ok() ? database_->read_failed_silently(lower_, upper_) : database_->read_failed(told);
+  }
+
+  std::shared_ptr<Database> database_;
+  // RocksDB keeps pointers to the slices.
+  const std::string lower_;
+  const std::string upper_;
+  const ::rocksdb::Slice lower_slice_{lower_};
+  const ::rocksdb::Slice upper_slice_{upper_};
+  std::unique_ptr<::rocksdb::Iterator> rows_;
+  std::optional<Error> failure_;
+};
+
+}  // namespace
+
+Database::Database(std::unique_ptr<::rocksdb::DB> opened, std::string path,
+                   const RocksdbSettings& settings)
+    : env_(settings.env),
+      uncached_(settings.uncached),
+      path_(std::move(path)),
+      db_(std::move(opened)) {}
+
+Database::~Database() {
+  reclaimer_.reset();
+  db_.reset();
+  if (retired_ && !path_.empty()) remove_database(*env_, path_);
+}
+
+void Database::start_writing(std::shared_ptr<StalledWrites> stalls, std::uint64_t quota_bytes) {
+  stalls_ = std::move(stalls);
+  reclaimer_ = std::make_unique<Reclaimer>(*db_, quota_bytes);
+}
+
+::rocksdb::Status Database::write(::rocksdb::WriteBatch& writes) {
+  ASPEN_ASSERT(stalls_ != nullptr);
+  ::rocksdb::WriteOptions options;
+  options.disableWAL = true;
+  return stalls_->write(*db_, options, writes);
+}
+
+void Database::retire() {
+  retired_ = true;
+  if (db_ == nullptr) return;
+  db_->SetDBOptions({{"avoid_flush_during_shutdown", "true"}}).PermitUncheckedError();
+  ::rocksdb::CancelAllBackgroundWork(db_.get(), false);
+}
+
+Error Database::read_failed(const ::rocksdb::Status& status) {
+  if (!is_damage(status)) return error_of(status);
+  mark_damaged(status.ToString());
+  return error_damaged;
+}
+
+// The tables are read again to learn which one failed. If none does, the cause has passed, such as
+// a lack of file descriptors.
+Error Database::read_failed_silently(std::string_view lower, std::string_view upper) {
+  if (damage()) return error_damaged;
+  for (const ::rocksdb::LiveFileMetaData& table : tables_of(*db_)) {
+    if (table.largestkey < lower || (!upper.empty() && table.smallestkey >= upper)) continue;
+    if (const Result<void> sound = verify_file(table.name); !sound) return sound.error();
+  }
+  return {Code::io_error, "state store: a read failed"};
+}
+
+void Database::mark_damaged(std::string what) {
+  const std::lock_guard lock(mutex_);
+  if (!damage_) damage_ = std::move(what);
+}
+
+std::optional<std::string> Database::damage() const {
+  const std::lock_guard lock(mutex_);
+  return damage_;
+}
+
+Result<std::string> Database::verify_file_after(std::string_view name) {
+  for (const ::rocksdb::LiveFileMetaData& table : tables_of(*db_)) {
+    if (table.name <= name) continue;
+    return verify_file(table.name).map([&table] { return table.name; });
+  }
+  return std::string();
+}
+
+Result<void> Database::verify_file(const std::string& name) {
+  const std::string path = path_ + name;
+  const auto status = ::rocksdb::VerifySstFileChecksum(uncached_, ::rocksdb::EnvOptions(), path);
+  if (status.ok()) return {};
+  // A compaction may have removed it meanwhile.
+  const auto is_it = [&name](const auto& table) { return table.name == name; };
+  if (std::ranges::none_of(tables_of(*db_), is_it)) return {};
+  if (is_damage(status)) mark_damaged(path + ": " + status.ToString());
+  return tl::unexpected(read_failed(status));
+}
+
+// ---- DatabaseView
+
+DatabaseView::DatabaseView(std::shared_ptr<Database> database, Of of)
+    : database_(std::move(database)) {
+  // Skips the write buffers, as long as there is no write-ahead log that holds them too.
+  if (of == Of::durable) options_.read_tier = ::rocksdb::kPersistedTier;
+  if (of != Of::snapshot || database_->db() == nullptr) return;
+  options_.snapshot = database_->db()->GetSnapshot();
+  ASPEN_ASSERT(options_.snapshot != nullptr);
+}
+
+DatabaseView::~DatabaseView() {
+  if (options_.snapshot != nullptr) database_->db()->ReleaseSnapshot(options_.snapshot);
+}
+
+Result<std::optional<std::string>> DatabaseView::get(std::string_view key) const {
+  ::rocksdb::DB* const db = database_->db();
+  if (db == nullptr) return tl::unexpected(error_damaged);
+  std::string value;
+  const auto status = db->Get(options_, db->DefaultColumnFamily(), key, &value);
+  if (status.ok()) return value;
+  if (status.IsNotFound()) return std::nullopt;
+  return tl::unexpected(database_->read_failed(status));
+}
+
+Result<std::vector<std::optional<std::string>>> DatabaseView::multi_get(
+    std::span<const std::string> keys, std::size_t bytes_max) const {
+  ASPEN_ASSERT(!keys.empty());
+  ::rocksdb::DB* const db = database_->db();
+  if (keys.size() == 1 || db == nullptr) return StateView::multi_get(keys.first(1), bytes_max);
+  std::vector<::rocksdb::Slice> slices(keys.begin(), keys.end());
+  std::vector<::rocksdb::PinnableSlice> values(keys.size());
+  std::vector<::rocksdb::Status> statuses(keys.size());
+  // RocksDB aborts what it has not read by then, wherever it stands among the keys.
+  ::rocksdb::ReadOptions options = options_;
+  options.value_size_soft_limit = bytes_max;
+  db->MultiGet(options, db->DefaultColumnFamily(), keys.size(), slices.data(), values.data(),
+               statuses.data());
+  std::vector<std::optional<std::string>> result;
+  std::size_t bytes = 0;
+  for (std::size_t i = 0; i < keys.size() && !statuses[i].IsAborted(); ++i) {
+    if (!statuses[i].ok() && !statuses[i].IsNotFound()) {
+      return tl::unexpected(database_->read_failed(statuses[i]));
+    }
+    bytes += values[i].size();
+    if (bytes > bytes_max && !result.empty()) break;
+    result.emplace_back();
+    if (statuses[i].ok()) result.back().emplace(values[i].data(), values[i].size());
+  }
+  if (!result.empty()) return result;
+  return StateView::multi_get(keys.first(1), bytes_max);
+}
+
+std::unique_ptr<StateIterator> DatabaseView::iterator(std::string_view lower,
+                                                      std::string_view upper) const {
+  return std::make_unique<Iterator>(database_, options_, lower, upper);
+}
+
+Result<std::string> DatabaseView::verify_file_after(std::string_view name) const {
+  if (database_->db() == nullptr) return tl::unexpected(error_damaged);
+  return database_->verify_file_after(name);
+}
+
+}  // namespace aspen::storage::rocksdb

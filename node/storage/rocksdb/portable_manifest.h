@@ -1,0 +1,21 @@
+// A file system on which newer RocksDB releases write a MANIFEST that 7.8 can read.
+//
+// When a compaction of RocksDB 8 or 9 starts an output table inside a range deletion, it may record
+// the table's smallest key with the internal type kTypeMaxValid. Older releases reject such a
+// MANIFEST as corrupt (facebook/rocksdb #14101), and no option avoids it. This file system writes
+// the type of a range deletion instead. The key then sorts as before among the puts, deletions and
+// range deletions that a state store holds. All other bytes and files pass unchanged.
+//
+// Owner: the settings of a store. Any thread.
+#pragma once
+
+#include <memory>
+
+#include <rocksdb/file_system.h>
+
+namespace aspen::storage::rocksdb {
+
+[[nodiscard]] std::shared_ptr<::rocksdb::FileSystem> with_portable_manifests(
+    const std::shared_ptr<::rocksdb::FileSystem>& base);
+
+}  // namespace aspen::storage::rocksdb

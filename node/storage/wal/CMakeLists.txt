@@ -1,0 +1,1 @@
+aspen_module(wal DEPS aspen_base aspen_port)

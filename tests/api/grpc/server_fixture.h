@@ -1,0 +1,37 @@
+// A server over a FakeService on a free loopback port, and a channel to it.
+#pragma once
+
+#include <grpcpp/create_channel.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+
+#include "node/net/http2/http2_server.h"
+#include "tests/api/grpc/fake_service.h"
+#include "tests/contract/counting_telemetry.h"
+
+namespace aspen::net {
+
+class ServerFixture : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    auto started = start_http2_server(options, {service, clock, telemetry});
+    ASSERT_TRUE(started) << started.error().what;
+    server = std::move(*started);
+    channel = ::grpc::CreateChannel(address(), ::grpc::InsecureChannelCredentials());
+  }
+  [[nodiscard]] std::string address() const {
+    return "127.0.0.1:" + std::to_string(server->listening_ports().at(0));
+  }
+
+  // Before SetUp().
+  ClientPortOptions options{{"127.0.0.1:0"}, Reflection::off, "9.8.7"};
+  SteadyClock clock;
+  CountingTelemetry telemetry;
+  FakeService service{clock};
+  std::unique_ptr<ClientPort> server;
+  std::shared_ptr<::grpc::Channel> channel;
+};
+
+}  // namespace aspen::net

@@ -1,0 +1,143 @@
+#include "tests/api/grpc_interop/test_service.h"
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "node/api/pipeline/stream.h"
+#include "node/api/services/messages.h"
+#include "node/api/services/status.h"
+#include "test_service.pb.h"
+
+namespace aspen::net::interop {
+namespace {
+
+namespace schema = ::grpc::testing;
+using pipeline::Shape;
+
+// The status that the client wants. It points to the text of the request.
+Error wanted_end(const schema::EchoStatus& status) {
+  return {Code::failed_precondition, status.message().c_str(),
+          static_cast<std::uint64_t>(status.code())};
+}
+
+pipeline::Status status_of(const Error& error) {
+  if (error.code != Code::failed_precondition) return services::etcd_status(error);
+  return {static_cast<pipeline::StatusCode>(error.detail), error.what};
+}
+
+void fill(schema::Payload& payload, std::int32_t size_bytes) {
+  payload.set_body(std::string(static_cast<std::size_t>(size_bytes), '\0'));
+}
+
+void answer_simple(pipeline::Call& call, const schema::SimpleRequest& request) {
+  if (request.response_status().code() != 0) {
+    return call.refuse(wanted_end(request.response_status()));
+  }
+  services::answer_with<schema::SimpleResponse>(call, [&](schema::SimpleResponse& response) {
+    fill(*response.mutable_payload(), request.response_size());
+    if (request.fill_username()) response.set_username(call.caller().token.value_or("nobody"));
+  });
+}
+
+class Handler : public pipeline::StreamHandler {
+ public:
+  explicit Handler(std::shared_ptr<pipeline::Stream> stream) : stream_(std::move(stream)) {}
+
+ protected:
+  void send_payloads(const schema::StreamingOutputCallRequest& request) {
+    for (const schema::ResponseParameters& each : request.response_parameters()) {
+      schema::StreamingOutputCallResponse response;
+      fill(*response.mutable_payload(), each.size());
+      stream_->send({services::to_bytes(response)});
+    }
+  }
+
+  const std::shared_ptr<pipeline::Stream> stream_;
+};
+
+class Output final : public Handler {
+ public:
+  Output(std::shared_ptr<pipeline::Stream> stream, std::string_view request)
+      : Handler(std::move(stream)), well_formed_(services::parse({&request, 1}, request_)) {}
+  void on_open() override {
+    if (!well_formed_) return stream_->end(services::malformed_request);
+    send_payloads(request_);
+    stream_->end({});
+  }
+
+ private:
+  schema::StreamingOutputCallRequest request_;
+  const bool well_formed_;
+};
+
+// Tells at the end how much the client has said.
+class Input final : public Handler {
+ public:
+  Input(std::shared_ptr<pipeline::Stream> stream, std::string_view) : Handler(std::move(stream)) {}
+  void on_open() override { stream_->receive(); }
+  void on_request(std::string_view message) override {
+    schema::StreamingInputCallRequest request;
+    if (!services::parse({&message, 1}, request)) return stream_->end(services::malformed_request);
+    said_bytes_ += request.payload().body().size();
+    stream_->receive();
+  }
+  void on_half_close() override {
+    schema::StreamingInputCallResponse response;
+    response.set_aggregated_payload_size(static_cast<std::int32_t>(said_bytes_));
+    stream_->send({services::to_bytes(response)});
+    stream_->end({});
+  }
+
+ private:
+  std::size_t said_bytes_ = 0;
+};
+
+class Dialogue final : public Handler {
+ public:
+  Dialogue(std::shared_ptr<pipeline::Stream> stream, std::string_view)
+      : Handler(std::move(stream)) {}
+  void on_open() override { stream_->receive(); }
+  void on_request(std::string_view message) override {
+    if (!services::parse({&message, 1}, request_)) return stream_->end(services::malformed_request);
+    if (request_.response_status().code() != 0) {
+      return stream_->end(wanted_end(request_.response_status()));
+    }
+    send_payloads(request_);
+    stream_->receive();
+  }
+  void on_half_close() override { stream_->end({}); }
+
+ private:
+  schema::StreamingOutputCallRequest request_;  // the end of the stream may point into it
+};
+
+template <class Each>
+pipeline::MakeStreamHandler handled_by() {
+  return [](std::shared_ptr<pipeline::Stream> stream, std::string_view request) {
+    return std::make_shared<Each>(std::move(stream), request);
+  };
+}
+
+}  // namespace
+
+pipeline::MethodTable test_service_methods() {
+  const auto name = [](const char* method) {
+    return pipeline::MethodName{"grpc.testing.TestService", method};
+  };
+  const auto answer_nothing = [](pipeline::Call& call, const schema::Empty& nothing) {
+    services::answer(call, nothing);
+  };
+  return {
+      {name("EmptyCall"), Shape::unary, services::on<schema::Empty>(answer_nothing), status_of},
+      {name("UnaryCall"), Shape::unary, services::on<schema::SimpleRequest>(answer_simple),
+       status_of},
+      {name("StreamingOutputCall"), Shape::server_stream, handled_by<Output>(), status_of},
+      {name("StreamingInputCall"), Shape::bidi, handled_by<Input>(), status_of},
+      {name("FullDuplexCall"), Shape::bidi, handled_by<Dialogue>(), status_of},
+      {name("UnimplementedCall"), Shape::unary},
+  };
+}
+
+}  // namespace aspen::net::interop

@@ -1,0 +1,119 @@
+// Goal: a large range is one answer of one revision, or is refused when there is no room for it.
+#include "node/api/pipeline/range_parts.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/kv/errors.h"
+#include "tests/api/grpc/fake_service.h"
+
+namespace aspen::pipeline {
+namespace {
+
+kv::KeyValue pair(std::string key) {
+  kv::KeyValue pair;
+  pair.key = std::move(key);
+  pair.value = std::string(100, 'v');
+  return pair;
+}
+
+kv::RangeRequest everything() {
+  kv::RangeRequest request;
+  request.key = "a";
+  request.range_end = "z";
+  return request;
+}
+
+// Parts of one key each, "b" to "e", of a store that grows with each read.
+class Ranges : public ::testing::Test {
+ protected:
+  Reply<kv::RangeResponse> part(char key) {
+    kv::RangeResponse response{revision++, {pair(std::string(1, key))}, key < 'e', 1};
+    return {net::test_header(), std::move(response)};
+  }
+  void read_all(std::size_t room_bytes) {
+    AnswerRoom room(room_bytes);
+    const auto read = [this](kv::RangeRequest rest, Done<kv::RangeResponse> done) {
+      asked.push_back(rest);
+      if (failure.code != Code::ok) return done(tl::unexpected<Error>(failure));
+      done(part(static_cast<char>(rest.key.front() + 1)));
+    };
+    std::make_shared<WholeRange>(room, read, [this](auto&& reply) {
+      ++answers;
+      answer = std::move(reply);
+    })->follow(everything(), part('b'));
+    EXPECT_TRUE(room.take(room_bytes)) << "what was held is given back";
+  }
+
+  kv::Revision revision = 7;
+  Error failure{Code::ok};
+  std::vector<kv::RangeRequest> asked;
+  int answers = 0;
+  Result<Reply<kv::RangeResponse>> answer;
+};
+
+TEST_F(Ranges, PartsBecomeOneAnswerOfTheFirstOnesRevision) {
+  read_all(10'000);
+  EXPECT_EQ(answers, 1);
+  ASSERT_TRUE(answer.has_value());
+  EXPECT_EQ(answer->body.revision, 7);
+  EXPECT_EQ(answer->body.count, 4);
+  EXPECT_FALSE(answer->body.more);
+  ASSERT_EQ(answer->body.kvs.size(), 4U);
+  EXPECT_EQ(answer->body.kvs.back().key, "e");
+  ASSERT_EQ(asked.size(), 3U);
+  for (const kv::RangeRequest& rest : asked) EXPECT_EQ(rest.revision, 7);
+  EXPECT_EQ(asked[0].key, std::string("b\0", 2));
+}
+
+TEST_F(Ranges, AnAnswerWithoutRoomIsRefused) {
+  read_all(600);
+  EXPECT_EQ(answers, 1);
+  ASSERT_FALSE(answer.has_value());
+  EXPECT_EQ(answer.error(), kv::errors::response_too_large);
+}
+
+TEST_F(Ranges, APartThatFailsFailsTheWhole) {
+  failure = kv::errors::compacted;
+  read_all(10'000);
+  EXPECT_EQ(answers, 1);
+  ASSERT_FALSE(answer.has_value());
+  EXPECT_EQ(answer.error(), kv::errors::compacted);
+}
+
+TEST(RangeParts, ALimitEndsTheParts) {
+  kv::RangeRequest request = everything();
+  request.limit = 3;
+  Reply<kv::RangeResponse> part{{}, {5, {pair("b"), pair("c")}, true, 2}};
+  const auto rest = rest_of(request, part);
+  ASSERT_TRUE(rest.has_value());
+  EXPECT_EQ(rest->limit, 1);
+  part.body.kvs.pop_back();
+  EXPECT_FALSE(rest_of(*rest, part).has_value());
+}
+
+TEST(RangeParts, AStreamTakesASortTargetWithoutAnOrder) {
+  kv::RangeRequest request = everything();
+  request.sort_target = kv::SortTarget::version;
+  EXPECT_TRUE(validate_streamed(request).has_value());
+}
+
+TEST(RangeParts, AStreamNeitherSortsNorFilters) {
+  kv::RangeRequest request = everything();
+  EXPECT_TRUE(validate_streamed(request).has_value());
+  request.sort_order = kv::SortOrder::ascend;
+  EXPECT_TRUE(validate_streamed(request).has_value());
+  request.min_mod_revision = 1;
+  EXPECT_EQ(validate_streamed(request).error().code, Code::unsupported);
+  request.sort_target = kv::SortTarget::version;
+  EXPECT_STREQ(validate_streamed(request).error().what,
+               "RangeStream does not support custom sort orders");
+  request.key.clear();
+  EXPECT_EQ(validate_streamed(request).error(), kv::errors::empty_key);
+}
+
+}  // namespace
+}  // namespace aspen::pipeline

@@ -1,0 +1,90 @@
+// Neighbours that speak QUIC, TCP or both.
+#include "node/net/quic/dual_transport.h"
+
+#include <arpa/inet.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "tests/net/quic/quic_node.h"
+
+namespace aspen::net::quic {
+namespace {
+
+// What a node of `--peer-transport quic` has.
+struct DualNode {
+  explicit DualNode(int seed) : node(seed) {}
+  QuicNode node;
+  DualTransport transport{node.poller->events(), *node.transport, *node.poller};
+};
+
+// Dials `address` and sends a word, which `to` reads. Gives the stream.
+std::unique_ptr<Stream> greet(DualNode& from, QuicNode& to, const std::string& address) {
+  auto stream = std::move(*from.transport.connect(address));
+  std::string_view word = "hello";
+  std::string received;
+  EXPECT_TRUE(run_until({&from.node, &to}, [&] {
+    EXPECT_TRUE(send(*stream, word));
+    if (!to.accepted.empty()) static_cast<void>(drain(*to.accepted.front(), received));
+    return received == "hello";
+  }));
+  return stream;
+}
+
+TEST(DualTransport, SpeaksQuicWithWhoeverDoes) {
+  DualNode from(1);
+  DualNode to(2);
+  const auto listener = std::move(*to.transport.listen("127.0.0.1:0", to.node));
+  EXPECT_NE(greet(from, to.node, listener->address())->identity(), nullptr);
+}
+
+TEST(DualTransport, SpeaksTcpWithWhoeverDoesNot) {
+  DualNode from(1);
+  QuicNode to(2);
+  const auto listener = std::move(*to.poller->listen("127.0.0.1:0", to));
+  const auto begin = std::chrono::steady_clock::now();
+  EXPECT_EQ(greet(from, to, listener->address())->identity(), nullptr);
+  EXPECT_LT(std::chrono::steady_clock::now() - begin, quic_head_start)
+      << "a closed port is no silence";
+}
+
+// A port that takes datagrams and says nothing, as behind a network that loses them.
+TEST(DualTransport, SilenceIsGivenUpForTcp) {
+  DualNode from(1);
+  QuicNode to(2);
+  const auto listener = std::move(*to.poller->listen("127.0.0.1:0", to));
+  const std::string address = listener->address();
+  const int silent = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  sockaddr_in at{};
+  at.sin_family = AF_INET;
+  at.sin_port =
+      htons(static_cast<std::uint16_t>(std::stoi(address.substr(address.rfind(':') + 1))));
+  at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  ASSERT_EQ(::bind(silent, reinterpret_cast<sockaddr*>(&at), sizeof(at)), 0);
+  EXPECT_EQ(greet(from, to, address)->identity(), nullptr);
+  ::close(silent);
+}
+
+// Who dials by TCP is accepted by a node that would dial by QUIC.
+TEST(DualTransport, IsReachedByTcp) {
+  QuicNode from(1);
+  DualNode to(2);
+  const auto listener = std::move(*to.transport.listen("127.0.0.1:0", to.node));
+  const auto stream = std::move(*from.poller->connect(listener->address()));
+  EXPECT_TRUE(run_until({&from, &to.node}, [&] { return !to.node.accepted.empty(); }));
+}
+
+TEST(DualTransport, NobodyThereIsSaidOnce) {
+  DualNode from(1);
+  const auto stream = std::move(*from.transport.connect("127.0.0.1:1"));
+  Error error;
+  std::string received;
+  EXPECT_TRUE(run_until({&from.node}, [&] {
+    error = drain(*stream, received);
+    return error.code != Code::ok;
+  }));
+  EXPECT_EQ(error.code, Code::unavailable);
+  EXPECT_EQ(error.detail, static_cast<std::uint64_t>(ECONNREFUSED));
+}
+
+}  // namespace
+}  // namespace aspen::net::quic

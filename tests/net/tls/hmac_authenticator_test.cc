@@ -1,0 +1,107 @@
+#include "node/net/tls/hmac_authenticator.h"
+
+#include <gtest/gtest.h>
+#include <sys/stat.h>
+
+#include <cstdlib>
+#include <fstream>
+
+namespace aspen::net::tls {
+namespace {
+
+std::string file_with(const std::string& text, mode_t mode) {
+  static int count = 0;
+  const std::string path =
+      testing::TempDir() + "secret" + std::to_string(::getpid()) + "_" + std::to_string(++count);
+  std::ofstream(path, std::ios::binary) << text;
+  ::chmod(path.c_str(), mode);
+  return path;
+}
+
+std::string hex(const Digest& digest) {
+  std::string text;
+  for (const std::uint8_t byte : digest) {
+    text += "0123456789abcdef"[byte >> 4];
+    text += "0123456789abcdef"[byte & 15];
+  }
+  return text;
+}
+
+// RFC 4231, test case 2.
+TEST(HmacAuthenticator, AgreesWithThePublishedVector) {
+  const HmacAuthenticator authenticator("Jefe");
+  EXPECT_EQ(hex(authenticator.mac("what do ya want for nothing?")),
+            "5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843");
+}
+
+TEST(HmacAuthenticator, OtherSecretGivesAnotherDigest) {
+  const HmacAuthenticator a("0123456789abcdef");
+  const HmacAuthenticator b("0123456789abcdeg");
+  EXPECT_TRUE(a.equal(a.mac("m"), a.mac("m")));
+  EXPECT_FALSE(a.equal(a.mac("m"), b.mac("m")));
+  EXPECT_FALSE(a.equal(a.mac("m"), a.mac("n")));
+  EXPECT_FALSE(HmacAuthenticator("").secret());
+  EXPECT_NE(HmacAuthenticator("").mac("m"), Digest{});
+}
+
+TEST(HmacAuthenticator, ASecretIsTheSameHoweverItsFileWasSaved) {
+  const std::string secret = "0123456789abcdef";
+  std::string utf16("\xff\xfe");
+  for (const char c : secret + "\r\n") utf16.append({c, '\0'});
+  const std::string saved[] = {secret,           secret + "\n", secret + "\r\n",
+                               secret + " \n\n", utf16,         "\xef\xbb\xbf" + secret};
+  for (const std::string& bytes : saved) {
+    const auto loaded = HmacAuthenticator::load(file_with(bytes, 0600));
+    ASSERT_TRUE(loaded) << loaded.error().what;
+    EXPECT_EQ(loaded->authenticator->mac("m"), HmacAuthenticator(secret).mac("m"))
+        << testing::PrintToString(bytes);
+    EXPECT_TRUE(loaded->warnings.empty());
+  }
+}
+
+// An earlier release takes the mark for a part of the secret, and is met while a cluster rolls.
+TEST(HmacAuthenticator, TheFormerReadingOfAFileIsKnownWhereItDiffers) {
+  const std::string secret = "0123456789abcdef";
+  const auto marked = HmacAuthenticator::load(file_with("\xef\xbb\xbf" + secret + "\n", 0600));
+  ASSERT_TRUE(marked);
+  EXPECT_EQ(marked->authenticator->former_mac("m"),
+            HmacAuthenticator("\xef\xbb\xbf" + secret).mac("m"));
+  const auto plain = HmacAuthenticator::load(file_with(secret + "\n", 0600));
+  EXPECT_EQ(plain->authenticator->former_mac("m"), std::nullopt);
+}
+
+TEST(HmacAuthenticator, LettersBeyondAsciiAreWarnedAbout) {
+  for (const char* secret :
+       {"Gr\u00fc\u00dfe aus K\u00f6ln am Rhein", "Gr\xfc\xdf aus K\xf6ln am Rhein"}) {
+    const auto loaded = HmacAuthenticator::load(file_with(secret, 0600));
+    ASSERT_EQ(loaded->warnings.size(), 1U);
+    EXPECT_NE(loaded->warnings[0].find("non-ASCII"), std::string::npos);
+  }
+}
+
+// As of `head -c 32 /dev/urandom`.
+TEST(HmacAuthenticator, RandomBytesAreTakenAsTheyAre) {
+  const std::string secret = "\xf0\xfe\x01 0123456789\r\nabcdef ";
+  const auto loaded = HmacAuthenticator::load(file_with(secret + "\n", 0600));
+  ASSERT_TRUE(loaded) << loaded.error().what;
+  EXPECT_EQ(loaded->authenticator->mac("m"), HmacAuthenticator(secret).mac("m"));
+}
+
+TEST(HmacAuthenticator, FileThatOthersMayReadIsWarnedAbout) {
+  const auto loaded = HmacAuthenticator::load(file_with("0123456789abcdef", 0644));
+  ASSERT_TRUE(loaded);
+  ASSERT_EQ(loaded->warnings.size(), 1U);
+  EXPECT_NE(loaded->warnings[0].find("chmod"), std::string::npos);
+}
+
+TEST(HmacAuthenticator, BadFileIsRefusedByName) {
+  EXPECT_EQ(HmacAuthenticator::load("/nonexistent/secret").error().code, Code::not_found);
+  EXPECT_EQ(HmacAuthenticator::load(file_with("short\n", 0600)).error().code,
+            Code::invalid_argument);
+  EXPECT_EQ(HmacAuthenticator::load(file_with(std::string(5000, 'x'), 0600)).error().code,
+            Code::invalid_argument);
+  EXPECT_EQ(HmacAuthenticator::load("/").error().code, Code::invalid_argument);
+}
+
+}  // namespace
+}  // namespace aspen::net::tls

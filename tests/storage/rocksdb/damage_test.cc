@@ -1,0 +1,146 @@
+// Flipped bits in the files of a real database: a read is right or fails, and the file is named.
+#include <gtest/gtest.h>
+#include <rocksdb/db.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+
+#include "node/storage/rocksdb/rocksdb_state_store.h"
+#include "tests/support/temporary_folder.h"
+
+namespace aspen::storage::rocksdb {
+namespace {
+
+namespace fs = std::filesystem;
+
+class RocksdbDamage : public ::testing::Test {
+ protected:
+  static constexpr int rows_per_table = 200;
+  static constexpr int tables = 3;
+
+  static std::string key(int number) { return "key" + std::to_string(10'000 + number); }
+
+  // One level of three tables, which a scan enters one after the other.
+  void SetUp() override {
+    options.directory = folder.path() + "/state";
+    options.memory_bytes = limits::state_store_memory_bytes_min;
+    options.on_close = RocksdbOptions::OnClose::abandon;
+    options.if_damaged = RocksdbOptions::IfDamaged::await_install;
+    open().reset();
+    ::rocksdb::Options plain;
+    plain.compression = ::rocksdb::kNoCompression;
+    ::rocksdb::DB* opened = nullptr;
+    ASSERT_TRUE(::rocksdb::DB::Open(plain, options.directory + "/db", &opened).ok());
+    const std::unique_ptr<::rocksdb::DB> db(opened);
+    for (int i = 0; i < tables * rows_per_table; ++i) {
+      ASSERT_TRUE(db->Put({}, key(i), std::string(100, 'x')).ok());
+      if ((i + 1) % rows_per_table != 0) continue;
+      ASSERT_TRUE(db->Flush({}).ok());
+      ASSERT_TRUE(db->CompactRange({}, nullptr, nullptr).ok());
+    }
+  }
+  std::unique_ptr<RocksdbStateStore> open() const {
+    return RocksdbStateStore::open(options).value();
+  }
+  std::vector<fs::path> files(const std::string& part_of_name) const {
+    std::vector<fs::path> found;
+    for (const auto& file : fs::recursive_directory_iterator(options.directory)) {
+      const std::string name = file.path().filename();
+      if (name.find(part_of_name) != std::string::npos) found.push_back(file.path());
+    }
+    std::ranges::sort(found);
+    return found;
+  }
+  static void flip(const fs::path& file, std::streamoff offset) {
+    std::fstream bytes(file, std::ios::in | std::ios::out | std::ios::binary);
+    const int byte = bytes.seekg(offset).get();
+    bytes.seekp(offset).put(static_cast<char>(byte ^ 16));
+  }
+  static Result<int> count(const StateView& view, bool forward) {
+    const auto rows = view.iterator("", "");
+    int found = 0;
+    forward ? rows->seek("") : rows->seek_for_prev("z");
+    for (; rows->valid(); forward ? rows->next() : rows->prev()) ++found;
+    return rows->status().map([found] { return found; });
+  }
+  static bool names(const StateView& view, const fs::path& file) {
+    return view.damage().value_or("").find(file.filename()) != std::string::npos;
+  }
+
+  support::TemporaryFolder folder;
+  RocksdbOptions options;
+};
+
+TEST_F(RocksdbDamage, AScanThatEntersADamagedTableFailsAndNamesIt) {
+  ASSERT_EQ(files(".sst").size(), std::size_t{tables});
+  const fs::path second = files(".sst")[1];
+  // Every block, so that both directions meet damage on entering the table.
+  for (std::streamoff offset = 100; offset < 21'000; offset += 1000) flip(second, offset);
+  flip(second, 21'900);
+  for (const bool forward : {true, false}) {
+    const auto store = open();
+    ASSERT_FALSE(store->damage().has_value());
+    EXPECT_EQ(count(*store, forward).error().code, Code::corrupt);
+    EXPECT_TRUE(names(*store, second));
+  }
+}
+
+TEST_F(RocksdbDamage, AScanUnderARangeDeletionIsRightOrFails) {
+  const fs::path second = files(".sst")[1];
+  for (std::streamoff offset = 100; offset < 22'000; offset += 4000) {
+    flip(second, offset);
+    const auto store = open();
+    StateBatch batch;
+    batch.erase_range(key(50), key(60));
+    batch.erase_range(key(150), key(300));
+    ASSERT_TRUE(store->write(batch).has_value());
+    const Result<int> found = count(*store, true);
+    EXPECT_TRUE(found ? *found == tables * rows_per_table - 160 : names(*store, second)) << offset;
+    flip(second, offset);
+  }
+}
+
+TEST_F(RocksdbDamage, VerifyingReadsTheDiskAndNotTheCache) {
+  const auto store = open();
+  ASSERT_EQ(count(*store, true), tables * rows_per_table);
+  const fs::path last = files(".sst").back();
+  flip(last, 5000);
+  Result<std::string> name = store->verify_file_after("");
+  int sound = 0;
+  for (; name && !name->empty(); ++sound) name = store->verify_file_after(*name);
+  EXPECT_EQ(sound, tables - 1);
+  EXPECT_EQ(name.error().code, Code::corrupt);
+  EXPECT_TRUE(names(*store, last));
+}
+
+TEST_F(RocksdbDamage, AStoreThatCannotBeOpenedNamesTheFileAndTakesACheckpoint) {
+  for (const char* damaged : {"MANIFEST", "FORMAT", "LIVE", "CURRENT"}) {
+    SCOPED_TRACE(damaged);
+    const std::string copy = folder.path() + "/copy";
+    ASSERT_TRUE(open()->checkpoint(copy).has_value());
+    flip(files(damaged).back(), 1);
+    auto store = open();
+    ASSERT_TRUE(store->damage().has_value());
+    EXPECT_NE(store->damage()->find(damaged), std::string::npos) << *store->damage();
+    EXPECT_EQ(store->get("a").error().code, Code::corrupt);
+    EXPECT_EQ(count(*store->snapshot(), true).error().code, Code::corrupt);
+    ASSERT_TRUE(store->install(copy).has_value());
+    EXPECT_FALSE(store->damage().has_value());
+    store.reset();
+    EXPECT_EQ(count(*open(), true), tables * rows_per_table);
+    EXPECT_EQ(files("CURRENT").size(), 1U);
+  }
+}
+
+TEST_F(RocksdbDamage, ADiscardedStateFreesItsSpaceAndStaysDamaged) {
+  const auto store = open();
+  store->mark_damaged("rows disagree");
+  store->discard();
+  EXPECT_TRUE(files(".sst").empty());
+  EXPECT_NE(store->damage().value().find("rows disagree"), std::string::npos);
+  EXPECT_EQ(store->get(key(1)).error().code, Code::corrupt);
+}
+
+}  // namespace
+}  // namespace aspen::storage::rocksdb
