@@ -5,6 +5,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/kv/validate.h"
 
 namespace aspen::kv {
 namespace {
@@ -383,6 +384,10 @@ Request get_request(Reader& in) {
 }
 
 }  // namespace
+
+CommandTraits traits_of(const Request& request) {
+  return {command_format_of(encode_request(request)), frees_space(request)};
+}
 
 std::string encode_request(const Request& request) {
   Writer out;

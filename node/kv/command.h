@@ -42,6 +42,13 @@ inline constexpr std::uint8_t command_format_first = 1;
 inline constexpr std::uint8_t command_format = 2;
 inline constexpr std::size_t command_header_bytes = 1 + 8 + 8 + 8;
 
+// What admission needs to know about a request, so that it never looks into the encoding.
+struct CommandTraits {
+  std::uint8_t format = command_format_first;  // every member has to understand it
+  bool frees_space = false;                    // admitted although the disk or the quota is full
+};
+[[nodiscard]] CommandTraits traits_of(const Request& request);
+
 [[nodiscard]] std::string encode_request(const Request& request);
 // Possible errors: corrupt (malformed, nested deeper than limits::txn_depth_max).
 [[nodiscard]] Result<Request> decode_request(std::string_view text);

@@ -41,6 +41,7 @@ enum class SortOrder : std::int32_t { none = 0, ascend = 1, descend = 2 };
 enum class SortTarget : std::int32_t { key = 0, version = 1, create = 2, mod = 3, value = 4 };
 
 struct RangeRequest {
+  using Response = struct RangeResponse;
   std::string key;
   std::string range_end;
   std::int64_t limit = 0;  // <= 0: no limit
@@ -58,6 +59,7 @@ struct RangeRequest {
 };
 
 struct PutRequest {
+  using Response = struct PutResponse;
   std::string key;
   std::string value;
   LeaseId lease = 0;
@@ -68,6 +70,7 @@ struct PutRequest {
 };
 
 struct DeleteRangeRequest {
+  using Response = struct DeleteRangeResponse;
   std::string key;
   std::string range_end;
   bool prev_kv = false;
@@ -92,6 +95,7 @@ struct Compare {
 struct RequestOp;
 
 struct TxnRequest {
+  using Response = struct TxnResponse;
   std::vector<Compare> compare;
   std::vector<RequestOp> success;
   std::vector<RequestOp> failure;
@@ -105,6 +109,7 @@ struct RequestOp {
 };
 
 struct CompactRequest {
+  using Response = struct CompactResponse;
   Revision revision = 0;
   bool physical = false;  // the answer waits until Store::cleaned() has reached `revision`
   friend bool operator==(const CompactRequest&, const CompactRequest&) = default;
@@ -112,6 +117,7 @@ struct CompactRequest {
 
 // Seconds; one that is too short for leases to be kept is raised.
 struct LeaseGrantRequest {
+  using Response = struct LeaseGrantResponse;
   LeaseId id = 0;  // 0: chosen before it is proposed
   std::int64_t ttl_s = 0;
   friend bool operator==(const LeaseGrantRequest&, const LeaseGrantRequest&) = default;
@@ -120,21 +126,25 @@ struct LeaseGrantRequest {
 // A DeleteRangeRequest without a bound for what it changes, and without the former pairs. Answered
 // with a DeleteRangeResponse.
 struct EraseRequest {
+  using Response = struct DeleteRangeResponse;
   std::string key;
   std::string range_end;
   friend bool operator==(const EraseRequest&, const EraseRequest&) = default;
 };
 
 struct LeaseRevokeRequest {
+  using Response = struct LeaseRevokeResponse;
   LeaseId id = 0;
   friend bool operator==(const LeaseRevokeRequest&, const LeaseRevokeRequest&) = default;
 };
 struct LeaseRenewRequest {
+  using Response = struct LeaseRenewResponse;
   std::vector<LeaseId> ids;  // at most limits::lease_renewals_max
   friend bool operator==(const LeaseRenewRequest&, const LeaseRenewRequest&) = default;
 };
 // The leader's own: time has passed, and what has ended by now is removed.
 struct LeaseClockRequest {
+  using Response = struct LeaseClockResponse;
   friend bool operator==(const LeaseClockRequest&, const LeaseClockRequest&) = default;
 };
 
@@ -152,6 +162,7 @@ struct Alarm {
 }
 // Raises an alarm, or ends it. `alarm.found`: the leader asks, not a client.
 struct AlarmRequest {
+  using Response = struct AlarmsResponse;
   bool raise = false;
   Alarm alarm;
   friend bool operator==(const AlarmRequest&, const AlarmRequest&) noexcept = default;
