@@ -36,8 +36,8 @@ enable_testing()
 
 # In the order of the layers.
 foreach(folder
-    proto node/base node/port node/sim node/raft node/kv node/storage/snapshot node/membership
-    node/wire node/actor node/cluster node/remote node/ractor node/replica
+    proto node/base node/crypto node/port node/sim node/raft node/kv node/storage/snapshot
+    node/membership node/wire node/actor node/cluster node/remote node/ractor node/replica
     node/platform/posix node/platform/prometheus node/platform/log
     node/storage/wal node/storage/rocksdb node/storage/data_directory
     node/net/tcp node/net/tls node/net/quic node/net/http node/net/http2 node/net/tcp_node

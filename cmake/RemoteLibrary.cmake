@@ -19,7 +19,7 @@ aspen_old_include(remote adapter/tls/hmac_authenticator net/tls/hmac_authenticat
 # The rest of Aspen, if it is built, has compiled most of it already.
 set(sources "")
 set(together "")
-foreach(module cluster remote net/tcp net/tcp_node)
+foreach(module crypto cluster remote net/tcp net/tcp_node)
   get_filename_component(name ${module} NAME)
   if(TARGET aspen_${name})
     list(APPEND sources $<TARGET_OBJECTS:aspen_${name}>)
@@ -35,6 +35,7 @@ foreach(file sim/sim_transport wire/cluster_codec wire/frame platform/posix/entr
   list(APPEND sources ${PROJECT_SOURCE_DIR}/node/${file}.cc)
   list(APPEND together ${PROJECT_SOURCE_DIR}/node/${file}.cc)
 endforeach()
+list(FILTER together EXCLUDE REGEX /node/crypto/)  # sets a macro before OpenSSL's headers
 set_source_files_properties(${together} PROPERTIES UNITY_GROUP remote)
 add_library(aspen_remote_library STATIC ${sources})
 add_library(aspen::remote ALIAS aspen_remote_library)

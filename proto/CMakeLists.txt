@@ -3,7 +3,6 @@
 set(services
     aspen/v1/actors.proto
     aspen/v1/cluster.proto
-    aspen/v1/kv.proto
     etcd/election.proto
     etcd/lock.proto
     etcd/rpc.proto

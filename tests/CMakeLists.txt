@@ -1,6 +1,6 @@
 set(folders
-    support released base raft kv storage/snapshot membership wire actor cluster remote ractor
-    replica platform/posix platform/prometheus platform/log
+    support released base crypto raft kv storage/snapshot membership wire actor cluster remote
+    ractor replica platform/posix platform/prometheus platform/log
     storage/wal storage/rocksdb storage/data_directory
     net/tcp net/tls net/quic net/http net/http2
     api/pipeline api/services api/json api/grpc api/grpc_interop

@@ -4,28 +4,12 @@
 #include <nlohmann/json.hpp>
 
 #include "node/base/assert.h"
+#include "node/base/base64.h"
 
 namespace aspen::cli {
 namespace {
 
 using Json = nlohmann::ordered_json;
-
-std::string base64(const std::string& text) {
-  static constexpr const char* digits =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); i += 3) {
-    std::uint32_t group = 0;
-    const std::size_t bytes = std::min<std::size_t>(3, text.size() - i);
-    for (std::size_t k = 0; k < 3; ++k) {
-      group = group << 8U | (k < bytes ? static_cast<unsigned char>(text[i + k]) : 0U);
-    }
-    for (std::size_t k = 0; k < 4; ++k) {
-      out.push_back(k <= bytes ? digits[group >> (18 - 6 * k) & 63U] : '=');
-    }
-  }
-  return out;
-}
 
 bool is_utf8(const std::string& text) {
   try {
@@ -41,7 +25,7 @@ void add(Json& object, const std::string& key, const Cell& cell) {
     if (is_utf8(bytes->text)) {
       object[key] = bytes->text;
     } else {
-      object[key + "_base64"] = base64(bytes->text);
+      object[key + "_base64"] = encode_base64(bytes->text);
     }
     return;
   }

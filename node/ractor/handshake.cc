@@ -3,20 +3,20 @@
 #include <utility>
 
 #include "node/base/assert.h"
-#include "node/storage/snapshot/sha256.h"
+#include "node/crypto/sha256.h"
 
 namespace aspen::ractor {
 
 namespace {
 
-using snapshot::Digest;
+using crypto::Digest;
 
 Digest digest_of(std::uint32_t challenge, std::string_view cookie) {
   std::string text;
   for (unsigned shift = 32; shift > 0; shift -= 8) {
     text.push_back(static_cast<char>(challenge >> (shift - 8)));
   }
-  return snapshot::sha256(text.append(cookie));
+  return crypto::sha256(text.append(cookie));
 }
 
 // Takes the same time whatever the digests hold.
@@ -103,7 +103,7 @@ void Handshake::on_message(const wire::Message& message, std::string& out) {
       return refuse(Code::unauthenticated, "the peer's cookie does not match");
     }
     const Digest digest = digest_of(reply->challenge, setup_.cookie);
-    append_frame(wire::ChallengeAck{snapshot::view(digest)}, out);
+    append_frame(wire::ChallengeAck{crypto::view(digest)}, out);
     phase_ = Phase::proven;
     return;
   }
@@ -115,7 +115,7 @@ void Handshake::on_message(const wire::Message& message, std::string& out) {
       asked && phase_ == Phase::challenge) {
     if (!meet(asked->name, asked->address)) return;
     const Digest digest = digest_of(asked->challenge, setup_.cookie);
-    append_frame(wire::ChallengeReply{setup_.challenge, snapshot::view(digest)}, out);
+    append_frame(wire::ChallengeReply{setup_.challenge, crypto::view(digest)}, out);
     phase_ = Phase::ack;
     return;
   }

@@ -74,7 +74,7 @@ Result<void> Node::pre_start(Ctx& context) noexcept {
     deps_.log.warn(component, "the cookie is short enough to guess; use at least 16 random bytes");
   }
   for (const std::string& address : options_.peers) {
-    dials_[address] = {cluster::Backoff(options_.backoff), now_};
+    dials_[address] = {Backoff(options_.backoff), now_};
   }
   tick_ = context.every(tick_interval, Tick{});
   dial_peers();

@@ -22,7 +22,7 @@
 
 #include "node/actor/actor.h"
 #include "node/actor/inspection.h"
-#include "node/cluster/backoff.h"
+#include "node/base/backoff.h"
 #include "node/port/entropy.h"
 #include "node/port/log.h"
 #include "node/port/transport.h"
@@ -56,7 +56,7 @@ struct NodeOptions {
   Duration handshake_timeout = std::chrono::seconds(5);
   Duration ping_interval = std::chrono::seconds(1);
   Duration silence_max = std::chrono::seconds(10);
-  cluster::BackoffOptions backoff = {std::chrono::milliseconds(100), std::chrono::seconds(5)};
+  BackoffOptions backoff = {std::chrono::milliseconds(100), std::chrono::seconds(5)};
 };
 
 // All outlive the actor.
@@ -95,7 +95,7 @@ class Node final : public actor::Actor<Node, NodeProtocol>,
  private:
   static constexpr std::string_view component = "ractor";  // in the log
   struct Dial {
-    cluster::Backoff backoff;
+    Backoff backoff;
     Instant next;
     SessionNumber session = 0;  // 0: none
   };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/backoff.h"
 
 namespace aspen::remote {
 
@@ -14,8 +15,8 @@ constexpr Duration tick_interval = std::chrono::milliseconds(50);
 constexpr std::size_t watched_per_witness = 4000;
 static_assert(watched_per_witness < actor::monitors_per_actor_max);
 constexpr Duration question_timeout = std::chrono::seconds(2);
-constexpr cluster::BackoffOptions contact_backoff = {std::chrono::milliseconds(100),
-                                                     std::chrono::seconds(3)};
+constexpr BackoffOptions contact_backoff = {std::chrono::milliseconds(100),
+                                            std::chrono::seconds(3)};
 
 }  // namespace
 
@@ -169,7 +170,7 @@ void Hub::search_again(Instant now) {
 
 void Hub::postpone(Contact& contact, const std::string& why, Ctx& context) {
   contact.asked = false;
-  cluster::Backoff backoff(contact_backoff);
+  Backoff backoff(contact_backoff);
   Duration wait = backoff.next(context.prng());
   for (std::uint32_t i = 0; i < contact.failures; ++i) wait = backoff.next(context.prng());
   if (contact.failures < 6) ++contact.failures;

@@ -5,6 +5,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/crypto/sha256.h"
 
 namespace aspen::wire {
 namespace {
@@ -29,7 +30,7 @@ struct Encode {
   void operator()(const snapshot::Offer& m) const {
     begin(out, SnapshotKind::offer, m.transfer);
     out.u64(m.term.value).u64(m.id.term.value).u64(m.id.index.value);
-    out.raw(snapshot::view(m.digest)).u64(m.manifest_bytes);
+    out.raw(crypto::view(m.digest)).u64(m.manifest_bytes);
   }
   void operator()(const snapshot::Want& m) const {
     ASPEN_ASSERT(m.numbers.size() <= limits::snapshot_window_chunks);

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/base64.h"
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
-#include "operator/control/base64.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/plan/children.h"

@@ -9,7 +9,7 @@
 namespace aspen::control {
 namespace {
 
-constexpr Backoff::Bounds backoff_bounds{std::chrono::milliseconds(800), std::chrono::seconds(30)};
+constexpr BackoffOptions backoff_bounds{std::chrono::milliseconds(800), std::chrono::seconds(30)};
 // A connection that held so long was a healthy one: the next failure is a new one.
 constexpr Duration healthy_after = std::chrono::minutes(2);
 // A watch that ended sooner and brought nothing would be asked for again without a pause.
@@ -52,8 +52,8 @@ Informer::Informer(const Ports& ports, Store& store, Selection selection, Sink s
       store_(store),
       selection_(std::move(selection)),
       sink_(std::move(sink)),
-      backoff_(backoff_bounds,
-               ports.prng.split(std::string(store.resource().plural) + "/" + selection_.space)),
+      backoff_(backoff_bounds),
+      jitter_(ports.prng.split(std::string(store.resource().plural) + "/" + selection_.space)),
       restarts_(ports.telemetry.counter(
           metric("aspen_operator_watch_restarts_total", "Watches started.", store))),
       malformed_(ports.telemetry.counter(metric("aspen_operator_watch_malformed_total",
@@ -192,7 +192,7 @@ Duration Informer::conclude(const Session& session, const std::optional<ApiError
     version_.clear();
     ports_.log.info("informer", "resource version expired, listing again",
                     {{"resource", std::string(store_.resource().plural)}});
-    return session.events > 0 ? Duration{0} : backoff_.next();
+    return session.events > 0 ? Duration{0} : backoff_.next_full_jitter(jitter_);
   }
   if (error) {
     note(error);
@@ -210,10 +210,11 @@ Duration Informer::conclude(const Session& session, const std::optional<ApiError
   if (session.malformed) {
     // What was lost with the line is found by a list.
     version_.clear();
-    return backoff_.next();
+    return backoff_.next_full_jitter(jitter_);
   }
   note(std::nullopt);
-  return session.events > 0 || lived >= watch_life_min ? Duration{0} : backoff_.next();
+  return session.events > 0 || lived >= watch_life_min ? Duration{0}
+                                                       : backoff_.next_full_jitter(jitter_);
 }
 
 Duration Informer::wait_after(const ApiError& error) {
@@ -222,7 +223,7 @@ Duration Informer::wait_after(const ApiError& error) {
   }
   if (is_from_the_future(error)) return std::chrono::seconds(1);
   if (error.kind == ApiErrorKind::forbidden) return jittered(forbidden_wait, 10, ports_.prng);
-  return backoff_.next();
+  return backoff_.next_full_jitter(jitter_);
 }
 
 }  // namespace aspen::control

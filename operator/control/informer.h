@@ -11,11 +11,11 @@
 #include <string>
 #include <string_view>
 
+#include "node/base/backoff.h"
 #include "node/base/prng.h"
 #include "node/port/clock.h"
 #include "node/port/log.h"
 #include "node/port/telemetry.h"
-#include "operator/control/backoff.h"
 #include "operator/control/kube_api.h"
 #include "operator/control/store.h"
 #include "operator/port/sleeper.h"
@@ -69,6 +69,7 @@ class Informer {
   Selection selection_;
   Sink sink_;
   Backoff backoff_;
+  Prng jitter_;
   std::string version_;  // to watch from; empty: list first
   Counter& restarts_;
   Counter& malformed_;

@@ -3,15 +3,13 @@
 #include <algorithm>
 
 #include "node/base/assert.h"
+#include "node/base/backoff.h"
 
 namespace aspen::control {
 namespace {
 
-constexpr Duration backoff_first = std::chrono::milliseconds(5);
-constexpr Duration backoff_last = std::chrono::seconds(120);
+constexpr BackoffOptions retry_backoff{std::chrono::milliseconds(5), std::chrono::seconds(120)};
 constexpr TokenBucket::Rate retry_rate{10, 100};
-// 5 ms doubled so often is beyond the last.
-constexpr std::size_t doublings_max = 16;
 
 }  // namespace
 
@@ -36,14 +34,7 @@ void KeyQueue::add_at(const NamespacedName& key, Instant at, Instant now) {
 }
 
 Duration KeyQueue::add_after_failure(const NamespacedName& key, Instant now, Duration at_least) {
-  std::size_t& failures = failures_[key];
-  const std::size_t doublings = std::min(failures, doublings_max);
-  const Duration ceiling = std::min(backoff_last, backoff_first * (std::int64_t{1} << doublings));
-  ++failures;
-  const Duration half = ceiling / 2;
-  const Duration wait = half + Duration(static_cast<std::int64_t>(prng_.between(
-                                   0, static_cast<std::uint64_t>((ceiling - half).count()))));
-  ASPEN_ASSERT(wait <= backoff_last);
+  const Duration wait = retry_backoff.draw(failures_[key]++, prng_);
   const Duration longest = std::max({wait, at_least, retries_.reserve(now)});
   add_at(key, now + longest, now);
   return longest;

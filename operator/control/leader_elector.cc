@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
-#include "operator/control/backoff.h"
+#include "node/base/backoff.h"
 #include "operator/control/fields.h"
 #include "operator/control/timestamps.h"
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "node/base/assert.h"
+#include "node/base/base64.h"
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
 #include "node/base/written_text.h"
-#include "operator/control/base64.h"
 #include "operator/control/fields.h"
 #include "operator/plan/children.h"
 

@@ -3,7 +3,7 @@
 // revisions; and what was read, written again, is read as the same.
 #include "node/storage/snapshot/changes_file.h"
 
-#include "node/storage/snapshot/sha256.h"
+#include "node/crypto/sha256.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::changes_file {
@@ -22,7 +22,7 @@ std::string sample() {
 }
 
 std::string without_sum(const std::string& file) {
-  return file.substr(0, file.size() - sizeof(Digest));
+  return file.substr(0, file.size() - sizeof(crypto::Digest));
 }
 
 std::vector<std::string> seeds() {
@@ -51,7 +51,7 @@ void attempt(std::string_view input) {
   Reader in(input);
   const bool is_sealed = (in.u8() & sealed) != 0;
   std::string text(in.rest());
-  if (is_sealed) text += view(sha256(text));
+  if (is_sealed) text += crypto::view(crypto::sha256(text));
   const auto file = ChangesFile::decode(std::move(text));
   if (!file) {
     ASPEN_ASSERT(!std::string_view(file.error().what).empty());

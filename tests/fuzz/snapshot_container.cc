@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "node/crypto/sha256.h"
 #include "node/storage/snapshot/foreign_file.h"
 #include "tests/contract/sim_file_system.h"
 #include "tests/fuzz/snapshot_seal.h"
@@ -48,10 +49,10 @@ std::string container_of(std::string_view text) {
   }
   Writer out;
   out.raw(container_magic).u32(container_format).u32(static_cast<std::uint32_t>(encoded.size()));
-  out.raw(encoded).raw(view(sha256(encoded))).raw(content);
+  out.raw(encoded).raw(crypto::view(crypto::sha256(encoded))).raw(content);
   while (out.size() % container_alignment != 0) out.u8(0);
-  const Digest sum = sha256(out.view());
-  out.raw(view(sum));
+  const Digest sum = crypto::sha256(out.view());
+  out.raw(crypto::view(sum));
   return out.take();
 }
 

@@ -4,6 +4,7 @@
 
 #include "node/backup/s3/credentials.h"
 #include "node/backup/s3/place.h"
+#include "node/base/base64.h"
 #include "node/base/flag_words.h"
 #include "node/base/quantity.h"
 #include "node/base/timestamp.h"
@@ -120,9 +121,20 @@ void check_public_key(std::string_view text) {
              [](const net::quic::PublicKey& key) { return net::quic::to_hex(key); });
 }
 
-constexpr std::array<void (*)(std::string_view), 9> checks{
-    check_text,     check_address,  check_quantity,    check_endpoints, check_time,
-    check_schedule, check_releases, check_backup_name, check_public_key};
+// Each syntax accepts what the canonical one does, and a content has one canonical text.
+void check_base64(std::string_view text) {
+  ASPEN_ASSERT(decode_base64(encode_base64(text)) == text);
+  const auto canonical = decode_base64(text);
+  ASPEN_ASSERT(!canonical || encode_base64(*canonical) == text);
+  for (const Base64Syntax syntax : {Base64Syntax::wrapped, Base64Syntax::lenient}) {
+    const auto bytes = decode_base64(text, syntax);
+    ASPEN_ASSERT(!canonical || bytes == canonical);
+  }
+}
+
+constexpr std::array<void (*)(std::string_view), 10> checks{
+    check_text,     check_address,  check_quantity,    check_endpoints,  check_time,
+    check_schedule, check_releases, check_backup_name, check_public_key, check_base64};
 
 std::vector<std::string> seeds() {
   return {input_of({0}, "\xef\xbb\xbfone\r\ntwo\rthree\n"),
@@ -150,7 +162,9 @@ std::vector<std::string> seeds() {
               {7},
               R"({"AccessKeyId":"a","SecretAccessKey":"b","Expiration":"2031-04-01T12:30:00.5Z"})"),
           input_of({7}, "http://[::1]:80/credentials"),
-          input_of({8}, std::string(64, 'a'))};
+          input_of({8}, std::string(64, 'a')),
+          input_of({9}, "Zm9vYg=="),
+          input_of({9}, "-_8 \r\n=")};
 }
 
 void attempt(std::string_view input) {

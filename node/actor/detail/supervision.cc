@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/base/assert.h"
+#include "node/base/backoff.h"
 #include "node/base/limits.h"
 
 namespace aspen::actor {
@@ -27,11 +28,7 @@ bool RestartWindow::admit(Instant now, const ChildOptions& options) {
 Duration backoff(const ChildOptions& options, std::size_t restart_number, Prng& prng) noexcept {
   ASPEN_ASSERT(restart_number >= 1);
   ASPEN_ASSERT(options.backoff_min <= options.backoff_max);
-  Duration longest = options.backoff_min;
-  for (std::size_t i = 1; i < restart_number && longest < options.backoff_max; ++i) longest *= 2;
-  longest = std::min(longest, options.backoff_max);
-  const auto whole = static_cast<std::uint64_t>(longest.count());
-  return Duration(static_cast<std::int64_t>(prng.between(whole / 2, whole)));
+  return BackoffOptions{options.backoff_min, options.backoff_max}.draw(restart_number - 1, prng);
 }
 
 bool is_restarted(Restart restart, End end) noexcept {

@@ -1,2 +1,1 @@
-aspen_module(json DEPS aspen_base SYSTEM_DEPS protobuf::libprotobuf nlohmann_json::nlohmann_json
-                                              OpenSSL::Crypto)
+aspen_module(json DEPS aspen_base SYSTEM_DEPS protobuf::libprotobuf nlohmann_json::nlohmann_json)

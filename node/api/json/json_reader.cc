@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "node/api/json/base64.h"
 #include "node/base/assert.h"
+#include "node/base/base64.h"
 #include "node/base/bytes.h"
 
 namespace aspen::api::json {
@@ -184,9 +184,8 @@ bool MessageWriter::string(std::string& value) {
     return true;
   }
   if (field->type() == FieldDescriptor::TYPE_BYTES) {
-    const std::string shown = "\"" + value.substr(0, shown_bytes_max) + "\"";
-    const std::optional<std::string> bytes = decode_base64(std::move(value));
-    if (!bytes) return misfit(shown);
+    const std::optional<std::string> bytes = decode_base64(value, Base64Syntax::lenient);
+    if (!bytes) return misfit("\"" + value.substr(0, shown_bytes_max) + "\"");
     tag(WireKind::length_delimited).bytes(*bytes);
     return true;
   }

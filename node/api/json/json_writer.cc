@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "node/api/json/base64.h"
 #include "node/base/assert.h"
+#include "node/base/base64.h"
 
 namespace aspen::api::json {
 

@@ -4,8 +4,9 @@
 #include <optional>
 #include <vector>
 
-#include "node/api/json/base64.h"
 #include "node/base/assert.h"
+#include "node/base/base64.h"
+#include "node/crypto/sha256.h"
 
 namespace aspen::backup::age {
 namespace {
@@ -21,8 +22,7 @@ constexpr Error malformed{Code::corrupt, "the encryption header is damaged or tr
 constexpr std::size_t code_at = end_mark.size() + 1;  // in the last line
 
 std::string base64(std::string_view bytes) {
-  std::string text;
-  api::json::append_base64(bytes, text);
+  std::string text = encode_base64(bytes);
   while (text.ends_with('=')) text.pop_back();
   return text;
 }
@@ -32,7 +32,7 @@ Key wrapping_key(const Key& shared, const Key& passing, const Key& reader) {
 }
 
 Key code_of(const FileKey& key, std::string_view text) {
-  return hmac(view(derive(view(key), {}, "header")), text);
+  return crypto::hmac_sha256(view(derive(view(key), {}, "header")), text);
 }
 
 // What a reader finds: who it is for, and what was sealed for him.
@@ -75,7 +75,7 @@ std::optional<Stanza> read_stanza(std::string_view words, Lines& lines) {
     coded += *line;
     if (line->size() < line_digits) break;
   }
-  auto body = api::json::decode_base64(std::move(coded));
+  auto body = decode_base64(coded, Base64Syntax::lenient);
   if (!body) return std::nullopt;
   stanza.body = *std::move(body);
   return stanza;
@@ -98,8 +98,7 @@ std::optional<Parsed> parse(std::string_view text) {
       continue;
     }
     if (!line->starts_with(end_mark)) return std::nullopt;
-    auto code =
-        api::json::decode_base64(std::string(line->substr(std::min(line->size(), code_at))));
+    auto code = decode_base64(line->substr(std::min(line->size(), code_at)), Base64Syntax::lenient);
     const bool sound =
         code && code->size() == key_bytes && *line == std::string(end_mark) + " " + base64(*code);
     if (!sound) return std::nullopt;
@@ -112,7 +111,7 @@ std::optional<Parsed> parse(std::string_view text) {
 
 std::optional<FileKey> open_stanza(const Stanza& stanza, const Key& secret) {
   if (!stanza.words.starts_with(own_kind)) return std::nullopt;
-  const auto passing = api::json::decode_base64(std::string(stanza.words.substr(own_kind.size())));
+  const auto passing = decode_base64(stanza.words.substr(own_kind.size()), Base64Syntax::lenient);
   if (!passing || passing->size() != key_bytes) return std::nullopt;
   const Key other = key_of(*passing);
   const auto shared = agree(secret, other);

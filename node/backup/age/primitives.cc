@@ -1,12 +1,12 @@
 #include "node/backup/age/primitives.h"
 
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
 
 #include <algorithm>
 #include <memory>
 
 #include "node/base/assert.h"
+#include "node/crypto/sha256.h"
 
 namespace aspen::backup::age {
 namespace {
@@ -78,22 +78,13 @@ std::optional<Key> agree(const Key& secret, const Key& other) {
   return shared;
 }
 
-Key hmac(std::string_view key, std::string_view text) {
-  Key code;
-  unsigned size = 0;
-  const auto* const made = ::HMAC(::EVP_sha256(), key.data(), static_cast<int>(key.size()),
-                                  raw(text), text.size(), code.data(), &size);
-  ASPEN_ASSERT(made != nullptr && size == code.size());
-  return code;
-}
-
 // HKDF (RFC 5869) for a single block.
 Key derive(std::string_view secret, std::string_view salt, std::string_view info) {
   const Key zeros{};
-  const Key extracted = hmac(salt.empty() ? view(zeros) : salt, secret);
+  const Key extracted = crypto::hmac_sha256(salt.empty() ? view(zeros) : salt, secret);
   std::string block(info);
   block += '\x01';
-  return hmac(view(extracted), block);
+  return crypto::hmac_sha256(view(extracted), block);
 }
 
 void seal(const Key& key, const Nonce& nonce, std::string_view text, std::string& out) {

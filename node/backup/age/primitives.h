@@ -1,4 +1,4 @@
-// The algorithms of age files, by OpenSSL: X25519, HKDF and HMAC with SHA-256, ChaCha20-Poly1305.
+// The algorithms of age files, by OpenSSL: X25519, HKDF with SHA-256, ChaCha20-Poly1305.
 //
 // Thread: any.
 #pragma once
@@ -27,7 +27,6 @@ using Nonce = std::array<std::uint8_t, nonce_bytes>;
 // What both ends of a pair of keys have in common. Empty: `other` is no key that anybody has.
 [[nodiscard]] std::optional<Key> agree(const Key& secret, const Key& other);
 
-[[nodiscard]] Key hmac(std::string_view key, std::string_view text);
 // `info` says what the derived key is for.
 [[nodiscard]] Key derive(std::string_view secret, std::string_view salt, std::string_view info);
 

@@ -2,7 +2,6 @@
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include "node/backup/s3/bucket.h"
 
-#include <openssl/evp.h>
 #include <openssl/md5.h>
 
 #include <algorithm>
@@ -12,6 +11,7 @@
 
 #include "node/backup/s3/credentials.h"
 #include "node/base/assert.h"
+#include "node/base/base64.h"
 #include "node/base/timestamp.h"
 
 namespace aspen::backup::s3 {
@@ -35,9 +35,7 @@ std::string query_of(const Bucket::Upload& upload) {
 std::string md5_base64(std::string_view content) {
   std::array<unsigned char, MD5_DIGEST_LENGTH> digest{};
   MD5(reinterpret_cast<const unsigned char*>(content.data()), content.size(), digest.data());
-  std::array<unsigned char, 25> text{};
-  const int size = EVP_EncodeBlock(text.data(), digest.data(), MD5_DIGEST_LENGTH);
-  return {text.begin(), text.begin() + size};
+  return encode_base64({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 
 // A bucket with Object Lock requires a checksum. More stores know this one than x-amz-checksum-*.

@@ -13,8 +13,9 @@
 
 #include "node/backup/s3/credentials.h"
 #include "node/base/assert.h"
+#include "node/base/backoff.h"
 #include "node/base/written_text.h"
-#include "node/storage/snapshot/sha256.h"
+#include "node/crypto/sha256.h"
 
 namespace aspen::backup::s3 {
 namespace {
@@ -144,7 +145,8 @@ std::chrono::milliseconds retry_pause(const Answer& answer, int attempt, double 
   using std::chrono::milliseconds;
   ASPEN_ASSERT(attempt >= 1);
   const milliseconds first = is_throttled(answer) ? first_throttled_pause : first_pause;
-  const milliseconds longest = std::min(first * (1 << std::min(attempt - 1, 10)), pause_max);
+  const auto longest = std::chrono::duration_cast<milliseconds>(
+      BackoffOptions{first, pause_max}.ceiling(static_cast<std::uint64_t>(attempt - 1)));
   const auto drawn = std::chrono::duration_cast<milliseconds>(longest * (1 + jitter) / 2);
   const milliseconds asked =
       std::min(answer.retry_after, std::chrono::seconds(pause_max / std::chrono::seconds(1)));
@@ -247,7 +249,7 @@ Answer Exchange::send_once(const Request& request, const Credentials* credential
   HeaderList headers;
   if (credentials != nullptr) {
     add(headers, "Host: " + host_of(request.url));
-    add(headers, "x-amz-content-sha256: " + snapshot::to_hex(snapshot::sha256(request.body)));
+    add(headers, "x-amz-content-sha256: " + crypto::to_hex(crypto::sha256(request.body)));
     if (!credentials->session_token.empty()) {
       add(headers, "x-amz-security-token: " + credentials->session_token);
     }

@@ -1,11 +1,11 @@
 #include "node/net/tls/certificate_files.h"
 
 #include <openssl/crypto.h>
-#include <openssl/sha.h>
 
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/crypto/sha256.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::net::tls {
@@ -24,19 +24,12 @@ std::shared_ptr<Certificates> keep(Certificates certificates) {
   return {std::make_unique<Certificates>(std::move(certificates)).release(), &forget_key};
 }
 
-Digest digest_of(std::string_view text) {
-  Digest digest{};
-  ::SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
-  return digest;
-}
-
 Digest digest_of(const Certificates& certificates) {
   std::string parts;
   for (const std::string* part : {&certificates.chain, &certificates.key, &certificates.ca}) {
-    const Digest one = digest_of(*part);
-    parts.append(one.begin(), one.end());
+    parts += crypto::view(crypto::sha256(*part));
   }
-  return digest_of(parts);
+  return crypto::sha256(parts);
 }
 
 std::string listed(const std::vector<std::string>& names) {
@@ -114,7 +107,7 @@ FileCertificates::Read FileCertificates::read() const {
     if (part.path.empty()) continue;
     Checked<std::string> text = read_certificate_file(flag_of(options_.use, part.flag), part.path);
     if (!text) {
-      const Digest digest = digest_of(text.error().text);
+      const Digest digest = crypto::sha256(text.error().text);
       return {tl::unexpected(std::move(text.error())), digest};
     }
     part.text = std::move(*text);

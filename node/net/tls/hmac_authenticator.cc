@@ -1,8 +1,6 @@
 #include "node/net/tls/hmac_authenticator.h"
 
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -10,6 +8,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/written_text.h"
+#include "node/crypto/sha256.h"
 #include "node/platform/posix/written_file.h"
 
 namespace aspen::net::tls {
@@ -33,19 +32,6 @@ bool looks_ambiguous(std::string_view secret) {
   const auto beyond = [](char c) { return static_cast<unsigned char>(c) >= 0x80; };
   const auto control = [](char c) { return static_cast<unsigned char>(c) < 0x20; };
   return std::ranges::any_of(secret, beyond) && std::ranges::none_of(secret, control);
-}
-
-Digest hmac(const std::string& secret, std::string_view message) {
-  Digest digest{};
-  unsigned int size_bytes = 0;
-  // An empty key is legal for HMAC, a null pointer is not.
-  const unsigned char* done =
-      ::HMAC(::EVP_sha256(), secret.c_str(), static_cast<int>(secret.size()),
-             reinterpret_cast<const unsigned char*>(message.data()), message.size(), digest.data(),
-             &size_bytes);
-  ASPEN_ASSERT(done != nullptr);
-  ASPEN_ASSERT(size_bytes == digest.size());
-  return digest;
 }
 
 }  // namespace
@@ -90,12 +76,12 @@ Result<HmacAuthenticator::Loaded> HmacAuthenticator::load(const std::string& pat
 }
 
 Digest HmacAuthenticator::mac(std::string_view message) const {
-  return hmac(secret_, message);
+  return crypto::hmac_sha256(secret_, message);
 }
 
 std::optional<Digest> HmacAuthenticator::former_mac(std::string_view message) const {
   if (former_.empty()) return std::nullopt;
-  return hmac(former_, message);
+  return crypto::hmac_sha256(former_, message);
 }
 
 bool HmacAuthenticator::equal(const Digest& a, const Digest& b) const {

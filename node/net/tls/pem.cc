@@ -6,10 +6,10 @@
 #include <openssl/pkcs7.h>
 
 #include <algorithm>
-#include <climits>
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/base64.h"
 #include "node/base/written_text.h"
 
 namespace aspen::net::tls {
@@ -63,20 +63,9 @@ Block take_block(std::string_view& rest) {
   return block;
 }
 
-// Empty if it is not base64. Blanks and line ends may stand anywhere.
-std::string decode_base64(std::string_view body) {
-  Secret text{std::string(body)};
-  std::erase_if(text.text(), [](char c) { return c == '\n' || c == ' ' || c == '\t'; });
-  const std::string& packed = text.text();
-  if (packed.empty() || packed.size() % 4 != 0 || packed.size() > INT_MAX) return {};
-  std::string bytes(packed.size() / 4 * 3, '\0');
-  const int decoded = ::EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
-                                        reinterpret_cast<const unsigned char*>(packed.data()),
-                                        static_cast<int>(packed.size()));
-  if (decoded < 0) return {};
-  // Padding is counted as bytes.
-  bytes.resize(static_cast<std::size_t>(decoded - std::count(packed.end() - 2, packed.end(), '=')));
-  return bytes;
+// Empty if it is not base64.
+std::string der_of(const Block& block) {
+  return decode_base64(block.body, Base64Syntax::wrapped).value_or(std::string());
 }
 
 template <class Pointer, auto decode>
@@ -104,7 +93,7 @@ bool is_key(std::string_view label) {
 }
 
 void take_certificate(const Block& block, std::size_t number, PemContent& content) {
-  const std::string der = decode_base64(block.body);
+  const std::string der = der_of(block);
   CertificatePtr certificate = block.label == PEM_STRING_X509_TRUSTED
                                    ? decode_der<CertificatePtr, &::d2i_X509_AUX>(der)
                                    : decode_der<CertificatePtr, &::d2i_X509>(der);
@@ -118,7 +107,7 @@ void take_certificate(const Block& block, std::size_t number, PemContent& conten
 void take_key(const Block& block, PemContent& content) {
   const bool has_password =
       block.label == PEM_STRING_PKCS8 || block.body.find("ENCRYPTED") != std::string_view::npos;
-  Secret der(has_password ? std::string() : decode_base64(block.body));
+  Secret der(has_password ? std::string() : der_of(block));
   KeyPtr key = has_password ? nullptr : decode_key(der.text());
   if (key != nullptr) return content.keys.push_back(std::move(key));
   if (!content.no_keys.empty()) return;

@@ -55,7 +55,7 @@ struct Stream {
 };
 
 // All others are unary.
-constexpr std::array<Stream, 8> streams{{
+constexpr std::array<Stream, 7> streams{{
     {"etcdserverpb.KV", "RangeStream", "server_stream"},
     {"etcdserverpb.Watch", "Watch", "bidi_stream"},
     {"etcdserverpb.Lease", "LeaseKeepAlive", "bidi_stream"},
@@ -63,7 +63,6 @@ constexpr std::array<Stream, 8> streams{{
     {"v3electionpb.Election", "Observe", "server_stream"},
     {"grpc.health.v1.Health", "Watch", "server_stream"},
     {"aspen.v1.Cluster", "WatchNodes", "server_stream"},
-    {"aspen.v1.Kv", "Scan", "server_stream"},
 }};
 
 // Alerts divide by the quota, and a node has none before its replica runs.

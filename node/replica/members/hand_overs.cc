@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "node/base/assert.h"
+#include "node/base/backoff.h"
 #include "node/base/limits.h"
 #include "node/raft/quorum.h"
 #include "node/replica/requests/request_ids.h"
@@ -20,15 +21,7 @@ using membership::Objection;
 using raft::Refusal;
 
 // Between two tries of a drained node to hand over, doubled each time.
-constexpr Duration drained_retry_first = std::chrono::seconds(1);
-constexpr Duration drained_retry_max = std::chrono::seconds(10);
-static_assert(drained_retry_first < drained_retry_max);
-
-Duration drained_retry_after(std::uint64_t tries) {
-  Duration wait = drained_retry_first;
-  for (std::uint64_t i = 1; i < tries && wait < drained_retry_max; ++i) wait *= 2;
-  return std::min(wait, drained_retry_max);
-}
+constexpr BackoffOptions drained_backoff{std::chrono::seconds(1), std::chrono::seconds(10)};
 
 std::uint64_t whole_ms(Duration duration) {
   ASPEN_ASSERT(duration >= Duration{});
@@ -114,7 +107,7 @@ void HandOvers::hand_over_if_unfit() noexcept {
   const NodeId to = successor_of_unfit();
   if (to.value == 0) return;
   ++drained_tries_;
-  drained_retry_ = now + drained_retry_after(drained_tries_);
+  drained_retry_ = now + drained_backoff.ceiling(drained_tries_ - 1);
   if (corrupt) {
     parts_.log.warn("raft", "transferring leadership: this node's data is corrupt", {{"to", to}});
   } else {

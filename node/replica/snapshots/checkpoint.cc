@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/crypto/sha256.h"
 
 namespace aspen::replica {
 
@@ -15,7 +16,7 @@ Checkpoint::Checkpoint(FileSystem& files, std::string directory, snapshot::Manif
       directory_(std::move(directory)),
       manifest_(std::move(manifest)),
       encoded_(snapshot::encode(manifest_)),
-      digest_(snapshot::sha256(encoded_.view())),
+      digest_(crypto::sha256(encoded_.view())),
       chunks_(manifest_) {
   ASPEN_ASSERT(manifest_.id.index.value > 0);
 }

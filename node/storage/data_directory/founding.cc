@@ -3,10 +3,10 @@
 #include <vector>
 
 #include "node/base/assert.h"
+#include "node/crypto/sha256.h"
 #include "node/storage/data_directory/layout.h"
 #include "node/storage/rocksdb/rocksdb_state_store.h"
 #include "node/storage/snapshot/part_directory.h"
-#include "node/storage/snapshot/sha256.h"
 
 namespace aspen::data_directory {
 
@@ -48,7 +48,7 @@ Result<void> begin_log_behind(FileSystem& files, const std::string& data_directo
   const std::string folder = data_directory + "/" + snapshots_folder;
   if (Result<void> made = files.create_directory(folder); !made) return made;
   const std::string text = snapshot::encode(manifest);
-  snapshot::PartDirectory kept(files, folder, snapshot::sha256(text));
+  snapshot::PartDirectory kept(files, folder, crypto::sha256(text));
   return kept.keep_manifest(text);
 }
 

@@ -1,1 +1,1 @@
-aspen_module(snapshot DEPS aspen_base aspen_port SYSTEM_DEPS OpenSSL::Crypto)
+aspen_module(snapshot DEPS aspen_base aspen_port aspen_crypto)

@@ -5,12 +5,12 @@
 
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
-#include "node/storage/snapshot/sha256.h"
+#include "node/crypto/sha256.h"
 
 namespace aspen::snapshot {
 namespace {
 
-constexpr std::size_t sum_bytes = sizeof(Digest);
+constexpr std::size_t sum_bytes = sizeof(crypto::Digest);
 constexpr std::size_t kind_bytes = changes_magic.size() + sizeof(changes_format);
 
 // Revisions and times are positive.
@@ -134,8 +134,8 @@ std::string ChangesWriter::finish(std::int64_t last, const std::vector<Sighting>
   Writer file;
   file.reserve(head.size() + changes_.size() + sum_bytes);
   file.raw(head.view()).raw(changes_.view());
-  const Digest sum = sha256(file.view());
-  file.raw(view(sum));
+  const crypto::Digest sum = crypto::sha256(file.view());
+  file.raw(crypto::view(sum));
   return file.take();
 }
 
@@ -155,7 +155,7 @@ Result<ChangesFile> ChangesFile::decode(std::string text) {
     return fail(Code::corrupt, "the change log is truncated", whole.size());
   }
   const std::size_t end = whole.size() - sum_bytes;
-  if (view(sha256(whole.substr(0, end))) != whole.substr(end)) {
+  if (crypto::view(crypto::sha256(whole.substr(0, end))) != whole.substr(end)) {
     return fail(Code::corrupt, "the change log's checksum does not match", end);
   }
   Reader in(whole.substr(kind_bytes, end - kind_bytes));

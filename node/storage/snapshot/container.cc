@@ -7,6 +7,7 @@
 #include "node/base/assert.h"
 #include "node/base/bytes.h"
 #include "node/base/limits.h"
+#include "node/crypto/sha256.h"
 #include "node/storage/snapshot/foreign_file.h"
 
 namespace aspen::snapshot {
@@ -73,7 +74,7 @@ Result<std::string> ContainerSource::next() {
       Writer head;
       head.raw(container_magic).u32(container_format);
       head.u32(static_cast<std::uint32_t>(manifest.size()));
-      head.raw(manifest).raw(view(sha256(manifest)));
+      head.raw(manifest).raw(crypto::view(crypto::sha256(manifest)));
       out = head.take();
       stage_ = chunks_.size() > 0 ? Stage::content : Stage::end;
       break;
@@ -88,7 +89,7 @@ Result<std::string> ContainerSource::next() {
     case Stage::end:
       out.assign(padding_after(given_bytes_), '\0');
       sum_.update(out);
-      out += view(sum_.finish());
+      out += crypto::view(sum_.finish());
       stage_ = Stage::over;
       return out;
     case Stage::over:
@@ -156,7 +157,7 @@ Result<void> ContainerSink::turn_stage() {
       wanted_bytes_ = digest_bytes;
       return {};
     case Stage::checksum:
-      if (buffer_ != view(expected_)) {
+      if (buffer_ != crypto::view(expected_)) {
         return malformed("the snapshot's checksum does not match", taken_bytes_);
       }
       stage_ = Stage::over;
@@ -190,7 +191,7 @@ Result<void> ContainerSink::read_head() {
 Result<void> ContainerSink::read_manifest() {
   ASPEN_ASSERT(buffer_.size() >= digest_bytes);
   const std::string_view text = std::string_view(buffer_).substr(0, buffer_.size() - digest_bytes);
-  if (view(sha256(text)) != std::string_view(buffer_).substr(text.size())) {
+  if (crypto::view(crypto::sha256(text)) != std::string_view(buffer_).substr(text.size())) {
     return malformed("the snapshot's manifest is damaged", container_head_bytes);
   }
   auto manifest = decode_manifest(text);

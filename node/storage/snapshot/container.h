@@ -12,9 +12,9 @@
 #include <string_view>
 
 #include "node/base/error.h"
+#include "node/crypto/sha256.h"
 #include "node/port/file_system.h"
 #include "node/storage/snapshot/manifest.h"
-#include "node/storage/snapshot/sha256.h"
 
 namespace aspen::snapshot {
 
@@ -47,7 +47,7 @@ class ContainerSource {
   std::size_t chunk_ = 0;
   std::size_t open_file_ = 0;
   std::unique_ptr<File> file_;
-  Sha256 sum_;
+  crypto::Sha256 sum_;
   std::uint64_t given_bytes_ = 0;
 };
 
@@ -84,7 +84,7 @@ class ContainerSink {
   Stage stage_ = Stage::head;
   std::uint64_t wanted_bytes_ = container_head_bytes;  // of the stage's next step
   std::string buffer_;
-  Sha256 sum_;
+  crypto::Sha256 sum_;
   std::uint64_t taken_bytes_ = 0;
   Digest expected_{};
   Manifest manifest_;

@@ -7,7 +7,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/bytes.h"
-#include "node/storage/snapshot/sha256.h"
+#include "node/crypto/sha256.h"
 
 namespace aspen::snapshot {
 namespace {
@@ -69,10 +69,10 @@ std::optional<Fields> fields_of(std::string_view message) {
 }
 
 Result<void> check_sum(const File& file, std::uint64_t size_bytes) {
-  ASPEN_ASSERT(size_bytes >= sizeof(Digest));
-  const std::uint64_t end = size_bytes - sizeof(Digest);
+  ASPEN_ASSERT(size_bytes >= sizeof(crypto::Digest));
+  const std::uint64_t end = size_bytes - sizeof(crypto::Digest);
   ASPEN_ASSERT(end % whole_page_bytes == 0);
-  Sha256 sum;
+  crypto::Sha256 sum;
   std::string space(read_bytes, '\0');
   for (std::uint64_t at = 0; at < end;) {
     const std::size_t wanted = std::min<std::uint64_t>(space.size(), end - at);
@@ -82,7 +82,7 @@ Result<void> check_sum(const File& file, std::uint64_t size_bytes) {
     sum.update(std::string_view(space).substr(0, *got));
     at += *got;
   }
-  Digest written{};
+  crypto::Digest written{};
   const auto got = file.read(end, {reinterpret_cast<char*>(written.data()), written.size()});
   if (!got) return tl::unexpected(got.error());
   if (written == sum.finish()) return {};
@@ -154,7 +154,7 @@ Result<EtcdBackup> EtcdBackup::open(FileSystem& files, const std::string& path) 
   const auto size_bytes = (*file)->size_bytes();
   if (!size_bytes) return tl::unexpected(size_bytes.error());
   const std::uint64_t rest = *size_bytes % whole_page_bytes;
-  if (rest != 0 && rest != sizeof(Digest)) {
+  if (rest != 0 && rest != sizeof(crypto::Digest)) {
     return fail(Code::corrupt, "the etcd snapshot is truncated", *size_bytes);
   }
   if (rest != 0) {
@@ -179,7 +179,7 @@ Result<EtcdBackup::Completeness> EtcdBackup::completeness(FileSystem& files,
   if (!file) return tl::unexpected(file.error());
   const auto size_bytes = (*file)->size_bytes();
   if (!size_bytes) return tl::unexpected(size_bytes.error());
-  if (*size_bytes % whole_page_bytes == sizeof(Digest)) return Completeness::complete;
+  if (*size_bytes % whole_page_bytes == sizeof(crypto::Digest)) return Completeness::complete;
   if (wal_directory.empty()) return Completeness::unknown;
   const auto database = BoltFile::open(**file, *size_bytes);
   if (!database) return tl::unexpected(database.error());

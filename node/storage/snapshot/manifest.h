@@ -15,10 +15,12 @@
 #include "node/base/bytes.h"
 #include "node/base/error.h"
 #include "node/base/ids.h"
+#include "node/crypto/sha256.h"
 #include "node/port/file_system.h"
-#include "node/storage/snapshot/sha256.h"
 
 namespace aspen::snapshot {
+
+using crypto::Digest;
 
 inline constexpr std::uint32_t manifest_format = 1;
 

@@ -8,9 +8,11 @@
 
 #include "node/base/bytes.h"
 #include "node/base/ids.h"
-#include "node/storage/snapshot/sha256.h"
+#include "node/crypto/sha256.h"
 
 namespace aspen::snapshot {
+
+using crypto::Digest;
 
 // Names a transfer to both ends: drawn by the sender, never used again.
 using TransferId = Id<struct TransferIdTag>;

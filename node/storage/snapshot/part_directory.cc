@@ -6,6 +6,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/crypto/sha256.h"
 
 namespace aspen::snapshot {
 namespace {
@@ -53,8 +54,8 @@ PartDirectory::PartDirectory(FileSystem& files, std::string root, const Digest& 
     : files_(files),
       root_(std::move(root)),
       digest_(digest),
-      path_(root_ + "/" + to_hex(digest) + std::string(part_suffix)),
-      manifest_path_(root_ + "/" + to_hex(digest) + std::string(manifest_suffix)) {}
+      path_(root_ + "/" + crypto::to_hex(digest) + std::string(part_suffix)),
+      manifest_path_(root_ + "/" + crypto::to_hex(digest) + std::string(manifest_suffix)) {}
 
 void PartDirectory::adopt(Manifest manifest) {
   manifest_ = std::make_unique<Manifest>(std::move(manifest));
@@ -72,7 +73,7 @@ Result<bool> PartDirectory::load() {
   const auto got = (*file)->read(0, text);
   if (!got) return tl::unexpected(got.error());
   ASPEN_ASSERT(*got <= text.size());
-  if (sha256(text) != digest_) return false;
+  if (crypto::sha256(text) != digest_) return false;
   auto manifest = decode_manifest(text);
   if (!manifest) return false;
   adopt(std::move(*manifest));
@@ -81,7 +82,8 @@ Result<bool> PartDirectory::load() {
 }
 
 Result<void> PartDirectory::keep_manifest(std::string_view text) {
-  if (sha256(text) != digest_) return fail(Code::corrupt, "the manifest does not match its digest");
+  if (crypto::sha256(text) != digest_)
+    return fail(Code::corrupt, "the manifest does not match its digest");
   auto manifest = decode_manifest(text);
   if (!manifest) return tl::unexpected(manifest.error());
   if (auto made = files_.create_directory(path_); !made) return made;
@@ -249,7 +251,7 @@ Result<void> remove_parts_up_to(FileSystem& files, const std::string& root, Inde
     const auto manifest = read_manifest(files, root + "/" + name);
     if (!manifest) return tl::unexpected(manifest.error());
     if (!*manifest || (*manifest)->id.index > applied) continue;
-    PartDirectory part(files, root, sha256(encode(**manifest)));
+    PartDirectory part(files, root, crypto::sha256(encode(**manifest)));
     if (auto removed = part.remove(); !removed) return removed;
   }
   return {};
@@ -257,7 +259,7 @@ Result<void> remove_parts_up_to(FileSystem& files, const std::string& root, Inde
 
 Result<void> remove_other_parts(FileSystem& files, const std::string& root,
                                 const std::optional<Digest>& keep) {
-  const std::string kept = keep ? to_hex(*keep) : std::string("none");
+  const std::string kept = keep ? crypto::to_hex(*keep) : std::string("none");
   const auto directories = files.list_directories(root);
   if (!directories) return tl::unexpected(directories.error());
   for (const std::string& name : *directories) {

@@ -5,6 +5,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/crypto/sha256.h"
 
 namespace aspen::snapshot {
 namespace {
@@ -161,7 +162,7 @@ void SnapshotReceiver::take_manifest() {
   for (const auto& [number, part] : manifest_parts_) text += part.view();
   manifest_parts_.clear();
   ASPEN_ASSERT(text.size() == offer_.manifest_bytes);
-  if (sha256(text) != offer_.digest) return give_up(Outcome::failed);
+  if (crypto::sha256(text) != offer_.digest) return give_up(Outcome::failed);
   const auto manifest = decode_manifest(text);
   if (!manifest || !fits(*manifest)) return give_up(Outcome::failed);
   phase_ = Phase::opening;

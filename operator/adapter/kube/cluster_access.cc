@@ -1,6 +1,5 @@
 #include "operator/adapter/kube/cluster_access.h"
 
-#include <openssl/evp.h>
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
@@ -9,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/base/base64.h"
 #include "node/platform/posix/written_file.h"
 
 namespace aspen::adapter::kube {
@@ -26,20 +26,6 @@ std::string trimmed(std::string text) {
   text.erase(text.find_last_not_of(blanks) + 1);
   text.erase(0, std::min(text.find_first_not_of(blanks), text.size()));
   return text;
-}
-
-std::optional<std::string> decode_base64(std::string text) {
-  std::erase_if(text, [](char c) { return c == '\n' || c == '\r' || c == ' ' || c == '\t'; });
-  if (text.empty() || text.size() % 4 != 0 || text.size() > 2 * file_bytes_max) {
-    return std::nullopt;
-  }
-  std::vector<unsigned char> out(text.size() / 4 * 3);
-  const int size = EVP_DecodeBlock(out.data(), reinterpret_cast<const unsigned char*>(text.data()),
-                                   static_cast<int>(text.size()));
-  if (size < 0) return std::nullopt;
-  // The function counts padding as bytes.
-  const auto padding = static_cast<std::size_t>(std::count(text.end() - 2, text.end(), '='));
-  return std::string(out.begin(), out.begin() + size - static_cast<std::ptrdiff_t>(padding));
 }
 
 // A field's text, empty if there is none.
@@ -74,8 +60,8 @@ std::string read_material(const YAML::Node& map, const std::string& name, const 
                           Material& out) {
   const std::string encoded = text_of(map, (name + "-data").c_str());
   if (!encoded.empty()) {
-    auto text = decode_base64(encoded);
-    if (!text) return name + "-data is not base64";
+    auto text = decode_base64(encoded, Base64Syntax::wrapped);
+    if (!text || text->empty()) return name + "-data is not base64";
     out.text = std::move(*text);
     return {};
   }

@@ -1,6 +1,6 @@
 #include "operator/adapter/x509/remembering_authority.h"
 
-#include <openssl/sha.h>
+#include "node/crypto/sha256.h"
 
 namespace aspen::adapter::x509 {
 
@@ -12,9 +12,7 @@ RememberingAuthority::Digest RememberingAuthority::digest_of(
     whole += std::to_string(text->size()) + ":";
     whole += *text;
   }
-  Digest digest{};
-  ::SHA256(reinterpret_cast<const unsigned char*>(whole.data()), whole.size(), digest.data());
-  return digest;
+  return crypto::sha256(whole);
 }
 
 // What is fit stays so until it ends. What is not is looked at each time: somebody mends it.

@@ -3,9 +3,9 @@
 
 #include <gtest/gtest.h>
 
-#include "node/api/json/base64.h"
 #include "node/backup/age/payload.h"
 #include "node/backup/age/sealer.h"
+#include "node/base/base64.h"
 #include "node/base/prng.h"
 #include "tests/contract/sim_file_system.h"
 
@@ -90,7 +90,7 @@ TEST_F(AgeFiles, GiveBackWhatWasSealed) {
 TEST_F(AgeFiles, OfTheProgramAgeAreRead) {
   const auto keys = parse_keys(std::string("# created: once\n") + foreign_key + "\n");
   ASSERT_TRUE(keys.has_value());
-  write(api::json::decode_base64(foreign_file).value());
+  write(decode_base64(foreign_file, Base64Syntax::lenient).value());
   EXPECT_EQ(read(*keys), "what is in it");
 }
 

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "operator/control/base64.h"
+#include "node/base/base64.h"
 #include "tests/operator/control/pass_world.h"
 
 namespace aspen::control {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "operator/control/base64.h"
+#include "node/base/base64.h"
 #include "operator/plan/children.h"
 #include "tests/operator/control/pass_world.h"
 

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "operator/control/base64.h"
+#include "node/base/base64.h"
 #include "tests/operator/control/pass_world.h"
 
 namespace aspen::control {

@@ -1,9 +1,8 @@
-// The values of the folder: names, timestamps, fields, rates and waits.
+// The values of the folder: names, timestamps, fields and rates.
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "operator/control/backoff.h"
 #include "operator/control/fields.h"
 #include "operator/control/names.h"
 #include "operator/control/timestamps.h"
@@ -63,31 +62,6 @@ TEST(TokenBucket, GivesABurstAndThenTheRate) {
   now += seconds(10);
   for (int i = 0; i < 40; ++i) EXPECT_TRUE(bucket.try_take(now));
   EXPECT_FALSE(bucket.try_take(now)) << "no more than a burst is saved up";
-}
-
-TEST(Backoff, DrawsFromADoublingRange) {
-  Backoff backoff({milliseconds(800), seconds(30)}, Prng(3));
-  Duration ceiling = milliseconds(800);
-  Duration longest{0};
-  for (int i = 0; i < 200; ++i) {
-    const Duration wait = backoff.next();
-    EXPECT_LT(wait, ceiling);
-    longest = std::max(longest, wait);
-    ceiling = std::min<Duration>(ceiling * 2, seconds(30));
-  }
-  EXPECT_GT(longest, Duration(seconds(20)));
-  backoff.reset();
-  EXPECT_LT(backoff.next(), Duration(milliseconds(800)));
-}
-
-TEST(Backoff, JitterStaysWithinItsPercent) {
-  Prng prng(4);
-  for (int i = 0; i < 1000; ++i) {
-    const Duration wait = jittered(seconds(10), 10, prng);
-    EXPECT_GE(wait, Duration(seconds(9)));
-    EXPECT_LE(wait, Duration(seconds(11)));
-  }
-  EXPECT_EQ(jittered(Duration{0}, 10, prng), Duration{0});
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "node/crypto/sha256.h"
 #include "tests/storage/snapshot/sample.h"
 
 namespace aspen::snapshot {
@@ -33,28 +34,6 @@ class ContainerTest : public testing::Test {
   std::string content;
 };
 
-TEST(Sha256Test, KnownAnswers) {
-  EXPECT_EQ(to_hex(sha256("")), "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
-  EXPECT_EQ(to_hex(sha256("abc")),
-            "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
-  EXPECT_EQ(to_hex(sha256(std::string(1'000'000, 'a'))),
-            "cdc76e5c9914fb9281a1c7e284d73e67f1809a48a497200e046d39ccc7112cd0");
-}
-
-TEST(Sha256Test, PiecesOfAnySizeGiveTheSame) {
-  Prng prng(5);
-  for (int i = 0; i < 300; ++i) {
-    const std::string text = random_text(prng, prng.below(400));
-    Sha256 sum;
-    for (std::size_t at = 0; at < text.size();) {
-      const std::size_t piece = 1 + prng.below(130);
-      sum.update(std::string_view(text).substr(at, piece));
-      at += std::min(piece, text.size() - at);
-    }
-    ASSERT_EQ(sum.finish(), sha256(text)) << text.size();
-  }
-}
-
 TEST_F(ContainerTest, WhatIsSavedIsRestored) {
   save();
   EXPECT_EQ(verify_container(files, "backup/snap").value(), manifest);
@@ -72,7 +51,7 @@ TEST_F(ContainerTest, EtcdsCheckOfTheEndHolds) {
   ASSERT_EQ(content.size(), container_bytes(manifest));
   EXPECT_EQ(content.size() % 512, sizeof(Digest));
   const std::size_t end = content.size() - sizeof(Digest);
-  EXPECT_EQ(view(sha256(content.substr(0, end))), content.substr(end));
+  EXPECT_EQ(crypto::view(crypto::sha256(content.substr(0, end))), content.substr(end));
 }
 
 TEST_F(ContainerTest, AStateWithoutFilesFits) {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "node/base/bytes.h"
+#include "node/crypto/sha256.h"
 #include "node/storage/snapshot/bolt_file.h"
-#include "node/storage/snapshot/sha256.h"
 
 namespace aspen::snapshot {
 
@@ -78,7 +78,7 @@ class EtcdSample {
   // As `etcdctl snapshot save` writes it.
   [[nodiscard]] std::string backup() {
     const std::string text = database();
-    return text + std::string(view(sha256(text)));
+    return text + std::string(crypto::view(crypto::sha256(text)));
   }
   static std::string meta(std::uint64_t root, std::uint64_t transaction) {
     Writer body;

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <iostream>
 
+#include "node/crypto/sha256.h"
 #include "node/platform/posix/file_system.h"
 #include "node/storage/rocksdb/rocksdb_state_store.h"
 #include "node/storage/snapshot/container.h"
@@ -100,7 +101,7 @@ TEST_F(StateTravels, InAFile) {
 TEST_F(StateTravels, InChunks) {
   Watch watch(manifest.size_bytes());
   const std::string text = encode(manifest);
-  PartDirectory part(files, folder.path() + "/snapshots", sha256(text));
+  PartDirectory part(files, folder.path() + "/snapshots", crypto::sha256(text));
   ASSERT_FALSE(part.load().value());
   ASSERT_TRUE(part.keep_manifest(text).has_value());
   ContainerSource source(files, folder.path() + "/checkpoint", manifest);

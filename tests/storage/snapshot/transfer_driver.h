@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "node/base/prng.h"
+#include "node/crypto/sha256.h"
 #include "node/storage/snapshot/part_directory.h"
 #include "node/storage/snapshot/receiver.h"
 #include "node/storage/snapshot/sender.h"
@@ -60,7 +61,7 @@ class Transfers {
     SendingNode& node = senders.at(from);
     const std::string text = encode(node.manifest);
     auto started = node.sender->start(now, to, 5,
-                                      {term, node.manifest.id, sha256(text), Bytes(text),
+                                      {term, node.manifest.id, crypto::sha256(text), Bytes(text),
                                        static_cast<std::uint32_t>(node.chunks->size())});
     carry_out(from);
     return started;

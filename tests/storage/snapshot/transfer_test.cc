@@ -2,6 +2,7 @@
 
 #include <iostream>
 
+#include "node/crypto/sha256.h"
 #include "tests/storage/snapshot/sample.h"
 #include "tests/storage/snapshot/transfer_driver.h"
 
@@ -252,7 +253,7 @@ TEST_F(TransferTest, HostileMessagesDoNoHarm) {
     Prng prng(seed);
     ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
     const Offer real{TransferId(1'000'000), Term(4), transfers->senders.at(leader).manifest.id,
-                     sha256(encode(transfers->senders.at(leader).manifest)), 400};
+                     crypto::sha256(encode(transfers->senders.at(leader).manifest)), 400};
     const std::vector<PeerId> peers{leader, other_leader, follower, {NodeId(8), {8, 8}}};
     const auto any = [&]() -> Message {
       const TransferId transfer(prng.chance(2, 3) ? 1'000'000 : prng.next());

@@ -119,5 +119,5 @@ def in_adapter(module):
 PURE = {"node/base", "node/raft", "node/kv", "operator/api", "operator/plan"}
 DETERMINISTIC = PURE | {"node/actor", "node/wire", "node/replica", "node/cluster", "node/remote",
                         "node/sim", "node/ractor", "node/api/pipeline", "node/storage/snapshot",
-                        "operator/control"}
+                        "node/crypto", "operator/control"}
 DENSE = PURE | {"node/actor", "node/storage/snapshot"}   # where asserts are counted

@@ -1,0 +1,74 @@
+#include "node/base/base64.h"
+
+#include <gtest/gtest.h>
+
+#include <utility>
+
+#include "node/base/prng.h"
+
+namespace aspen {
+namespace {
+
+// RFC 4648, section 10.
+constexpr std::pair<const char*, const char*> base64_vectors[] = {{"", ""},
+                                                                  {"f", "Zg=="},
+                                                                  {"fo", "Zm8="},
+                                                                  {"foo", "Zm9v"},
+                                                                  {"foob", "Zm9vYg=="},
+                                                                  {"fooba", "Zm9vYmE="},
+                                                                  {"foobar", "Zm9vYmFy"}};
+
+TEST(Base64, EncodesAndDecodesTheVectorsOfTheStandard) {
+  for (const auto& [bytes, text] : base64_vectors) {
+    EXPECT_EQ(encode_base64(bytes), text);
+    EXPECT_EQ(decode_base64(text), std::string(bytes));
+  }
+}
+
+TEST(Base64, WhatWasEncodedIsDecodedWhateverTheBytes) {
+  Prng prng(7);
+  for (std::size_t size = 0; size < 200; ++size) {
+    std::string bytes;
+    for (std::size_t i = 0; i < size; ++i) bytes += static_cast<char>(prng.between(0, 255));
+    EXPECT_EQ(decode_base64(encode_base64(bytes)), bytes) << "seed 7, " << size << " bytes";
+  }
+}
+
+TEST(Base64, RefusesWhatIsMalformed) {
+  for (const char* text : {"Z", "Zg", "Zg=", "Zg==Zg==", "=", "====", "Z===", "Zm9v\n", "Zm 9v",
+                           "Zm9-", "Zm9_", "Zg=a", "=g==", "Zm9vY", "Zm=v"}) {
+    EXPECT_EQ(decode_base64(text), std::nullopt) << text;
+  }
+}
+
+// Bits beyond the last byte: two texts would be one content otherwise (RFC 4648, 3.5).
+TEST(Base64, RefusesTextThatNoEncoderGives) {
+  EXPECT_EQ(decode_base64("Zh=="), std::nullopt);
+  EXPECT_EQ(decode_base64("Zm9="), std::nullopt);
+}
+
+TEST(Base64, AppendsBehindWhatIsThere) {
+  std::string text = "\"";
+  append_base64("fo", text);
+  EXPECT_EQ(text, "\"Zm8=");
+}
+
+TEST(Base64, WrappedSkipsWhitespaceButNeedsPadding) {
+  EXPECT_EQ(decode_base64(" Zm9v\r\n\tY g=\n=\n", Base64Syntax::wrapped), "foob");
+  EXPECT_EQ(decode_base64("Zh==", Base64Syntax::wrapped), "f");
+  for (const char* text : {"Zg", "Zg=", "Zm9v=", "Zm9-", "Zm9_", "Z===", "Zg==Zg==", "Zm9\xff"}) {
+    EXPECT_EQ(decode_base64(text, Base64Syntax::wrapped), std::nullopt) << text;
+  }
+}
+
+TEST(Base64, LenientTakesBothAlphabetsAndOptionalPadding) {
+  for (const char* text : {"+/8=", "-_8=", "-/8", "+_\r\n8\n=\n", "+/9", "+/8=="}) {
+    EXPECT_EQ(decode_base64(text, Base64Syntax::lenient), "\xfb\xff") << text;
+  }
+  for (const char* text : {"Z", "Zm9vY", "Zg===", "Zm 9v", "Zm9v\t", "Zg==Zg==", "Zm9*"}) {
+    EXPECT_EQ(decode_base64(text, Base64Syntax::lenient), std::nullopt) << text;
+  }
+}
+
+}  // namespace
+}  // namespace aspen

@@ -1,0 +1,1 @@
+aspen_test(crypto_test LABEL unit DEPS aspen_crypto)
