@@ -132,7 +132,7 @@ void Handshake::start(std::string& out) {
 
 void Handshake::send_hello(std::string& out) {
   wire::Hello hello;
-  hello.format_max = wire::understood_format;
+  hello.format_max = world_.format;
   hello.use = setup_.use;
   hello.self = world_.self.self;
   hello.nonce = setup_.nonce;
@@ -436,7 +436,7 @@ Refusal Handshake::check_unexpected(const wire::Hello& peer) const {
 
 std::uint8_t Handshake::format() const noexcept {
   ASPEN_ASSERT(phase_ == Phase::proven);
-  return std::min(peer_->format_max, wire::understood_format);
+  return std::min(peer_->format_max, world_.format);
 }
 
 const Refusal& Handshake::refusal() const noexcept {

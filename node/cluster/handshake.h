@@ -76,8 +76,9 @@ struct HandshakeWorld {
   const LocalIdentity& self;
   const Config& members;
   const Authenticator& authenticator;
-  const Stream* stream = nullptr;  // that carries it; null: one without identity
-  bool open = false;               // whoever proves the secret may become a member
+  const Stream* stream = nullptr;                 // that carries it; null: one without identity
+  bool open = false;                              // whoever proves the secret may become a member
+  std::uint8_t format = wire::understood_format;  // that this node announces
 };
 
 class Handshake {

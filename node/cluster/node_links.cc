@@ -31,8 +31,9 @@ Link& NodeServer::add_link(std::unique_ptr<Stream> stream, HandshakeSetup setup)
   ASPEN_ASSERT(stream != nullptr);
   deps_.entropy.fill(std::as_writable_bytes(std::span(setup.nonce)));
   const LinkNumber number = next_link_++;
-  const HandshakeWorld world{deps_.memory.identity, deps_.memory.members, deps_.authenticator,
-                             stream.get(), deps_.memory.open.members != nullptr};
+  HandshakeWorld world{deps_.memory.identity, deps_.memory.members, deps_.authenticator,
+                       stream.get(), deps_.memory.open.members != nullptr};
+  world.format = options_.format;
   const std::string address = setup.address;
   auto link = std::make_unique<Link>(
       Link::Start{number, std::move(stream), Handshake(world, std::move(setup)), now_}, *this);

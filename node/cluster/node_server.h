@@ -11,6 +11,7 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
@@ -38,6 +39,8 @@ struct NodeServerOptions {
   Duration handshake_timeout = std::chrono::milliseconds(2000);
   // How often deadlines, heartbeats and dials are looked at.
   Duration tick_interval = std::chrono::milliseconds(50);
+  // Announced to peers. The layers above may understand more than this one.
+  std::uint8_t format = wire::understood_format;
 };
 
 // All outlive the actor.

@@ -6,10 +6,9 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/kv/command_table.h"
 #include "node/kv/errors.h"
-#include "node/kv/floor.h"
 #include "node/kv/layout.h"
-#include "node/kv/validate.h"
 
 namespace aspen::kv {
 namespace {
@@ -22,29 +21,6 @@ constexpr std::size_t text_copies = 3;
 // stored values (ignore_value) can be larger.
 constexpr std::size_t superseded_bytes_max = 2 * limits::request_bytes_max;
 
-template <class T>
-Result<Response> as_response(Result<T>&& result) {
-  if (!result) return tl::unexpected(result.error());
-  return Response(std::move(*result));
-}
-
-bool reads_history(const TxnRequest& request);
-
-bool reads_history(const std::vector<RequestOp>& operations) {
-  return std::any_of(operations.begin(), operations.end(), [](const RequestOp& operation) {
-    if (const auto* range = std::get_if<RangeRequest>(&operation.request)) {
-      return range->revision > 0;
-    }
-    const auto* nested = std::get_if<TxnRequest>(&operation.request);
-    return nested != nullptr && reads_history(*nested);
-  });
-}
-
-// Depth: limits::txn_depth_max, by the decoder.
-bool reads_history(const TxnRequest& request) {
-  return reads_history(request.success) || reads_history(request.failure);
-}
-
 }  // namespace
 
 Reading BatchBuilder::reading() const noexcept {
@@ -52,32 +28,26 @@ Reading BatchBuilder::reading() const noexcept {
 }
 
 bool BatchBuilder::must_start_a_batch(const Request& request) const {
-  const bool ends_leases = std::holds_alternative<LeaseRevokeRequest>(request) ||
-                           std::holds_alternative<LeaseClockRequest>(request);
-  if (ends_leases) return !overlay_.empty() || !leases_.empty();
-  if (overlay_.empty()) return false;
-  if (const auto* range = std::get_if<RangeRequest>(&request)) return range->revision > 0;
-  const auto* txn = std::get_if<TxnRequest>(&request);
-  return txn != nullptr && reads_history(*txn);
+  return (batch_.size() > 0 || !leases_.empty()) && reads_stored_rows(request);
 }
 
 Result<Response> BatchBuilder::execute(const Command& command) {
-  ASPEN_ASSERT(!must_start_a_batch(command.request));
-  if (concerns_leases(command.request)) {
+  const Request& request = command.request;
+  ASPEN_ASSERT(!must_start_a_batch(request));
+  ASPEN_ASSERT(!changed());
+  const CommandTraits traits = traits_of(request);
+  if (traits.uses_lease_clock) {
     // Never 0: that says that there never was a lease.
     state_.lease_clock_ms =
         std::max({state_.lease_clock_ms, command.header.time_ms, std::uint64_t{1}});
   }
-  if (std::holds_alternative<LeaseClockRequest>(command.request)) return as_response(end_leases());
-  if (const auto* alarm = std::get_if<AlarmRequest>(&command.request)) {
-    return as_response(set_alarm(*alarm));
-  }
   const auto no_space = [](const Alarm& each) { return each.kind == AlarmKind::no_space; };
   const bool refused = std::ranges::any_of(state_.alarms, no_space) &&
-                       !std::holds_alternative<RangeRequest>(command.request) &&
-                       !frees_space(command.request);
+                       !std::holds_alternative<RangeRequest>(request) && !traits.frees_space;
   if (refused) return tl::unexpected(errors::no_space);
-  return execute_one(command.request);
+  // It takes a revision for each lease that ends, and so calls execute_one() itself.
+  if (std::holds_alternative<LeaseClockRequest>(request)) return apply_request(*this, request);
+  return execute_one(request);
 }
 
 Result<Response> BatchBuilder::execute_one(const Request& request) {
@@ -89,7 +59,7 @@ Result<Response> BatchBuilder::execute_one(const Request& request) {
   superseded_ = ByteBudget(superseded_bytes_max);
   charged_text_bytes_ = batch_.size_bytes();
   responses_ = ByteBudget(limits::command_response_bytes_max);
-  auto response = dispatch(request);
+  auto response = apply_request(*this, request);
   if (!response) {
     overlay_.roll_back();
     batch_.truncate(operations);
@@ -101,43 +71,24 @@ Result<Response> BatchBuilder::execute_one(const Request& request) {
   response_bytes_ += responses_.taken();
   if (changed()) ++state_.revision;
   ASPEN_ASSERT(state_.revision >= state_before.revision);
-  ASPEN_ASSERT(batch_.size() == operations || state_.revision == state_before.revision + 1);
+  ASPEN_ASSERT(batch_.size() > operations || state_.revision == state_before.revision);
   sub_ = 0;
   return response;
 }
 
-Result<Response> BatchBuilder::dispatch(const Request& request) {
-  ASPEN_ASSERT(!changed());
-  if (const auto* one = std::get_if<PutRequest>(&request)) return as_response(put_alone(*one));
-  if (const auto* one = std::get_if<TxnRequest>(&request)) return as_response(txn(*one));
-  if (const auto* one = std::get_if<DeleteRangeRequest>(&request)) {
-    return as_response(delete_range(*one));
-  }
-  if (const auto* one = std::get_if<CompactRequest>(&request)) return as_response(compact(*one));
-  if (const auto* range = std::get_if<RangeRequest>(&request)) {
-    return as_response(reading().range(*range, responses_));
-  }
-  return dispatch_lease(request);
-}
-
-Result<Response> BatchBuilder::dispatch_lease(const Request& request) {
-  if (const auto* one = std::get_if<LeaseRenewRequest>(&request)) return as_response(renew(*one));
-  if (const auto* one = std::get_if<LeaseGrantRequest>(&request)) return as_response(grant(*one));
-  const auto* one = std::get_if<LeaseRevokeRequest>(&request);
-  ASPEN_ASSERT(one != nullptr);
-  return as_response(revoke(*one));
+Result<RangeResponse> BatchBuilder::range(const RangeRequest& request) {
+  return reading().range(request, responses_);
 }
 
 // ---- put
 
-Result<PutResponse> BatchBuilder::put_alone(const PutRequest& request) {
-  ASPEN_ASSERT(!changed());
+Result<PutResponse> BatchBuilder::put(const PutRequest& request) {
   // As in a transaction, the lease is looked at before the key.
   if (const auto lives = check_lease(request.lease); !lives) return tl::unexpected(lives.error());
-  return put(request);
+  return write_put(request);
 }
 
-Result<PutResponse> BatchBuilder::put(const PutRequest& request) {
+Result<PutResponse> BatchBuilder::write_put(const PutRequest& request) {
   if (request.key.empty()) return tl::unexpected(errors::empty_key);
   const auto known = before(request.key);
   if (!known) return tl::unexpected(known.error());
@@ -266,43 +217,6 @@ Result<void> BatchBuilder::write_tombstone(std::string_view key, const layout::M
   batch_.put(layout::version_row(key, mod), layout::encode_tombstone());
   ASPEN_ASSERT(!pending.live);
   return write_change(key, {true, false, meta.mod < mod ? meta.mod : 0, key}, pending);
-}
-
-// ---- compact
-
-Result<CompactResponse> BatchBuilder::compact(const CompactRequest& request) {
-  ASPEN_ASSERT(state_.compact_revision <= state_.revision);
-  if (request.revision <= state_.compact_revision) return tl::unexpected(errors::compacted);
-  if (request.revision > state_.revision) return tl::unexpected(errors::future_revision);
-  raise_floor(state_, request.revision);
-  return CompactResponse{state_.revision};
-}
-
-// ---- alarms
-
-Result<AlarmsResponse> BatchBuilder::set_alarm(const AlarmRequest& request) {
-  const Alarm& alarm = request.alarm;
-  ASPEN_ASSERT(is_known(alarm.kind));  // the decoder saw to it
-  std::vector<Alarm>& alarms = state_.alarms;
-  const auto there = std::ranges::find_if(alarms, [&alarm](const Alarm& each) {
-    return each.member == alarm.member && each.kind == alarm.kind;
-  });
-  AlarmsResponse response{state_.revision, {}};
-  if (request.raise) {
-    response.alarms.push_back(alarm);
-    if (there != alarms.end()) {
-      there->found = there->found && alarm.found;
-    } else if (alarms.size() < limits::alarms_max) {
-      alarms.push_back(alarm);
-    } else {
-      return tl::unexpected(errors::too_many_alarms);
-    }
-  } else if (there != alarms.end() && (there->found || !alarm.found)) {
-    response.alarms.push_back(*there);
-    alarms.erase(there);
-  }
-  ASPEN_ASSERT(response.alarms.size() <= 1);
-  return response;
 }
 
 // ---- the end of the batch

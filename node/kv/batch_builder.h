@@ -40,11 +40,9 @@ class BatchBuilder {
   // has: it needs a batch of its own.
   [[nodiscard]] bool must_start_a_batch(const Request& request) const;
 
-  [[nodiscard]] State& state() noexcept { return state_; }
   // What the batch takes in memory, with the copies that will be made of it.
   [[nodiscard]] std::size_t memory_bytes() const noexcept { return memory_bytes_; }
   [[nodiscard]] std::size_t response_bytes() const noexcept { return response_bytes_; }
-  [[nodiscard]] StateBatch& batch() noexcept { return batch_; }
 
   // What the batch wrote last to each key.
   [[nodiscard]] const Overlay& overlay() const noexcept { return overlay_; }
@@ -52,6 +50,24 @@ class BatchBuilder {
 
   // Adds the rows of what is newest now: keys, leases and state. Call it once, last.
   void finish();
+
+  // ---- what the apply functions of command_table.cc work with, during execute()
+
+  // The keys that one command changes all get one revision.
+  [[nodiscard]] Result<RangeResponse> range(const RangeRequest& request);
+  [[nodiscard]] Result<PutResponse> put(const PutRequest& request);
+  [[nodiscard]] Result<DeleteRangeResponse> delete_range(const DeleteRangeRequest& request);
+  // Precondition: the command has changed no key yet.
+  [[nodiscard]] Result<TxnResponse> txn(const TxnRequest& request);
+  [[nodiscard]] Result<LeaseGrantResponse> grant(const LeaseGrantRequest& request);
+  [[nodiscard]] Result<LeaseRenewResponse> renew(const LeaseRenewRequest& request);
+  [[nodiscard]] Result<LeaseRevokeResponse> revoke(const LeaseRevokeRequest& request);
+  [[nodiscard]] Result<LeaseClockResponse> end_leases();
+  // For rows other than keys. The view lacks what the batch has written: a command that reads it
+  // says `reads_stored_rows` in its row.
+  [[nodiscard]] const StateView& view() const noexcept { return view_; }
+  [[nodiscard]] StateBatch& batch() noexcept { return batch_; }
+  [[nodiscard]] State& state() noexcept { return state_; }
 
  private:
   // The chosen branch of every transaction that is reached, in the order of the operations.
@@ -64,15 +80,8 @@ class BatchBuilder {
 
   // Takes a revision if it changes something.
   [[nodiscard]] Result<Response> execute_one(const Request& request);
-  [[nodiscard]] Result<Response> dispatch(const Request& request);
-  [[nodiscard]] Result<Response> dispatch_lease(const Request& request);
-  [[nodiscard]] Result<PutResponse> put_alone(const PutRequest& request);
-  [[nodiscard]] Result<PutResponse> put(const PutRequest& request);
-  [[nodiscard]] Result<DeleteRangeResponse> delete_range(const DeleteRangeRequest& request);
-  [[nodiscard]] Result<CompactResponse> compact(const CompactRequest& request);
-  [[nodiscard]] Result<TxnResponse> txn(const TxnRequest& request);
-  // Takes no revision.
-  [[nodiscard]] Result<AlarmsResponse> set_alarm(const AlarmRequest& request);
+  // Precondition: its lease was checked.
+  [[nodiscard]] Result<PutResponse> write_put(const PutRequest& request);
 
   [[nodiscard]] Result<void> txn_choose(const TxnRequest& request, Path& path) const;
   [[nodiscard]] Result<void> txn_check(const TxnRequest& request, Path& path) const;
@@ -81,10 +90,6 @@ class BatchBuilder {
   [[nodiscard]] Result<ResponseOp> txn_execute_one(const RequestOp& operation, Path& path);
 
   // ---- leases: batch_leases.cc
-  [[nodiscard]] Result<LeaseGrantResponse> grant(const LeaseGrantRequest& request);
-  [[nodiscard]] Result<LeaseRenewResponse> renew(const LeaseRenewRequest& request);
-  [[nodiscard]] Result<LeaseRevokeResponse> revoke(const LeaseRevokeRequest& request);
-  [[nodiscard]] Result<LeaseClockResponse> end_leases();
   [[nodiscard]] Result<std::optional<layout::Lease>> lease(LeaseId id) const;
   void set_lease(LeaseId id, std::optional<layout::Lease> before, std::optional<layout::Lease> now);
   // Whether keys may be attached to it; 0 is no lease. Possible errors: lease_not_found, io_error,

@@ -36,31 +36,25 @@ struct Command {
   friend bool operator==(const Command&, const Command&) = default;
 };
 
-// Each command is of the oldest format that has its request, so that a member that does not know
-// the request says what it lacks: the second has leases, EraseRequest and alarms.
+// A command keeps the format that introduced it, so that a member that lacks it can say so.
 inline constexpr std::uint8_t command_format_first = 1;
-inline constexpr std::uint8_t command_format = 2;
+inline constexpr std::uint8_t command_format_leases = 2;  // also large deletes and alarms
 inline constexpr std::size_t command_header_bytes = 1 + 8 + 8 + 8;
 
 // What admission needs to know about a request, so that it never looks into the encoding.
 struct CommandTraits {
   std::uint8_t format = command_format_first;  // every member has to understand it
   bool frees_space = false;                    // admitted although the disk or the quota is full
+  bool uses_lease_clock = false;               // its header carries the lease clock's time
+  bool changes_alarms = false;                 // admitted although this member is corrupt
 };
 [[nodiscard]] CommandTraits traits_of(const Request& request);
 
 [[nodiscard]] std::string encode_request(const Request& request);
 // Possible errors: corrupt (malformed, nested deeper than limits::txn_depth_max).
 [[nodiscard]] Result<Request> decode_request(std::string_view text);
-
-// Every member has to know it. Precondition: encoded_request is what encode_request() gave.
-[[nodiscard]] std::uint8_t command_format_of(std::string_view encoded_request) noexcept;
-// Whether the lease clock counts for it. Precondition: likewise.
-[[nodiscard]] bool concerns_leases(std::string_view encoded_request) noexcept;
-[[nodiscard]] bool concerns_leases(const Request& request) noexcept;
-// Whether it is an EraseRequest, or an AlarmRequest. Precondition: likewise.
-[[nodiscard]] bool is_erase(std::string_view encoded_request) noexcept;
-[[nodiscard]] bool is_alarm(std::string_view encoded_request) noexcept;
+// The traits of a request that is at hand only in its encoding. Possible errors: the same.
+[[nodiscard]] Result<CommandTraits> decode_traits(std::string_view text);
 
 // Whose command this is, without decoding it; nothing if it is no command of a known format.
 [[nodiscard]] std::optional<Origin> command_origin(const Bytes& bytes);

@@ -40,52 +40,6 @@ std::size_t text(const std::string& v) noexcept {
   return v.empty() ? 0 : nested(v.size());
 }
 
-std::size_t size_of(const RangeRequest& m) noexcept {
-  return text(m.key) + text(m.range_end) + number(m.limit) + number(m.revision) +
-         choice(m.sort_order) + choice(m.sort_target) + flag(m.serializable) + flag(m.keys_only) +
-         flag(m.count_only) + number(m.min_mod_revision) + number(m.max_mod_revision) +
-         number(m.min_create_revision) + number(m.max_create_revision);
-}
-
-std::size_t size_of(const PutRequest& m) noexcept {
-  return text(m.key) + text(m.value) + number(m.lease) + flag(m.prev_kv) + flag(m.ignore_value) +
-         flag(m.ignore_lease);
-}
-
-std::size_t size_of(const DeleteRangeRequest& m) noexcept {
-  return text(m.key) + text(m.range_end) + flag(m.prev_kv);
-}
-
-std::size_t size_of(const CompactRequest& m) noexcept {
-  return number(m.revision) + flag(m.physical);
-}
-
-std::size_t size_of(const EraseRequest& m) noexcept {
-  return text(m.key) + text(m.range_end);
-}
-
-std::size_t size_of(const LeaseGrantRequest& m) noexcept {
-  return number(m.ttl_s) + number(m.id);
-}
-
-std::size_t size_of(const LeaseRevokeRequest& m) noexcept {
-  return number(m.id);
-}
-
-// etcd proposes neither of these; they are small by their own bound.
-std::size_t size_of(const LeaseRenewRequest& m) noexcept {
-  return m.ids.size() * (tag + varint_bytes(UINT64_MAX));
-}
-
-std::size_t size_of(const LeaseClockRequest&) noexcept {
-  return 0;
-}
-
-std::size_t size_of(const AlarmRequest& m) noexcept {
-  return choice(m.raise ? 1 : 2) + number(static_cast<std::int64_t>(m.alarm.member.value)) +
-         choice(m.alarm.kind);
-}
-
 // Clients set the operand that their target has.
 std::size_t size_of(const Compare& m) noexcept {
   std::size_t bytes = choice(m.result) + choice(m.target) + text(m.key);
@@ -94,20 +48,18 @@ std::size_t size_of(const Compare& m) noexcept {
   return bytes + tag + varint_bytes(static_cast<std::uint64_t>(m.number));
 }
 
-std::size_t size_of(const TxnRequest& m);
-
 std::size_t size_of(const std::vector<RequestOp>& operations) {
   std::size_t bytes = 0;
   for (const RequestOp& operation : operations) {
     std::size_t one = 0;
     if (const auto* range = std::get_if<RangeRequest>(&operation.request)) {
-      one = nested(size_of(*range));
+      one = nested(etcd_size_bytes(*range));
     } else if (const auto* put = std::get_if<PutRequest>(&operation.request)) {
-      one = nested(size_of(*put));
+      one = nested(etcd_size_bytes(*put));
     } else if (const auto* erase = std::get_if<DeleteRangeRequest>(&operation.request)) {
-      one = nested(size_of(*erase));
+      one = nested(etcd_size_bytes(*erase));
     } else if (const auto* txn = std::get_if<TxnRequest>(&operation.request)) {
-      one = nested(size_of(*txn));
+      one = nested(etcd_size_bytes(*txn));
     }
     bytes += nested(one);
   }
@@ -115,19 +67,37 @@ std::size_t size_of(const std::vector<RequestOp>& operations) {
   return bytes;
 }
 
+}  // namespace
+
+std::size_t etcd_size_bytes(const RangeRequest& m) {
+  return text(m.key) + text(m.range_end) + number(m.limit) + number(m.revision) +
+         choice(m.sort_order) + choice(m.sort_target) + flag(m.serializable) + flag(m.keys_only) +
+         flag(m.count_only) + number(m.min_mod_revision) + number(m.max_mod_revision) +
+         number(m.min_create_revision) + number(m.max_create_revision);
+}
+
+std::size_t etcd_size_bytes(const PutRequest& m) {
+  return text(m.key) + text(m.value) + number(m.lease) + flag(m.prev_kv) + flag(m.ignore_value) +
+         flag(m.ignore_lease);
+}
+
+std::size_t etcd_size_bytes(const DeleteRangeRequest& m) {
+  return text(m.key) + text(m.range_end) + flag(m.prev_kv);
+}
+
+std::size_t etcd_size_bytes(const CompactRequest& m) {
+  return number(m.revision) + flag(m.physical);
+}
+
+std::size_t etcd_size_bytes(const EraseRequest& m) {
+  return text(m.key) + text(m.range_end);
+}
+
 // Depth: that of the request, which its decoder bounds.
-std::size_t size_of(const TxnRequest& m) {
+std::size_t etcd_size_bytes(const TxnRequest& m) {
   std::size_t bytes = size_of(m.success) + size_of(m.failure);
   for (const Compare& compare : m.compare) bytes += nested(size_of(compare));
   ASPEN_ASSERT(bytes >= m.compare.size());
-  return bytes;
-}
-
-}  // namespace
-
-std::size_t etcd_size_bytes(const Request& request) {
-  const std::size_t bytes = std::visit([](const auto& one) { return size_of(one); }, request);
-  ASPEN_ASSERT(bytes < SIZE_MAX / 2);
   return bytes;
 }
 

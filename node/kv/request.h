@@ -168,6 +168,12 @@ struct AlarmRequest {
   friend bool operator==(const AlarmRequest&, const AlarmRequest&) noexcept = default;
 };
 
+// The newest format that a command has. A member announces one number, and with it claims every
+// format up to that number, of commands and of the messages between nodes (node/wire/frame.h).
+// A new command therefore takes a number that no build has announced yet: the next one is 4.
+inline constexpr std::uint8_t newest_command_format = 2;
+
+// The replicated commands. Each has a row in the table of command_table.cc.
 using Request = std::variant<PutRequest, DeleteRangeRequest, TxnRequest, CompactRequest,
                              RangeRequest, LeaseGrantRequest, LeaseRevokeRequest, LeaseRenewRequest,
                              LeaseClockRequest, EraseRequest, AlarmRequest>;

@@ -8,6 +8,7 @@
 #include "node/base/bytes.h"
 #include "node/base/limits.h"
 #include "node/kv/batch_builder.h"
+#include "node/kv/command_table.h"
 #include "node/kv/errors.h"
 #include "node/kv/layout.h"
 #include "node/kv/read_state.h"
@@ -197,7 +198,7 @@ Result<Store::Step> Store::apply_command(BatchBuilder& builder, const Entry& ent
     ASPEN_ASSERT(applied.entries > 0);
     return Step::needs_own_batch;
   }
-  if (concerns_leases(command->request)) ++applied.lease_commands;
+  if (traits_of(command->request).uses_lease_clock) ++applied.lease_commands;
   auto response = builder.execute(*command);
   if (!response && durability_failure(response.error().code)) {
     return tl::unexpected(response.error());

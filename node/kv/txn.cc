@@ -127,11 +127,11 @@ Result<ResponseOp> BatchBuilder::txn_execute_one(const RequestOp& operation, Pat
     if (!result) return tl::unexpected(result.error());
     return ResponseOp{std::move(*result)};
   };
-  if (const auto* range = std::get_if<RangeRequest>(&operation.request)) {
-    return as_operation(reading().range(*range, responses_));
+  if (const auto* one = std::get_if<RangeRequest>(&operation.request)) {
+    return as_operation(range(*one));
   }
   if (const auto* one = std::get_if<PutRequest>(&operation.request)) {
-    return as_operation(put(*one));
+    return as_operation(write_put(*one));
   }
   if (const auto* one = std::get_if<DeleteRangeRequest>(&operation.request)) {
     return as_operation(delete_range(*one));

@@ -174,26 +174,6 @@ bool all_are_serializable(const std::vector<RequestOp>& operations) {
   });
 }
 
-// Of both branches and of the transactions within them.
-std::vector<const RequestOp*> operations_of(const TxnRequest& txn) {
-  std::vector<const RequestOp*> all;
-  const auto add = [&all](const TxnRequest& each) {
-    for (const RequestOp& operation : each.success) all.push_back(&operation);
-    for (const RequestOp& operation : each.failure) all.push_back(&operation);
-  };
-  add(txn);
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    if (const auto* nested = std::get_if<TxnRequest>(&all[i]->request)) add(*nested);
-  }
-  return all;
-}
-
-template <class T>
-bool any_is(const std::vector<const RequestOp*>& operations) {
-  return std::ranges::any_of(
-      operations, [](const RequestOp* each) { return std::holds_alternative<T>(each->request); });
-}
-
 }  // namespace
 
 Result<void> validate(const RangeRequest& request) {
@@ -227,41 +207,6 @@ Result<void> validate(const TxnRequest& request) {
   return {};
 }
 
-Result<void> validate(const CompactRequest& /*request*/) {
-  return {};
-}
-
-Result<void> validate(const EraseRequest& request) {
-  if (request.key.empty()) return tl::unexpected(errors::empty_key);
-  return {};
-}
-
-Result<void> validate(const LeaseGrantRequest& request) {
-  if (request.ttl_s > limits::lease_seconds_max) return tl::unexpected(errors::lease_too_long);
-  return {};
-}
-
-Result<void> validate(const LeaseRevokeRequest& /*request*/) {
-  return {};
-}
-
-Result<void> validate(const LeaseRenewRequest& /*request*/) {
-  return {};
-}
-
-Result<void> validate(const LeaseClockRequest& /*request*/) {
-  return {};
-}
-
-Result<void> validate(const AlarmRequest& request) {
-  if (!is_known(request.alarm.kind)) return tl::unexpected(errors::unknown_alarm);
-  return {};
-}
-
-Result<void> validate(const Request& request) {
-  return std::visit([](const auto& one) { return validate(one); }, request);
-}
-
 Result<void> validate_size(const Request& request) {
   if (etcd_size_bytes(request) + limits::etcd_envelope_bytes > limits::request_bytes_max) {
     return tl::unexpected(errors::request_too_large);
@@ -271,20 +216,6 @@ Result<void> validate_size(const Request& request) {
 
 bool is_read_only(const TxnRequest& request) noexcept {
   return all_are_ranges(request.success) && all_are_ranges(request.failure);
-}
-
-bool frees_space(const Request& request) {
-  if (std::holds_alternative<CompactRequest>(request)) return true;
-  if (std::holds_alternative<DeleteRangeRequest>(request)) return true;
-  if (std::holds_alternative<EraseRequest>(request)) return true;
-  if (std::holds_alternative<LeaseRevokeRequest>(request)) return true;
-  if (std::holds_alternative<LeaseClockRequest>(request)) return true;
-  if (std::holds_alternative<AlarmRequest>(request)) return true;
-  // Nobody shall lose his lease because the disk is full.
-  if (std::holds_alternative<LeaseRenewRequest>(request)) return true;
-  const auto* txn = std::get_if<TxnRequest>(&request);
-  if (txn == nullptr) return false;
-  return !any_is<PutRequest>(operations_of(*txn));
 }
 
 bool is_serializable(const TxnRequest& request) noexcept {

@@ -18,16 +18,15 @@ namespace aspen::kv {
 [[nodiscard]] Result<void> validate(const PutRequest& request);
 [[nodiscard]] Result<void> validate(const DeleteRangeRequest& request);
 [[nodiscard]] Result<void> validate(const TxnRequest& request);
-[[nodiscard]] Result<void> validate(const CompactRequest& request);
-[[nodiscard]] Result<void> validate(const EraseRequest& request);
-[[nodiscard]] Result<void> validate(const LeaseGrantRequest& request);
-[[nodiscard]] Result<void> validate(const LeaseRevokeRequest& request);
-[[nodiscard]] Result<void> validate(const LeaseRenewRequest& request);
-[[nodiscard]] Result<void> validate(const LeaseClockRequest& request);
-[[nodiscard]] Result<void> validate(const AlarmRequest& request);
 [[nodiscard]] Result<void> validate(const Request& request);
 
-// The size of a request in etcd's encoding.
+// The size of a request in etcd's encoding; 0 for the commands that are small by their own bounds.
+[[nodiscard]] std::size_t etcd_size_bytes(const RangeRequest& m);
+[[nodiscard]] std::size_t etcd_size_bytes(const PutRequest& m);
+[[nodiscard]] std::size_t etcd_size_bytes(const DeleteRangeRequest& m);
+[[nodiscard]] std::size_t etcd_size_bytes(const TxnRequest& m);
+[[nodiscard]] std::size_t etcd_size_bytes(const CompactRequest& m);
+[[nodiscard]] std::size_t etcd_size_bytes(const EraseRequest& m);
 [[nodiscard]] std::size_t etcd_size_bytes(const Request& request);
 // That size and etcd's envelope against limits::request_bytes_max, of requests that are proposed;
 // reads have no such limit. etcd looks at it last. Possible errors: request_too_large.
@@ -35,8 +34,6 @@ namespace aspen::kv {
 
 // Holds ranges only (no nested transaction, as in etcd): it is served as a read, not proposed.
 [[nodiscard]] bool is_read_only(const TxnRequest& request) noexcept;
-// Only deletes, compacts and reads, or keeps what there is: what a full disk takes all the same.
-[[nodiscard]] bool frees_space(const Request& request);
 // All of its operations are serializable ranges: a read-only transaction of this kind may be
 // answered from local state.
 [[nodiscard]] bool is_serializable(const TxnRequest& request) noexcept;

@@ -16,6 +16,8 @@ inline constexpr Error error_starting{Code::unavailable,
                                       "etcdserver: the node is starting, its log is being read"};
 inline constexpr Error error_overloaded{Code::overloaded, "etcdserver: too many requests"};
 inline constexpr Error error_no_space{Code::no_space, "etcdserver: mvcc: database space exceeded"};
+inline constexpr Error error_malformed{Code::invalid_argument,
+                                       "the proposed bytes are not an encoded kv::Request"};
 // A read, or a write that nobody was told of.
 inline constexpr Error error_late{Code::deadline_before_send, "etcdserver: request timed out"};
 inline constexpr Error error_no_leader{Code::no_leader, "etcdserver: no leader"};

@@ -21,6 +21,7 @@
 #include "node/base/identity.h"
 #include "node/base/ids.h"
 #include "node/base/time.h"
+#include "node/kv/command.h"
 #include "node/kv/history.h"
 #include "node/kv/request.h"
 #include "node/kv/snapshot.h"
@@ -62,6 +63,8 @@ struct Propose {
   Bytes request;
   Instant deadline;
   bool physical = false;  // of a compaction: answer when the space is given back
+  // Of `request`. Without them the replica decodes it, and refuses a malformed one.
+  std::optional<kv::CommandTraits> traits = {};
 };
 
 // Answered when the lease lives for its whole time again; `ttl_s` 0: there is no such lease.

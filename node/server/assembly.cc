@@ -444,6 +444,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
   memory.client_address = config.advertise_client;
   memory.members = identity.bootstrap;
   cluster::NodeServerOptions server_options;
+  server_options.format = replica::announced_format;
   server_options.listen_address = config.listen_peer;
   const auto server = system->spawn<cluster::NodeServer>(
       permanent("links"),

@@ -24,9 +24,12 @@
 namespace aspen::wire {
 
 inline constexpr std::uint8_t frame_format = 1;
-// What a node says that it understands, when it links with another: the frames of frame_format,
-// and the commands of kv::command_format.
+// A node announces one format when it links with another, and with it claims all earlier ones.
+// Messages between nodes and commands (kv::newest_command_format) share this numbering: whatever is
+// new takes a number above both. This is the newest number that the messages took.
 inline constexpr std::uint8_t understood_format = 3;
+// From this format on, a node answers a DigestQuestion.
+inline constexpr std::uint8_t digest_question_format = 2;
 // From this format on, a node's HashKV covers the keys at a revision; before it, their history.
 inline constexpr std::uint8_t hash_of_keys_format = 3;
 inline constexpr std::size_t frame_header_bytes = 24;

@@ -35,7 +35,8 @@ struct Side {
   LocalIdentity self;
   Config members{{member(1), member(2), member(3)}};
   sim::ToyAuthenticator authenticator{"secret"};
-  HandshakeWorld world() const { return {self, members, authenticator}; }
+  std::uint8_t format = wire::understood_format;
+  HandshakeWorld world() const { return {self, members, authenticator, nullptr, false, format}; }
 };
 
 std::string framed(wire::FrameType type, const std::string& meta) {
@@ -116,6 +117,16 @@ TEST(Handshake, MembersWithTheSameSecretProveThemselves) {
   EXPECT_EQ(meeting.acceptor.peer()->self, member(1).peer);
   EXPECT_EQ(meeting.dialler.format(), wire::understood_format);
   EXPECT_EQ(meeting.acceptor.format(), wire::understood_format);
+}
+
+TEST(Handshake, ALinkHasTheLowerOfTheAnnouncedFormats) {
+  Side caller{identity(1)};
+  Side called{identity(2)};
+  caller.format = wire::understood_format + 2;
+  called.format = wire::understood_format + 1;
+  const Meeting meeting = meet(caller, called, NodeId(2));
+  EXPECT_EQ(meeting.dialler.format(), called.format);
+  EXPECT_EQ(meeting.acceptor.format(), called.format);
 }
 
 TEST(Handshake, UnboundMemberIsAcceptedWithAnyIncarnation) {

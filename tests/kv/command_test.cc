@@ -3,6 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <string>
+#include <string_view>
+#include <vector>
+
 #include "node/base/limits.h"
 #include "tests/kv/machine.h"
 #include "tests/kv/random_requests.h"
@@ -24,6 +28,68 @@ TEST(Command, EveryRequestComesBack) {
   }
 }
 
+struct ReleasedCommand {
+  Request request;
+  std::string_view bytes;
+  CommandTraits traits;
+};
+
+// Logs of released builds hold these bytes, under these formats.
+std::vector<ReleasedCommand> released_commands() {
+  using namespace std::string_view_literals;
+  const RangeRequest range{"a", "b", 1, 2, SortOrder::descend, SortTarget::mod, true, false, true,
+                           4,   5,   6, 7};
+  const Compare compare{CompareResult::less, CompareTarget::value, "k", "l", -1, "v"};
+  const TxnRequest txn{{compare}, {{PutRequest{"p", "q"}}, {}}, {{TxnRequest{}}}};
+  return {
+      {PutRequest{"k", "v", 64, true, false, true}, "\1\1k\1v\x80\1\5"sv, {1}},
+      {DeleteRangeRequest{"k", "l", true}, "\2\1k\1l\1"sv, {1, true}},
+      {txn, "\3\1\4\6\1k\1l\1\1v\2\1\1p\1q\0\0\0\1\3\0\0\0"sv, {1}},
+      {CompactRequest{3, true}, "\4\6\1"sv, {1, true}},
+      {range, "\5\1a\1b\2\4\4\6\5\x08\x0a\x0c\x0e"sv, {1}},
+      {LeaseGrantRequest{-2, 3}, "\6\3\6"sv, {2, false, true}},
+      {LeaseRevokeRequest{2}, "\7\4"sv, {2, true, true}},
+      {LeaseRenewRequest{{1, 2}}, "\x08\2\2\4"sv, {2, true, true}},
+      {LeaseClockRequest{}, "\x09"sv, {2, true, true}},
+      {EraseRequest{"k", "l"}, "\x0a\1k\1l"sv, {2, true}},
+      {AlarmRequest{false, {NodeId(5), AlarmKind::corrupt, true}},
+       "\x0b\2\5\2"sv,
+       {2, true, false, true}},
+  };
+}
+
+TEST(Command, ReleasedCommandsKeepTheirBytesFormatsAndTraits) {
+  for (const ReleasedCommand& each : released_commands()) {
+    SCOPED_TRACE("alternative " + std::to_string(each.request.index()));
+    EXPECT_EQ(encode_request(each.request), each.bytes);
+    EXPECT_EQ(decode_request(each.bytes).value(), each.request);
+    EXPECT_EQ(encode_command({}, each.bytes).view().front(), each.traits.format);
+    const CommandTraits traits = traits_of(each.request);
+    EXPECT_EQ(traits.format, each.traits.format);
+    EXPECT_EQ(traits.frees_space, each.traits.frees_space);
+    EXPECT_EQ(traits.uses_lease_clock, each.traits.uses_lease_clock);
+    EXPECT_EQ(traits.changes_alarms, each.traits.changes_alarms);
+  }
+}
+
+TEST(Command, UnknownTagsFlagsAndValuesThatCannotBeAppliedAreRefused) {
+  using namespace std::string_view_literals;
+  for (const std::string_view bytes : {
+           ""sv, "\0"sv, "\xff"sv,                       // no command has the tag
+           "\3\0\1\4\6\1\0"sv,                           // a compaction inside a transaction
+           "\1\1k\1v\0\x08"sv,                           // an unknown flag of a put
+           "\4\6\2"sv,                                   // and of a compaction
+           "\6\0\6"sv, "\6\2\0"sv,                       // a lease without an ID, and without a TTL
+           "\x08\3\2\4"sv,                               // fewer leases than announced
+           "\x0a\0\1l"sv,                                // a large delete without a key
+           "\3\1\x80\x80\x80\x80\x10\0\1k\0\0\0\0\0"sv,  // an enumeration beyond 32 bits
+       }) {
+    const auto traits = decode_traits(bytes);
+    ASSERT_FALSE(traits.has_value()) << testing::PrintToString(bytes);
+    EXPECT_EQ(traits.error().code, Code::corrupt);
+  }
+}
+
 TEST(Command, ExtremeNumbersComeBack) {
   RangeRequest request = get("k");
   request.limit = INT64_MIN;
@@ -40,8 +106,8 @@ TEST(Command, AlarmsComeBackAndUnknownOnesAreRefused) {
     for (const bool found : {false, true}) {
       const AlarmRequest request{!found, {NodeId(UINT64_MAX), kind, found}};
       const std::string text = encode_request(request);
-      EXPECT_TRUE(is_alarm(text));
-      EXPECT_EQ(command_format_of(text), command_format);
+      EXPECT_TRUE(decode_traits(text).value().changes_alarms);
+      EXPECT_EQ(decode_traits(text).value().format, 2);
       EXPECT_EQ(decode_request(text).value(), Request(request));
     }
   }

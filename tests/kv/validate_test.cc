@@ -6,6 +6,7 @@
 #include <set>
 
 #include "node/base/limits.h"
+#include "node/kv/command.h"
 #include "node/kv/errors.h"
 #include "tests/kv/machine.h"
 #include "tests/kv/random_requests.h"
@@ -16,6 +17,10 @@ namespace {
 Error error_of(const Request& request) {
   const auto sound = validate(request);
   return sound ? Error{} : sound.error();
+}
+
+bool frees_space(const Request& request) {
+  return traits_of(request).frees_space;
 }
 
 TxnRequest success(std::vector<RequestOp> operations) {

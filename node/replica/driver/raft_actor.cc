@@ -5,11 +5,11 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
-#include "node/kv/command.h"
 #include "node/replica/driver/gauges.h"
 #include "node/replica/errors.h"
 #include "node/replica/mutants.h"
 #include "node/replica/state/alarms.h"
+#include "node/wire/frame.h"
 #include "node/wire/raft_codec.h"
 
 namespace aspen::replica {
@@ -35,7 +35,7 @@ void RaftActor::on(PeerMessage&& message, Context&) noexcept {
 
 void RaftActor::on(PeerLinkChanged&& message, Context&) noexcept {
   // Links may be there before the log is open.
-  if (message.up) ports_.memory->understanding.linked(message.peer.id, message.format);
+  if (message.up) ports_.memory->peer_formats.linked(message.peer.id, message.format);
   if (!consensus_.core.has_value()) return;
   consensus_.core->step(raft::PeerLink{message.peer, message.up});
   if (!message.up) return;
@@ -264,7 +264,7 @@ void RaftActor::feed(raft::CommitRange&& range) noexcept {
 void RaftActor::on_config(const Config& config) noexcept {
   const std::shared_ptr<const Config> former = place_.follow(config);
   hand_overs_.disks().forget();
-  ports_.memory->understanding.follow(config);
+  ports_.memory->peer_formats.follow(config);
   roster_.follow(former.get());
 }
 
@@ -417,7 +417,7 @@ ReplicaView RaftActor::view() const noexcept {
                    feed_.sizes(),
                    disk_.full() || quota_.exceeded(),
                    options_.quota_bytes,
-                   ports_.memory->understanding.members_from(kv::command_format)};
+                   ports_.memory->peer_formats.members_from(wire::digest_question_format)};
   if (place_.identity.removed) {
     view.raft.soft.leader = NodeId();  // it would not hear of the next
     view.raft.soft.role = raft::RoleState::follower;

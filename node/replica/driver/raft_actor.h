@@ -34,6 +34,7 @@
 #include "node/replica/members/roster.h"
 #include "node/replica/protocols.h"
 #include "node/replica/repair/repair.h"
+#include "node/replica/requests/admission.h"
 #include "node/replica/requests/control_requests.h"
 #include "node/replica/requests/proposals.h"
 #include "node/replica/requests/reads.h"
@@ -214,6 +215,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   Placement placement_;
   HandOvers hand_overs_;
 
+  Admission admission_;
   Proposals proposals_;
   Renewals renewals_;
   Reads reads_;

@@ -51,9 +51,9 @@ void RaftActor::on(LocalRead&& message, ReadResponder&& responder, Context&) noe
   if (answer_without_state(message.operation, responder)) return;
   if (auto* hash = std::get_if<HashKvRead>(&message.operation); hash && consensus_.core) {
     // People compare the hashes of members, so all hash alike during a rolling upgrade.
-    const Understanding::By by = ports_.memory->understanding.members(
+    const PeerFormats::Support support = ports_.memory->peer_formats.support(
         consensus_.core->config(), place_.identity.self.id, wire::hash_of_keys_format);
-    hash->history = by == Understanding::By::not_all;
+    hash->history = support == PeerFormats::Support::missing;
   }
   reads_.add_local(std::move(message), std::move(responder));
 }
@@ -118,7 +118,7 @@ void RaftActor::on(HandOver&& message, actor::Responder<HandedOver>&& responder,
 // ---- between this node and the leader
 
 void RaftActor::on(ForwardReceived&& message, Context&) noexcept {
-  proposals_.forwarded(message);
+  proposals_.forwarded(message, kv::decode_traits(message.forward.request.view()));
 }
 
 void RaftActor::on(ForwardRefused&& message, Context&) noexcept {

@@ -20,7 +20,7 @@
 #include "node/port/log_store.h"
 #include "node/port/state_store.h"
 #include "node/port/telemetry.h"
-#include "node/replica/members/understanding.h"
+#include "node/replica/members/peer_formats.h"
 #include "node/replica/peers.h"
 #include "node/replica/state/auto_compaction.h"
 #include "node/replica/state/freshness.h"
@@ -33,7 +33,7 @@ namespace aspen::replica {
 struct ReplicaMemory {
   bool draining = false;  // it leads no more, if it can help it, and goes on serving its clients
   Freshness::Memory freshness;
-  Understanding understanding;
+  PeerFormats peer_formats;
   std::optional<Instant> repaired_at;  // see Repair
 };
 

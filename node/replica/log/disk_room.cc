@@ -4,7 +4,6 @@
 #include "node/base/limits.h"
 #include "node/base/size_text.h"
 #include "node/kv/command.h"
-#include "node/kv/validate.h"
 
 namespace aspen::replica {
 
@@ -27,12 +26,6 @@ bool DiskRoom::measured(const Found& found) noexcept {
   return full_ != was_full;
 }
 
-bool DiskRoom::takes(const Bytes& request) noexcept {
-  if (!full_) return true;
-  const auto decoded = kv::decode_request(request.view());
-  return decoded && kv::frees_space(*decoded) && take(Entries::make_room, 1, request.size());
-}
-
 // Of entries the blank ones of elections alone always pass, so that there is room for votes.
 bool DiskRoom::takes(const raft::Message& message) noexcept {
   const auto* append = std::get_if<raft::Append>(&message);
@@ -46,7 +39,7 @@ bool DiskRoom::takes(const raft::Message& message) noexcept {
     bytes += entry.size_bytes();
     if (!makes_room || entry.kind != EntryKind::command) continue;
     const Result<kv::Command> command = kv::decode_command(entry.payload);
-    makes_room = command && kv::frees_space(command->request);
+    makes_room = command && kv::traits_of(command->request).frees_space;
   }
   return take(makes_room ? Entries::make_room : Entries::under_way, append->entries.size(), bytes);
 }

@@ -7,7 +7,6 @@
 #include "node/base/limits.h"
 #include "node/kv/command.h"
 #include "node/kv/errors.h"
-#include "node/kv/validate.h"
 #include "node/replica/errors.h"
 #include "node/replica/mutants.h"
 #include "node/replica/requests/request_ids.h"
@@ -17,8 +16,11 @@ namespace aspen::replica {
 namespace {
 
 // What the leader's refusal means to the client. Precondition: certainly_not_applied(code).
-Error error_of_refusal(Code code) {
+Error error_of_refusal(Code code, const kv::CommandTraits& traits) {
   ASPEN_ASSERT(certainly_not_applied(code));
+  // A leader of a release that does not know the request says that it is malformed.
+  const bool unknown = code == Code::unsupported || code == Code::invalid_argument;
+  if (unknown && traits.format > kv::command_format_first) return kv::errors::not_capable;
   if (code == Code::overloaded) return error_overloaded;
   if (code == Code::no_space) return error_no_space;
   if (code == Code::shutting_down) return error_stopping;
@@ -37,20 +39,16 @@ Proposals::Proposals(const Parts& parts)
       forwarded_(limits::requests_pending_max) {}
 
 void Proposals::add(Propose&& message, CommandResponder&& responder) noexcept {
+  const Result<kv::CommandTraits> traits =
+      message.traits ? *message.traits : kv::decode_traits(message.request.view());
+  if (!traits) return refuse(std::move(responder), error_malformed);
   const std::uint64_t bytes = message.request.size();
-  if (own_.full(bytes) || parts_.feed.lags()) return refuse(std::move(responder), error_overloaded);
-  // Before the log is open, requests wait for it.
-  const bool room = !parts_.consensus.core.has_value() ||
-                    (parts_.quota.takes(message.request) && parts_.disk.takes(message.request));
-  if (!room) return refuse(std::move(responder), error_no_space);
-  // The leader's own have no responder, and go on; alarms have to be ended somewhere.
-  if (responder && parts_.place.corrupt() && !kv::is_alarm(message.request.view())) {
-    return refuse(std::move(responder), error_corrupt);
-  }
-  const Instant deadline = message.deadline;
-  route(own_.add(
-      {Proposal{std::move(message.request), std::move(responder), message.physical}, deadline},
-      bytes));
+  if (own_.full(bytes)) return refuse(std::move(responder), error_overloaded);
+  const auto source = responder ? Admission::Source::client : Admission::Source::internal;
+  const Result<void> admitted = parts_.admission.admit(*traits, bytes, source);
+  if (!admitted) return refuse(std::move(responder), admitted.error());
+  Proposal proposal{std::move(message.request), *traits, std::move(responder), message.physical};
+  route(own_.add({std::move(proposal), message.deadline}, bytes));
 }
 
 void Proposals::refuse(CommandResponder&& responder, const Error& error) noexcept {
@@ -76,12 +74,12 @@ void Proposals::route(std::uint64_t sequence) noexcept {
   const raft::SoftState soft = consensus.core->soft();
   consensus.asked = true;
   if (soft.role == raft::RoleState::leader) {
-    const std::optional<Code> refusal = refusal_of(request->what.request);
+    const std::optional<Code> refusal = parts_.admission.leader_refusal(request->what.traits);
     if (refusal == Code::unavailable) return;
     if (refusal) return fail(std::move(*own_.take(sequence)), kv::errors::not_capable);
     request->given = soft.term;
     propose(request_id(RequestKind::own, sequence), {consensus.boot, sequence},
-            request->what.request);
+            request->what.request, request->what.traits);
   } else if (soft.leader.value != 0) {
     request->given = soft.term;
     consensus.cast(
@@ -90,24 +88,12 @@ void Proposals::route(std::uint64_t sequence) noexcept {
   }
 }
 
-std::optional<Code> Proposals::refusal_of(const Bytes& request) const noexcept {
-  ASPEN_ASSERT(parts_.consensus.leads());
-  if (kv::command_format_of(request.view()) == kv::command_format_first) return std::nullopt;
-  if (kv::concerns_leases(request.view()) && !parts_.leases.rules()) return Code::unavailable;
-  if (parts_.leases.in_use()) return std::nullopt;
-  const Understanding::By by = parts_.understanding.members(
-      parts_.consensus.core->config(), parts_.place.identity.self.id, kv::command_format);
-  if (by == Understanding::By::not_yet) return Code::unavailable;
-  return by == Understanding::By::all ? std::nullopt : std::optional(Code::unsupported);
-}
-
-void Proposals::propose(raft::RequestId request, const kv::Origin& origin,
-                        const Bytes& encoded) noexcept {
+void Proposals::propose(raft::RequestId request, const kv::Origin& origin, const Bytes& encoded,
+                        const kv::CommandTraits& traits) noexcept {
   const auto wall_ms = static_cast<std::uint64_t>(parts_.consensus.clock.wall().ns / 1'000'000);
   // What waited for this turn begins now, not when the clock was looked at last.
   parts_.leases.look(parts_.consensus.now(), true);
-  const bool lease =
-      kv::concerns_leases(encoded.view()) && !mutant_active(Mutant::lease_time_of_the_wall);
+  const bool lease = traits.uses_lease_clock && !mutant_active(Mutant::lease_time_of_the_wall);
   const std::uint64_t time_ms = lease ? parts_.leases.ms() : wall_ms;
   parts_.consensus.core->step(raft::Propose{request, EntryKind::command,
                                             kv::encode_command({origin, time_ms}, encoded.view())});
@@ -152,13 +138,6 @@ void Proposals::complete(std::uint64_t number, const raft::Completion& completio
        full ? error_overloaded : Error{completion.reason, "refused by the log"});
 }
 
-// A leader of a release that does not know the request says that it is malformed.
-Error Proposals::error_of(Code refusal, const Bytes& request) noexcept {
-  const bool newer = kv::command_format_of(request.view()) > kv::command_format_first;
-  const bool unknown = refusal == Code::unsupported || refusal == Code::invalid_argument;
-  return newer && unknown ? kv::errors::not_capable : error_of_refusal(refusal);
-}
-
 void Proposals::refused(const wire::ForwardReply& reply) noexcept {
   if (!parts_.consensus.core.has_value() || reply.origin != parts_.consensus.boot) return;
   Request* request = own_.find(reply.sequence);
@@ -168,7 +147,7 @@ void Proposals::refused(const wire::ForwardReply& reply) noexcept {
   const bool waits = reply.code == Code::not_leader || reply.code == Code::no_leader ||
                      reply.code == Code::uninitialised || reply.code == Code::unavailable;
   if (waits) return;  // routed again when a leader is known, or at the next publication
-  const Error error = error_of(reply.code, request->what.request);
+  const Error error = error_of_refusal(reply.code, request->what.traits);
   fail(std::move(*own_.take(reply.sequence)), error);
 }
 
@@ -190,7 +169,7 @@ std::vector<Waiting> Proposals::take_committed(const std::vector<Entry>& entries
 Error Proposals::late_error(const Request& request) const noexcept {
   if (request.given != Term()) return error_unknown;
   const bool led = parts_.consensus.soft.leader.value != 0;
-  const bool newer = kv::command_format_of(request.what.request.view()) > kv::command_format_first;
+  const bool newer = request.what.traits.format > kv::command_format_first;
   return led && newer ? kv::errors::not_capable : error_no_leader;
 }
 
@@ -223,7 +202,8 @@ void Proposals::fail_covered(LogId id) noexcept {
 
 // ---- of other nodes, at the leader
 
-void Proposals::forwarded(const ForwardReceived& message) noexcept {
+void Proposals::forwarded(const ForwardReceived& message,
+                          const Result<kv::CommandTraits>& traits) noexcept {
   const wire::Forward& forward = message.forward;
   const wire::ForwardReply reply{forward.term, forward.origin, forward.sequence, Code::ok};
   const auto refuse = [&](Code code) { refuse_forwarded(message.from.id, reply, code); };
@@ -236,19 +216,19 @@ void Proposals::forwarded(const ForwardReceived& message) noexcept {
   // Its entry would end up behind the last one that the sender gets.
   if (core.config().find(message.from.id) == nullptr) return refuse(Code::unavailable);
   // A request that does not decode must not enter the log, where every member would stumble.
-  if (const auto request = kv::decode_request(forward.request.view()); !request) {
+  if (!traits) {
     parts_.log.warn("raft", "refused a malformed forwarded request",
-                    {{"from", message.from.id}, {"error", request.error()}});
+                    {{"from", message.from.id}, {"error", traits.error()}});
     return refuse(Code::invalid_argument);
   }
-  if (const std::optional<Code> why = refusal_of(forward.request)) return refuse(*why);
-  if (forwarded_.full() || parts_.feed.lags()) return refuse(Code::overloaded);
-  if (!parts_.quota.takes(forward.request) || !parts_.disk.takes(forward.request)) {
-    return refuse(Code::no_space);
-  }
+  if (const std::optional<Code> why = parts_.admission.leader_refusal(*traits)) return refuse(*why);
+  if (forwarded_.full()) return refuse(Code::overloaded);
+  const Result<void> admitted =
+      parts_.admission.admit(*traits, forward.request.size(), Admission::Source::forwarded);
+  if (!admitted) return refuse(admitted.error().code);
   const std::uint64_t number = forwarded_.insert(Forwarded{message.from.id, reply});
   propose(request_id(RequestKind::forwarded, number), {forward.origin, forward.sequence},
-          forward.request);
+          forward.request, *traits);
 }
 
 void Proposals::complete_forwarded(std::uint64_t number,

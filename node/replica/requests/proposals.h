@@ -17,14 +17,12 @@
 #include "node/port/log.h"
 #include "node/port/telemetry.h"
 #include "node/replica/driver/consensus.h"
-#include "node/replica/log/disk_room.h"
 #include "node/replica/members/place.h"
-#include "node/replica/members/understanding.h"
 #include "node/replica/messages.h"
+#include "node/replica/requests/admission.h"
 #include "node/replica/requests/leader_requests.h"
 #include "node/replica/requests/sequence_table.h"
-#include "node/replica/state/commit_feed.h"
-#include "node/replica/state/quota.h"
+#include "node/replica/state/lease_clock.h"
 
 namespace aspen::replica {
 
@@ -33,11 +31,8 @@ class Proposals {
   struct Parts {
     Consensus& consensus;
     const Place& place;
-    const CommitFeed& feed;
+    Admission& admission;
     LeaseClock& leases;
-    const Understanding& understanding;
-    DiskRoom& disk;
-    const Quota& quota;
     LogSink& log;
     Counter& failed;  // counts what is refused or times out
   };
@@ -74,12 +69,14 @@ class Proposals {
 
   // ---- of other nodes, at the leader
 
-  void forwarded(const ForwardReceived& message) noexcept;
+  // `traits`: what kv::decode_traits() makes of its request.
+  void forwarded(const ForwardReceived& message, const Result<kv::CommandTraits>& traits) noexcept;
   void complete_forwarded(std::uint64_t number, const raft::Completion& completion) noexcept;
 
  private:
   struct Proposal {
     Bytes request;
+    kv::CommandTraits traits;
     CommandResponder responder;
     bool physical = false;
   };
@@ -91,10 +88,8 @@ class Proposals {
   };
 
   void route(std::uint64_t sequence) noexcept;
-  [[nodiscard]] static Error error_of(Code refusal, const Bytes& request) noexcept;
-  // Why the leader does not take it: not yet (unavailable), or not with these members.
-  [[nodiscard]] std::optional<Code> refusal_of(const Bytes& request) const noexcept;
-  void propose(raft::RequestId request, const kv::Origin& origin, const Bytes& encoded) noexcept;
+  void propose(raft::RequestId request, const kv::Origin& origin, const Bytes& encoded,
+               const kv::CommandTraits& traits) noexcept;
   void refuse_forwarded(NodeId to, wire::ForwardReply reply, Code code) noexcept;
   void fail(Request&& request, const Error& error) noexcept;
   [[nodiscard]] Error late_error(const Request& request) const noexcept;

@@ -1,8 +1,6 @@
 #include "node/replica/state/quota.h"
 
 #include "node/base/size_text.h"
-#include "node/kv/command.h"
-#include "node/kv/validate.h"
 
 namespace aspen::replica {
 
@@ -13,12 +11,6 @@ bool Quota::measured(std::uint64_t used_bytes) noexcept {
   const std::uint64_t bound = was ? size_bytes_ - size_bytes_ / 32 : size_bytes_;
   exceeded_ = size_bytes_ != 0 && used_bytes > bound;
   return exceeded_ != was;
-}
-
-bool Quota::takes(const Bytes& request) const noexcept {
-  if (!exceeded_) return true;
-  const auto decoded = kv::decode_request(request.view());
-  return decoded && kv::frees_space(*decoded);
 }
 
 std::string Quota::words() const {

@@ -7,8 +7,6 @@
 #include <cstdint>
 #include <string>
 
-#include "node/base/bytes.h"
-
 namespace aspen::replica {
 
 class Quota {
@@ -19,8 +17,6 @@ class Quota {
   // True if it is exceeded from now on, or no longer.
   bool measured(std::uint64_t used_bytes) noexcept;
   [[nodiscard]] bool exceeded() const noexcept { return exceeded_; }
-  // Of a client: an encoded kv::Request.
-  [[nodiscard]] bool takes(const Bytes& request) const noexcept;
   // For people; empty if it is not exceeded.
   [[nodiscard]] std::string words() const;
 

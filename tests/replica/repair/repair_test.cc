@@ -35,8 +35,8 @@ class StateRepair : public testing::Test {
   void link(std::size_t i) {
     for (const auto& other : cluster.nodes) {
       if (other->index == i) continue;
-      told(at(i).raft.tell(
-          PeerLinkChanged{other->identity.identity->self, true, kv::command_format}));
+      told(
+          at(i).raft.tell(PeerLinkChanged{other->identity.identity->self, true, announced_format}));
     }
   }
   void put_some(std::size_t through, int count) {

@@ -22,7 +22,7 @@ class ProposalsTest : public testing::Test {
  protected:
   Answered<CommandReply> put() {
     Answered<CommandReply> answer;
-    proposals_.add({request_, pieces_.in(seconds(1)), false}, answer.responder());
+    proposals_.add({request_, pieces_.in(seconds(1)), false, traits_}, answer.responder());
     return answer;
   }
   // The one forward that left since the last call.
@@ -43,10 +43,12 @@ class ProposalsTest : public testing::Test {
   NullTelemetry telemetry_;
   Bytes request_{encoded_put()};
   LeaseClock leases_;
-  Quota quota_{0};
-  Understanding understanding_;
-  Proposals proposals_{{pieces_.consensus, pieces_.place, feed_, leases_, understanding_, disk_,
-                        quota_, log_, telemetry_.counter({"failed", "", {}})}};
+  std::optional<kv::CommandTraits> traits_;  // of request_; none: it is decoded
+  Quota quota_{1000};
+  PeerFormats formats_;
+  Admission admission_{{pieces_.consensus, pieces_.place, feed_, leases_, formats_, disk_, quota_}};
+  Proposals proposals_{{pieces_.consensus, pieces_.place, admission_, leases_, log_,
+                        telemetry_.counter({"failed", "", {}})}};
 };
 
 TEST_F(ProposalsTest, AWriteWaitsForALeaderAndThenGoesToIt) {
@@ -91,10 +93,10 @@ TEST_F(ProposalsTest, ALeaseNeedsMembersThatAllKnowLeases) {
   proposals_.expire(pieces_.in(seconds(2)));
   EXPECT_EQ(early.error(), kv::errors::not_capable.what);
 
-  understanding_.linked(NodeId(2), kv::command_format_first);
+  formats_.linked(NodeId(2), kv::command_format_first);
   EXPECT_EQ(put().error(), kv::errors::not_capable.what);
 
-  for (const std::uint64_t n : {2, 3}) understanding_.linked(NodeId(n), kv::command_format);
+  for (const std::uint64_t n : {2, 3}) formats_.linked(NodeId(n), announced_format);
   const auto answer = put();
   EXPECT_TRUE(answer.waits());
   const raft::Effects effects = pieces_.turn();
@@ -105,7 +107,7 @@ TEST_F(ProposalsTest, ALeaseNeedsMembersThatAllKnowLeases) {
 TEST_F(ProposalsTest, ALeaseBeginsWhenItIsProposedHoweverLateTheTurnIs) {
   request_ = Bytes(kv::encode_request(kv::LeaseGrantRequest{7, 10}));
   pieces_.lead();
-  for (const std::uint64_t n : {2, 3}) understanding_.linked(NodeId(n), kv::command_format);
+  for (const std::uint64_t n : {2, 3}) formats_.linked(NodeId(n), announced_format);
   leases_.lead(Index(1));
   leases_.applied(Index(1), {});
   leases_.look(pieces_.clock.now(), true);
@@ -184,7 +186,7 @@ TEST_F(ProposalsTest, AForwardIsTakenInItsTermAloneAndWithAReasonOtherwise) {
   pieces_.lead();
   const Term term = pieces_.consensus.soft.term;
   const auto refusal_of = [&](const wire::Forward& forward) {
-    proposals_.forwarded({node_member(2).peer, forward});
+    proposals_.forwarded({node_member(2).peer, forward}, kv::decode_traits(forward.request.view()));
     const auto casts = pieces_.take_casts();
     return casts.empty() ? Code::ok : wire::decode_forward_reply(casts.at(0).payload)->code;
   };
@@ -194,6 +196,146 @@ TEST_F(ProposalsTest, AForwardIsTakenInItsTermAloneAndWithAReasonOtherwise) {
   const raft::Effects effects = pieces_.turn();
   ASSERT_TRUE(effects.io.has_value());
   EXPECT_EQ(kv::command_origin(effects.io->append.back().payload)->boot, 5U);
+}
+
+TEST_F(ProposalsTest, AMalformedRequestIsRefusedAndReachesNoLog) {
+  pieces_.lead();
+  request_ = Bytes("nonsense");
+  EXPECT_EQ(put().error(), error_malformed.what);
+  request_ = Bytes();
+  EXPECT_EQ(put().error(), error_malformed.what);
+  EXPECT_FALSE(pieces_.turn().io.has_value());
+}
+
+// No build knows a command of this format.
+constexpr kv::CommandTraits future_command{announced_format + 1};
+
+// Node 1 leads, and takes each write once from its own client and once from node 2.
+class AdmissionTest : public ProposalsTest {
+ protected:
+  AdmissionTest() { pieces_.lead(); }
+
+  void use(const kv::Request& request) {
+    request_ = Bytes(kv::encode_request(request));
+    traits_ = kv::traits_of(request);
+  }
+  void use_leases() {
+    leases_.lead(Index(1));
+    leases_.applied(Index(1), {.clock_ms = 1, .commands = 1, .first_end_ms = {}});
+    ASSERT_TRUE(leases_.in_use());
+  }
+  bool appended() { return pieces_.turn().io.has_value(); }
+  // Both give `ok` if the write entered the log, and `unavailable` if it has to wait.
+  Code local() {
+    std::optional<Code> refusal;
+    proposals_.add({request_, pieces_.in(seconds(1)), false, traits_},
+                   CommandResponder::calling(
+                       [&refusal](Result<CommandReply>&& reply) { refusal = reply.error().code; }));
+    const Code code = appended() ? Code::ok : refusal.value_or(Code::unavailable);
+    proposals_.fail_all(error_stopping);
+    return code;
+  }
+  Code remote() {
+    proposals_.forwarded({node_member(2).peer, {pieces_.consensus.soft.term, 5, 1, request_}},
+                         traits_.value());
+    if (appended()) return Code::ok;
+    return wire::decode_forward_reply(pieces_.take_casts().at(0).payload)->code;
+  }
+  void expect_both(Code code) {
+    EXPECT_EQ(local(), code);
+    EXPECT_EQ(remote(), code);
+  }
+};
+
+class FutureFormatTest : public AdmissionTest, public testing::WithParamInterface<bool> {
+ protected:
+  FutureFormatTest() {
+    traits_ = future_command;
+    if (GetParam()) use_leases();
+    formats_.linked(NodeId(2), future_command.format);
+  }
+};
+INSTANTIATE_TEST_SUITE_P(LeasesInUse, FutureFormatTest, testing::Bool());
+
+TEST_P(FutureFormatTest, IsRefusedWhileOneMemberAnnouncesLess) {
+  formats_.linked(NodeId(3), announced_format);
+  EXPECT_EQ(put().error(), kv::errors::not_capable.what);
+  EXPECT_EQ(remote(), Code::unsupported);
+  formats_.linked(NodeId(3), future_command.format);
+  expect_both(Code::ok);
+}
+
+TEST_P(FutureFormatTest, WaitsWhileAMemberIsUnheard) {
+  EXPECT_EQ(remote(), Code::unavailable);
+  const auto answer = put();
+  EXPECT_TRUE(answer.waits());
+  EXPECT_FALSE(appended());
+  formats_.linked(NodeId(3), future_command.format);
+  proposals_.route_waiting();
+  EXPECT_TRUE(appended());
+}
+
+TEST_P(FutureFormatTest, IsNotCapableIfAMemberStaysUnheardUntilTheDeadline) {
+  const auto answer = put();
+  proposals_.expire(pieces_.in(seconds(1)));
+  EXPECT_EQ(answer.error(), kv::errors::not_capable.what);
+}
+
+TEST_F(ProposalsTest, AFollowerReportsTheLeadersRefusalOfAFutureFormatAsNotCapable) {
+  traits_ = future_command;
+  pieces_.follow(2, 5);
+  for (const Code code : {Code::unsupported, Code::invalid_argument}) {
+    const auto answer = put();
+    refuse(forwarded(), code);
+    EXPECT_EQ(answer.error(), kv::errors::not_capable.what);
+  }
+}
+
+TEST_F(AdmissionTest, ACommandNeedsOnlyItsOwnFormat) {
+  use(kv::EraseRequest{"k", ""});
+  for (const std::uint64_t n : {2, 3}) formats_.linked(NodeId(n), 2);
+  expect_both(Code::ok);
+}
+
+TEST_F(AdmissionTest, LeasesInUseGoOnWhileAMemberIsUnheard) {
+  use_leases();
+  use(kv::LeaseRenewRequest{{7}});
+  expect_both(Code::ok);
+}
+
+TEST_F(AdmissionTest, AboveTheQuotaOnlyWhatFreesSpaceIsAdmitted) {
+  ASSERT_TRUE(quota_.measured(1001));
+  use(kv::PutRequest{"k", "v"});
+  expect_both(Code::no_space);
+  use(kv::DeleteRangeRequest{"k", "", false});
+  expect_both(Code::ok);
+  use(kv::CompactRequest{5, false});
+  expect_both(Code::ok);
+  ASSERT_TRUE(quota_.measured(0));
+  use(kv::PutRequest{"k", "v"});
+  expect_both(Code::ok);
+}
+
+TEST_F(AdmissionTest, AFullDiskAdmitsWhatFreesSpaceWhileTheLogHasSpace) {
+  const std::uint64_t two_small_entries_bytes = 150;
+  ASSERT_TRUE(disk_.measured({0, two_small_entries_bytes, true, true}));
+  use(kv::PutRequest{"k", "v"});
+  expect_both(Code::no_space);
+  use(kv::DeleteRangeRequest{"k", "", false});
+  expect_both(Code::ok);
+  expect_both(Code::no_space);
+}
+
+TEST_F(AdmissionTest, ACorruptLeaderRefusesOnlyItsOwnClients) {
+  use_leases();
+  pieces_.place.alarms.push_back({NodeId(1), kv::AlarmKind::corrupt});
+  use(kv::PutRequest{"k", "v"});
+  EXPECT_EQ(local(), Code::corrupt);
+  EXPECT_EQ(remote(), Code::ok);
+  proposals_.add({request_, pieces_.in(seconds(1))}, CommandResponder());
+  EXPECT_TRUE(appended()) << "the replica's own writes go on";
+  use(kv::AlarmRequest{false, {NodeId(1), kv::AlarmKind::corrupt}});
+  expect_both(Code::ok);
 }
 
 }  // namespace

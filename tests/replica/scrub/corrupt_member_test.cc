@@ -19,7 +19,7 @@ class CorruptMember : public ::testing::Test {
       for (const auto& other : cluster.nodes) {
         if (node == other) continue;
         told(node->raft.tell(
-            PeerLinkChanged{other->identity.identity->self, true, kv::command_format}));
+            PeerLinkChanged{other->identity.identity->self, true, announced_format}));
       }
     }
     leader = cluster.leader().value();

@@ -39,7 +39,7 @@ class Leases : public ::testing::Test {
   }
   // Grants a lease through one node, and attaches a key through another one.
   void hold(kv::LeaseId lease, std::int64_t ttl_s) {
-    link_all(kv::command_format);
+    link_all(announced_format);
     must(other(1), kv::LeaseGrantRequest{lease, ttl_s});
     granted = cluster.world.now();
     kv::PutRequest put;
@@ -124,7 +124,7 @@ TEST_F(Leases, NobodyLosesALeaseThatCouldNotBeRenewed) {
 TEST_F(Leases, WhoLinksBeforeTheLogIsOpenCounts) {
   for (const auto& node : cluster.nodes) node->crash();
   for (const auto& node : cluster.nodes) node->start();
-  link_all(kv::command_format);
+  link_all(announced_format);
   ASSERT_TRUE(cluster.run_until([&] { return cluster.leader().has_value(); }));
   must(cluster.leader().value(), kv::LeaseGrantRequest{7, 5});
 }
@@ -133,7 +133,7 @@ TEST_F(Leases, AMemberThatKnowsNoLeasesKeepsThemOutOfTheLog) {
   link_all(1);
   EXPECT_EQ(run(other(1), kv::LeaseGrantRequest{7, 5}).error(), kv::errors::not_capable);
   EXPECT_EQ(run(first, kv::LeaseGrantRequest{7, 5}).error(), kv::errors::not_capable);
-  link_all(kv::command_format);
+  link_all(announced_format);
   must(first, kv::LeaseGrantRequest{7, 5});
 }
 

@@ -2,24 +2,15 @@
 
 #include <gtest/gtest.h>
 
-#include "node/kv/command.h"
-
 namespace aspen::replica {
 namespace {
 
-Bytes encoded(const kv::Request& request) {
-  return Bytes(kv::encode_request(request));
-}
-
-TEST(QuotaTest, AboveItOnlyWhatMakesRoomIsTaken) {
+TEST(QuotaTest, IsExceededAboveItsSize) {
   Quota quota(1000);
-  const Bytes put = encoded(kv::PutRequest{"k", "v"});
   EXPECT_FALSE(quota.measured(1000));
-  EXPECT_TRUE(quota.takes(put));
+  EXPECT_FALSE(quota.exceeded());
   EXPECT_TRUE(quota.measured(1001));
-  EXPECT_FALSE(quota.takes(put));
-  EXPECT_TRUE(quota.takes(encoded(kv::DeleteRangeRequest{"k", "", false})));
-  EXPECT_TRUE(quota.takes(encoded(kv::CompactRequest{5, false})));
+  EXPECT_TRUE(quota.exceeded());
   EXPECT_NE(quota.words().find("quota"), std::string::npos);
 }
 
@@ -28,7 +19,7 @@ TEST(QuotaTest, WritesReturnWhenSpaceIsFreedAndNotWithEachByte) {
   EXPECT_TRUE(quota.measured(4000));
   EXPECT_FALSE(quota.measured(3199));
   EXPECT_TRUE(quota.measured(3000));
-  EXPECT_TRUE(quota.takes(encoded(kv::PutRequest{"k", "v"})));
+  EXPECT_FALSE(quota.exceeded());
   EXPECT_EQ(quota.words(), "");
 }
 

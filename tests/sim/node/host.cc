@@ -188,6 +188,7 @@ void Host::spawn() {
   child.mailbox_capacity = limits::replica_mailbox_max;
   child.worker = 0;
   cluster::NodeServerOptions server_options;
+  server_options.format = replica::announced_format;
   const auto server = p.system->spawn<cluster::NodeServer>(
       child,
       cluster::NodeServerDeps{world_.network().host(name_), authenticator_, entropy_, *this,

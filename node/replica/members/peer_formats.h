@@ -1,5 +1,5 @@
-// What each member of the cluster understands: the newest format that it named when it linked with
-// this node. What a member does not understand must not enter the log.
+// The format that each peer announced when it linked with this node. A member stops at a command
+// that it cannot decode, so the leader checks here before it proposes one.
 //
 // Owner: the RaftActor, which may start again while the links stay. Bound: twice members_max.
 #pragma once
@@ -12,10 +12,18 @@
 #include "node/base/ids.h"
 #include "node/base/limits.h"
 #include "node/base/membership.h"
+#include "node/kv/request.h"
+#include "node/wire/frame.h"
 
 namespace aspen::replica {
 
-class Understanding {
+// What a node with a replica announces.
+inline constexpr std::uint8_t announced_format =
+    std::max(wire::understood_format, kv::newest_command_format);
+static_assert(kv::newest_command_format != wire::understood_format,
+              "one numbering: a peer that announces the number for messages may lack the command");
+
+class PeerFormats {
  public:
   void linked(NodeId member, std::uint8_t format) { formats_[member] = format; }
   // A node may have linked before this one's log knows that it is a member.
@@ -30,20 +38,20 @@ class Understanding {
     }
     return members;
   }
-  // `not_yet`: a member was not heard of, which may be of an old release.
-  enum class By : std::uint8_t { all, not_yet, not_all };
-  [[nodiscard]] By members(const Config& members, NodeId self, std::uint8_t format) const {
-    By by = By::all;
+  // `unknown`: a member has not linked yet, and may be of an old release.
+  enum class Support : std::uint8_t { all, unknown, missing };
+  [[nodiscard]] Support support(const Config& members, NodeId self, std::uint8_t format) const {
+    Support result = Support::all;
     for (const Member& member : members.members) {
       const auto found = formats_.find(member.peer.id);
       if (member.peer.id == self) continue;
       if (found == formats_.end()) {
-        by = By::not_yet;
+        result = Support::unknown;
       } else if (found->second < format) {
-        return By::not_all;
+        return Support::missing;
       }
     }
-    return by;
+    return result;
   }
 
  private:

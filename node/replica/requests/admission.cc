@@ -1,0 +1,38 @@
+#include "node/replica/requests/admission.h"
+
+#include "node/base/assert.h"
+#include "node/replica/errors.h"
+
+namespace aspen::replica {
+
+Result<void> Admission::admit(const kv::CommandTraits& traits, std::uint64_t size_bytes,
+                              Source source) noexcept {
+  if (parts_.feed.lags()) return tl::unexpected(error_overloaded);
+  // Space is not measured before the log is open; until then writes wait.
+  if (parts_.consensus.core.has_value() && (parts_.quota.exceeded() || parts_.disk.full())) {
+    const bool fits = traits.frees_space &&
+                      (!parts_.disk.full() || parts_.disk.take(Entries::make_room, 1, size_bytes));
+    if (!fits) return tl::unexpected(error_no_space);
+  }
+  // A corrupt member would answer its clients from bad data. A forwarded write is answered by the
+  // healthy member that sent it, and an internal one by nobody. Alarms must be disarmed somewhere.
+  const bool corrupt = source == Source::client && parts_.place.corrupt();
+  if (corrupt && !traits.changes_alarms) return tl::unexpected(error_corrupt);
+  return {};
+}
+
+std::optional<Code> Admission::leader_refusal(const kv::CommandTraits& traits) const noexcept {
+  ASPEN_ASSERT(parts_.consensus.leads());
+  if (traits.uses_lease_clock && !parts_.leases.rules()) return Code::unavailable;
+  // A lease in the state proves that the cluster has committed that format, so leases go on while
+  // a member is down that this leader has never heard. It proves nothing about a later format.
+  const std::uint8_t proven =
+      parts_.leases.in_use() ? kv::command_format_leases : kv::command_format_first;
+  if (traits.format <= proven) return std::nullopt;
+  const PeerFormats::Support support = parts_.formats.support(
+      parts_.consensus.core->config(), parts_.place.identity.self.id, traits.format);
+  if (support == PeerFormats::Support::all) return std::nullopt;
+  return support == PeerFormats::Support::unknown ? Code::unavailable : Code::unsupported;
+}
+
+}  // namespace aspen::replica

@@ -1,0 +1,51 @@
+// Decides whether a write may enter the log. Local and forwarded writes meet the same checks, so a
+// client cannot evade one by choosing another member. The checks see a command's traits and size,
+// never its bytes: a new command needs no change here.
+//
+// Owner: the RaftActor. It has no state of its own.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "node/base/error.h"
+#include "node/kv/command.h"
+#include "node/replica/driver/consensus.h"
+#include "node/replica/log/disk_room.h"
+#include "node/replica/members/peer_formats.h"
+#include "node/replica/members/place.h"
+#include "node/replica/state/commit_feed.h"
+#include "node/replica/state/lease_clock.h"
+#include "node/replica/state/quota.h"
+
+namespace aspen::replica {
+
+class Admission {
+ public:
+  struct Parts {
+    const Consensus& consensus;
+    const Place& place;
+    const CommitFeed& feed;
+    const LeaseClock& leases;
+    const PeerFormats& formats;
+    DiskRoom& disk;
+    const Quota& quota;
+  };
+  // `internal`: the replica's own writes, such as the lease clock's.
+  enum class Source : std::uint8_t { client, internal, forwarded };
+
+  explicit Admission(const Parts& parts) : parts_(parts) {}
+
+  // Once on each node that the write passes; on a full disk it reserves the write's log space.
+  // Possible errors: overloaded, no_space, corrupt.
+  [[nodiscard]] Result<void> admit(const kv::CommandTraits& traits, std::uint64_t size_bytes,
+                                   Source source) noexcept;
+  // On the leader, before each attempt to propose: the members may have changed since admit().
+  // `unavailable`: try again later; `unsupported`: a member lacks the command's format.
+  [[nodiscard]] std::optional<Code> leader_refusal(const kv::CommandTraits& traits) const noexcept;
+
+ private:
+  const Parts parts_;
+};
+
+}  // namespace aspen::replica
