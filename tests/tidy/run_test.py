@@ -12,7 +12,7 @@ BUILD = pathlib.Path(sys.argv.pop(1))
 TESTS = """\
 kv_test unit quick ./kv kv_test
 kv_model_test unit extended ./kv kv_model_test
-tls_test unit quick ./adapter/tls tls_test
+tls_test unit quick ./net/tls tls_test
 tls_processes_test interop extended ./e2e processes_test
 plan_test unit quick ./operator/plan plan_test
 life_test kube special ./operator/kube aspen-node
@@ -42,7 +42,7 @@ class Selection(unittest.TestCase):
     def test_folder_of_sources_or_of_tests(self):
         for folder in ("node/kv", "tests/kv/", "./node/kv"):
             self.assertEqual(select(folder), ["kv", "kv_model"], folder)
-        self.assertEqual(select("node/adapter"), ["tls"])
+        self.assertEqual(select("node/net"), ["tls"])
 
     def test_kube_needs_its_label_or_full_name(self):
         self.assertEqual(select("operator"), ["plan"])

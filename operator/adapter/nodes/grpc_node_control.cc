@@ -7,6 +7,7 @@
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/port/thread_name.h"
+#include "operator/adapter/nodes/connections.h"
 #include "operator/adapter/nodes/node_report.h"
 
 namespace aspen::adapter::nodes {
@@ -54,6 +55,17 @@ bool silent(const Failure& failure) {
 
 }  // namespace
 
+GrpcNodeControl::GrpcNodeControl(const Clock& clock, NodeControlOptions options)
+    : clock_(clock),
+      options_(options),
+      connections_(std::make_unique<Connections>(clock, options.unused_max)) {}
+
+GrpcNodeControl::~GrpcNodeControl() = default;
+
+std::size_t GrpcNodeControl::connections() const {
+  return connections_->count();
+}
+
 std::vector<api::NodeReport> GrpcNodeControl::report(const NodeTargets& targets,
                                                      Duration deadline) {
   const Instant until = clock_.now() + deadline;
@@ -76,10 +88,10 @@ std::vector<api::NodeReport> GrpcNodeControl::report(const NodeTargets& targets,
 
 api::NodeReport GrpcNodeControl::report_of(const std::string& endpoint,
                                            const NodeCredentials& credentials, Instant until) {
-  const auto client = connections_.get(endpoint, credentials);
+  const auto client = connections_->get(endpoint, credentials);
   if (!client) return unreachable(client.error().message);
   const auto failed = [&](const Failure& failure) {
-    if (silent(failure)) connections_.drop(*client);
+    if (silent(failure)) connections_->drop(*client);
     return unreachable(failure.message);
   };
   const auto state = (*client)->state(0, until - clock_.now());
@@ -96,11 +108,11 @@ ChangeResult GrpcNodeControl::change(const NodeTargets& targets, const Call& cal
   for (const std::string& endpoint : targets.endpoints) {
     const Duration left = until - clock_.now();
     if (left <= Duration::zero()) break;
-    const auto client = connections_.get(endpoint, targets.credentials);
+    const auto client = connections_->get(endpoint, targets.credentials);
     if (!client) return tl::unexpected(failure_of(client.error()));
     const auto outcome = call(**client, left);
     if (outcome) return {};
-    if (silent(outcome.error())) connections_.drop(*client);
+    if (silent(outcome.error())) connections_->drop(*client);
     // That one node cannot be reached says less than what another one answered.
     const bool answered = outcome.error().conclusion != Conclusion::unreachable;
     if (answered || last.conclusion == ChangeConclusion::unreachable) {

@@ -5,13 +5,16 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <string>
 #include <vector>
 
-#include "operator/adapter/nodes/connections.h"
+#include "node/port/clock.h"
 #include "operator/port/node_control.h"
 
 namespace aspen::adapter::nodes {
+
+class Connections;  // its header would show gRPC to every user of this one
 
 struct NodeControlOptions {
   Duration change_timeout = std::chrono::seconds(10);  // of a change, all endpoints together
@@ -21,8 +24,8 @@ struct NodeControlOptions {
 class GrpcNodeControl final : public NodeControl {
  public:
   // `clock` outlives it.
-  explicit GrpcNodeControl(const Clock& clock, NodeControlOptions options = {})
-      : clock_(clock), options_(options), connections_(clock, options.unused_max) {}
+  explicit GrpcNodeControl(const Clock& clock, NodeControlOptions options = {});
+  ~GrpcNodeControl() override;
 
   // Endpoints over limits::members_max are unreachable.
   [[nodiscard]] std::vector<api::NodeReport> report(const NodeTargets& targets,
@@ -38,7 +41,7 @@ class GrpcNodeControl final : public NodeControl {
                                     std::uint64_t node_id) override;
   [[nodiscard]] ChangeResult transfer(const NodeTargets& targets, std::uint64_t to) override;
 
-  [[nodiscard]] std::size_t connections() const { return connections_.count(); }
+  [[nodiscard]] std::size_t connections() const;
 
  private:
   [[nodiscard]] api::NodeReport report_of(const std::string& endpoint,
@@ -49,7 +52,7 @@ class GrpcNodeControl final : public NodeControl {
 
   const Clock& clock_;
   const NodeControlOptions options_;
-  Connections connections_;
+  const std::unique_ptr<Connections> connections_;
 };
 
 }  // namespace aspen::adapter::nodes

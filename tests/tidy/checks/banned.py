@@ -46,7 +46,7 @@ OUTSIDE_ADAPTERS = [
     ("dynamic_cast", r"\bdynamic_cast\b", "use a variant, or a virtual function"),
     ("new", r"(?<!operator )(?<!operator)\bnew\b", "use std::make_unique or construct_at"),
     ("delete", r"(?<!operator )(?<!=)(?<!= )(?<!=\n)\bdelete\b", "use std::unique_ptr"),
-    ("catch", r"\bcatch\s*\(\s*\.\.\.\s*\)", "catch by type, in the adapter"),
+    ("catch", r"\bcatch\s*\(\s*\.\.\.\s*\)", "catch by type, where the library is called"),
 ]
 
 

@@ -107,13 +107,16 @@ def mirrored(module):
     return "node/" + rest
 
 
+# Modules that call the operating system or third-party libraries.
+ADAPTERS = ("node/net", "node/platform", "node/storage/wal", "node/storage/rocksdb", "node/backup/",
+            "node/api/json", "operator/adapter")
+
+
 def in_adapter(module):
-    """Code at the rim, and its tests."""
+    """An adapter or its tests. tests/api/grpc mirrors no module, but uses the gRPC library."""
     if module.startswith("tests/"):
-        module = mirrored(module)
-    return module.startswith(("node/net", "node/platform", "node/storage/wal",
-                              "node/storage/rocksdb", "node/backup/", "node/api/json",
-                              "node/api/grpc", "operator/adapter"))
+        return module.startswith("tests/api/grpc") or in_adapter(mirrored(module))
+    return module.startswith(ADAPTERS)
 
 
 PURE = {"node/base", "node/raft", "node/kv", "operator/api", "operator/plan"}

@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "aspen/v1/cluster.grpc.pb.h"
+#include "node/client/client.h"
 #include "node/wire/etcd_names.h"
 #include "operator/adapter/nodes/node_report.h"
 #include "operator/adapter/x509/x509_authority.h"
