@@ -2,7 +2,8 @@ aspen_test(actor_test LABEL unit DEPS aspen_actor)
 
 aspen_python_test(actor_manual_test LABEL unit SCRIPT package_test.py pages)
 if(NOT ASPEN_SANITIZE)
-  aspen_python_test(actor_installed_test LABEL unit EXTENDED NEEDS aspen_actor_library
+  aspen_python_test(actor_installed_test LABEL unit EXTENDED
+    NEEDS aspen_actor_library aspen_remote_library
     SCRIPT package_test.py installed ${CMAKE_BINARY_DIR})
   aspen_python_test(actor_fetched_test LABEL unit EXTENDED SCRIPT package_test.py fetched)
   aspen_tests_give_way(actor_installed_test actor_fetched_test)

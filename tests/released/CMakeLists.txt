@@ -11,3 +11,11 @@ set_tests_properties(released_data_test released_roll_test released_jobs_test re
                      PROPERTIES RESOURCE_LOCK released_ports)
 aspen_python_test(released_location_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT location_test.py)
+if(NOT ASPEN_SANITIZE)
+  aspen_python_test(released_headers_test LABEL unit EXTENDED
+    NEEDS aspen_actor_library aspen_remote_library
+    SCRIPT library_test.py headers ${CMAKE_BINARY_DIR})
+  aspen_python_test(released_examples_test LABEL unit EXTENDED
+    NEEDS aspen_actor_library aspen_remote_library aspen_assembly
+    SCRIPT library_test.py examples ${CMAKE_BINARY_DIR})
+endif()

@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""Programs written for a released actor library compile against today's.
+
+usage: library_test.py headers BUILD     every header path and name in <commit>-library.txt
+       library_test.py examples BUILD    ASPEN_RELEASED/<commit>/examples-and-charts.tar.xz
+Exit status: 0 passed, 1 failed, 77 the examples are missing.
+"""
+import json
+import os
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+
+SOURCE = pathlib.Path(os.environ["ASPEN_SOURCE"])
+RELEASE = "a351925"
+
+
+def run(*command, **options):
+    done = subprocess.run([str(word) for word in command], text=True, capture_output=True,
+                          **options)
+    if done.returncode != 0:
+        sys.exit(f"FAILED: {' '.join(map(str, command))}\n{done.stdout}{done.stderr[:6000]}")
+    return done.stdout
+
+
+def configure(project, build, *options):
+    run("cmake", "-S", project, "-B", build, "-G", "Ninja", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON",
+        *options)
+    return build
+
+
+def compiler_for(build, name):
+    """The compiler and the flags that `build` uses for the source file `name`."""
+    entries = json.loads((build / "compile_commands.json").read_text())
+    words = shlex.split(next(e["command"] for e in entries if e["file"].endswith("/" + name)))
+    if "-include" in words:  # a precompiled header could hide a missing include
+        del words[words.index("-include"):words.index("-include") + 2]
+    return words[:words.index("-o")]
+
+
+def check_headers(folder, prefix):
+    listed = (SOURCE / "tests/released" / f"{RELEASE}-library.txt").read_text().splitlines()
+    program = folder / "everything.cc"
+    program.write_text("".join(f"using {line};\n" if "::" in line else f"#include <{line}>\n"
+                               for line in listed if not line.startswith("#")))
+    installed = configure(SOURCE / "examples", folder / "found", f"-DCMAKE_PREFIX_PATH={prefix}")
+    run(*compiler_for(installed, "two_nodes.cc"), "-fsyntax-only", program)
+    # The other two ways reach the same headers, so it is enough that the preprocessor finds them.
+    environment = dict(os.environ, PKG_CONFIG_PATH=str(next(prefix.rglob("pkgconfig"))))
+    flags = run("pkg-config", "--cflags", "aspen-remote", env=environment).split()
+    run("c++", "-std=c++20", *flags, "-M", program)
+    fetched = configure(SOURCE / "examples", folder / "fetched", "-DASPEN_GIT=unused",
+                        f"-DFETCHCONTENT_SOURCE_DIR_ASPEN={SOURCE}")
+    run(*compiler_for(fetched, "two_nodes.cc"), "-M", program)
+
+
+def check_examples(folder, prefix, archive, aspen_build):
+    run("tar", "-xf", archive, "-C", folder, "examples")
+    examples = folder / "examples"
+    build = configure(examples, folder / "build", f"-DCMAKE_PREFIX_PATH={prefix}")
+    linked = examples / "remote/child_node.cc"  # it needs both libraries
+    for source in sorted(set(examples.rglob("*.cc")) - {linked}):
+        # The replicated counter embeds a whole node, so it is built in Aspen's own tree.
+        owner = aspen_build if source.parent.name == "replicated" else build
+        run(*compiler_for(owner, source.name), "-fsyntax-only", source)
+    run("cmake", "--build", build, "--target", "child-node")
+    expected = re.findall(r"^// prints: (.*)$", linked.read_text(), re.M)
+    printed = run(build / "remote/child-node", timeout=60).splitlines()
+    if not expected or printed != expected:
+        sys.exit(f"FAILED: child-node prints {printed}, not {expected}")
+
+
+def main(mode, build):
+    archive = pathlib.Path(os.environ.get("ASPEN_RELEASED", "/nonexistent"), RELEASE,
+                           "examples-and-charts.tar.xz")
+    if mode == "examples" and not archive.is_file():
+        print(f"the examples of {RELEASE} are missing: ASPEN_RELEASED/{RELEASE}/{archive.name}")
+        return 77
+    with tempfile.TemporaryDirectory(prefix="aspen-library-") as name:
+        folder = pathlib.Path(name)
+        prefix = folder / "prefix"
+        run("cmake", "--install", build, "--component", "actor-dev", "--prefix", prefix)
+        if mode == "examples":
+            check_examples(folder, prefix, archive, pathlib.Path(build))
+        else:
+            check_headers(folder, prefix)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))
