@@ -1,5 +1,6 @@
 #include "node/base/base64.h"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 
@@ -38,16 +39,23 @@ void append_base64(std::string_view bytes, std::string& output) {
   const std::size_t before = output.size();
   output.resize(before + (bytes.size() + 2) / 3 * 4);
   char* out = output.data() + before;
-  const auto byte = [bytes](std::size_t at) -> std::uint32_t {
-    return at < bytes.size() ? static_cast<std::uint8_t>(bytes[at]) : 0U;
-  };
-  for (std::size_t at = 0; at < bytes.size(); at += 3, out += 4) {
-    const std::uint32_t group = byte(at) << 16U | byte(at + 1) << 8U | byte(at + 2);
+  const auto write_group = [&out](const char* three) {
+    const auto byte = [three](int i) { return std::uint32_t{static_cast<std::uint8_t>(three[i])}; };
+    const std::uint32_t group = byte(0) << 16U | byte(1) << 8U | byte(2);
     out[0] = base64_alphabet[group >> 18U];
     out[1] = base64_alphabet[group >> 12U & 63U];
-    out[2] = at + 1 < bytes.size() ? base64_alphabet[group >> 6U & 63U] : '=';
-    out[3] = at + 2 < bytes.size() ? base64_alphabet[group & 63U] : '=';
+    out[2] = base64_alphabet[group >> 6U & 63U];
+    out[3] = base64_alphabet[group & 63U];
+    out += 4;
+  };
+  for (; bytes.size() >= 3; bytes.remove_prefix(3)) write_group(bytes.data());
+  if (!bytes.empty()) {
+    std::array<char, 3> last{};
+    const std::size_t padding = last.size() - bytes.copy(last.data(), last.size());
+    write_group(last.data());
+    std::fill(out - padding, out, '=');
   }
+  ASPEN_ASSERT((output.size() - before) % 4 == 0);
   ASPEN_ASSERT(out == output.data() + output.size());
 }
 
