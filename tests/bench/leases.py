@@ -12,7 +12,7 @@ import subprocess
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from cluster import Cluster, http_get  # noqa: E402
 
 BENCH = os.path.join(os.environ["ASPEN_BIN"], "aspen-bench")
@@ -80,9 +80,7 @@ def main():
     arguments = parser.parse_args()
     good = True
     with Cluster(3, segment=None) as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         if arguments.renewed:
             good &= through_a_death(cluster, arguments.renewed)
         if arguments.together:

@@ -15,7 +15,7 @@ import subprocess
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from cluster import Cluster, http_get, wait_until  # noqa: E402
 import processes  # noqa: E402
 
@@ -137,8 +137,7 @@ def calm_rate(cluster, leader, seconds):
 
 
 def measure(cluster, options):
-    cluster.start_all()
-    cluster.init()
+    cluster.bootstrap()
     leader = cluster.wait_leader()
     print(f"filling {options.mib} MiB", flush=True)
     fill(cluster, options.mib)

@@ -10,7 +10,7 @@ import re
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from cluster import Cluster, EtcdCluster  # noqa: E402
 
 BENCH = os.path.join(os.environ["ASPEN_BIN"], "aspen-bench")
@@ -39,9 +39,7 @@ def main():
     for name, kind in (("Aspen", Cluster), ("etcd", EtcdCluster)):
         for stalled in ("0", "1"):
             with kind(1) as cluster:
-                cluster.start_all()
-                cluster.init()
-                cluster.wait_ready()
+                cluster.bootstrap()
                 print(f"{name}, {stalled} clients that do not read", flush=True)
                 good &= drive(cluster, "--stalled", stalled, *sys.argv[1:])
     return 0 if good else 1

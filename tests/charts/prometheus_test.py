@@ -18,7 +18,7 @@ import time
 import urllib.request
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "interop"))
+sys.path.insert(0, str(HERE.parent / "support"))
 import cluster  # noqa: E402
 import processes  # noqa: E402
 import queries  # noqa: E402
@@ -128,8 +128,7 @@ def main():
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Operator)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     with tempfile.TemporaryDirectory() as home, cluster.Cluster() as nodes:
-        nodes.start_all()
-        nodes.init()
+        nodes.bootstrap()
         load = Load(nodes.endpoints())
         load.start()
         process, address = run_prometheus(

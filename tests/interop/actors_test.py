@@ -52,9 +52,7 @@ def a_browser_shows_what_was_restarted(cluster):
 
 def main():
     with Cluster(1) as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         for case in (the_busiest_are_listed, an_actor_says_what_it_holds,
                      a_browser_shows_what_was_restarted):
             case(cluster)

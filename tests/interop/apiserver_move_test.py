@@ -45,8 +45,7 @@ def main():
         print(f"missing: {lacks}")
         return EXIT_SKIPPED
     with clusters.EtcdCluster(1) as etcd, clusters.Cluster(1) as aspen:
-        etcd.start_all()
-        etcd.init()
+        etcd.bootstrap()
         with api_server.ApiServer(f"http://{etcd.client[0]}") as server:
             for number in range(20):
                 made = make(server, f"of-the-etcd-{number}")

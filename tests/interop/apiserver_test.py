@@ -120,9 +120,7 @@ def main():
         print(f"missing: {lacks}")
         return EXIT_SKIPPED
     with clusters.Cluster() as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         stores = ",".join(f"http://{address}" for address in cluster.client)
         with api_server.ApiServer(stores) as server:
             _, known = server.call("GET", OBJECTS)

@@ -94,9 +94,7 @@ def main(cases):
     options, _ = etcdctl.command_line()
     failed = False
     with EtcdCluster() if options.etcd else Cluster() as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         for case in cases:
             try:
                 case(cluster)

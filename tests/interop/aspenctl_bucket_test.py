@@ -187,9 +187,7 @@ def on_versitygw(cluster, binary):
 
 def main():
     with Cluster(2, founders=1) as cluster:
-        cluster.start(0)
-        cluster.init()
-        cluster.wait_ready([0])
+        cluster.bootstrap()
         names_of_the_future_displace_nothing(cluster)
         on_our_server(cluster)
         print("our server: done", flush=True)

@@ -216,9 +216,7 @@ def only_what_is_needed_stays(world, last):
 
 def main():
     with Cluster(4, founders=3) as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         world = World(cluster)
         first = killed_at_any_moment(world)
         say("followers were killed")

@@ -116,8 +116,7 @@ def an_import_that_slept_copies_what_ended_meanwhile(etcd, aspen):
 
 def an_etcd_that_asks_for_certificates(_, aspen):
     with EtcdCluster(1, tls=True) as etcd:
-        etcd.start_all()
-        etcd.init()
+        etcd.bootstrap()
         shown = etcd.certificates
         files = (("cacert", shown.ca), ("cert", shown.cert), ("key", shown.key))
         ask(etcd.endpoints(), *(word for name, path in files for word in (f"--{name}", path)),
@@ -167,9 +166,7 @@ def a_move_under_writes(etcd, aspen):
 def a_copy_outlives_an_etcd_that_lost_its_disk(_, aspen):
     with Cluster(1) as source:
         for _ in range(2):
-            source.start_all()
-            source.init()
-            source.wait_ready()
+            source.bootstrap()
             if not content(aspen, "only/"):
                 ask(source.endpoints(), "put", "only/one", "x")
             done = import_etcd(source, aspen, "--prefix", "only/", "--replace")
@@ -182,8 +179,7 @@ def a_copy_outlives_an_etcd_that_lost_its_disk(_, aspen):
 
 def a_copy_outlives_an_etcd_that_was_put_back(_, aspen):
     with EtcdCluster(1) as source:
-        source.start_all()
-        source.init()
+        source.bootstrap()
         ask(source.endpoints(), "put", "aged/old", "x")
         source.kill(0)
         backup = source.data_dir(0) + ".backup"
@@ -247,9 +243,7 @@ def main():
     failed = False
     with EtcdCluster(1) as etcd, Cluster() as aspen:
         for cluster in (etcd, aspen):
-            cluster.start_all()
-            cluster.init()
-            cluster.wait_ready()
+            cluster.bootstrap()
         for case in (all_is_copied, own_keys_stay_unless_told, the_way_back, a_mirror,
                      a_move_under_writes, a_cluster_is_not_copied_onto_itself,
                      an_import_that_slept_copies_what_ended_meanwhile,

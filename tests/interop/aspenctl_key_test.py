@@ -94,9 +94,7 @@ def main():
         print("age is missing: Debian's package `age`")
         return EXIT_SKIPPED
     with Cluster(2, founders=1) as cluster:
-        cluster.start(0)
-        cluster.init()
-        cluster.wait_ready([0])
+        cluster.bootstrap()
         key = os.path.join(cluster.dir, "backup.key")
         made = answer(cluster, "backup", "key", key)
         assert made["public_key"].startswith("age1"), made

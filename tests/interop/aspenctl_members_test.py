@@ -184,9 +184,7 @@ def shrinks(cluster):
 
 def main():
     with Cluster(5, founders=1) as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         for step in (refusals_of_one, grows, a_lagging_learner_is_not_promoted, init_is_refused,
                      leaders_move, a_node_is_drained, a_node_moves, a_lost_disk_is_replaced,
                      shrinks):

@@ -27,9 +27,7 @@ cluster = None
 def setUpModule():
     global cluster
     cluster = unittest.enterModuleContext(Cluster(1))
-    cluster.start(0)
-    cluster.init()
-    cluster.wait_ready([0])
+    cluster.bootstrap()
 
 
 def refusing(status, code, **headers):

@@ -82,9 +82,7 @@ def questions(address, revision):
 def make_data(node, dice):
     """Three table files, and writes that only the log has."""
     client = GatewayClient(node.client[0])
-    node.start(0)
-    node.init()
-    node.wait_ready()
+    node.bootstrap()
     client.call("lease/grant", ID=7, TTL=100_000)
     for first in range(0, 1200, 300):
         fill(client, dice, first, lease=7)
@@ -202,9 +200,7 @@ def member_ids(cluster):
 
 def repair():
     with clusters.Cluster(3) as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         fill(GatewayClient(cluster.client[0]), random.Random(1), 0)
         members = member_ids(cluster)
         writer = Writer(cluster)

@@ -23,13 +23,6 @@ from cluster import Cluster, EtcdCluster, processes
 WANTED = "3.7"
 
 
-class Etcd(EtcdCluster):
-    """Nothing of it outlives the test, so it need not wait for a disk."""
-
-    def command(self, i):
-        return super().command(i) + ["--unsafe-no-fsync"]
-
-
 def etcd_missing():
     """What is wrong with the etcd that there is; None if it will do."""
     binary = os.environ.get("ASPEN_ETCD", "etcd")
@@ -75,13 +68,11 @@ def restore(etcd, aspen):
 def compare(seed, arguments):
     words = ["--seed", str(seed), "--requests", str(arguments.requests), *arguments.rest]
     with tempfile.TemporaryDirectory(prefix="aspen-diff-", dir=folder()) as dir:
-        with Etcd(1, os.path.join(dir, "etcd")) as etcd:
+        # The data of this etcd does not outlive the test, so it need not wait for a disk.
+        with EtcdCluster(1, os.path.join(dir, "etcd"), flags=["--unsafe-no-fsync"]) as etcd:
             with Cluster(arguments.nodes, os.path.join(dir, "aspen")) as aspen:
-                etcd.start_all()
-                aspen.start_all()
-                aspen.init()
-                aspen.wait_ready()
-                etcd.init()
+                etcd.bootstrap()
+                aspen.bootstrap()
                 status = run_diff(etcd, aspen, *words)
             if status != 0:
                 return status

@@ -109,9 +109,7 @@ class Rolling:
 def main():
     _, tools = etcdctl.command_line(against_etcd=False)
     with Cluster(NODES) as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         writers = [etcdctl_writer(*tool, cluster.endpoints()) for tool in tools]
         staying = [staying_writer(*tool, cluster.endpoints()) for tool in tools]
         rolling = Rolling(cluster, writers, staying)

@@ -71,16 +71,10 @@ def history(cluster, first, last):
         return watch.rows()
 
 
-class LateEtcd(EtcdCluster):
-    """It writes to its database only when it stops."""
-
-    def command(self, i):
-        return super().command(i) + ["--backend-batch-interval", "1h"]
-
-
 def check_databases():
     """`member/snap/db` gets a warning unless its WAL shows that it is complete."""
-    with LateEtcd(1) as etcd, Cluster(1) as aspen:
+    # This etcd writes to its database only when it stops.
+    with EtcdCluster(1, flags=["--backend-batch-interval", "1h"]) as etcd, Cluster(1) as aspen:
         database = os.path.join(etcd.data_dir(0), "member", "snap", "db")
 
         def report(*words):
@@ -88,16 +82,14 @@ def check_databases():
             assert done.returncode == 0, done.stderr
             return json.loads(done.stdout)
 
-        etcd.start_all()
-        etcd.init()
+        etcd.bootstrap()
         put(etcd, "key", "only in the WAL")
         etcd.kill(0)
         assert "lacks the last entries" in report("verify", database)["warning"]
         restored = report("restore", database, "--data-dir", aspen.data_dir(0), "--member",
                           aspen.member_argument(0))
         assert "lacks the last entries" in restored["warning"], restored
-        etcd.start_all()
-        etcd.init()
+        etcd.bootstrap()
         etcd.terminate(0)
         stopped = report("verify", database)
         assert stopped["revision"] == 2 and "warning" not in stopped, stopped
@@ -110,8 +102,7 @@ def main():
         print("etcd is missing: ASPEN_ETCD, or etcd on PATH")
         return etcdctl.EXIT_SKIPPED
     with EtcdCluster(1) as etcd, Cluster(1) as aspen:
-        etcd.start_all()
-        etcd.init()
+        etcd.bootstrap()
         lease = fill(etcd)
         file = os.path.join(aspen.dir, "etcd.db")
         ctl(etcd, "snapshot", "save", file)

@@ -132,9 +132,7 @@ def run(version, binary, options):
     kind = clusters.EtcdCluster if options.etcd else clusters.Cluster
     file = os.path.join(HERE, "transcripts", f"etcdctl-members-{version[0]}.{version[1]}.txt")
     with kind(NODES, founders=FOUNDERS) as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         actual = transcript(binary, cluster)
     if options.record:
         with open(file, "w") as out:

@@ -200,9 +200,7 @@ def main():
         print("left out: check perf takes a minute; ASPEN_LONG=1 runs it, as tests/run --all does")
         return etcdctl.EXIT_SKIPPED
     with clusters.EtcdCluster() if options.etcd else clusters.Cluster() as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         newest = tools[-1][1]
         if options.perf:
             check_small_load(newest, cluster)

@@ -166,9 +166,7 @@ def over_every_wire():
     wrong = 0
     for tls in (False, True):
         with Cluster(1, tls=tls) as cluster:
-            cluster.start_all()
-            cluster.init()
-            cluster.wait_ready()
+            cluster.bootstrap()
             shown = cluster.certificates
             own = ["--cert", shown.cert, "--key", shown.key] if shown else []
             for wire, version in (("--http1.1", "1.1"), ("--http2-prior-knowledge", "2")):
@@ -189,11 +187,8 @@ def main():
         print(f"skipped: {missing}")
         return EXIT_SKIPPED
     with EtcdCluster(1) as etcd, Cluster(1) as aspen:
-        etcd.start_all()
-        aspen.start_all()
-        aspen.init()
-        aspen.wait_ready()
-        etcd.init()
+        etcd.bootstrap()
+        aspen.bootstrap()
         different = compare(aspen.client[0], etcd.client[0])
         wrong = over_every_wire()
     print(f"{len(REQUESTS) + 1} requests, {different} differences")

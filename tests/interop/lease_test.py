@@ -114,9 +114,7 @@ def main():
     options, tools = etcdctl.command_line()
     failed = False
     with EtcdCluster() if options.etcd else Cluster() as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         for i in range(len(cluster)):  # the first lease may come long after the first start
             cluster.restart(i)
         cluster.wait_ready()

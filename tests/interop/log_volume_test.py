@@ -55,14 +55,12 @@ def is_worth_nothing_alone(cluster):
 
 
 def main():
-    with Cluster(1, segment="16MiB") as cluster:
+    with Cluster(1) as cluster:
         if not mounted(cluster):
             print("nothing can be mounted: run it as root")
             return EXIT_SKIPPED
         try:
-            cluster.start(0)
-            cluster.init()
-            cluster.wait_ready()
+            cluster.bootstrap()
             told(cluster, "put", "hello", "world")
             is_recovered(cluster)
             is_worth_nothing_alone(cluster)

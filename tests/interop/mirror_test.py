@@ -67,9 +67,7 @@ def main():
     failed = False
     with Cluster() as aspen, EtcdCluster(1) as etcd:
         for cluster in (aspen, etcd):
-            cluster.start_all()
-            cluster.init()
-            cluster.wait_ready()
+            cluster.bootstrap()
         for version, binary in tools:
             name = f"{version[0]}.{version[1]}"
             there = Side(aspen, binary, f"{name}/"), Side(etcd, binary, f"copy-of-{name}/")

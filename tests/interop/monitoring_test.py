@@ -40,9 +40,7 @@ class Monitoring(unittest.TestCase):
     def start(self, nodes, *flags):
         self.cluster = Cluster(nodes, flags=flags)
         self.addCleanup(self.cluster.stop_all)
-        self.cluster.start_all()
-        self.cluster.init()
-        self.cluster.wait_ready()
+        self.cluster.bootstrap()
         return self.cluster
 
     def status(self, member, path):

@@ -14,9 +14,7 @@ class OtherDirectory(unittest.TestCase):
         # A long timeout, so that a busy machine causes no election.
         self.cluster = Cluster(flags=["--election-timeout=3s"])
         self.addCleanup(self.cluster.stop_all)
-        self.cluster.start_all()
-        self.cluster.init()
-        self.cluster.wait_ready()
+        self.cluster.bootstrap()
         self.leader = self.cluster.wait_leader()
         self.follower = (self.leader + 1) % 3
         self.directory = self.cluster.data_dir(self.follower)

@@ -22,10 +22,6 @@ class Nodes(Cluster):
         told(self, node, 0, "cluster", "init", "--member", self.member_argument(node), quiet=True)
         self.wait_ready([node])
 
-    def init_of(self, *nodes):
-        return ["cluster", "init",
-                *(word for i in nodes for word in ("--member", self.member_argument(i)))]
-
 
 def told(cluster, node, status, *words, says=(), quiet=False):
     """aspenctl at that node ends with that status and says all of that."""
@@ -74,17 +70,17 @@ def learner_id(cluster):
 
 def init_twice(cluster):
     cluster.init_alone(0)
-    first = told(cluster, 0, 0, *cluster.init_of(0), quiet=True)
-    again = told(cluster, 0, 0, *cluster.init_of(0))
+    first = told(cluster, 0, 0, *cluster.init_arguments(0), quiet=True)
+    again = told(cluster, 0, 0, *cluster.init_arguments(0))
     check(first.stdout == again.stdout, f"the same Init again: {again.stdout}")
-    told(cluster, 0, 1, *cluster.init_of(0, 1),
+    told(cluster, 0, 1, *cluster.init_arguments(0, 1),
          says=["belongs to a cluster with other members", "`aspenctl member add`"])
 
 
 def init_with_a_node_that_has_data(cluster):
     cluster.start(1)
     cluster.wait_started(1)
-    told(cluster, 1, 1, *cluster.init_of(1, 0),
+    told(cluster, 1, 1, *cluster.init_arguments(1, 0),
          says=["already belongs to a cluster", "start it with an empty data directory", "(n1)"])
     status = json.loads(told(cluster, 1, 0, "-o", "json", "cluster", "status", quiet=True).stdout)
     check("not initialised" in status["members"][0]["condition"], f"nothing changed: {status}")
@@ -102,7 +98,7 @@ def init_with_a_node_that_has_data(cluster):
 
 def a_node_of_another_cluster(cluster):
     cluster.init_alone(0)
-    told(cluster, 1, 0, *cluster.init_of(1), quiet=True)
+    told(cluster, 1, 0, *cluster.init_arguments(1), quiet=True)
     cluster.wait_ready([1])
     told(cluster, 0, 1, "member", "add", "--member", cluster.member_argument(1),
          says=["already belongs to a cluster", "start it with an empty data directory"])

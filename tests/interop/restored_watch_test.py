@@ -132,9 +132,7 @@ class Story:
 def main():
     _, tools = etcdctl.command_line(against_etcd=False)
     with Cluster() as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         Story(cluster, tools).tell()
     return status()
 

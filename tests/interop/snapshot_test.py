@@ -125,8 +125,7 @@ def restore(cluster, file, saved):
 
 def run(found):
     with clusters.Cluster() as cluster:
-        cluster.start_all()
-        cluster.init()
+        cluster.bootstrap()
         cluster.wait_leader()
         for i in range(KEYS):
             put(cluster, f"key{i}", f"value{i}" * 50)

@@ -12,9 +12,7 @@ class WatchHeader(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = Cluster(2, flags=["--watch-progress-interval=200ms"])
         cls.addClassCleanup(cls.cluster.stop_all)
-        cls.cluster.start_all()
-        cls.cluster.init()
-        cls.cluster.wait_ready()
+        cls.cluster.bootstrap()
         cls.client = GatewayClient(cls.cluster.client[0])
 
     def watch(self, **request):

@@ -178,9 +178,7 @@ def main():
     options, tools = etcdctl.command_line()
     failed = False
     with EtcdCluster() if options.etcd else Cluster() as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         for version, binary in tools:
             cases = Cases(cluster, version, binary)
             for case in (cases.on_every_member, cases.from_the_past, cases.behind_a_compaction,

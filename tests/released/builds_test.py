@@ -50,10 +50,8 @@ def write_archive(binary, programs, archive):
     with tempfile.TemporaryDirectory(prefix="aspen-builds-") as folder:
         with released.ReleasedCluster(None, folder) as cluster:
             home = pathlib.Path(cluster.dir)
-            cluster.use(programs)
-            cluster.start_all()
-            cluster.init()
-            cluster.wait_ready()
+            cluster.binaries = programs
+            cluster.bootstrap()
             fill(binary, cluster)
             succeeded(cluster.aspenctl("snapshot", "save", home / "snapshot.db"))
             succeeded(cluster.aspenctl("put", "after-the-snapshot", "x"))
@@ -68,8 +66,10 @@ def write_archive(binary, programs, archive):
             cluster.kill(0)
             for node in range(1, NODES):
                 cluster.terminate(node)
+        for node in range(NODES):
+            os.remove(cluster.log_file(node))
         with tarfile.open(archive, "w:xz", preset=1) as tar:
-            tar.add(home, "data", lambda entry: None if entry.name.endswith(".out") else entry)
+            tar.add(home, "data")
 
 
 def check_files(binary, writer, reader):
@@ -77,7 +77,7 @@ def check_files(binary, writer, reader):
         archive = os.path.join(folder, "written.tar.xz")
         write_archive(binary, writer, archive)
         with released.ReleasedCluster(archive, folder) as cluster:
-            cluster.use(reader)
+            cluster.binaries = reader
             released.check_archive(binary, cluster)
 
 
@@ -108,12 +108,10 @@ def check_transfer(binary, sender, receiver, transport):
     away = NODES - 1
     with tempfile.TemporaryDirectory(prefix="aspen-builds-") as folder:
         with released.ReleasedCluster(None, folder) as cluster:
-            cluster.use(sender)
+            cluster.binaries = sender
             cluster.programs[away] = receiver
             cluster.flags += ["--peer-transport", transport, "--log-keep-bytes", "32MiB"]
-            cluster.start_all()
-            cluster.init()
-            cluster.wait_ready()
+            cluster.bootstrap()
             fill(binary, cluster)
             released.check_lead(cluster, 0)
             cluster.kill(away)

@@ -29,31 +29,16 @@ WRITES_IN_EACH_STATE = 5
 
 
 class ReleasedCluster(clusters.Cluster):
-    """The nodes of an archive, at the addresses that its members have. Each runs the programs of a
-    folder of its own. Without an archive the nodes are new."""
+    """The nodes of an archive, at the addresses that its members have. Without an archive the nodes
+    are new."""
 
     def __init__(self, archive, folder):
         if archive is not None:
             with tarfile.open(archive) as tar:
                 tar.extractall(folder)
-        super().__init__(NODES, os.path.join(folder, "data"),
-                         segment="16MiB", flags=["--memory-limit", "300MiB"])
+        super().__init__(NODES, os.path.join(folder, "data"), flags=["--memory-limit", "300MiB"])
         self.client, self.peer, self.http = (
             [f"127.0.0.1:170{node}{port}" for node in range(1, NODES + 1)] for port in range(3))
-        self.programs = [self.binaries] * NODES
-
-    def use(self, programs):
-        self.binaries, self.programs = programs, [programs] * NODES
-
-    def data_dir(self, i):
-        return os.path.join(self.dir, self.name(i))
-
-    def log_file(self, i):
-        return os.path.join(self.dir, f"{self.name(i)}.out")
-
-    def command(self, i):
-        program = os.path.join(self.programs[i], "aspen-node")
-        return [program, *super().command(i)[1:]]
 
     def written(self, name):
         with open(os.path.join(self.dir, name)) as file:

@@ -230,9 +230,7 @@ def main():
         return EXIT_SKIPPED
     os.environ.update(settings)
     with (EtcdCluster if options.against_etcd else Cluster)(tls=options.tls) as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         # What is particular to TLS is the connection, and clients make a new one for each death.
         outlives(cluster, range(1 if options.tls else len(cluster)), command,
                  LONG_STEPS_AGAIN.get(options.language, STEPS_AGAIN))

@@ -86,9 +86,7 @@ def main():
         return EXIT_SKIPPED
     for wire in ("plaintext", "TLS"):
         with Cluster(1, flags=["--grpc-reflection"], tls=wire == "TLS") as cluster:
-            cluster.start_all()
-            cluster.init()
-            cluster.wait_ready()
+            cluster.bootstrap()
             serves(Grpcurl(program, cluster), wire)
     return status()
 

@@ -64,9 +64,7 @@ def main():
         print(f"skipped: {missing}")
         return EXIT_SKIPPED
     with Cluster(1) as cluster:
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         passed, failed = run(program, cluster.client[0], os.path.join(cluster.dir, "report.xml"))
     print(f"{len(passed)} passed, {len(failed & EXCUSED.keys())} are excused")
     for package, case in sorted(failed - EXCUSED.keys()):

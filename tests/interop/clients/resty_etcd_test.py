@@ -216,11 +216,8 @@ def main():
         print(f"skipped: {missing}")
         return EXIT_SKIPPED
     with EtcdCluster(1) as etcd, Cluster(1) as aspen:
-        for cluster in (etcd, aspen):
-            cluster.start_all()
-        aspen.init()
-        aspen.wait_ready()
-        etcd.init()
+        etcd.bootstrap()
+        aspen.bootstrap()
         ours, theirs = answers(aspen), answers(etcd)
         stop(aspen)
     different = [(a, b) for a, b in zip(ours, theirs) if a != b]

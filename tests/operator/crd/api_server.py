@@ -15,6 +15,7 @@ import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "support"))
 import processes  # noqa: E402
+from cluster import EtcdCluster  # noqa: E402
 from ports import free_ports  # noqa: E402
 
 TOKEN = "of-the-test"
@@ -35,13 +36,11 @@ class ApiServer:
     def __init__(self, stores=os.environ.get("ASPEN_STORES")):
         self.assets = os.environ["KUBEBUILDER_ASSETS"]
         self.folder = tempfile.mkdtemp(prefix="aspen-crd-")
-        client, peer, self.port = free_ports(3)
+        self.port = free_ports(1)[0]
         self.url = f"https://127.0.0.1:{self.port}"
         self._processes = []
         self._context = ssl._create_unverified_context()
-        if stores is None:
-            self._start_etcd(client, peer)
-        self._start_server(stores or f"http://127.0.0.1:{client}")
+        self._start_server(stores or self._start_etcd())
 
     def __enter__(self):
         self._wait_ready()
@@ -58,13 +57,13 @@ class ApiServer:
         command = [os.path.join(self.assets, name), *arguments]
         self._processes.append(processes.start(command, self._path(name + ".log")))
 
-    def _start_etcd(self, client, peer):
-        url = f"http://127.0.0.1:{peer}"
-        self._start("etcd", "--data-dir", self._path("etcd"), "--unsafe-no-fsync",
-                    "--listen-client-urls", f"http://127.0.0.1:{client}",
-                    "--advertise-client-urls", f"http://127.0.0.1:{client}",
-                    "--listen-peer-urls", url, "--initial-advertise-peer-urls", url,
-                    "--initial-cluster", f"default={url}")
+    def _start_etcd(self):
+        """Returns its URL."""
+        etcd = EtcdCluster(1, self._path("etcd"), binary=os.path.join(self.assets, "etcd"),
+                           flags=["--unsafe-no-fsync"])
+        etcd.start_all()
+        self._processes += etcd.processes
+        return f"http://{etcd.client[0]}"
 
     def _start_server(self, stores):
         with open(self._path("tokens"), "w") as tokens:

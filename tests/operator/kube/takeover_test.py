@@ -17,8 +17,8 @@ import urllib.error
 import urllib.request
 
 import kube
+from cluster import EtcdCluster
 from kube import kubectl, run, wait
-from ports import free_ports
 from verdict import check, say, status
 
 NAMESPACE = "aspen-takeover"
@@ -36,33 +36,15 @@ def own_address():
         return probe.getsockname()[0]
 
 
-class Etcd:
-    """With one certificate for itself, its clients and as their CA."""
+class Etcd(EtcdCluster):
+    """One member with mutual TLS, at an address that pods reach, and a client for it."""
 
     def __init__(self, folder):
-        self.folder = folder
-        self.address = own_address()
-        ports = free_ports(2)
-        self.url = f"https://{self.address}:{ports[0]}"
-        self.cert, self.key = (os.path.join(folder, name) for name in ("etcd.crt", "etcd.key"))
-        run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-             "-nodes", "-days", "2", "-subj", "/CN=etcd", "-keyout", self.key, "-out", self.cert,
-             "-addext", f"subjectAltName=IP:{self.address}"])
-        peer = f"http://{self.address}:{ports[1]}"
-        with open(os.path.join(folder, "etcd.log"), "w", encoding="utf-8") as log:
-            self.process = subprocess.Popen(
-                ["etcd", "--name", "old", "--data-dir", os.path.join(folder, "etcd"),
-                 "--listen-client-urls", self.url, "--advertise-client-urls", self.url,
-                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-                 "--initial-cluster", f"old={peer}", "--cert-file", self.cert, "--key-file",
-                 self.key, "--trusted-ca-file", self.cert, "--client-cert-auth"],
-                stdout=log, stderr=log)
-        self.tls = ssl.create_default_context(cafile=self.cert)
-        self.tls.load_cert_chain(self.cert, self.key)
-
-    def end(self):
-        self.process.kill()
-        self.process.wait()
+        super().__init__(1, os.path.join(folder, "etcd"), binary="etcd", tls=True,
+                         host=own_address())
+        self.url = f"https://{self.client[0]}"
+        self.tls = ssl.create_default_context(cafile=self.certificates.ca)
+        self.tls.load_cert_chain(self.certificates.cert, self.certificates.key)
 
     def call(self, path, body):
         request = urllib.request.Request(f"{self.url}/v3/{path}", json.dumps(body).encode())
@@ -130,14 +112,15 @@ def phase(cluster):
 
 
 def live(cluster, folder, etcd):
+    etcd.start_all()
     wait("the etcd answers", etcd.answers, 30)
     etcd.fill()
     kube.remove_definitions()
     run(["helm", "upgrade", "--install", "aspen", kube.CHART, "-n", NAMESPACE, "--create-namespace",
          "--wait", "--timeout", "120s"], timeout=180)
+    etcd_files = (etcd.certificates.ca, etcd.certificates.cert, etcd.certificates.key)
     kubectl("-n", NAMESPACE, "create", "secret", "generic", "old-etcd",
-            f"--from-file=ca.crt={etcd.cert}", f"--from-file=tls.crt={etcd.cert}",
-            f"--from-file=tls.key={etcd.key}")
+            *(f"--from-file={file}" for file in etcd_files))  # as ca.crt, tls.crt and tls.key
     source = {"endpoints": [etcd.url], "secret": "old-etcd"}
     kube.apply([{"apiVersion": "aspen.io/v1beta1", "kind": "AspenCluster",
                  "metadata": {"name": cluster.name, "namespace": NAMESPACE},
@@ -157,7 +140,7 @@ def live(cluster, folder, etcd):
         f"the {len(writer.accepted)} keys of a writer included")
     files = cluster.credentials(folder)
     shown = [files[name] for name in ("ca.crt", "tls.crt", "tls.key")]
-    there = content(etcd.url, (etcd.cert, etcd.cert, etcd.key))
+    there = content(etcd.url, etcd_files)
     here = content("https://" + cluster.endpoint(), shown)
     check(here == there, f"{len(here)} keys of {len(there)}, and what differs: "
           f"{sorted(set(here.items()) ^ set(there.items()))[:3]}")
@@ -198,7 +181,7 @@ def main():
         print(kubectl("-n", NAMESPACE, "describe", "jobs,pods", "-l",
                       "app.kubernetes.io/component=takeover", check=False), flush=True)
     finally:
-        etcd.end()
+        etcd.stop_all()
         kubectl("-n", NAMESPACE, "delete", "aspen", "--all", "--wait=true", check=False)
         run(["helm", "uninstall", "aspen", "-n", NAMESPACE, "--wait"], check=False, timeout=180)
         kube.delete_namespaces(NAMESPACE)
