@@ -12,15 +12,17 @@
 
 #include "node/platform/posix/clock.h"
 #include "node/platform/posix/file_system.h"
-#include "tests/bench/aspen_bench_cluster.h"
 #include "tests/bench/fsync_baseline.h"
+#include "tests/bench/process_use.h"
+#include "tests/support/cluster.h"
 
 namespace aspen::bench {
 namespace {
 
 struct System {
   std::string name;
-  std::unique_ptr<BenchCluster> cluster;
+  std::unique_ptr<support::Cluster> cluster;
+  std::string syncs_metric;  // counts the fsyncs of its log
 };
 
 struct Cell {
@@ -89,10 +91,10 @@ tl::expected<void, std::string> measure(const System& system, Load load, Target 
     if (leader.empty()) return tl::unexpected(system.name + " has no leader");
     load.endpoints = {leader};
   }
-  const Use before = system.cluster->use();
+  const Use before = use_of(*system.cluster, system.syncs_metric);
   const auto result = run_load(load);
   if (!result) return tl::unexpected(system.name + ": " + result.error());
-  const Use use = system.cluster->use() - before;
+  const Use use = use_of(*system.cluster, system.syncs_metric) - before;
   const double whole = std::chrono::duration<double>(load.duration + load.warmup).count();
   cell.per_second.push_back(result->per_second());
   const double operations = result->per_second() * whole;
@@ -194,13 +196,20 @@ tl::expected<void, std::string> measure_all(const Comparison& comparison,
 tl::expected<std::vector<System>, std::string> start_all(const Comparison& comparison,
                                                          const std::string& directory) {
   std::vector<System> systems;
-  auto aspen = BenchCluster::start(Kind::aspen, comparison.aspen_binary, directory + "/aspen");
-  if (!aspen) return tl::unexpected(aspen.error());
-  systems.push_back({"aspen", std::move(*aspen)});
+  const support::ClusterOptions aspen{
+      .binary = comparison.aspen_binary, .directory = directory + "/aspen", .segment = ""};
+  systems.push_back(
+      {"aspen", std::make_unique<support::Cluster>(aspen), "aspen_wal_fsync_seconds_count"});
   if (!comparison.etcd_binary.empty()) {
-    auto etcd = BenchCluster::start(Kind::etcd, comparison.etcd_binary, directory + "/etcd");
-    if (!etcd) return tl::unexpected(etcd.error());
-    systems.push_back({"etcd", std::move(*etcd)});
+    const support::ClusterOptions etcd{.binary = comparison.etcd_binary,
+                                       .directory = directory + "/etcd",
+                                       .flags = {"--quota-backend-bytes=8589934592"}};
+    systems.push_back({"etcd", std::make_unique<support::EtcdCluster>(etcd),
+                       "etcd_disk_wal_fsync_duration_seconds_count"});
+  }
+  for (const System& system : systems) {
+    const auto formed = system.cluster->bootstrap();
+    if (!formed) return tl::unexpected(formed.error());
   }
   for (const System& system : systems) {
     Load load = comparison.load;
@@ -235,7 +244,8 @@ tl::expected<void, std::string> compare(const Comparison& comparison) {
       done = judge(cells);
       for (const System& system : *systems) {
         fmt::print("{}: largest resident memory of a node {:.0f} MiB\n", system.name,
-                   system.cluster->resident_bytes_max() / (1024.0 * 1024.0));
+                   resident_bytes_max(*system.cluster) / (1024.0 * 1024.0));
+        system.cluster->stop_all();
       }
     }
   }

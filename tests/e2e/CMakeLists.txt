@@ -1,8 +1,7 @@
 if(TARGET aspen-node)
   aspen_program(aspen-chaos
     SOURCES chaos.cc chaos_checks.cc chaos_clients.cc chaos_members.cc actor_client.cc
-            cluster_client.cc processes.cc
-    DEPS aspen_base aspen_test_support aspen_wgl aspen_proto fmt::fmt CLI11::CLI11)
+    DEPS aspen_base aspen_test_cluster aspen_wgl aspen_proto fmt::fmt CLI11::CLI11)
   target_compile_options(aspen-chaos PRIVATE -Og)  # what computes is in aspen_wgl
 
   # A small share; the full count is run by hand, with other seeds.
@@ -38,8 +37,8 @@ if(TARGET aspen-node)
   endif()
   aspen_test(processes_test LABEL interop EXTENDED TIMEOUT 400 PARTS ${parts}
     SOURCES ${e2e_sources} test_cluster.cc tls_cluster.cc peer_network.cc dialler.cc
-            actor_client.cc cluster_client.cc processes.cc
-    DEPS aspen_base aspen_test_support aspen_test_certificates aspen_tls aspen_rocksdb aspen_proto
+            actor_client.cc
+    DEPS aspen_base aspen_test_cluster aspen_test_certificates aspen_tls aspen_rocksdb aspen_proto
          ${operator_libraries} fmt::fmt)
   add_library(aspen_slow_sync SHARED slow_sync.cc)
   target_compile_options(aspen_slow_sync PRIVATE ${ASPEN_WARNINGS})

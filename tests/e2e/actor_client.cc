@@ -2,20 +2,18 @@
 
 #include <set>
 
-#include "tests/e2e/cluster_client.h"
-
 namespace aspen::e2e {
 
-ActorClient::ActorClient(const ClusterProcesses& processes) {
-  for (const NodeProcess& node : processes.nodes()) {
-    stubs_.push_back(
-        aspen::v1::Actors::NewStub(channel_to("unix:" + node.directory + "/control.sock")));
+ActorClient::ActorClient(const support::Cluster& cluster) {
+  for (const support::NodeProcess& node : cluster.nodes()) {
+    stubs_.push_back(aspen::v1::Actors::NewStub(
+        support::channel_to("unix:" + node.directory + "/control.sock")));
   }
 }
 
 bool ActorClient::whole_tree(std::size_t node, ActorTree& tree) {
   aspen::v1::TreeResponse response;
-  const auto call = context(std::chrono::seconds(2));
+  const auto call = support::context(std::chrono::seconds(2));
   if (!stubs_.at(node)->Tree(call.get(), {}, &response).ok()) return false;
   tree.clear();
   std::set<std::string> names;
@@ -33,7 +31,7 @@ bool ActorClient::fail(std::size_t node, std::uint64_t id) {
   aspen::v1::KillResponse response;
   request.mutable_actor()->set_id(id);
   request.set_how(aspen::v1::KillRequest::HOW_FAIL);
-  const auto call = context(std::chrono::seconds(5));
+  const auto call = support::context(std::chrono::seconds(5));
   return stubs_.at(node)->Kill(call.get(), request, &response).ok();
 }
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "aspen/v1/actors.grpc.pb.h"
-#include "tests/e2e/processes.h"
+#include "tests/support/cluster.h"
 
 namespace aspen::e2e {
 
@@ -28,8 +28,7 @@ using ActorTree = std::vector<ActorLine>;  // parents before children, the root 
 
 class ActorClient {
  public:
-  // `processes` outlives it.
-  explicit ActorClient(const ClusterProcesses& processes);
+  explicit ActorClient(const support::Cluster& cluster);
 
   // False unless the node answers and every actor of it runs.
   [[nodiscard]] bool whole_tree(std::size_t node, ActorTree& tree);

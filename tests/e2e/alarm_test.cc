@@ -99,10 +99,10 @@ TEST_F(AlarmProcesses, AMemberWithOtherDataIsFoundAndRepairsItself) {
   const std::size_t bad = (cluster.await_leader() + 1) % TestCluster::node_count;
   const std::size_t good = (bad + 1) % TestCluster::node_count;
   const std::uint64_t member = id(bad);
-  EXPECT_EQ(cluster.processes().terminate(bad), 0);
+  EXPECT_EQ(cluster.terminate(bad), 0);
   damage(bad, "b");
   ASSERT_FALSE(HasFatalFailure());
-  cluster.processes().start(bad);
+  cluster.start(bad);
   ASSERT_TRUE(eventually([&] { return cluster.get(bad, "b") == "value"; })) << cluster.log(bad);
   EXPECT_NE(cluster.log(bad).find("differs from that of a majority"), std::string::npos);
   EXPECT_TRUE(eventually([&] { return alarms(good).empty(); })) << alarms(good);
@@ -118,8 +118,8 @@ TEST_F(AlarmProcesses, AMemberWithTheAlarmCorruptServesNobodyAlsoAfterARestart) 
   expect_refused(bad);
   EXPECT_TRUE(cluster.eventually_put(good, "after", "1"));
 
-  cluster.processes().kill9(bad);
-  cluster.processes().start(bad);
+  cluster.kill(bad);
+  cluster.start(bad);
   ASSERT_TRUE(eventually([&] { return alarms(bad) == corrupt; }));
   expect_refused(bad);
 }

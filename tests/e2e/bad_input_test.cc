@@ -26,13 +26,13 @@ class BadInput : public testing::Test {
 
   void SetUp() override {
     ASSERT_TRUE(cluster.eventually_put(0, "before", "1"));
-    for (const NodeProcess& node : cluster.processes().nodes()) pids.push_back(node.pid);
+    for (const NodeProcess& node : cluster.nodes()) pids.push_back(node.pid);
   }
 
   void TearDown() override {
     for (std::size_t i = 0; i < TestCluster::node_count; ++i) {
       EXPECT_EQ(cluster.node(i).pid, pids[i]);
-      EXPECT_FALSE(cluster.processes().wait_end(i, std::chrono::milliseconds(0))) << cluster.log(i);
+      EXPECT_FALSE(cluster.wait_end(i, std::chrono::milliseconds(0))) << cluster.log(i);
       EXPECT_TRUE(cluster.put(i, "after", std::to_string(i)).ok()) << cluster.log(i);
       EXPECT_EQ(cluster.get(i, "after"), std::to_string(i));
     }
@@ -83,7 +83,7 @@ TEST_F(BadInput, NonsenseOnThePeerPortClosesThatConnectionOnly) {
       std::string(4096, '\xff'), std::string(4096, '\0')};
   std::vector<std::unique_ptr<RawConnection>> connections;
   for (const std::string& bytes : nonsense) {
-    for (const NodeProcess& node : cluster.processes().nodes()) {
+    for (const NodeProcess& node : cluster.nodes()) {
       connections.push_back(std::make_unique<RawConnection>(node.peer_port));
       ASSERT_TRUE(connections.back()->connected());
       connections.back()->send(bytes);
@@ -228,10 +228,11 @@ class BadDisk : public testing::Test {
 };
 
 TEST_F(BadDisk, AWrongSecretIsRefusedByTheOthersAndNamed) {
-  cluster.processes().kill9(1);
-  const std::string file = cluster.processes().options().directory + "/wrong-secret";
+  cluster.kill(1);
+  const std::string file = cluster.options().directory + "/wrong-secret";
   std::ofstream(file) << "another secret that is long enough\n";
-  cluster.processes().start(1, {"--peer-secret-file=" + file});
+  cluster.set_flags(1, {"--peer-secret-file=" + file});
+  cluster.start(1);
   const char* text = "give all nodes the same --peer-secret-file";
   EXPECT_TRUE(eventually([&] { return cluster.logged(0, text) && cluster.logged(2, text); }))
       << cluster.log(0);
@@ -243,8 +244,9 @@ TEST_F(BadDisk, AWrongSecretIsRefusedByTheOthersAndNamed) {
     EXPECT_EQ(cluster.http(node, "/readyz").status, 200);
   }
   EXPECT_FALSE(cluster.put(1, "wrong", "1", std::chrono::milliseconds(1500)).ok());
-  cluster.processes().kill9(1);
-  cluster.processes().start(1);
+  cluster.kill(1);
+  cluster.set_flags(1, {});
+  cluster.start(1);
   EXPECT_TRUE(cluster.eventually_put(1, "again", "1"));
   EXPECT_TRUE(eventually([&] { return cluster.hashes_equal(); }));
 }
@@ -252,7 +254,7 @@ TEST_F(BadDisk, AWrongSecretIsRefusedByTheOthersAndNamed) {
 TEST_F(BadDisk, ALogDamagedInTheMiddleEndsThatNodeWithFileAndOffset) {
   for (int i = 0; i < 50; ++i) ASSERT_TRUE(cluster.put(1, "key", std::string(1000, 'v')).ok());
   ASSERT_TRUE(eventually([&] { return cluster.hashes_equal(); }));
-  cluster.processes().kill9(1);
+  cluster.kill(1);
   const std::string file = cluster.node(1).directory + "/log/0000000000000001.log";
   constexpr off_t offset = 20'000;
   const int fd = ::open(file.c_str(), O_RDWR | O_CLOEXEC);
@@ -262,8 +264,8 @@ TEST_F(BadDisk, ALogDamagedInTheMiddleEndsThatNodeWithFileAndOffset) {
   byte = static_cast<char>(byte ^ 1);
   ASSERT_EQ(::pwrite(fd, &byte, 1, offset), 1);
   ::close(fd);
-  cluster.processes().start(1);
-  EXPECT_EQ(cluster.processes().wait_end(1, seconds(20)), exit_durability) << cluster.log(1);
+  cluster.start(1);
+  EXPECT_EQ(cluster.wait_end(1, seconds(20)), exit_durability) << cluster.log(1);
   EXPECT_TRUE(cluster.logged(1, "the log is damaged: " + file + " at byte ")) << cluster.log(1);
   EXPECT_TRUE(cluster.logged(1, "this member must be replaced")) << cluster.log(1);
   for (const std::size_t node : {0U, 2U}) {

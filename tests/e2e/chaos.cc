@@ -21,8 +21,8 @@
 #include "tests/e2e/chaos.h"
 #include "tests/e2e/chaos_checks.h"
 #include "tests/e2e/chaos_clients.h"
-#include "tests/e2e/cluster_client.h"
-#include "tests/e2e/processes.h"
+#include "tests/support/cluster.h"
+#include "tests/support/eventually.h"
 
 namespace aspen::e2e {
 namespace {
@@ -32,7 +32,7 @@ constexpr std::chrono::seconds healing_max{60};
 constexpr std::size_t cycles_for_kinds_max = 64;
 
 bool heals(const std::function<bool()>& condition) {
-  return eventually(condition, healing_max);
+  return support::eventually(condition, healing_max);
 }
 
 class Chaos {
@@ -41,13 +41,12 @@ class Chaos {
       : settings_(settings),
         verdict_(settings),
         prng_(settings.seed),
-        cluster_({settings.binary, settings.directory, settings.nodes, {"--segment-bytes=16MiB"}}),
-        client_(cluster_) {}
+        cluster_({settings.binary, settings.directory, settings.nodes}) {}
 
   int run() {
-    cluster_.start_all();
-    if (!expect(heals([this] { return client_.init(); }), "the cluster is initialised")) return 1;
-    if (!expect(heals([this] { return client_.leader().has_value(); }), "a leader is elected")) {
+    const auto formed = cluster_.bootstrap();
+    if (!formed) {
+      expect(false, "the cluster is initialised and elects a leader: " + formed.error());
       return 1;
     }
     const std::size_t registers = std::max<std::size_t>(settings_.clients / 4, 1);
@@ -79,11 +78,11 @@ class Chaos {
 
   bool cycle(ChaosClients& clients, std::size_t number) {
     std::optional<std::size_t> leads;
-    const bool led_by_one = heals([&] { return (leads = client_.leader()).has_value(); });
+    const bool led_by_one = heals([&] { return (leads = cluster_.leader()).has_value(); });
     if (!expect(led_by_one, "a leader is there to be killed")) return false;
     const std::vector<std::size_t> dead = victims(number, leads);
     const std::uint64_t killed_at = now_ns();
-    for (const std::size_t victim : dead) cluster_.kill9(victim);
+    for (const std::size_t victim : dead) cluster_.kill(victim);
     if (settings_.all_at_once) cluster_.start_all();
     const bool resumed = heals([&] { return clients.first_done_after(killed_at) != 0; });
     if (!expect(resumed, "writes resume")) return false;
@@ -94,7 +93,7 @@ class Chaos {
     if (!settings_.all_at_once) cluster_.start(dead[0]);
     // The next victim is chosen when this one takes part again.
     const bool back = heals([&] {
-      const auto answer = client_.status(dead[0]);
+      const auto answer = cluster_.status(dead[0]);
       return answer && answer->leader() != 0;
     });
     fmt::print("cycle {:2}: killed {}{}, first write after {} ms, {} writes so far\n", number + 1,
@@ -128,7 +127,7 @@ class Chaos {
   // Every second cycle at the leader.
   bool actor_cycle(ChaosClients& clients, std::size_t number) {
     std::optional<std::size_t> leads;
-    const bool led_by_one = heals([&] { return (leads = client_.leader()).has_value(); });
+    const bool led_by_one = heals([&] { return (leads = cluster_.leader()).has_value(); });
     if (!expect(led_by_one, "a leader is there")) return false;
     const std::size_t node = number % 2 == 0 ? *leads : prng_.below(settings_.nodes);
     ActorTree tree;
@@ -162,7 +161,7 @@ class Chaos {
     ActorTree now;
     if (!actors_.whole_tree(node, now) || now.size() != before.size()) return false;
     if (now == before) return false;  // its failure is under way
-    const auto answer = client_.status(node);
+    const auto answer = cluster_.status(node);
     return answer && answer->leader() != 0;
   }
 
@@ -181,11 +180,11 @@ class Chaos {
 
   void check(const ChaosClients& clients) {
     StoredWrites stored;
-    const bool read = heals([&] { return read_writes(client_.channel(0), stored); });
+    const bool read = heals([&] { return read_writes(cluster_.connect(0), stored); });
     if (!expect(read, "the state can be read")) return;
     for (const std::string& wrong : faults_of(clients.writes(), stored)) expect(false, wrong);
     expect_no_way_back(verdict_, clients.local_reads());
-    expect(heals([this] { return client_.hashes_equal(); }), "HashKV is equal on all members");
+    expect(heals([this] { return cluster_.hashes_equal(); }), "HashKV is equal on all members");
     if (settings_.actors) {
       check_healings();
     } else {
@@ -231,8 +230,7 @@ class Chaos {
   const Settings settings_;
   Verdict verdict_;
   Prng prng_;
-  ClusterProcesses cluster_;
-  ClusterClient client_;
+  support::Cluster cluster_;
   std::size_t cycles_ = 0;  // that were run
   std::vector<std::uint64_t> leader_pauses_ms_;
   ActorClient actors_{cluster_};

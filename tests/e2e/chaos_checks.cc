@@ -8,8 +8,8 @@
 #include <set>
 
 #include "etcd/rpc.grpc.pb.h"
-#include "tests/e2e/cluster_client.h"
-#include "tests/e2e/processes.h"
+#include "tests/support/child_process.h"
+#include "tests/support/cluster.h"
 
 namespace aspen::e2e {
 
@@ -20,7 +20,7 @@ void print_ends_of_logs(const std::string& directory) {
   constexpr std::size_t bytes_each = 3'000;
   for (const auto& file : std::filesystem::directory_iterator(directory)) {
     if (file.path().extension() != ".log") continue;
-    const std::string text = read_text(file.path().string());
+    const std::string text = support::read_text(file.path().string());
     const std::size_t from = text.size() - std::min(text.size(), bytes_each);
     fmt::print("---- the end of {}\n{}\n", file.path().filename().string(), text.substr(from));
   }
@@ -48,7 +48,8 @@ bool read_writes(const std::shared_ptr<grpc::Channel>& channel, StoredWrites& st
     request.set_range_end("write0");
     request.set_limit(10'000);
     request.set_keys_only(true);
-    if (!stub->Range(context(std::chrono::seconds(5)).get(), request, &response).ok()) return false;
+    const auto call = support::context(std::chrono::seconds(5));
+    if (!stub->Range(call.get(), request, &response).ok()) return false;
     for (const auto& kv : response.kvs()) stored[kv.key()] = kv.mod_revision();
     if (!response.more()) return true;
     from = response.kvs(response.kvs_size() - 1).key() + '\0';

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <set>
 #include <thread>
@@ -14,8 +13,8 @@
 #include "tests/e2e/chaos.h"
 #include "tests/e2e/chaos_checks.h"
 #include "tests/e2e/chaos_clients.h"
-#include "tests/e2e/cluster_client.h"
-#include "tests/e2e/processes.h"
+#include "tests/support/cluster.h"
+#include "tests/support/eventually.h"
 
 namespace aspen::e2e {
 namespace {
@@ -23,6 +22,8 @@ namespace {
 using aspen::v1::Cluster;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
+using support::context;
+using support::eventually;
 using Set = std::set<std::size_t>;
 
 constexpr std::size_t node_count = 5;
@@ -35,14 +36,14 @@ constexpr seconds step_patience{120};
 // random member every five seconds and starts it again.
 class Killer {
  public:
-  Killer(ClusterProcesses& cluster, const std::atomic<std::uint64_t>& members, Prng prng)
+  Killer(support::Cluster& cluster, const std::atomic<std::uint64_t>& members, Prng prng)
       : cluster_(cluster), members_(members), prng_(prng) {}
 
   // Until `over`.
   void run(const std::atomic<bool>& over) {
     while (!pause(over, kill_interval)) {
       const std::size_t victim = pick();
-      cluster_.kill9(victim);
+      cluster_.kill(victim);
       ++kills_;
       pause(over, milliseconds(prng_.below(500)));
       if (cluster_.nodes()[victim].pid == 0) cluster_.start(victim);
@@ -76,13 +77,13 @@ class Killer {
   void wipe() {
     const std::size_t node = wiped_.load();
     if (node == nobody) return;
-    cluster_.kill9(node);
-    std::filesystem::remove_all(cluster_.nodes()[node].directory);
+    cluster_.kill(node);
+    cluster_.wipe(node);
     cluster_.start(node);
     wiped_.store(nobody);
   }
 
-  ClusterProcesses& cluster_;
+  support::Cluster& cluster_;
   const std::atomic<std::uint64_t>& members_;
   Prng prng_;
   std::atomic<std::size_t> kills_{0};
@@ -111,18 +112,23 @@ class MembersChaos {
       : settings_(settings),
         verdict_(settings),
         prng_(settings.seed),
-        cluster_({settings.binary, settings.directory, node_count, {"--segment-bytes=16MiB"}}),
-        client_(cluster_),
+        cluster_({.binary = settings.binary,
+                  .directory = settings.directory,
+                  .nodes = node_count,
+                  .founders = 1}),
         members_(std::make_shared<std::atomic<std::uint64_t>>(1)) {
     for (std::size_t i = 0; i < node_count; ++i) {
-      stubs_.push_back(Cluster::NewStub(client_.channel(i)));
+      stubs_.push_back(Cluster::NewStub(cluster_.connect(i)));
     }
   }
 
   int run() {
-    cluster_.start_all();
-    const bool made = eventually([this] { return client_.init(1); }, seconds(60));
-    if (!expect(made, "a cluster of one is made")) return 1;
+    const auto formed = cluster_.bootstrap();
+    if (!formed) {
+      expect(false, "a cluster of one is made: " + formed.error());
+      return 1;
+    }
+    for (std::size_t i = 1; i < node_count; ++i) cluster_.start(i);
     ChaosClients clients(
         {cluster_.endpoints(), settings_.clients, register_clients, 8, settings_.seed, members_});
     clients.start();
@@ -236,7 +242,7 @@ class MembersChaos {
     aspen::v1::AddLearnerResponse response;
     *request.mutable_expect() = seen.config_id();
     auto& member = *request.mutable_member();
-    const NodeProcess& process = cluster_.nodes()[node];
+    const support::NodeProcess& process = cluster_.nodes()[node];
     member.set_name(process.name);
     member.set_peer_address(process.peer_address());
     member.add_client_addresses(process.client_address());
@@ -285,7 +291,7 @@ class MembersChaos {
 
   void check(const ChaosClients& clients) {
     StoredWrites stored;
-    const auto& channel = client_.channel(*now_.begin());
+    const auto channel = cluster_.connect(*now_.begin());
     const bool read = eventually([&] { return read_writes(channel, stored); }, seconds(60));
     if (!expect(read, "the state can be read")) return;
     for (const std::string& wrong : faults_of(clients.writes(), stored)) expect(false, wrong);
@@ -309,8 +315,7 @@ class MembersChaos {
   const Settings settings_;
   Verdict verdict_;
   Prng prng_;
-  ClusterProcesses cluster_;
-  ClusterClient client_;
+  support::Cluster cluster_;
   std::vector<std::unique_ptr<Cluster::Stub>> stubs_;
   std::shared_ptr<std::atomic<std::uint64_t>> members_;  // that clients use and that may be killed
   Killer killer_{cluster_, *members_, prng_.split("killer")};

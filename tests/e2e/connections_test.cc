@@ -16,7 +16,7 @@ constexpr std::size_t crowded = 0;  // the node
 class Connections : public testing::Test {
  protected:
   void SetUp() override {
-    cluster.processes().limit_open_files(open_files);
+    cluster.limit_open_files(open_files);
     cluster.start();
     ASSERT_FALSE(HasFatalFailure());
     ASSERT_TRUE(cluster.eventually_put(crowded, "before", "1"));
@@ -47,15 +47,15 @@ TEST_F(Connections, ACrowdTakesNothingFromTheNodeAndItsClients) {
   EXPECT_EQ(cluster.http(crowded, "/readyz").status, 200);
   const std::string metrics = cluster.http(crowded, "/metrics").body;
   EXPECT_NE(metrics.find("aspen_connections_refused_total{port=\"client\"}"), std::string::npos);
-  cluster.processes().kill9(1);
-  cluster.processes().start(1);
+  cluster.kill(1);
+  cluster.start(1);
   EXPECT_TRUE(eventually([&] { return cluster.all_ready(); })) << cluster.log(crowded);
 
   crowd.clear();
   EXPECT_TRUE(eventually([&] {
     return cluster.ctl(crowded, {"put", "after", "1"}).status == 0;
   })) << cluster.log(crowded);
-  EXPECT_FALSE(cluster.processes().wait_end(crowded, std::chrono::milliseconds(0)));
+  EXPECT_FALSE(cluster.wait_end(crowded, std::chrono::milliseconds(0)));
 }
 
 TEST_F(Connections, WhoConnectsAndSaysNothingGivesItsPlaceBack) {
@@ -68,9 +68,9 @@ TEST_F(Connections, WhoConnectsAndSaysNothingGivesItsPlaceBack) {
 
 TEST(OpenFiles, TooFewAreRefusedWithTheNumberAndWhatToDo) {
   TestCluster cluster;
-  cluster.processes().limit_open_files(100);
-  cluster.processes().start(0);
-  EXPECT_EQ(cluster.processes().wait_end(0, seconds(20)), exit_usage);
+  cluster.limit_open_files(100);
+  cluster.start(0);
+  EXPECT_EQ(cluster.wait_end(0, seconds(20)), exit_usage);
   EXPECT_TRUE(cluster.logged(0,
                              "the open file limit is 100, but a node needs at least 256: raise the "
                              "hard limit"))

@@ -66,7 +66,7 @@ class CutOff : public testing::TestWithParam<Cut> {
   // One cluster for all tests: each leaves it whole.
   static void SetUpTestSuite() {
     shared = std::make_unique<TestCluster>(fmt::format("{}ms", election_timeout.count()));
-    between = std::make_unique<PeerNetwork>(shared->processes());
+    between = std::make_unique<PeerNetwork>(*shared);
     shared->start();
   }
   static void TearDownTestSuite() {

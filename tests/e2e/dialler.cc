@@ -16,7 +16,7 @@
 #include <sstream>
 #include <string>
 
-#include "tests/e2e/processes.h"
+#include "tests/support/child_process.h"
 
 namespace aspen::e2e {
 namespace {
@@ -85,7 +85,7 @@ bool holds(const fs::path& process, Inode inode) {
 
 // Whether this process has started that one.
 bool is_child(const fs::path& process) {
-  const std::string stat = read_text(process / "stat");
+  const std::string stat = support::read_text(process / "stat");
   std::istringstream words(stat.substr(std::min(stat.size(), stat.rfind(')') + 1)));
   std::string state;
   pid_t parent = 0;
@@ -103,7 +103,7 @@ std::optional<std::size_t> dialler_of(int protocol, std::uint16_t port, std::uin
     const std::string pid = entry.path().filename();
     if (!std::all_of(pid.begin(), pid.end(), [](char c) { return c >= '0' && c <= '9'; })) continue;
     if (!is_child(entry.path()) || !holds(entry.path(), inode)) continue;
-    const std::string words = read_text(entry.path() / "cmdline");
+    const std::string words = support::read_text(entry.path() / "cmdline");
     const std::string flag = std::string(1, '\0') + "--name=n";
     const std::size_t at = words.find(flag);
     if (at == std::string::npos) return std::nullopt;

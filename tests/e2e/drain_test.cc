@@ -50,7 +50,7 @@ TEST_F(Drain, LeavesTheLeadershipToANodeThatServes) {
   }));
   const std::size_t second = cluster.await_leader();
   const std::size_t third = 3 - drained - second;
-  cluster.processes().kill9(second);
+  cluster.kill(second);
   EXPECT_TRUE(eventually([&] { return cluster.leader() == third; }));
   EXPECT_TRUE(cluster.eventually_put(third, "k", "v"));
   EXPECT_EQ(cluster.leader(), third);

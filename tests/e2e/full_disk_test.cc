@@ -61,7 +61,7 @@ class Writers {
 class FullDisk : public testing::Test {
  protected:
   void SetUp() override {
-    for (const NodeProcess& node : cluster.processes().nodes()) {
+    for (const NodeProcess& node : cluster.nodes()) {
       fs::create_directories(node.directory);
       if (::mount("tmpfs", node.directory.c_str(), "tmpfs", 0, disk_options) != 0) {
         GTEST_SKIP() << "file systems cannot be mounted here: this needs root";
@@ -74,7 +74,7 @@ class FullDisk : public testing::Test {
 
   void TearDown() override {
     for (std::size_t i = 0; i < TestCluster::node_count; ++i) {
-      cluster.processes().kill9(i);
+      cluster.kill(i);
       ::umount2(cluster.node(i).directory.c_str(), MNT_DETACH);
     }
   }
@@ -158,12 +158,12 @@ TEST_F(FullDisk, OfTheLeaderRefusesWritesUntilAnotherLeads) {
     expect_refused(i);
     EXPECT_EQ(cluster.get(i, "before"), "1");
   }
-  cluster.processes().kill9(leader);
+  cluster.kill(leader);
   const std::size_t next = cluster.await_leader();
   EXPECT_NE(next, leader);
   EXPECT_TRUE(cluster.eventually_put(next, "after", "1"));
   make_room(leader);
-  cluster.processes().start(leader);
+  cluster.start(leader);
   EXPECT_TRUE(cluster.eventually_put(leader, "again", "1"));
   EXPECT_TRUE(eventually([&] { return cluster.hashes_equal(); }));
 }
@@ -191,7 +191,7 @@ TEST_F(FullDisk, OfAllRefusesWritesServesReadsElectsAndRecovers) {
     EXPECT_TRUE(removed.ok()) << i << ": " << removed.error_message() << cluster.log(i);
   }
   const std::size_t leader = cluster.await_leader();
-  cluster.processes().kill9(leader);
+  cluster.kill(leader);
   const std::size_t next = cluster.await_leader();
   EXPECT_NE(next, leader);
   for (std::size_t i = 0; i < TestCluster::node_count; ++i) {
@@ -201,7 +201,7 @@ TEST_F(FullDisk, OfAllRefusesWritesServesReadsElectsAndRecovers) {
   }
   for (std::size_t i = 0; i < TestCluster::node_count; ++i) make_room(i);
   EXPECT_TRUE(cluster.eventually_put(next, "after", "1")) << cluster.log(next);
-  cluster.processes().start(leader);
+  cluster.start(leader);
   EXPECT_TRUE(cluster.eventually_put(leader, "again", "1"));
   EXPECT_TRUE(eventually([&] { return cluster.hashes_equal(); })) << cluster.log(leader);
   expect_all_there(writers);
@@ -224,7 +224,7 @@ TEST_F(FullDisk, AgainAndAgainUnderLargeWritesEndsNoNode) {
   }
   writers.stop();
   for (std::size_t i = 0; i < TestCluster::node_count; ++i) {
-    EXPECT_FALSE(cluster.processes().wait_end(i, std::chrono::milliseconds(0))) << cluster.log(i);
+    EXPECT_FALSE(cluster.wait_end(i, std::chrono::milliseconds(0))) << cluster.log(i);
   }
   EXPECT_TRUE(eventually([&] { return cluster.hashes_equal(); })) << cluster.log(0);
   expect_all_there(writers);
@@ -233,8 +233,8 @@ TEST_F(FullDisk, AgainAndAgainUnderLargeWritesEndsNoNode) {
 // A node that died with a full disk votes and serves again without any room.
 TEST_F(FullDisk, ANodeStartsOnAFullDisk) {
   for (std::size_t i = 0; i < TestCluster::node_count; ++i) fill(i);
-  for (std::size_t i = 0; i < TestCluster::node_count; ++i) cluster.processes().kill9(i);
-  cluster.processes().start_all();
+  for (std::size_t i = 0; i < TestCluster::node_count; ++i) cluster.kill(i);
+  cluster.start_all();
   for (std::size_t i = 0; i < TestCluster::node_count; ++i) {
     EXPECT_TRUE(eventually([&] { return cluster.get(i, "before") == "1"; }, seconds(10)))
         << cluster.log(i);

@@ -55,9 +55,9 @@ class IdentityLoss : public testing::Test {
     // Nobody counts on it: with one other node down there is no majority.
     const std::size_t other = (node + 1) % TestCluster::node_count;
     const std::size_t last = (node + 2) % TestCluster::node_count;
-    cluster.processes().kill9(other);
+    cluster.kill(other);
     EXPECT_FALSE(cluster.put(last, "minority", "1", std::chrono::milliseconds(1500)).ok());
-    cluster.processes().start(other);
+    cluster.start(other);
     EXPECT_TRUE(cluster.eventually_put(last, "majority", "1"));
   }
 
@@ -72,8 +72,8 @@ class IdentityLoss : public testing::Test {
 
   // The node does not start, with this status and these words in its last lines.
   void expect_exit(std::size_t node, int status, const std::string& words) {
-    cluster.processes().start(node);
-    const std::optional<int> ended = cluster.processes().wait_end(node, seconds(20));
+    cluster.start(node);
+    const std::optional<int> ended = cluster.wait_end(node, seconds(20));
     ASSERT_TRUE(ended.has_value()) << cluster.log(node);
     EXPECT_EQ(*ended, status) << cluster.log(node);
     EXPECT_TRUE(cluster.logged(node, words)) << cluster.log(node);
@@ -84,9 +84,9 @@ class IdentityLoss : public testing::Test {
 };
 
 TEST_F(IdentityLoss, AnEmptiedDirectoryIsRefusedAndSaysThatItsIdentityIsLost) {
-  cluster.processes().kill9(1);
-  fs::remove_all(directory(1));
-  cluster.processes().start(1);
+  cluster.kill(1);
+  cluster.wipe(1);
+  cluster.start(1);
   expect_refused(1);
   EXPECT_TRUE(cluster.logged(0, "replace this member"));
 }
@@ -115,9 +115,9 @@ TEST_F(IdentityLoss, OneCommandReplacesALostDiskUnderLoad) {
     if (at_rest && voters < fewest_voters) fewest_voters = voters;
     return true;
   });
-  cluster.processes().kill9(1);
-  fs::remove_all(directory(1));
-  cluster.processes().start(1);
+  cluster.kill(1);
+  cluster.wipe(1);
+  cluster.start(1);
   ASSERT_TRUE(eventually([&] { return cluster.logged(1, advice); })) << cluster.log(1);
   const std::string member = "name=n2,peer=127.0.0.1:" + std::to_string(cluster.node(1).peer_port) +
                              ",client=" + cluster.node(1).client_address();
@@ -135,7 +135,7 @@ TEST_F(IdentityLoss, OneCommandReplacesALostDiskUnderLoad) {
   const Ended listed = cluster.ctl(0, {"-o", "json", "member", "list"});
   EXPECT_EQ(listed.output.find("n2"), listed.output.rfind("n2")) << "once: " << listed.output;
   // It counts: with another node down there is a majority.
-  cluster.processes().kill9(2);
+  cluster.kill(2);
   EXPECT_TRUE(cluster.eventually_put(0, "after", "1"));
   EXPECT_EQ(cluster.get(1, "before"), "1");
   // Whose directory is there is not replaced.
@@ -146,9 +146,9 @@ TEST_F(IdentityLoss, OneCommandReplacesALostDiskUnderLoad) {
 }
 
 TEST_F(IdentityLoss, AnotherIncarnationUnderTheSameNameIsRefused) {
-  cluster.processes().kill9(1);
+  cluster.kill(1);
   Identity identity = read_identity(directory(1));
-  fs::remove_all(directory(1));
+  cluster.wipe(1);
   fs::create_directories(directory(1));
   identity.self.incarnation.low ^= 1;
   identity.started = false;
@@ -156,34 +156,34 @@ TEST_F(IdentityLoss, AnotherIncarnationUnderTheSameNameIsRefused) {
     if (member.peer.id == identity.self.id) member.peer = identity.self;
   }
   write_file(directory(1) + "/identity", encode(identity));
-  cluster.processes().start(1);
+  cluster.start(1);
   expect_refused(1);
 }
 
 // A copy of the directory that this member had in a former cluster at the same addresses.
 TEST_F(IdentityLoss, ADirectoryOfAFormerClusterIsRefused) {
   for (std::size_t i = 0; i < TestCluster::node_count; ++i) {
-    EXPECT_EQ(cluster.processes().terminate(i), 0);
+    EXPECT_EQ(cluster.terminate(i), 0);
     fs::rename(directory(i), directory(i) + ".old");
   }
   cluster.start();
   ASSERT_TRUE(cluster.eventually_put(0, "before", "1"));
-  cluster.processes().kill9(1);
-  fs::remove_all(directory(1));
+  cluster.kill(1);
+  cluster.wipe(1);
   fs::rename(directory(1) + ".old", directory(1));
-  cluster.processes().start(1);
+  cluster.start(1);
   expect_refused(1);
 }
 
 TEST_F(IdentityLoss, ExchangedDirectoriesAreRefusedByTheirNames) {
-  cluster.processes().kill9(1);
-  cluster.processes().kill9(2);
+  cluster.kill(1);
+  cluster.kill(2);
   fs::rename(directory(1), directory(1) + ".tmp");
   fs::rename(directory(2), directory(1));
   fs::rename(directory(1) + ".tmp", directory(2));
   for (const std::size_t node : {1U, 2U}) {
-    cluster.processes().start(node);
-    EXPECT_EQ(cluster.processes().wait_end(node, seconds(20)), exit_identity);
+    cluster.start(node);
+    EXPECT_EQ(cluster.wait_end(node, seconds(20)), exit_identity);
     EXPECT_TRUE(cluster.logged(node, "the data directory belongs to node")) << cluster.log(node);
     EXPECT_TRUE(cluster.logged(node, advice)) << cluster.log(node);
     EXPECT_FALSE(cluster.logged(node, "empty")) << cluster.log(node);
@@ -191,14 +191,14 @@ TEST_F(IdentityLoss, ExchangedDirectoriesAreRefusedByTheirNames) {
   fs::rename(directory(1), directory(1) + ".tmp");
   fs::rename(directory(2), directory(1));
   fs::rename(directory(1) + ".tmp", directory(2));
-  cluster.processes().start(1);
-  cluster.processes().start(2);
+  cluster.start(1);
+  cluster.start(2);
   EXPECT_TRUE(cluster.eventually_put(0, "after", "1"));
   EXPECT_TRUE(eventually([&] { return cluster.all_ready() && cluster.hashes_equal(); }));
 }
 
 TEST_F(IdentityLoss, WithoutItsLogAMemberDoesNotStart) {
-  cluster.processes().kill9(1);
+  cluster.kill(1);
   fs::remove_all(directory(1) + "/log");
   expect_exit(1, exit_durability, "the log is missing");
   EXPECT_TRUE(cluster.logged(1, "this member must be replaced")) << cluster.log(1);
@@ -207,9 +207,9 @@ TEST_F(IdentityLoss, WithoutItsLogAMemberDoesNotStart) {
 
 // The log is the truth: as long as it is whole, the state is made from it again.
 TEST_F(IdentityLoss, WithoutItsStateAMemberRebuildsItOrTakesASnapshot) {
-  cluster.processes().kill9(1);
+  cluster.kill(1);
   fs::remove_all(directory(1) + "/state");
-  cluster.processes().start(1);
+  cluster.start(1);
   EXPECT_TRUE(eventually([&] { return cluster.get(1, "before") == "1"; })) << cluster.log(1);
   EXPECT_TRUE(eventually([&] { return cluster.hashes_equal(); }));
   // Until the beginning of the log is purged.
@@ -219,16 +219,16 @@ TEST_F(IdentityLoss, WithoutItsStateAMemberRebuildsItOrTakesASnapshot) {
     ASSERT_TRUE(cluster.put(1, "large/" + std::to_string(i % 4), value).ok()) << i;
   }
   ASSERT_TRUE(eventually([&] { return !fs::exists(first); })) << cluster.log(1);
-  cluster.processes().kill9(1);
+  cluster.kill(1);
   fs::remove_all(directory(1) + "/state");
-  cluster.processes().start(1);
+  cluster.start(1);
   EXPECT_TRUE(eventually([&] { return cluster.get(1, "before") == "1"; })) << cluster.log(1);
   EXPECT_TRUE(cluster.logged(1, "the state ends before the log begins")) << cluster.log(1);
   EXPECT_TRUE(eventually([&] { return cluster.hashes_equal(); }));
 }
 
 TEST_F(IdentityLoss, WithoutItsIdentityFileAMemberDoesNotStart) {
-  cluster.processes().kill9(1);
+  cluster.kill(1);
   fs::remove(directory(1) + "/identity");
   expect_exit(1, exit_identity, advice);
   fs::remove_all(directory(1) + "/log");
@@ -236,7 +236,7 @@ TEST_F(IdentityLoss, WithoutItsIdentityFileAMemberDoesNotStart) {
 }
 
 TEST_F(IdentityLoss, ADamagedOrNewerIdentityFileIsRefused) {
-  cluster.processes().kill9(1);
+  cluster.kill(1);
   const std::string whole = read_text(directory(1) + "/identity");
   write_file(directory(1) + "/identity", whole.substr(0, whole.size() / 2));
   expect_exit(1, exit_durability, "identity");

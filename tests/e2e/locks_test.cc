@@ -142,9 +142,9 @@ TEST_F(Locks, HaveOneHolderAtATimeWhoeverDies) {
     EXPECT_TRUE(eventually([&] { return taken >= when; }, seconds(100)));
     const std::size_t leader = cluster.await_leader();
     const std::size_t dies = when == all / 4 ? leader : (leader + 1) % TestCluster::node_count;
-    cluster.processes().kill9(dies);
+    cluster.kill(dies);
     EXPECT_TRUE(eventually([&] { return taken >= when + all / 8; }, seconds(100)));
-    cluster.processes().start(dies);
+    cluster.start(dies);
     EXPECT_TRUE(eventually([&] { return cluster.all_ready(); }));
   }
   for (std::thread& thread : threads) thread.join();

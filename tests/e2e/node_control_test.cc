@@ -1,7 +1,6 @@
 // The operator's way with real nodes: certificates that it issues, reports, and every change that
 // it makes in the life of a cluster.
 #include <atomic>
-#include <filesystem>
 
 #include "operator/adapter/nodes/grpc_node_control.h"
 #include "operator/adapter/x509/x509_authority.h"
@@ -46,26 +45,19 @@ class NodeControlTest : public testing::Test {
     request.usage = CertificateUsage::client;
     const KeyPair own = *issuer.issue(ca, request);
     credentials = {ca.certificate, own.certificate, own.key};
-    ClusterOptions options{program("aspen-node"), folder.path() + "/nodes", 3, {}};
-    options.flags = {"--segment-bytes=16MiB", "--election-timeout=500ms"};
-    const auto flag = [&](const std::string& name, const char* file, const std::string& text) {
-      const std::string path = folder.path() + "/" + file;
-      support::replace_file(path, text);
-      options.flags.push_back("--" + name + "=" + path);
-    };
-    for (const std::string use : {"client", "peer"}) {
-      flag(use + "-tls-cert", "tls.crt", node.certificate);
-      flag(use + "-tls-key", "tls.key", node.key);
-      flag(use + "-tls-ca", "ca.crt", ca.certificate);
-    }
-    processes = std::make_unique<ClusterProcesses>(options);
-    processes->start_all();
+    support::replace_file(folder.path() + "/tls.crt", node.certificate);
+    support::replace_file(folder.path() + "/tls.key", node.key);
+    support::replace_file(folder.path() + "/ca.crt", ca.certificate);
+    std::vector<std::string> flags;
+    for (const char* port : {"client", "peer"}) support::add_tls_flags(flags, port, folder.path());
+    for (std::size_t i = 0; i < TestCluster::node_count; ++i) cluster.set_flags(i, flags);
+    cluster.start_all();
   }
 
-  [[nodiscard]] NodeTargets targets() const { return {processes->endpoints(), credentials}; }
+  [[nodiscard]] NodeTargets targets() const { return {cluster.endpoints(), credentials}; }
   [[nodiscard]] MemberAddresses addresses(std::size_t i) const {
-    const NodeProcess& node = processes->nodes()[i];
-    return {node.name, "127.0.0.1:" + std::to_string(node.peer_port), {node.client_address()}};
+    const NodeProcess& node = cluster.node(i);
+    return {node.name, node.peer_address(), {node.client_address()}};
   }
   std::vector<api::NodeReport> look() {
     std::vector<api::NodeReport> seen = control.report(targets(), seconds(2));
@@ -124,7 +116,7 @@ class NodeControlTest : public testing::Test {
 
   support::TemporaryFolder folder;
   NodeCredentials credentials;
-  std::unique_ptr<ClusterProcesses> processes;
+  TestCluster cluster;
   SteadyClock clock;
   GrpcNodeControl control{clock};
 };
@@ -172,10 +164,10 @@ TEST_F(NodeControlTest, TheLifeOfAClusterAsTheOperatorLeadsIt) {
 
   // A disk is lost and replaced.
   const std::uint64_t lost = before[2].node_id;
-  processes->kill9(2);
+  cluster.kill(2);
   EXPECT_EQ(look()[2].condition, NodeCondition::unreachable);
-  std::filesystem::remove_all(processes->nodes()[2].directory);
-  processes->start(2);
+  cluster.wipe(2);
+  cluster.start(2);
   ASSERT_TRUE(eventually([&] { return look()[2].condition == NodeCondition::identity_lost; }));
   EXPECT_NE(look()[2].incarnation, before[2].incarnation);
   ASSERT_TRUE(until_done([&](const api::LogPosition& expect) {

@@ -12,7 +12,7 @@ TEST(Outcome, OfAWriteThatTheLeaderTookAndCouldNotCommitIsUnknown) {
   const std::size_t leader = cluster.await_leader();
   ASSERT_EQ(cluster.ctl(leader, {"put", "key", "before"}).status, 0);
   for (std::size_t i = 0; i < TestCluster::node_count; ++i) {
-    if (i != leader) cluster.processes().kill9(i);
+    if (i != leader) cluster.kill(i);
   }
   const Ended unknown = cluster.ctl(leader, {"--timeout", "15", "put", "key", "after"});
   EXPECT_EQ(unknown.status, 3) << unknown.output;
@@ -22,7 +22,7 @@ TEST(Outcome, OfAWriteThatTheLeaderTookAndCouldNotCommitIsUnknown) {
   const Ended refused = cluster.ctl(leader, {"--timeout", "15", "put", "other", "1"});
   EXPECT_EQ(refused.status, 1) << refused.output;
   for (std::size_t i = 0; i < TestCluster::node_count; ++i) {
-    if (i != leader) cluster.processes().start(i);
+    if (i != leader) cluster.start(i);
   }
   ASSERT_TRUE(cluster.eventually_put(leader, "healed", "1"));
   EXPECT_EQ(cluster.get(leader, "other"), std::nullopt);

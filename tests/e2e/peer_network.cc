@@ -11,6 +11,7 @@
 
 #include "node/base/assert.h"
 #include "tests/e2e/dialler.h"
+#include "tests/support/ports.h"
 
 namespace aspen::e2e {
 
@@ -37,10 +38,10 @@ void reset(int fd) {
 
 }  // namespace
 
-PeerNetwork::PeerNetwork(ClusterProcesses& cluster) {
+PeerNetwork::PeerNetwork(support::Cluster& cluster) {
   ASPEN_ASSERT(cluster.nodes().size() <= nodes_max);
   for (std::size_t i = 0; i < cluster.nodes().size(); ++i) {
-    const std::uint16_t port = free_port();
+    const std::uint16_t port = support::free_port();
     const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     const int on = 1;
     ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));

@@ -14,7 +14,7 @@
 #include <thread>
 #include <vector>
 
-#include "tests/e2e/processes.h"
+#include "tests/support/cluster.h"
 #include "tests/support/udp_relay.h"
 
 namespace aspen::e2e {
@@ -24,7 +24,7 @@ class PeerNetwork {
   static constexpr std::size_t nodes_max = 8;
 
   // The nodes are to be known to each other by ports of this network: it is made before Init.
-  explicit PeerNetwork(ClusterProcesses& cluster);
+  explicit PeerNetwork(support::Cluster& cluster);
   ~PeerNetwork();
   PeerNetwork(const PeerNetwork&) = delete;
   PeerNetwork& operator=(const PeerNetwork&) = delete;

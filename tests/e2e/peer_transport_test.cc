@@ -33,20 +33,23 @@ std::string name_of(Speaks speaks) {
 // A cluster and what lies between its nodes.
 class Linked {
  public:
-  void start_node(std::size_t node, Speaks speaks) {
+  void configure(std::size_t node, Speaks speaks) {
     std::vector<std::string> flags;
     if (speaks == Speaks::quic || speaks == Speaks::quic_with_certificates) {
       flags.emplace_back("--peer-transport=quic");
     }
     if (speaks == Speaks::mutual_tls || speaks == Speaks::quic_with_certificates) {
-      for (const std::string& flag : certificates(node)) flags.push_back(flag);
+      support::add_tls_flags(flags, "peer", certificates(node));
     }
-    cluster.processes().start(node, flags);
+    cluster.set_flags(node, flags);
+  }
+  void start_node(std::size_t node, Speaks speaks) {
+    configure(node, speaks);
+    cluster.start(node);
   }
   void start(Speaks speaks) {
-    for (std::size_t i = 0; i < TestCluster::node_count; ++i) start_node(i, speaks);
-    ASSERT_TRUE(eventually([this] { return cluster.init(); })) << cluster.log(0);
-    ASSERT_TRUE(eventually([this] { return cluster.all_ready(); })) << cluster.log(0);
+    for (std::size_t i = 0; i < TestCluster::node_count; ++i) configure(i, speaks);
+    cluster.start();
   }
   // Some keys that must be there in the end.
   void write(const std::string& when) {
@@ -65,14 +68,13 @@ class Linked {
   }
 
   TestCluster cluster;
-  PeerNetwork network{cluster.processes()};
+  PeerNetwork network{cluster};
   std::vector<std::string> written;
 
  private:
-  // Those of a node, which name it.
-  std::vector<std::string> certificates(std::size_t node) {
-    const std::string folder =
-        cluster.processes().options().directory + "/" + cluster.node(node).name + "-tls";
+  // Writes a certificate that names the node, and returns its folder.
+  std::string certificates(std::size_t node) {
+    std::string folder = cluster.node(node).directory + "-tls";
     std::filesystem::create_directories(folder);
     support::CertificateSpec spec;
     spec.hosts = {cluster.node(node).name};
@@ -80,8 +82,7 @@ class Linked {
     support::replace_file(folder + "/tls.crt", issued.certificate);
     support::replace_file(folder + "/tls.key", issued.key);
     support::replace_file(folder + "/ca.crt", authority_.certificate());
-    return {"--peer-tls-cert=" + folder + "/tls.crt", "--peer-tls-key=" + folder + "/tls.key",
-            "--peer-tls-ca=" + folder + "/ca.crt"};
+    return folder;
   }
 
   support::CertificateAuthority authority_{"nodes"};
@@ -99,7 +100,7 @@ TEST_P(PeerTransport, HealsAfterKillsCutsAndStops) {
   ASSERT_NO_FATAL_FAILURE(linked.write("first"));
 
   const std::size_t killed = cluster.await_leader();
-  cluster.processes().kill9(killed);
+  cluster.kill(killed);
   ASSERT_NO_FATAL_FAILURE(linked.write("leader killed"));
   linked.start_node(killed, speaks);
   ASSERT_NO_FATAL_FAILURE(linked.expect_whole());
@@ -132,7 +133,7 @@ INSTANTIATE_TEST_SUITE_P(OverTcp, PeerTransport, testing::Values(Speaks::tcp, Sp
 TEST(PeerTransportQuic, ABuildWithoutQuicRejectsTheFlag) {
   Linked linked;
   linked.start_node(0, Speaks::quic);
-  EXPECT_EQ(linked.cluster.processes().wait_end(0, seconds(30)), exit_usage);
+  EXPECT_EQ(linked.cluster.wait_end(0, seconds(30)), exit_usage);
   EXPECT_NE(linked.cluster.log(0).find("built without QUIC"), std::string::npos);
 }
 #else
@@ -163,7 +164,7 @@ TEST(PeerTransportQuic, AClusterGoesFromTcpToQuicAndBackNodeByNode) {
   ASSERT_NO_FATAL_FAILURE(linked.start(Speaks::tcp));
   for (const Speaks next : {Speaks::quic, Speaks::tcp}) {
     for (std::size_t node = 0; node < TestCluster::node_count; ++node) {
-      EXPECT_EQ(cluster.processes().terminate(node), 0);
+      EXPECT_EQ(cluster.terminate(node), 0);
       linked.start_node(node, next);
       ASSERT_NO_FATAL_FAILURE(linked.write(fmt::format("{} {}", name_of(next), node)));
       ASSERT_NO_FATAL_FAILURE(linked.expect_whole());

@@ -13,23 +13,15 @@ namespace {
 
 using std::chrono::seconds;
 
-// For the processes that are started while it lives.
-class Preloaded {
- public:
-  explicit Preloaded(const std::string& library) { ::setenv("LD_PRELOAD", library.c_str(), 1); }
-  ~Preloaded() { ::unsetenv("LD_PRELOAD"); }
-  Preloaded(const Preloaded&) = delete;
-  Preloaded& operator=(const Preloaded&) = delete;
-};
+std::string preload_slow_sync() {
+  return "LD_PRELOAD=" + program("libaspen_slow_sync.so");
+}
 
 // Method: a disk becomes slow under a leader that writes. Its clients notice nothing but the time.
 TEST(SlowDisk, ALeaderWhoseDiskBecomesSlowHandsOver) {
   TestCluster cluster;
-  {
-    const Preloaded slow_sync(program("libaspen_slow_sync.so"));
-    cluster.start();
-    ASSERT_FALSE(testing::Test::HasFatalFailure());
-  }
+  cluster.set_wrapper({"env", preload_slow_sync()});
+  ASSERT_NO_FATAL_FAILURE(cluster.start());
   const std::size_t leader = cluster.await_leader();
   std::atomic<std::size_t> written{0};
   std::atomic<std::size_t> failed{0};
@@ -56,25 +48,21 @@ TEST(SlowDisk, ALeaderWhoseDiskBecomesSlowHandsOver) {
 // itself; started again on a disk that answers, it has what was acknowledged.
 TEST(SlowDisk, ADiskThatDoesNotAnswerEndsTheProcess) {
   TestCluster cluster;
-  {
-    const Preloaded slow_sync(program("libaspen_slow_sync.so"));
-    ::setenv("ASPEN_HANG_AFTER", "1s", 1);
-    cluster.start();
-    ::unsetenv("ASPEN_HANG_AFTER");
-    ASSERT_FALSE(testing::Test::HasFatalFailure());
-  }
+  cluster.set_wrapper({"env", preload_slow_sync(), "ASPEN_HANG_AFTER=1s"});
+  ASSERT_NO_FATAL_FAILURE(cluster.start());
   const std::size_t leader = cluster.await_leader();
   ASSERT_TRUE(cluster.put(leader, "before", "v").ok());
   const std::string hung = cluster.node(leader).directory + "/hung";
   std::ofstream(hung) << "";
   const std::size_t other = (leader + 1) % TestCluster::node_count;
   ASSERT_TRUE(cluster.eventually_put(other, "while", "v"));
-  const std::optional<int> status = cluster.processes().wait_end(leader, seconds(30));
+  const std::optional<int> status = cluster.wait_end(leader, seconds(30));
   ASSERT_TRUE(status.has_value());
   EXPECT_EQ(*status, 5);
   EXPECT_TRUE(cluster.logged(leader, "an actor is hung")) << cluster.log(leader);
   std::filesystem::remove(hung);
-  cluster.processes().start(leader);
+  cluster.set_wrapper({});
+  cluster.start(leader);
   EXPECT_TRUE(eventually([&] { return cluster.hashes_equal(); }));
   EXPECT_EQ(cluster.get(leader, "before"), "v");
   EXPECT_EQ(cluster.get(leader, "while"), "v");

@@ -45,7 +45,7 @@ class Snapshots : public testing::Test {
     leader = cluster.await_leader();
     away = (leader + 1) % TestCluster::node_count;
     ASSERT_TRUE(cluster.eventually_put(leader, "before", "1"));
-    cluster.processes().kill9(away);
+    cluster.kill(away);
     write_many(leader);
     ASSERT_FALSE(HasFatalFailure());
     etcdserverpb::CompactionRequest compact;
@@ -63,28 +63,28 @@ class Snapshots : public testing::Test {
 TEST_F(Snapshots, BringBackAMemberThatWasAwayWhileTheLogWasPurged) {
   fall_behind();
   ASSERT_FALSE(HasFatalFailure());
-  cluster.processes().start(away);
+  cluster.start(away);
   ASSERT_TRUE(eventually([&] { return cluster.all_ready() && cluster.hashes_equal(); }));
   EXPECT_EQ(metric(away, "aspen_snapshots_installed_total"), 1);
   EXPECT_GT(metric(away, "aspen_snapshot_received_bytes_total"), 40e6);
   // It is a member like any other: the cluster needs it now.
-  cluster.processes().kill9((leader + 2) % TestCluster::node_count);
+  cluster.kill((leader + 2) % TestCluster::node_count);
   EXPECT_TRUE(cluster.eventually_put(away, "after", "1"));
   // And starts again from what it has.
-  cluster.processes().kill9(away);
-  cluster.processes().start(away);
+  cluster.kill(away);
+  cluster.start(away);
   EXPECT_TRUE(cluster.eventually_put(away, "last", "1"));
 }
 
 // Goal: what a link damages is noticed before it is written, and is all that is sent again. Method:
 // bits of three big reads from the leader are turned over while it sends the snapshot.
 TEST_F(Snapshots, GoOnBehindWhatALinkDamaged) {
-  PeerNetwork network(cluster.processes());
+  PeerNetwork network(cluster);
   fall_behind();
   ASSERT_FALSE(HasFatalFailure());
   constexpr std::size_t times = 3;
   network.damage(leader, away, times);
-  cluster.processes().start(away);
+  cluster.start(away);
   ASSERT_TRUE(eventually([&] { return cluster.all_ready() && cluster.hashes_equal(); }));
   EXPECT_EQ(network.damage_left(leader, away), 0U);
   EXPECT_EQ(metric(away, "aspen_snapshots_installed_total"), 1);

@@ -64,7 +64,7 @@ class Stop : public testing::Test {
     Clients clients(cluster, node, 8);
     ASSERT_TRUE(eventually([&] { return clients.done_count() > 50; }));
     const auto begin = std::chrono::steady_clock::now();
-    EXPECT_EQ(cluster.processes().terminate(node), 0) << cluster.log(node);
+    EXPECT_EQ(cluster.terminate(node), 0) << cluster.log(node);
     const auto took = std::chrono::steady_clock::now() - begin;
     EXPECT_LE(took, seconds(5)) << cluster.log(node);
     clients.stop();
@@ -75,7 +75,7 @@ class Stop : public testing::Test {
     EXPECT_EQ(clients.failed().size(), 8U);
     const std::size_t other = (node + 1) % TestCluster::node_count;
     ASSERT_TRUE(cluster.eventually_put(other, "during", "1"));
-    cluster.processes().start(node);
+    cluster.start(node);
     ASSERT_TRUE(cluster.eventually_put(node, "after", "1"));
     for (const auto& [key, revision] : clients.done()) {
       EXPECT_TRUE(cluster.get(node, key).has_value()) << key;
@@ -98,8 +98,8 @@ TEST_F(Stop, OfAFollowerUnderLoadIsCleanAndLosesNothing) {
 // Without a majority a write has to wait: a stop does not wait with it.
 TEST_F(Stop, WithoutAMajorityEndsWaitingCallsInTime) {
   ASSERT_TRUE(cluster.eventually_put(0, "before", "1"));
-  cluster.processes().kill9(1);
-  cluster.processes().kill9(2);
+  cluster.kill(1);
+  cluster.kill(2);
   grpc::Status told;
   std::jthread waiting([&] { told = cluster.put(0, "waiting", "1", seconds(20)); });
   ASSERT_TRUE(eventually([&] {
@@ -114,7 +114,7 @@ TEST_F(Stop, WithoutAMajorityEndsWaitingCallsInTime) {
     }
   });
   const auto begin = std::chrono::steady_clock::now();
-  EXPECT_EQ(cluster.processes().terminate(0), 0);
+  EXPECT_EQ(cluster.terminate(0), 0);
   EXPECT_LE(std::chrono::steady_clock::now() - begin, seconds(5));
   waiting.join();
   EXPECT_TRUE(not_ready) << "nobody is to be sent to a node that drains";

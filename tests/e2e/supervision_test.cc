@@ -26,7 +26,7 @@ TEST(Supervision, WhatRestartsDoNotHealEndsTheProcessWithStatus5) {
   TestCluster cluster;
   cluster.start();
   ASSERT_TRUE(cluster.eventually_put(0, "k", "v"));
-  ActorClient actors(cluster.processes());
+  ActorClient actors(cluster);
   std::optional<int> status;
   int asked = 0;
   int answered = 0;
@@ -37,7 +37,7 @@ TEST(Supervision, WhatRestartsDoNotHealEndsTheProcessWithStatus5) {
       ++asked;
       if (actors.fail(0, id_of(tree, "raft"))) ++answered;
     }
-    status = cluster.processes().wait_end(0, milliseconds(1));
+    status = cluster.wait_end(0, milliseconds(1));
     return status.has_value();
   }));
   EXPECT_EQ(*status, status_supervision);
@@ -47,7 +47,7 @@ TEST(Supervision, WhatRestartsDoNotHealEndsTheProcessWithStatus5) {
   EXPECT_GE(asked, 6);
   EXPECT_TRUE(cluster.logged(0, "restarting a failed actor"));
   EXPECT_TRUE(cluster.logged(0, "a supervisor gave up"));
-  cluster.processes().start(0);
+  cluster.start(0);
   EXPECT_TRUE(eventually([&] { return cluster.get(0, "k") == "v"; }));
   EXPECT_TRUE(eventually([&] { return cluster.hashes_equal(); }));
 }
@@ -76,7 +76,7 @@ TEST(Supervision, TheTreeIsThreeLevelsDeepAndKillIsTheOwnersAlone) {
   EXPECT_EQ(killed.status, 0) << killed.output;
   EXPECT_TRUE(eventually([&] {
     ActorTree now;
-    ActorClient actors(cluster.processes());
+    ActorClient actors(cluster);
     return actors.whole_tree(0, now) && now.at(1).restarts == 1;
   }));
   EXPECT_TRUE(cluster.eventually_put(0, "k", "v"));

@@ -1,4 +1,4 @@
-// A cluster of real processes with the clients that a test needs: what it writes, reads and asks.
+// The cluster of tests/support/cluster.h with the client calls that these tests share.
 //
 // Owner and thread: one test, one thread. Files go to a temporary folder that is removed with it,
 // unless the test failed.
@@ -7,16 +7,20 @@
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "etcd/rpc.grpc.pb.h"
-#include "tests/e2e/cluster_client.h"
-#include "tests/e2e/processes.h"
+#include "tests/support/child_process.h"
+#include "tests/support/cluster.h"
+#include "tests/support/eventually.h"
+#include "tests/support/ports.h"
+#include "tests/support/raw_connection.h"
 #include "tests/support/temporary_folder.h"
 
 namespace aspen::e2e {
@@ -24,39 +28,38 @@ namespace aspen::e2e {
 // The program of that name beside the one that runs.
 [[nodiscard]] std::string program(const std::string& name);
 
+using support::channel_to;
+using support::context;
+using support::Ended;
+using support::eventually;
+using support::free_port;
+using support::HttpAnswer;
+using support::NodeProcess;
+using support::RawConnection;
+using support::read_text;
+using support::run_to_end;
 using support::TemporaryFolder;
+
+// Exit statuses of a node.
+inline constexpr int exit_usage = 2;
+inline constexpr int exit_identity = 3;
+inline constexpr int exit_durability = 4;
 
 enum class Consistency : std::uint8_t { linearizable, serializable };
 
-struct HttpAnswer {
-  int status = 0;
-  std::string body;
-};
-
-class TestCluster {
+// The folder is a base class so that it exists before the cluster and outlives it.
+class TestCluster : private TemporaryFolder, public support::Cluster {
  public:
   static constexpr std::size_t node_count = 3;
 
   explicit TestCluster(const std::string& election_timeout = "500ms");
-  TestCluster(const TestCluster&) = delete;
-  TestCluster& operator=(const TestCluster&) = delete;
 
-  // Every node runs, Init is done, a leader is known to all. Fails the test otherwise.
+  // bootstrap(), with an error as a fatal failure of the test.
   void start();
-  [[nodiscard]] bool init() { return client_.init(); }
-  [[nodiscard]] bool all_ready();
+  using Cluster::start;
 
-  [[nodiscard]] ClusterProcesses& processes() noexcept { return processes_; }
-  [[nodiscard]] const NodeProcess& node(std::size_t i) const { return processes_.nodes().at(i); }
-  [[nodiscard]] std::string log(std::size_t node) const;
   [[nodiscard]] bool logged(std::size_t node, const std::string& text) const;
-
-  // The node that calls itself the leader.
-  [[nodiscard]] std::optional<std::size_t> leader() { return client_.leader(); }
   [[nodiscard]] std::size_t await_leader();
-  [[nodiscard]] std::optional<etcdserverpb::StatusResponse> status(std::size_t node) {
-    return client_.status(node);
-  }
 
   grpc::Status compact(std::size_t node, std::int64_t revision);
   grpc::Status remove(std::size_t node, const std::string& key);
@@ -68,35 +71,12 @@ class TestCluster {
   // A write through `node` that succeeds in the end.
   [[nodiscard]] bool eventually_put(std::size_t node, const std::string& key,
                                     const std::string& value);
-  [[nodiscard]] bool hashes_equal() { return client_.hashes_equal(); }
   [[nodiscard]] etcdserverpb::KV::Stub& kv(std::size_t node) { return *stubs_.at(node); }
-  [[nodiscard]] HttpAnswer http(std::size_t node, const std::string& path) const;
   // What `aspenctl` with these words prints about node `node`.
   [[nodiscard]] Ended ctl(std::size_t node, const std::vector<std::string>& words) const;
 
  private:
-  TemporaryFolder folder_;
-  ClusterProcesses processes_;
-  ClusterClient client_;
   std::vector<std::unique_ptr<etcdserverpb::KV::Stub>> stubs_;
-};
-
-// A TCP connection to a port of 127.0.0.1.
-class RawConnection {
- public:
-  explicit RawConnection(std::uint16_t port);
-  ~RawConnection();
-  RawConnection(const RawConnection&) = delete;
-  RawConnection& operator=(const RawConnection&) = delete;
-
-  [[nodiscard]] bool connected() const noexcept { return fd_ >= 0; }
-  void send(std::string_view bytes);
-  // Reads to the end of the stream. False if the other side has not ended it in time.
-  [[nodiscard]] bool ends_within(std::chrono::milliseconds patience,
-                                 std::string* received = nullptr);
-
- private:
-  int fd_ = -1;
 };
 
 }  // namespace aspen::e2e

@@ -4,8 +4,6 @@
 
 #include <filesystem>
 
-#include "aspen/v1/cluster.grpc.pb.h"
-
 namespace aspen::e2e {
 
 using std::chrono::hours;
@@ -24,34 +22,27 @@ std::string name_of(TlsCluster::Port port) {
   return port == TlsCluster::Port::client ? "client" : "peer";
 }
 
-std::string http_get(std::uint16_t port, const std::string& path) {
-  RawConnection connection(port);
-  std::string text;
-  if (!connection.connected()) return text;
-  connection.send("GET " + path + " HTTP/1.0\r\nHost: localhost\r\n\r\n");
-  static_cast<void>(connection.ends_within(seconds(5), &text));
-  return text;
-}
-
 }  // namespace
 
-// The secret file that the processes have by themselves is taken away: certificates must do.
-TlsCluster::TlsCluster()
-    : processes_({program("aspen-node"),
-                  folder_.path() + "/nodes",
-                  node_count,
-                  {"--segment-bytes=16MiB", "--election-timeout=2s", "--peer-secret-file="}}) {
-  std::filesystem::create_directories(folder_.path() + "/client");
+TlsCluster::TlsCluster() : TestCluster("2s") {
+  std::filesystem::create_directories(options().directory + "/client");
   for (std::size_t i = 0; i < node_count; ++i) {
-    std::filesystem::create_directories(folder_.path() + "/" + node(i).name);
+    // No peer secret: certificates must do. The debug level keeps repeated lines, which tests
+    // count.
+    std::vector<std::string> flags{"--peer-secret-file=", "--log-level=debug"};
+    for (const Port port : {Port::client, Port::peer}) {
+      std::filesystem::create_directories(tls_folder(i, port));
+      support::add_tls_flags(flags, name_of(port), tls_folder(i, port));
+    }
+    set_flags(i, std::move(flags));
     write_bundle(i, authority_.certificate());
   }
   renew_all(authority_, hours(10));
   use_client(authority_.issue({}), authority_.certificate());
 }
 
-std::string TlsCluster::file(std::size_t index, Port port, const std::string& name) const {
-  return folder_.path() + "/" + node(index).name + "/" + name_of(port) + "-" + name;
+std::string TlsCluster::tls_folder(std::size_t index, Port port) const {
+  return node(index).directory + "-" + name_of(port);
 }
 
 CertificateSpec TlsCluster::spec(std::size_t index, Port port) const {
@@ -63,13 +54,13 @@ CertificateSpec TlsCluster::spec(std::size_t index, Port port) const {
 }
 
 void TlsCluster::write_certificate(std::size_t index, Port port, const Issued& issued) {
-  replace_file(file(index, port, "tls.crt"), issued.certificate);
-  replace_file(file(index, port, "tls.key"), issued.key);
+  replace_file(tls_folder(index, port) + "/tls.crt", issued.certificate);
+  replace_file(tls_folder(index, port) + "/tls.key", issued.key);
 }
 
 void TlsCluster::write_bundle(std::size_t index, const std::string& bundle) {
-  replace_file(file(index, Port::client, "ca.crt"), bundle);
-  replace_file(file(index, Port::peer, "ca.crt"), bundle);
+  replace_file(tls_folder(index, Port::client) + "/ca.crt", bundle);
+  replace_file(tls_folder(index, Port::peer) + "/ca.crt", bundle);
 }
 
 void TlsCluster::renew_all(CertificateAuthority& authority, hours lifetime) {
@@ -89,46 +80,8 @@ bool TlsCluster::renewed(std::size_t times) const {
   return true;
 }
 
-void TlsCluster::start(std::size_t index) {
-  // Every line, also one that repeats: the tests count them.
-  std::vector<std::string> flags{"--log-level=debug"};
-  for (const Port port : {Port::client, Port::peer}) {
-    const std::string begin = "--" + name_of(port) + "-tls-";
-    flags.push_back(begin + "cert=" + file(index, port, "tls.crt"));
-    flags.push_back(begin + "key=" + file(index, port, "tls.key"));
-    flags.push_back(begin + "ca=" + file(index, port, "ca.crt"));
-  }
-  processes_.start(index, flags);
-}
-
-void TlsCluster::start() {
-  for (std::size_t i = 0; i < node_count; ++i) start(i);
-  ASSERT_TRUE(eventually([this] { return init(); })) << log(0);
-  for (std::size_t i = 0; i < node_count; ++i) {
-    ASSERT_TRUE(eventually([&] { return ready(i); })) << log(i);
-  }
-}
-
-bool TlsCluster::ready(std::size_t index) const {
-  return http_get(node(index).http_port, "/readyz").find(" 200 ") != std::string::npos;
-}
-
-bool TlsCluster::init() {
-  aspen::v1::InitRequest request;
-  for (const NodeProcess& each : processes_.nodes()) {
-    auto& member = *request.add_members();
-    member.set_name(each.name);
-    member.set_peer_address(each.peer_address());
-    member.add_client_addresses(each.client_address());
-  }
-  aspen::v1::InitResponse response;
-  grpc::ClientContext context;
-  context.set_deadline(std::chrono::system_clock::now() + seconds(5));
-  return aspen::v1::Cluster::NewStub(connect(0))->Init(&context, request, &response).ok();
-}
-
 void TlsCluster::use_client(const Issued& issued, const std::string& roots) {
-  const std::string folder = folder_.path() + "/client/";
+  const std::string folder = options().directory + "/client/";
   replace_file(folder + "tls.crt", issued.certificate);
   replace_file(folder + "tls.key", issued.key);
   replace_file(folder + "ca.crt", roots);
@@ -163,18 +116,6 @@ grpc::Status TlsCluster::put(const std::shared_ptr<grpc::Channel>& channel,
   return etcdserverpb::KV::NewStub(channel)->Put(&context, request, &response);
 }
 
-std::optional<std::size_t> TlsCluster::leader() const {
-  for (std::size_t i = 0; i < node_count; ++i) {
-    grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + seconds(5));
-    etcdserverpb::StatusResponse status;
-    const auto stub = etcdserverpb::Maintenance::NewStub(connect(i));
-    if (!stub->Status(&context, {}, &status).ok() || status.leader() == 0) continue;
-    if (status.leader() == status.header().member_id()) return i;
-  }
-  return std::nullopt;
-}
-
 std::size_t TlsCluster::count_keys() const {
   etcdserverpb::RangeRequest request;
   etcdserverpb::RangeResponse response;
@@ -189,7 +130,7 @@ std::size_t TlsCluster::count_keys() const {
 }
 
 std::vector<std::string> TlsCluster::client_flags() const {
-  const std::string folder = folder_.path() + "/client/";
+  const std::string folder = options().directory + "/client/";
   return {"--cacert=" + folder + "ca.crt", "--cert=" + folder + "tls.crt",
           "--key=" + folder + "tls.key"};
 }
@@ -211,10 +152,6 @@ Ended TlsCluster::aspenctl(std::size_t index, const std::vector<std::string>& wo
   return run_to_end(arguments);
 }
 
-std::string TlsCluster::log(std::size_t index) const {
-  return read_text(processes_.log_file(index));
-}
-
 std::size_t TlsCluster::log_count(std::size_t index, const std::string& text) const {
   const std::string all = log(index);
   std::size_t found = 0;
@@ -222,12 +159,6 @@ std::size_t TlsCluster::log_count(std::size_t index, const std::string& text) co
     ++found;
   }
   return found;
-}
-
-double TlsCluster::metric(std::size_t index, const std::string& series) const {
-  const std::string page = http_get(node(index).http_port, "/metrics");
-  const std::size_t at = page.find("\n" + series + " ");
-  return at == std::string::npos ? -1 : std::stod(page.substr(at + series.size() + 2));
 }
 
 // There is no condition to wait for: a stopped process says nothing.

@@ -20,19 +20,11 @@
 
 namespace aspen::e2e {
 
-class TlsCluster {
+class TlsCluster final : public TestCluster {
  public:
-  static constexpr std::size_t node_count = 3;
   enum class Port : std::uint8_t { client, peer };
 
   TlsCluster();
-  TlsCluster(const TlsCluster&) = delete;
-  TlsCluster& operator=(const TlsCluster&) = delete;
-
-  // Every node runs, Init is done, all are linked. Fails the test otherwise.
-  void start();
-  void start(std::size_t node);
-  [[nodiscard]] bool ready(std::size_t node) const;
 
   // Certificates for this machine's address (client port) or for the node's name (peer port).
   [[nodiscard]] support::CertificateSpec spec(std::size_t node, Port port) const;
@@ -45,36 +37,27 @@ class TlsCluster {
 
   // What new clients connect with; also in files, for programs.
   void use_client(const support::Issued& issued, const std::string& roots);
-  [[nodiscard]] std::shared_ptr<grpc::Channel> connect(std::size_t node) const;
+  [[nodiscard]] std::shared_ptr<grpc::Channel> connect(std::size_t node) const override;
   [[nodiscard]] std::shared_ptr<grpc::Channel> connect(std::size_t node,
                                                        const support::Issued& issued,
                                                        const std::string& roots) const;
   // Fails fast.
   static grpc::Status put(const std::shared_ptr<grpc::Channel>& channel, const std::string& key);
-  [[nodiscard]] std::optional<std::size_t> leader() const;
   [[nodiscard]] std::size_t count_keys() const;
   [[nodiscard]] Ended etcdctl(std::size_t node, const std::vector<std::string>& words) const;
   [[nodiscard]] Ended aspenctl(std::size_t node, const std::vector<std::string>& words) const;
   [[nodiscard]] std::vector<std::string> client_flags() const;
 
-  [[nodiscard]] std::string log(std::size_t node) const;
   [[nodiscard]] std::size_t log_count(std::size_t node, const std::string& text) const;
-  // The value of a metric's series, -1 if there is none.
-  [[nodiscard]] double metric(std::size_t node, const std::string& series) const;
   // Stops the process for so long that its links are given up, and lets it go on.
   void let_links_break(std::size_t node);
 
-  [[nodiscard]] ClusterProcesses& processes() noexcept { return processes_; }
-  [[nodiscard]] const NodeProcess& node(std::size_t i) const { return processes_.nodes().at(i); }
   support::CertificateAuthority& authority() noexcept { return authority_; }
 
  private:
-  [[nodiscard]] std::string file(std::size_t node, Port port, const std::string& name) const;
-  [[nodiscard]] bool init();
+  [[nodiscard]] std::string tls_folder(std::size_t node, Port port) const;
 
-  TemporaryFolder folder_;
   support::CertificateAuthority authority_{"first authority"};
-  ClusterProcesses processes_;
   mutable std::mutex mutex_;  // guards the two below
   support::Issued client_;
   std::string client_roots_;

@@ -162,7 +162,7 @@ TEST_F(Tls, ForeignAndExpiredClientsAreRefusedWithAReason) {
 
 TEST_F(Tls, NodeWithAForeignCertificateIsRefusedByTheOthersAndKnowsWhy) {
   CertificateAuthority foreign("foreign");
-  cluster.processes().kill9(2);
+  cluster.kill(2);
   cluster.write_bundle(2, foreign.certificate() + cluster.authority().certificate());
   cluster.write_certificate(2, Port::peer, foreign.issue(cluster.spec(2, Port::peer)));
   cluster.start(2);
@@ -177,7 +177,7 @@ TEST_F(Tls, NodeWithAForeignCertificateIsRefusedByTheOthersAndKnowsWhy) {
 }
 
 TEST_F(Tls, NodeWithTheCertificateOfAnotherNodeIsRefused) {
-  cluster.processes().kill9(2);
+  cluster.kill(2);
   cluster.write_certificate(2, Port::peer, cluster.authority().issue(cluster.spec(1, Port::peer)));
   cluster.start(2);
   for (const std::size_t node : {0U, 1U}) {
@@ -204,13 +204,13 @@ TEST_F(Tls, CertificateThatExpiresIsRefusedAndItsRenewalHeals) {
   cluster.write_certificate(2, Port::peer, cluster.authority().issue(cluster.spec(2, Port::peer)));
   EXPECT_TRUE(eventually([&] { return cluster.ready(2); })) << cluster.log(2);
   // Such a file at the start is not even tried.
-  cluster.processes().kill9(2);
+  cluster.kill(2);
   CertificateSpec expired = cluster.spec(2, Port::peer);
   expired.begin = hours(-5);
   expired.end = hours(-1);
   cluster.write_certificate(2, Port::peer, cluster.authority().issue(expired));
   cluster.start(2);
-  EXPECT_EQ(cluster.processes().wait_end(2, seconds(20)), 2);
+  EXPECT_EQ(cluster.wait_end(2, seconds(20)), 2);
   expect_said(2, "the certificate expired at");
 }
 
@@ -230,7 +230,7 @@ TEST(TlsCutOff, LeaderStepsDownInTimeAndComesBackQuietly) {
   constexpr std::chrono::milliseconds timeout{2000};  // the election timeout of TlsCluster
   constexpr int leeway = 5;
   TlsCluster cluster;
-  PeerNetwork network(cluster.processes());
+  PeerNetwork network(cluster);
   ASSERT_NO_FATAL_FAILURE(cluster.start());
   std::optional<std::size_t> leader;
   ASSERT_TRUE(eventually([&] { return (leader = cluster.leader()).has_value(); }));

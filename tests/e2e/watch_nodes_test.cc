@@ -180,9 +180,9 @@ TEST_F(WatchNodes, RolesAddressesAndLinksArriveAsTheyChange) {
   const std::string address = cluster.node(follower).peer_address();
   ASSERT_TRUE(eventually([&] { return update_peer_address(follower, address).ok(); }));
   // Health.
-  cluster.processes().kill9(follower);
+  cluster.kill(follower);
   ASSERT_TRUE(at_leader.shows_node(watched, is_down)) << at_leader.last();
-  cluster.processes().start(follower);
+  cluster.start(follower);
   ASSERT_TRUE(at_leader.shows_node(watched, is_up)) << at_leader.last();
   ASSERT_TRUE(cluster.eventually_put(leader, "after", "1"));
   ASSERT_TRUE(
@@ -192,7 +192,7 @@ TEST_F(WatchNodes, RolesAddressesAndLinksArriveAsTheyChange) {
 TEST_F(WatchNodes, EndsWithTheReasonWhenTheNodeStops) {
   Watch watch(cluster.node(follower).client_address());
   ASSERT_TRUE(watch.shows([](const WatchNodesResponse& view) { return view.nodes_size() == 3; }));
-  EXPECT_EQ(cluster.processes().terminate(follower), 0);
+  EXPECT_EQ(cluster.terminate(follower), 0);
   const std::optional<grpc::Status> end = watch.end();
   ASSERT_TRUE(end.has_value());
   EXPECT_EQ(end->error_code(), grpc::StatusCode::UNAVAILABLE);
@@ -202,7 +202,7 @@ TEST_F(WatchNodes, EndsWithTheReasonWhenTheNodeStops) {
   Watch at_dying(cluster.node(other).client_address());
   ASSERT_TRUE(
       at_dying.shows([](const WatchNodesResponse& view) { return view.nodes_size() == 3; }));
-  cluster.processes().kill9(other);
+  cluster.kill(other);
   const std::optional<grpc::Status> broken = at_dying.end();
   ASSERT_TRUE(broken.has_value());
   EXPECT_EQ(broken->error_code(), grpc::StatusCode::UNAVAILABLE);

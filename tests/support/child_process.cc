@@ -76,10 +76,14 @@ Ended run_to_end(const std::vector<std::string>& words, std::chrono::millisecond
     ::kill(child, SIGKILL);
     wait_for_end(child);
   }
-  std::ifstream output(log);
-  Ended ended{status.value_or(-1), {std::istreambuf_iterator<char>(output), {}}};
+  Ended ended{status.value_or(-1), read_text(log)};
   std::filesystem::remove(log);
   return ended;
+}
+
+std::string read_text(const std::string& file) {
+  std::ifstream in(file);
+  return {std::istreambuf_iterator<char>(in), {}};
 }
 
 }  // namespace aspen::support

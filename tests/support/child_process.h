@@ -33,4 +33,7 @@ struct Ended {
 [[nodiscard]] Ended run_to_end(const std::vector<std::string>& words,
                                std::chrono::milliseconds patience = std::chrono::seconds(20));
 
+// The content of a file, such as a log; empty if there is no such file.
+[[nodiscard]] std::string read_text(const std::string& file);
+
 }  // namespace aspen::support
