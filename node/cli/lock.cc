@@ -47,7 +47,7 @@ client::Failure not_locked(std::string message) {
 }
 
 client::Failure loss_of(const client::Place& place, const client::HeldLease& lease) {
-  const std::string why = lease.lost().stop_requested()
+  const std::string why = lease.lost().stop_requested() || lease.expired()
                               ? "the lease expired, was revoked, or could not be renewed"
                               : "the key " + place.key + " was deleted";
   return {client::Conclusion::unknown, "lost " + place.name + ": " + why, "", Code::ok};
@@ -119,6 +119,15 @@ client::Outcome<int> run_program(const std::vector<std::string>& words,
   return status;
 }
 
+// A paused process may see the command end before its guard threads notice a loss. So the clock and
+// the cluster are asked directly; if the cluster does not answer, the clock decides.
+bool is_still_held(client::Client& client, const client::HeldLease& lease,
+                   const client::Place& place) {
+  if (lease.expired()) return false;
+  const auto ahead = client::look_ahead(client, place);
+  return ahead || ahead.error().code != Code::not_found;
+}
+
 client::Outcome<int> hold_with(client::Client& client, const client::HeldLease& lease,
                                const HoldArguments& arguments, const Live& live) {
   const auto place =
@@ -139,7 +148,10 @@ client::Outcome<int> hold_with(client::Client& client, const client::HeldLease& 
                           {"ETCD_LOCK_REV", std::to_string(*turn)}},
                          {live, guard.lost(), lease.grace()});
   }
-  if (guard.lost().stop_requested()) return tl::unexpected(loss_of(*place, lease));
+  const bool ran = status && !arguments.program.empty();
+  if (guard.lost().stop_requested() || (ran && !is_still_held(client, lease, *place))) {
+    return tl::unexpected(loss_of(*place, lease));
+  }
   return status;
 }
 

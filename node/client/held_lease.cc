@@ -42,7 +42,7 @@ void HeldLease::renew_until(const std::stop_token& stop) {
   Duration pause = ttl_ / parts;
   while (wait(stop, pause)) {
     const auto sent = Clock::now();
-    const Duration left = renewed_ + ttl_ - grace() - sent;
+    const Duration left = renewed_.load() + ttl_ - grace() - sent;
     if (left <= Duration::zero()) break;
     const auto answer = client_.renew_lease(id_, std::min<Duration>(left, ttl_ / parts));
     if (answer && answer->ttl() <= 0) break;

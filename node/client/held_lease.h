@@ -4,6 +4,7 @@
 // Owner: the caller; the client outlives it. Thread: any; a thread of its own renews.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <stop_token>
@@ -32,6 +33,9 @@ class HeldLease {
   // Requested when the cluster says that the lease is gone, or when nobody could renew it for so
   // long that only grace() is left.
   [[nodiscard]] std::stop_token lost() const noexcept { return lost_.get_token(); }
+  // Whether the TTL has passed since the last renewal. Unlike lost(), this does not wait for the
+  // renewing thread, which may not have run yet after the process was paused.
+  [[nodiscard]] bool expired() const noexcept { return Clock::now() >= renewed_.load() + ttl_; }
   // What passes at least between lost() and the end of a lease that could not be renewed.
   [[nodiscard]] Duration grace() const noexcept { return ttl_ / parts; }
 
@@ -47,7 +51,7 @@ class HeldLease {
   Client& client_;
   const std::int64_t id_;
   const Duration ttl_;
-  Clock::time_point renewed_;  // when the last renewal that succeeded was sent
+  std::atomic<Clock::time_point> renewed_;  // when the last renewal that succeeded was sent
   std::stop_source lost_;
   std::jthread thread_;  // last: it ends first
 };

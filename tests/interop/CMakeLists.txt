@@ -16,6 +16,7 @@ aspen_python_test(aspenctl_key_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(log_volume_test LABEL interop EXTENDED TIMEOUT 120 NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_watch_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_lock_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(paused_lock_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_import_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(etcd_backup_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(actors_page_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
