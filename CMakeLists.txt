@@ -42,7 +42,7 @@ foreach(folder
     node/storage/wal node/storage/rocksdb node/storage/data_directory
     node/net/tcp node/net/tls node/net/quic node/net/http node/net/http2 node/net/tcp_node
     node/api/pipeline node/api/services node/api/json
-    node/client node/backup/s3 node/backup/age node/cli
+    node/client node/backup/s3 node/backup/age node/backup node/cli
     node/server/config node/server examples/remote examples/replicated)
   add_subdirectory(${folder})
 endforeach()

@@ -4,7 +4,7 @@ set(folders
     storage/wal storage/rocksdb storage/data_directory
     net/tcp net/tls net/quic net/http net/http2
     api/pipeline api/services api/json api/grpc api/grpc_interop
-    client backup/s3 backup/age cli
+    client backup/s3 backup/age backup cli
     server/config server operator contract sim fuzz bench interop e2e tidy docker charts)
 # The program of the fuzz targets holds decoders of both.
 if(NOT ASPEN_QUIC)

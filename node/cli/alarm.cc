@@ -62,16 +62,4 @@ client::Outcome<Report> alarm_disarm(client::Client& client) {
   return describe(client, *raised);
 }
 
-client::Outcome<void> refuse_writes(client::Client& client) {
-  const auto members = client.member_list();
-  if (!members) return tl::unexpected(members.error());
-  etcdserverpb::AlarmRequest request;
-  request.set_action(etcdserverpb::AlarmRequest::ACTIVATE);
-  request.set_memberid(members->header().member_id());
-  request.set_alarm(etcdserverpb::NOSPACE);
-  const auto raised = client.alarm(request);
-  if (!raised) return tl::unexpected(raised.error());
-  return {};
-}
-
 }  // namespace aspen::cli

@@ -12,7 +12,4 @@ namespace aspen::cli {
 // All that are raised; lists those that were.
 [[nodiscard]] client::Outcome<Report> alarm_disarm(client::Client& client);
 
-// Until that alarm is disarmed the cluster refuses what needs room: all writes but deletes.
-[[nodiscard]] client::Outcome<void> refuse_writes(client::Client& client);
-
 }  // namespace aspen::cli

@@ -1,9 +1,11 @@
 #include <fstream>
+#include <functional>
 #include <utility>
 
+#include "node/backup/continuous_backup.h"
+#include "node/backup/keys.h"
 #include "node/base/quantity.h"
-#include "node/cli/backup_key.h"
-#include "node/cli/backups.h"
+#include "node/cli/backup_reports.h"
 #include "node/cli/grammar.h"
 
 namespace aspen::cli {
@@ -43,7 +45,8 @@ namespace {
 void add_follow_command(CLI::App& backup, Parsed& parsed) {
   auto* follow = backup.add_subcommand(
       "follow", "continuous backup: archive change logs for point-in-time recovery");
-  follow->add_option("location", parsed.backup.place, "a folder, or s3://BUCKET/PATH")->required();
+  follow->add_option("location", parsed.backup.location, "a folder, or s3://BUCKET/PATH")
+      ->required();
   follow
       ->add_option("--interval", parsed.interval_seconds,
                    "how often to write a change log, such as 60, 30s or 5m")
@@ -51,21 +54,20 @@ void add_follow_command(CLI::App& backup, Parsed& parsed) {
       ->check(CLI::Range(1.0, 3600.0))
       ->capture_default_str();
   follow->callback([&parsed] {
-    parsed.command = [&parsed]() -> client::Outcome<Report> {
-      Interruption interruption(-1);  // before the client starts its threads
-      const auto client = client::Client::create(parsed.options);
-      if (!client) return tl::unexpected(client.error());
-      const FollowArguments arguments{parsed.backup.place, duration_of(parsed.interval_seconds)};
-      const auto status = backup_follow({**client, parsed.options}, arguments,
-                                        {*parsed.feed, interruption, parsed.progress});
-      if (!status) return tl::unexpected(status.error());
-      parsed.exit_status = *status;
-      return Report{};
+    parsed.command = [&parsed] {
+      const Interruption interruption(-1);  // before the client starts its threads
+      const auto show = [&parsed](const backup::ArchivedLog& log) {
+        parsed.feed->show(row_of(log));
+      };
+      return backup::run_continuous_backup(
+                 parsed.options, {parsed.backup.location, duration_of(parsed.interval_seconds),
+                                  interruption.token(), parsed.progress, show})
+          .map([] { return Report{}; });
     };
   });
 }
 
-void add_retention_flags(CLI::App& create, Retention& retention) {
+void add_retention_flags(CLI::App& create, backup::RetentionPolicy& retention) {
   create
       .add_option("--keep", retention.keep,
                   "keep this many backups, the new one included; default: all")
@@ -108,7 +110,68 @@ void add_point_flags(CLI::App& restore, Parsed& parsed) {
       ->excludes(revision);
 }
 
+void add_restore_flags(CLI::App& app, Parsed& parsed) {
+  app.add_option("--data-dir", parsed.data_directory,
+                 "data directory of the new node; must be empty or not exist")
+      ->required();
+  app.add_option("--member", parsed.member_texts, "name=NAME,peer=HOST:PORT,client=HOST:PORT")
+      ->required()
+      ->expected(1)
+      ->check(what_is_wrong_with_member);
+  app.add_option(
+         "--bump-revision", parsed.revision_bump,
+         "add this amount to the revision and compact all older history, so that watches that "
+         "resume from the old cluster are canceled; 0 keeps the revision and the history")
+      ->check(CLI::Range(std::int64_t{0}, data_directory::revision_bump_max))
+      ->capture_default_str();
+}
+
+data_directory::RestoreRequest restore_request(const Parsed& parsed) {
+  return {parsed.file, parsed.data_directory, *parse_member(parsed.member_texts.front()),
+          parsed.revision_bump};
+}
+
 }  // namespace
+
+void add_snapshot_commands(CLI::App& app, Parsed& parsed) {
+  auto* snapshot = app.add_subcommand("snapshot", "save, verify or restore a snapshot file");
+  snapshot->require_subcommand(1);
+  auto* save = snapshot->add_subcommand("save", "save a snapshot from an up-to-date member");
+  auto* verify = snapshot->add_subcommand("verify", "verify the integrity of a snapshot file");
+  auto* restore =
+      snapshot->add_subcommand("restore", "restore a snapshot as a new single-member cluster");
+  for (CLI::App* each : {save, verify, restore}) {
+    each->add_option("file", parsed.file, "the snapshot file, or s3://BUCKET/NAME")->required();
+  }
+  save->add_flag("--allow-stale", parsed.allow_stale,
+                 "after quorum loss, save from the reachable member with the newest data; the "
+                 "snapshot may lack recent writes");
+  save->callback([&parsed] {
+    parsed.command = [&parsed] {
+      const CleanupOnSignal cleanup;
+      return backup::save_snapshot(parsed.options,
+                                   {parsed.file, parsed.allow_stale, cleanup.token()})
+          .map(save_report);
+    };
+  });
+  verify->callback([&parsed] {
+    parsed.asks = Asks::this_machine;
+    parsed.command = [&parsed] {
+      const CleanupOnSignal cleanup;
+      return backup::verify_snapshot(parsed.file, cleanup.token())
+          .map(std::bind_front(verify_report, parsed.file));
+    };
+  });
+  add_restore_flags(*restore, parsed);
+  restore->callback([&parsed] {
+    parsed.asks = Asks::this_machine;
+    parsed.command = [&parsed] {
+      const auto request = restore_request(parsed);
+      return backup::restore_snapshot(request).map(
+          std::bind_front(restore_report, request.member.name));
+    };
+  });
+}
 
 void add_backup_commands(CLI::App& app, Parsed& parsed) {
   auto* backup = app.add_subcommand("backup", "manage backups in a folder or an S3 bucket");
@@ -119,7 +182,8 @@ void add_backup_commands(CLI::App& app, Parsed& parsed) {
       "restore", "restore a backup and its change logs as a new single-member cluster");
   add_follow_command(*backup, parsed);
   for (CLI::App* each : {create, list, restore}) {
-    each->add_option("location", parsed.backup.place, "a folder, or s3://BUCKET/PATH")->required();
+    each->add_option("location", parsed.backup.location, "a folder, or s3://BUCKET/PATH")
+        ->required();
   }
   add_retention_flags(*create, parsed.backup.retention);
   for (CLI::App* each : {create, restore}) {
@@ -130,25 +194,32 @@ void add_backup_commands(CLI::App& app, Parsed& parsed) {
       ->required();
   key->callback([&parsed] {
     parsed.asks = Asks::this_machine;
-    parsed.command = [&parsed] { return make_backup_key(parsed.file); };
+    parsed.command = [&parsed] {
+      return backup::generate_key(parsed.file).map(std::bind_front(key_report, parsed.file));
+    };
   });
   create->callback([&parsed] {
     parsed.command = reported(parsed, [&parsed] {
       const CleanupOnSignal cleanup;
       parsed.backup.stop = cleanup.token();
-      return backup_create(parsed.options, parsed.backup);
+      return backup::create_backup(parsed.options, parsed.backup)
+          .map(std::bind_front(create_report, parsed.backup.retention));
     });
   });
   list->callback([&parsed] {
     parsed.asks = Asks::this_machine;
-    parsed.command = [&parsed] { return backup_list(parsed.backup.place); };
+    parsed.command = [&parsed] {
+      return backup::list_backups(parsed.backup.location).map(list_report);
+    };
   });
   add_point_flags(*restore, parsed);
   add_restore_flags(*restore, parsed);
   restore->callback([&parsed] {
     parsed.asks = Asks::this_machine;
     parsed.command = reported(parsed, [&parsed] {
-      return backup_restore(parsed.backup.place, restore_request(parsed), parsed.restore_point);
+      const auto request = restore_request(parsed);
+      return backup::restore_backup(parsed.backup.location, request, parsed.restore_point)
+          .map(std::bind_front(backup_restore_report, request.member.name));
     });
   });
 }

@@ -37,11 +37,6 @@ Command with_control_socket(Parsed& parsed, Verb verb) {
   };
 }
 
-std::string what_is_wrong_with_member(const std::string& text) {
-  const auto member = parse_member(text);
-  return member ? std::string() : member.error();
-}
-
 void add_global_flags(CLI::App& app, Flags& flags) {
   app.add_option("--endpoints", flags.endpoints,
                  "comma-separated client endpoints, each HOST:PORT (default: $ASPEN_ENDPOINTS, or "
@@ -163,40 +158,6 @@ void add_node_commands(CLI::App& app, Parsed& parsed) {
   drain->callback([&parsed] { parsed.command = with_control_socket(parsed, node_drain); });
 }
 
-void add_snapshot_commands(CLI::App& app, Parsed& parsed) {
-  auto* snapshot = app.add_subcommand("snapshot", "save, verify or restore a snapshot file");
-  snapshot->require_subcommand(1);
-  auto* save = snapshot->add_subcommand("save", "save a snapshot from an up-to-date member");
-  auto* verify = snapshot->add_subcommand("verify", "verify the integrity of a snapshot file");
-  auto* restore =
-      snapshot->add_subcommand("restore", "restore a snapshot as a new single-member cluster");
-  for (CLI::App* each : {save, verify, restore}) {
-    each->add_option("file", parsed.file, "the snapshot file, or s3://BUCKET/NAME")->required();
-  }
-  save->add_flag("--allow-stale", parsed.allow_stale,
-                 "after quorum loss, save from the reachable member with the newest data; the "
-                 "snapshot may lack recent writes");
-  save->callback([&parsed] {
-    parsed.command = [&parsed] {
-      const Backup backup = parsed.allow_stale ? Backup::newest_left : Backup::current;
-      const CleanupOnSignal cleanup;
-      return snapshot_save(parsed.options, {parsed.file, backup, cleanup.token()});
-    };
-  });
-  verify->callback([&parsed] {
-    parsed.asks = Asks::this_machine;
-    parsed.command = [&parsed] {
-      const CleanupOnSignal cleanup;
-      return snapshot_verify(parsed.file, cleanup.token());
-    };
-  });
-  add_restore_flags(*restore, parsed);
-  restore->callback([&parsed] {
-    parsed.asks = Asks::this_machine;
-    parsed.command = [&parsed] { return snapshot_restore(restore_request(parsed)); };
-  });
-}
-
 void add_actor_commands(CLI::App& app, Parsed& parsed) {
   auto* actors = app.add_subcommand("actors", "inspect the actors inside a node");
   actors->require_subcommand(1);
@@ -282,25 +243,9 @@ void add_kv_commands(CLI::App& app, Parsed& parsed) {
 
 }  // namespace
 
-void add_restore_flags(CLI::App& app, Parsed& parsed) {
-  app.add_option("--data-dir", parsed.data_directory,
-                 "data directory of the new node; must be empty or not exist")
-      ->required();
-  app.add_option("--member", parsed.member_texts, "name=NAME,peer=HOST:PORT,client=HOST:PORT")
-      ->required()
-      ->expected(1)
-      ->check(what_is_wrong_with_member);
-  app.add_option(
-         "--bump-revision", parsed.revision_bump,
-         "add this amount to the revision and compact all older history, so that watches that "
-         "resume from the old cluster are canceled; 0 keeps the revision and the history")
-      ->check(CLI::Range(std::int64_t{0}, data_directory::revision_bump_max))
-      ->capture_default_str();
-}
-
-data_directory::RestoreRequest restore_request(const Parsed& parsed) {
-  return {parsed.file, parsed.data_directory, *parse_member(parsed.member_texts.front()),
-          parsed.revision_bump};
+std::string what_is_wrong_with_member(const std::string& text) {
+  const auto member = parse_member(text);
+  return member ? std::string() : member.error();
 }
 
 Duration duration_of(double seconds) {

@@ -7,16 +7,14 @@
 #include <string>
 #include <vector>
 
+#include "node/backup/backups.h"
+#include "node/backup/migration/importer.h"
 #include "node/cli/actors.h"
-#include "node/cli/backups.h"
 #include "node/cli/commands.h"
 #include "node/cli/feed.h"
-#include "node/cli/follow.h"
-#include "node/cli/import.h"
 #include "node/cli/lock.h"
 #include "node/cli/membership.h"
 #include "node/cli/recover.h"
-#include "node/cli/snapshot.h"
 #include "node/cli/watch.h"
 #include "node/client/client.h"
 
@@ -57,9 +55,9 @@ struct Parsed {
   std::string file;
   std::int64_t revision_bump = data_directory::revision_bump_default;
   bool allow_stale = false;
-  BackupArguments backup;
+  backup::BackupOptions backup;
   RecoverArguments recover;
-  RestorePoint restore_point;
+  backup::RestorePoint restore_point;
   double interval_seconds = 60;
   std::string report_file;
   std::string end_as = "failed";
@@ -76,7 +74,7 @@ struct Parsed {
   Flags other;  // another cluster, to copy from or to
   std::string other_flag;
   client::Options other_options;
-  ImportArguments import;
+  backup::ImportOptions import;
   bool follows = false;
   bool replaces = false;
   bool fences = false;
@@ -103,12 +101,12 @@ void add_grammar(CLI::App& app, Parsed& parsed);
 // The part of it that makes clients wait for each other: watch, lease, lock, elect, alarm.
 void add_coordination_commands(CLI::App& app, Parsed& parsed);
 void add_import_command(CLI::App& app, Parsed& parsed);
+void add_snapshot_commands(CLI::App& app, Parsed& parsed);
 void add_backup_commands(CLI::App& app, Parsed& parsed);
 void add_recover_command(CLI::App& app, Parsed& parsed);
 // Writes what `verb` says to the file of --report, too, if there is one.
 [[nodiscard]] Command reported(Parsed& parsed, std::function<client::Outcome<Report>()> verb);
-// What a new member needs to know, whatever it is made from.
-void add_restore_flags(CLI::App& app, Parsed& parsed);
-[[nodiscard]] data_directory::RestoreRequest restore_request(const Parsed& parsed);
+// The validator of --member.
+[[nodiscard]] std::string what_is_wrong_with_member(const std::string& text);
 
 }  // namespace aspen::cli

@@ -1,4 +1,4 @@
-#include "node/cli/alarm.h"
+#include "node/cli/backup_reports.h"
 #include "node/cli/file_word.h"
 #include "node/cli/grammar.h"
 #include "node/cli/interruption.h"
@@ -17,17 +17,17 @@ client::Outcome<Report> run_import(Parsed& parsed) {
   FileMark equal(parsed.equal_file);
   FileNumber copied(parsed.copied_file);
   parsed.import.copied_revision = copied.read();
-  ImportLive live{parsed.progress};
-  live.end = interruption.token();
+  backup::ImportControl control{parsed.progress};
+  control.cutover = interruption.token();
   if (!parsed.until_file.empty()) {
-    live.stop = interruption.token();
-    live.end = word.token();
-    live.early_end = ImportLive::EarlyEnd::waits;
+    control.stop = interruption.token();
+    control.cutover = word.token();
+    control.early_cutover = backup::ImportControl::EarlyCutover::waits;
   }
-  live.in_step = [&equal](bool holds) { equal.set(holds); };
-  live.copied = [&copied](std::int64_t revision) { copied.write(revision); };
-  if (parsed.fences) live.before_end = [&from] { return refuse_writes(**from); };
-  return import_from(**from, **to, parsed.import, live);
+  control.on_sync = [&equal](bool holds) { equal.set(holds); };
+  control.copied = [&copied](std::int64_t revision) { copied.write(revision); };
+  if (parsed.fences) control.before_cutover = [&from] { return backup::fence_writes(**from); };
+  return backup::import_keys(**from, **to, parsed.import, control).map(import_report);
 }
 
 // The other way: what this cluster has goes to another one.
@@ -37,9 +37,9 @@ client::Outcome<Report> run_mirror(Parsed& parsed) {
   if (!from) return tl::unexpected(from.error());
   const auto to = client::Client::create(parsed.other_options);
   if (!to) return tl::unexpected(to.error());
-  ImportLive live{parsed.progress};
-  live.end = interruption.token();
-  return import_from(**from, **to, parsed.import, live);
+  backup::ImportControl control{parsed.progress};
+  control.cutover = interruption.token();
+  return backup::import_keys(**from, **to, parsed.import, control).map(import_report);
 }
 
 // How the other cluster is reached: --WORD, --WORD-cacert and so on.
@@ -64,8 +64,8 @@ void add_mirror_command(CLI::App& app, Parsed& parsed) {
                    "delete destination keys that this cluster does not have");
   mirror->callback([&parsed] {
     parsed.other_flag = "--to";
-    parsed.import.copying = Copying::follow;
-    if (parsed.replaces) parsed.import.own_keys = OwnKeys::remove;
+    parsed.import.mode = backup::CopyMode::follow;
+    if (parsed.replaces) parsed.import.extra_keys = backup::ExtraKeys::remove;
     parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
     parsed.command = [&parsed] { return run_mirror(parsed); };
   });
@@ -98,8 +98,8 @@ void add_import_command(CLI::App& app, Parsed& parsed) {
   etcd->add_option("--report", parsed.report_file, "also write the result to this file, as JSON");
   etcd->add_flag("--replace", parsed.replaces, "delete destination keys that etcd does not have");
   etcd->callback([&parsed] {
-    if (parsed.follows) parsed.import.copying = Copying::follow;
-    if (parsed.replaces) parsed.import.own_keys = OwnKeys::remove;
+    if (parsed.follows) parsed.import.mode = backup::CopyMode::follow;
+    if (parsed.replaces) parsed.import.extra_keys = backup::ExtraKeys::remove;
     parsed.other_flag = "--from";
     parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
     parsed.command = reported(parsed, [&parsed] { return run_import(parsed); });

@@ -4,7 +4,7 @@
 
 #include "node/cli/feed.h"
 #include "node/cli/interruption.h"
-#include "node/cli/progress.h"
+#include "node/cli/report.h"
 
 namespace aspen::cli {
 

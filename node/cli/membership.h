@@ -8,7 +8,6 @@
 
 #include "node/base/time.h"
 #include "node/cli/commands.h"
-#include "node/cli/progress.h"
 #include "node/cli/report.h"
 #include "node/client/client.h"
 

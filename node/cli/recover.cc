@@ -1,7 +1,7 @@
 #include "node/cli/recover.h"
 
+#include "node/backup/failure.h"
 #include "node/base/ids.h"
-#include "node/cli/file_words.h"
 #include "node/platform/posix/entropy.h"
 #include "node/platform/posix/file_system.h"
 #include "node/storage/data_directory/recover.h"
@@ -47,7 +47,7 @@ client::Outcome<Report> recover(const RecoverArguments& arguments) {
   platform::posix::PosixFileSystem files;
   const std::string& directory = arguments.data_directory;
   const auto failed = [&directory](const Error& error) {
-    client::Failure failure = file_failure("--data-dir " + directory, error);
+    client::Failure failure = backup::file_failure("--data-dir " + directory, error);
     if (error.code == Code::unavailable) failure.message += ": stop the node that uses it";
     if (error.code == Code::corrupt) failure.message += ": use another member, or restore a backup";
     return tl::unexpected(std::move(failure));

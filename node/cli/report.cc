@@ -5,6 +5,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/base64.h"
+#include "node/base/printable.h"
 
 namespace aspen::cli {
 namespace {
@@ -58,14 +59,6 @@ Json json_of(const Report& report) {
 
 std::string render_json(const Report& report) {
   return json_of(report).dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
-}
-
-// Control characters would let a stored value write to the terminal.
-std::string printable(std::string text) {
-  std::replace_if(
-      text.begin(), text.end(),
-      [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; }, '.');
-  return text;
 }
 
 std::string render_rows(const std::vector<std::vector<std::string>>& rows) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -30,6 +31,9 @@ struct Report {
   std::string others;             // the JSON key of `reports`; empty: there never are any
   std::vector<Report> reports{};  // the same about others, in tables of their own
 };
+
+// Receives lines about what a command is doing.
+using Progress = std::function<void(const std::string& line)>;
 
 enum class Format { table, json };
 

@@ -15,8 +15,8 @@ set(targets ${tests})
 list(FILTER targets EXCLUDE REGEX "^[0-9]+$")
 
 # Both builds link the same, so that the ordinary one shows when something is missing. Of the client
-# and of aspenctl only what reads text: the rest takes minutes to compile with sanitizers.
-set(readers node/cli/changes_name.cc node/cli/written_time.cc node/client/endpoint.cc)
+# and of node/backup only what reads text: the rest takes minutes to compile with sanitizers.
+set(readers node/backup/names.cc node/client/endpoint.cc)
 list(TRANSFORM readers PREPEND ${CMAKE_SOURCE_DIR}/)
 set(helpers json_edit.cc operator_scenes.cc played_call.cc sim_node.cc ${readers})
 set(modules

@@ -2,6 +2,7 @@
 // versions and the names of backups. The first byte chooses the decoder.
 #include <array>
 
+#include "node/backup/names.h"
 #include "node/backup/s3/credentials.h"
 #include "node/backup/s3/place.h"
 #include "node/base/base64.h"
@@ -10,7 +11,6 @@
 #include "node/base/timestamp.h"
 #include "node/base/written_address.h"
 #include "node/base/written_text.h"
-#include "node/cli/changes_name.h"
 #include "node/client/endpoint.h"
 #include "node/net/quic/node_key.h"
 #include "operator/api/quantity.h"
@@ -70,7 +70,7 @@ void check_time(std::string_view text) {
   const auto time = parse_time(text);
   if (!time) return;
   ASPEN_ASSERT(parse_time(time_text(*time)) == time);
-  ASPEN_ASSERT(parse_time(cli::time_in_name(*time)) == time);
+  ASPEN_ASSERT(parse_time(backup::time_in_name(*time)) == time);
 }
 
 // The first bytes are a time. A schedule was due before it, is due after it, and not between.
@@ -106,8 +106,8 @@ void check_aws_text(std::string_view text) {
 
 void check_backup_name(std::string_view text) {
   check_aws_text(text);
-  if (const auto changes = cli::parse_changes_name(text)) {
-    const auto again = cli::parse_changes_name(cli::changes_name(*changes));
+  if (const auto changes = backup::parse_change_log_name(text)) {
+    const auto again = backup::parse_change_log_name(backup::change_log_name(*changes));
     ASPEN_ASSERT(again && again->last == changes->last && again->until == changes->until);
   }
   if (!backup::s3::is_place(text)) return;
@@ -155,7 +155,7 @@ std::vector<std::string> seeds() {
           input_of({5}, "abc\x1a*/20 22-23 1,15 FEB-jul */2"),
           input_of({5}, "abc\x1a@weekly"),
           input_of({6}, "0.1.0 2147483647.3.0-rc.1"),
-          input_of({7}, cli::changes_name({{}, 2000, 3000, 1'900'000'000})),
+          input_of({7}, backup::change_log_name({{}, 2000, 3000, 1'900'000'000})),
           input_of({7}, "s3://bucket/path/name"),
           input_of({7}, "[profile a]\nregion = b # c\ns3 =\n  addressing_style = path\n"),
           input_of(

@@ -78,7 +78,7 @@ class SealedFile final : public File {
 }  // namespace
 
 Result<std::unique_ptr<File>> SealedFiles::open(const std::string& path, OpenMode mode) {
-  auto opened = files_.open(path, mode);
+  auto opened = FileSystemDecorator::open(path, mode);
   if (!opened || mode != OpenMode::existing) return opened;
   const auto front = read_some(**opened, 0, first_line.size());
   if (!front) return tl::unexpected<Error>(front.error());

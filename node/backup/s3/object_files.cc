@@ -78,7 +78,7 @@ std::string ObjectFiles::words() const {
 }
 
 Result<std::unique_ptr<File>> ObjectFiles::open(const std::string& path, OpenMode mode) {
-  if (!is_place(path)) return local_.open(path, mode);
+  if (!is_place(path)) return FileSystemDecorator::open(path, mode);
   if (mode != OpenMode::existing) return tl::unexpected<Error>(read_only);
   auto place = parse_place(path);
   if (!place || place->key.empty()) {
@@ -89,43 +89,6 @@ Result<std::unique_ptr<File>> ObjectFiles::open(const std::string& path, OpenMod
   const auto size = bucket->size_bytes(place->key);
   if (!size) return tl::unexpected<Error>(size.error());
   return std::make_unique<ObjectFile>(bucket, std::move(place->key), *size);
-}
-
-Result<void> ObjectFiles::rename(const std::string& from, const std::string& to) {
-  ASPEN_ASSERT(!is_place(from) && !is_place(to));
-  return local_.rename(from, to);
-}
-Result<void> ObjectFiles::remove(const std::string& path) {
-  ASPEN_ASSERT(!is_place(path));
-  return local_.remove(path);
-}
-Result<void> ObjectFiles::create_directory(const std::string& path) {
-  ASPEN_ASSERT(!is_place(path));
-  return local_.create_directory(path);
-}
-Result<std::vector<std::string>> ObjectFiles::list(const std::string& path) {
-  ASPEN_ASSERT(!is_place(path));
-  return local_.list(path);
-}
-Result<std::vector<std::string>> ObjectFiles::list_directories(const std::string& path) {
-  ASPEN_ASSERT(!is_place(path));
-  return local_.list_directories(path);
-}
-Result<void> ObjectFiles::remove_directory(const std::string& path) {
-  ASPEN_ASSERT(!is_place(path));
-  return local_.remove_directory(path);
-}
-Result<void> ObjectFiles::sync_directory(const std::string& path) {
-  ASPEN_ASSERT(!is_place(path));
-  return local_.sync_directory(path);
-}
-Result<std::uint64_t> ObjectFiles::free_bytes(const std::string& path) {
-  ASPEN_ASSERT(!is_place(path));
-  return local_.free_bytes(path);
-}
-Result<std::unique_ptr<FileLock>> ObjectFiles::lock(const std::string& path) {
-  ASPEN_ASSERT(!is_place(path));
-  return local_.lock(path);
 }
 
 }  // namespace aspen::backup::s3

@@ -6,8 +6,8 @@ from . import source
 
 # Library headers and where they may appear; tests may use what the module they mirror may.
 ADAPTERS_ONLY = ("rocksdb/", "prometheus/", "cpprest/", "pplx/")
-GRPC_ALSO = ("node/client", "node/cli", "tests/bench", "tests/interop", "tests/e2e",
-             "tests/support")
+GRPC_ALSO = ("node/client", "node/cli", "node/backup/migration", "tests/bench",
+             "tests/interop", "tests/e2e", "tests/support")
 PRODUCT = ("node/", "operator/")
 
 

@@ -1,0 +1,397 @@
+#include "node/backup/continuous_backup.h"
+
+#include <algorithm>
+#include <atomic>
+#include <future>
+#include <optional>
+#include <span>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "node/backup/backups.h"
+#include "node/backup/cluster_calls.h"
+#include "node/backup/keys.h"
+#include "node/backup/location.h"
+#include "node/backup/log_chain.h"
+#include "node/backup/sightings.h"
+#include "node/base/assert.h"
+#include "node/client/prefix.h"
+#include "node/client/wait.h"
+#include "node/client/watch.h"
+#include "node/platform/posix/clock.h"
+#include "node/port/thread_name.h"
+
+namespace aspen::backup {
+namespace {
+
+using std::chrono::steady_clock;
+
+constexpr std::size_t file_bytes = 16 * 1024 * 1024;
+constexpr Duration poll_interval = std::chrono::seconds(1);
+// A time without changes costs files, too, but fewer.
+constexpr int quiet_intervals = 10;
+
+// The cluster as it was a moment ago.
+struct Sample {
+  ClusterId cluster;
+  snapshot::Sighting sighting;
+};
+
+Outcome<Sample> sample_revision(client::Client& client) {
+  const auto header = current_header(client);
+  if (!header) return tl::unexpected(header.error());
+  const std::int64_t now_ms = platform::posix::PosixClock().wall().ns / 1'000'000;
+  return Sample{ClusterId(header->cluster_id()), {now_ms, header->revision()}};
+}
+
+snapshot::Change change_of(const mvccpb::Event& event) {
+  const mvccpb::KeyValue& pair = event.kv();
+  snapshot::Change change;
+  change.revision = pair.mod_revision();
+  change.deletes = event.type() == mvccpb::Event::DELETE;
+  change.key = pair.key();
+  if (change.deletes) return change;
+  change.value = pair.value();
+  change.create_revision = pair.create_revision();
+  change.version = pair.version();
+  change.lease = pair.lease();
+  return change;
+}
+
+// Reads every change, as a restore does.
+Outcome<void> check_changes(const std::string& content) {
+  const auto read = snapshot::ChangesFile::decode(content).and_then([](const auto& file) {
+    return file.walk([](const snapshot::Change&) { return Result<void>(); });
+  });
+  if (read) return {};
+  return tl::unexpected(refusal(std::string("the cluster sent changes that cannot be restored: ") +
+                                read.error().what));
+}
+
+// Fills in the granted TTLs; an expired lease keeps 0. False: a request failed.
+bool fetch_ttls(client::Client& client, std::span<snapshot::Lease> leases) {
+  // Each answer takes a round through the cluster, and thousands may be new within a second.
+  const std::size_t workers = std::min<std::size_t>(leases.size(), 16);
+  std::atomic<bool> all = true;
+  const auto fetch = [&](std::size_t worker) {
+    for (std::size_t i = worker; i < leases.size(); i += workers) {
+      etcdserverpb::LeaseTimeToLiveRequest request;
+      request.set_id(leases[i].id);
+      const auto known = client.lease_time_to_live(request);
+      if (!known) all = false;
+      if (known && known->ttl() >= 0)
+        leases[i].ttl_s = std::max<std::int64_t>(known->grantedttl(), 0);
+    }
+  };
+  std::vector<std::jthread> others;
+  for (std::size_t worker = 1; worker < workers; ++worker) others.emplace_back(fetch, worker);
+  fetch(0);
+  others.clear();  // joins them
+  return all;
+}
+
+// Creates the backup that a log chain starts from, and retries until it succeeds. It runs in the
+// background: if archiving waited for it, the history could be compacted meanwhile.
+class BaseBackup {
+ public:
+  BaseBackup(const client::Options& cluster, const ContinuousBackupOptions& options)
+      : cluster_(cluster), options_(options) {}
+  ~BaseBackup() { stop_.request_stop(); }
+  BaseBackup(const BaseBackup&) = delete;
+  BaseBackup& operator=(const BaseBackup&) = delete;
+
+  // A backup that is already running does not count: it may be older than the chain.
+  void want() noexcept { wanted_ = true; }
+
+  void poll() {
+    constexpr auto pause = std::chrono::seconds(30);
+    const auto now = steady_clock::now();
+    if (running_.valid()) {
+      if (running_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return;
+      const auto made = running_.get();
+      if (made) {
+        options_.progress("created the base backup that the changes follow");
+      } else {
+        options_.progress(made.error().message + ": trying again in 30 s");
+        wanted_ = true;
+        next_ = now + pause;
+      }
+    }
+    if (!wanted_ || now < next_) return;
+    wanted_ = false;
+    running_ = std::async(std::launch::async, [this] {
+      name_this_thread("base-backup");
+      return create_backup(cluster_, {options_.location, {}, stop_.get_token()});
+    });
+  }
+
+ private:
+  const client::Options& cluster_;
+  const ContinuousBackupOptions& options_;
+  bool wanted_ = false;
+  steady_clock::time_point next_{};
+  std::stop_source stop_;
+  std::future<Outcome<CreatedBackup>> running_;  // last: its destructor waits for the thread
+};
+
+class ContinuousBackup {
+ public:
+  ContinuousBackup(client::Client& client, const client::Options& cluster,
+                   const ContinuousBackupOptions& options, Location& location)
+      : client_(client),
+        cluster_options_(cluster),
+        options_(options),
+        stop_(options.stop),
+        location_(location),
+        store_(location.store()),
+        base_(cluster, options) {}
+
+  // Claims the location, and finds where to begin.
+  [[nodiscard]] Outcome<void> begin();
+  [[nodiscard]] Outcome<void> run();
+
+ private:
+  [[nodiscard]] Outcome<bool> resume_after(const ChangeLog& last, const Sample& now);
+  [[nodiscard]] bool has_base(std::int64_t begin);
+  void start_new_chain(const Sample& now);
+  void start_log();
+
+  // Until a stop request. False: the next revision was compacted.
+  [[nodiscard]] Outcome<bool> archive();
+  // Once a second.
+  void poll();
+  void note_revision();
+  void fetch_lease_ttls();
+  [[nodiscard]] bool is_due() const;
+  // Writes the change log and starts the next. Retries until a stop; always tries once.
+  [[nodiscard]] Outcome<void> flush();
+  [[nodiscard]] Outcome<void> write_log(ChangeLog file, const std::string& content);
+
+  client::Client& client_;
+  const client::Options& cluster_options_;
+  const ContinuousBackupOptions& options_;
+  const std::stop_token stop_;
+  Location& location_;
+  BackupStore& store_;
+  BaseBackup base_;
+  std::vector<ChangeLog> chain_;  // this cluster's change logs at the start
+  ClusterId cluster_;
+  ClusterId name_suffix_;      // 0 unless another cluster has used these revisions here
+  std::int64_t archived_ = 0;  // the store has all changes up to here
+  std::int64_t position_ = 0;  // the watch has delivered all changes up to here
+  std::optional<Sightings> sightings_;
+  std::optional<snapshot::ChangesWriter> changes_;
+  std::size_t leases_fetched_ = 0;
+  steady_clock::time_point file_begun_;
+  steady_clock::time_point polled_;
+};
+
+Outcome<void> ContinuousBackup::begin() {
+  if (auto ready = store_.prepare(); !ready) return ready;
+  if (auto read = location_.read(); !read) return read;
+  if (!location_.listed()) return location_.listed();
+  const auto now = sample_revision(client_);
+  if (!now) return tl::unexpected(now.error());
+  cluster_ = now->cluster;
+  if (auto own = location_.admit({cluster_options_, cluster_, now->sighting.revision}); !own)
+    return own;
+  if (const auto written = location_.write_catalog(); !written)
+    options_.progress(written.error().message);
+  chain_ = logs_of(cluster_, location_.stored().changes);
+  if (!chain_.empty()) {
+    const auto resumed = resume_after(newest(chain_), *now);
+    if (!resumed) return tl::unexpected(resumed.error());
+    if (*resumed) return {};
+  }
+  start_new_chain(*now);
+  // An empty change log shows at once whether the location is writable.
+  return write_log({"", archived_, archived_, now->sighting.unix_ms / 1000, name_suffix_},
+                   changes_->finish(archived_, sightings_->take(archived_)));
+}
+
+// False: a new log chain is needed.
+Outcome<bool> ContinuousBackup::resume_after(const ChangeLog& last, const Sample& now) {
+  const std::string path = store_.path_of(last.name);
+  const auto file = snapshot::ChangesFile::read(store_.files(), path);
+  if (!file && file.error().code != Code::corrupt) {
+    return tl::unexpected(store_.read_failure(path, file.error()));
+  }
+  const bool own = file && file->head().cluster == cluster_;
+  if (own && last.last > now.sighting.revision) {
+    return tl::unexpected(refusal(
+        path + " belongs to another cluster with the same id: this cluster is only at revision " +
+        std::to_string(now.sighting.revision) +
+        ". Restore with `aspenctl backup restore`, or choose another path"));
+  }
+  const bool overlaps =
+      file ? !own && last.last >= now.sighting.revision : last.last > now.sighting.revision;
+  name_suffix_ = overlaps ? cluster_ : last.cluster;
+  const bool usable = file && !file->head().sightings.empty();
+  if (!usable || !own) {
+    options_.progress(path +
+                      (usable ? ": another cluster wrote this change log; starting a new log chain"
+                              : ": the change log is damaged; starting a new log chain"));
+    return false;
+  }
+  archived_ = position_ = last.last;
+  sightings_.emplace(file->head().sightings.back());
+  sightings_->add(now.sighting);
+  start_log();
+  if (!has_base(last_chain_start(chain_))) base_.want();
+  options_.progress("resuming after revision " + std::to_string(position_) + ", archived up to " +
+                    time_text(last.until));
+  return true;
+}
+
+// Whether a sound backup leads into the changes that begin there.
+bool ContinuousBackup::has_base(std::int64_t begin) {
+  for (const StoredBackup& backup : location_.newest_first()) {
+    const auto origin = location_.origin_of(backup.name);
+    if (!origin || origin->cluster != cluster_) continue;
+    // Reading it here would keep the changes waiting, so only an unchecked one is read.
+    return origin->revision >= begin &&
+           (origin->checked || location_.is_sound(backup.name).value_or(false));
+  }
+  return false;
+}
+
+// The backup is taken later, so it has the revision from which the changes are kept.
+void ContinuousBackup::start_new_chain(const Sample& now) {
+  ASPEN_ASSERT(now.cluster == cluster_);
+  archived_ = position_ = now.sighting.revision;
+  sightings_.emplace(now.sighting);
+  start_log();
+  base_.want();
+  options_.progress("archiving changes from revision " + std::to_string(position_ + 1) +
+                    "; creating a base backup");
+}
+
+void ContinuousBackup::start_log() {
+  changes_.emplace(cluster_, archived_,
+                   file_bytes + file_bytes / 4);  // the last changes may be many
+  leases_fetched_ = 0;
+  file_begun_ = steady_clock::now();
+}
+
+Outcome<void> ContinuousBackup::run() {
+  while (!stop_.stop_requested()) {
+    const auto archived = archive();
+    if (!archived) return tl::unexpected(archived.error());
+    if (*archived) break;
+    if (auto stored = flush(); !stored) return stored;
+    const auto now = retry_transient([this] { return sample_revision(client_); });
+    if (!now) return tl::unexpected(now.error());
+    if (now->cluster != cluster_) {
+      return tl::unexpected(
+          refusal("the endpoints now serve a different cluster: restart the command"));
+    }
+    options_.progress("the changes from revision " + std::to_string(archived_ + 1) + " to " +
+                      std::to_string(now->sighting.revision) +
+                      " are missing: they were compacted before they could be archived");
+    start_new_chain(*now);
+    // So that a restart resumes in the new chain.
+    if (auto stored = flush(); !stored) return stored;
+  }
+  return changes_->empty() ? Outcome<void>() : flush();
+}
+
+Outcome<bool> ContinuousBackup::archive() {
+  etcdserverpb::WatchCreateRequest range;
+  range.set_key(client::prefix_start(""));
+  range.set_range_end(client::prefix_end(""));
+  range.set_start_revision(position_ + 1);
+  client::Watch watch(client_, range, cluster_.value);
+  watch.when_lost([this](const Failure& why) {
+    options_.progress("lost the connection to " + why.endpoint + " (" + why.message +
+                      "): reconnecting");
+  });
+  while (!stop_.stop_requested()) {
+    const auto events = watch.next(stop_, poll_interval);
+    if (!events && events.error().code == Code::compacted) return false;
+    if (!events) return tl::unexpected(events.error());
+    for (const mvccpb::Event& event : *events) changes_->add(change_of(event));
+    if (!events->empty()) position_ = events->back().kv().mod_revision();
+    fetch_lease_ttls();  // at once, as some end soon
+    if (steady_clock::now() - polled_ >= poll_interval) poll();
+    if (!is_due()) continue;
+    if (const auto stored = flush(); !stored) return tl::unexpected(stored.error());
+  }
+  return true;
+}
+
+void ContinuousBackup::poll() {
+  polled_ = steady_clock::now();
+  note_revision();
+  base_.poll();
+}
+
+// After a failure, the next poll tries again.
+void ContinuousBackup::note_revision() {
+  const auto now = sample_revision(client_);
+  if (now && now->cluster == cluster_) sightings_->add(now->sighting);
+}
+
+void ContinuousBackup::fetch_lease_ttls() {
+  const std::span<snapshot::Lease> leases = changes_->leases();
+  if (fetch_ttls(client_, leases.subspan(leases_fetched_))) leases_fetched_ = leases.size();
+}
+
+bool ContinuousBackup::is_due() const {
+  if (changes_->size_bytes() >= file_bytes) return true;
+  const Duration open = steady_clock::now() - file_begun_;
+  return open >= options_.interval * (changes_->empty() ? quiet_intervals : 1);
+}
+
+Outcome<void> ContinuousBackup::flush() {
+  constexpr int pause_s = 10;
+  fetch_lease_ttls();
+  const std::vector<snapshot::Sighting> sightings = sightings_->take(position_);
+  const ChangeLog file{"", archived_, position_, sightings.back().unix_ms / 1000, name_suffix_};
+  const std::string content = changes_->finish(position_, sightings);
+  if (auto readable = check_changes(content); !readable) return readable;
+  while (true) {
+    auto stored = write_log(file, content);
+    if (stored) break;
+    // Only a restart can bring a new key from the environment.
+    if (stop_.stop_requested() || stored.error().code == Code::unauthenticated) return stored;
+    options_.progress(stored.error().message + ": trying again every " + std::to_string(pause_s) +
+                      " s");
+    for (int s = 0; s < pause_s && client::wait(stop_, std::chrono::seconds(1)); ++s) {
+      note_revision();
+    }
+  }
+  archived_ = position_;
+  start_log();
+  return {};
+}
+
+Outcome<void> ContinuousBackup::write_log(ChangeLog file, const std::string& content) {
+  file.name = change_log_name(file);
+  if (auto stored = store_.write(file.name, content); !stored) return stored;
+  options_.on_archived({file, changes_->count(), content.size()});
+  return {};
+}
+
+}  // namespace
+
+Outcome<void> run_continuous_backup(const client::Options& cluster,
+                                    const ContinuousBackupOptions& options) {
+  const auto client = client::Client::create(cluster);
+  if (!client) return tl::unexpected(client.error());
+  const auto keys = load_keys();
+  if (!keys) return tl::unexpected(keys.error());
+  // Otherwise it would start well, and fail after its first restart.
+  if (*keys && (*keys)->secret.empty()) {
+    return tl::unexpected(refusal(
+        std::string(backup_key_variable) +
+        ": the file has no secret key; `backup follow` needs one to read the last change log"));
+  }
+  auto location = Location::at(options.location, options.stop);
+  if (!location) return tl::unexpected(location.error());
+  ContinuousBackup backup(**client, cluster, options, *location);
+  if (auto begun = backup.begin(); !begun) return begun;
+  return backup.run();
+}
+
+}  // namespace aspen::backup

@@ -1,0 +1,99 @@
+#include "node/backup/restore_point.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "node/backup/log_chain.h"
+#include "node/storage/snapshot/container.h"
+
+namespace aspen::backup {
+
+Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoint& point,
+                                   data_directory::RestoreRequest& request) {
+  request.file = store_.path_of(backup.name);
+  request.changes.clear();
+  request.last_revision = std::numeric_limits<std::int64_t>::max();
+  const bool anything_else = point.until || point.revision > 0 || !stored_.changes.empty();
+  if (!anything_else) return true;
+  if (point.until && backup_time(backup.name) > *point.until) return false;
+  const auto manifest = snapshot::read_container_manifest(store_.files(), request.file);
+  if (!manifest) return tl::unexpected(store_.read_failure(request.file, manifest.error()));
+  const LogChain chain = chain_after(backup, {manifest->cluster, manifest->revision});
+  if (point.until) {
+    const auto revision = revision_at(*point.until, chain);
+    if (!revision) return tl::unexpected(revision.error());
+    request.last_revision = *revision;
+  } else if (point.revision > 0) {
+    request.last_revision = point.revision;
+  } else if (chain.next) {
+    return tl::unexpected(missing("the newest state", chain));
+  }
+  if (request.last_revision < manifest->revision) return false;
+  if (point.revision > chain.reaches) {
+    return tl::unexpected(missing("revision " + std::to_string(point.revision), chain));
+  }
+  for (const ChangeLog& file : chain.files) {
+    const bool wanted = file.last > manifest->revision && file.after < request.last_revision;
+    if (wanted) request.changes.push_back(store_.path_of(file.name));
+  }
+  return true;
+}
+
+LogChain RestorePlanner::chain_after(const StoredBackup& backup, const BackupOrigin& origin) {
+  std::vector<ChangeLog> changes = logs_of(origin.cluster, stored_.changes);
+  // A file that is older than the backup and has later revisions is left from a cluster whose
+  // history a restore has abandoned, unless a clock was wrong. Its head tells which.
+  const auto later = std::ranges::find_if(
+      changes, [&origin](const ChangeLog& file) { return file.last > origin.revision; });
+  if (later != changes.end() && !later->cluster && later->until <= backup_time(backup.name)) {
+    const auto file = snapshot::ChangesFile::read(store_.files(), store_.path_of(later->name));
+    if (file && file->head().cluster != origin.cluster) {
+      std::erase_if(changes, [](const ChangeLog& each) { return !each.cluster; });
+    }
+  }
+  return chain_from(origin.revision, changes);
+}
+
+Outcome<std::int64_t> RestorePlanner::revision_at(UnixSeconds time, const LogChain& chain) {
+  const auto covers = [time](const ChangeLog& file) { return file.until >= time; };
+  const auto file = std::ranges::find_if(chain.files, covers);
+  if (file == chain.files.end()) return tl::unexpected(missing(time_text(time), chain));
+  const std::string path = store_.path_of(file->name);
+  const auto changes = snapshot::ChangesFile::read(store_.files(), path);
+  if (!changes) {
+    Failure failure = store_.read_failure(path, changes.error());
+    failure.message += ". This change log is needed to find the revision at " + time_text(time) +
+                       ". Without it, a restore is possible up to --revision " +
+                       std::to_string(file->after);
+    failure.code = Code::failed_precondition;  // the backup is sound
+    return tl::unexpected(std::move(failure));
+  }
+  const auto found = as_of(time, changes->head().sightings);
+  if (!found) {
+    return tl::unexpected(refusal(path + ": no revision was recorded for " + time_text(time) +
+                                  ": use --revision, or a later time"));
+  }
+  if (found->ambiguous) {
+    return tl::unexpected(refusal("continuous backup has a gap between " + time_text(found->seen) +
+                                  " (revision " + std::to_string(found->revision) + ") and " +
+                                  time_text(time) +
+                                  ", and the writes in the gap have no timestamps: use --revision, "
+                                  "or a time outside the gap"));
+  }
+  return found->revision;
+}
+
+Failure RestorePlanner::missing(const std::string& wanted, const LogChain& chain) const {
+  std::string text = store_.path_of("") + ": " + wanted + " cannot be restored: ";
+  if (chain.next) {
+    text += "the changes from revision " + std::to_string(chain.reaches + 1) + " to " +
+            std::to_string(chain.next->after) + " are missing";
+  } else {
+    text += "the change logs end earlier";
+  }
+  text += ". A restore is possible up to --revision " + std::to_string(chain.reaches);
+  if (!chain.files.empty()) text += " or --until " + time_text(chain.files.back().until);
+  return refusal(text);
+}
+
+}  // namespace aspen::backup

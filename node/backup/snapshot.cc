@@ -1,0 +1,128 @@
+#include "node/backup/snapshot.h"
+
+#include <algorithm>
+
+#include "node/backup/failure.h"
+#include "node/backup/scratch.h"
+#include "node/platform/posix/entropy.h"
+#include "node/storage/snapshot/container.h"
+#include "node/storage/snapshot/etcd_backup.h"
+
+namespace aspen::backup {
+namespace {
+
+// Of the directory that a snapshot is restored to.
+Failure directory_failure(const std::string& directory, const Error& error) {
+  Failure failure = file_failure("--data-dir " + directory, error);
+  if (error.code == Code::already_exists) {
+    failure.message += ": use a new or empty directory";
+  }
+  return failure;
+}
+
+// Of a file of changes behind the snapshot, which is sound: no other one would do better.
+Failure changes_failure(const BackupStore& store, const data_directory::RestoreFailure& failure) {
+  Failure out = store.read_failure(failure.path, failure.error);
+  out.message += ". Without this change log, a restore is possible up to --revision " +
+                 std::to_string(failure.reached);
+  out.code = Code::failed_precondition;
+  return out;
+}
+
+// The state is checked once it is in the directory, but its damage is the file's.
+bool is_of_content(const Error& error) {
+  return error.code == Code::corrupt || error.code == Code::unsupported;
+}
+
+// A trial restore, which reads every row: what passes here can be restored.
+Outcome<void> try_restore(BackupStore& store, const std::string& file,
+                          const std::stop_token& stop) {
+  const auto size_bytes =
+      store.files()
+          .open(file, OpenMode::existing)
+          .and_then([](const std::unique_ptr<File>& opened) { return opened->size_bytes(); });
+  if (!size_bytes) return tl::unexpected(store.read_failure(file, size_bytes.error()));
+  const auto scratch = Scratch::make(store, file, *size_bytes, stop);
+  if (!scratch) return tl::unexpected(scratch.error());
+  data_directory::RestoreRequest request{file, (*scratch)->path() + "/data", {}};
+  request.member.name = "verify";
+  request.member.peer_address = "localhost:2380";
+  request.member.client_addresses = {"localhost:2379"};
+  platform::posix::PosixEntropy entropy;
+  const auto restored = data_directory::restore(store.files(), entropy, request);
+  if (restored) return {};
+  const data_directory::RestoreFailure& failure = restored.error();
+  return tl::unexpected(failure.path == file || is_of_content(failure.error)
+                            ? store.read_failure(file, failure.error)
+                            : (*scratch)->failure(failure.error));
+}
+
+// A warning if `file` is the database of an etcd member, and its WAL does not show it to be
+// complete.
+std::optional<std::string> etcd_warning(BackupStore& store, const std::string& file) {
+  using Completeness = snapshot::EtcdBackup::Completeness;
+  if (!snapshot::EtcdBackup::is_one(store.files(), file).value_or(false)) return std::nullopt;
+  // etcd keeps member/wal beside member/snap/db.
+  const std::string folder = file.substr(0, file.rfind('/') + 1);
+  const std::string wal = store.is_local() ? folder + "../wal" : "";
+  const Completeness found =
+      snapshot::EtcdBackup::completeness(store.files(), file, wal).value_or(Completeness::unknown);
+  if (found == Completeness::complete) return std::nullopt;
+  const std::string problem =
+      found == Completeness::behind_wal
+          ? "this database lacks the last entries of etcd's WAL in " + wal +
+                ", so acknowledged writes may be missing: etcd was killed or is still running"
+          : "this file is a member's database, and its WAL could not be read: if etcd was killed "
+            "or still running, acknowledged writes may be missing";
+  return problem + ". Start etcd on its data directory and use `etcdctl snapshot save`";
+}
+
+// Every entry is read.
+Outcome<VerifiedSnapshot> verify_etcd(BackupStore& store, const std::string& file) {
+  const auto backup = snapshot::EtcdBackup::open(store.files(), file);
+  if (!backup) return tl::unexpected(store.read_failure(file, backup.error()));
+  std::int64_t revision = backup->compacted();
+  std::uint64_t changes = 0;
+  const auto walked = backup->walk([&](const snapshot::EtcdBackup::Change& change) {
+    revision = std::max(revision, change.revision);
+    ++changes;
+    return Result<void>();
+  });
+  if (!walked) return tl::unexpected(store.read_failure(file, walked.error()));
+  return EtcdSnapshot{revision, backup->compacted(), changes, backup->leases().size(),
+                      etcd_warning(store, file)};
+}
+
+}  // namespace
+
+Outcome<VerifiedSnapshot> verify_snapshot(const std::string& file, const std::stop_token& stop) {
+  const auto opened = open_store(file);
+  if (!opened) return tl::unexpected(opened.error());
+  BackupStore& store = **opened;
+  if (const auto sound = try_restore(store, file, stop); !sound)
+    return tl::unexpected(sound.error());
+  const bool of_etcd = snapshot::EtcdBackup::is_one(store.files(), file).value_or(false);
+  if (of_etcd) return verify_etcd(store, file);
+  const Result<snapshot::Manifest> manifest =
+      snapshot::read_container_manifest(store.files(), file);
+  if (!manifest) return tl::unexpected(store.read_failure(file, manifest.error()));
+  return *manifest;
+}
+
+Outcome<RestoredSnapshot> restore_snapshot(const data_directory::RestoreRequest& request) {
+  const auto opened = open_store(request.file);
+  if (!opened) return tl::unexpected(opened.error());
+  BackupStore& store = **opened;
+  platform::posix::PosixEntropy entropy;
+  const auto restored = data_directory::restore(store.files(), entropy, request);
+  if (!restored) {
+    const auto& [path, error, reached] = restored.error();
+    if (reached > 0) return tl::unexpected(changes_failure(store, restored.error()));
+    if (is_of_content(error)) return tl::unexpected(store.read_failure(request.file, error));
+    return tl::unexpected(path == request.data_directory ? directory_failure(path, error)
+                                                         : store.read_failure(path, error));
+  }
+  return RestoredSnapshot{*restored, etcd_warning(store, request.file)};
+}
+
+}  // namespace aspen::backup

@@ -1,0 +1,235 @@
+// snapshot save: a backup is taken from a member that has just shown that it is current. It answers
+// a linearizable read first, and its snapshot reaches at least the revision of that answer.
+#include <algorithm>
+#include <future>
+#include <memory>
+#include <utility>
+
+#include "node/backup/catalog.h"
+#include "node/backup/cluster_calls.h"
+#include "node/backup/failure.h"
+#include "node/backup/snapshot.h"
+#include "node/backup/unpacked_snapshot.h"
+#include "node/base/assert.h"
+#include "node/base/ids.h"
+#include "node/port/thread_name.h"
+
+namespace aspen::backup {
+namespace {
+
+// A member as it was before its snapshot was taken.
+struct Source {
+  std::unique_ptr<client::Client> client;  // of its endpoint alone
+  std::string endpoint;
+  aspen::v1::StateResponse state;
+  std::uint64_t applied_index = 0;
+  std::int64_t revision = 0;  // the cluster's; 0: nobody could tell
+};
+
+// What is wrong with our own file ends the command; what is wrong with a member, does not.
+struct SaveFailure {
+  enum class Of { file, member } of = Of::member;
+  Failure failure;
+};
+template <class T>
+using Attempt = tl::expected<T, SaveFailure>;
+
+tl::unexpected<SaveFailure> of_member(Failure failure) {
+  return tl::unexpected(SaveFailure{SaveFailure::Of::member, std::move(failure)});
+}
+
+tl::unexpected<SaveFailure> of_member(const Source& source, const std::string& why) {
+  return of_member({client::Conclusion::refused, why, source.endpoint, Code::ok});
+}
+
+tl::unexpected<SaveFailure> of_file(Failure failure) {
+  return tl::unexpected(SaveFailure{SaveFailure::Of::file, std::move(failure)});
+}
+
+Attempt<Source> reach(client::Options options, const std::string& endpoint) {
+  options.endpoints = {endpoint};
+  auto client = client::Client::create(options);
+  if (!client) return of_member(client.error());
+  auto state = (*client)->state(0);
+  if (!state) return of_member(state.error());
+  Source source{std::move(*client), endpoint, std::move(*state)};
+  if (source.state.cluster_id() == 0) return of_member(source, "this node has no data");
+  return source;
+}
+
+// Learns the revision that a current member has.
+Attempt<void> learn_revision(Source& source) {
+  if (source.state.state() == aspen::v1::NODE_STATE_REMOVED) {
+    return of_member(source, "this member was removed from the cluster, so its data is stale");
+  }
+  const auto header = current_header(*source.client);
+  if (!header) return of_member(header.error());
+  source.revision = header->revision();
+  return {};
+}
+
+// Receives the snapshot into the file, and unpacks it unless the member has checked its content.
+Attempt<void> download(const Source& source, SnapshotWriter& file, UnpackedSnapshot& unpacked,
+                       const std::stop_token& stop) {
+  Result<void> written;
+  Outcome<void> taken;
+  const auto received = source.client->snapshot(0, [&](std::string_view piece) {
+    written = file.append(piece);
+    if (!source.state.checks_snapshots()) taken = unpacked.accept(piece);
+    // The file's own check reports these two.
+    if (!taken &&
+        (taken.error().code == Code::corrupt || taken.error().code == Code::unsupported)) {
+      taken = {};
+    }
+    return written && taken && !stop.stop_requested();
+  });
+  if (!written) return of_file(file.failure(written.error()));
+  if (stop.stop_requested()) return of_file(file.failure({Code::cancelled, "interrupted"}));
+  if (!taken) return of_file(taken.error());
+  if (!received) return of_member(received.error());
+  return {};
+}
+
+Attempt<SavedSnapshot> save_from(const Source& source, BackupStore& store,
+                                 const SaveOptions& save) {
+  const std::string& path = save.file;
+  const auto writer = store.create_snapshot(path, save.stop);
+  if (!writer) return of_file(writer.error());
+  SnapshotWriter& file = **writer;
+  UnpackedSnapshot unpacked(store, path, save.stop);
+  if (const auto got = download(source, file, unpacked, save.stop); !got) {
+    return tl::unexpected(got.error());
+  }
+  auto checking = std::async(std::launch::async, [&] {
+    name_this_thread("backup-check");
+    return source.state.checks_snapshots() ? Outcome<void>() : unpacked.check();
+  });
+  const auto manifest = file.verify();
+  const Outcome<void> checked = checking.get();
+  if (save.stop.stop_requested()) return of_file(file.failure({Code::cancelled, "interrupted"}));
+  if (!manifest && manifest.error().code == Code::io_error) {
+    return of_file(file.failure(manifest.error()));
+  }
+  if (!manifest) {
+    return of_member(source, "the member sent a damaged snapshot: " + reason_of(manifest.error()));
+  }
+  if (manifest->cluster.value != source.state.cluster_id()) {
+    return of_member(source, "the endpoint now serves a different cluster");
+  }
+  if (manifest->revision < source.revision) {
+    return of_member(source, "the member's data is stale: its snapshot is at revision " +
+                                 std::to_string(manifest->revision) +
+                                 ", but the cluster is at revision " +
+                                 std::to_string(source.revision));
+  }
+  if (!checked && checked.error().code == Code::corrupt) {
+    return of_member(source, "the member's state is damaged: " + checked.error().message);
+  }
+  // Where no check is possible at all, an unchecked backup is better than none.
+  if (!checked && checked.error().code != Code::unsupported) return of_file(checked.error());
+  if (const auto named = file.publish(); !named) return of_file(file.failure(named.error()));
+  SavedSnapshot saved{path, *manifest, source.state.name(), NodeId(source.state.node_id()),
+                      source.revision > 0};
+  if (!checked) saved.unchecked = checked.error().message;
+  return saved;
+}
+
+// The member that has applied the most, and a removed one only if there is no other.
+Attempt<Source> newest_of(const client::Options& options) {
+  Attempt<Source> newest = of_member({});
+  const auto rank = [](const Source& source) {
+    return std::pair(source.state.state() != aspen::v1::NODE_STATE_REMOVED, source.applied_index);
+  };
+  for (const std::string& endpoint : options.endpoints) {
+    auto source = reach(options, endpoint);
+    if (!source) continue;
+    const auto metrics = source->client->metrics(0);
+    if (metrics) source->applied_index = metrics->applied().index();
+    if (newest && newest->state.cluster_id() != source->state.cluster_id()) {
+      return of_member(
+          refusal("the endpoints belong to several clusters: specify the endpoints of one cluster",
+                  Code::ok));
+    }
+    if (!newest || rank(*newest) < rank(*source)) newest = std::move(source);
+  }
+  return newest;
+}
+
+Failure none_is_current(const std::vector<Failure>& refusals) {
+  ASPEN_ASSERT(!refusals.empty());
+  std::string text = "no backup was made";
+  bool answered = false;
+  for (const Failure& one : refusals) {
+    text += refusals.size() > 1 ? "\n  " : ": ";
+    text += one.message + " (" + one.endpoint + ")";
+    answered = answered || one.conclusion != client::Conclusion::unreachable;
+  }
+  if (answered) {
+    text += "\nAfter permanent quorum loss, use --allow-stale to save the newest surviving data";
+  }
+  return refusal(text, Code::ok);
+}
+
+}  // namespace
+
+Outcome<SavedSnapshot> save_snapshot(const client::Options& options, const SaveOptions& save) {
+  const auto store = open_store(save.file, StoreUse::new_snapshot);
+  if (!store) return tl::unexpected(store.error());
+  // Report a bad path before any member is asked.
+  if (const auto trial = (*store)->create_snapshot(save.file, save.stop); !trial) {
+    return tl::unexpected(trial.error());
+  }
+  std::vector<Failure> refusals;
+  for (const std::string& endpoint : options.endpoints) {
+    auto source = reach(options, endpoint);
+    const Attempt<void> current =
+        source ? learn_revision(*source) : of_member(source.error().failure);
+    if (current && save.admit) {
+      const auto admitted =
+          save.admit({options, ClusterId(source->state.cluster_id()), source->revision});
+      if (!admitted) return tl::unexpected(admitted.error());
+    }
+    const Attempt<SavedSnapshot> saved =
+        current ? save_from(*source, **store, save) : tl::unexpected(current.error());
+    if (saved) return *saved;
+    if (saved.error().of == SaveFailure::Of::file) return tl::unexpected(saved.error().failure);
+    refusals.push_back(saved.error().failure);
+  }
+  if (!save.allow_stale) return tl::unexpected(none_is_current(refusals));
+  const auto newest = newest_of(options);
+  if (!newest) {
+    const bool silent = newest.error().failure.message.empty();
+    return tl::unexpected(silent ? none_is_current(refusals) : newest.error().failure);
+  }
+  const Attempt<SavedSnapshot> saved = save_from(*newest, **store, save);
+  if (!saved) return tl::unexpected(saved.error().failure);
+  return *saved;
+}
+
+Outcome<std::unique_ptr<UnpackedSnapshot>> fetch_snapshot(const SourceCluster& cluster,
+                                                          const BackupStore& store,
+                                                          const std::stop_token& stop) {
+  const std::string backup = store.path_of(catalog_name);
+  Failure last{client::Conclusion::refused, "no member of the cluster is reachable", ""};
+  for (const std::string& endpoint : cluster.options.endpoints) {
+    const auto source = reach(cluster.options, endpoint);
+    if (!source || source->state.cluster_id() != cluster.cluster.value) continue;
+    auto unpacked = std::make_unique<UnpackedSnapshot>(store, backup, stop);
+    bool taken = true;
+    const auto received = source->client->snapshot(0, [&](std::string_view piece) {
+      taken = unpacked->accept(piece).has_value();
+      return taken && !stop.stop_requested();
+    });
+    const Outcome<void> checked =
+        received || !taken ? unpacked->check() : tl::unexpected(received.error());
+    if (checked && unpacked->manifest().cluster == cluster.cluster) return unpacked;
+    if (!checked) last = checked.error();
+    if (stop.stop_requested()) break;
+  }
+  last.conclusion = client::Conclusion::refused;
+  last.message = "cannot check whether this cluster owns " + snapshot::directory_of(backup) + ": " +
+                 last.message;
+  return tl::unexpected(std::move(last));
+}
+
+}  // namespace aspen::backup

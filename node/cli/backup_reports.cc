@@ -1,0 +1,143 @@
+#include "node/cli/backup_reports.h"
+
+#include <optional>
+#include <variant>
+
+#include "node/base/ids.h"
+
+namespace aspen::cli {
+namespace {
+
+Report report_with(const Facts& facts) {
+  Report report;
+  report.facts = facts;
+  return report;
+}
+
+Report manifest_report(const std::string& file, const snapshot::Manifest& manifest) {
+  return report_with({{"file", file},
+                      {"cluster_id", to_hex(manifest.cluster.value)},
+                      {"revision", manifest.revision},
+                      {"term", manifest.id.term.value},
+                      {"index", manifest.id.index.value},
+                      {"state_bytes", manifest.size_bytes()}});
+}
+
+void add_window(const std::optional<backup::RestoreWindow>& window, Report& report) {
+  if (!window) return;
+  report.facts.emplace_back("restorable_from", time_text(window->from));
+  report.facts.emplace_back("restorable_until", time_text(window->until));
+}
+
+void add_note(const std::string& text, Report& report) {
+  report.note += (report.note.empty() ? "" : "\n") + text;
+}
+
+// The lists come last: --report drops facts from the end when they do not fit.
+void add_retention(const backup::RetentionResult& result, Report& report) {
+  report.facts.emplace_back("removed_changes", result.removed_changes);
+  if (!result.damaged.empty()) report.facts.emplace_back("damaged", result.damaged);
+  if (!result.foreign.empty()) {
+    add_note(
+        "Retention skips the foreign backups: another cluster wrote them, or this key cannot "
+        "decrypt them. Delete them manually when you no longer need them",
+        report);
+    report.facts.emplace_back("foreign", result.foreign);
+  }
+  report.facts.emplace_back("removed", result.removed);
+}
+
+}  // namespace
+
+Report save_report(const backup::SavedSnapshot& saved) {
+  Report report = manifest_report(saved.file, saved.manifest);
+  report.facts.emplace_back("member", saved.member);
+  report.facts.emplace_back("node_id", to_hex(saved.node.value));
+  report.facts.emplace_back("current", saved.current);
+  if (saved.unchecked) report.facts.emplace_back("unchecked", *saved.unchecked);
+  return report;
+}
+
+Report verify_report(const std::string& file, const backup::VerifiedSnapshot& found) {
+  const auto* etcd = std::get_if<backup::EtcdSnapshot>(&found);
+  if (etcd == nullptr) return manifest_report(file, std::get<snapshot::Manifest>(found));
+  Report report = report_with({{"file", file},
+                               {"from", std::string("etcd")},
+                               {"revision", etcd->revision},
+                               {"compacted_revision", etcd->compacted_revision},
+                               {"changes", etcd->changes},
+                               {"leases", etcd->leases}});
+  if (etcd->warning) report.facts.emplace_back("warning", *etcd->warning);
+  return report;
+}
+
+Report restore_report(const std::string& member, const backup::RestoredSnapshot& restored) {
+  Report report = report_with({{"cluster_id", to_hex(restored.state.cluster.value)},
+                               {"node_id", to_hex(restored.state.self.id.value)},
+                               {"name", member},
+                               {"revision", restored.state.revision},
+                               {"old_revision", restored.state.source_revision}});
+  if (restored.warning) report.facts.emplace_back("warning", *restored.warning);
+  return report;
+}
+
+Report create_report(const backup::RetentionPolicy& policy, const backup::CreatedBackup& created) {
+  Report report = save_report(created.snapshot);
+  if (created.catalog_error) report.facts.emplace_back("catalog_error", *created.catalog_error);
+  if (created.named_later) {
+    report.facts.emplace_back("named_later", *created.named_later);
+    add_note(*created.named_later +
+                 " has a later timestamp than this backup, so a restore would treat it as the "
+                 "newest: correct the wrong clock, or delete that backup",
+             report);
+  }
+  add_window(created.window, report);
+  if (created.retention) {
+    add_retention(*created.retention, report);
+  } else if (policy.given()) {
+    add_note("Retention deleted nothing, because the new backup could not be verified", report);
+  }
+  return report;
+}
+
+Report list_report(const backup::BackupList& list) {
+  Report report;
+  add_window(list.window, report);
+  report.list = "backups";
+  report.columns = {"name", "size_bytes", "restorable_until", "cluster_id"};
+  for (const auto& [file, until, cluster] : list.backups) {
+    report.rows.push_back({file.name, file.size_bytes,
+                           until ? Cell(time_text(*until)) : Cell(Absent{}),
+                           cluster ? Cell(to_hex(cluster->value)) : Cell(Absent{})});
+  }
+  return report;
+}
+
+Report backup_restore_report(const std::string& member, const backup::RestoredBackup& restored) {
+  Report report = restore_report(member, restored.snapshot);
+  report.facts.emplace_back("file", restored.file);
+  report.facts.emplace_back("damaged", restored.damaged);
+  return report;
+}
+
+Report key_report(const std::string& file, const std::string& public_key) {
+  return report_with({{"file", file}, {"public_key", public_key}});
+}
+
+Report import_report(const backup::ImportResult& result) {
+  return report_with({{"keys", result.keys},
+                      {"revision", result.revision},
+                      {"written", result.written},
+                      {"deleted", result.deleted},
+                      {"leases", result.leases}});
+}
+
+Facts row_of(const backup::ArchivedLog& archived) {
+  return {{"revision", archived.log.last},
+          {"until", time_text(archived.log.until)},
+          {"changes", archived.changes},
+          {"size_bytes", archived.size_bytes},
+          {"file", archived.log.name}};
+}
+
+}  // namespace aspen::cli

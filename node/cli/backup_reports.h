@@ -1,0 +1,27 @@
+// The results of node/backup as aspenctl prints them. The operator and scripts parse these keys, so
+// they are a stable interface. Pure.
+#pragma once
+
+#include <string>
+
+#include "node/backup/backups.h"
+#include "node/backup/continuous_backup.h"
+#include "node/backup/migration/importer.h"
+#include "node/cli/report.h"
+
+namespace aspen::cli {
+
+[[nodiscard]] Report save_report(const backup::SavedSnapshot& saved);
+[[nodiscard]] Report verify_report(const std::string& file, const backup::VerifiedSnapshot& found);
+[[nodiscard]] Report restore_report(const std::string& member,
+                                    const backup::RestoredSnapshot& restored);
+[[nodiscard]] Report create_report(const backup::RetentionPolicy& policy,
+                                   const backup::CreatedBackup& created);
+[[nodiscard]] Report list_report(const backup::BackupList& list);
+[[nodiscard]] Report backup_restore_report(const std::string& member,
+                                           const backup::RestoredBackup& restored);
+[[nodiscard]] Report key_report(const std::string& file, const std::string& public_key);
+[[nodiscard]] Report import_report(const backup::ImportResult& result);
+[[nodiscard]] Facts row_of(const backup::ArchivedLog& archived);
+
+}  // namespace aspen::cli
