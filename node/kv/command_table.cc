@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <tuple>
-#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -13,6 +12,7 @@
 #include "node/kv/batch_builder.h"
 #include "node/kv/command.h"
 #include "node/kv/errors.h"
+#include "node/kv/field_codec.h"
 #include "node/kv/floor.h"
 #include "node/kv/validate.h"
 
@@ -21,261 +21,87 @@ namespace {
 
 constexpr std::uint8_t tag_none = 0;  // an operation that names nothing
 
-constexpr std::uint8_t flag_prev_kv = 1;
-constexpr std::uint8_t flag_ignore_value = 2;
-constexpr std::uint8_t flag_ignore_lease = 4;
-constexpr std::uint8_t flag_serializable = 1;
-constexpr std::uint8_t flag_keys_only = 2;
-constexpr std::uint8_t flag_count_only = 4;
-constexpr std::uint8_t flag_physical = 1;
-constexpr std::uint8_t flag_raise = 1;
-constexpr std::uint8_t flag_found = 2;
+// ---- the fields that follow the tag; `io` is a FieldWriter or a FieldReader
 
-// The least that an operation or a compare takes in a message.
-constexpr std::size_t item_bytes_min = 1;
+constexpr auto put_fields = [](auto& io, auto& m) {
+  io.text(m.key);
+  io.text(m.value);
+  io.number(m.lease);
+  io.flags(m.prev_kv, m.ignore_value, m.ignore_lease);
+};
 
-std::uint64_t bits(std::int64_t v) {
-  return static_cast<std::uint64_t>(v);
-}
+constexpr auto delete_range_fields = [](auto& io, auto& m) {
+  io.text(m.key);
+  io.text(m.range_end);
+  io.flags(m.prev_kv);
+};
 
-// Small numbers of either sign stay short.
-std::uint64_t zigzag(std::int64_t v) {
-  return (bits(v) << 1U) ^ bits(v >> 63U);
-}
+constexpr auto range_fields = [](auto& io, auto& m) {
+  io.text(m.key);
+  io.text(m.range_end);
+  io.number(m.limit);
+  io.number(m.revision);
+  io.number(m.sort_order);
+  io.number(m.sort_target);
+  io.flags(m.serializable, m.keys_only, m.count_only);
+  io.number(m.min_mod_revision);
+  io.number(m.max_mod_revision);
+  io.number(m.min_create_revision);
+  io.number(m.max_create_revision);
+};
 
-std::int64_t unzigzag(std::uint64_t v) {
-  return static_cast<std::int64_t>((v >> 1U) ^ (~(v & 1U) + 1U));
-}
+constexpr auto compare_fields = [](auto& io, auto& m) {
+  io.number(m.result);
+  io.number(m.target);
+  io.text(m.key);
+  io.text(m.range_end);
+  io.number(m.number);
+  io.text(m.value);
+};
 
-// ---- encoding: the fields that follow the tag
+void operation_fields(FieldWriter& io, const RequestOp& operation);
+void operation_fields(FieldReader& io, RequestOp& operation);
 
-std::uint8_t flag(bool on, std::uint8_t bit) {
-  return on ? bit : std::uint8_t{0};
-}
+// Depth: validate() bounds what is written, and the FieldReader what is read.
+constexpr auto txn_fields = [](auto& io, auto& m) {
+  const auto operation = [](auto& same, auto& each) { operation_fields(same, each); };
+  io.list(m.compare, limits::txn_operations_max, compare_fields);
+  io.list(m.success, limits::txn_operations_max, operation);
+  io.list(m.failure, limits::txn_operations_max, operation);
+};
 
-std::uint8_t joined(std::uint8_t a, std::uint8_t b, std::uint8_t c) {
-  return static_cast<std::uint8_t>(a | b | c);
-}
+constexpr auto compact_fields = [](auto& io, auto& m) {
+  io.number(m.revision);
+  io.flags(m.physical);
+};
 
-void put_number(Writer& out, std::int64_t v) {
-  out.varint(zigzag(v));
-}
-
-void encode_one(Writer& out, const PutRequest& m) {
-  out.bytes(m.key).bytes(m.value);
-  put_number(out, m.lease);
-  out.u8(joined(flag(m.prev_kv, flag_prev_kv), flag(m.ignore_value, flag_ignore_value),
-                flag(m.ignore_lease, flag_ignore_lease)));
-}
-
-void encode_one(Writer& out, const DeleteRangeRequest& m) {
-  out.bytes(m.key).bytes(m.range_end).u8(flag(m.prev_kv, flag_prev_kv));
-}
-
-void encode_one(Writer& out, const RangeRequest& m) {
-  out.bytes(m.key).bytes(m.range_end);
-  put_number(out, m.limit);
-  put_number(out, m.revision);
-  put_number(out, static_cast<std::int32_t>(m.sort_order));
-  put_number(out, static_cast<std::int32_t>(m.sort_target));
-  out.u8(joined(flag(m.serializable, flag_serializable), flag(m.keys_only, flag_keys_only),
-                flag(m.count_only, flag_count_only)));
-  put_number(out, m.min_mod_revision);
-  put_number(out, m.max_mod_revision);
-  put_number(out, m.min_create_revision);
-  put_number(out, m.max_create_revision);
-}
-
-void encode_one(Writer& out, const CompactRequest& m) {
-  put_number(out, m.revision);
-  out.u8(flag(m.physical, flag_physical));
-}
-
-void encode_one(Writer& out, const LeaseGrantRequest& m) {
-  put_number(out, m.id);
-  put_number(out, m.ttl_s);
-}
-
-void encode_one(Writer& out, const LeaseRevokeRequest& m) {
-  put_number(out, m.id);
-}
-
-void encode_one(Writer& out, const LeaseRenewRequest& m) {
-  ASPEN_ASSERT(m.ids.size() <= limits::lease_renewals_max);
-  out.varint(m.ids.size());
-  for (const LeaseId id : m.ids) put_number(out, id);
-}
-
-void encode_one(Writer& out, const EraseRequest& m) {
-  out.bytes(m.key).bytes(m.range_end);
-}
-
-void encode_one(Writer& out, const AlarmRequest& m) {
-  const int flags = flag(m.raise, flag_raise) | flag(m.alarm.found, flag_found);
-  out.u8(static_cast<std::uint8_t>(flags)).varint(m.alarm.member.value);
-  out.u8(static_cast<std::uint8_t>(m.alarm.kind));
-}
-
-void encode_compare(Writer& out, const Compare& m) {
-  put_number(out, static_cast<std::int32_t>(m.result));
-  put_number(out, static_cast<std::int32_t>(m.target));
-  out.bytes(m.key).bytes(m.range_end);
-  put_number(out, m.number);
-  out.bytes(m.value);
-}
-
-void encode_operation(Writer& out, const RequestOp& operation);
-
-// Depth: that of the request, which validate() bounds.
-void encode_one(Writer& out, const TxnRequest& m) {
-  out.varint(m.compare.size());
-  for (const Compare& compare : m.compare) encode_compare(out, compare);
-  for (const auto* branch : {&m.success, &m.failure}) {
-    out.varint(branch->size());
-    for (const RequestOp& operation : *branch) encode_operation(out, operation);
-  }
-}
-
-// ---- decoding
-
-std::int64_t get_number(Reader& in) {
-  return unzigzag(in.varint());
-}
-
-std::int32_t get_enum(Reader& in) {
-  const std::int64_t v = get_number(in);
-  if (v < INT32_MIN || v > INT32_MAX) in.fail();
-  return static_cast<std::int32_t>(v);
-}
-
-std::string get_text(Reader& in) {
-  return std::string(in.bytes());
-}
-
-std::uint8_t get_flags(Reader& in, std::uint8_t all) {
-  const std::uint8_t flags = in.u8();
-  if (flags > all) in.fail();
-  return flags;
-}
-
-// Of operations or compares: at most what validate() lets pass, and what the rest of the input can
-// hold. A few bytes must not become an object each without bound.
-std::size_t get_count(Reader& in) {
-  const std::uint64_t count = in.varint();
-  if (count > limits::txn_operations_max || count > in.left() / item_bytes_min) in.fail();
-  return in.ok() ? static_cast<std::size_t>(count) : 0;
-}
-
-PutRequest get_put(Reader& in) {
-  PutRequest m;
-  m.key = get_text(in);
-  m.value = get_text(in);
-  m.lease = get_number(in);
-  const std::uint8_t flags = get_flags(in, flag_prev_kv | flag_ignore_value | flag_ignore_lease);
-  m.prev_kv = (flags & flag_prev_kv) != 0;
-  m.ignore_value = (flags & flag_ignore_value) != 0;
-  m.ignore_lease = (flags & flag_ignore_lease) != 0;
-  return m;
-}
-
-DeleteRangeRequest get_delete_range(Reader& in) {
-  DeleteRangeRequest m;
-  m.key = get_text(in);
-  m.range_end = get_text(in);
-  m.prev_kv = get_flags(in, flag_prev_kv) != 0;
-  return m;
-}
-
-RangeRequest get_range(Reader& in) {
-  RangeRequest m;
-  m.key = get_text(in);
-  m.range_end = get_text(in);
-  m.limit = get_number(in);
-  m.revision = get_number(in);
-  m.sort_order = static_cast<SortOrder>(get_enum(in));
-  m.sort_target = static_cast<SortTarget>(get_enum(in));
-  const std::uint8_t flags = get_flags(in, flag_serializable | flag_keys_only | flag_count_only);
-  m.serializable = (flags & flag_serializable) != 0;
-  m.keys_only = (flags & flag_keys_only) != 0;
-  m.count_only = (flags & flag_count_only) != 0;
-  m.min_mod_revision = get_number(in);
-  m.max_mod_revision = get_number(in);
-  m.min_create_revision = get_number(in);
-  m.max_create_revision = get_number(in);
-  return m;
-}
-
-CompactRequest get_compact(Reader& in) {
-  CompactRequest m;
-  m.revision = get_number(in);
-  m.physical = get_flags(in, flag_physical) != 0;
-  return m;
-}
-
-Compare get_compare(Reader& in) {
-  Compare m;
-  m.result = static_cast<CompareResult>(get_enum(in));
-  m.target = static_cast<CompareTarget>(get_enum(in));
-  m.key = get_text(in);
-  m.range_end = get_text(in);
-  m.number = get_number(in);
-  m.value = get_text(in);
-  return m;
-}
-
-RequestOp get_operation(Reader& in, std::size_t depth_left);
-
-// Precondition: depth_left > 0.
-TxnRequest get_txn(Reader& in, std::size_t depth_left) {
-  ASPEN_ASSERT(depth_left > 0);
-  ASPEN_ASSERT(depth_left <= limits::txn_depth_max);
-  TxnRequest m;
-  const std::size_t compares = get_count(in);
-  for (std::size_t i = 0; i < compares && in.ok(); ++i) m.compare.push_back(get_compare(in));
-  for (auto* branch : {&m.success, &m.failure}) {
-    const std::size_t operations = get_count(in);
-    for (std::size_t i = 0; i < operations && in.ok(); ++i) {
-      branch->push_back(get_operation(in, depth_left - 1));
-    }
-  }
-  return m;
-}
-
-LeaseGrantRequest get_lease_grant(Reader& in) {
-  LeaseGrantRequest m;
-  m.id = get_number(in);
-  m.ttl_s = get_number(in);
+constexpr auto lease_grant_fields = [](auto& io, auto& m) {
+  io.number(m.id);
+  io.number(m.ttl_s);
   // A longer one would leave the lease clock's range.
-  if (m.id == 0 || m.ttl_s <= 0 || m.ttl_s > limits::lease_seconds_max) in.fail();
-  return m;
-}
+  io.require(m.id != 0 && m.ttl_s > 0 && m.ttl_s <= limits::lease_seconds_max);
+};
 
-LeaseRenewRequest get_lease_renew(Reader& in) {
-  LeaseRenewRequest m;
-  const std::uint64_t count = in.varint();
-  if (count > limits::lease_renewals_max || count > in.left()) in.fail();
-  for (std::uint64_t i = 0; i < count && in.ok(); ++i) m.ids.push_back(get_number(in));
-  return m;
-}
+constexpr auto lease_revoke_fields = [](auto& io, auto& m) { io.number(m.id); };
 
-EraseRequest get_erase(Reader& in) {
-  EraseRequest m;
-  m.key = get_text(in);
-  m.range_end = get_text(in);
-  if (m.key.empty()) in.fail();
-  return m;
-}
+constexpr auto lease_renew_fields = [](auto& io, auto& m) {
+  io.list(m.ids, limits::lease_renewals_max, [](auto& same, auto& id) { same.number(id); });
+};
 
-AlarmRequest get_alarm(Reader& in) {
-  const std::uint8_t flags = get_flags(in, flag_raise | flag_found);
-  AlarmRequest m;
-  m.raise = (flags & flag_raise) != 0;
-  m.alarm.found = (flags & flag_found) != 0;
-  m.alarm.member = NodeId(in.varint());
-  m.alarm.kind = static_cast<AlarmKind>(in.u8());
-  if (!is_known(m.alarm.kind)) in.fail();
-  return m;
-}
+constexpr auto no_fields = [](auto& /*io*/, auto& /*m*/) {};
+
+constexpr auto erase_fields = [](auto& io, auto& m) {
+  io.text(m.key);
+  io.text(m.range_end);
+  io.require(!m.key.empty());
+};
+
+constexpr auto alarm_fields = [](auto& io, auto& m) {
+  io.flags(m.raise, m.alarm.found);
+  io.id(m.alarm.member);
+  io.byte(m.alarm.kind);
+  io.require(is_known(m.alarm.kind));
+};
 
 // ---- validation and traits; the checks of a transaction's operations are in validate.cc
 
@@ -374,51 +200,49 @@ struct Row {
   bool (*reads_stored_rows)(const R&) = never;
   Result<void> (*validate)(const R&) = [](const R&) { return Result<void>(); };
   std::size_t (*etcd_size)(const R&) = [](const R&) { return std::size_t{0}; };
-  void (*encode)(Writer&, const R&);
+  void (*encode)(FieldWriter&, const R&);
   // Fails the reader on whatever `apply` could not take: every member meets what the log holds.
-  R (*decode)(Reader&);
+  void (*decode)(FieldReader&, R&);
   // Deterministic. If it fails, its rows are taken back, but not what it did to state().
   Result<typename R::Response> (*apply)(BatchBuilder&, const R&);
 };
 
 // clang-format off
 constexpr std::tuple command_rows{
-  Row<PutRequest>{.tag = 1, .format = 1,
-    .validate = validate, .etcd_size = etcd_size_bytes,
-    .encode = encode_one, .decode = get_put, .apply = method<&BatchBuilder::put>},
+  Row<PutRequest>{.tag = 1, .format = 1, .validate = validate, .etcd_size = etcd_size_bytes,
+    .encode = put_fields, .decode = put_fields, .apply = method<&BatchBuilder::put>},
   Row<DeleteRangeRequest>{.tag = 2, .format = 1, .frees_space = always,
     .validate = validate, .etcd_size = etcd_size_bytes,
-    .encode = encode_one, .decode = get_delete_range, .apply = method<&BatchBuilder::delete_range>},
+    .encode = delete_range_fields, .decode = delete_range_fields,
+    .apply = method<&BatchBuilder::delete_range>},
   Row<TxnRequest>{.tag = 3, .format = 1, .frees_space = txn_has_no_put,
     .reads_stored_rows = txn_reads_history, .validate = validate, .etcd_size = etcd_size_bytes,
-    .encode = encode_one, .decode = [](Reader& in) { return get_txn(in, limits::txn_depth_max); },
-    .apply = method<&BatchBuilder::txn>},
+    .encode = txn_fields, .decode = txn_fields, .apply = method<&BatchBuilder::txn>},
   Row<CompactRequest>{.tag = 4, .format = 1, .frees_space = always, .etcd_size = etcd_size_bytes,
-    .encode = encode_one, .decode = get_compact, .apply = apply_compact},
+    .encode = compact_fields, .decode = compact_fields, .apply = apply_compact},
   Row<RangeRequest>{.tag = 5, .format = 1,
     .reads_stored_rows = range_reads_history, .validate = validate, .etcd_size = etcd_size_bytes,
-    .encode = encode_one, .decode = get_range, .apply = method<&BatchBuilder::range>},
+    .encode = range_fields, .decode = range_fields, .apply = method<&BatchBuilder::range>},
   Row<LeaseGrantRequest>{.tag = 6, .format = 2, .uses_lease_clock = true,
-    .validate = validate_lease_grant,
-    .encode = encode_one, .decode = get_lease_grant, .apply = method<&BatchBuilder::grant>},
+    .validate = validate_lease_grant, .encode = lease_grant_fields, .decode = lease_grant_fields,
+    .apply = method<&BatchBuilder::grant>},
   Row<LeaseRevokeRequest>{.tag = 7, .format = 2, .uses_lease_clock = true, .frees_space = always,
-    .reads_stored_rows = always,
-    .encode = encode_one, .decode = [](Reader& in) { return LeaseRevokeRequest{get_number(in)}; },
+    .reads_stored_rows = always, .encode = lease_revoke_fields, .decode = lease_revoke_fields,
     .apply = method<&BatchBuilder::revoke>},
   // Counts as freeing space: no client must lose its lease because a disk is full.
   Row<LeaseRenewRequest>{.tag = 8, .format = 2, .uses_lease_clock = true, .frees_space = always,
-    .encode = encode_one, .decode = get_lease_renew, .apply = method<&BatchBuilder::renew>},
+    .encode = lease_renew_fields, .decode = lease_renew_fields,
+    .apply = method<&BatchBuilder::renew>},
   Row<LeaseClockRequest>{.tag = 9, .format = 2, .uses_lease_clock = true, .frees_space = always,
-    .reads_stored_rows = always,
-    .encode = [](Writer&, const auto&) {}, .decode = [](Reader&) { return LeaseClockRequest{}; },
+    .reads_stored_rows = always, .encode = no_fields, .decode = no_fields,
     .apply = [](BatchBuilder& builder, const auto&) { return builder.end_leases(); }},
   // Store::erase_some() applies it, in as many batches as it needs.
-  Row<EraseRequest>{.tag = 10, .format = 2, .frees_space = always,
-    .validate = validate_erase, .etcd_size = etcd_size_bytes,
-    .encode = encode_one, .decode = get_erase,
+  Row<EraseRequest>{.tag = 10, .format = 2, .frees_space = always, .validate = validate_erase,
+    .etcd_size = etcd_size_bytes, .encode = erase_fields, .decode = erase_fields,
     .apply = [](auto&, const auto&) -> Result<DeleteRangeResponse> { ASPEN_UNREACHABLE(); }},
   Row<AlarmRequest>{.tag = 11, .format = 2, .changes_alarms = true, .frees_space = always,
-    .validate = validate_alarm, .encode = encode_one, .decode = get_alarm, .apply = apply_alarm},
+    .validate = validate_alarm, .encode = alarm_fields, .decode = alarm_fields,
+    .apply = apply_alarm},
 };
 // clang-format on
 
@@ -435,10 +259,26 @@ auto with_row(const Request& request, Use use) {
   return std::visit([&use]<class R>(const R& one) { return use(row_of<R>, one); }, request);
 }
 
+// `to` is a Request, or an operation of a transaction.
+template <class R, class Variant>
+void read_as(FieldReader& io, Variant& to) {
+  row_of<R>.decode(io, to.template emplace<R>());
+}
+
+template <class R>
+void write_tagged(FieldWriter& io, const R& request) {
+  io.byte(row_of<R>.tag);
+  row_of<R>.encode(io, request);
+}
+
+void write_tagged(FieldWriter& io, std::monostate /*operation*/) {
+  io.byte(tag_none);
+}
+
 // What is known of a command before it is decoded.
 struct TagEntry {
   std::uint8_t format = 0;  // 0: no command has the tag
-  Request (*decode)(Reader&) = nullptr;
+  void (*decode)(FieldReader&, Request&) = nullptr;
 };
 
 // Built at compile time: an assertion that fails here fails the build.
@@ -452,7 +292,7 @@ constexpr auto entries_by_tag = [] {
     ASPEN_ASSERT(row.tag != tag_none && entries[row.tag].format == 0);
     static_assert(row_of<R>.tag <= announced_tag_max || row_of<R>.format > announced_format_max,
                   "a new command needs a new format: see newest_command_format");
-    entries[row.tag] = {row.format, [](Reader& in) { return Request(row_of<R>.decode(in)); }};
+    entries[row.tag] = {row.format, read_as<R>};
   };
   std::apply([&add](const auto&... rows) { (add(rows), ...); }, command_rows);
   return entries;
@@ -463,26 +303,18 @@ static_assert(std::ranges::max(entries_by_tag, {}, &TagEntry::format).format ==
 
 // ---- the operations of a transaction, which have the tags of the commands
 
-void encode_operation(Writer& out, const RequestOp& operation) {
-  const auto encode = [&out]<class R>(const R& one) {
-    if constexpr (std::is_same_v<R, std::monostate>) {
-      out.u8(tag_none);
-    } else {
-      row_of<R>.encode(out.u8(row_of<R>.tag), one);
-    }
-  };
-  std::visit(encode, operation.request);
+void operation_fields(FieldWriter& io, const RequestOp& operation) {
+  std::visit([&io](const auto& one) { write_tagged(io, one); }, operation.request);
 }
 
-RequestOp get_operation(Reader& in, std::size_t depth_left) {
-  ASPEN_ASSERT(depth_left < limits::txn_depth_max);
-  const std::uint8_t tag = in.u8();
-  if (tag == row_of<PutRequest>.tag) return {get_put(in)};
-  if (tag == row_of<DeleteRangeRequest>.tag) return {get_delete_range(in)};
-  if (tag == row_of<RangeRequest>.tag) return {get_range(in)};
-  if (tag == row_of<TxnRequest>.tag && depth_left > 0) return {get_txn(in, depth_left)};
-  if (tag != tag_none) in.fail();
-  return {};
+void operation_fields(FieldReader& io, RequestOp& operation) {
+  const std::uint8_t tag = io.in.u8();
+  auto& to = operation.request;
+  if (tag == row_of<PutRequest>.tag) return read_as<PutRequest>(io, to);
+  if (tag == row_of<DeleteRangeRequest>.tag) return read_as<DeleteRangeRequest>(io, to);
+  if (tag == row_of<RangeRequest>.tag) return read_as<RangeRequest>(io, to);
+  if (tag == row_of<TxnRequest>.tag) return read_as<TxnRequest>(io, to);
+  io.require(tag == tag_none);
 }
 
 }  // namespace
@@ -509,7 +341,8 @@ std::string encode_request(const Request& request) {
   if (const auto* put = std::get_if<PutRequest>(&request)) {
     out.reserve(put->key.size() + put->value.size() + 32);
   }
-  with_row(request, [&out](const auto& row, const auto& one) { row.encode(out.u8(row.tag), one); });
+  FieldWriter io{out};
+  std::visit([&io](const auto& one) { write_tagged(io, one); }, request);
   ASPEN_ASSERT(out.size() > 0);
   return out.take();
 }
@@ -517,11 +350,12 @@ std::string encode_request(const Request& request) {
 Result<Request> decode_request(std::string_view text) {
   Reader in(text);
   const TagEntry& entry = entries_by_tag[in.u8()];
-  if (entry.format != 0) {
-    Request request = entry.decode(in);
-    if (in.done()) return request;
-  }
-  return fail(Code::corrupt, "malformed request in a command");
+  FieldReader io{in};
+  Request request;
+  io.require(entry.format != 0);
+  if (in.ok()) entry.decode(io, request);
+  if (!in.done()) return fail(Code::corrupt, "malformed request in a command");
+  return request;
 }
 
 std::uint8_t command_format_of(std::string_view encoded_request) noexcept {
