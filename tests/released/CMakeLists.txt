@@ -9,6 +9,8 @@ aspen_python_test(released_builds_test LABEL interop EXTENDED TIMEOUT 600 NEEDS 
 # The members' addresses are part of the data.
 set_tests_properties(released_data_test released_roll_test released_jobs_test released_builds_test
                      PROPERTIES RESOURCE_LOCK released_ports)
+aspen_python_test(released_commands_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
+  SCRIPT commands_test.py)
 aspen_python_test(released_location_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT location_test.py)
 if(NOT ASPEN_SANITIZE)

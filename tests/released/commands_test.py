@@ -1,0 +1,128 @@
+#!/usr/bin/env python3
+"""The commands of format 2 (alarms, large deletes, leases) in a cluster with one released member,
+whichever release leads: they work if that member understands them. Otherwise they are refused, and
+the member goes on. Exit status 77: etcdctl or the released programs are missing."""
+import sys
+import tempfile
+import urllib.error
+
+sys.dont_write_bytecode = True
+from released_test import check, check_lead, clusters, etcdctl, say, status, unpack  # noqa: E402
+from gateway_client import GatewayClient, coded  # noqa: E402
+
+NODES = 3
+NEW, FOLLOWER, OLD = range(NODES)  # NEW or OLD leads; FOLLOWER runs today's program too
+# Long keys, so that a few of them are more than an ordinary delete may change.
+LARGE_KEYS, LARGE_KEY_BYTES, KEYS_PER_TXN = 512, 16 * 1024, 32
+LARGE = {"key": coded("large/"), "range_end": coded("large0")}
+ALARM = {"memberID": "7", "alarm": "NOSPACE"}
+
+
+def client(cluster, i):
+    return GatewayClient(cluster.client[i])
+
+
+def counts(binary, cluster, prefix):
+    """The keys with the prefix at each member, by linearizable reads."""
+    answers = [etcdctl.run(binary, address, ["get", prefix, "--prefix", "--keys-only"])
+               for address in cluster.client]
+    return [len(done.stdout.split()) if done.returncode == 0 else done.stderr for done in answers]
+
+
+def put_large_keys(cluster):
+    for first in range(0, LARGE_KEYS, KEYS_PER_TXN):
+        numbers = range(first, first + KEYS_PER_TXN)
+        keys = [f"large/{n}/".ljust(LARGE_KEY_BYTES, "x") for n in numbers]
+        client(cluster, NEW).call("kv/txn",
+                                  success=[{"request_put": {"key": coded(key)}} for key in keys])
+
+
+def check_alarm(cluster, via):
+    for action, raised in (("ACTIVATE", [ALARM]), ("DEACTIVATE", [])):
+        client(cluster, via).call("maintenance/alarm", action=action, **ALARM)
+        for i in range(NODES):
+            check(client(cluster, i).call("maintenance/alarm").get("alarms", []) == raised,
+                  f"{cluster.name(i)} has applied {action} through {cluster.name(via)}")
+
+
+def check_leases(binary, cluster, via):
+    def hold(key, ttl_s):
+        lease = client(cluster, via).call("lease/grant", TTL=ttl_s)["ID"]
+        client(cluster, via).call("kv/put", key=coded(key), lease=lease)
+        return lease
+
+    lease = hold("revoked", 600)
+    renewed = etcdctl.run(binary, cluster.client[via],
+                          ["lease", "keep-alive", "--once", f"{int(lease):x}"])
+    check("TTL(600)" in renewed.stdout, f"the lease is renewed: {renewed.stdout}{renewed.stderr}")
+    check(counts(binary, cluster, "revoked") == [1] * NODES, "every member has the lease's key")
+    client(cluster, via).call("lease/revoke", ID=lease)
+    check(counts(binary, cluster, "revoked") == [0] * NODES, "the key goes with its lease")
+    hold("expiring", 3)
+
+
+def check_understood(binary, cluster):
+    # Leases come last: once one exists, the leader stops asking the members about this format.
+    for via in range(NODES):
+        check_alarm(cluster, via)
+    deleted = client(cluster, FOLLOWER).call("kv/deleterange", **LARGE)["deleted"]
+    check(int(deleted) == LARGE_KEYS, f"the large delete takes all keys, not {deleted}")
+    check(counts(binary, cluster, "large/") == [0] * NODES, "every member applies the large delete")
+    for via in range(NODES):
+        check_leases(binary, cluster, via)
+    clusters.wait_until(lambda: counts(binary, cluster, "expiring") == [0] * NODES,
+                        "a lease expires at every member")
+
+
+def check_refused(binary, cluster):
+    # A client sees the large delete fail as it does in a release without that command.
+    calls = [("maintenance/alarm", {"action": "ACTIVATE", **ALARM}, "etcdserver: not capable"),
+             ("kv/deleterange", LARGE, "etcdserver: change is too large"),
+             ("lease/grant", {"TTL": 60}, "etcdserver: not capable"),
+             ("lease/revoke", {"ID": "7"}, "etcdserver: not capable")]
+    for via in (NEW, FOLLOWER):
+        for path, body, expected in calls:
+            try:
+                answer = str(client(cluster, via).call(path, **body))
+            except urllib.error.HTTPError as error:
+                answer = error.read().decode()
+            check(expected in answer, f"{cluster.name(via)} refuses {path}: {answer}")
+    check(counts(binary, cluster, "large/") == [LARGE_KEYS] * NODES, "no key is deleted")
+
+
+def run(binary, programs, leader, check_commands):
+    with clusters.Cluster(NODES, flags=["--memory-limit", "300MiB"]) as cluster:
+        cluster.programs[OLD] = programs
+        cluster.start_all()
+        cluster.init()
+        cluster.wait_ready()
+        put_large_keys(cluster)
+        check_lead(cluster, leader)
+        check_commands(binary, cluster)
+        client(cluster, NEW).call("kv/put", key=coded("after"))
+        check(counts(binary, cluster, "after") == [1] * NODES, "every member applies a later put")
+        cluster.must_live(OLD)
+
+
+def main():
+    found = etcdctl.find()
+    if not found:
+        print("etcdctl is missing: Debian package etcd-client")
+        return etcdctl.EXIT_SKIPPED
+    for release, check_commands in (("a351925", check_understood), ("794bb6d", check_refused)):
+        with tempfile.TemporaryDirectory(prefix="aspen-released-") as folder:
+            if unpack(release, folder) is None:
+                print(f"the programs are missing: ASPEN_RELEASED/{release}/aspen-node.xz")
+                return status() or etcdctl.EXIT_SKIPPED
+            for leader, who in ((NEW, "today's program"), (OLD, release)):
+                say(f"one member of {release}; {who} leads")
+                run(found[-1][1], folder, leader, check_commands)
+    return status()
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except clusters.ClusterError as error:
+        print(f"commands_test: {error}")
+        sys.exit(1)
