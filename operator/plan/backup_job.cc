@@ -205,7 +205,7 @@ std::string restore_job_name(const api::Cluster& cluster) {
 
 Json restored_claim(const api::Cluster& cluster, const Defaults& defaults) {
   const Json workload =
-      workload_of(cluster, draw_pods(cluster, defaults), {0, cluster.spec.storage.size}).object;
+      workload_of(cluster, render_pods(cluster, defaults), {0, cluster.spec.storage.size}).object;
   Json claim = workload.at("spec").at("volumeClaimTemplates").at(0);
   Json& metadata = claim.at("metadata");
   metadata["name"] = "data-" + pod_name(cluster, 0);

@@ -79,7 +79,7 @@ Json client_resources() {
 }
 
 Json client_pod(const api::Cluster& cluster, const Work& work, const Defaults& defaults) {
-  const Json member_template = draw_pods(cluster, defaults).pod;
+  const Json member_template = render_pods(cluster, defaults).pod;
   const Json& members = member_template.at("spec");
   Json pod = {{"restartPolicy", "Never"}};
   for (const char* const name :

@@ -57,20 +57,6 @@ std::optional<PodDesign> last_design(const Present& present) {
   return between ? *present.remembered : read_design(present.stateful_set);
 }
 
-// Whether today's pods would be the same for what was asked for then. The volume's size is a wish
-// of the configuration, too, but none to restart for.
-bool serves(const PodDesign& written, const api::Cluster& cluster, const Defaults& defaults) {
-  const PodDesign now = draw_pods(cluster, defaults);
-  if (written.asked == now.asked) return true;
-  auto asked = api::decode_spec(written.asked);
-  if (!asked) return false;
-  api::Cluster then = cluster;
-  then.spec = *std::move(asked);
-  then.spec.storage = cluster.spec.storage;
-  const PodDesign before = draw_pods(then, defaults);
-  return before.config == now.config && before.pod == now.pod;
-}
-
 // Pods that end by themselves meanwhile must not begin with a release that the others do not
 // understand: the design waits until somebody asks for one between them.
 bool skips_release(const PodDesign& written, const api::Spec& spec) {
@@ -121,7 +107,8 @@ void add_scratch(Json& pod) {
 PodDesign design_pods(const api::Cluster& cluster, const Defaults& defaults,
                       const Present& present) {
   if (auto written = last_design(present)) {
-    const bool stays = serves(*written, cluster, defaults) || skips_release(*written, cluster.spec);
+    const bool stays = renders_same_pods(written->asked, cluster, defaults) ||
+                       skips_release(*written, cluster.spec);
     return stays ? *std::move(written) : draw_pods(cluster, defaults);
   }
   const Json* const pod = look(present.stateful_set, {"spec", "template", "spec"});

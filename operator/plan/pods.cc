@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <utility>
 
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
@@ -221,14 +222,26 @@ Json pod_metadata(const api::Cluster& cluster, const std::string& config) {
   return {{"labels", std::move(labels)}, {"annotations", std::move(annotations)}};
 }
 
-// Without what pods do not follow from.
-Json concerning_pods(Json asked) {
-  for (const char* const name :
-       {"replicas", "storage", "clientService", "clusterDomain", "paused", "backup", "bootstrap",
-        "replaceAfter", "hibernated", "deletionProtection", "recovery", "clientNamespaces"}) {
-    asked.erase(name);
+// The spec without the fields that have no effect on pods. An older operator restarts pods if it
+// cannot decode this record, so a backup option that it does not know must stay out of it.
+//
+// A field may merely repeat what the operator's defaults or the volume size give, and both can
+// change later. So each field is tried with placeholder defaults and with extreme sizes.
+Json pod_inputs(api::Cluster cluster) {
+  ASPEN_ASSERT(cluster.asked.is_object());
+  Json inputs = cluster.asked;
+  const auto suffices = [&cluster](const Json& asked, const char* volume_size) {
+    cluster.spec.storage = {volume_size, {}};
+    return renders_same_pods(asked, cluster, {"?", "?"});
+  };
+  for (const auto& field : cluster.asked.items()) {
+    if (field.key() == "version") continue;  // read by the check for skipped releases
+    Json fewer = inputs;
+    fewer.erase(field.key());
+    if (suffices(fewer, "1Mi") && suffices(fewer, "1Ti")) inputs = std::move(fewer);
   }
-  return asked;
+  ASPEN_ASSERT(inputs.size() <= cluster.asked.size());
+  return inputs;
 }
 
 }  // namespace
@@ -251,14 +264,27 @@ Json labels_of(const api::Cluster& cluster) {
   return labels;
 }
 
-PodDesign draw_pods(const api::Cluster& cluster, const Defaults& defaults) {
-  ASPEN_ASSERT(cluster.asked.is_object());
-  PodDesign design;
-  design.asked = concerning_pods(cluster.asked);
-  design.config = config_file(cluster.spec);
+PodDesign render_pods(const api::Cluster& cluster, const Defaults& defaults) {
+  PodDesign design{Json::object(), config_file(cluster.spec), {}};
   design.pod = {{"metadata", pod_metadata(cluster, design.config)},
                 {"spec", pod_spec(cluster, defaults)}};
   ASPEN_ASSERT(!design.config.empty());
+  return design;
+}
+
+bool renders_same_pods(const Json& asked, const api::Cluster& cluster, const Defaults& defaults) {
+  auto spec = api::decode_spec(asked);
+  if (!spec) return false;
+  api::Cluster other = cluster;
+  other.spec = *std::move(spec);
+  // The volume size sets the size of log files, but volumes must grow without a restart.
+  other.spec.storage = cluster.spec.storage;
+  return render_pods(other, defaults) == render_pods(cluster, defaults);
+}
+
+PodDesign draw_pods(const api::Cluster& cluster, const Defaults& defaults) {
+  PodDesign design = render_pods(cluster, defaults);
+  design.asked = pod_inputs(cluster);
   return design;
 }
 

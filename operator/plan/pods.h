@@ -36,7 +36,7 @@ struct Defaults {
 };
 
 struct PodDesign {
-  api::Json asked;     // the part of the specification that it follows
+  api::Json asked;     // the fields of the spec that it was rendered from
   std::string config;  // aspen.toml
   api::Json pod;       // the template
 
@@ -48,6 +48,13 @@ struct PodDesign {
 // Those of all objects of a cluster.
 [[nodiscard]] api::Json labels_of(const api::Cluster& cluster);
 
+// The template and the configuration file, with `asked` left empty.
+[[nodiscard]] PodDesign render_pods(const api::Cluster& cluster, const Defaults& defaults);
+// Whether pods would start with the same template and file under the spec `asked` as under the
+// cluster's own. This alone decides which changes restart pods, so no list of fields is kept.
+[[nodiscard]] bool renders_same_pods(const api::Json& asked, const api::Cluster& cluster,
+                                     const Defaults& defaults);
+// render_pods() with `asked` filled in, which costs several renderings for each field of the spec.
 [[nodiscard]] PodDesign draw_pods(const api::Cluster& cluster, const Defaults& defaults);
 
 }  // namespace aspen::plan

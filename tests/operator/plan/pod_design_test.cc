@@ -156,6 +156,29 @@ TEST(PodDesign, StaysUntilSomethingIsAskedForThatConcernsPods) {
   }
 }
 
+// Goal: an operator that is rolled back can decode the record, whatever backup options were used.
+TEST(PodDesign, RecordsOnlyTheFieldsThatPodsDependOn) {
+  const Json needed = {{"version", "0.1.0"}, {"image", "r/x:1"}, {"podLabels", {{"a", "b"}}}};
+  Json spec = needed;
+  spec["replicas"] = 5;
+  spec["storage"]["size"] = "1Gi";
+  spec["backup"]["to"] = {{"s3", {{"bucket", "b"}}}, {"serviceAccountName", "backups"}};
+  EXPECT_EQ(draw_pods(decode(resource(spec)), released).asked, needed);
+}
+
+TEST(PodDesign, RecordsAFieldThatOnlyRepeatsADefault) {
+  const Json image = {{"version", "0.1.0"}, {"image", "registry.example/aspen/node:0.1.0"}};
+  EXPECT_EQ(after(image, image), draw_pods(decode(resource(image)), released));
+  for (const char* const size : {"100Mi", "1Gi", "100Gi"}) {
+    for (const char* const segment : {"16MiB", "32MiB", "64MiB"}) {
+      const Json spec = {{"storage", {{"size", size}}}, {"settings", {{"segmentBytes", segment}}}};
+      Json grown = spec;
+      grown["storage"]["size"] = "200Gi";
+      EXPECT_EQ(after(spec, grown), draw_pods(decode(resource(spec)), released)) << spec;
+    }
+  }
+}
+
 // Goal: whatever brings new pods brings all that is new.
 TEST(PodDesign, IsDrawnAsAWholeWhenItIs) {
   const PodDesign design = after({{"version", "0.1.0"}}, {{"version", "0.2.0"}});
