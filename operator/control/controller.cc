@@ -10,15 +10,15 @@ namespace aspen::control {
 
 namespace {
 
-constexpr int worker_threads = 4;
 constexpr Duration retry_denied = std::chrono::seconds(2);
+constexpr Duration retry_unsynced = std::chrono::milliseconds(200);
 constexpr Duration stuck = std::chrono::minutes(10);  // a pass's calls all have limits far below
 
 Prng prng_of(Entropy& entropy) {
   return Prng(entropy.u64());
 }
 
-PassResult result_of(const Reconciler::Outcome& outcome) {
+PassResult result_of(const ReconcileResult& outcome) {
   if (outcome.failed) return PassResult::error;
   return outcome.again > Duration(0) ? PassResult::requeue_after : PassResult::success;
 }
@@ -34,23 +34,28 @@ Controller::Controller(const Ports& ports, Options options)
           options_.identity),
       elector_(
           {api_, ports.clock, ports.sleeper, ports.log, ports.telemetry, prng_of(ports.entropy)},
-          {options_.lease, options_.identity, {}}, {[this] { begin(); }, [this] { end_work(); }}),
+          {options_.lease, options_.identity, {}},
+          {[this] { start_workers(); }, [this] { stop_workers(); }}),
       queue_(ports.clock, ports.telemetry, prng_of(ports.entropy)),
       caches_(
           {api_, ports.clock, ports.sleeper, ports.log, ports.telemetry, prng_of(ports.entropy)},
-          options_.namespaces, [this](const Change& change) { saw(change); }),
-      reconciler_({api_, caches_, ports.nodes, ports.authority, events_, ports.clock, ports.entropy,
-                   ports.log, ports.telemetry, [this] { return elector_.leads(); }},
-                  options_.defaults),
-      backups_({api_, caches_, events_, ports.clock, ports.sleeper, ports.log, ports.telemetry,
-                [this] { return elector_.leads(); }, ports.time_zones},
-               options_.namespaces, options_.defaults),
-      clients_({api_, caches_, ports.authority, ports.clock, ports.sleeper, ports.log,
-                [this] { return elector_.leads(); }},
-               options_.namespaces),
-      takeovers_(
-          {api_, caches_, events_, ports.sleeper, ports.log, [this] { return elector_.leads(); }},
-          options_.defaults) {
+          options_.namespaces, [this](const Change& change) { enqueue(change); }),
+      reconciler_ports_{api_,
+                        caches_,
+                        ports.nodes,
+                        ports.authority,
+                        events_,
+                        ports.clock,
+                        ports.entropy,
+                        ports.log,
+                        ports.telemetry,
+                        [this] { return elector_.leads(); },
+                        ports.time_zones},
+      clusters_(reconciler_ports_, options_.defaults),
+      backups_(reconciler_ports_, options_.defaults),
+      clients_(reconciler_ports_),
+      migrations_(reconciler_ports_, options_.defaults) {
+  if (options_.namespaces.empty()) options_.namespaces.emplace_back();
   caches_.add(resources::aspen_clusters, {});
   for (const ApiResource* resource :
        {&resources::stateful_sets, &resources::pods, &resources::claims, &resources::services,
@@ -82,8 +87,7 @@ void Controller::stop() {
   // No worker is started any more once this thread has ended.
   election_.request_stop();
   election_.join();
-  queue_.shut_down();
-  end_work();
+  stop_workers();
   caches_.stop();
   recording_.request_stop();
   recording_.join();
@@ -94,7 +98,7 @@ void Controller::stop() {
 
 Health Controller::health() const {
   Health health;
-  health.live = queue_.longest_turn() < stuck;
+  health.live = queue_.longest_running() < stuck;
   health.ready = caches_.usable();
   if (!health.live) {
     health.reason = "a reconcile is stuck";
@@ -108,58 +112,39 @@ Health Controller::health() const {
 }
 
 // On the elector's thread: the lease is held now.
-void Controller::begin() {
+void Controller::start_workers() {
   ASPEN_ASSERT(workers_.empty());
   for (const Object& object : caches_.store(resources::aspen_clusters).all()) {
-    queue_.add({text_field(*object, {"metadata", "namespace"}),
-                text_field(*object, {"metadata", "name"})});
+    queue_.add({WorkKind::cluster, namespaced_name(*object)});
   }
-  for (int i = 0; i < worker_threads; ++i) {
+  for (const std::string& space : options_.namespaces) {
+    queue_.add({WorkKind::backups, {space, {}}});
+    queue_.add({WorkKind::clients, {space, {}}});
+  }
+  for (std::size_t i = 0; i < queue_.workers(); ++i) {
     workers_.emplace_back([this, i](const std::stop_token& stop) {
       name_this_thread("reconcile-" + std::to_string(i));
-      work(stop);
+      while (const auto key = queue_.take(stop)) queue_.done(*key, reconcile(*key, stop));
     });
   }
-  backup_worker_ = std::jthread([this](const std::stop_token& stop) {
-    name_this_thread("backups");
-    backups_.run(stop);
-  });
-  client_worker_ = std::jthread([this](const std::stop_token& stop) {
-    name_this_thread("clients");
-    clients_.run(stop);
-  });
-  takeover_worker_ = std::jthread([this](const std::stop_token& stop) {
-    name_this_thread("takeovers");
-    takeovers_.run(stop);
-  });
 }
 
-// Calls to the API server are broken off; those to nodes have their limits.
-void Controller::end_work() {
+// Cancels the calls to the API server. Calls to nodes run into their timeouts.
+void Controller::stop_workers() {
   for (std::jthread& worker : workers_) worker.request_stop();
-  client_worker_.request_stop();
-  takeover_worker_.request_stop();
-  backup_worker_ = std::jthread();
-  client_worker_ = std::jthread();
-  takeover_worker_ = std::jthread();
   workers_.clear();
 }
 
 // On an informer's thread.
-void Controller::saw(const Change& change) {
+void Controller::enqueue(const Change& change) {
   if (*change.resource == resources::aspen_clusters) {
-    queue_.add(change.name);
+    queue_.add({WorkKind::cluster, change.name});
+    // This key requeues itself for as long as the cluster exists.
+    if (change.kind == ChangeKind::added) queue_.add({WorkKind::migration, change.name});
     return;
   }
   const std::string cluster = text_field(*change.object, {"metadata", "labels", cluster_label});
-  if (!cluster.empty()) queue_.add({change.name.space, cluster});
-}
-
-void Controller::work(const std::stop_token& stop) {
-  while (const std::optional<NamespacedName> key = queue_.take(stop)) {
-    reconcile(*key, stop);
-    queue_.done(*key);
-  }
+  if (!cluster.empty()) queue_.add({WorkKind::cluster, {change.name.space, cluster}});
 }
 
 std::string Controller::denied(const NamespacedName& key) const {
@@ -172,26 +157,28 @@ std::string Controller::denied(const NamespacedName& key) const {
   return list.empty() ? list : "The operator lacks RBAC permission to watch: " + list;
 }
 
-void Controller::reconcile(const NamespacedName& key, const std::stop_token& stop) {
-  // What was seen before the right was taken away would be older with each pass.
+ReconcileResult Controller::reconcile(const WorkKey& key, const std::stop_token& stop) {
+  if (key.kind == WorkKind::cluster) return reconcile_cluster(key.name, stop);
+  // With an empty cache, every AspenBackup and AspenClient would report a missing cluster.
+  const std::string& space = key.name.space;
+  if (!caches_.store(resources::aspen_clusters).synced(space)) return {false, retry_unsynced};
+  if (key.kind == WorkKind::backups) return backups_.reconcile(space, stop);
+  if (key.kind == WorkKind::clients) return clients_.reconcile(space, stop);
+  return migrations_.reconcile(key.name, stop);
+}
+
+ReconcileResult Controller::reconcile_cluster(const NamespacedName& key,
+                                              const std::stop_token& stop) {
+  // Without permission to watch, the caches only get older.
   if (const std::string why = denied(key); !why.empty()) {
-    reconciler_.explain(key, why, stop);
-    queue_.add_after(key, retry_denied);
-    return;
+    clusters_.explain(key, why, stop);
+    return {false, retry_denied};
   }
-  if (!caches_.synced(key.space)) {
-    queue_.add_after(key, std::chrono::milliseconds(200));
-    return;
-  }
+  if (!caches_.synced(key.space)) return {false, retry_unsynced};
   const Instant began = ports_.clock.now();
-  const Reconciler::Outcome outcome = reconciler_.reconcile(key, stop);
-  reconciler_.metrics().passed(result_of(outcome), ports_.clock.now() - began);
-  if (outcome.failed || outcome.outdated) {
-    queue_.add_after_failure(key, outcome.again);
-    return;
-  }
-  queue_.forget(key);
-  if (outcome.again > Duration(0)) queue_.add_after(key, outcome.again);
+  const ReconcileResult result = clusters_.reconcile(key, stop);
+  clusters_.metrics().passed(result_of(result), ports_.clock.now() - began);
+  return result;
 }
 
 }  // namespace aspen::control

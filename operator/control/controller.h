@@ -1,6 +1,7 @@
-// The operator as a whole, over its ports: informers that fill the caches, one lease, workers that
-// reconcile what changed. Informers run from the start, so that a standby is ready at once; workers
-// run while the lease is held, and the caches outlive its loss.
+// The operator as a whole: informers fill the caches, one lease elects the leader, and a pool of
+// workers passes the keys of the work queue to their reconcilers. Informers run from the start, so
+// that a standby is ready at once. Workers run only while the lease is held; the caches and the
+// queue outlive its loss.
 //
 // Owner: main. Thread: start and stop on one thread; the rest is for any.
 #pragma once
@@ -16,14 +17,14 @@
 #include "node/port/health.h"
 #include "node/port/log.h"
 #include "node/port/telemetry.h"
-#include "operator/control/backup_keeper.h"
+#include "operator/control/backup_reconciler.h"
 #include "operator/control/caches.h"
-#include "operator/control/client_keeper.h"
+#include "operator/control/client_reconciler.h"
+#include "operator/control/cluster_reconciler.h"
 #include "operator/control/event_recorder.h"
 #include "operator/control/kube_api.h"
 #include "operator/control/leader_elector.h"
-#include "operator/control/reconciler.h"
-#include "operator/control/takeover_keeper.h"
+#include "operator/control/migration_reconciler.h"
 #include "operator/control/work_queue.h"
 #include "operator/port/kube_transport.h"
 #include "operator/port/sleeper.h"
@@ -64,11 +65,12 @@ class Controller {
   [[nodiscard]] Health health() const;
 
  private:
-  void saw(const Change& change);
-  void work(const std::stop_token& stop);
-  void begin();
-  void end_work();
-  void reconcile(const NamespacedName& key, const std::stop_token& stop);
+  void enqueue(const Change& change);
+  void start_workers();
+  void stop_workers();
+  [[nodiscard]] ReconcileResult reconcile(const WorkKey& key, const std::stop_token& stop);
+  [[nodiscard]] ReconcileResult reconcile_cluster(const NamespacedName& key,
+                                                  const std::stop_token& stop);
   // What this operator may not watch where the cluster is, for people; empty: nothing.
   [[nodiscard]] std::string denied(const NamespacedName& key) const;
 
@@ -79,17 +81,15 @@ class Controller {
   LeaderElector elector_;
   WorkQueue queue_;
   Caches caches_;
-  Reconciler reconciler_;
-  BackupKeeper backups_;
-  ClientKeeper clients_;
-  TakeoverKeeper takeovers_;
+  ReconcilerPorts reconciler_ports_;
+  ClusterReconciler clusters_;
+  BackupReconciler backups_;
+  ClientReconciler clients_;
+  MigrationReconciler migrations_;
   bool started_ = false;
   std::jthread election_;
   std::jthread recording_;
   std::vector<std::jthread> workers_;
-  std::jthread backup_worker_;
-  std::jthread client_worker_;
-  std::jthread takeover_worker_;
 };
 
 }  // namespace aspen::control

@@ -19,6 +19,10 @@ std::string text_field(const Json& object, Path path) {
   return found->get_ref<const std::string&>();
 }
 
+NamespacedName namespaced_name(const Json& object) {
+  return {text_field(object, {"metadata", "namespace"}), text_field(object, {"metadata", "name"})};
+}
+
 std::string version_of(const Json& object) {
   return text_field(object, {"metadata", "resourceVersion"});
 }

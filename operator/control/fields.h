@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "operator/api/json_text.h"
+#include "operator/control/names.h"
 
 namespace aspen::control {
 
@@ -22,6 +23,7 @@ using Path = std::initializer_list<std::string_view>;
 [[nodiscard]] std::string text_field(const Json& object, Path path);
 // That of an object of Kubernetes; empty if it has none.
 [[nodiscard]] std::string version_of(const Json& object);
+[[nodiscard]] NamespacedName namespaced_name(const Json& object);
 [[nodiscard]] std::optional<std::int64_t> number_field(const Json& object, Path path);
 [[nodiscard]] bool is_true(const Json& object, Path path);
 // Never fails: what is no UTF-8 is replaced.

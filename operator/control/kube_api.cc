@@ -49,10 +49,6 @@ bool is_success(int status) {
   return status >= 200 && status <= 299;
 }
 
-NamespacedName name_in(const Json& object) {
-  return {text_field(object, {"metadata", "namespace"}), text_field(object, {"metadata", "name"})};
-}
-
 ApiError unexpected(const char* what) {
   ApiError error;
   error.kind = ApiErrorKind::unexpected;
@@ -86,7 +82,7 @@ KubeRequest get_request(const ApiResource& resource, const NamespacedName& name)
 }
 
 KubeRequest create_request(const ApiResource& resource, const Json& object) {
-  const NamespacedName name = name_in(object);
+  const NamespacedName name = namespaced_name(object);
   ASPEN_ASSERT(!name.name.empty());
   auto request = request_with_body(KubeMethod::post, path_of(resource, {name.space, {}}), object);
   request.query.emplace_back("fieldManager", field_manager);
@@ -94,7 +90,7 @@ KubeRequest create_request(const ApiResource& resource, const Json& object) {
 }
 
 KubeRequest replace_request(const ApiResource& resource, const Json& object) {
-  const NamespacedName name = name_in(object);
+  const NamespacedName name = namespaced_name(object);
   ASPEN_ASSERT(!name.name.empty());
   auto request = request_with_body(KubeMethod::put, path_of(resource, name), object);
   request.query.emplace_back("fieldManager", field_manager);
@@ -107,7 +103,7 @@ struct Applied {
 };
 
 KubeRequest apply_request(const ApiResource& resource, const Json& object, const Applied& as) {
-  const NamespacedName name = name_in(object);
+  const NamespacedName name = namespaced_name(object);
   ASPEN_ASSERT(!name.name.empty());
   // The server refuses an intent that says who manages it.
   ASPEN_ASSERT(field(object, {"metadata", "managedFields"}) == nullptr);

@@ -30,10 +30,10 @@ plan::Facts first_facts(const Pass::Context& context, api::Cluster cluster) {
   return facts;
 }
 
-Reconciler::Outcome outcome_of(const Obstacle& obstacle) {
+ReconcileResult outcome_of(const Obstacle& obstacle) {
   switch (obstacle.kind) {
     case Obstacle::Kind::outdated:
-      return {false, Reconciler::caches_follow, true};
+      return {false, ClusterReconciler::caches_follow, true};
     case Obstacle::Kind::budget:
       return {false, for_budget};
     case Obstacle::Kind::foreign:
@@ -59,7 +59,7 @@ Pass::Pass(const Context& context, api::Cluster cluster, Object resource,
                     facts_.cluster, facts_.now),
       workload_({api_, children_, events_, context.defaults, context.record.pods}, facts_) {}
 
-Reconciler::Outcome Pass::run() {
+ReconcileResult Pass::run() {
   ClusterObserver observer(api_, facts_);
   observer.observe_objects(*resource_);
   if (!ports_.leads()) return {true, {}};
@@ -166,7 +166,7 @@ void Pass::explain(const std::string& why) {
                   {{"cluster", to_string(key_)}, {"why", why}});
 }
 
-Reconciler::Outcome Pass::rest(const plan::Plan& plan) {
+ReconcileResult Pass::rest(const plan::Plan& plan) {
   context_.record.step.forget();
   const api::Condition* const degraded = plan.status.condition("Degraded");
   if (degraded != nullptr && degraded->status == api::Truth::yes) {
@@ -177,7 +177,7 @@ Reconciler::Outcome Pass::rest(const plan::Plan& plan) {
   return {!facts_.trouble.empty(), std::chrono::seconds(plan.again_seconds)};
 }
 
-Reconciler::Outcome Pass::step(const plan::Plan& plan) {
+ReconcileResult Pass::step(const plan::Plan& plan) {
   if (!ports_.leads()) return {true, {}};
   StepTaker taker({api_, events_, ports_.nodes, workload_, certificates_}, facts_);
   if (const auto taken = taker.take(plan.step); !taken) return hindered(plan, taken.error());
@@ -190,7 +190,7 @@ Reconciler::Outcome Pass::step(const plan::Plan& plan) {
 }
 
 // What succeeds at the next try is of no use to whoever reads events.
-Reconciler::Outcome Pass::hindered(const plan::Plan& plan, const Obstacle& obstacle) {
+ReconcileResult Pass::hindered(const plan::Plan& plan, const Obstacle& obstacle) {
   if (obstacle.kind == Obstacle::Kind::outdated) return outcome_of(obstacle);
   const bool budget = obstacle.kind == Obstacle::Kind::budget;
   const std::string name = plan::name_of(plan.step);

@@ -11,8 +11,8 @@
 #include "operator/control/cluster_api.h"
 #include "operator/control/cluster_certificates.h"
 #include "operator/control/cluster_events.h"
+#include "operator/control/cluster_reconciler.h"
 #include "operator/control/cluster_record.h"
-#include "operator/control/reconciler.h"
 #include "operator/control/workload_writer.h"
 #include "operator/plan/plan.h"
 
@@ -21,7 +21,7 @@ namespace aspen::control {
 class Pass {
  public:
   struct Context {
-    const Reconciler::Ports& ports;
+    const ReconcilerPorts& ports;
     const plan::Defaults& defaults;
     PassMetrics& metrics;
     ClusterRecord& record;
@@ -29,7 +29,7 @@ class Pass {
   // `resource`: what `cluster` was read from.
   Pass(const Context& context, api::Cluster cluster, Object resource, const std::stop_token& stop);
 
-  [[nodiscard]] Reconciler::Outcome run();
+  [[nodiscard]] ReconcileResult run();
   // Instead of a pass: the status as it was, but Degraded for this reason.
   void explain(const std::string& why);
 
@@ -44,12 +44,12 @@ class Pass {
   // What an issuer of cert-manager owes the cluster, with how long it has done so.
   [[nodiscard]] std::optional<plan::Issuance> issuance();
   [[nodiscard]] StepResult<> write_status(const api::Status& status);
-  [[nodiscard]] Reconciler::Outcome rest(const plan::Plan& plan);
-  [[nodiscard]] Reconciler::Outcome step(const plan::Plan& plan);
-  [[nodiscard]] Reconciler::Outcome hindered(const plan::Plan& plan, const Obstacle& obstacle);
+  [[nodiscard]] ReconcileResult rest(const plan::Plan& plan);
+  [[nodiscard]] ReconcileResult step(const plan::Plan& plan);
+  [[nodiscard]] ReconcileResult hindered(const plan::Plan& plan, const Obstacle& obstacle);
 
   Context context_;
-  const Reconciler::Ports& ports_;
+  const ReconcilerPorts& ports_;
   Object resource_;
   NamespacedName key_;
   plan::Facts facts_;

@@ -1,74 +1,57 @@
-// One pass over one cluster: gather the facts, write the objects that follow from the specification
-// alone, ask the planner, write the status, take the one step. Level-triggered: nothing is
-// remembered that a restart would miss.
+// What all reconcilers have in common. As in controller-runtime, a worker calls
+// `reconcile(key, stop)`, and the result tells the work queue when the key is due again. The queue
+// owns all waiting, so a reconciler has no thread or timer, and a test calls it directly.
 //
-// The status is written before the step, so that what the next pass relies on (the cluster id,
-// since when a disk is seen as lost) stands there before anything follows from it.
-//
-// Owner: the assembly. Thread: any, but one at a time for one cluster, as WorkQueue gives them. A
-// pass blocks on the network: limits of the transport for each call, report_seconds for the nodes.
+// Owner of reconcilers: the controller; the ports outlive them. Thread: any worker, while the lease
+// is held. `stop` cancels the calls to the API server at shutdown and when the lease is lost.
 #pragma once
 
 #include <functional>
-#include <stop_token>
+#include <map>
 #include <string>
+#include <utility>
 
 #include "node/port/clock.h"
 #include "node/port/entropy.h"
 #include "node/port/log.h"
 #include "node/port/telemetry.h"
 #include "operator/control/caches.h"
-#include "operator/control/cluster_record.h"
 #include "operator/control/event_recorder.h"
 #include "operator/control/kube_api.h"
-#include "operator/control/pass_metrics.h"
-#include "operator/plan/children.h"
+#include "operator/control/work_queue.h"
 #include "operator/port/certificate_authority.h"
 #include "operator/port/node_control.h"
+#include "operator/port/time_zones.h"
 
 namespace aspen::control {
 
-class Reconciler {
+struct ReconcilerPorts {
+  KubeApi& api;
+  const Caches& caches;
+  NodeControl& nodes;
+  CertificateAuthority& authority;
+  EventRecorder& events;
+  const Clock& clock;
+  Entropy& entropy;
+  LogSink& log;
+  Telemetry& telemetry;
+  std::function<bool()> leads;  // whether this operator may write: ask before each step
+  TimeZones time_zones{};       // empty: none is known
+};
+
+// The last error of each subject, so that a reconciler that polls logs a lasting error once.
+// Bound: one entry for each subject whose last attempt failed.
+class LastErrors {
  public:
-  struct Ports {
-    KubeApi& api;
-    const Caches& caches;
-    NodeControl& nodes;
-    CertificateAuthority& authority;
-    EventRecorder& events;
-    const Clock& clock;
-    Entropy& entropy;
-    LogSink& log;
-    Telemetry& telemetry;
-    // Whether this operator may write: asked before each step.
-    std::function<bool()> leads;
-  };
-  Reconciler(const Ports& ports, plan::Defaults defaults);
-  Reconciler(const Reconciler&) = delete;
-  Reconciler& operator=(const Reconciler&) = delete;
-
-  // In which the caches have likely shown what is newer than them.
-  static constexpr Duration caches_follow = std::chrono::milliseconds(200);
-
-  struct Outcome {
-    bool failed = false;  // again after a back-off
-    Duration again{};     // otherwise after this; 0: only when something changes
-    // The server has something newer than the caches: again after a back-off too, and not before
-    // `again`. A watch that is dead is noticed late.
-    bool outdated = false;
-  };
-  [[nodiscard]] Outcome reconcile(const NamespacedName& key, const std::stop_token& stop);
-
-  // Why there can be no pass, in the condition Degraded and an event; nothing else is looked at.
-  void explain(const NamespacedName& key, const std::string& why, const std::stop_token& stop);
-
-  [[nodiscard]] PassMetrics& metrics() noexcept { return metrics_; }
+  // Whether `error` should be logged. An empty one reports success.
+  [[nodiscard]] bool is_new(const std::string& subject, const std::string& error) {
+    if (!error.empty()) return std::exchange(errors_[subject], error) != error;
+    errors_.erase(subject);
+    return false;
+  }
 
  private:
-  Ports ports_;
-  plan::Defaults defaults_;
-  ClusterRecords records_;
-  PassMetrics metrics_;
+  std::map<std::string, std::string> errors_;
 };
 
 }  // namespace aspen::control

@@ -11,10 +11,6 @@
 namespace aspen::control {
 namespace {
 
-NamespacedName name_of(const Json& object) {
-  return {text_field(object, {"metadata", "namespace"}), text_field(object, {"metadata", "name"})};
-}
-
 std::string cluster_of(const Json& object) {
   return text_field(object, {"metadata", "labels", cluster_label});
 }
@@ -128,7 +124,7 @@ void Store::unindex(const NamespacedName& name, const std::string& cluster) {
 }
 
 std::optional<Change> Store::put_locked(Json object) {
-  const NamespacedName name = name_of(object);
+  const NamespacedName name = namespaced_name(object);
   if (name.name.empty()) return std::nullopt;
   strip(resource_, object);
   const auto version = parse_resource_version(version_of(object));
@@ -167,7 +163,7 @@ Store::Replaced Store::replace(const std::string& scope, std::vector<Json> objec
   const std::lock_guard lock(mutex_);
   Replaced replaced;
   std::set<NamespacedName> listed;
-  for (const Json& object : objects) listed.insert(name_of(object));
+  for (const Json& object : objects) listed.insert(namespaced_name(object));
   std::vector<NamespacedName> gone;
   for (const auto& [name, entry] : objects_) {
     const bool in_scope = scope.empty() || name.space == scope;
@@ -177,7 +173,7 @@ Store::Replaced Store::replace(const std::string& scope, std::vector<Json> objec
     if (auto change = remove_locked(name, nullptr)) replaced.changes.push_back(std::move(*change));
   }
   for (Json& object : objects) {
-    const NamespacedName name = name_of(object);
+    const NamespacedName name = namespaced_name(object);
     const auto found = objects_.find(name);
     // A list is the newest state whatever its versions say: the server's own may have been set
     // back to a backup.
@@ -207,7 +203,7 @@ std::optional<Change> Store::put(const std::string& scope, Json object) {
 
 std::optional<Change> Store::remove(const std::string& scope, Json object) {
   const std::lock_guard lock(mutex_);
-  const NamespacedName name = name_of(object);
+  const NamespacedName name = namespaced_name(object);
   const std::string version = version_of(object);
   const auto found = objects_.find(name);
   const auto parsed = parse_resource_version(version);

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <chrono>
 
-#include "node/base/assert.h"
-
 namespace aspen::control {
 namespace {
 
@@ -15,11 +13,14 @@ double seconds(Duration duration) {
   return std::chrono::duration<double>(duration).count();
 }
 
+bool has_free_worker(WorkKind kind, const KeyQueue& queue) {
+  return queue.processing() < (kind == WorkKind::cluster ? WorkQueue::cluster_workers : 1);
+}
+
 }  // namespace
 
 WorkQueue::WorkQueue(const Clock& clock, Telemetry& telemetry, Prng prng)
     : clock_(clock),
-      queue_(prng),
       depth_(telemetry.gauge(
           {"aspen_operator_workqueue_depth", "Clusters waiting to be reconciled.", {}})),
       unfinished_(telemetry.gauge({"aspen_operator_workqueue_longest_running_seconds",
@@ -37,113 +38,98 @@ WorkQueue::WorkQueue(const Clock& clock, Telemetry& telemetry, Prng prng)
       work_seconds_(telemetry.histogram({"aspen_operator_workqueue_work_duration_seconds",
                                          "Time taken to process an item of the work queue.",
                                          {}},
-                                        Buckets::request_seconds)) {}
-
-void WorkQueue::publish_locked() {
-  depth_.set(static_cast<double>(queue_.depth()));
-  Instant oldest = Instant::never();
-  for (const auto& [key, began] : turns_) oldest = std::min(oldest, began);
-  unfinished_.set(turns_.empty() ? 0 : seconds(clock_.now() - oldest));
+                                        Buckets::request_seconds)) {
+  for (const WorkKind kind :
+       {WorkKind::cluster, WorkKind::backups, WorkKind::clients, WorkKind::migration}) {
+    queues_.emplace(kind, KeyQueue(prng));
+  }
 }
 
+Duration WorkQueue::publish_locked() const {
+  depth_.set(static_cast<double>(queues_.at(WorkKind::cluster).depth()));
+  const Instant now = clock_.now();
+  Duration longest{0};
+  for (const auto& [cluster, started] : started_) longest = std::max(longest, now - started);
+  unfinished_.set(seconds(longest));
+  return longest;
+}
+
+// Wakes every worker: those that find nothing compute their next timeout again.
 void WorkQueue::wake_locked() {
+  publish_locked();
   ++changes_;
-  // All of them: who is not needed sleeps again.
   changed_.notify_all();
 }
 
-void WorkQueue::add(const NamespacedName& key) {
+void WorkQueue::add(const WorkKey& key) {
   const std::lock_guard lock(mutex_);
-  if (shut_down_) return;
-  queue_.add(key, clock_.now());
-  adds_.add(1);
-  publish_locked();
+  queues_.at(key.kind).add(key.name, clock_.now());
+  if (key.kind == WorkKind::cluster) adds_.add(1);
   wake_locked();
 }
 
-void WorkQueue::add_after(const NamespacedName& key, Duration wait) {
-  const std::lock_guard lock(mutex_);
-  if (shut_down_) return;
+std::optional<WorkKey> WorkQueue::take_locked() {
   const Instant now = clock_.now();
-  queue_.add_at(key, now + wait, now);
-  adds_.add(1);
-  wake_locked();
+  for (auto& [kind, queue] : queues_) {
+    const auto turn = has_free_worker(kind, queue) ? queue.try_take(now) : std::nullopt;
+    if (!turn) continue;
+    if (kind == WorkKind::cluster) {
+      started_[turn->key] = now;
+      queue_seconds_.observe(seconds(turn->waited));
+    }
+    wake_locked();  // another key may have become due with this one
+    return WorkKey{kind, turn->key};
+  }
+  return std::nullopt;
 }
 
-Duration WorkQueue::add_after_failure(const NamespacedName& key, Duration at_least) {
-  const std::lock_guard lock(mutex_);
-  if (shut_down_) return Duration{0};
-  const Duration wait = queue_.add_after_failure(key, clock_.now(), at_least);
-  retries_.add(1);
-  wake_locked();
-  return wait;
-}
-
-void WorkQueue::forget(const NamespacedName& key) {
-  const std::lock_guard lock(mutex_);
-  queue_.forget(key);
-}
-
-std::optional<NamespacedName> WorkQueue::take_locked() {
-  const Instant now = clock_.now();
-  const auto turn = queue_.try_take(now);
-  if (!turn) return std::nullopt;
-  turns_[turn->key] = now;
-  queue_seconds_.observe(seconds(turn->waited));
-  publish_locked();
-  // Another key may have become due with this one.
-  if (queue_.depth() > 0) wake_locked();
-  return turn->key;
-}
-
-std::optional<NamespacedName> WorkQueue::take(const std::stop_token& stop) {
+std::optional<WorkKey> WorkQueue::take(const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
-  while (!shut_down_ && !stop.stop_requested()) {
+  while (!stop.stop_requested()) {
     if (auto key = take_locked()) return key;
-    const Duration wait = std::clamp(queue_.next_due() - clock_.now(),
-                                     Duration(std::chrono::milliseconds(1)), wait_max);
+    Instant due = Instant::never();
+    for (const auto& [kind, queue] : queues_) {
+      if (has_free_worker(kind, queue)) due = std::min(due, queue.next_due());
+    }
+    const Duration wait =
+        std::clamp(due - clock_.now(), Duration(std::chrono::milliseconds(1)), wait_max);
     const std::uint64_t seen = changes_;
     changed_.wait_for(lock, stop, wait, [this, seen] { return changes_ != seen; });
   }
   return std::nullopt;
 }
 
-std::optional<NamespacedName> WorkQueue::try_take() {
+std::optional<WorkKey> WorkQueue::try_take() {
   const std::lock_guard lock(mutex_);
-  if (shut_down_) return std::nullopt;
   return take_locked();
 }
 
-void WorkQueue::done(const NamespacedName& key) {
+void WorkQueue::done(const WorkKey& key, const ReconcileResult& result) {
   const std::lock_guard lock(mutex_);
   const Instant now = clock_.now();
-  queue_.done(key, now);
-  const auto turn = turns_.find(key);
-  ASPEN_ASSERT(turn != turns_.end());
-  work_seconds_.observe(seconds(now - turn->second));
-  turns_.erase(turn);
-  publish_locked();
+  const bool cluster = key.kind == WorkKind::cluster;
+  KeyQueue& queue = queues_.at(key.kind);
+  queue.done(key.name, now);
+  if (result.failed || result.outdated) {
+    queue.add_after_failure(key.name, now, result.again);
+    if (cluster) retries_.add(1);
+    if (!cluster) queue.add_at(key.name, now + poll_backoff_max, now);
+  } else {
+    queue.forget(key.name);
+    if (result.again > Duration{0}) queue.add_at(key.name, now + result.again, now);
+    if (result.again > Duration{0} && cluster) adds_.add(1);
+  }
+  if (cluster) {
+    work_seconds_.observe(seconds(now - started_.at(key.name)));
+    started_.erase(key.name);
+  }
   wake_locked();
 }
 
-void WorkQueue::shut_down() {
+// Probes call this, which keeps the gauge current while a reconcile hangs and nothing changes.
+Duration WorkQueue::longest_running() const {
   const std::lock_guard lock(mutex_);
-  shut_down_ = true;
-  wake_locked();
-}
-
-std::size_t WorkQueue::depth() const {
-  const std::lock_guard lock(mutex_);
-  return queue_.depth();
-}
-
-Duration WorkQueue::longest_turn() const {
-  const std::lock_guard lock(mutex_);
-  const Instant now = clock_.now();
-  Duration longest{0};
-  for (const auto& [key, began] : turns_) longest = std::max(longest, now - began);
-  unfinished_.set(seconds(longest));  // probes ask, also while a pass hangs and nothing changes
-  return longest;
+  return publish_locked();
 }
 
 }  // namespace aspen::control

@@ -1,9 +1,18 @@
-// A KeyQueue that threads wait at, with its metrics (aspen_operator_workqueue_*).
+// The one queue from which workers take all reconciles. No key is given to two workers at once.
 //
-// Owner: the assembly. Thread: any. take() sleeps by real time, whatever clock it is given.
+// Each kind of key has its own FIFO, back-off and limit of concurrent reconciles, and there are as
+// many workers as the limits add up to. So a kind that blocks, such as clusters whose nodes do not
+// answer, never holds a worker that another kind needs.
+//
+// The metrics (aspen_operator_workqueue_*) count clusters only: the other kinds poll at a fixed
+// rate, which would hide the load that dashboards show.
+//
+// Owner: the controller. Thread: any. take() sleeps by real time, whatever clock it is given.
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <mutex>
@@ -16,41 +25,58 @@
 
 namespace aspen::control {
 
+enum class WorkKind : std::uint8_t { cluster, backups, clients, migration };
+
+struct WorkKey {
+  WorkKind kind;
+  // An AspenCluster. For backups and clients, only a watched namespace; empty: all namespaces.
+  NamespacedName name;
+};
+
+struct ReconcileResult {
+  bool failed = false;  // requeue after a back-off, and not before `again`
+  Duration again{};     // requeue after this time; 0: done until something changes
+  // The caches are behind the server. This backs off too, because a dead watch is noticed late, but
+  // it does not count as an error.
+  bool outdated = false;
+};
+
 class WorkQueue {
  public:
+  // Every other kind has one worker, so its reconciler needs no locks.
+  static constexpr std::size_t cluster_workers = 4;
+  // The longest back-off of the other kinds, so that schedules and renewals resume soon after an
+  // outage: no watch event wakes their keys.
+  static constexpr Duration poll_backoff_max = std::chrono::seconds(10);
+
   WorkQueue(const Clock& clock, Telemetry& telemetry, Prng prng);
   WorkQueue(const WorkQueue&) = delete;
   WorkQueue& operator=(const WorkQueue&) = delete;
 
-  void add(const NamespacedName& key);
-  void add_after(const NamespacedName& key, Duration wait);  // the earliest of all counts
-  // Back-off, but not before `at_least`; gives the wait.
-  Duration add_after_failure(const NamespacedName& key, Duration at_least = {});
-  void forget(const NamespacedName& key);  // success: the back-off starts anew
+  // How many threads must call take() so that no kind waits for another.
+  [[nodiscard]] std::size_t workers() const { return cluster_workers + queues_.size() - 1; }
 
-  // Blocks until there is a key; null when stopped or shut down. done() follows.
-  [[nodiscard]] std::optional<NamespacedName> take(const std::stop_token& stop);
-  [[nodiscard]] std::optional<NamespacedName> try_take();
-  void done(const NamespacedName& key);
+  void add(const WorkKey& key);
+  // Blocks until a key is due; null when stopped. Call done() afterwards.
+  [[nodiscard]] std::optional<WorkKey> take(const std::stop_token& stop);
+  [[nodiscard]] std::optional<WorkKey> try_take();
+  // Requeues the key as `result` asks. If the key is already waiting, the earlier time counts.
+  void done(const WorkKey& key, const ReconcileResult& result);
 
-  // From now on there is nothing to take and nothing is added.
-  void shut_down();
-  [[nodiscard]] std::size_t depth() const;
-  // Age of the oldest turn under way; 0 if there is none. For liveness and metrics.
-  [[nodiscard]] Duration longest_turn() const;
+  // Age of the oldest running cluster reconcile, or 0. For liveness and metrics.
+  [[nodiscard]] Duration longest_running() const;
 
  private:
-  std::optional<NamespacedName> take_locked();
-  void publish_locked();
+  std::optional<WorkKey> take_locked();
+  Duration publish_locked() const;  // returns longest_running()
   void wake_locked();
 
   const Clock& clock_;
   mutable std::mutex mutex_;
   std::condition_variable_any changed_;
-  KeyQueue queue_;
-  std::map<NamespacedName, Instant> turns_;
-  bool shut_down_ = false;
-  std::uint64_t changes_ = 0;  // of anything that take() waits for
+  std::map<WorkKind, KeyQueue> queues_;
+  std::map<NamespacedName, Instant> started_;  // running cluster reconciles
+  std::uint64_t changes_ = 0;                  // of anything that take() waits for
   Gauge& depth_;
   Gauge& unfinished_;
   Counter& adds_;

@@ -229,9 +229,12 @@ WholeOperator::WholeOperator(const Scene& scene) {
 void WholeOperator::work() {
   static_cast<void>(world.pass());
   const std::stop_token stop = world.source.get_token();
-  backups_.round(stop);
-  clients_.round(stop);
-  takeovers_.round(stop);
+  static_cast<void>(backups_.reconcile("", stop));
+  static_cast<void>(clients_.reconcile("", stop));
+  for (const control::Object& cluster :
+       world.caches.store(control::resources::aspen_clusters).all()) {
+    static_cast<void>(migrations_.reconcile(control::namespaced_name(*cluster), stop));
+  }
 }
 
 Scene WholeOperator::scene() const {

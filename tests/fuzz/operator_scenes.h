@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "operator/control/backup_keeper.h"
-#include "operator/control/client_keeper.h"
-#include "operator/control/takeover_keeper.h"
+#include "operator/control/backup_reconciler.h"
+#include "operator/control/client_reconciler.h"
+#include "operator/control/migration_reconciler.h"
 #include "tests/operator/control/pass_world.h"
 
 namespace aspen::fuzz {
@@ -30,7 +30,7 @@ class WholeOperator {
   WholeOperator() = default;
   explicit WholeOperator(const Scene& scene);
 
-  // One pass and one round of each keeper.
+  // Runs each reconciler once.
   void work();
   [[nodiscard]] Scene scene() const;
 
@@ -38,16 +38,9 @@ class WholeOperator {
 
  private:
   const Instant begun_ = world.clock.now();
-  control::BackupKeeper backups_{{world.api, world.caches, world.events, world.clock, world.sleeper,
-                                  world.log, world.telemetry, [] { return true; }},
-                                 {},
-                                 world.defaults};
-  control::ClientKeeper clients_{{world.api, world.caches, world.authority, world.clock,
-                                  world.sleeper, world.log, [] { return true; }},
-                                 {}};
-  control::TakeoverKeeper takeovers_{
-      {world.api, world.caches, world.events, world.sleeper, world.log, [] { return true; }},
-      world.defaults};
+  control::BackupReconciler backups_{world.ports(), world.defaults};
+  control::ClientReconciler clients_{world.ports()};
+  control::MigrationReconciler migrations_{world.ports(), world.defaults};
 };
 
 }  // namespace aspen::fuzz

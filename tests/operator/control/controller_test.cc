@@ -83,6 +83,9 @@ class Operator {
   Controller* operator->() { return &controller_; }
   // But the lease.
   [[nodiscard]] int writes() const { return transport_.writes; }
+  // Calls whose path ends like this hang until they are cancelled. Set before start().
+  void block(std::vector<std::string> suffixes) { transport_.suffixes = std::move(suffixes); }
+  [[nodiscard]] int blocked() const { return transport_.blocked; }
   [[nodiscard]] bool leads() const {
     return telemetry_.value("aspen_operator_leader_election_master_status name=aspen-operator") ==
            1;
@@ -95,6 +98,12 @@ class Operator {
     Result<KubeReply> send(const KubeRequest& request, const std::stop_token& stop) override {
       const bool lease = request.path.find("/leases") != std::string::npos;
       if (request.method != KubeMethod::get && !lease) ++writes;
+      for (const std::string& suffix : suffixes) {
+        if (!request.path.ends_with(suffix)) continue;
+        ++blocked;
+        RealSleeper(1).sleep(std::chrono::hours(1), stop);
+        --blocked;
+      }
       return kube_.send(request, stop);
     }
     Result<KubeReply> stream(const KubeRequest& request, const std::stop_token& stop,
@@ -102,6 +111,8 @@ class Operator {
       return kube_.stream(request, stop, take);
     }
     std::atomic<int> writes = 0;
+    std::atomic<int> blocked = 0;
+    std::vector<std::string> suffixes;
 
    private:
     MemoryKube& kube_;
@@ -131,6 +142,16 @@ class Controllers : public testing::Test {
   bool has_pods(const std::string& name, int replicas) const {
     const Json set = set_of(name);
     return !set.is_null() && set["spec"]["replicas"] == replicas;
+  }
+  void set_holder(const std::string& name) {
+    Json lease = kube_.get(resources::leases, {"system", "aspen-operator"});
+    lease["spec"]["holderIdentity"] = name;
+    kube_.put(resources::leases, lease);
+  }
+  void ask_for_migration(const std::string& name) {
+    const Json etcd = {{"endpoints", {"etcd:2379"}}};
+    kube_.put(resources::aspen_clusters, {{"metadata", {{"namespace", "blue"}, {"name", name}}},
+                                          {"spec", {{"bootstrap", {{"etcd", etcd}}}}}});
   }
 
   MemoryKube kube_;
@@ -163,11 +184,6 @@ TEST_F(Controllers, SetRightWhatSomebodyElseChanges) {
 // Goal: no write after the lease is lost, and no new process for the next one. Method: somebody
 // puts his name there and takes it away again.
 TEST_F(Controllers, WaitForALostLeaseAndGoOnWithIt) {
-  const auto set_holder = [this](const std::string& name) {
-    Json lease = kube_.get(resources::leases, {"system", "aspen-operator"});
-    lease["spec"]["holderIdentity"] = name;
-    kube_.put(resources::leases, lease);
-  };
   ask_for("c", 1);
   Operator one(kube_, "one", 10);
   one->start();
@@ -266,6 +282,67 @@ TEST_F(Controllers, LookAfterTheNamespacesThatTheyMaySee) {
   EXPECT_TRUE(eventually([this] { return has_pods("c", 3); }));
   EXPECT_TRUE(eventually([&one] { return one->health().ready; })) << one->health().reason;
   one->stop();
+}
+
+TEST_F(Controllers, BlockedClustersDelayNoBackupClientOrMigration) {
+  std::vector<std::string> blocked;
+  for (int i = 0; i < 10; ++i) {
+    ask_for("c" + std::to_string(i), 1);
+    blocked.push_back("/c" + std::to_string(i) + "/status");
+  }
+  Operator one(kube_, "one");
+  one.block(blocked);
+  one->start();
+  ASSERT_TRUE(eventually([&] { return one.blocked() == int{WorkQueue::cluster_workers}; }));
+  ask_for_migration("m");
+  const Json request = {{"metadata", {{"namespace", "blue"}, {"name", "x"}}},
+                        {"spec", {{"cluster", "missing"}}}};
+  kube_.put(resources::aspen_backups, request);
+  kube_.put(resources::aspen_clients, request);
+  // Only the next poll finds these two.
+  for (const ApiResource* resource : {&resources::aspen_backups, &resources::aspen_clients}) {
+    EXPECT_TRUE(eventually([&] {
+      return has(text_field(kube_.get(*resource, {"blue", "x"}), {"status", "message"}), "missing");
+    })) << resource->kind;
+  }
+  EXPECT_TRUE(eventually([&] {
+    const Json cluster = kube_.get(resources::aspen_clusters, {"blue", "m"});
+    return text_field(cluster, {"status", "etcd", "phase"}) == "Pending";
+  }));
+  EXPECT_EQ(one.blocked(), int{WorkQueue::cluster_workers});
+}
+
+TEST_F(Controllers, BlockedPollsDelayNoClusterAndAreCancelledWithTheLeaseAndAtShutdown) {
+  for (const char* name : {"m", "n"}) ask_for_migration(name);
+  Operator one(kube_, "one", 10);
+  one.block({"/aspenbackups", "/aspenclients", "/jobs"});
+  one->start();
+  ASSERT_TRUE(eventually([&] { return one.blocked() == 3; }));
+  ask_for("c", 1);
+  EXPECT_TRUE(eventually([&] { return has_pods("c", 1); }));
+  EXPECT_EQ(one.blocked(), 3);
+  set_holder("somebody");
+  EXPECT_TRUE(eventually([&] { return one.blocked() == 0; }));
+  set_holder("");
+  EXPECT_TRUE(eventually([&] { return one.blocked() == 3; })) << "all three resume";
+  one->stop();
+  EXPECT_EQ(one.blocked(), 0);
+}
+
+TEST_F(Controllers, ReportNoMissingClusterBeforeTheCacheIsFilled) {
+  std::atomic<int> refused = 0;
+  kube_.fault = [&refused](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
+    if (!request.path.ends_with("/aspenclusters")) return std::nullopt;
+    ++refused;
+    return status_of(503);
+  };
+  ask_for("c", 1);
+  kube_.put(resources::aspen_clients,
+            {{"metadata", {{"namespace", "blue"}, {"name", "x"}}}, {"spec", {{"cluster", "c"}}}});
+  Operator one(kube_, "one");
+  one->start();
+  ASSERT_TRUE(eventually([&] { return one.leads() && refused > 0; }));
+  EXPECT_FALSE(eventually([&] { return one.writes() > 0; }, milliseconds(500)));
 }
 
 TEST_F(Controllers, StopSoonWhateverTheyDo) {

@@ -217,9 +217,11 @@ Result<KubeReply> MemoryKube::list(const KubeRequest& request) const {
   // Events alone are asked for by a field, and always by this one.
   const std::string fields = query_of(request, "fieldSelector");
   const std::string uid = fields.substr(fields.find('=') + 1);
+  const bool has_namespace = request.path.find("/namespaces/") != std::string::npos;
   std::vector<Json> items;
   for (const auto& [path, object] : objects_) {
     if (path.find("/" + kind_path + "/") == std::string::npos) continue;
+    if (has_namespace && !path.starts_with(request.path)) continue;
     if (!fields.empty() && text_field(object, {"regarding", "uid"}) != uid) continue;
     if (selects(selector, object)) items.push_back(object);
   }

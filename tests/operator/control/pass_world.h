@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "node/base/checksum.h"
+#include "operator/control/cluster_reconciler.h"
 #include "operator/control/fields.h"
-#include "operator/control/reconciler.h"
 #include "operator/control/secrets.h"
 #include "operator/plan/facts.h"
 #include "tests/operator/control/fakes.h"
@@ -221,17 +221,16 @@ class PassWorld {
   EventRecorder events{EventRecorder::Ports{api, clock, sleeper, log, telemetry, Prng(2)}, "test"};
   bool leads = true;
   plan::Defaults defaults;
-  std::unique_ptr<Reconciler> reconciler;
+  std::unique_ptr<ClusterReconciler> reconciler;
   const NamespacedName key{"blue", "c"};
   std::stop_source source;
 
-  // As after a restart of the operator.
-  void begin_anew() {
-    reconciler = std::make_unique<Reconciler>(
-        Reconciler::Ports{api, caches, nodes, authority, events, clock, entropy, log, telemetry,
-                          [this] { return leads; }},
-        defaults);
+  [[nodiscard]] ReconcilerPorts ports() {
+    return {api,   caches,  nodes, authority, events,
+            clock, entropy, log,   telemetry, [this] { return leads; }};
   }
+  // As after a restart of the operator.
+  void begin_anew() { reconciler = std::make_unique<ClusterReconciler>(ports(), defaults); }
 
   // The resource as a user applies it, and changes of its spec.
   void ask_for(int replicas, Json spec = Json::object()) {
@@ -248,12 +247,12 @@ class PassWorld {
     for (int i = 0; i < 2; ++i) caches.step(source.get_token());  // a watch that ends, a list
   }
   // Without looking: on what was seen last.
-  Reconciler::Outcome pass_blindly() {
-    const Reconciler::Outcome outcome = reconciler->reconcile(key, source.get_token());
+  ReconcileResult pass_blindly() {
+    const ReconcileResult outcome = reconciler->reconcile(key, source.get_token());
     static_cast<void>(events.flush(source.get_token()));
     return outcome;
   }
-  Reconciler::Outcome pass() {
+  ReconcileResult pass() {
     look();
     return pass_blindly();
   }

@@ -3,8 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <atomic>
 #include <chrono>
+#include <map>
 #include <thread>
 #include <vector>
 
@@ -16,7 +18,14 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-const NamespacedName a{"blue", "a"};
+const WorkKey cluster_key{WorkKind::cluster, {"blue", "a"}};
+
+// Leaves the key waiting for that long.
+void requeue(WorkQueue& queue, Duration after) {
+  queue.add(cluster_key);
+  ASSERT_TRUE(queue.try_take());
+  queue.done(cluster_key, {false, after});
+}
 
 class SteadyClock final : public Clock {
  public:
@@ -30,11 +39,11 @@ TEST(WorkQueue, TakeWaitsForAKey) {
   const SteadyClock clock;
   CountingTelemetry telemetry;
   WorkQueue queue(clock, telemetry, Prng(1));
-  std::jthread adder([&queue] { queue.add(a); });
+  std::jthread adder([&queue] { queue.add(cluster_key); });
   const auto taken = queue.take({});
   ASSERT_TRUE(taken);
-  EXPECT_EQ(*taken, a);
-  queue.done(a);
+  EXPECT_EQ(taken->name, cluster_key.name);
+  queue.done(cluster_key, {});
   EXPECT_EQ(telemetry.value("aspen_operator_workqueue_adds_total"), 1);
   EXPECT_EQ(telemetry.value("aspen_operator_workqueue_work_duration_seconds"), 1);
   EXPECT_EQ(telemetry.value("aspen_operator_workqueue_depth"), 0);
@@ -44,18 +53,20 @@ TEST(WorkQueue, TakeWakesForAKeyThatIsDueEarlier) {
   const SteadyClock clock;
   CountingTelemetry telemetry;
   WorkQueue queue(clock, telemetry, Prng(1));
-  queue.add_after(a, seconds(600));
-  std::jthread adder([&queue] { queue.add_after(a, milliseconds(20)); });
+  requeue(queue, seconds(600));
+  queue.add(cluster_key);
+  ASSERT_TRUE(queue.try_take());
+  std::jthread worker([&queue] { queue.done(cluster_key, {false, milliseconds(20)}); });
   const Instant began = clock.now();
   ASSERT_TRUE(queue.take({}));
   EXPECT_LT(clock.now() - began, Duration(seconds(10)));
 }
 
-TEST(WorkQueue, AStopAndAShutDownWakeAtOnce) {
+TEST(WorkQueue, AStopWakesAtOnce) {
   const SteadyClock clock;
   CountingTelemetry telemetry;
   WorkQueue queue(clock, telemetry, Prng(1));
-  queue.add_after(a, seconds(600));
+  requeue(queue, seconds(600));
   for (int i = 0; i < 200; ++i) {
     std::stop_source source;
     const Instant began = clock.now();
@@ -63,10 +74,6 @@ TEST(WorkQueue, AStopAndAShutDownWakeAtOnce) {
     EXPECT_FALSE(queue.take(source.get_token()));
     ASSERT_LT(clock.now() - began, Duration(milliseconds(500))) << "a wake-up was lost";
   }
-  std::jthread closer([&queue] { queue.shut_down(); });
-  EXPECT_FALSE(queue.take({}));
-  queue.add(a);
-  EXPECT_FALSE(queue.try_take());
 }
 
 TEST(WorkQueue, WorkersNeverShareAKey) {
@@ -82,32 +89,91 @@ TEST(WorkQueue, WorkersNeverShareAKey) {
   for (int i = 0; i < 3; ++i) {
     workers.emplace_back([&](const std::stop_token& stop) {
       while (const auto key = queue.take(stop)) {
-        std::atomic<int>& mine = busy.at(static_cast<std::size_t>(key->name[0] - '0'));
+        std::atomic<int>& mine = busy.at(static_cast<std::size_t>(key->name.name[0] - '0'));
         if (++mine != 1) shared = true;
         ++turns;
         --mine;
-        queue.done(*key);
+        queue.done(*key, {});
       }
     });
   }
-  for (int i = 0; i < 20'000; ++i) queue.add({"blue", std::to_string(i % keys)});
-  while (queue.depth() > 0) std::this_thread::yield();
+  for (int i = 0; i < 20'000; ++i)
+    queue.add({WorkKind::cluster, {"blue", std::to_string(i % keys)}});
+  while (telemetry.value("aspen_operator_workqueue_depth") > 0) std::this_thread::yield();
   workers.clear();
   EXPECT_FALSE(shared);
   EXPECT_GE(turns.load(), keys);
 }
 
-TEST(WorkQueue, TheOldestTurnIsSeen) {
+TEST(WorkQueue, ReportsTheLongestRunningReconcile) {
   World world;
   WorkQueue queue(world.clock, world.telemetry, Prng(1));
-  EXPECT_EQ(queue.longest_turn(), Duration{0});
-  queue.add(a);
+  EXPECT_EQ(queue.longest_running(), Duration{0});
+  queue.add(cluster_key);
   ASSERT_TRUE(queue.try_take());
   world.clock.advance(seconds(3));
-  EXPECT_EQ(queue.longest_turn(), Duration(seconds(3)));
+  EXPECT_EQ(queue.longest_running(), Duration(seconds(3)));
   EXPECT_EQ(world.telemetry.value("aspen_operator_workqueue_longest_running_seconds"), 3);
-  queue.done(a);
-  EXPECT_EQ(queue.longest_turn(), Duration{0});
+  queue.done(cluster_key, {});
+  EXPECT_EQ(queue.longest_running(), Duration{0});
+}
+
+constexpr std::array polling_kinds{WorkKind::backups, WorkKind::clients, WorkKind::migration};
+
+TEST(WorkQueue, NoKindTakesTheWorkersOfAnother) {
+  World world;
+  WorkQueue queue(world.clock, world.telemetry, Prng(1));
+  for (int i = 0; i < 20; ++i) {
+    queue.add({WorkKind::cluster, {"blue", std::to_string(i)}});
+    for (const WorkKind kind : polling_kinds) queue.add({kind, {"blue", std::to_string(i)}});
+  }
+  std::map<WorkKind, std::size_t> running;
+  for (std::size_t i = 0; i < queue.workers(); ++i) ++running[queue.try_take().value().kind];
+  EXPECT_FALSE(queue.try_take());
+  EXPECT_EQ(running[WorkKind::cluster], WorkQueue::cluster_workers);
+  for (const WorkKind kind : polling_kinds) EXPECT_EQ(running[kind], 1U);
+  queue.done({WorkKind::clients, {"blue", "0"}}, {});
+  EXPECT_EQ(queue.try_take().value().kind, WorkKind::clients);
+}
+
+TEST(WorkQueue, APollingKeyBacksOffNoLongerThanItsLimit) {
+  World world;
+  WorkQueue queue(world.clock, world.telemetry, Prng(1));
+  queue.add({WorkKind::backups, {}});
+  for (int i = 0; i < 20; ++i) {
+    const auto key = queue.try_take();
+    ASSERT_TRUE(key) << "after " << i << " failures";
+    queue.done(*key, {true, seconds(1)});
+    world.clock.advance(milliseconds(999));
+    EXPECT_FALSE(queue.try_take());
+    world.clock.advance(WorkQueue::poll_backoff_max - milliseconds(999));
+  }
+}
+
+TEST(WorkQueue, MetricsAndLivenessCountOnlyClusters) {
+  World world;
+  WorkQueue queue(world.clock, world.telemetry, Prng(1));
+  const auto metric = [&world](const std::string& name) {
+    return world.telemetry.value("aspen_operator_workqueue_" + name);
+  };
+  for (const WorkKind kind : polling_kinds) {
+    for (const char* name : {"a", "b", "c"}) queue.add({kind, {"blue", name}});
+    queue.done(queue.try_take().value(), {true, {}});
+    queue.done(queue.try_take().value(), {false, seconds(1)});
+    ASSERT_TRUE(queue.try_take());
+  }
+  world.clock.advance(seconds(3));
+  EXPECT_EQ(queue.longest_running(), Duration{0});
+  for (const char* name : {"depth", "adds_total", "retries_total", "longest_running_seconds",
+                           "queue_duration_seconds", "work_duration_seconds"}) {
+    EXPECT_EQ(metric(name), 0) << name;
+  }
+  requeue(queue, seconds(1));
+  EXPECT_EQ(metric("adds_total"), 2);
+  queue.add(cluster_key);
+  EXPECT_EQ(metric("depth"), 1);
+  queue.done(queue.try_take().value(), {true, {}});
+  EXPECT_EQ(metric("retries_total"), 1);
 }
 
 }  // namespace

@@ -1,6 +1,8 @@
-#include "operator/control/client_keeper.h"
+#include "operator/control/client_reconciler.h"
 
 #include <algorithm>
+#include <map>
+#include <optional>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -11,7 +13,8 @@ namespace aspen::control {
 
 namespace {
 
-constexpr Duration client_pause = std::chrono::seconds(10);
+constexpr Duration client_poll = std::chrono::seconds(10);
+constexpr Duration client_retry = std::chrono::seconds(1);
 constexpr std::int64_t nanoseconds = 1'000'000'000;
 
 bool is_open_to(const api::Cluster& cluster, const std::string& space) {
@@ -22,62 +25,41 @@ bool is_open_to(const api::Cluster& cluster, const std::string& space) {
 
 }  // namespace
 
-ClientKeeper::ClientKeeper(Ports ports, std::vector<std::string> namespaces)
-    : ports_(std::move(ports)),
-      namespaces_(namespaces.empty() ? std::vector<std::string>{""} : std::move(namespaces)) {}
-
-void ClientKeeper::run(const std::stop_token& stop) {
-  do {
-    round(stop);
-  } while (ports_.sleeper.sleep(client_pause, stop) == SleepEnd::elapsed);
+ApiResult<ObjectList> ClientReconciler::list(const ApiResource& resource,
+                                             const Selection& selection,
+                                             const std::stop_token& stop) {
+  ApiResult<ObjectList> listed = ports_.api.list(resource, selection, stop);
+  if (errors_.is_new(path_of(resource, {selection.space, {}}), listed ? "" : "failed")) {
+    ports_.log.warn("clients", "cannot list AspenClients to issue their certificates: " +
+                                   to_string(listed.error()));
+  }
+  return listed;
 }
 
-std::optional<std::vector<Json>> ClientKeeper::collect(const ApiResource& resource,
-                                                       const std::string& labels,
-                                                       const std::stop_token& stop) {
-  std::vector<Json> all;
-  for (const std::string& space : namespaces_) {
-    ApiResult<ObjectList> list = ports_.api.list(resource, {space, labels, {}}, stop);
-    const std::string about = std::string(resource.plural) + " " + space;
-    if (!list) {
-      if (complaints_.insert(about).second) {
-        ports_.log.warn("clients", "cannot list AspenClients to issue their certificates: " +
-                                       to_string(list.error()));
-      }
-      return std::nullopt;
-    }
-    complaints_.erase(about);
-    std::ranges::move(list->items, std::back_inserter(all));
-  }
-  return all;
-}
-
-void ClientKeeper::round(const std::stop_token& stop) {
-  const auto clients = collect(resources::aspen_clients, {}, stop);
-  if (!clients || clients->empty()) return;
-  auto owned = collect(resources::secrets, client_selector, stop);
-  if (!owned) return;
-  Secrets secrets;
-  for (Json& secret : *owned) {
-    NamespacedName name{text_field(secret, {"metadata", "namespace"}),
-                        text_field(secret, {"metadata", "name"})};
-    secrets.emplace(std::move(name), std::move(secret));
-  }
-  for (const Json& object : *clients) {
+ReconcileResult ClientReconciler::reconcile(const std::string& space, const std::stop_token& stop) {
+  const auto clients = list(resources::aspen_clients, {space}, stop);
+  if (!clients) return {true, client_retry};
+  if (clients->items.empty()) return {false, client_poll};
+  const auto listed = list(resources::secrets, {space, client_selector}, stop);
+  if (!listed) return {true, client_retry};
+  std::map<NamespacedName, const Json*> secrets;
+  for (const Json& secret : listed->items) secrets[namespaced_name(secret)] = &secret;
+  for (const Json& object : clients->items) {
     const auto client = api::decode_client(object);
-    const bool leaves = field(object, {"metadata", "deletionTimestamp"}) != nullptr;
-    if (!client || leaves) continue;  // the schema lets no malformed one through
-    if (stop.stop_requested() || !ports_.leads()) return;
-    look_after(*client, secrets, stop);
+    const bool deleting = field(object, {"metadata", "deletionTimestamp"}) != nullptr;
+    if (!client || deleting) continue;  // the schema rejects malformed ones
+    if (stop.stop_requested() || !ports_.leads()) break;
+    reconcile_client(*client, secrets[{client->space, client->secret}], stop);
   }
+  return {false, client_poll};
 }
 
-tl::expected<ClientKeeper::Granted, std::string> ClientKeeper::grant(
+tl::expected<ClientReconciler::Granted, std::string> ClientReconciler::grant(
     const api::Client& client) const {
   const NamespacedName name{client.cluster_space, client.cluster};
   const std::string who = "AspenCluster " + to_string(name);
   const Object resource = ports_.caches.store(resources::aspen_clusters).find(name);
-  // Whoever may not use it does not learn whether it is there.
+  // A namespace without permission must not learn whether the cluster exists.
   const auto cluster =
       resource == nullptr ? std::nullopt : std::optional(api::decode_cluster(*resource));
   if (!cluster || !*cluster || !is_open_to(**cluster, client.space)) {
@@ -97,8 +79,9 @@ tl::expected<ClientKeeper::Granted, std::string> ClientKeeper::grant(
 }
 
 // A missing cluster revokes nothing: it may be restored or applied again in a moment.
-tl::expected<void, std::string> ClientKeeper::revoke(const api::Client& client, const Json& secret,
-                                                     const std::stop_token& stop) {
+tl::expected<void, std::string> ClientReconciler::revoke(const api::Client& client,
+                                                         const Json& secret,
+                                                         const std::stop_token& stop) {
   if (!is_controlled_by(secret, client.uid) && !is_orphan(secret)) return {};
   const Object resource =
       ports_.caches.store(resources::aspen_clusters).find({client.cluster_space, client.cluster});
@@ -113,10 +96,10 @@ tl::expected<void, std::string> ClientKeeper::revoke(const api::Client& client, 
                         " cannot be deleted: " + to_string(removed.error()));
 }
 
-tl::expected<std::int64_t, std::string> ClientKeeper::issue(const api::Client& client,
-                                                            const Granted& granted,
-                                                            const Json* present,
-                                                            const std::stop_token& stop) {
+tl::expected<std::int64_t, std::string> ClientReconciler::issue(const api::Client& client,
+                                                                const Granted& granted,
+                                                                const Json* present,
+                                                                const std::stop_token& stop) {
   const std::int64_t now = ports_.clock.wall().ns / nanoseconds;
   const std::string who = "Secret " + client.secret;
   const std::string foreign = who +
@@ -149,19 +132,17 @@ tl::expected<std::int64_t, std::string> ClientKeeper::issue(const api::Client& c
   return facts ? facts->not_after : 0;
 }
 
-void ClientKeeper::look_after(const api::Client& client, const Secrets& secrets,
-                              const std::stop_token& stop) {
-  const auto present = secrets.find({client.space, client.secret});
+void ClientReconciler::reconcile_client(const api::Client& client, const Json* present,
+                                        const std::stop_token& stop) {
   const auto granted = grant(client);
   const auto issued =
-      granted ? issue(client, *granted, present == secrets.end() ? nullptr : &present->second, stop)
-              : tl::unexpected(granted.error());
+      granted ? issue(client, *granted, present, stop) : tl::unexpected(granted.error());
   api::Client::Status status;
   status.ready = issued.has_value();
   status.not_after = issued.value_or(0);
   if (!issued) status.message = issued.error();
-  if (!granted && present != secrets.end()) {
-    const auto revoked = revoke(client, present->second, stop);
+  if (!granted && present != nullptr) {
+    const auto revoked = revoke(client, *present, stop);
     if (!revoked) status.message += "; " + revoked.error();
   }
   status.message.resize(std::min<std::size_t>(status.message.size(), 1024));
@@ -169,11 +150,11 @@ void ClientKeeper::look_after(const api::Client& client, const Secrets& secrets,
   Patch patch;
   patch.subresource = "status";
   patch.body = {{"status", api::encode(status)}};
-  const ApiResult<Json> told =
+  const ApiResult<Json> patched =
       ports_.api.patch(resources::aspen_clients, {client.space, client.name}, patch, stop);
-  const bool gone = !told && told.error().kind == ApiErrorKind::not_found;
-  if (!told && !gone) {
-    ports_.log.warn("clients", to_string(told.error()),
+  const bool gone = !patched && patched.error().kind == ApiErrorKind::not_found;
+  if (!patched && !gone) {
+    ports_.log.warn("clients", to_string(patched.error()),
                     {{"client", client.space + "/" + client.name}});
   }
 }

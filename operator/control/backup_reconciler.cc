@@ -1,4 +1,4 @@
-#include "operator/control/backup_keeper.h"
+#include "operator/control/backup_reconciler.h"
 
 #include <algorithm>
 #include <optional>
@@ -17,16 +17,16 @@ namespace aspen::control {
 
 namespace {
 
-constexpr Duration pause = std::chrono::seconds(10);
-constexpr Duration pause_busy = std::chrono::seconds(1);
+constexpr Duration backup_poll = std::chrono::seconds(10);
+constexpr Duration backup_poll_busy = std::chrono::seconds(1);
 constexpr std::int64_t nanoseconds_in_second = 1'000'000'000;
-constexpr std::int64_t changes_look_seconds = 30;
+constexpr std::int64_t follower_poll_seconds = 30;
 
 std::string hash_of(const Json& object) {
   return text_field(object, {"metadata", "annotations", plan::wish_annotation});
 }
 
-std::vector<MetricSpec> specs_of(const NamespacedName& cluster) {
+std::vector<MetricSpec> backup_gauges(const NamespacedName& cluster) {
   const std::vector<std::pair<std::string, std::string>> labels{{"namespace", cluster.space},
                                                                 {"name", cluster.name}};
   return {
@@ -39,124 +39,97 @@ std::vector<MetricSpec> specs_of(const NamespacedName& cluster) {
 
 }  // namespace
 
-BackupKeeper::BackupKeeper(Ports ports, std::vector<std::string> namespaces,
-                           plan::Defaults defaults)
-    : ports_(std::move(ports)),
-      namespaces_(namespaces.empty() ? std::vector<std::string>{""} : std::move(namespaces)),
-      defaults_(std::move(defaults)) {}
-
-void BackupKeeper::run(const std::stop_token& stop) {
-  Duration wait = pause;
-  do {
-    wait = round(stop) ? pause_busy : pause;
-  } while (ports_.sleeper.sleep(wait, stop) == SleepEnd::elapsed);
+void BackupReconciler::log_error(const std::string& subject, const std::string& error) {
+  if (errors_.is_new(subject, error)) ports_.log.warn("backups", error, {{"about", subject}});
 }
 
-void BackupKeeper::complain(const std::string& about, const std::string& why) {
-  std::string& last = complaints_[about];
-  if (last == why) return;
-  last = why;
-  if (!why.empty()) ports_.log.warn("backups", why, {{"about", about}});
+std::optional<BackupReconciler::Objects> BackupReconciler::list(const ApiResource& resource,
+                                                                const Selection& selection,
+                                                                const std::stop_token& stop) {
+  ApiResult<ObjectList> listed = ports_.api.list(resource, selection, stop);
+  const std::string where = selection.space.empty() ? "" : " in " + selection.space;
+  log_error(std::string(resource.plural) + where,
+            listed ? "" : "cannot reconcile backups: " + to_string(listed.error()));
+  if (!listed) return std::nullopt;
+  Objects objects;
+  for (Json& object : listed->items) objects[namespaced_name(object)].swap(object);
+  return objects;
 }
 
-bool BackupKeeper::collect(const ApiResource& resource, const Selection& selection,
-                           std::vector<Json>& out, const std::stop_token& stop) {
-  for (const std::string& space : namespaces_) {
-    Selection scoped = selection;
-    scoped.space = space;
-    ApiResult<ObjectList> list = ports_.api.list(resource, scoped, stop);
-    const std::string about = std::string(resource.plural) + (space.empty() ? "" : " in " + space);
-    complain(about, list ? "" : "cannot reconcile backups: " + to_string(list.error()));
-    if (!list) return false;
-    std::ranges::move(list->items, std::back_inserter(out));
+std::optional<BackupReconciler::Listing> BackupReconciler::list_all(const std::string& space,
+                                                                    const std::stop_token& stop) {
+  const auto backups = list(resources::aspen_backups, {space}, stop);
+  auto jobs = backups ? list(resources::jobs, {space, plan::job_selector}, stop) : std::nullopt;
+  if (!jobs) return std::nullopt;
+  // An older chart does not allow listing Deployments. Backups must work without them.
+  auto followers = list(resources::deployments, {space, plan::changes_selector}, stop);
+  Listing listing{{}, *std::move(jobs), std::move(followers).value_or(Objects())};
+  for (const auto& [name, object] : *backups) {
+    const auto backup = api::decode_backup(object);  // the schema rejects malformed ones
+    if (backup) listing.backups[{backup->space, backup->cluster}].push_back(*backup);
   }
-  return true;
+  return listing;
 }
 
-std::optional<BackupKeeper::Found> BackupKeeper::look(const std::stop_token& stop) {
-  std::vector<Json> backups;
-  std::vector<Json> jobs;
-  if (!collect(resources::aspen_backups, {}, backups, stop)) return std::nullopt;
-  if (!collect(resources::jobs, {{}, plan::job_selector, {}}, jobs, stop)) return std::nullopt;
-  Found found;
-  // An older chart gives no right to them: backups are looked after all the same.
-  std::vector<Json> followers;
-  static_cast<void>(
-      collect(resources::deployments, {{}, plan::changes_selector, {}}, followers, stop));
-  for (Json& each : followers) {
-    NamespacedName name{text_field(each, {"metadata", "namespace"}),
-                        text_field(each, {"metadata", "name"})};
-    found.followers.emplace(std::move(name), std::move(each));
-  }
-  for (const Json& object : backups) {
-    const auto backup = api::decode_backup(object);
-    if (!backup) continue;  // the schema lets none through
-    found.backups[{backup->space, backup->cluster}].push_back(*backup);
-  }
-  for (Json& job : jobs) {
-    NamespacedName name{text_field(job, {"metadata", "namespace"}),
-                        text_field(job, {"metadata", "name"})};
-    found.jobs.emplace(std::move(name), std::move(job));
-  }
-  return found;
-}
-
-bool BackupKeeper::round(const std::stop_token& stop) {
+ReconcileResult BackupReconciler::reconcile(const std::string& space, const std::stop_token& stop) {
   busy_ = false;
   const std::vector<Object> clusters = ports_.caches.store(resources::aspen_clusters).all();
-  std::optional<Found> found = look(stop);
-  if (!found || !ports_.leads()) return false;
+  std::optional<Listing> listing = list_all(space, stop);
+  if (!listing) return {true, backup_poll_busy};
   // Entries that are still in use are renewed well before this.
   const std::int64_t expired = now() - 2 * plan::job_start_seconds_max;
   std::erase_if(refused_, [&](const auto& each) { return each.second.waiting_since < expired; });
-  std::erase_if(changes_, [&](const auto& each) { return each.second.at < expired; });
-  const std::set<NamespacedName> before = std::exchange(measured_, {});
+  std::erase_if(followers_, [&](const auto& each) { return each.second.at < expired; });
+  std::set<NamespacedName> stale;
+  for (const NamespacedName& cluster : exported_) {
+    if (space.empty() || cluster.space == space) stale.insert(cluster);
+  }
   for (const Object& resource : clusters) {
-    if (stop.stop_requested()) return false;
-    look_after(resource, *found, stop);
-    found->backups.erase({text_field(*resource, {"metadata", "namespace"}),
-                          text_field(*resource, {"metadata", "name"})});
+    const NamespacedName cluster = namespaced_name(*resource);
+    if (!space.empty() && cluster.space != space) continue;
+    if (stop.stop_requested() || !ports_.leads()) return {false, backup_poll};
+    if (reconcile_cluster(resource, *listing, stop)) stale.erase(cluster);
+    listing->backups.erase(cluster);
   }
-  for (const NamespacedName& cluster : before) {
-    if (measured_.contains(cluster)) continue;
-    for (const MetricSpec& spec : specs_of(cluster)) ports_.telemetry.forget(spec);
+  for (const NamespacedName& cluster : stale) {
+    for (const MetricSpec& spec : backup_gauges(cluster)) ports_.telemetry.forget(spec);
+    exported_.erase(cluster);
   }
-  tell_orphans(*found, stop);
-  return busy_;
+  if (ports_.leads()) report_orphans(*listing, stop);
+  return {false, busy_ ? backup_poll_busy : backup_poll};
 }
 
-// They wait: who applies a folder of resources may bring the cluster a moment later.
-void BackupKeeper::tell_orphans(const Found& found, const std::stop_token& stop) {
-  for (const auto& [cluster, backups] : found.backups) {
+// These backups stay pending: `kubectl apply` of a folder may create the cluster a moment later.
+void BackupReconciler::report_orphans(const Listing& listing, const std::stop_token& stop) {
+  for (const auto& [cluster, backups] : listing.backups) {
     const std::string why = "there is no AspenCluster " + cluster.name + " in this namespace";
     for (const api::Backup& backup : backups) {
       api::Backup::Status status = backup.status;
       if (status.phase != api::BackupPhase::pending || status.message == why) continue;
       status.message = why;
-      static_cast<void>(
-          tell(resources::aspen_backups, {backup.space, backup.name}, api::encode(status), stop));
+      static_cast<void>(patch_status(resources::aspen_backups, {backup.space, backup.name},
+                                     api::encode(status), stop));
     }
   }
 }
 
-std::int64_t BackupKeeper::now() const {
+std::int64_t BackupReconciler::now() const {
   return ports_.clock.wall().ns / nanoseconds_in_second;
 }
 
-std::string BackupKeeper::refusal_of(const Json& object, const std::stop_token& stop) {
-  const Selection own{text_field(object, {"metadata", "namespace"}),
+std::string BackupReconciler::latest_warning(const Json& object, const std::stop_token& stop) {
+  const Selection own{namespaced_name(object).space,
                       {},
                       "regarding.uid=" + text_field(object, {"metadata", "uid"})};
   const ApiResult<ObjectList> events = ports_.api.list(resources::events, own, stop);
   return events ? newest_refusal(events->items, now()) : std::string();
 }
 
-std::optional<plan::BackupJob> BackupKeeper::observe_job(const Json& job,
-                                                         const std::stop_token& stop) {
-  const NamespacedName name{text_field(job, {"metadata", "namespace"}),
-                            text_field(job, {"metadata", "name"})};
+std::optional<plan::BackupJob> BackupReconciler::observe_job(const Json& job,
+                                                             const std::stop_token& stop) {
+  const NamespacedName name = namespaced_name(job);
   auto pods = ports_.api.list(resources::pods, {name.space, "job-name=" + name.name, {}}, stop);
-  complain("pods in " + name.space, pods ? "" : to_string(pods.error()));
+  log_error("pods in " + name.space, pods ? "" : to_string(pods.error()));
   const std::string uid = text_field(job, {"metadata", "uid"});
   if (!pods || uid.empty()) return std::nullopt;
   // The pods of a former Job of this name may not be gone yet.
@@ -166,29 +139,29 @@ std::optional<plan::BackupJob> BackupKeeper::observe_job(const Json& job,
     busy_ = busy_ || out.state == plan::BackupJob::State::running;
   } else if (out.obstacle.empty()) {
     const Json* const pod = pending_pod(pods->items);
-    out.obstacle = refusal_of(pod == nullptr ? job : *pod, stop);
+    out.obstacle = latest_warning(pod == nullptr ? job : *pod, stop);
   }
   return out;
 }
 
-bool BackupKeeper::add_job(const api::Backup& backup, const Found& found, plan::BackupFacts& facts,
-                           const std::stop_token& stop) {
+bool BackupReconciler::add_job(const api::Backup& backup, const Listing& listing,
+                               plan::BackupFacts& facts, const std::stop_token& stop) {
   const api::Cluster& cluster = facts.cluster;
   const bool startable =
       (backup.to || cluster.spec.backup) && !cluster.spec.paused && cluster.status.is("Available");
-  const auto job = found.jobs.find({backup.space, backup.name});
-  const bool exists = job != found.jobs.end() && is_controlled_by(job->second, backup.uid);
+  const auto job = listing.jobs.find({backup.space, backup.name});
+  const bool exists = job != listing.jobs.end() && is_controlled_by(job->second, backup.uid);
   if (exists || backup.finished() || backup.result || !startable) refused_.erase(backup.uid);
   if (!exists) {
     if (!refused_.contains(backup.uid)) return true;
     plan::BackupJob refused = refused_.at(backup.uid);
     start_job(cluster, backup, stop);
-    // If the Job was created now, it stands in for this round.
+    // If the Job was created now, it stands in for this reconcile.
     if (!refused_.contains(backup.uid)) refused = {};
     facts.jobs[backup.name] = std::move(refused);
     return true;
   }
-  // The pods of a Job that was seen to fail are not read again in each round.
+  // The pods of a Job that was seen to fail are not read again at each poll.
   if (backup.finished() && condition_that_holds(job->second, "Failed") != nullptr) {
     facts.jobs[backup.name] = observe_backup_job(job->second, {});
     return true;
@@ -202,8 +175,8 @@ bool BackupKeeper::add_job(const api::Backup& backup, const Found& found, plan::
 }
 
 // A Job that cannot be created counts as one whose pod cannot start.
-void BackupKeeper::start_job(const api::Cluster& cluster, const api::Backup& backup,
-                             const std::stop_token& stop) {
+void BackupReconciler::start_job(const api::Cluster& cluster, const api::Backup& backup,
+                                 const std::stop_token& stop) {
   const ApiResult<Json> created =
       ports_.api.create(resources::jobs, plan::backup_job(cluster, backup, defaults_), stop);
   if (created) {
@@ -216,88 +189,91 @@ void BackupKeeper::start_job(const api::Cluster& cluster, const api::Backup& bac
 }
 
 // A failure is only logged: the chart of an older release does not allow this patch.
-void BackupKeeper::record_result(const api::Backup& backup, const std::stop_token& stop) {
+void BackupReconciler::record_result(const api::Backup& backup, const std::stop_token& stop) {
   if (!backup.finished() || backup.result) return;
   Patch patch;
   patch.body["metadata"] = {
       {"uid", backup.uid}, {"annotations", {{api::result_annotation, api::encode_result(backup)}}}};
   const ApiResult<Json> written =
       ports_.api.patch(resources::aspen_backups, {backup.space, backup.name}, patch, stop);
-  complain(
+  log_error(
       "results in " + backup.space,
       written
           ? ""
           : "cannot annotate a finished AspenBackup with its result; a copy of it would run again");
 }
 
-void BackupKeeper::publish(const api::Cluster& cluster, const Object& resource,
-                           const api::BackupRecord& record, const std::stop_token& stop) {
+void BackupReconciler::write_cluster_status(const api::Cluster& cluster, const Object& resource,
+                                            const api::BackupRecord& record,
+                                            const std::stop_token& stop) {
   if (record == cluster.backups) return;
-  const auto told = tell(resources::aspen_clusters, {cluster.space, cluster.name},
-                         {{"backup", api::encode(record)}}, stop);
-  if (!told || record.message.empty() || record.message == cluster.backups.message) return;
+  const auto written = patch_status(resources::aspen_clusters, {cluster.space, cluster.name},
+                                    {{"backup", api::encode(record)}}, stop);
+  if (!written || record.message.empty() || record.message == cluster.backups.message) return;
   ports_.events.record({EventType::warning, "BackupsFailing", "Backup", record.message,
                         ObjectReference::of(*resource)});
 }
 
-void BackupKeeper::look_after(const Object& resource, const Found& found,
-                              const std::stop_token& stop) {
+bool BackupReconciler::reconcile_cluster(const Object& resource, const Listing& listing,
+                                         const std::stop_token& stop) {
   const auto cluster = api::decode_cluster(*resource);
-  if (!cluster || cluster->deleting) return;  // the pass over it says what is wrong
+  if (!cluster || cluster->deleting) return false;  // ClusterReconciler reports it
   const NamespacedName name{cluster->space, cluster->name};
-  restore(*cluster, found, stop);
-  recover(*cluster, found, stop);
+  restore(*cluster, listing, stop);
+  recover(*cluster, listing, stop);
   plan::BackupFacts facts{*cluster, now(), {}, {}};
-  facts.changes = keep_changes(*cluster, found, stop);
+  facts.changes = reconcile_follower(*cluster, listing, stop);
   if (cluster->spec.backup && !cluster->spec.backup->time_zone.empty() && ports_.time_zones) {
     facts.zone = ports_.time_zones(cluster->spec.backup->time_zone);
   }
-  if (const auto own = found.backups.find(name); own != found.backups.end()) {
+  if (const auto own = listing.backups.find(name); own != listing.backups.end()) {
     facts.backups = own->second;
   }
   for (const api::Backup& backup : facts.backups) {
     record_result(backup, stop);
-    if (!add_job(backup, found, facts, stop)) return;
+    if (!add_job(backup, listing, facts, stop)) return false;
   }
   const plan::BackupPlan plan = plan::plan_backups(facts);
   for (const plan::BackupStep& step : plan.steps) {
-    if (!ports_.leads()) return;
-    const ApiResult<void> taken = take(step, *cluster, resource, stop);
-    complain(to_string(name), taken ? "" : to_string(taken.error()));
-    if (!taken) return;
+    if (!ports_.leads()) return false;
+    const ApiResult<void> taken = execute(step, *cluster, resource, stop);
+    log_error(to_string(name), taken ? "" : to_string(taken.error()));
+    if (!taken) return false;
     busy_ = true;
   }
-  publish(*cluster, resource, plan.record, stop);
-  measure(name, plan.record, plan.late_since);
+  write_cluster_status(*cluster, resource, plan.record, stop);
+  export_metrics(name, plan.record, plan.late_since);
+  return true;
 }
 
-plan::ChangeLog BackupKeeper::keep_changes(const api::Cluster& cluster, const Found& found,
-                                           const std::stop_token& stop) {
+plan::ChangeLog BackupReconciler::reconcile_follower(const api::Cluster& cluster,
+                                                     const Listing& listing,
+                                                     const std::stop_token& stop) {
   const NamespacedName name{cluster.space, plan::changes_name(cluster)};
-  const auto present = found.followers.find(name);
-  const bool exists = present != found.followers.end();
-  const auto& wish = cluster.spec.backup;
-  // A cluster that sleeps changes nothing, and one that has no data yet has nothing to follow.
-  const bool wanted = wish && wish->changes && !cluster.spec.hibernated;
+  const auto present = listing.followers.find(name);
+  const bool exists = present != listing.followers.end();
+  const auto& backup = cluster.spec.backup;
+  // A hibernated or uninitialized cluster has no changes to follow.
+  const bool wanted = backup && backup->changes && !cluster.spec.hibernated;
   if (cluster.spec.paused || !cluster.status.is("Initialized") || (!wanted && !exists)) return {};
-  const std::string about = "Deployment " + to_string(name);
+  const std::string subject = "Deployment " + to_string(name);
   if (!wanted) {
     const std::string uid = text_field(present->second, {"metadata", "uid"});
     const auto removed = gone(ports_.api.remove(resources::deployments, name, {uid}, stop));
-    complain(about, removed ? "" : to_string(removed.error()));
+    log_error(subject, removed ? "" : to_string(removed.error()));
     return {};
   }
   const Json object = plan::changes_deployment(cluster, defaults_);
   if (!exists || hash_of(present->second) != hash_of(object)) {
     const ApiResult<Json> applied = ports_.api.apply(resources::deployments, object, stop);
-    complain(about, applied ? "" : to_string(applied.error()));
+    log_error(subject, applied ? "" : to_string(applied.error()));
     if (applied) return {};
     const std::int64_t formed = cluster.status.condition("Initialized")->transition;
     return {std::max(formed, cluster.backups.restorable_until), 0, to_string(applied.error())};
   }
-  SeenChanges& seen = changes_[text_field(present->second, {"metadata", "uid"})];
-  if (now() - seen.at >= changes_look_seconds) {
-    seen = {now(), observe_changes(cluster, present->second, stop)};
+  FollowerState& seen = followers_[text_field(present->second, {"metadata", "uid"})];
+  if (now() - seen.at >= follower_poll_seconds) {
+    seen = {now(), observe_follower(cluster, present->second, stop)};
   }
   plan::ChangeLog log = seen.log;
   const Json* const available = condition_in(present->second, "Available");
@@ -310,8 +286,9 @@ plan::ChangeLog BackupKeeper::keep_changes(const api::Cluster& cluster, const Fo
 }
 
 // The Deployment is available also while its pod retries a store, and between two crashes.
-plan::ChangeLog BackupKeeper::observe_changes(const api::Cluster& cluster, const Json& deployment,
-                                              const std::stop_token& stop) {
+plan::ChangeLog BackupReconciler::observe_follower(const api::Cluster& cluster,
+                                                   const Json& deployment,
+                                                   const std::stop_token& stop) {
   const std::string selector =
       std::string(plan::changes_selector) + ",app.kubernetes.io/instance=" + cluster.name;
   const std::vector<Json> pods =
@@ -322,9 +299,8 @@ plan::ChangeLog BackupKeeper::observe_changes(const api::Cluster& cluster, const
       std::ranges::find_if(pods, [](const Json& pod) { return observe_pod(pod).ready; });
   plan::ChangeLog log;
   if (running != pods.end()) {
-    const NamespacedName name{cluster.space, text_field(*running, {"metadata", "name"})};
-    const auto tail = ports_.api.log_tail(name, plan::client_container, stop);
-    complain(
+    const auto tail = ports_.api.log_tail(namespaced_name(*running), plan::client_container, stop);
+    log_error(
         "log of " + cluster.space + "/" + plan::changes_name(cluster),
         tail ? ""
              : "cannot read the continuous backup's log, so restorableUntil does not advance: " +
@@ -333,7 +309,7 @@ plan::ChangeLog BackupKeeper::observe_changes(const api::Cluster& cluster, const
   } else if (const Json* const pending = pending_pod(pods)) {
     if (now() - creation_time(*pending) >= plan::job_stuck_seconds) {
       log.error = waiting_reason(*pending);
-      if (log.error.empty()) log.error = refusal_of(*pending, stop);
+      if (log.error.empty()) log.error = latest_warning(*pending, stop);
     }
   } else if (const Json* const refused = condition_that_holds(deployment, "ReplicaFailure")) {
     log.error = text_field(*refused, {"message"});
@@ -345,18 +321,19 @@ plan::ChangeLog BackupKeeper::observe_changes(const api::Cluster& cluster, const
   return {saved != 0 ? saved : creation_time(deployment), 0, log.error};
 }
 
-ApiResult<void> BackupKeeper::tell(const ApiResource& resource, const NamespacedName& name,
-                                   Json status, const std::stop_token& stop) {
+ApiResult<void> BackupReconciler::patch_status(const ApiResource& resource,
+                                               const NamespacedName& name, Json status,
+                                               const std::stop_token& stop) {
   Patch patch;
   patch.subresource = "status";
   patch.body = {{"status", std::move(status)}};
-  const ApiResult<Json> told = ports_.api.patch(resource, name, patch, stop);
-  if (told || told.error().kind == ApiErrorKind::not_found) return {};
-  return tl::unexpected(told.error());
+  const ApiResult<Json> written = ports_.api.patch(resource, name, patch, stop);
+  if (written || written.error().kind == ApiErrorKind::not_found) return {};
+  return tl::unexpected(written.error());
 }
 
-ApiResult<void> BackupKeeper::take(const plan::BackupStep& step, const api::Cluster& cluster,
-                                   const Object& resource, const std::stop_token& stop) {
+ApiResult<void> BackupReconciler::execute(const plan::BackupStep& step, const api::Cluster& cluster,
+                                          const Object& resource, const std::stop_token& stop) {
   if (const auto* const make = std::get_if<plan::MakeBackup>(&step)) {
     const Json object = {{"apiVersion", api::group_version},
                          {"kind", api::backup_kind},
@@ -368,12 +345,12 @@ ApiResult<void> BackupKeeper::take(const plan::BackupStep& step, const api::Clus
     start_job(cluster, start->backup, stop);
     return {};
   }
-  if (const auto* const told = std::get_if<plan::TellBackup>(&step)) {
-    const api::Backup& backup = told->backup;
+  if (const auto* const update = std::get_if<plan::TellBackup>(&step)) {
+    const api::Backup& backup = update->backup;
     record_result(backup, stop);
-    ApiResult<void> written = tell(resources::aspen_backups, {backup.space, backup.name},
-                                   api::encode(backup.status), stop);
-    if (written && !backup.result) announce(backup, resource);
+    ApiResult<void> written = patch_status(resources::aspen_backups, {backup.space, backup.name},
+                                           api::encode(backup.status), stop);
+    if (written && !backup.result) record_event(backup, resource);
     return written;
   }
   if (const auto* const job = std::get_if<plan::RemoveJob>(&step)) {
@@ -384,7 +361,7 @@ ApiResult<void> BackupKeeper::take(const plan::BackupStep& step, const api::Clus
                                 {backup.uid}, stop));
 }
 
-void BackupKeeper::announce(const api::Backup& backup, const Object& resource) {
+void BackupReconciler::record_event(const api::Backup& backup, const Object& resource) {
   const api::Backup::Status& status = backup.status;
   Event event;
   event.action = "Backup";
@@ -403,14 +380,14 @@ void BackupKeeper::announce(const api::Backup& backup, const Object& resource) {
   ports_.events.record(std::move(event));
 }
 
-// The claim carries what became of it: the pass over the cluster goes on, or says what is wrong.
-void BackupKeeper::restore(const api::Cluster& cluster, const Found& found,
-                           const std::stop_token& stop) {
+// An annotation of the claim records the outcome, which ClusterReconciler waits for or reports.
+void BackupReconciler::restore(const api::Cluster& cluster, const Listing& listing,
+                               const std::stop_token& stop) {
   const bool begun = !cluster.status.cluster_id.empty() || cluster.status.is("Initialized");
   const NamespacedName job{cluster.space, plan::restore_job_name(cluster)};
-  if (begun) return let_go(job, found, stop);
+  if (begun) return delete_job(job, listing, stop);
   if (!cluster.spec.restore || cluster.spec.paused) return;
-  const std::string about = "restore of " + cluster.space + "/" + cluster.name;
+  const std::string subject = "restore of " + cluster.space + "/" + cluster.name;
   const Json wanted = plan::restored_claim(cluster, defaults_);
   const NamespacedName name{cluster.space, text_field(wanted, {"metadata", "name"})};
   const ApiResult<Json> claim = ports_.api.get(resources::claims, name, stop);
@@ -421,20 +398,20 @@ void BackupKeeper::restore(const api::Cluster& cluster, const Found& found,
     busy_ = busy_ || missing;
     const ApiResult<void> done = missing ? made(ports_.api.create(resources::claims, wanted, stop))
                                          : ApiResult<void>(tl::unexpected(claim.error()));
-    return complain(about, done ? "" : to_string(done.error()));
+    return log_error(subject, done ? "" : to_string(done.error()));
   }
   const std::string state =
       text_field(*claim, {"metadata", "annotations", plan::restore_annotation});
-  if (state.starts_with(plan::restore_done)) return let_go(job, found, stop);
+  if (state.starts_with(plan::restore_done)) return delete_job(job, listing, stop);
   if (state.empty()) return;
-  if (!found.jobs.contains(job) && may_have_data(cluster, name.name, stop)) return;
-  work_on({about, name, plan::restore_annotation, state, plan::restore_job(cluster, defaults_),
-           cluster.uid},
-          found, stop);
+  if (!listing.jobs.contains(job) && may_have_data(cluster, name.name, stop)) return;
+  run_volume_job({subject, name, plan::restore_annotation, state,
+                  plan::restore_job(cluster, defaults_), cluster.uid},
+                 listing, stop);
 }
 
-bool BackupKeeper::may_have_data(const api::Cluster& cluster, const std::string& own,
-                                 const std::stop_token& stop) {
+bool BackupReconciler::may_have_data(const api::Cluster& cluster, const std::string& own,
+                                     const std::stop_token& stop) {
   const Selection members{cluster.space, std::string(cluster_label) + "=" + cluster.name, {}};
   const auto claims = ports_.api.list(resources::claims, members, stop);
   const auto workloads = ports_.api.list(resources::stateful_sets, members, stop);
@@ -445,48 +422,48 @@ bool BackupKeeper::may_have_data(const api::Cluster& cluster, const std::string&
   });
 }
 
-void BackupKeeper::recover(const api::Cluster& cluster, const Found& found,
-                           const std::stop_token& stop) {
+void BackupReconciler::recover(const api::Cluster& cluster, const Listing& listing,
+                               const std::stop_token& stop) {
   const auto& operation = cluster.status.operation;
   const bool wanted = operation && operation->step == plan::recovery_job_stage;
-  if (!wanted) return let_go({cluster.space, plan::recovery_job_name(cluster)}, found, stop);
+  if (!wanted) return delete_job({cluster.space, plan::recovery_job_name(cluster)}, listing, stop);
   if (!cluster.spec.recovery || cluster.spec.paused) return;
-  const std::string about = "recovery of " + cluster.space + "/" + cluster.name;
+  const std::string subject = "recovery of " + cluster.space + "/" + cluster.name;
   const NamespacedName name{cluster.space, plan::recovery_claim_name(cluster)};
   const ApiResult<Json> claim = ports_.api.get(resources::claims, name, stop);
-  if (!claim) return complain(about, to_string(claim.error()));
+  if (!claim) return log_error(subject, to_string(claim.error()));
   const std::string state =
       text_field(*claim, {"metadata", "annotations", plan::recovery_annotation});
   if (plan::is_recovered(cluster, state)) return;
-  work_on({about, name, plan::recovery_annotation, state, plan::recovery_job(cluster, defaults_),
-           cluster.uid},
-          found, stop);
+  run_volume_job({subject, name, plan::recovery_annotation, state,
+                  plan::recovery_job(cluster, defaults_), cluster.uid},
+                 listing, stop);
 }
 
-// What became of it stands on the claim, which its pod keeps from ending.
-void BackupKeeper::let_go(const NamespacedName& name, const Found& found,
-                          const std::stop_token& stop) {
-  const auto job = found.jobs.find(name);
-  if (job == found.jobs.end()) return;
+// The claim has recorded the outcome, and the Job's pod would block the deletion of the claim.
+void BackupReconciler::delete_job(const NamespacedName& name, const Listing& listing,
+                                  const std::stop_token& stop) {
+  const auto job = listing.jobs.find(name);
+  if (job == listing.jobs.end()) return;
   const ApiResult<void> removed = gone(ports_.api.remove(
       resources::jobs, name, {text_field(job->second, {"metadata", "uid"})}, stop));
-  complain("Job " + to_string(name), removed ? "" : to_string(removed.error()));
+  log_error("Job " + to_string(name), removed ? "" : to_string(removed.error()));
 }
 
-void BackupKeeper::mark_claim(const VolumeWork& work, const std::string& state,
-                              const std::stop_token& stop) {
+void BackupReconciler::mark_claim(const VolumeJob& work, const std::string& state,
+                                  const std::stop_token& stop) {
   if (state == work.state) return;
   Patch patch;
   patch.body["metadata"]["annotations"][work.annotation] = state;
   const ApiResult<Json> written = ports_.api.patch(resources::claims, work.claim, patch, stop);
-  complain(work.about, written ? "" : to_string(written.error()));
+  log_error(work.subject, written ? "" : to_string(written.error()));
 }
 
-void BackupKeeper::work_on(const VolumeWork& work, const Found& found,
-                           const std::stop_token& stop) {
+void BackupReconciler::run_volume_job(const VolumeJob& work, const Listing& listing,
+                                      const std::stop_token& stop) {
   busy_ = busy_ || !work.state.starts_with("failed");
-  const auto job = found.jobs.find({work.claim.space, text_field(work.job, {"metadata", "name"})});
-  if (job == found.jobs.end()) {
+  const auto job = listing.jobs.find(namespaced_name(work.job));
+  if (job == listing.jobs.end()) {
     const ApiResult<void> done = made(ports_.api.create(resources::jobs, work.job, stop));
     if (!done) mark_claim(work, "failed: it cannot be created: " + to_string(done.error()), stop);
     return;
@@ -503,22 +480,22 @@ void BackupKeeper::work_on(const VolumeWork& work, const Found& found,
   const std::string after =
       succeeded ? plan::restore_done + (": " + seen->report) : "failed: " + why;
   // What a Job has written stays on the volume, even if the specification has changed since.
-  const bool news = succeeded || (!outdated && !(runs && why.empty()));
-  if (news && after != work.state) return mark_claim(work, after, stop);
+  const bool reportable = succeeded || (!outdated && !(runs && why.empty()));
+  if (reportable && after != work.state) return mark_claim(work, after, stop);
   if (runs && !outdated) return;
-  // Seen and said: the next one may have another wish, or find what was missing.
+  // The failure is recorded. The next Job may have a corrected spec, or find what was missing.
   const ApiResult<void> removed =
       gone(ports_.api.remove(resources::jobs, job->first, {seen->uid}, stop));
-  complain(work.about, removed ? "" : to_string(removed.error()));
+  log_error(work.subject, removed ? "" : to_string(removed.error()));
 }
 
-void BackupKeeper::measure(const NamespacedName& cluster, const api::BackupRecord& record,
-                           std::int64_t late_since) {
-  if (measured_.size() >= limits::clusters_measured_max) return;
-  const std::vector<MetricSpec> specs = specs_of(cluster);
+void BackupReconciler::export_metrics(const NamespacedName& cluster,
+                                      const api::BackupRecord& record, std::int64_t late_since) {
+  if (!exported_.contains(cluster) && exported_.size() >= limits::clusters_measured_max) return;
+  const std::vector<MetricSpec> specs = backup_gauges(cluster);
   ports_.telemetry.gauge(specs[0]).set(static_cast<double>(record.succeeded_at));
   ports_.telemetry.gauge(specs[1]).set(static_cast<double>(late_since));
-  measured_.insert(cluster);
+  exported_.insert(cluster);
 }
 
 }  // namespace aspen::control

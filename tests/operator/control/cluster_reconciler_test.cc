@@ -1,4 +1,4 @@
-#include "operator/control/reconciler.h"
+#include "operator/control/cluster_reconciler.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 namespace aspen::control {
 namespace {
 
-TEST(Reconciler, DoesNothingForAClusterThatIsGoneAndForgetsIt) {
+TEST(ClusterReconciler, DoesNothingForAClusterThatIsGoneAndForgetsIt) {
   PassWorld world;
   world.form(1);
   const std::string series = "aspen_operator_cluster_ready namespace=blue name=c";
@@ -20,7 +20,7 @@ TEST(Reconciler, DoesNothingForAClusterThatIsGoneAndForgetsIt) {
 }
 
 // Its objects go with their owner; whoever writes one now makes it again for nobody.
-TEST(Reconciler, TouchesNothingOfAClusterThatIsBeingDeleted) {
+TEST(ClusterReconciler, TouchesNothingOfAClusterThatIsBeingDeleted) {
   PassWorld world;
   world.form(1);
   Json object = world.kube.get(resources::aspen_clusters, world.key);
@@ -32,7 +32,7 @@ TEST(Reconciler, TouchesNothingOfAClusterThatIsBeingDeleted) {
   EXPECT_TRUE(world.kube.writes().empty());
 }
 
-TEST(Reconciler, TellsWhatIsWrongWithAResourceThatItCannotUse) {
+TEST(ClusterReconciler, TellsWhatIsWrongWithAResourceThatItCannotUse) {
   PassWorld world;
   world.ask_for(0);
   const auto outcome = world.pass();
@@ -45,7 +45,7 @@ TEST(Reconciler, TellsWhatIsWrongWithAResourceThatItCannotUse) {
 }
 
 // A cluster of the same name after it begins from nothing: its children are written anew.
-TEST(Reconciler, RemembersNothingOfAFormerClusterOfTheName) {
+TEST(ClusterReconciler, RemembersNothingOfAFormerClusterOfTheName) {
   PassWorld world;
   world.form(1);
   world.kube.erase(resources::aspen_clusters, world.key);

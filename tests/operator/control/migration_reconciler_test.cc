@@ -1,6 +1,6 @@
 // A new cluster takes over an etcd, from the wish to the word that ends it, and no other one is
 // written over. On an API server in memory; the Job and its pod are played by the test.
-#include "operator/control/takeover_keeper.h"
+#include "operator/control/migration_reconciler.h"
 
 #include <gtest/gtest.h>
 
@@ -11,12 +11,12 @@ namespace {
 
 const Json wish = {{"endpoints", {"https://etcd:2379"}}, {"secret", "etcd-client"}};
 
-class TakeoverKeeperTest : public testing::Test {
+class MigrationReconcilerTest : public testing::Test {
  protected:
   // The phase afterwards.
-  std::string round() {
+  std::string reconcile() {
     world_.look();
-    keeper_.round(world_.source.get_token());
+    result_ = reconciler_.reconcile(world_.key, world_.source.get_token());
     static_cast<void>(world_.events.flush(world_.source.get_token()));
     return text_field(world_.kube.get(resources::aspen_clusters, {"blue", "c"}),
                       {"status", "etcd", "phase"});
@@ -61,176 +61,198 @@ class TakeoverKeeperTest : public testing::Test {
   }
 
   PassWorld world_;
-  TakeoverKeeper keeper_{{world_.api, world_.caches, world_.events, world_.sleeper, world_.log,
-                          [this] { return world_.leads; }},
-                         world_.defaults};
+  MigrationReconciler reconciler_{world_.ports(), world_.defaults};
+  ReconcileResult result_;
 };
 
-TEST_F(TakeoverKeeperTest, IsLedFromTheWishToTheSwitch) {
+TEST_F(MigrationReconcilerTest, IsLedFromTheWishToTheSwitch) {
   ask(wish);
-  EXPECT_EQ(round(), "Pending");
+  EXPECT_EQ(reconcile(), "Pending");
   EXPECT_TRUE(job().is_null()) << "there is no cluster yet";
   form();
-  EXPECT_EQ(round(), "Copying");
+  EXPECT_EQ(reconcile(), "Copying");
   play_pod({{"state", {{"running", Json::object()}}}});
   play_job({{"ready", 1}});
-  EXPECT_EQ(round(), "Following");
+  EXPECT_EQ(reconcile(), "Following");
   EXPECT_EQ(word(), "");
   Json switches = wish;
   switches["switch"] = true;
   ask(switches);
-  EXPECT_EQ(round(), "Switching");
+  EXPECT_EQ(reconcile(), "Switching");
   EXPECT_EQ(word(), "yes");
+  EXPECT_EQ(result_.again, Duration(std::chrono::milliseconds(300))) << "clients cannot write";
   play_job({{"ready", 0}});
-  EXPECT_EQ(round(), "Switching") << "it copies what is left";
+  EXPECT_EQ(reconcile(), "Switching") << "it copies what is left";
   const Json ended = {{"finishedAt", "2031-04-01T03:00:09Z"}, {"message", R"({"revision": 7})"}};
   play_pod({{"state", {{"terminated", ended}}}});
   play_job({{"conditions", {{{"type", "Complete"}, {"status", "True"}}}}});
-  EXPECT_EQ(round(), "Switched");
+  EXPECT_EQ(reconcile(), "Switched");
   EXPECT_EQ(world_.events_of("EtcdTakenOver").size(), 1U);
-  EXPECT_EQ(round(), "Switched");
+  EXPECT_EQ(reconcile(), "Switched");
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << "a copy of the Job would run again";
   world_.kube.forget_calls();
-  EXPECT_EQ(round(), "Switched");
+  EXPECT_EQ(reconcile(), "Switched");
   EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
 }
 
-TEST_F(TakeoverKeeperTest, AClusterThatHasDataIsNotWrittenOver) {
+TEST_F(MigrationReconcilerTest, AClusterThatHasDataIsNotWrittenOver) {
   world_.form(1);
   ask(wish);
-  for (int i = 0; i < 3; ++i) EXPECT_EQ(round(), "Stopped");
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(reconcile(), "Stopped");
   EXPECT_TRUE(has(world_.cluster().takeover.message, "already has data"));
   EXPECT_TRUE(job().is_null());
 }
 
-TEST_F(TakeoverKeeperTest, AResourceWithoutStatusOverOldClaimsBeginsNoMigration) {
+TEST_F(MigrationReconcilerTest, AResourceWithoutStatusOverOldClaimsBeginsNoMigration) {
   form();
   set_status(Json::object());
   for (int i = 0; i < 4; ++i) {
-    EXPECT_NE(round(), "Pending");
+    EXPECT_NE(reconcile(), "Pending");
     static_cast<void>(world_.pass());
   }
   EXPECT_TRUE(world_.cluster().status.is("Available"));
   EXPECT_TRUE(job().is_null());
 }
 
-TEST_F(TakeoverKeeperTest, AFinishedMigrationOutlivesAnOldStatusAndItsJob) {
+TEST_F(MigrationReconcilerTest, AFinishedMigrationOutlivesAnOldStatusAndItsJob) {
   ask(wish);
-  EXPECT_EQ(round(), "Pending");
+  EXPECT_EQ(reconcile(), "Pending");
   form();
-  EXPECT_EQ(round(), "Copying");
+  EXPECT_EQ(reconcile(), "Copying");
   const Json old = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
   play_job({{"conditions", {{{"type", "Complete"}, {"status", "True"}}}}});
-  for (int i = 0; i < 2; ++i) EXPECT_EQ(round(), "Switched");
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Switched");
   world_.kube.erase(resources::jobs, {"blue", "c-takeover"});
   set_status(old);
-  EXPECT_EQ(round(), "Switched");
+  EXPECT_EQ(reconcile(), "Switched");
   EXPECT_TRUE(job().is_null());
 }
 
-TEST_F(TakeoverKeeperTest, WithoutAStatusItsOwnImportGoesOnAndAnOrphanedOneEnds) {
+TEST_F(MigrationReconcilerTest, WithoutAStatusItsOwnImportGoesOnAndAnOrphanedOneEnds) {
   ask(wish);
-  EXPECT_EQ(round(), "Pending");
+  EXPECT_EQ(reconcile(), "Pending");
   form();
-  for (int i = 0; i < 2; ++i) EXPECT_EQ(round(), "Copying");
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
   Json status = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
   status.erase("etcd");
   set_status(status);
-  EXPECT_EQ(round(), "Copying");
+  EXPECT_EQ(reconcile(), "Copying");
   Json orphan = job();
   orphan.at("metadata").erase("ownerReferences");
   world_.kube.put(resources::jobs, orphan);
   set_status(status);
-  round();
+  reconcile();
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"}));
-  EXPECT_EQ(round(), "Stopped");
+  EXPECT_EQ(reconcile(), "Stopped");
 }
 
-TEST_F(TakeoverKeeperTest, WhatGoesWrongIsSaid) {
+TEST_F(MigrationReconcilerTest, WhatGoesWrongIsSaid) {
   ask(wish);
-  EXPECT_EQ(round(), "Pending");
+  EXPECT_EQ(reconcile(), "Pending");
   form();
-  EXPECT_EQ(round(), "Copying");
+  EXPECT_EQ(reconcile(), "Copying");
   const Json ended = {{"finishedAt", "2031-04-01T03:00:09Z"}, {"message", "no such host\n"}};
   play_pod({{"state", {{"waiting", Json::object()}}}, {"lastState", {{"terminated", ended}}}});
-  EXPECT_EQ(round(), "Copying");
+  EXPECT_EQ(reconcile(), "Copying");
   EXPECT_EQ(world_.cluster().takeover.message, "no such host");
 }
 
 // What was written here since must not be deleted, should somebody wish for it again.
-TEST_F(TakeoverKeeperTest, EndsForGoodWithItsWish) {
+TEST_F(MigrationReconcilerTest, EndsForGoodWithItsWish) {
   ask(wish);
-  EXPECT_EQ(round(), "Pending");
+  EXPECT_EQ(reconcile(), "Pending");
   form();
-  EXPECT_EQ(round(), "Copying");
+  EXPECT_EQ(reconcile(), "Copying");
   play_pod({{"state", {{"running", Json::object()}}}});
   world_.ask_for(1, Json::object());
-  EXPECT_EQ(round(), "Copying");
+  EXPECT_EQ(reconcile(), "Copying");
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
-  EXPECT_EQ(round(), "Copying") << "who is told that it has stopped writes here";
+  EXPECT_EQ(reconcile(), "Copying") << "who is told that it has stopped writes here";
   world_.kube.erase(resources::pods, {"blue", "p"});
-  EXPECT_EQ(round(), "Stopped");
+  EXPECT_EQ(reconcile(), "Stopped");
   ask(wish);
-  EXPECT_EQ(round(), "Stopped");
+  EXPECT_EQ(reconcile(), "Stopped");
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
 }
 
 // One that was ended once could not be ended again.
-TEST_F(TakeoverKeeperTest, WhoWishesForItAgainGetsAnotherJob) {
+TEST_F(MigrationReconcilerTest, WhoWishesForItAgainGetsAnotherJob) {
   ask(wish);
-  EXPECT_EQ(round(), "Pending");
+  EXPECT_EQ(reconcile(), "Pending");
   form();
-  EXPECT_EQ(round(), "Copying");
+  EXPECT_EQ(reconcile(), "Copying");
   world_.ask_for(1, Json::object());
-  EXPECT_EQ(round(), "Copying");
+  EXPECT_EQ(reconcile(), "Copying");
   const std::string former = text_field(job(), {"metadata", "uid"});
   ask(wish);
-  for (int i = 0; i < 3; ++i) EXPECT_EQ(round(), "Copying");
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(reconcile(), "Copying");
   EXPECT_NE(text_field(job(), {"metadata", "uid"}), former);
   EXPECT_FALSE(is_true(job(), {"spec", "suspend"})) << job().dump();
   world_.ask_for(1, Json::object());
-  round();
+  reconcile();
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
 }
 
 // Kubernetes removes what is left of a deleted cluster when it comes to it.
-TEST_F(TakeoverKeeperTest, PodsOfAFormerClusterOfTheNameSayNothing) {
+TEST_F(MigrationReconcilerTest, PodsOfAFormerClusterOfTheNameSayNothing) {
   ask(wish);
-  EXPECT_EQ(round(), "Pending");
+  EXPECT_EQ(reconcile(), "Pending");
   form();
   put_pod("old", "of-another-job", {{"phase", "Succeeded"}});
-  EXPECT_EQ(round(), "Copying");
-  EXPECT_EQ(round(), "Copying");
+  EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_EQ(reconcile(), "Copying");
   EXPECT_FALSE(is_true(job(), {"spec", "suspend"})) << job().dump();
 }
 
 // It might delete what is written here once all is over.
-TEST_F(TakeoverKeeperTest, NeverDoTwoImportsRun) {
+TEST_F(MigrationReconcilerTest, NeverDoTwoImportsRun) {
   ask(wish);
-  EXPECT_EQ(round(), "Pending");
+  EXPECT_EQ(reconcile(), "Pending");
   form();
   put_pod("old", "of-another-job", {{"phase", "Running"}});
-  for (int i = 0; i < 3; ++i) EXPECT_EQ(round(), "Copying");
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(reconcile(), "Copying");
   EXPECT_TRUE(is_true(job(), {"spec", "suspend"})) << job().dump();
   EXPECT_TRUE(has(world_.cluster().takeover.message, "Pod old has not terminated"));
   world_.kube.erase(resources::pods, {"blue", "old"});
-  EXPECT_EQ(round(), "Copying");
+  EXPECT_EQ(reconcile(), "Copying");
   EXPECT_FALSE(is_true(job(), {"spec", "suspend"})) << job().dump();
   EXPECT_EQ(job()["spec"]["podReplacementPolicy"], "Failed");
 }
 
-TEST_F(TakeoverKeeperTest, AnotherSourceMakesAnotherJob) {
+TEST_F(MigrationReconcilerTest, AnotherSourceMakesAnotherJob) {
   ask(wish);
-  EXPECT_EQ(round(), "Pending");
+  EXPECT_EQ(reconcile(), "Pending");
   form();
-  EXPECT_EQ(round(), "Copying");
+  EXPECT_EQ(reconcile(), "Copying");
   const Json former = job();
   ask({{"endpoints", {"other:2379"}}});
-  round();
-  round();
+  reconcile();
+  reconcile();
   ASSERT_FALSE(job().is_null());
   EXPECT_NE(job().dump().find("other:2379"), std::string::npos);
   EXPECT_NE(former, job());
+}
+
+TEST_F(MigrationReconcilerTest, PollsForAsLongAsTheClusterExists) {
+  world_.ask_for(1);
+  reconcile();
+  EXPECT_EQ(result_.again, Duration(std::chrono::seconds(5))) << "a restored status may bring one";
+  world_.kube.erase(resources::aspen_clusters, world_.key);
+  reconcile();
+  EXPECT_EQ(result_.again, Duration(0));
+  EXPECT_FALSE(result_.failed);
+}
+
+TEST_F(MigrationReconcilerTest, WritesNothingWithoutTheLeaseAndRetriesAFailedWrite) {
+  ask(wish);
+  world_.leads = false;
+  EXPECT_EQ(reconcile(), "");
+  EXPECT_GT(result_.again, Duration(0));
+  world_.leads = true;
+  refuse(world_, "/status", 403, "not allowed");
+  for (int i = 0; i < 3; ++i) reconcile();
+  EXPECT_TRUE(result_.failed);
+  EXPECT_EQ(count(world_.log.warnings, "not allowed"), 1U);
 }
 
 }  // namespace

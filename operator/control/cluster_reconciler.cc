@@ -1,4 +1,4 @@
-#include "operator/control/reconciler.h"
+#include "operator/control/cluster_reconciler.h"
 
 #include "node/base/assert.h"
 #include "operator/control/fields.h"
@@ -10,12 +10,13 @@ namespace {
 constexpr Duration never_mind = std::chrono::seconds(30);
 }  // namespace
 
-Reconciler::Reconciler(const Ports& ports, plan::Defaults defaults)
-    : ports_(ports), defaults_(std::move(defaults)), metrics_(ports.telemetry) {
+ClusterReconciler::ClusterReconciler(ReconcilerPorts ports, plan::Defaults defaults)
+    : ports_(std::move(ports)), defaults_(std::move(defaults)), metrics_(ports_.telemetry) {
   ASPEN_ASSERT(!defaults_.version.empty() && !defaults_.image_repository.empty());
 }
 
-Reconciler::Outcome Reconciler::reconcile(const NamespacedName& key, const std::stop_token& stop) {
+ReconcileResult ClusterReconciler::reconcile(const NamespacedName& key,
+                                             const std::stop_token& stop) {
   const Object resource = ports_.caches.store(resources::aspen_clusters).find(key);
   if (resource == nullptr) {
     records_.forget(key);
@@ -37,8 +38,8 @@ Reconciler::Outcome Reconciler::reconcile(const NamespacedName& key, const std::
   return Pass({ports_, defaults_, metrics_, record}, std::move(*cluster), resource, stop).run();
 }
 
-void Reconciler::explain(const NamespacedName& key, const std::string& why,
-                         const std::stop_token& stop) {
+void ClusterReconciler::explain(const NamespacedName& key, const std::string& why,
+                                const std::stop_token& stop) {
   ASPEN_ASSERT(!why.empty());
   const Object resource = ports_.caches.store(resources::aspen_clusters).find(key);
   if (resource == nullptr) return;

@@ -1,5 +1,5 @@
 // Backups as an operator looks after them, on an API server in memory; Jobs end by the test's hand.
-#include "operator/control/backup_keeper.h"
+#include "operator/control/backup_reconciler.h"
 
 #include <gtest/gtest.h>
 
@@ -11,11 +11,11 @@ namespace {
 
 const Json volume = {{"claim", "backups"}};
 
-class BackupKeeperTest : public testing::Test {
+class BackupReconcilerTest : public testing::Test {
  protected:
-  void round() {
+  void reconcile(const std::string& space = {}) {
     world_.look();
-    keeper_.round(world_.source.get_token());
+    result_ = reconciler_.reconcile(space, world_.source.get_token());
     static_cast<void>(world_.events.flush(world_.source.get_token()));
   }
   void form() { world_.form(1); }
@@ -61,32 +61,30 @@ class BackupKeeperTest : public testing::Test {
   }
 
   PassWorld world_;
-  BackupKeeper keeper_{{world_.api, world_.caches, world_.events, world_.clock, world_.sleeper,
-                        world_.log, world_.telemetry, [this] { return world_.leads; }},
-                       {},
-                       world_.defaults};
+  BackupReconciler reconciler_{world_.ports(), world_.defaults};
+  ReconcileResult result_;
 };
 
-TEST_F(BackupKeeperTest, AScheduleMakesABackupFromItsTimeToItsReport) {
+TEST_F(BackupReconcilerTest, AScheduleMakesABackupFromItsTimeToItsReport) {
   form();
   ask({{"backup", {{"schedule", "@daily"}, {"to", volume}}}});
-  round();
+  reconcile();
   ASSERT_EQ(backups().size(), 1U);
   const std::string name = text_field(backups().front(), {"metadata", "name"});
-  round();
+  reconcile();
   ASSERT_EQ(jobs().size(), 1U);
-  round();
+  reconcile();
   EXPECT_EQ(text_field(backups().front(), {"status", "phase"}), "Running");
   end_job(name, "Complete", R"({"file": "/backups/blue/c/f.db", "revision": 7})");
-  round();
+  reconcile();
   EXPECT_EQ(text_field(backups().front(), {"status", "phase"}), "Succeeded");
   EXPECT_EQ(number_field(backups().front(), {"status", "revision"}), 7);
   EXPECT_EQ(world_.events_of("BackupSucceeded").size(), 1U);
   EXPECT_EQ(world_.cluster().backups.file, "/backups/blue/c/f.db");
-  round();
+  reconcile();
   EXPECT_TRUE(jobs().empty()) << "its report is written down";
   world_.kube.forget_calls();
-  for (int i = 0; i < 3; ++i) round();
+  for (int i = 0; i < 3; ++i) reconcile();
   EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
   // What the pass over the members writes leaves it alone.
   world_.set_waiting(0, "ImagePullBackOff", "no");
@@ -94,82 +92,82 @@ TEST_F(BackupKeeperTest, AScheduleMakesABackupFromItsTimeToItsReport) {
   EXPECT_EQ(world_.cluster().backups.revision, 7);
 }
 
-TEST_F(BackupKeeperTest, AFailureIsToldInTheWordsOfItsPod) {
+TEST_F(BackupReconcilerTest, AFailureIsToldInTheWordsOfItsPod) {
   form();
   ask({{"backup", {{"schedule", "@daily"}, {"to", volume}}}});
-  round();
-  round();
+  reconcile();
+  reconcile();
   end_job(text_field(backups().front(), {"metadata", "name"}), "Failed", "aspenctl: no room\n");
-  round();
+  reconcile();
   EXPECT_EQ(text_field(backups().front(), {"status", "phase"}), "Failed");
   EXPECT_EQ(text_field(backups().front(), {"status", "message"}), "aspenctl: no room");
   EXPECT_EQ(world_.events_of("BackupFailed").size(), 1U);
 }
 
-TEST_F(BackupKeeperTest, ACopyWithoutStatusGetsItsResultBackAndDoesNotRun) {
+TEST_F(BackupReconcilerTest, ACopyWithoutStatusGetsItsResultBackAndDoesNotRun) {
   form();
   ask({{"backup", {{"to", volume}}}});
   request("one");
-  round();
+  reconcile();
   end_job("one", "Complete", R"({"file": "f.db", "restorable_from": "2026-01-01T00:00:00Z",
                                  "restorable_until": "2026-01-02T00:00:00Z"})");
-  for (int i = 0; i < 2; ++i) round();
+  for (int i = 0; i < 2; ++i) reconcile();
   EXPECT_EQ(api::to_timestamp(world_.cluster().backups.restorable_from), "2026-01-01T00:00:00Z");
   EXPECT_EQ(api::to_timestamp(world_.cluster().backups.restorable_until), "2026-01-02T00:00:00Z");
   const Json saved = backups().front();
   world_.kube.erase(resources::aspen_backups, {"blue", "one"});
   request("one", saved.at("metadata").at("annotations"));
-  round();
+  reconcile();
   EXPECT_TRUE(jobs().empty());
   EXPECT_EQ(backups().front().at("status"), saved.at("status"));
   request("two", saved.at("metadata").at("annotations"));
-  round();
+  reconcile();
   EXPECT_EQ(jobs().size(), 1U) << "a copy under another name is a new request";
 }
 
-TEST_F(BackupKeeperTest, AStuckPodIsReportedAndReplacedWhenTheSpecificationIsCorrected) {
+TEST_F(BackupReconcilerTest, AStuckPodIsReportedAndReplacedWhenTheSpecificationIsCorrected) {
   form();
   ask({{"backup", {{"to", {{"claim", "misspelt"}}}}}});
   request("one");
-  round();
+  reconcile();
   put_pod("one", Json::parse(R"({"phase": "Pending", "conditions": [
       {"type": "PodScheduled", "status": "False", "message": "misspelt not found"}]})"));
   world_.clock.advance(std::chrono::seconds(20));
-  round();
+  reconcile();
   EXPECT_TRUE(has(world_.cluster().backups.message, "misspelt not found"));
   EXPECT_EQ(world_.events_of("BackupsFailing").size(), 1U);
   ask({{"backup", {{"to", volume}}}});
-  for (int i = 0; i < 2; ++i) round();
+  for (int i = 0; i < 2; ++i) reconcile();
   EXPECT_FALSE(has(jobs().at(0).dump(), "misspelt"));
 }
 
-TEST_F(BackupKeeperTest, AJobThatCannotBeCreatedFailsItsBackupWithTheReason) {
+TEST_F(BackupReconcilerTest, AJobThatCannotBeCreatedFailsItsBackupWithTheReason) {
   form();
   ask({{"backup", {{"to", volume}}}});
   request("one");
   refuse(world_, "/jobs", 403, "exceeded quota");
-  round();
+  reconcile();
   world_.clock.advance(std::chrono::seconds(plan::job_start_seconds_max));
-  round();
+  reconcile();
   EXPECT_EQ(text_field(backups().front(), {"status", "phase"}), "Failed");
   EXPECT_TRUE(has(text_field(backups().front(), {"status", "message"}), "exceeded quota"));
 }
 
-TEST_F(BackupKeeperTest, ASidecarDoesNotKeepABackupFromFinishing) {
+TEST_F(BackupReconcilerTest, ASidecarDoesNotKeepABackupFromFinishing) {
   form();
   ask({{"backup", {{"to", volume}}}});
   request("one");
-  round();
+  reconcile();
   put_pod("one", Json::parse(R"({"phase": "Running", "containerStatuses": [{"name": "a-proxy"},
       {"name": "aspenctl", "state": {"terminated": {"exitCode": 0}}}]})"));
-  round();
+  reconcile();
   EXPECT_EQ(text_field(backups().front(), {"status", "phase"}), "Succeeded");
 }
 
-TEST_F(BackupKeeperTest, TheWindowFollowsContinuousBackupAndItsErrorsAreReported) {
+TEST_F(BackupReconcilerTest, TheWindowFollowsContinuousBackupAndItsErrorsAreReported) {
   form();
   ask({{"backup", {{"to", volume}, {"changes", true}}}});
-  round();
+  reconcile();
   Json pod = world_.kube.get(resources::deployments, {"blue", "c-changes"})["spec"]["template"];
   pod["metadata"].update({{"namespace", "blue"}, {"name", "follower"}});
   pod["status"]["conditions"] = Json::array({{{"type", "Ready"}, {"status", "True"}}});
@@ -180,138 +178,183 @@ TEST_F(BackupKeeperTest, TheWindowFollowsContinuousBackupAndItsErrorsAreReported
     if (!call.path.ends_with("/follower/log")) return std::nullopt;
     return KubeReply{200, log};
   };
-  round();
+  reconcile();
   EXPECT_EQ(api::to_timestamp(world_.cluster().backups.restorable_until), saved);
   log += in(30) + " aspenctl: AccessDenied: trying again every 10 s\n";
   world_.clock.advance(std::chrono::seconds(31));
-  round();
+  reconcile();
   EXPECT_TRUE(has(world_.cluster().backups.message, saved + ": aspenctl: AccessDenied"));
   world_.clock.advance(std::chrono::seconds(120));
-  round();
+  reconcile();
   EXPECT_EQ(world_.cluster().backups.message, "");
 }
 
-TEST_F(BackupKeeperTest, TheFirstFailedAttemptOfARestoreIsReportedInFieldNames) {
+TEST_F(BackupReconcilerTest, TheFirstFailedAttemptOfARestoreIsReportedInFieldNames) {
   world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
-  for (int i = 0; i < 2; ++i) round();
+  for (int i = 0; i < 2; ++i) reconcile();
   end_pod("c-restore", "A restore is possible up to --revision 7 or --until noon");
-  for (int i = 0; i < 2; ++i) round();
+  for (int i = 0; i < 2; ++i) reconcile();
   static_cast<void>(world_.pass());
   EXPECT_TRUE(has(world_.condition("Degraded").message,
                   "spec.bootstrap.backup.revision 7 or spec.bootstrap.backup.until noon"));
   EXPECT_EQ(jobs().size(), 1U) << "it goes on trying";
 }
 
-TEST_F(BackupKeeperTest, ALostStatusStartsNoRestoreBesideMembersThatHaveData) {
+TEST_F(BackupReconcilerTest, ALostStatusStartsNoRestoreBesideMembersThatHaveData) {
   world_.form(3);
   world_.kube.erase(resources::claims, {"blue", "data-c-0"});
   world_.ask_for(3, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
   Json resource = world_.kube.get(resources::aspen_clusters, world_.key);
   resource.erase("status");
   world_.kube.put(resources::aspen_clusters, resource);
-  for (int i = 0; i < 3; ++i) round();
+  for (int i = 0; i < 3; ++i) reconcile();
   EXPECT_TRUE(world_.kube.get(resources::claims, {"blue", "data-c-0"}).is_null());
   EXPECT_TRUE(jobs().empty());
 }
 
-TEST_F(BackupKeeperTest, TheRestoreJobOfAFormerClusterProvesNothing) {
+TEST_F(BackupReconcilerTest, TheRestoreJobOfAFormerClusterProvesNothing) {
   world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
-  for (int i = 0; i < 2; ++i) round();
+  for (int i = 0; i < 2; ++i) reconcile();
   end_job("c-restore", "Complete", "{}");
   Json job = jobs().at(0);
   job.at("metadata").erase("ownerReferences");
   world_.kube.put(resources::jobs, job);
-  round();
+  reconcile();
   EXPECT_TRUE(jobs().empty());
   EXPECT_FALSE(has(world_.kube.get(resources::claims, {"blue", "data-c-0"}).dump(), "done"));
 }
 
-TEST_F(BackupKeeperTest, ABackupWithoutItsClusterWaitsAndSaysSo) {
+TEST_F(BackupReconcilerTest, ABackupWithoutItsClusterWaitsAndSaysSo) {
   world_.kube.put(resources::aspen_backups, {{"metadata", {{"namespace", "blue"}, {"name", "one"}}},
                                              {"spec", {{"cluster", "c"}, {"to", volume}}}});
-  round();
+  reconcile();
   EXPECT_NE(text_field(backups().front(), {"status", "message"}).find("no AspenCluster c"),
             std::string::npos);
   form();
-  round();
+  reconcile();
   EXPECT_EQ(jobs().size(), 1U);
 }
 
 // Goal: an operator that is newer than the definitions or its rights goes on with everything else.
-TEST_F(BackupKeeperTest, WithoutTheDefinitionOrTheRightItSaysSoOnce) {
+TEST_F(BackupReconcilerTest, WithoutTheDefinitionOrTheRightItSaysSoOnce) {
   form();
   world_.kube.fault = [](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
     return has(request.path, "aspenbackups")
                ? std::optional<Result<KubeReply>>(status_of(404, "NotFound"))
                : std::nullopt;
   };
-  for (int i = 0; i < 3; ++i) round();
+  for (int i = 0; i < 3; ++i) reconcile();
   EXPECT_EQ(count(world_.log.warnings, "cannot reconcile backups"), 1U);
+  EXPECT_TRUE(result_.failed);
   EXPECT_TRUE(jobs().empty());
 }
 
-TEST_F(BackupKeeperTest, AClusterBeginsWithABackup) {
+TEST_F(BackupReconcilerTest, AClusterBeginsWithABackup) {
   world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
   static_cast<void>(world_.pass());
   EXPECT_TRUE(world_.kube.get(resources::stateful_sets, world_.key).is_null());
-  round();
+  reconcile();
   const NamespacedName claim{"blue", "data-c-0"};
   ASSERT_FALSE(world_.kube.get(resources::claims, claim).is_null());
-  round();
+  reconcile();
   ASSERT_EQ(jobs().size(), 1U);
   // What is wrong is said, and tried anew.
   end_job("c-restore", "Failed", "aspenctl: there is no backup");
-  round();
+  reconcile();
   static_cast<void>(world_.pass());
   EXPECT_TRUE(has(world_.condition("Degraded").message, "there is no backup"));
-  round();
+  reconcile();
   EXPECT_TRUE(jobs().empty());
-  round();
+  reconcile();
   end_job("c-restore", "Complete", "{}");
-  round();
+  reconcile();
   static_cast<void>(world_.pass());
   EXPECT_FALSE(world_.kube.get(resources::stateful_sets, world_.key).is_null());
   EXPECT_EQ(world_.condition("Degraded").status, api::Truth::no);
-  round();
+  reconcile();
   EXPECT_TRUE(jobs().empty()) << "its pod would keep the claim from ever ending";
 }
 
-TEST_F(BackupKeeperTest, ChangesAreKeptByOnePodForAsLongAsThatIsWanted) {
+TEST_F(BackupReconcilerTest, ChangesAreKeptByOnePodForAsLongAsThatIsWanted) {
   form();
   const Json wish = {{"to", volume}, {"changes", true}};
   ask({{"backup", wish}});
-  round();
+  reconcile();
   const NamespacedName name{"blue", "c-changes"};
   Json deployment = world_.kube.get(resources::deployments, name);
   ASSERT_FALSE(deployment.is_null());
   EXPECT_EQ(text_field(deployment, {"spec", "strategy", "type"}), "Recreate");
   EXPECT_TRUE(has(deployment.dump(), R"("backup","follow","/backups/blue/c")"));
   world_.kube.forget_calls();
-  for (int i = 0; i < 3; ++i) round();
+  for (int i = 0; i < 3; ++i) reconcile();
   EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
   deployment["status"]["conditions"] =
       Json::array({{{"type", "Available"},
                     {"status", "False"},
                     {"lastTransitionTime", "2020-01-01T00:00:00Z"}}});
   world_.kube.put(resources::deployments, deployment);
-  round();
+  reconcile();
   EXPECT_TRUE(has(world_.cluster().backups.message, "Deployment c-changes"));
   ask({{"backup", wish}, {"hibernated", true}});
-  round();
+  reconcile();
   EXPECT_TRUE(world_.kube.get(resources::deployments, name).is_null());
   EXPECT_EQ(world_.cluster().backups.message, "");
 }
 
-TEST_F(BackupKeeperTest, AnotherWishEndsTheJobOfTheFormerOne) {
+TEST_F(BackupReconcilerTest, AnotherWishEndsTheJobOfTheFormerOne) {
   world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
-  for (int i = 0; i < 3; ++i) round();
+  for (int i = 0; i < 3; ++i) reconcile();
   const Json first = jobs().at(0);
   world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", {{"claim", "others"}}}}}}}});
-  round();
-  round();
+  reconcile();
+  reconcile();
   ASSERT_EQ(jobs().size(), 1U);
   EXPECT_NE(jobs().front(), first);
   EXPECT_NE(jobs().front().dump().find("others"), std::string::npos);
+}
+
+TEST_F(BackupReconcilerTest, PollsFasterWhileABackupRuns) {
+  form();
+  ask({{"backup", {{"to", volume}}}});
+  reconcile();
+  EXPECT_EQ(result_.again, Duration(std::chrono::seconds(10)));
+  request("one");
+  reconcile();
+  EXPECT_EQ(result_.again, Duration(std::chrono::seconds(1)));
+  EXPECT_FALSE(result_.failed);
+}
+
+TEST_F(BackupReconcilerTest, TwoBackupsOfAClusterRunOneAfterTheOther) {
+  form();
+  ask({{"backup", {{"to", volume}}}});
+  request("a");
+  request("b");
+  for (int i = 0; i < 3; ++i) reconcile("blue");
+  ASSERT_EQ(jobs().size(), 1U);
+  end_job("a", "Complete", "{}");
+  for (int i = 0; i < 3; ++i) reconcile("blue");
+  ASSERT_EQ(jobs().size(), 1U);
+  EXPECT_EQ(namespaced_name(jobs().front()).name, "b");
+}
+
+// The listing of another namespace lacks this cluster's Jobs and backups.
+TEST_F(BackupReconcilerTest, AKeyTouchesOnlyTheClustersOfItsNamespace) {
+  form();
+  ask({{"backup", {{"schedule", "@daily"}, {"to", volume}}}});
+  world_.kube.forget_calls();
+  reconcile("green");
+  EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
+  reconcile("blue");
+  EXPECT_EQ(backups().size(), 1U);
+}
+
+TEST_F(BackupReconcilerTest, WritesNothingWithoutTheLease) {
+  world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
+  request("one");
+  world_.leads = false;
+  reconcile();
+  EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
+  EXPECT_GT(result_.again, Duration(0));
 }
 
 }  // namespace

@@ -1,0 +1,46 @@
+// One pass over one cluster: gather the facts, write the objects that follow from the specification
+// alone, ask the planner, write the status, take the one step. Level-triggered: nothing is
+// remembered that a restart would miss.
+//
+// The status is written before the step, so that what the next pass relies on (the cluster id,
+// since when a disk is seen as lost) stands there before anything follows from it.
+//
+// Owner: the assembly. Thread: any, but one at a time for one cluster, as WorkQueue gives them. A
+// pass blocks on the network: limits of the transport for each call, report_seconds for the nodes.
+#pragma once
+
+#include <chrono>
+#include <stop_token>
+#include <string>
+
+#include "operator/control/cluster_record.h"
+#include "operator/control/pass_metrics.h"
+#include "operator/control/reconciler.h"
+#include "operator/plan/children.h"
+
+namespace aspen::control {
+
+class ClusterReconciler {
+ public:
+  ClusterReconciler(ReconcilerPorts ports, plan::Defaults defaults);
+  ClusterReconciler(const ClusterReconciler&) = delete;
+  ClusterReconciler& operator=(const ClusterReconciler&) = delete;
+
+  // In which the caches have likely shown what is newer than them.
+  static constexpr Duration caches_follow = std::chrono::milliseconds(200);
+
+  [[nodiscard]] ReconcileResult reconcile(const NamespacedName& key, const std::stop_token& stop);
+
+  // Why there can be no pass, in the condition Degraded and an event; nothing else is looked at.
+  void explain(const NamespacedName& key, const std::string& why, const std::stop_token& stop);
+
+  [[nodiscard]] PassMetrics& metrics() noexcept { return metrics_; }
+
+ private:
+  ReconcilerPorts ports_;
+  plan::Defaults defaults_;
+  ClusterRecords records_;
+  PassMetrics metrics_;
+};
+
+}  // namespace aspen::control

@@ -1,0 +1,58 @@
+// Migrates a running etcd into a new cluster: runs the import Job, reports its progress in
+// status.etcd, and signals the cutover to its pod. plan::plan_takeover() makes the decisions.
+//
+// The key is an AspenCluster, separate from that cluster's own key because clients cannot write
+// during a cutover, so it must not wait for a member that does not answer. Jobs are not watched, so
+// the key polls. For a cluster without a migration, that makes no call to the API server.
+//
+// Owner and thread: see reconciler.h; one reconcile at a time.
+#pragma once
+
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "operator/control/reconciler.h"
+#include "operator/plan/takeover.h"
+
+namespace aspen::control {
+
+class MigrationReconciler {
+ public:
+  MigrationReconciler(ReconcilerPorts ports, plan::Defaults defaults)
+      : ports_(std::move(ports)), defaults_(std::move(defaults)) {}
+
+  [[nodiscard]] ReconcileResult reconcile(const NamespacedName& key, const std::stop_token& stop);
+
+ private:
+  // Takes one step, and returns whether the cutover is in progress.
+  [[nodiscard]] ApiResult<bool> advance(const api::Cluster& cluster, const Object& resource,
+                                        const std::stop_token& stop);
+  // Reads the members' claims while the migration may run, and marks them once it is over.
+  [[nodiscard]] ApiResult<plan::TakeoverClaims> check_claims(const api::Cluster& cluster,
+                                                             const std::stop_token& stop);
+  struct ImportJob {
+    Json job;
+    std::vector<Json> pods;
+    std::string lingers;  // see plan::TakeoverJob
+  };
+  // Null if the cluster has no import Job.
+  [[nodiscard]] ApiResult<std::optional<ImportJob>> find_job(const api::Cluster& cluster,
+                                                             const std::stop_token& stop);
+  [[nodiscard]] ApiResult<void> execute(plan::TakeoverStep step, const api::Cluster& cluster,
+                                        const std::optional<ImportJob>& seen,
+                                        const std::stop_token& stop);
+  [[nodiscard]] ApiResult<void> set_running(const Json& job, bool runs,
+                                            const std::stop_token& stop);
+  [[nodiscard]] ApiResult<void> write_status(const api::Cluster& cluster, const Object& resource,
+                                             const api::TakeoverRecord& record,
+                                             const std::stop_token& stop);
+
+  ReconcilerPorts ports_;
+  const plan::Defaults defaults_;
+  LastErrors errors_;
+};
+
+}  // namespace aspen::control
