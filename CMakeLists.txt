@@ -40,8 +40,8 @@ foreach(folder
     node/membership node/wire node/actor node/cluster node/remote node/ractor node/replica
     node/platform/posix node/platform/prometheus node/platform/log
     node/storage/wal node/storage/rocksdb node/storage/data_directory
-    node/net/tcp node/net/tls node/net/quic node/net/http node/net/http2 node/net/tcp_node
-    node/api/pipeline node/api/services node/api/json
+    node/net/tcp node/net/tls node/net/quic node/net/http node/net/tcp_node
+    node/api/pipeline node/api/json node/api/rpc node/api/services node/api
     node/client node/backup/s3 node/backup/age node/backup node/cli
     node/server/config node/server examples/remote examples/replicated)
   add_subdirectory(${folder})

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
-#include "node/net/http/http_server.h"
+#include "node/net/http/probe_server.h"
 #include "node/platform/posix/clock.h"
 #include "node/platform/posix/entropy.h"
 #include "node/platform/prometheus/prometheus_telemetry.h"
@@ -61,7 +61,7 @@ struct OperatorAssembly::Parts {
   adapter::x509::RememberingAuthority authority{x509};
   std::atomic<bool> stopping{false};
   control::Controller controller;
-  std::unique_ptr<net::HttpServer> http;
+  std::unique_ptr<net::http::ProbeServer> http;
 };
 
 OperatorAssembly::OperatorAssembly(const OperatorOptions& options, KubeTransport& transport,
@@ -78,10 +78,11 @@ std::optional<std::string> OperatorAssembly::start() {
               "Always 1. The label gives the operator's version.",
               {{"version", version}}})
       .set(1);
-  auto http = net::HttpServer::start(
+  auto http = net::http::ProbeServer::start(
       {parts.options.listen_http},
       {[&parts] { return parts.telemetry.serialize(); }, [&parts] { return parts.health(); },
-       version, net::Versions::own_alone});
+       version, net::http::Versions::own_alone},
+      parts.clock);
   if (!http) return "--listen-http " + parts.options.listen_http + ": " + http.error().what;
   parts.http = std::move(*http);
   parts.controller.start();

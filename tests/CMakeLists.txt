@@ -2,8 +2,8 @@ set(folders
     support released base crypto raft kv storage/snapshot membership wire actor cluster remote
     ractor replica platform/posix platform/prometheus platform/log
     storage/wal storage/rocksdb storage/data_directory
-    net/tcp net/tls net/quic net/http net/http2
-    api/pipeline api/services api/json api/grpc api/grpc_interop
+    net/tcp net/tls net/quic net/http
+    api/pipeline api/rpc api/services api/json api/grpc api/grpc_interop
     client backup/s3 backup/age backup cli
     server/config server operator contract sim fuzz bench interop e2e tidy docker charts)
 # The program of the fuzz targets holds decoders of both.

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "node/base/error.h"
-#include "node/raft/core.h"
+#include "node/raft/status.h"
 
 namespace aspen::membership {
 

@@ -9,7 +9,7 @@
 
 #include "node/base/ids.h"
 #include "node/base/membership.h"
-#include "node/raft/core.h"
+#include "node/raft/status.h"
 
 namespace aspen::membership {
 

@@ -1,12 +1,12 @@
-// What the actors of a replica tell each other, and what the gateway asks of them.
+// What the actors of a replica tell each other, and what the request pipeline asks of them.
 //
-//   gateway --Propose, Read--> RaftActor --WriteLog--> LogWriter --LogDone--> RaftActor
+//  pipeline --Propose, Read--> RaftActor --WriteLog--> LogWriter --LogDone--> RaftActor
 //                              RaftActor --ApplyCommitted, ExecuteReads--> Applier --AppliedUpTo-->
 //                              RaftActor --ReadLog--> LogReader --LogRead--> RaftActor
 //                              Applier --ScanRead--> Reader
 //
-// Answers to the gateway leave from where they arise: the Applier, the Reader, or the RaftActor for
-// refusals.
+// Answers to the pipeline leave from where they arise: the Applier, the Reader, or the RaftActor
+// for refusals.
 #pragma once
 
 #include <cstdint>
@@ -41,7 +41,7 @@ namespace aspen::replica {
 
 class Checkpoint;  // checkpoint.h
 
-// ---- asked by the gateway
+// ---- asked by the request pipeline
 
 struct ReplyHeader {
   ClusterId cluster;

@@ -15,7 +15,7 @@ add_library(aspen_assembly STATIC assembly.cc actors_json.cc)
 target_compile_options(aspen_assembly PRIVATE ${ASPEN_WARNINGS})
 target_link_libraries(aspen_assembly PUBLIC
   aspen_config aspen_data_directory aspen_node_health aspen_node_peers aspen_pipeline aspen_replica
-  aspen_cluster aspen_http2 aspen_http aspen_prometheus aspen_log aspen_posix aspen_wal
+  aspen_cluster aspen_client_port aspen_http aspen_prometheus aspen_log aspen_posix aspen_wal
   aspen_rocksdb aspen_tcp aspen_tls aspen_quic)
 aspen_old_include(assembly assembly server/assembly)
 aspen_old_include(assembly adapter/log/log_sink platform/log/log_sink)

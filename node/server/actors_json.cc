@@ -16,22 +16,22 @@ double ms(Duration duration) {
   return std::chrono::duration<double, std::milli>(duration).count();
 }
 
-const char* name_of(pipeline::ActorState state) {
+const char* name_of(services::ActorState state) {
   switch (state) {
-    case pipeline::ActorState::starting:
+    case services::ActorState::starting:
       return "starting";
-    case pipeline::ActorState::running:
+    case services::ActorState::running:
       return "running";
-    case pipeline::ActorState::stopping:
+    case services::ActorState::stopping:
       return "stopping";
-    case pipeline::ActorState::restarting:
+    case services::ActorState::restarting:
       return "restarting";
   }
   ASPEN_UNREACHABLE();
 }
 
-Json json_of(const pipeline::ActorDetail& detail) {
-  const pipeline::ActorLine& line = detail.line;
+Json json_of(const services::ActorDetail& detail) {
+  const services::ActorLine& line = detail.line;
   Json messages = Json::object();
   Json shows = Json::object();
   Json waits_for = Json::array();
@@ -66,11 +66,11 @@ Json json_of(const pipeline::ActorDetail& detail) {
 
 }  // namespace
 
-std::string actors_json(pipeline::SystemActors& actors, Instant now) {
+std::string actors_json(services::SystemActors& actors, Instant now) {
   Json all = Json::array();
   const auto seen = actors.look(actors_shown_max);
   if (seen) {
-    for (const pipeline::ActorDetail& detail : *seen) all.push_back(json_of(detail));
+    for (const services::ActorDetail& detail : *seen) all.push_back(json_of(detail));
   }
   const bool more = all.size() == actors_shown_max;
   const Json body{{"at_ms", ms(now - Instant{})}, {"more", more}, {"actors", std::move(all)}};

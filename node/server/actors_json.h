@@ -3,12 +3,12 @@
 
 #include <string>
 
-#include "node/api/pipeline/actors.h"
+#include "node/api/services/actors.h"
 
 namespace aspen {
 
 // Blocks for as long as an actor may take to answer. Throws nothing; without an answer there are no
 // actors in it.
-[[nodiscard]] std::string actors_json(pipeline::SystemActors& actors, Instant now);
+[[nodiscard]] std::string actors_json(services::SystemActors& actors, Instant now);
 
 }  // namespace aspen

@@ -12,8 +12,7 @@
 #include <utility>
 
 #include "node/actor/thread_system.h"
-#include "node/net/http/http_server.h"
-#include "node/net/http2/http2_server.h"
+#include "node/net/http/probe_server.h"
 #include "node/platform/posix/clock.h"
 #include "node/platform/posix/entropy.h"
 #include "node/platform/posix/file_system.h"
@@ -27,7 +26,8 @@
 #include "node/net/quic/node_key.h"
 #include "node/net/quic/quic_transport.h"
 #endif
-#include "node/api/pipeline/gateway.h"
+#include "node/api/client_port.h"
+#include "node/api/pipeline/replica_backend.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/base/written_address.h"
@@ -179,11 +179,12 @@ struct Assembly::Parts {
   std::unique_ptr<actor::ThreadSystem> system;
   actor::Ref<replica::RaftProtocol> raft;
   actor::Ref<replica::NodeProtocol> node;
-  std::unique_ptr<pipeline::Gateway> gateway;
-  std::unique_ptr<pipeline::SystemActors> actors;
-  net::PageSources pages;
-  std::unique_ptr<net::ClientPort> client_port;
-  std::unique_ptr<net::HttpServer> http;
+  std::unique_ptr<pipeline::ReplicaBackend> backend;
+  std::unique_ptr<pipeline::Pipeline> requests;
+  std::unique_ptr<services::SystemActors> actors;
+  net::http::PageSources pages;
+  std::unique_ptr<api::ClientPort> client_port;
+  std::unique_ptr<net::http::ProbeServer> http;
 };
 
 std::unique_ptr<StartFailure> Assembly::Parts::share_files() {
@@ -501,21 +502,24 @@ std::string Assembly::Parts::control_socket() const {
 }
 
 std::unique_ptr<StartFailure> Assembly::Parts::serve() {
-  gateway = std::make_unique<pipeline::Gateway>(
-      pipeline::Gateway::Parts{clock, health, raft, node, entropy},
-      pipeline::GatewayOptions{config.election_timeout, large_answers_memory(memory_limit())});
-  actors = std::make_unique<pipeline::SystemActors>(*system);
-  pages = {[this] { return metrics(); }, [this] { return gateway->health({}); }, version};
+  using pipeline::ReplicaBackend;
+  backend = std::make_unique<ReplicaBackend>(
+      ReplicaBackend::Parts{clock, health, raft, node, entropy},
+      ReplicaBackend::Options{config.election_timeout, large_answers_memory(memory_limit())});
+  requests = std::make_unique<pipeline::Pipeline>(*backend);
+  actors = std::make_unique<services::SystemActors>(*system);
+  pages = {[this] { return metrics(); }, [this] { return backend->health(); }, version};
   pages.actors = [this] { return actors_json(*actors, clock.now()); };
-  net::ClientPortOptions options;
+  api::ClientPort::Options options;
   options.listen = {config.listen_client};
-  options.reflection = config.grpc_reflection ? net::Reflection::on : net::Reflection::off;
+  options.reflection =
+      config.grpc_reflection ? services::Reflection::on : services::Reflection::off;
   options.version = version;
   options.memory_bytes = client_memory(memory_limit());
   options.answers_bytes_max = answers_memory(memory_limit());
   options.control_socket = control_socket();
-  Result<std::unique_ptr<net::ClientPort>> served = net::start_http2_server(
-      options, {*gateway, clock, telemetry, client_certificates.get(), &log, actors.get(),
+  Result<std::unique_ptr<api::ClientPort>> served = api::ClientPort::start(
+      options, {*requests, clock, telemetry, client_certificates.get(), &log, actors.get(),
                 peer_certificates.get(), client_admission.get(), &pages,
                 [this] { return disk.measure(clock.now()); }});
   if (!served) {
@@ -525,8 +529,8 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
         Error{served.error().code, served.error().what});
   }
   client_port = std::move(*served);
-  Result<std::unique_ptr<net::HttpServer>> shown =
-      net::HttpServer::start({config.listen_http}, pages, http_admission.get());
+  Result<std::unique_ptr<net::http::ProbeServer>> shown =
+      net::http::ProbeServer::start({config.listen_http}, pages, clock, http_admission.get());
   if (!shown) return failure("--listen-http " + config.listen_http, shown.error());
   http = std::move(*shown);
   log.info("node", "serving",

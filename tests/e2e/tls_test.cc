@@ -217,9 +217,8 @@ TEST_F(Tls, CertificateThatExpiresIsRefusedAndItsRenewalHeals) {
 // Whoever looks at a busy node sees which part of it is busy.
 TEST_F(Tls, NoThreadOfANodeIsCalledLikeTheProgram) {
   const pid_t node = cluster.node(0).pid;
-  for (const char* name :
-       {"consensus", "log", "state", "reads", "log-reads", "snapshots", "log-spares", "accept",
-        "http", "http-pages", "tls-client", "tls-peer", "rocksdb:timer"}) {
+  for (const char* name : {"consensus", "log", "state", "reads", "log-reads", "snapshots",
+                           "log-spares", "http", "tls-client", "tls-peer", "rocksdb:timer"}) {
     EXPECT_TRUE(eventually([&] { return support::thread_names(node).count(name) == 1; })) << name;
   }
   EXPECT_FALSE(support::thread_names(node).contains("aspen-node"));

@@ -20,7 +20,7 @@ set(readers node/backup/names.cc node/client/endpoint.cc)
 list(TRANSFORM readers PREPEND ${CMAKE_SOURCE_DIR}/)
 set(helpers json_edit.cc operator_scenes.cc played_call.cc sim_node.cc ${readers})
 set(modules
-    aspen_age aspen_config aspen_data_directory aspen_etcd_codec aspen_http aspen_http2 aspen_json
+    aspen_age aspen_config aspen_data_directory aspen_etcd_codec aspen_http aspen_rpc aspen_json
     aspen_log_contract aspen_memory_kube aspen_node_health aspen_node_peers aspen_operator_kube
     aspen_quic aspen_ractor aspen_remote aspen_s3 aspen_services aspen_sim_transport
     aspen_state_contract aspen_tls)

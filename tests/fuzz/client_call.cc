@@ -24,9 +24,9 @@ constexpr int then_sleeps = 12;  // with both bits: for as long as the shortest 
 // Not here: streams that need a thread (Snapshot, WatchNodes, Health.Watch), and the services that
 // read next to nothing of a request. New ones go to the end, so that kept inputs mean what they
 // did.
-const std::vector<pipeline::MethodName>& methods() {
-  static const std::vector<pipeline::MethodName> all = [] {
-    std::vector<pipeline::MethodName> names;
+const std::vector<MethodName>& methods() {
+  static const std::vector<MethodName> all = [] {
+    std::vector<MethodName> names;
     const auto add = [&names](const char* service, std::initializer_list<const char*> its) {
       for (const char* const method : its) names.push_back({service, method});
     };
@@ -51,7 +51,7 @@ const std::vector<pipeline::MethodName>& methods() {
 struct Step {
   explicit Step(Reader in)
       : method(methods()[in.u8() % methods().size()]), choice(in.u8()), request(in.rest()) {}
-  const pipeline::MethodName& method;
+  const MethodName& method;
   const int choice;
   const std::string_view request;
 };
@@ -76,14 +76,9 @@ class Visit {
   // True if it was answered.
   bool take(const Step& step) {
     SimNode& node = nodes_[step.choice & at_second_node];
-    const auto& served = node.client_services().methods();
-    const auto method = std::ranges::find_if(served, [&step](const auto& each) {
-      return each->method.name.method == step.method.method &&
-             each->method.name.service == step.method.service;
-    });
-    ASPEN_ASSERT(method != served.end());
-    const auto call = std::make_shared<PlayedCall>(
-        site_.world, (*method)->method, pipeline::Caller{node.service().latest_deadline()});
+    rpc::Route* route = node.router().find("/" + step.method.service + "/" + step.method.method);
+    ASPEN_ASSERT(route != nullptr);
+    const auto call = std::make_shared<PlayedCall>(site_.world, *route);
     calls_.push_back(call);
     call->start(step.request);
     site_.world.run_for(pause_of(step.choice));
@@ -92,7 +87,8 @@ class Visit {
 
   [[nodiscard]] pipeline::NodeView view() {
     std::optional<pipeline::NodeView> seen;
-    nodes_[0].service().view({}, [&seen](auto&& reply) { seen = reply.value().body; });
+    nodes_[0].pipeline().submit(pipeline::GetStatus{}, {},
+                                [&seen](auto&& reply) { seen = reply.value().body; });
     site_.world.run_until_idle();
     return seen.value();
   }
@@ -120,7 +116,7 @@ class Script {
 
   // `request` is in protobuf's text format, and must be answered.
   Script& call(std::string_view method, const std::string& request, int choice = 0) {
-    const auto name = std::ranges::find(methods(), method, &pipeline::MethodName::method);
+    const auto name = std::ranges::find(methods(), method, &MethodName::method);
     const auto message = message_of(*declared(*name).input_type());
     ASPEN_ASSERT(google::protobuf::TextFormat::ParseFromString(request, message.get()));
     const std::string step = input_of({static_cast<int>(name - methods().begin()), choice},

@@ -1,7 +1,7 @@
 // What a client of HTTP/1.1 sends to the client port. Choices: how many bytes come at a time, and
 // how many seconds lie between them; then the bytes follow. The laws: when the client has gone,
 // each call has ended and holds nothing; nobody hears more than a few words for each that he says.
-#include "node/net/http2/http1_session.h"
+#include "node/net/http/http1_session.h"
 
 #include "tests/fuzz/echo_server.h"
 #include "tests/fuzz/target.h"
@@ -17,11 +17,11 @@ void attempt(std::string_view input) {
   const std::size_t heard_bytes_max = 512 + 32 * in.left();
   std::size_t heard_bytes = 0;
   static EchoServer server;
-  server.converse<net::http2::Http1Session>(in.rest(), piece_bytes, pause,
-                                            [&](std::string_view heard) {
-                                              heard_bytes += heard.size();
-                                              ASPEN_ASSERT(heard_bytes <= heard_bytes_max);
-                                            });
+  server.converse<net::http::Http1Session>(in.rest(), piece_bytes, pause,
+                                           [&](std::string_view heard) {
+                                             heard_bytes += heard.size();
+                                             ASPEN_ASSERT(heard_bytes <= heard_bytes_max);
+                                           });
 }
 
 std::string post(const std::string& path, const std::string& body) {

@@ -1,20 +1,20 @@
 // What a client sends to the client port. Choices: how many bytes come at a time, and how many
 // seconds lie between them; then the bytes follow, behind a client's first words. The laws: what
 // the client hears are whole frames, and when it has gone, each call has ended and holds nothing.
-#include "node/net/http2/session.h"
+#include "node/net/http/http2_session.h"
 
 #include <nghttp2/nghttp2.h>
 
+#include "tests/api/rpc/frames.h"
 #include "tests/fuzz/echo_server.h"
 #include "tests/fuzz/target.h"
-#include "tests/net/http2/frames.h"
 
 namespace aspen::fuzz::http2_session {
 namespace {
 
-using net::http2::big_endian;
-using net::http2::field;
-using net::http2::frame;
+using net::http::big_endian;
+using net::http::field;
+using net::http::frame;
 
 constexpr const char* once_path = "/fuzz.Echo/Once";
 constexpr const char* always_path = "/fuzz.Echo/Always";
@@ -37,14 +37,14 @@ void attempt(std::string_view input) {
   const std::size_t piece_bytes = std::size_t{in.u8()} * 4 + 1;
   const auto pause = std::chrono::seconds(in.u8() / 8);
   const std::string said =
-      std::string(net::http2::client_preface) + frame({NGHTTP2_SETTINGS}) + std::string(in.rest());
+      std::string(net::http::client_preface) + frame({NGHTTP2_SETTINGS}) + std::string(in.rest());
   static EchoServer server;
-  server.converse<net::http2::Session>(said, piece_bytes, pause, check_frames);
+  server.converse<net::http::Http2Session>(said, piece_bytes, pause, check_frames);
 }
 
 std::string head(std::uint32_t stream, const char* path, const std::string& others = {}) {
   return frame({NGHTTP2_HEADERS, NGHTTP2_FLAG_END_HEADERS, stream},
-               net::http2::request_fields(path) + others);
+               net::http::request_fields(path) + others);
 }
 
 std::string body(std::uint32_t stream, std::string_view message, std::uint8_t flags) {

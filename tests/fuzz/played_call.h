@@ -1,64 +1,58 @@
-// One call of a method as a server carries it, with a client that says one request and takes all
-// answers. It aborts the program when the service ends a call twice, refuses without a status, or
-// answers with bytes that are not the method's answer.
+// The transport of one call, for a client that sends one request and takes all responses. It aborts
+// the program when a call ends twice, fails without a status, or responds with bytes that are not
+// the method's response.
 //
-// Owner: who makes it, until the node has stopped. Thread: that of the simulated world.
+// Owner: whoever makes it, until the node has stopped. Thread: that of the simulated world.
 #pragma once
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "node/actor/sim_system.h"
-#include "node/api/pipeline/method.h"
+#include "node/api/rpc/route.h"
 
 namespace aspen::fuzz {
+
+struct MethodName {
+  std::string service;
+  std::string method;
+};
 
 // An empty one.
 [[nodiscard]] std::unique_ptr<google::protobuf::Message> message_of(
     const google::protobuf::Descriptor& type);
 // Precondition: a service declares it.
-[[nodiscard]] const google::protobuf::MethodDescriptor& declared(const pipeline::MethodName& name);
+[[nodiscard]] const google::protobuf::MethodDescriptor& declared(const MethodName& name);
 
-class PlayedCall final : public pipeline::Call,
-                         public pipeline::Stream,
-                         public std::enable_shared_from_this<PlayedCall> {
+class PlayedCall final : private rpc::CallTransport, private net::http::Executor {
  public:
-  PlayedCall(actor::SimWorld& world, const pipeline::Method& method, pipeline::Caller caller);
+  PlayedCall(actor::SimWorld& world, rpc::Route& route) : world_(world), route_(route) {}
 
   void start(std::string_view request);
-  // The client goes. A stream ends by that; a call is still the service's to end.
+  // The client leaves a stream or a long poll. A unary call is still the service's to end.
   void leave();
 
   [[nodiscard]] bool answered() const noexcept { return answers_ > 0; }
-  [[nodiscard]] bool ended() const noexcept { return end_.has_value(); }
+  [[nodiscard]] bool ended() const noexcept { return holds() == 0; }
 
  private:
-  [[nodiscard]] const pipeline::Caller& caller() const noexcept override { return caller_; }
-  [[nodiscard]] bool finished() const noexcept override { return false; }
-  void answer(std::size_t size_bytes, const Write& write) override;
-  void refuse(const Error& error, const pipeline::StatusOf& status_of) override;
-  void refuse(const Error& error) override { refuse(error, method_.status_of); }
-
-  void receive() override;
-  void send(pipeline::StreamMessage message) override;
-  void end(const Error& error) override;
-
-  void take(const std::string& answer);
-  // Tells the stream's handler later, since it may be holding a lock, and only while it is open.
-  void tell(std::function<void(pipeline::StreamHandler&)> what);
+  void post(std::function<void()> task) override;
+  void read_next() override;
+  void write(rpc::MessageView message) override;
+  void finish(const rpc::Status& status, std::optional<rpc::MessageView> response) override;
+  void take(rpc::MessageView message);
 
   actor::SimWorld& world_;
-  const pipeline::Method& method_;
-  const pipeline::Caller caller_;
+  rpc::Route& route_;
+  rpc::Call* call_ = nullptr;          // until it is detached
   std::optional<std::string> unread_;  // the request of a stream that has to ask for it
-  std::shared_ptr<pipeline::StreamHandler> handler_;  // until it is closed
   std::size_t answers_ = 0;
-  std::optional<Error> end_;
 };
 
 }  // namespace aspen::fuzz

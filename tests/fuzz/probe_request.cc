@@ -2,29 +2,47 @@
 // time. The laws: however it is cut, it gets the same answer; the answer's head has the server's
 // lines alone.
 #include <algorithm>
+#include <thread>
 
-#include "node/net/http/request_reader.h"
+#include "node/net/http/http1_session.h"
+#include "node/net/http/page_handler.h"
+#include "tests/api/manual_executor.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::probe_request {
 namespace {
 
-using net::RequestReader;
+namespace http = net::http;
 
-// Empty: the request is not whole.
-std::string answer_to(std::string_view said, std::size_t piece_bytes) {
-  static const net::PageSources sources{[] { return "metrics\n"; }, [] { return Health(); },
-                                        "0.1.0", net::Versions::of_node, [] { return "{}"; }};
-  RequestReader reader;
-  while (!said.empty()) {
-    const RequestReader::State state = reader.take(said.substr(0, piece_bytes));
-    said.remove_prefix(std::min(piece_bytes, said.size()));
-    if (state == RequestReader::State::incomplete) continue;
-    const bool whole = state == RequestReader::State::whole;
-    return response_text(whole ? page(reader.request(), sources) : reader.refusal(),
-                         net::BodySent::no);
+class Pages final : public http::Router {
+  [[nodiscard]] std::unique_ptr<http::RequestHandler> route(
+      const http::Headers&, http::Version, http::ConnectionState& connection,
+      http::RequestHandler::Notify notify) override {
+    return std::make_unique<http::PageHandler>(&sources_, connection, std::move(notify));
   }
-  return {};
+  const http::PageSources sources_{[] { return "metrics\n"; }, [] { return Health(); }, "0.1.0",
+                                   http::Versions::of_node, [] { return "{}"; }};
+};
+
+// The headers of the response. Empty: the request is not whole.
+std::string answer_to(std::string_view said, std::size_t piece_bytes) {
+  static Pages pages;
+  static net::ManualExecutor executor;
+  static http::ServerState server{pages, executor, http::Mode::probes};
+  http::Http1Session session({server, nullptr, [] {}}, Instant{});
+  std::string heard;
+  while (!said.empty() && !session.over()) {
+    session.receive(said.substr(0, piece_bytes), Instant{});
+    said.remove_prefix(std::min(piece_bytes, said.size()));
+    // Some pages are rendered on the worker thread.
+    while (executor.holds() > 0) {
+      if (!executor.run()) std::this_thread::yield();
+    }
+    ASPEN_ASSERT(!session.produce(heard, SIZE_MAX));
+  }
+  constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
+  if (heard.starts_with(go_on)) heard.erase(0, go_on.size());
+  return heard.empty() ? heard : heard.substr(0, heard.find("\r\n\r\n") + 4);
 }
 
 bool is_refusal(std::string_view answer) {

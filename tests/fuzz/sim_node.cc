@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "node/api/pipeline/gateway.h"
+#include "node/api/pipeline/replica_backend.h"
 #include "node/base/assert.h"
 #include "node/cluster/node_server.h"
 #include "node/replica/driver/raft_actor.h"
@@ -62,7 +62,8 @@ struct SimNode::Process {
   std::optional<data_directory::DataDirectory> directory;
   std::optional<ClusterPeers> peers;
   std::optional<actor::SimSystem> system;
-  std::optional<pipeline::Gateway> gateway;
+  std::optional<pipeline::ReplicaBackend> backend;
+  std::optional<pipeline::Pipeline> entry;
   std::optional<services::ClientServices> services;
 };
 
@@ -95,7 +96,7 @@ void SimNode::start() {
   p.system.emplace(options, site_.world, actor::SimWorkers{node_workers});
   spawn_actors();
   p.services.emplace(services::Options{"0", SIZE_MAX, services::Reflection::on},
-                     services::Ports{*p.gateway, site_.world, p.telemetry});
+                     services::Ports{*p.entry, site_.world, p.telemetry});
   site_.world.run_until_idle();
 }
 
@@ -133,8 +134,10 @@ void SimNode::spawn_actors() {
                                         p.log,       *this,         raft};
   const auto node = p.system->spawn<replica::NodeActor>(child, parts).value();
   connect_handlers(p.memory, ClusterTargets{raft, node, p.log});
-  p.gateway.emplace(pipeline::Gateway::Parts{site_.world, p.health, raft, node, site_.entropy},
-                    pipeline::GatewayOptions{election_timeout});
+  p.backend.emplace(
+      pipeline::ReplicaBackend::Parts{site_.world, p.health, raft, node, site_.entropy},
+      pipeline::ReplicaBackend::Options{election_timeout});
+  p.entry.emplace(*p.backend);
 }
 
 void SimNode::stop() {
@@ -153,12 +156,12 @@ void SimNode::start_again() {
   start();
 }
 
-pipeline::Service& SimNode::service() {
-  return *process_->gateway;
+pipeline::Pipeline& SimNode::pipeline() {
+  return *process_->entry;
 }
 
-const services::ClientServices& SimNode::client_services() const {
-  return *process_->services;
+rpc::Router& SimNode::router() {
+  return process_->services->router();
 }
 
 }  // namespace aspen::fuzz

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "node/actor/sim_system.h"
-#include "node/api/pipeline/service.h"
+#include "node/api/pipeline/pipeline.h"
 #include "node/api/services/client_services.h"
 #include "node/port/entropy.h"
 #include "node/port/fatal.h"
@@ -52,8 +52,8 @@ class SimNode final : private Fatal {
   // Another process, on what the last one has left. Precondition: it was stopped.
   void start_again();
 
-  [[nodiscard]] pipeline::Service& service();
-  [[nodiscard]] const services::ClientServices& client_services() const;
+  [[nodiscard]] pipeline::Pipeline& pipeline();
+  [[nodiscard]] rpc::Router& router();
 
  private:
   struct Process;

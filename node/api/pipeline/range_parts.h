@@ -1,4 +1,4 @@
-// A range that is read part by part (Service::range_part), all of one revision: for a service that
+// A range that is read part by part (RangePart), all of one revision: for a service that
 // sends the parts on, and for one that wants them in a single answer.
 #pragma once
 
@@ -9,7 +9,7 @@
 #include <optional>
 #include <utility>
 
-#include "node/api/pipeline/service.h"
+#include "node/api/pipeline/requests.h"
 
 namespace aspen::pipeline {
 
@@ -46,8 +46,8 @@ class WholeRange final : public std::enable_shared_from_this<WholeRange> {
   WholeRange(const WholeRange&) = delete;
   WholeRange& operator=(const WholeRange&) = delete;
 
-  // Adds a part, the first one from outside, and asks for the next. Possible errors of `done`: as
-  // Service::range(), and overloaded: there is no room for the whole.
+  // Adds a part, the first one from outside, and asks for the next. Possible errors of `done`:
+  // those of a range, and overloaded: there is no room for the whole.
   void follow(const kv::RangeRequest& asked, Reply<kv::RangeResponse>&& part);
 
  private:

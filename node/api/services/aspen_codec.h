@@ -1,4 +1,4 @@
-// aspen.v1's messages to and from the gateway's types.
+// aspen.v1's messages to and from the pipeline's types.
 //
 // Thread: pure functions.
 #pragma once
@@ -6,7 +6,7 @@
 #include <string>
 
 #include "aspen/v1/cluster.pb.h"
-#include "node/api/pipeline/service.h"
+#include "node/api/pipeline/requests.h"
 #include "node/base/error.h"
 #include "node/port/certificates.h"
 

@@ -1,9 +1,8 @@
-// All that clients can call at the client port: etcd's services, aspen.v1.Cluster and Actors, and
-// grpc.health.v1, over pipeline::Service, for a server to carry.
+// All services of the client port, behind one router for the HTTP server: etcd's, aspen.v1, gRPC's
+// health checks and reflection.
 //
-// Owner: who starts the server; it outlives the server. Thread: any. Bounds: requests in progress
-// are the gateway's to bound, answers that are not read yet Options::answers_bytes_max, streams
-// limits::watch_streams_max.
+// Owner: the ClientPort; it outlives the server. Thread: any. Bounds: the replica bounds requests
+// in flight, Options::answers_bytes_max unread responses, limits::watch_streams_max streams.
 #pragma once
 
 #include <cstddef>
@@ -11,11 +10,8 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
-#include "node/api/pipeline/actors.h"
-#include "node/api/pipeline/service.h"
-#include "node/api/services/served_method.h"
+#include "node/api/rpc/router.h"
 #include "node/base/limits.h"
 #include "node/port/certificates.h"
 #include "node/port/clock.h"
@@ -24,45 +20,47 @@
 
 namespace aspen::services {
 
+class Actors;
+struct Environment;
+
 enum class Reflection : std::uint8_t { off, on };
 
 struct Options {
   std::string version;  // Aspen's own
-  // What answers may occupy until their clients have read them.
   std::size_t answers_bytes_max = limits::answers_in_flight_bytes_max;
-  Reflection reflection = Reflection::off;  // grpc.reflection is served, too
+  Reflection reflection = Reflection::off;
 };
 
-// What the services stand on. All of it outlives them.
+// All outlive the services.
 struct Ports {
-  pipeline::Service& service;
+  pipeline::Pipeline& pipeline;
   Clock& clock;
   Telemetry& telemetry;
-  pipeline::Actors* actors = nullptr;  // null: aspen.v1.Actors refuses
-  // Of the client port and the peer port, to tell of them; null: plaintext.
+  Actors* actors = nullptr;  // null: aspen.v1.Actors is unsupported
+  // Of the client port and the peer port; null: plaintext.
   const CertificateSource* certificates = nullptr;
   const CertificateSource* peer_certificates = nullptr;
-  std::function<void()> on_drained = {};  // a client had the node drained
-  std::function<DiskSpace()> disk = {};   // of the data directory; empty: not known
+  std::function<void()> on_drained = {};          // a client has drained the node
+  std::function<DiskSpace()> disk = {};           // of the data directory; empty: unknown
+  const net::http::PageSources* pages = nullptr;  // null: there are none
 };
 
 class ClientServices {
  public:
-  ClientServices(const Options& options, Ports ports);
+  ClientServices(const Options& options, const Ports& ports);
   ~ClientServices();
   ClientServices(const ClientServices&) = delete;
   ClientServices& operator=(const ClientServices&) = delete;
 
-  // Every method that one of the services declares. The addresses stay.
-  [[nodiscard]] const std::vector<std::unique_ptr<ServedMethod>>& methods() const noexcept;
+  [[nodiscard]] rpc::Router& router() noexcept { return router_; }
 
-  // The server is about to stop: health says so, and all streams end, so that their clients go
-  // elsewhere at once. Calls are served on.
+  // The server is about to stop: health checks fail and all streams end, so that their clients
+  // reconnect elsewhere at once. Unary calls are still served.
   void stop();
 
  private:
-  struct State;
-  std::unique_ptr<State> state_;
+  rpc::Router router_;
+  std::unique_ptr<Environment> environment_;  // last: its thread ends before the routes
 };
 
 }  // namespace aspen::services

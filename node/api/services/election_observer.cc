@@ -4,8 +4,7 @@
 #include <utility>
 
 #include "etcd/kv.pb.h"
-#include "node/api/pipeline/contender.h"
-#include "node/api/services/messages.h"
+#include "node/api/services/contender.h"
 #include "node/base/assert.h"
 #include "node/wire/etcd_codec.h"
 
@@ -24,32 +23,26 @@ void set_leader(kv::RangeResponse&& found, v3electionpb::LeaderResponse& out) {
 }
 
 void ElectionObserver::on_open() {
-  v3electionpb::LeaderRequest request;
-  if (!request.ParseFromString(request_)) {
-    return stream_->end({Code::invalid_argument, "malformed LeaderRequest"});
-  }
-  name_ = request.name();
-  service_.watch(shared_from_this(), pipeline::LeaderNeeded::no, stream_->caller(),
-                 [self = shared_from_this()](auto&& opened) {
-                   if (!opened) return self->stream_->end(opened.error());
-                   {
-                     const std::lock_guard lock(self->mutex_);
-                     if (self->closed_) return;
-                     self->header_ = opened->header;
-                     self->watches_ = std::move(opened->body);
-                   }
-                   self->look(0);
-                 });
+  const auto opened = [self = shared_from_this()](auto& reply) {
+    {
+      const std::lock_guard lock(self->mutex_);
+      if (self->closed_) return;
+      self->header_ = reply.header;
+      self->watches_ = std::move(reply.body);
+    }
+    self->look(0);
+  };
+  submit(call_, pipeline::OpenWatchSession{shared_from_this()}, opened);
 }
 
 void ElectionObserver::on_closed(const Error&) {
-  std::shared_ptr<WatchStream> watches;  // closed outside of the lock
+  std::shared_ptr<pipeline::WatchSession> watches;  // closed outside of the lock
   const std::lock_guard lock(mutex_);
   closed_ = true;
   watches = std::move(watches_);
 }
 
-void ElectionObserver::on_sent(std::size_t) {
+void ElectionObserver::on_sent() {
   const std::lock_guard lock(mutex_);
   ASPEN_ASSERT(!untaken_.empty());
   if (watches_ != nullptr && untaken_.front() > 0) watches_->taken(untaken_.front());
@@ -59,17 +52,14 @@ void ElectionObserver::on_sent(std::size_t) {
 // ---- who is the first
 
 void ElectionObserver::look(kv::Revision revision) {
-  kv::RangeRequest request = pipeline::first_under(name_);
+  kv::RangeRequest request = first_under(name_);
   request.revision = revision;
-  pipeline::Caller caller = stream_->caller();
-  caller.deadline = service_.latest_deadline();
-  service_.range(std::move(request), std::move(caller),
-                 [self = shared_from_this(), revision](auto&& found) {
-                   if (found) return self->on_looked(revision, std::move(*found));
-                   const bool compacted = found.error().code == Code::compacted;
-                   if (revision != 0 && compacted) return self->look(0);
-                   self->stream_->end(found.error());
-                 });
+  const auto done = [self = shared_from_this(), revision](auto&& found) {
+    if (found) return self->on_looked(revision, std::move(*found));
+    if (revision != 0 && found.error().code == Code::compacted) return self->look(0);
+    self->call_->end(found.error());
+  };
+  call_->pipeline().submit(std::move(request), call_->context(), done);
 }
 
 void ElectionObserver::on_looked(kv::Revision revision,
@@ -98,7 +88,7 @@ void ElectionObserver::watch_leader(const std::string& key, kv::Revision from) {
 }
 
 void ElectionObserver::watch_candidates(kv::Revision from) {
-  const kv::RangeRequest all = pipeline::first_under(name_);
+  const kv::RangeRequest all = first_under(name_);
   WatchSpec spec;
   spec.key = all.key;
   spec.range_end = all.range_end;
@@ -110,7 +100,8 @@ void ElectionObserver::watch_candidates(kv::Revision from) {
 
 void ElectionObserver::watch(WatchSpec spec) {
   spec.id = ++watch_;
-  watches_->create(std::move(spec));
+  const auto created = call_->pipeline().create_watch(*watches_, std::move(spec), call_->context());
+  if (!created) call_->end(created.error());
 }
 
 void ElectionObserver::stop_watch() {
@@ -176,7 +167,7 @@ void ElectionObserver::send(v3electionpb::LeaderResponse&& response, kv::Revisio
   pipeline::Header header = header_;
   header.revision = revision;
   set_header(header, *response.mutable_header());
-  stream_->send({to_bytes(response)});
+  call_->send({to_bytes(response)});
 }
 
 }  // namespace aspen::services

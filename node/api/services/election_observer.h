@@ -4,7 +4,7 @@
 // It watches the leader's key, and when that ends asks who was the first at that very revision;
 // while nobody leads it watches for the first candidate.
 //
-// Owner: the stream's server. Thread: any. Bound: what the node holds outstanding on a stream of
+// Owner: the call. Thread: any. Bound: what the node holds outstanding on a stream of
 // watches.
 #pragma once
 
@@ -13,33 +13,31 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "etcd/election.pb.h"
-#include "node/api/pipeline/service.h"
-#include "node/api/pipeline/stream.h"
+#include "node/api/services/handler.h"
 
 namespace aspen::services {
 
 // Precondition: somebody leads.
 void set_leader(kv::RangeResponse&& found, v3electionpb::LeaderResponse& out);
 
-class ElectionObserver final : public pipeline::StreamHandler,
+class ElectionObserver final : public rpc::StreamHandler,
                                public WatchSink,
                                public std::enable_shared_from_this<ElectionObserver> {
  public:
-  // `request`: a LeaderRequest.
-  ElectionObserver(pipeline::Service& service, std::shared_ptr<pipeline::Stream> stream,
-                   std::string request)
-      : service_(service), stream_(std::move(stream)), request_(std::move(request)) {}
+  ElectionObserver(CallPtr call, std::string name)
+      : call_(std::move(call)), name_(std::move(name)) {}
 
   void on_open() override;
-  void on_sent(std::size_t size_bytes) override;
+  void on_sent() override;
   void on_closed(const Error& why) override;
 
   // From the node's watch.
   void deliver(std::vector<WatchMessage>&& messages) noexcept override;
-  void end(const Error& error) noexcept override { stream_->end(error); }
+  void end(const Error& error) noexcept override { call_->end(error); }
 
  private:
   enum class Watched : std::uint8_t { nothing, leader, candidates };
@@ -57,15 +55,13 @@ class ElectionObserver final : public pipeline::StreamHandler,
   [[nodiscard]] kv::Revision take(const WatchMessage& message);
   void send(v3electionpb::LeaderResponse&& response, kv::Revision revision);
 
-  pipeline::Service& service_;
-  const std::shared_ptr<pipeline::Stream> stream_;
-  const std::string request_;
-  std::string name_;
+  const CallPtr call_;
+  const std::string name_;
 
   std::mutex mutex_;  // of what follows
   bool closed_ = false;
   pipeline::Header header_;
-  std::shared_ptr<WatchStream> watches_;  // null: not open yet, or closed
+  std::shared_ptr<pipeline::WatchSession> watches_;  // null: not open yet, or closed
   Watched watched_ = Watched::nothing;
   WatchId watch_ = 0;                // the newest
   std::deque<std::size_t> untaken_;  // of the node's messages, for each of ours

@@ -1,15 +1,9 @@
-#include <utility>
+#include <string_view>
 
-#include "node/api/services/messages.h"
-#include "node/api/services/status.h"
-#include "node/api/services/tables.h"
+#include "node/api/services/services.h"
 
 namespace aspen::services {
 namespace {
-
-using pipeline::Call;
-
-constexpr const char* auth_service = "etcdserverpb.Auth";
 
 constexpr Error not_enabled{Code::failed_precondition, "etcdserver: authentication is not enabled"};
 constexpr Error no_root{Code::failed_precondition, "etcdserver: root user does not exist"};
@@ -17,46 +11,40 @@ constexpr Error no_user{Code::failed_precondition, "etcdserver: user name not fo
 constexpr Error no_role{Code::failed_precondition, "etcdserver: role name not found"};
 constexpr Error without_users{Code::unsupported, "aspen: users and roles are not supported"};
 
-pipeline::Method row(const char* name, pipeline::ServeCall serve) {
-  return {{auth_service, name}, pipeline::Shape::unary, std::move(serve), etcd_status};
+rpc::Handler failing(const Error& error) {
+  return [error](const CallPtr& call, std::string_view) { call->end(error); };
 }
 
-pipeline::Method refusing(const char* name, const Error& error) {
-  return row(name, [error](Call& call, pipeline::MessageParts) { call.refuse(error); });
+template <class Response>
+void header_only(const CallPtr& call, std::string_view) {
+  serve<Response>(call, pipeline::GetStatus{}, no_body);
 }
 
-// With the header alone, or what `fill` adds.
-template <class Response, class Fill>
-pipeline::Method agreeing(pipeline::Service& service, const char* name, const Fill& fill) {
-  return row(name, [&service, fill](Call& call, pipeline::MessageParts) {
-    service.view(call.caller(), etcd_done<Response, pipeline::NodeView>(call, fill));
-  });
+void auth_status(const CallPtr& call, std::string_view) {
+  serve<etcdserverpb::AuthStatusResponse>(call, pipeline::GetStatus{},
+                                          [](const auto&, auto& out) { out.set_authrevision(1); });
 }
 
 }  // namespace
 
-pipeline::MethodTable etcd_auth_methods(pipeline::Service& service) {
-  const auto nothing = [](pipeline::NodeView&&, auto&) {};
-  const auto fresh = [](pipeline::NodeView&&, auto& out) { out.set_authrevision(1); };
-  return {
-      refusing("AuthEnable", no_root),
-      agreeing<etcdserverpb::AuthDisableResponse>(service, "AuthDisable", nothing),
-      agreeing<etcdserverpb::AuthStatusResponse>(service, "AuthStatus", fresh),
-      refusing("Authenticate", not_enabled),
-      refusing("UserAdd", without_users),
-      refusing("UserGet", no_user),
-      agreeing<etcdserverpb::AuthUserListResponse>(service, "UserList", nothing),
-      refusing("UserDelete", no_user),
-      refusing("UserChangePassword", no_user),
-      refusing("UserGrantRole", no_user),
-      refusing("UserRevokeRole", no_user),
-      refusing("RoleAdd", without_users),
-      refusing("RoleGet", no_role),
-      agreeing<etcdserverpb::AuthRoleListResponse>(service, "RoleList", nothing),
-      refusing("RoleDelete", no_role),
-      refusing("RoleGrantPermission", no_role),
-      refusing("RoleRevokePermission", no_role),
-  };
+void add_auth_service(rpc::Router& router) {
+  const ServiceRoutes routes{router, pipeline::auth_service};
+  routes.add("AuthEnable", failing(no_root));
+  routes.add("AuthDisable", header_only<etcdserverpb::AuthDisableResponse>);
+  routes.add("AuthStatus", auth_status);
+  routes.add("Authenticate", failing(not_enabled));
+  routes.add("UserAdd", failing(without_users));
+  routes.add("UserList", header_only<etcdserverpb::AuthUserListResponse>);
+  for (const char* method :
+       {"UserGet", "UserDelete", "UserChangePassword", "UserGrantRole", "UserRevokeRole"}) {
+    routes.add(method, failing(no_user));
+  }
+  routes.add("RoleAdd", failing(without_users));
+  routes.add("RoleList", header_only<etcdserverpb::AuthRoleListResponse>);
+  for (const char* method :
+       {"RoleGet", "RoleDelete", "RoleGrantPermission", "RoleRevokePermission"}) {
+    routes.add(method, failing(no_role));
+  }
 }
 
 }  // namespace aspen::services

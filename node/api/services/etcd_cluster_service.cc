@@ -1,146 +1,105 @@
+#include <string>
 #include <utility>
 
 #include "node/api/services/etcd_membership.h"
-#include "node/api/services/messages.h"
-#include "node/api/services/status.h"
-#include "node/api/services/tables.h"
+#include "node/api/services/services.h"
 #include "node/wire/etcd_codec.h"
 
 namespace aspen::services {
 namespace {
 
-using pipeline::Call;
-using pipeline::Effect;
-using pipeline::Shape;
-
-constexpr const char* etcd_cluster = "etcdserverpb.Cluster";
-
 template <class Response>
-void encode_members(pipeline::Reply<Config>&& reply, const wire::Schemes& schemes, Response& out) {
-  // Headers of this service carry no revision.
-  reply.header.revision = 0;
-  set_header(reply.header, *out.mutable_header());
-  for (const Member& member : reply.body.members) {
-    wire::encode(member, schemes, *out.add_members());
-  }
+void encode_members(pipeline::Header header, const Config& config, const wire::Schemes& schemes,
+                    Response& out) {
+  header.revision = 0;  // as in etcd, for this service
+  set_header(header, *out.mutable_header());
+  for (const Member& member : config.members) wire::encode(member, schemes, *out.add_members());
 }
 
-// The member that the change was about goes into responses that have a place for it.
-void encode_subject(NodeId subject, etcdserverpb::MemberAddResponse& out) {
-  for (const etcdserverpb::Member& member : out.members()) {
-    if (member.id() == subject.value) *out.mutable_member() = member;
-  }
-}
 template <class Response>
-void encode_subject(NodeId, Response&) {}
-
-struct Wanted {
-  pipeline::Service& service;
-  wire::Schemes schemes;
-  membership::Change request;
-};
-
-template <class Response>
-void change(Wanted wanted, Call& call) {
-  wanted.service.change_membership(
-      std::move(wanted.request), call.caller(),
-      [to = &call, schemes = wanted.schemes](Result<pipeline::Reply<membership::Changed>>&& reply) {
-        if (!reply) return to->refuse(reply.error());
-        answer_with<Response>(*to, [&](Response& out) {
-          encode_members({reply->header, std::move(reply->body.config.config)}, schemes, out);
-          encode_subject(reply->body.subject, out);
-        });
-      });
-}
-
-// Changes what `may(config)` does not refuse.
-template <class Response, class May>
-void change_if(Wanted wanted, Call& call, May may) {
-  pipeline::Service& service = wanted.service;
-  auto judge = [wanted = std::move(wanted), to = &call,
-                may](Result<pipeline::Reply<pipeline::NodeView>>&& view) {
-    // After the server's stop nobody may use the service, but no call is unfinished.
-    if (to->finished()) return to->refuse(Error{Code::cancelled});
-    if (!view) return to->refuse(view.error(), etcd_status);
-    const Result<void> allowed = may(view->body.config);
-    if (!allowed) return to->refuse(allowed.error());
-    change<Response>(wanted, *to);
+void change_members(const CallPtr& call, const wire::Schemes& schemes,
+                    decltype(membership::Change::what) what) {
+  const auto encode = [call, schemes](const pipeline::Reply<membership::Changed>& reply) {
+    Response out;
+    encode_members(reply.header, reply.body.config.config, schemes, out);
+    if constexpr (requires { out.mutable_member(); }) {
+      for (const etcdserverpb::Member& member : out.members()) {
+        if (member.id() == reply.body.subject.value) *out.mutable_member() = member;
+      }
+    }
+    respond(*call, out);
   };
-  service.view(call.caller(), std::move(judge));
+  submit(call, pipeline::ChangeMembers{{std::move(what), std::nullopt}}, encode);
 }
 
-pipeline::ServeCall add(pipeline::Service& service, const wire::Schemes& schemes) {
-  using etcdserverpb::MemberAddRequest;
-  return on<MemberAddRequest>([&service, schemes](Call& call, MemberAddRequest&& request) {
-    const Result<membership::AddMember> decoded = decode_member_add(request);
-    if (!decoded) return call.refuse(decoded.error());
-    const auto may = [wanted = *decoded](const Config& config) { return may_add(wanted, config); };
-    change_if<etcdserverpb::MemberAddResponse>({service, schemes, {*decoded, std::nullopt}}, call,
-                                               may);
-  });
+// Changes the members unless `allowed(config)` returns an error.
+template <class Response, class What, class Allowed>
+void change_members_if(const CallPtr& call, const wire::Schemes& schemes, const What& what,
+                       Allowed allowed) {
+  const auto judge = [call, schemes, what, allowed](const auto& status) {
+    if (!status) return call->end(status.error(), etcd_status);
+    if (call->ended()) return;
+    const Result<void> verdict = allowed(status->body.config);
+    if (!verdict) return call->end(verdict.error());
+    change_members<Response>(call, schemes, what);
+  };
+  call->pipeline().submit(pipeline::GetStatus{}, call->context(), judge);
 }
 
-pipeline::ServeCall remove(pipeline::Service& service, const wire::Schemes& schemes) {
-  using etcdserverpb::MemberRemoveRequest;
-  return on<MemberRemoveRequest>([&service, schemes](Call& call, MemberRemoveRequest&& request) {
-    const NodeId id(request.id());
-    const auto may = [id](const Config& config) { return may_remove(id, config); };
-    change_if<etcdserverpb::MemberRemoveResponse>(
-        {service, schemes, {membership::RemoveMember{id}, std::nullopt}}, call, may);
-  });
+void member_add(const wire::Schemes& schemes, const CallPtr& call,
+                const etcdserverpb::MemberAddRequest& request) {
+  const Result<membership::AddMember> add = decode_member_add(request);
+  if (!add) return call->end(add.error());
+  change_members_if<etcdserverpb::MemberAddResponse>(
+      call, schemes, *add, [add](const Config& config) { return may_add(*add, config); });
 }
 
-pipeline::ServeCall update(pipeline::Service& service, const wire::Schemes& schemes) {
-  using etcdserverpb::MemberUpdateRequest;
-  return on<MemberUpdateRequest>([&service, schemes](Call& call, MemberUpdateRequest&& request) {
-    const Result<std::string> address = decode_peer_url(request.peerurls());
-    if (!address) return call.refuse(address.error());
-    const membership::UpdateMember wanted{NodeId(request.id()), *address, {}};
-    change<etcdserverpb::MemberUpdateResponse>({service, schemes, {wanted, std::nullopt}}, call);
-  });
+void member_remove(const wire::Schemes& schemes, const CallPtr& call,
+                   const etcdserverpb::MemberRemoveRequest& request) {
+  const NodeId id(request.id());
+  change_members_if<etcdserverpb::MemberRemoveResponse>(
+      call, schemes, membership::RemoveMember{id},
+      [id](const Config& config) { return may_remove(id, config); });
 }
 
-pipeline::ServeCall promote(pipeline::Service& service, const wire::Schemes& schemes) {
-  using etcdserverpb::MemberPromoteRequest;
-  return on<MemberPromoteRequest>([&service, schemes](Call& call, MemberPromoteRequest&& request) {
-    const membership::PromoteMember wanted{NodeId(request.id())};
-    change<etcdserverpb::MemberPromoteResponse>({service, schemes, {wanted, std::nullopt}}, call);
-  });
+void member_update(const wire::Schemes& schemes, const CallPtr& call,
+                   const etcdserverpb::MemberUpdateRequest& request) {
+  const Result<std::string> address = decode_peer_url(request.peerurls());
+  if (!address) return call->end(address.error());
+  change_members<etcdserverpb::MemberUpdateResponse>(
+      call, schemes, membership::UpdateMember{NodeId(request.id()), *address, {}});
 }
 
-pipeline::ServeCall list(pipeline::Service& service, const wire::Schemes& schemes) {
-  using etcdserverpb::MemberListRequest;
-  using etcdserverpb::MemberListResponse;
-  return on<MemberListRequest>([&service, schemes](Call& call, MemberListRequest&& request) {
-    const auto consistency = request.linearizable() ? pipeline::Consistency::linearizable
-                                                    : pipeline::Consistency::serializable;
-    auto done = [to = &call, schemes](Result<pipeline::Reply<Config>>&& reply) {
-      if (!reply) return to->refuse(reply.error());
-      answer_with<MemberListResponse>(
-          *to, [&](MemberListResponse& out) { encode_members(std::move(*reply), schemes, out); });
-    };
-    service.members(consistency, call.caller(), std::move(done));
-  });
+void member_promote(const wire::Schemes& schemes, const CallPtr& call,
+                    const etcdserverpb::MemberPromoteRequest& request) {
+  change_members<etcdserverpb::MemberPromoteResponse>(
+      call, schemes, membership::PromoteMember{NodeId(request.id())});
+}
+
+void member_list(const wire::Schemes& schemes, const CallPtr& call,
+                 const etcdserverpb::MemberListRequest& request) {
+  const auto consistency = request.linearizable() ? pipeline::Consistency::linearizable
+                                                  : pipeline::Consistency::serializable;
+  submit(call, pipeline::ListMembers{consistency},
+         [call, schemes](const pipeline::Reply<Config>& reply) {
+           etcdserverpb::MemberListResponse out;
+           encode_members(reply.header, reply.body, schemes, out);
+           respond(*call, out);
+         });
 }
 
 }  // namespace
 
-pipeline::MethodTable etcd_cluster_methods(pipeline::Service& service,
-                                           const wire::Schemes& schemes) {
-  const auto changing = [](const char* name, pipeline::ServeCall serve) -> pipeline::Method {
-    return {{etcd_cluster, name},
-            Shape::unary,
-            std::move(serve),
-            etcd_member_status,
-            Effect::etcd_write};
-  };
-  return {
-      changing("MemberAdd", add(service, schemes)),
-      changing("MemberRemove", remove(service, schemes)),
-      changing("MemberUpdate", update(service, schemes)),
-      changing("MemberPromote", promote(service, schemes)),
-      {{etcd_cluster, "MemberList"}, Shape::unary, list(service, schemes), etcd_status},
-  };
+void add_cluster_service(rpc::Router& router, const Environment& environment) {
+  const Ports& ports = environment.ports;
+  const wire::Schemes schemes{ports.certificates != nullptr ? "https://" : "http://",
+                              ports.peer_certificates != nullptr ? "https://" : "http://"};
+  const ServiceRoutes routes{router, pipeline::cluster_service, etcd_member_status};
+  routes.add("MemberAdd", on<etcdserverpb::MemberAddRequest>(member_add, schemes));
+  routes.add("MemberRemove", on<etcdserverpb::MemberRemoveRequest>(member_remove, schemes));
+  routes.add("MemberUpdate", on<etcdserverpb::MemberUpdateRequest>(member_update, schemes));
+  routes.add("MemberPromote", on<etcdserverpb::MemberPromoteRequest>(member_promote, schemes));
+  routes.add("MemberList", on<etcdserverpb::MemberListRequest>(member_list, schemes), etcd_status);
 }
 
 }  // namespace aspen::services

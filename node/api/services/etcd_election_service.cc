@@ -1,44 +1,18 @@
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 
 #include "etcd/election.pb.h"
+#include "node/api/services/contender_handler.h"
 #include "node/api/services/election_observer.h"
-#include "node/api/services/first_place_call.h"
-#include "node/api/services/status.h"
-#include "node/api/services/tables.h"
+#include "node/api/services/services.h"
 
 namespace aspen::services {
 namespace {
 
-using pipeline::Call;
-using pipeline::Effect;
-using pipeline::Shape;
-
-constexpr const char* election_service = "v3electionpb.Election";
-
 constexpr Error leader_missing{Code::invalid_argument, "\"leader\" field must be provided"};
 constexpr Error not_leader{Code::failed_precondition, "election: not leader"};
 constexpr Error nobody_leads{Code::not_found, "election: no leader"};
-
-std::optional<pipeline::Candidacy> read_campaign(std::string_view message) {
-  v3electionpb::CampaignRequest request;
-  if (!parse({&message, 1}, request)) return std::nullopt;
-  return pipeline::Candidacy{std::move(*request.mutable_name()), request.lease(),
-                             std::move(*request.mutable_value())};
-}
-
-std::string encode(const std::string& name, const pipeline::Reply<pipeline::FirstPlace>& first) {
-  v3electionpb::CampaignResponse response;
-  set_header(first.header, *response.mutable_header());
-  v3electionpb::LeaderKey& leader = *response.mutable_leader();
-  leader.set_name(name);
-  leader.set_key(first.body.key);
-  leader.set_rev(first.body.revision);
-  leader.set_lease(first.body.lease);
-  return response.SerializeAsString();
-}
 
 // Its key is that of the campaign that it won.
 kv::TxnRequest if_still_leader(const v3electionpb::LeaderKey& leader, kv::RequestOp change) {
@@ -52,80 +26,65 @@ kv::TxnRequest if_still_leader(const v3electionpb::LeaderKey& leader, kv::Reques
   return request;
 }
 
-pipeline::MakeStreamHandler campaign(pipeline::Service& service) {
-  return [&service](std::shared_ptr<pipeline::Stream> stream, std::string_view request) {
-    std::optional<pipeline::Candidacy> asked = read_campaign(request);
-    const std::string name = asked ? asked->name : std::string();
-    return std::make_shared<FirstPlaceCall>(
-        service, std::move(stream), std::move(asked),
-        [name](const auto& first) { return encode(name, first); });
+void campaign(const CallPtr& call, const v3electionpb::CampaignRequest& request) {
+  const auto elected = [call, name = request.name()](const pipeline::Reply<FirstPlace>& first) {
+    v3electionpb::CampaignResponse response;
+    set_header(first.header, *response.mutable_header());
+    v3electionpb::LeaderKey& leader = *response.mutable_leader();
+    leader.set_name(name);
+    leader.set_key(first.body.key);
+    leader.set_rev(first.body.revision);
+    leader.set_lease(first.body.lease);
+    respond(*call, response);
   };
+  call->attach(std::make_shared<ContenderHandler>(
+      call, Candidacy{request.name(), request.lease(), request.value()}, elected));
 }
 
-pipeline::ServeCall proclaim(pipeline::Service& service) {
-  using v3electionpb::ProclaimRequest;
-  return on<ProclaimRequest>([&service](Call& call, ProclaimRequest&& request) {
-    if (!request.has_leader()) return call.refuse(leader_missing);
-    kv::PutRequest put;
-    put.key = request.leader().key();
-    put.value = std::move(*request.mutable_value());
-    put.ignore_lease = true;  // it stays with the one that the leader campaigned with
-    const auto fill = [](kv::TxnResponse&& done, auto&) {
-      return done.succeeded ? std::nullopt : std::optional<Error>(not_leader);
-    };
-    service.txn(if_still_leader(request.leader(), {std::move(put)}), call.caller(),
-                recipe_done<v3electionpb::ProclaimResponse, kv::TxnResponse>(call, fill));
+void proclaim(const CallPtr& call, const v3electionpb::ProclaimRequest& request) {
+  if (!request.has_leader()) return call->end(leader_missing);
+  kv::PutRequest put;
+  put.key = request.leader().key();
+  put.value = request.value();
+  put.ignore_lease = true;  // the key keeps the lease of the campaign
+  submit(call, if_still_leader(request.leader(), {std::move(put)}), [call](const auto& reply) {
+    if (!reply.body.succeeded) return call->end(not_leader);
+    v3electionpb::ProclaimResponse response;
+    set_header(reply.header, *response.mutable_header());
+    respond(*call, response);
   });
 }
 
-pipeline::ServeCall leader(pipeline::Service& service) {
-  using v3electionpb::LeaderRequest;
-  return on<LeaderRequest>([&service](Call& call, LeaderRequest&& request) {
-    const auto fill = [](kv::RangeResponse&& found, auto& out) -> std::optional<Error> {
-      if (found.kvs.empty()) return nobody_leads;
-      set_leader(std::move(found), out);
-      return std::nullopt;
-    };
-    service.range(pipeline::first_under(request.name()), call.caller(),
-                  recipe_done<v3electionpb::LeaderResponse, kv::RangeResponse>(call, fill));
+void find_leader(const CallPtr& call, const v3electionpb::LeaderRequest& request) {
+  submit(call, first_under(request.name()), [call](auto& reply) {
+    if (reply.body.kvs.empty()) return call->end(nobody_leads);
+    v3electionpb::LeaderResponse response;
+    set_leader(std::move(reply.body), response);
+    set_header(reply.header, *response.mutable_header());
+    respond(*call, response);
   });
 }
 
-pipeline::ServeCall resign(pipeline::Service& service) {
-  using v3electionpb::ResignRequest;
-  return on<ResignRequest>([&service](Call& call, ResignRequest&& request) {
-    if (!request.has_leader()) return call.refuse(leader_missing);
-    kv::DeleteRangeRequest remove;
-    remove.key = request.leader().key();
-    // Who does not lead has nothing to resign.
-    const auto fill = [](auto&&, auto&) -> std::optional<Error> { return std::nullopt; };
-    service.txn(if_still_leader(request.leader(), {std::move(remove)}), call.caller(),
-                recipe_done<v3electionpb::ResignResponse, kv::TxnResponse>(call, fill));
-  });
+void observe(const CallPtr& call, const v3electionpb::LeaderRequest& request) {
+  call->attach(std::make_shared<ElectionObserver>(call, request.name()));
+}
+
+// It also succeeds for a client that does not lead.
+void resign(const CallPtr& call, const v3electionpb::ResignRequest& request) {
+  if (!request.has_leader()) return call->end(leader_missing);
+  const kv::DeleteRangeRequest remove{request.leader().key(), {}, false};
+  serve<v3electionpb::ResignResponse>(call, if_still_leader(request.leader(), {remove}), no_body);
 }
 
 }  // namespace
 
-pipeline::MethodTable etcd_election_methods(pipeline::Service& service) {
-  const auto observe = [&service](std::shared_ptr<pipeline::Stream> stream,
-                                  std::string_view request) {
-    return std::make_shared<ElectionObserver>(service, std::move(stream), std::string(request));
-  };
-  return {
-      {{election_service, "Campaign"}, Shape::unary, campaign(service), recipe_status},
-      {{election_service, "Proclaim"},
-       Shape::unary,
-       proclaim(service),
-       recipe_status,
-       Effect::etcd_write},
-      {{election_service, "Leader"}, Shape::unary, leader(service), recipe_status},
-      {{election_service, "Observe"}, Shape::server_stream, observe, recipe_status},
-      {{election_service, "Resign"},
-       Shape::unary,
-       resign(service),
-       recipe_status,
-       Effect::etcd_write},
-  };
+void add_election_service(rpc::Router& router) {
+  const ServiceRoutes routes{router, pipeline::election_service, recipe_status};
+  routes.add("Campaign", on<v3electionpb::CampaignRequest>(campaign));
+  routes.add("Proclaim", on<v3electionpb::ProclaimRequest>(proclaim));
+  routes.add("Leader", on<v3electionpb::LeaderRequest>(find_leader));
+  routes.add("Observe", on<v3electionpb::LeaderRequest>(observe));
+  routes.add("Resign", on<v3electionpb::ResignRequest>(resign));
 }
 
 }  // namespace aspen::services

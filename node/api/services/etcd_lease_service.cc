@@ -1,88 +1,57 @@
+#include <memory>
+#include <string>
 #include <utility>
 
 #include "node/api/services/lease_keep_alive.h"
-#include "node/api/services/messages.h"
-#include "node/api/services/status.h"
-#include "node/api/services/tables.h"
+#include "node/api/services/services.h"
 
 namespace aspen::services {
 namespace {
 
-using pipeline::Call;
-using pipeline::Effect;
-using pipeline::Shape;
-
-constexpr const char* lease_service = "etcdserverpb.Lease";
-
-pipeline::ServeCall grant(pipeline::Service& service) {
-  using etcdserverpb::LeaseGrantRequest;
-  return on<LeaseGrantRequest>([&service](Call& call, LeaseGrantRequest&& request) {
-    const auto fill = [](kv::LeaseGrantResponse&& granted, auto& out) {
-      out.set_id(granted.id);
-      out.set_ttl(granted.ttl_s);
-    };
-    service.grant_lease(
-        {request.id(), request.ttl()}, call.caller(),
-        etcd_done<etcdserverpb::LeaseGrantResponse, kv::LeaseGrantResponse>(call, fill));
-  });
+void grant(const CallPtr& call, const etcdserverpb::LeaseGrantRequest& request) {
+  const auto encode = [](const kv::LeaseGrantResponse& granted, auto& out) {
+    out.set_id(granted.id);
+    out.set_ttl(granted.ttl_s);
+  };
+  serve<etcdserverpb::LeaseGrantResponse>(call, kv::LeaseGrantRequest{request.id(), request.ttl()},
+                                          encode);
 }
 
-pipeline::ServeCall revoke(pipeline::Service& service) {
-  using etcdserverpb::LeaseRevokeRequest;
-  return on<LeaseRevokeRequest>([&service](Call& call, LeaseRevokeRequest&& request) {
-    const auto fill = [](kv::LeaseRevokeResponse&&, auto&) {};
-    service.revoke_lease(
-        request.id(), call.caller(),
-        etcd_done<etcdserverpb::LeaseRevokeResponse, kv::LeaseRevokeResponse>(call, fill));
-  });
+void revoke(const CallPtr& call, const etcdserverpb::LeaseRevokeRequest& request) {
+  serve<etcdserverpb::LeaseRevokeResponse>(call, kv::LeaseRevokeRequest{request.id()}, no_body);
 }
 
-pipeline::ServeCall time_to_live(pipeline::Service& service) {
-  using etcdserverpb::LeaseTimeToLiveRequest;
-  return on<LeaseTimeToLiveRequest>([&service](Call& call, LeaseTimeToLiveRequest&& request) {
-    const auto fill = [](kv::LeaseView&& lease, auto& out) {
-      out.set_id(lease.id);
-      out.set_ttl(lease.left_s);
-      out.set_grantedttl(lease.granted_s);
-      for (std::string& key : lease.keys) out.add_keys(std::move(key));
-    };
-    service.lease(request.id(), request.keys(), call.caller(),
-                  etcd_done<etcdserverpb::LeaseTimeToLiveResponse, kv::LeaseView>(call, fill));
-  });
+void keep_alive(const CallPtr& call, std::string_view) {
+  call->attach(std::make_shared<LeaseKeepAlive>(call));
 }
 
-pipeline::ServeCall leases(pipeline::Service& service) {
-  using etcdserverpb::LeaseLeasesRequest;
-  return on<LeaseLeasesRequest>([&service](Call& call, LeaseLeasesRequest&&) {
-    const auto fill = [](kv::LeaseList&& list, auto& out) {
-      for (const kv::LeaseId id : list.ids) out.add_leases()->set_id(id);
-    };
-    service.leases(call.caller(),
-                   etcd_done<etcdserverpb::LeaseLeasesResponse, kv::LeaseList>(call, fill));
-  });
+void time_to_live(const CallPtr& call, const etcdserverpb::LeaseTimeToLiveRequest& request) {
+  const auto encode = [](kv::LeaseView& lease, auto& out) {
+    out.set_id(lease.id);
+    out.set_ttl(lease.left_s);
+    out.set_grantedttl(lease.granted_s);
+    for (std::string& key : lease.keys) out.add_keys(std::move(key));
+  };
+  serve<etcdserverpb::LeaseTimeToLiveResponse>(
+      call, pipeline::GetLease{request.id(), request.keys()}, encode);
+}
+
+void list_leases(const CallPtr& call, const etcdserverpb::LeaseLeasesRequest&) {
+  const auto encode = [](const kv::LeaseList& list, auto& out) {
+    for (const kv::LeaseId id : list.ids) out.add_leases()->set_id(id);
+  };
+  serve<etcdserverpb::LeaseLeasesResponse>(call, pipeline::ListLeases{}, encode);
 }
 
 }  // namespace
 
-pipeline::MethodTable etcd_lease_methods(pipeline::Service& service) {
-  const auto keep_alive = [&service](std::shared_ptr<pipeline::Stream> stream, std::string_view) {
-    return std::make_shared<LeaseKeepAlive>(service, std::move(stream));
-  };
-  return {
-      {{lease_service, "LeaseGrant"},
-       Shape::unary,
-       grant(service),
-       etcd_status,
-       Effect::etcd_write},
-      {{lease_service, "LeaseRevoke"},
-       Shape::unary,
-       revoke(service),
-       etcd_status,
-       Effect::etcd_write},
-      {{lease_service, "LeaseKeepAlive"}, Shape::bidi, keep_alive, etcd_status},
-      {{lease_service, "LeaseTimeToLive"}, Shape::unary, time_to_live(service), etcd_status},
-      {{lease_service, "LeaseLeases"}, Shape::unary, leases(service), etcd_status},
-  };
+void add_lease_service(rpc::Router& router) {
+  const ServiceRoutes routes{router, pipeline::lease_service};
+  routes.add("LeaseGrant", on<etcdserverpb::LeaseGrantRequest>(grant));
+  routes.add("LeaseRevoke", on<etcdserverpb::LeaseRevokeRequest>(revoke));
+  routes.add("LeaseKeepAlive", keep_alive);
+  routes.add("LeaseTimeToLive", on<etcdserverpb::LeaseTimeToLiveRequest>(time_to_live));
+  routes.add("LeaseLeases", on<etcdserverpb::LeaseLeasesRequest>(list_leases));
 }
 
 }  // namespace aspen::services

@@ -5,10 +5,8 @@
 #include <utility>
 
 #include "node/api/services/etcd_membership.h"
-#include "node/api/services/messages.h"
+#include "node/api/services/services.h"
 #include "node/api/services/snapshot_stream.h"
-#include "node/api/services/status.h"
-#include "node/api/services/tables.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/wire/etcd_names.h"
@@ -16,11 +14,7 @@
 namespace aspen::services {
 namespace {
 
-using pipeline::Call;
 using pipeline::NodeView;
-using pipeline::Shape;
-
-constexpr const char* maintenance_service = "etcdserverpb.Maintenance";
 
 // As etcd prints its message.
 std::string text_of(const kv::Alarm& alarm) {
@@ -80,151 +74,103 @@ void encode_alarms(const std::vector<kv::Alarm>& alarms, int wanted,
   }
 }
 
-pipeline::ServeCall alarm(pipeline::Service& service) {
+void handle_alarm(const CallPtr& call, const etcdserverpb::AlarmRequest& request) {
   using etcdserverpb::AlarmRequest;
   using etcdserverpb::AlarmResponse;
-  return on<AlarmRequest>([&service](Call& call, AlarmRequest&& request) {
-    if (!AlarmRequest::AlarmAction_IsValid(request.action())) {
-      return call.refuse({Code::invalid_argument,
-                          "etcdserver: unknown action: there are GET, ACTIVATE and DEACTIVATE"});
-    }
-    const bool get = request.action() == AlarmRequest::GET;
-    if (!get && request.alarm() == etcdserverpb::NONE) {
-      const auto nothing = [](kv::AlarmsResponse&&, auto&) {};
-      return service.alarms(call.caller(),
-                            etcd_done<AlarmResponse, kv::AlarmsResponse>(call, nothing));
-    }
-    const int wanted = get ? request.alarm() : static_cast<int>(etcdserverpb::NONE);
-    const auto done = [to = &call, wanted](Result<pipeline::Reply<kv::AlarmsResponse>>&& reply) {
-      if (!reply) return to->refuse(reply.error());
-      answer_with<AlarmResponse>(*to, [&reply, wanted](AlarmResponse& out) {
-        encode_alarms(reply->body.alarms, wanted, out);
-        set_header(reply->header, *out.mutable_header());
-      });
-    };
-    if (get) return service.alarms(call.caller(), done);
-    // What does not fit the kind's type names no alarm either.
-    const int number = request.alarm();
-    const auto kind = static_cast<kv::AlarmKind>(number > 0 && number <= UINT8_MAX ? number : 0);
-    service.set_alarm(
-        {request.action() == AlarmRequest::ACTIVATE, {NodeId(request.memberid()), kind}},
-        call.caller(), done);
+  if (!AlarmRequest::AlarmAction_IsValid(request.action())) {
+    return call->end({Code::invalid_argument,
+                      "etcdserver: unknown action: there are GET, ACTIVATE and DEACTIVATE"});
+  }
+  const bool get = request.action() == AlarmRequest::GET;
+  const int number = request.alarm();
+  const auto encode = [wanted = get ? number : 0](const kv::AlarmsResponse& body, auto& out) {
+    encode_alarms(body.alarms, wanted, out);
+  };
+  if (get) return serve<AlarmResponse>(call, pipeline::ListAlarms{}, encode);
+  if (number == etcdserverpb::NONE) {
+    return serve<AlarmResponse>(call, pipeline::ListAlarms{}, no_body);
+  }
+  // A number that does not fit the kind's type names no alarm either.
+  const auto kind = static_cast<kv::AlarmKind>(number > 0 && number <= UINT8_MAX ? number : 0);
+  const bool raise = request.action() == AlarmRequest::ACTIVATE;
+  serve<AlarmResponse>(call, kv::AlarmRequest{raise, {NodeId(request.memberid()), kind}}, encode);
+}
+
+void defragment(const CallPtr& call, const etcdserverpb::DefragmentRequest&) {
+  serve<etcdserverpb::DefragmentResponse>(call, pipeline::Defragment{}, no_body);
+}
+
+// No version of etcd reads Aspen's data, so every target version is invalid.
+void downgrade(const CallPtr& call, const etcdserverpb::DowngradeRequest& request) {
+  if (request.action() != etcdserverpb::DowngradeRequest::CANCEL) {
+    return call->end(
+        {Code::invalid_argument, is_version(request.version())
+                                     ? "etcdserver: invalid downgrade target version"
+                                     : "etcdserver: wrong downgrade target version format"});
+  }
+  const auto encode = [](const NodeView&, auto& out) {
+    const std::string_view version(wire::etcd_api_version);
+    out.set_version(std::string(version.substr(0, version.rfind('.'))));
+  };
+  serve<etcdserverpb::DowngradeResponse>(call, pipeline::GetStatus{}, encode);
+}
+
+void member_status(const CallPtr& call, const etcdserverpb::StatusRequest&) {
+  submit(call, pipeline::GetStatus{}, [call](pipeline::Reply<NodeView>& view) {
+    // Clients compare it with the leader's id, and a node without a cluster has neither.
+    if (!view.header.member) view.header.member = NodeId(stand_in_id(view.body.self));
+    etcdserverpb::StatusResponse out;
+    encode_status(view.body, out);
+    set_header(view.header, *out.mutable_header());
+    respond(*call, out);
   });
 }
 
-pipeline::ServeCall defragment(pipeline::Service& service) {
-  using etcdserverpb::DefragmentRequest;
-  return on<DefragmentRequest>([&service](Call& call, DefragmentRequest&&) {
-    using pipeline::DefragmentResult;
-    const auto fill = [](DefragmentResult&&, auto&) {};
-    service.defragment(call.caller(),
-                       etcd_done<etcdserverpb::DefragmentResponse, DefragmentResult>(call, fill));
-  });
+void hash_state(const CallPtr& call, const etcdserverpb::HashRequest&) {
+  const auto encode = [](const kv::HashResponse& result, auto& out) { out.set_hash(result.hash); };
+  serve<etcdserverpb::HashResponse>(call, pipeline::Hash{}, encode);
 }
 
-// No version of etcd reads the data of this one, so that every target is a wrong one.
-pipeline::ServeCall downgrade(pipeline::Service& service) {
-  using etcdserverpb::DowngradeRequest;
-  return on<DowngradeRequest>([&service](Call& call, DowngradeRequest&& request) {
-    if (request.action() != DowngradeRequest::CANCEL) {
-      return call.refuse(
-          {Code::invalid_argument, is_version(request.version())
-                                       ? "etcdserver: invalid downgrade target version"
-                                       : "etcdserver: wrong downgrade target version format"});
-    }
-    const auto fill = [](NodeView&&, auto& out) {
-      const std::string_view version(wire::etcd_api_version);
-      out.set_version(std::string(version.substr(0, version.rfind('.'))));
-    };
-    service.view(call.caller(), etcd_done<etcdserverpb::DowngradeResponse, NodeView>(call, fill));
-  });
+void hash_kv(const CallPtr& call, const etcdserverpb::HashKVRequest& request) {
+  const auto encode = [](const kv::HashKvResponse& result, auto& out) {
+    out.set_hash(result.hash);
+    out.set_compact_revision(result.compact_revision);
+    out.set_hash_revision(result.hash_revision);
+  };
+  serve<etcdserverpb::HashKVResponse>(call, pipeline::HashKv{request.revision()}, encode);
 }
 
-pipeline::ServeCall status(pipeline::Service& service) {
-  using etcdserverpb::StatusRequest;
-  using etcdserverpb::StatusResponse;
-  return on<StatusRequest>([&service](Call& call, StatusRequest&&) {
-    service.view(call.caller(), [to = &call](Result<pipeline::Reply<NodeView>>&& view) {
-      if (!view) return to->refuse(view.error());
-      answer_with<StatusResponse>(*to, [&view](StatusResponse& out) {
-        encode_status(view->body, out);
-        set_header(view->header, *out.mutable_header());
-        // Who asks compares it with the leader's, and a node without a cluster has neither yet.
-        if (!view->header.member) {
-          out.mutable_header()->set_member_id(stand_in_id(view->body.self));
-        }
-      });
-    });
-  });
-}
-
-pipeline::ServeCall hash(pipeline::Service& service) {
-  using etcdserverpb::HashRequest;
-  return on<HashRequest>([&service](Call& call, HashRequest&&) {
-    const auto fill = [](kv::HashResponse&& result, auto& out) { out.set_hash(result.hash); };
-    service.hash(call.caller(),
-                 etcd_done<etcdserverpb::HashResponse, kv::HashResponse>(call, fill));
-  });
-}
-
-pipeline::ServeCall hash_kv(pipeline::Service& service) {
-  using etcdserverpb::HashKVRequest;
-  return on<HashKVRequest>([&service](Call& call, HashKVRequest&& request) {
-    const auto fill = [](kv::HashKvResponse&& result, auto& out) {
-      out.set_hash(result.hash);
-      out.set_compact_revision(result.compact_revision);
-      out.set_hash_revision(result.hash_revision);
-    };
-    service.hash_kv(request.revision(), call.caller(),
-                    etcd_done<etcdserverpb::HashKVResponse, kv::HashKvResponse>(call, fill));
-  });
-}
-
-// Unlike a change of the membership it must be sent to the leader itself, as in etcd.
-pipeline::ServeCall move_leader(pipeline::Service& service) {
-  using etcdserverpb::MoveLeaderRequest;
-  using etcdserverpb::MoveLeaderResponse;
-  return on<MoveLeaderRequest>([&service](Call& call, MoveLeaderRequest&& request) {
-    const NodeId target(request.targetid());
-    auto judge = [&service, target, to = &call](Result<pipeline::Reply<NodeView>>&& view) {
-      // After the server's stop the service may be gone, but no call is unfinished.
-      if (to->finished()) return to->refuse(Error{Code::cancelled});
-      if (!view) return to->refuse(view.error(), etcd_status);
-      const Result<void> allowed = may_move_leader(target, view->body);
-      if (!allowed) return to->refuse(allowed.error(), etcd_status);
-      const auto fill = [](membership::TransferResult&&, auto&) {};
-      service.transfer_leadership(
-          target, to->caller(),
-          etcd_done<MoveLeaderResponse, membership::TransferResult>(*to, fill));
-    };
-    service.view(call.caller(), std::move(judge));
-  });
+// Unlike a membership change it must be sent to the leader itself, as in etcd.
+void move_leader(const CallPtr& call, const etcdserverpb::MoveLeaderRequest& request) {
+  const auto judge = [call, target = NodeId(request.targetid())](const auto& view) {
+    if (!view) return call->end(view.error(), etcd_status);
+    if (call->ended()) return;
+    const Result<void> allowed = may_move_leader(target, view->body);
+    if (!allowed) return call->end(allowed.error(), etcd_status);
+    serve<etcdserverpb::MoveLeaderResponse>(call, pipeline::TransferLeadership{target}, no_body);
+  };
+  call->pipeline().submit(pipeline::GetStatus{}, call->context(), judge);
 }
 
 }  // namespace
 
-pipeline::MethodTable etcd_maintenance_methods(pipeline::Service& service, Background& background) {
-  const auto row = [](const char* name, pipeline::ServeCall serve) -> pipeline::Method {
-    return {{maintenance_service, name}, Shape::unary, std::move(serve), etcd_status};
-  };
-  const auto places = std::make_shared<Places>(limits::snapshot_clients_max);
-  const auto snapshot = [&service, &background, places](std::shared_ptr<pipeline::Stream> stream,
-                                                        std::string_view) {
-    return std::make_shared<SnapshotStream>(SnapshotStream::Ports{service, background, *places},
-                                            std::move(stream));
-  };
-  pipeline::Method moving = row("MoveLeader", move_leader(service));
-  moving.status_of = etcd_transfer_status;
-  return {
-      row("Alarm", alarm(service)),
-      row("Defragment", defragment(service)),
-      row("Downgrade", downgrade(service)),
-      row("Status", status(service)),
-      row("Hash", hash(service)),
-      row("HashKV", hash_kv(service)),
-      std::move(moving),
-      {{maintenance_service, "Snapshot"}, Shape::server_stream, snapshot, etcd_status},
-  };
+void add_maintenance_service(rpc::Router& router, Environment& environment) {
+  namespace pb = etcdserverpb;
+  const ServiceRoutes routes{router, pipeline::maintenance_service};
+  routes.add("Alarm", on<pb::AlarmRequest>(handle_alarm));
+  routes.add("Defragment", on<pb::DefragmentRequest>(defragment));
+  routes.add("Downgrade", on<pb::DowngradeRequest>(downgrade));
+  routes.add("Status", on<pb::StatusRequest>(member_status));
+  routes.add("Hash", on<pb::HashRequest>(hash_state));
+  routes.add("HashKV", on<pb::HashKVRequest>(hash_kv));
+  routes.add("MoveLeader", on<pb::MoveLeaderRequest>(move_leader), etcd_transfer_status);
+  const auto limit = std::make_shared<StreamLimit>(limits::snapshot_clients_max);
+  routes.add("Snapshot", [&environment, limit](const CallPtr& call, std::string_view) {
+    if (!limit->take()) {
+      return call->end({Code::overloaded, "too many concurrent snapshot downloads"});
+    }
+    call->attach(std::make_shared<SnapshotStream>(call, environment.background, *limit));
+  });
 }
 
 }  // namespace aspen::services

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "etcd/rpc.pb.h"
-#include "node/api/pipeline/service.h"
+#include "node/api/pipeline/requests.h"
 #include "node/base/error.h"
 
 namespace aspen::services {

@@ -1,13 +1,11 @@
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <string>
-#include <utility>
 
 #include "grpc/health/v1/health.pb.h"
 #include "node/api/services/health_watch.h"
-#include "node/api/services/messages.h"
-#include "node/api/services/status.h"
-#include "node/api/services/tables.h"
+#include "node/api/services/services.h"
 #include "node/base/limits.h"
 
 namespace aspen::services {
@@ -15,61 +13,48 @@ namespace {
 
 using ::grpc::health::v1::HealthCheckRequest;
 using ::grpc::health::v1::HealthCheckResponse;
-using ServingStatus = HealthCheckResponse::ServingStatus;
 
-constexpr const char* health_service = "grpc.health.v1.Health";
-
-class MalformedWatch final : public pipeline::StreamHandler {
- public:
-  explicit MalformedWatch(std::shared_ptr<pipeline::Stream> stream) : stream_(std::move(stream)) {}
-  void on_open() override { stream_->end(malformed_request); }
-
- private:
-  const std::shared_ptr<pipeline::Stream> stream_;
-};
-
-ServingStatus status_of(const HealthPorts& ports, pipeline::Caller caller,
-                        const std::string& service) {
-  const bool known =
-      service.empty() || std::ranges::find(ports.services, service) != ports.services.end();
-  if (!known) return HealthCheckResponse::SERVICE_UNKNOWN;
-  caller.deadline = ports.service.latest_deadline();
-  const bool live = !ports.stopping && ports.service.health(std::move(caller)).live;
+HealthCheckResponse::ServingStatus serving_status(const Environment& environment,
+                                                  const std::string& service) {
+  const auto is_named = [&service](const pipeline::Operation& row) {
+    return row.service == service && !row.service.starts_with("grpc.");
+  };
+  if (!service.empty() && std::ranges::none_of(pipeline::operations(), is_named)) {
+    return HealthCheckResponse::SERVICE_UNKNOWN;
+  }
+  const bool live = !environment.stopping && environment.ports.pipeline.health().live;
   return live ? HealthCheckResponse::SERVING : HealthCheckResponse::NOT_SERVING;
 }
 
-pipeline::ServeCall check(const HealthPorts& ports) {
-  return on<HealthCheckRequest>([ports](pipeline::Call& call, HealthCheckRequest&& request) {
-    const ServingStatus status = status_of(ports, call.caller(), request.service());
-    if (status == HealthCheckResponse::SERVICE_UNKNOWN) {
-      return call.refuse({Code::not_found, "unknown service"});
-    }
-    answer_with<HealthCheckResponse>(
-        call, [status](HealthCheckResponse& out) { out.set_status(status); });
-  });
+void check_health(const Environment& environment, const CallPtr& call,
+                  const HealthCheckRequest& request) {
+  HealthCheckResponse out;
+  out.set_status(serving_status(environment, request.service()));
+  if (out.status() == HealthCheckResponse::SERVICE_UNKNOWN) {
+    return call->end({Code::not_found, "unknown service"});
+  }
+  respond(*call, out);
 }
 
-pipeline::MakeStreamHandler watch(const HealthPorts& ports) {
-  const auto places = std::make_shared<Places>(limits::health_watches_max);
-  return [ports, places](std::shared_ptr<pipeline::Stream> stream,
-                         std::string_view message) -> std::shared_ptr<pipeline::StreamHandler> {
-    HealthCheckRequest request;
-    if (!parse({&message, 1}, request)) return std::make_shared<MalformedWatch>(std::move(stream));
-    auto status = [ports, service = request.service()](const pipeline::Caller& caller) {
-      return status_of(ports, caller, service);
-    };
-    return std::make_shared<HealthWatch>(
-        HealthWatch::Ports{ports.background, *places, std::move(status)}, std::move(stream));
-  };
+void watch_health(Environment& environment, const std::shared_ptr<StreamLimit>& limit,
+                  const CallPtr& call, const HealthCheckRequest& request) {
+  // By the protocol, a client that gets UNIMPLEMENTED uses the server without watching its health.
+  // Any other error would keep it away from a healthy server.
+  if (!limit->take()) return call->end(Error{Code::unsupported});
+  const auto watch = std::make_shared<HealthWatch>(
+      call, *limit,
+      [&environment, service = request.service()] { return serving_status(environment, service); });
+  call->attach(watch);
+  environment.background.add(watch);
 }
 
 }  // namespace
 
-pipeline::MethodTable health_methods(const HealthPorts& ports) {
-  return {
-      {{health_service, "Check"}, pipeline::Shape::unary, check(ports), aspen_status},
-      {{health_service, "Watch"}, pipeline::Shape::server_stream, watch(ports), etcd_status},
-  };
+void add_health_service(rpc::Router& router, Environment& environment) {
+  const ServiceRoutes routes{router, pipeline::health_service};
+  const auto limit = std::make_shared<StreamLimit>(limits::health_watches_max);
+  routes.add("Check", on<HealthCheckRequest>(check_health, std::cref(environment)), aspen_status);
+  routes.add("Watch", on<HealthCheckRequest>(watch_health, std::ref(environment), limit));
 }
 
 }  // namespace aspen::services

@@ -2,21 +2,12 @@
 
 namespace aspen::services {
 
-void HealthWatch::on_open() {
-  has_place_ = ports_.places.take();
-  // By the protocol: a client that hears this uses the server without watching its health. Any
-  // other refusal would keep it from a server that is well.
-  if (!has_place_) return stream_->end(Error{Code::unsupported});
-  look();
-  ports_.background.add(weak_from_this());
-}
-
-void HealthWatch::look() {
+void HealthWatch::on_tick() {
   const std::lock_guard lock(mutex_);
   tell();
 }
 
-void HealthWatch::on_sent(std::size_t) {
+void HealthWatch::on_sent() {
   const std::lock_guard lock(mutex_);
   sending_ = false;
   if (stopping_) tell();
@@ -30,22 +21,22 @@ bool HealthWatch::on_stop() {
 }
 
 void HealthWatch::on_closed(const Error&) {
-  if (has_place_) ports_.places.give_back();
+  limit_.give_back();
   const std::lock_guard lock(mutex_);
   closed_ = true;
 }
 
 void HealthWatch::tell() {
   if (closed_ || sending_) return;
-  const ServingStatus status = ports_.status(stream_->caller());
+  const ServingStatus status = status_();
   if (sent_ != status) {
     sent_ = status;
     sending_ = true;
     ::grpc::health::v1::HealthCheckResponse response;
     response.set_status(status);
-    stream_->send({to_bytes(response)});
+    call_->send({to_bytes(response)});
   } else if (stopping_) {
-    stream_->end(Error{Code::shutting_down});
+    call_->end(Error{Code::shutting_down});
   }
 }
 

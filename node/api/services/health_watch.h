@@ -1,50 +1,41 @@
 // One stream of grpc.health.v1.Health.Watch: the status, and each change of it as the background
 // sees it.
 //
-// Owner: the stream's server. Thread: any. Bound: limits::health_watches_max watches at a time, one
+// Owner: the call. Thread: any. Bound: limits::health_watches_max watches at a time, one
 // message under way in each.
 #pragma once
 
-#include <cstddef>
 #include <functional>
-#include <memory>
 #include <mutex>
 #include <optional>
+#include <utility>
 
 #include "grpc/health/v1/health.pb.h"
-#include "node/api/pipeline/stream.h"
-#include "node/api/services/background.h"
-#include "node/api/services/messages.h"
+#include "node/api/services/handler.h"
+#include "node/platform/posix/background_thread.h"
 
 namespace aspen::services {
 
-class HealthWatch final : public pipeline::StreamHandler,
-                          public Watcher,
-                          public std::enable_shared_from_this<HealthWatch> {
+class HealthWatch final : public rpc::StreamHandler, public platform::posix::PeriodicTask {
  public:
   using ServingStatus = ::grpc::health::v1::HealthCheckResponse::ServingStatus;
-  // What `places` and `background` refer to outlives the stream.
-  struct Ports {
-    Background& background;
-    Places& places;
-    std::function<ServingStatus(const pipeline::Caller&)> status;
-  };
-  HealthWatch(Ports ports, std::shared_ptr<pipeline::Stream> stream)
-      : ports_(std::move(ports)), stream_(std::move(stream)) {}
+  // It gives its share of `limit` back when it closes.
+  HealthWatch(CallPtr call, StreamLimit& limit, std::function<ServingStatus()> status)
+      : call_(std::move(call)), limit_(limit), status_(std::move(status)) {}
 
-  void on_open() override;
-  void on_sent(std::size_t size_bytes) override;
+  void on_open() override { on_tick(); }
+  void on_sent() override;
   // The client hears first that the server does not serve.
   bool on_stop() override;
   void on_closed(const Error& why) override;
-  void look() override;
+  void on_tick() override;
 
  private:
   void tell();  // precondition: the lock is held
 
-  const Ports ports_;
-  const std::shared_ptr<pipeline::Stream> stream_;
-  bool has_place_ = false;
+  const CallPtr call_;
+  StreamLimit& limit_;
+  const std::function<ServingStatus()> status_;
 
   std::mutex mutex_;  // of what follows
   std::optional<ServingStatus> sent_;

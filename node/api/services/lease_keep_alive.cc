@@ -3,14 +3,13 @@
 #include <utility>
 
 #include "etcd/rpc.pb.h"
-#include "node/api/services/messages.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 
 namespace aspen::services {
 namespace {
 
-pipeline::StreamMessage encode(const pipeline::Reply<kv::LeaseRenewal>& renewed) {
+rpc::Message encode(const pipeline::Reply<kv::LeaseRenewal>& renewed) {
   etcdserverpb::LeaseKeepAliveResponse response;
   set_header(renewed.header, *response.mutable_header());
   response.set_id(renewed.body.id);
@@ -22,8 +21,8 @@ pipeline::StreamMessage encode(const pipeline::Reply<kv::LeaseRenewal>& renewed)
 
 void LeaseKeepAlive::on_request(std::string_view message) {
   etcdserverpb::LeaseKeepAliveRequest request;
-  if (!request.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
-    return stream_->end({Code::invalid_argument, "malformed LeaseKeepAliveRequest"});
+  if (!parse(message, request)) {
+    return call_->end({Code::invalid_argument, "malformed LeaseKeepAliveRequest"});
   }
   std::uint64_t number = 0;
   bool more = false;
@@ -33,42 +32,38 @@ void LeaseKeepAlive::on_request(std::string_view message) {
     answers_.emplace_back();
     more = receiving_ = outstanding() < limits::lease_renewals_max;
   }
-  pipeline::Caller caller = stream_->caller();
-  caller.deadline = service_.latest_deadline();
-  service_.renew_lease(request.id(), std::move(caller),
-                       [self = shared_from_this(), number](auto&& renewed) {
-                         self->on_renewed(number, std::forward<decltype(renewed)>(renewed));
-                       });
-  if (more) stream_->receive();
+  // As in etcd, an error ends the stream, and the client retries on another.
+  submit(
+      call_, pipeline::RenewLease{request.id()},
+      [self = shared_from_this(), number](const auto& reply) { self->on_renewed(number, reply); });
+  if (more) call_->receive();
 }
 
 void LeaseKeepAlive::on_renewed(std::uint64_t number,
-                                Result<pipeline::Reply<kv::LeaseRenewal>>&& renewed) {
-  // As in etcd: the client asks again on another stream.
-  if (!renewed) return stream_->end(renewed.error());
+                                const pipeline::Reply<kv::LeaseRenewal>& renewed) {
   const std::lock_guard lock(mutex_);
   ASPEN_ASSERT(number >= first_ && number - first_ < answers_.size());
-  answers_[number - first_] = encode(*renewed);
+  answers_[number - first_] = encode(renewed);
   send_answers();
 }
 
 void LeaseKeepAlive::send_answers() {
   while (!answers_.empty() && answers_.front()) {
-    stream_->send(std::move(*answers_.front()));
+    call_->send(std::move(*answers_.front()));
     answers_.pop_front();
     ++first_;
     ++untaken_;
   }
-  if (half_closed_ && answers_.empty()) stream_->end({});
+  if (half_closed_ && answers_.empty()) call_->end({});
 }
 
-void LeaseKeepAlive::on_sent(std::size_t) {
+void LeaseKeepAlive::on_sent() {
   const std::lock_guard lock(mutex_);
   ASPEN_ASSERT(untaken_ > 0);
   --untaken_;
   if (!receiving_ && !half_closed_) {
     receiving_ = true;
-    stream_->receive();
+    call_->receive();
   }
 }
 

@@ -2,34 +2,17 @@
 
 #include "etcd/rpc.pb.h"
 #include "node/api/pipeline/range_parts.h"
-#include "node/api/services/messages.h"
 #include "node/base/assert.h"
 #include "node/wire/etcd_codec.h"
 
 namespace aspen::services {
-
-void RangeStream::on_open() {
-  etcdserverpb::RangeRequest message;
-  if (!message.ParseFromString(request_)) {
-    return stream_->end(malformed_request);
-  }
-  const kv::RangeRequest request = wire::decode(std::move(message));
-  if (const auto valid = pipeline::validate_streamed(request); !valid) {
-    return stream_->end(valid.error());
-  }
-  {
-    const std::lock_guard lock(mutex_);
-    next_ = request;
-  }
-  read_next();
-}
 
 void RangeStream::on_closed(const Error&) {
   const std::lock_guard lock(mutex_);
   next_.reset();
 }
 
-void RangeStream::on_sent(std::size_t) {
+void RangeStream::on_sent() {
   {
     const std::lock_guard lock(mutex_);
     ASPEN_ASSERT(untaken_ > 0);
@@ -39,19 +22,16 @@ void RangeStream::on_sent(std::size_t) {
 }
 
 void RangeStream::read_next() {
-  pipeline::Caller caller = stream_->caller();
   std::optional<kv::RangeRequest> request;
   {
     const std::lock_guard lock(mutex_);
     if (!next_ || untaken_ >= parts_ahead_max) return;
     request = std::exchange(next_, std::nullopt);
-    if (header_) caller.deadline = service_.latest_deadline();  // each part has its own
   }
-  service_.range_part(*request, std::move(caller),
-                      [self = shared_from_this(), asked = *request](auto&& part) {
-                        if (!part) return self->stream_->end(part.error());
-                        self->on_part(asked, std::move(*part));
-                      });
+  submit(call_, pipeline::RangePart{*request},
+         [self = shared_from_this(), asked = *request](auto& part) {
+           self->on_part(asked, std::move(part));
+         });
 }
 
 void RangeStream::on_part(const kv::RangeRequest& asked,
@@ -76,8 +56,8 @@ void RangeStream::on_part(const kv::RangeRequest& asked,
     next_ = std::move(rest);
     ++untaken_;
   }
-  stream_->send({to_bytes(message)});
-  if (last) return stream_->end({Code::ok});
+  call_->send({to_bytes(message)});
+  if (last) return call_->end({Code::ok});
   read_next();
 }
 

@@ -2,7 +2,7 @@
 // revision, read as the client takes them. Put together they are the answer of the same Range: the
 // last one says what that says beside the pairs.
 //
-// Owner: the stream's server. Thread: any. Bound: parts_ahead_max parts that the client has not
+// Owner: the call. Thread: any. Bound: parts_ahead_max parts that the client has not
 // taken, and one that is being read.
 #pragma once
 
@@ -10,35 +10,29 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <string>
 #include <utility>
 
-#include "node/api/pipeline/service.h"
-#include "node/api/pipeline/stream.h"
+#include "node/api/services/handler.h"
 
 namespace aspen::services {
 
-class RangeStream final : public pipeline::StreamHandler,
+class RangeStream final : public rpc::StreamHandler,
                           public std::enable_shared_from_this<RangeStream> {
  public:
   static constexpr std::size_t parts_ahead_max = 2;
 
-  // `request`: a RangeRequest.
-  RangeStream(pipeline::Service& service, std::shared_ptr<pipeline::Stream> stream,
-              std::string request)
-      : service_(service), stream_(std::move(stream)), request_(std::move(request)) {}
+  RangeStream(CallPtr call, kv::RangeRequest request)
+      : call_(std::move(call)), next_(std::move(request)) {}
 
-  void on_open() override;
-  void on_sent(std::size_t size_bytes) override;
+  void on_open() override { read_next(); }
+  void on_sent() override;
   void on_closed(const Error& why) override;
 
  private:
   void read_next();
   void on_part(const kv::RangeRequest& asked, pipeline::Reply<kv::RangeResponse>&& part);
 
-  pipeline::Service& service_;
-  const std::shared_ptr<pipeline::Stream> stream_;
-  const std::string request_;
+  const CallPtr call_;
 
   std::mutex mutex_;                        // of what follows
   std::optional<kv::RangeRequest> next_;    // none: it is being read, or there is none

@@ -11,33 +11,27 @@
 namespace aspen::services {
 
 void SnapshotStream::on_open() {
-  has_place_ = ports_.places.take();
-  if (!has_place_) {
-    return stream_->end({Code::overloaded, "too many concurrent snapshot downloads"});
-  }
-  ports_.service.snapshot(stream_->caller(), [self = shared_from_this()](auto&& opened) {
-    self->on_opened(std::forward<decltype(opened)>(opened));
-  });
+  submit(call_, pipeline::TakeSnapshot{},
+         [self = shared_from_this()](auto& opened) { self->on_opened(opened); });
 }
 
-void SnapshotStream::on_opened(Result<pipeline::Reply<pipeline::SnapshotResult>>&& opened) {
-  if (!opened) return stream_->end(opened.error());
+void SnapshotStream::on_opened(pipeline::Reply<pipeline::SnapshotResult>& opened) {
   const std::lock_guard lock(mutex_);
-  // After the server's stop the ports may be gone, but no stream is open.
+  // After the server's stop the background thread may be gone, but no stream is open.
   if (closed_) return;
-  header_ = opened->header;
-  reader_ = std::move(opened->body.reader);
+  header_ = opened.header;
+  reader_ = std::move(opened.body.reader);
   ASPEN_ASSERT(reader_ != nullptr);
   left_bytes_ = reader_->size_bytes();
-  ports_.background.run([self = shared_from_this()] { self->send_next(); });
+  background_.run([self = shared_from_this()] { self->send_next(); });
 }
 
-void SnapshotStream::on_sent(std::size_t) {
-  ports_.background.run([self = shared_from_this()] { self->send_next(); });
+void SnapshotStream::on_sent() {
+  background_.run([self = shared_from_this()] { self->send_next(); });
 }
 
 void SnapshotStream::on_closed(const Error&) {
-  if (has_place_) ports_.places.give_back();
+  limit_.give_back();
   const std::lock_guard lock(mutex_);
   closed_ = true;
 }
@@ -48,9 +42,9 @@ void SnapshotStream::send_next() {
     if (closed_) return;
   }
   Result<Bytes> message = next_message();
-  if (!message) return stream_->end(message.error());
-  if (message->empty()) return stream_->end({});
-  stream_->send({std::move(*message)});
+  if (!message) return call_->end(message.error());
+  if (message->empty()) return call_->end({});
+  call_->send({std::move(*message)});
 }
 
 Result<Bytes> SnapshotStream::next_message() {

@@ -1,7 +1,7 @@
 // One stream of etcdserverpb.Maintenance.Snapshot: the node's snapshot file in pieces, each sent
 // when the client has taken the one before.
 //
-// Owner: the stream's server. Thread: any; pieces are read from the disk in the background. Bound:
+// Owner: the call. Thread: any; pieces are read from the disk in the background. Bound:
 // limits::snapshot_clients_max streams at a time, one piece of limits::snapshot_chunk_bytes in
 // each.
 #pragma once
@@ -11,44 +11,38 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <utility>
 
-#include "node/api/pipeline/service.h"
-#include "node/api/pipeline/stream.h"
-#include "node/api/services/background.h"
-#include "node/api/services/messages.h"
+#include "node/api/services/handler.h"
+#include "node/platform/posix/background_thread.h"
 
 namespace aspen::services {
 
-class SnapshotStream final : public pipeline::StreamHandler,
+class SnapshotStream final : public rpc::StreamHandler,
                              public std::enable_shared_from_this<SnapshotStream> {
  public:
-  // All outlive the stream.
-  struct Ports {
-    pipeline::Service& service;
-    Background& background;
-    Places& places;
-  };
-  SnapshotStream(const Ports& ports, std::shared_ptr<pipeline::Stream> stream)
-      : ports_(ports), stream_(std::move(stream)) {}
+  // It gives its share of `limit` back when it closes.
+  SnapshotStream(CallPtr call, platform::posix::BackgroundThread& background, StreamLimit& limit)
+      : call_(std::move(call)), background_(background), limit_(limit) {}
 
   void on_open() override;
-  void on_sent(std::size_t size_bytes) override;
+  void on_sent() override;
   void on_closed(const Error& why) override;
 
  private:
-  void on_opened(Result<pipeline::Reply<pipeline::SnapshotResult>>&& opened);
+  void on_opened(pipeline::Reply<pipeline::SnapshotResult>& opened);
   void send_next();
   // The next piece, as a message; empty behind the last.
   [[nodiscard]] Result<Bytes> next_message();
 
-  const Ports ports_;
-  const std::shared_ptr<pipeline::Stream> stream_;
-  bool has_place_ = false;
+  const CallPtr call_;
+  platform::posix::BackgroundThread& background_;
+  StreamLimit& limit_;
 
   std::mutex mutex_;  // of `closed_`
   bool closed_ = false;
 
-  // Of the gateway's answer, and then of the background alone.
+  // Set when the snapshot is opened, then used only by the background thread.
   pipeline::Header header_;
   std::shared_ptr<pipeline::SnapshotReader> reader_;
   std::uint64_t left_bytes_ = 0;

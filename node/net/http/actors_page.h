@@ -3,8 +3,8 @@
 
 #include <string_view>
 
-namespace aspen::net {
+namespace aspen::net::http {
 
 [[nodiscard]] std::string_view actors_page();
 
-}  // namespace aspen::net
+}  // namespace aspen::net::http

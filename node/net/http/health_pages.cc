@@ -7,7 +7,7 @@
 
 #include "node/base/assert.h"
 
-namespace aspen::net {
+namespace aspen::net::http {
 namespace {
 
 constexpr std::string_view livez_path = "/livez";
@@ -146,4 +146,4 @@ HttpResponse health_page(const HttpRequest& request, const Health& health, Versi
   return checked(checks, request.query);
 }
 
-}  // namespace aspen::net
+}  // namespace aspen::net::http

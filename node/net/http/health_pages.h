@@ -8,7 +8,7 @@
 
 #include "node/net/http/pages.h"
 
-namespace aspen::net {
+namespace aspen::net::http {
 
 // A process that serves no etcd API (Versions::own_alone) has the checks `live` and `ready` only.
 [[nodiscard]] bool is_health_page(std::string_view path, Versions versions);
@@ -17,4 +17,4 @@ namespace aspen::net {
 [[nodiscard]] HttpResponse health_page(const HttpRequest& request, const Health& health,
                                        Versions versions);
 
-}  // namespace aspen::net
+}  // namespace aspen::net::http

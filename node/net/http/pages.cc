@@ -6,7 +6,7 @@
 #include "node/net/http/health_pages.h"
 #include "node/wire/etcd_names.h"
 
-namespace aspen::net {
+namespace aspen::net::http {
 namespace {
 
 constexpr const char* plain = "text/plain; charset=utf-8";
@@ -76,4 +76,4 @@ HttpResponse page(const HttpRequest& request, const PageSources& sources) {
   return health_page(request, sources.health(), sources.versions);
 }
 
-}  // namespace aspen::net
+}  // namespace aspen::net::http

@@ -11,7 +11,7 @@
 
 #include "node/port/health.h"
 
-namespace aspen::net {
+namespace aspen::net::http {
 
 // Such a page may take long to make: not on a server's thread.
 [[nodiscard]] bool takes_long(std::string_view path);
@@ -48,4 +48,4 @@ struct HttpResponse {
 // three for health; /actors asks for /actors.json. Anything else is 404, another method 405.
 [[nodiscard]] HttpResponse page(const HttpRequest& request, const PageSources& sources);
 
-}  // namespace aspen::net
+}  // namespace aspen::net::http

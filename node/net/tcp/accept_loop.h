@@ -1,15 +1,19 @@
-// Accepts connections on a thread of its own and hands them to whoever serves them.
+// Accepts connections on a thread of its own, on an EventLoop, and hands them to a callback. It is
+// part of the installed library; Aspen's own servers accept on their own loops.
 //
-// Owner: a port, which ends it before it ends what serves the connections.
+// Owner: whoever serves the connections; it destroys the loop first.
 #pragma once
 
+#include <atomic>
 #include <functional>
+#include <list>
 #include <memory>
 #include <thread>
 #include <vector>
 
 #include "node/base/error.h"
 #include "node/net/tcp/acceptor.h"
+#include "node/net/tcp/event_loop.h"
 #include "node/net/tcp/file.h"
 
 namespace aspen::net::tcp {
@@ -31,12 +35,14 @@ class AcceptLoop {
   AcceptLoop& operator=(const AcceptLoop&) = delete;
 
  private:
-  AcceptLoop(std::vector<Door> doors, File event);
-  void run();
+  struct Socket;
+  AcceptLoop(std::vector<Door> doors, std::unique_ptr<EventLoop> events);
 
   std::vector<Door> doors_;
-  File event_;
-  std::thread thread_;  // last: it uses the others
+  const std::unique_ptr<EventLoop> events_;
+  std::list<Socket> sockets_;
+  std::atomic<bool> stopping_{false};
+  std::thread thread_;
 };
 
 }  // namespace aspen::net::tcp

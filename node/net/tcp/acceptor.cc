@@ -1,6 +1,8 @@
 #include "node/net/tcp/acceptor.h"
 
 #include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -45,6 +47,17 @@ std::optional<Connection> Acceptor::next() noexcept {
     if (admission_ != nullptr) admission_->turned_away();
   }
   return std::nullopt;
+}
+
+// Accepted sockets inherit the options. A unix socket ignores them.
+void Acceptor::detect_dead_clients() noexcept {
+  const int on = 1;
+  static_cast<void>(::setsockopt(file(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on)));
+  const std::pair<int, int> options[] = {
+      {TCP_KEEPIDLE, 60}, {TCP_KEEPINTVL, 10}, {TCP_USER_TIMEOUT, 20'000}, {TCP_NODELAY, on}};
+  for (const auto& [option, value] : options) {
+    static_cast<void>(::setsockopt(file(), IPPROTO_TCP, option, &value, sizeof(value)));
+  }
 }
 
 // False if there was nobody to turn away.

@@ -31,6 +31,9 @@ class Acceptor {
   // The next connection that may stay; nothing if no more callers wait, or if many in a row were
   // turned away. Whoever is told of waiting callers by level (poll, epoll) comes back for the rest.
   [[nodiscard]] std::optional<Connection> next() noexcept;
+  // TCP keepalive and TCP_NODELAY for the connections accepted from now on. Probes start after a
+  // minute of silence, and 20 s without an acknowledgement close the connection.
+  void detect_dead_clients() noexcept;
   [[nodiscard]] int file() const noexcept { return listening_.get(); }
   [[nodiscard]] std::uint16_t port() const noexcept { return bound_port(listening_.get()); }
 

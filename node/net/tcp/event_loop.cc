@@ -122,7 +122,6 @@ Instant EventLoop::now() noexcept {
 
 void EventLoop::wake() noexcept {
   const std::uint64_t one = 1;
-  // Full means that a wake is pending already.
   static_cast<void>(!::write(event_, &one, sizeof(one)));
 }
 
@@ -141,8 +140,7 @@ void EventLoop::wait_events(Duration longest) noexcept {
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<std::size_t>(i)];
     if (event.data.u64 == wake_key) {
-      std::uint64_t wakes = 0;
-      static_cast<void>(!::read(event_, &wakes, sizeof(wakes)));
+      // Edge-triggered: every write is reported, so the counter need not be read.
       serve_resolver();
     } else if (Source* source = find(event.data.u64)) {
       source->on_events(event.events);

@@ -2,8 +2,8 @@
 // files, of names that were resolved, of a time that has come, and of what they asked to be called
 // for. Sources are called from wait() alone, at most events_per_wait_max of them for their files.
 //
-// Owner: a TcpTransport; it outlives its sources, which are used on the thread that calls wait().
-// wake() is for any thread.
+// Owner: a TcpTransport or an HTTP server; it outlives its sources, which are used on the thread
+// that calls wait(). wake() is for any thread.
 #pragma once
 
 #include <cstddef>

@@ -1,1 +1,1 @@
-aspen_module(posix DEPS aspen_base aspen_port)
+aspen_module(posix DEPS aspen_base aspen_port SYSTEM_DEPS Threads::Threads)

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "aspen/v1/actors.grpc.pb.h"
+#include "node/api/services/actors.h"
 #include "tests/api/grpc/server_fixture.h"
 #include "tests/support/temporary_folder.h"
 
@@ -10,12 +11,11 @@ namespace {
 
 using ::grpc::StatusCode;
 
-class FakeActors final : public pipeline::Actors {
+class FakeActors final : public services::Actors {
  public:
-  [[nodiscard]] Result<std::vector<pipeline::ActorLine>> tree(pipeline::Caller,
-                                                              std::uint64_t root) const override {
+  [[nodiscard]] Result<std::vector<services::ActorLine>> tree(std::uint64_t root) const override {
     if (root > 2) return fail(Code::not_found, "none");
-    pipeline::ActorLine line;
+    services::ActorLine line;
     line.id = 2;
     line.parent = 1;
     line.name = "raft";
@@ -24,26 +24,25 @@ class FakeActors final : public pipeline::Actors {
     line.depth = 4;
     line.mailbox_max = 5;
     line.worker = 6;
-    line.state = pipeline::ActorState::restarting;
-    return std::vector<pipeline::ActorLine>{line};
+    line.state = services::ActorState::restarting;
+    return std::vector<services::ActorLine>{line};
   }
-  [[nodiscard]] Result<pipeline::ActorLine> end(pipeline::Caller, const pipeline::ActorKey& key,
-                                                pipeline::EndAs how) override {
+  [[nodiscard]] Result<services::ActorLine> end(const services::ActorKey& key,
+                                                services::EndAs how) override {
     ended.emplace_back(key, how);
-    return tree({}, 0)->front();
+    return tree(0)->front();
   }
-  void top(pipeline::Caller, const pipeline::TopOptions& wanted,
-           Done<std::vector<pipeline::ActorWork>> done) override {
+  void top(const services::TopOptions& wanted,
+           Done<std::vector<services::ActorWork>> done) override {
     asked = wanted;
-    done(std::vector<pipeline::ActorWork>{{tree({}, 0)->front(), 8, std::chrono::microseconds(9)}});
+    done(std::vector<services::ActorWork>{{tree(0)->front(), 8, std::chrono::microseconds(9)}});
   }
-  void inspect(pipeline::Caller, const pipeline::ActorKey& key,
-               Done<pipeline::ActorDetail> done) override {
-    if (key == pipeline::ActorKey(std::string("nobody")))
+  void inspect(const services::ActorKey& key, Done<services::ActorDetail> done) override {
+    if (key == services::ActorKey(std::string("nobody")))
       return done(fail(Code::not_found, "none"));
-    pipeline::ActorDetail detail{tree({}, 0)->front(), std::nullopt};
+    services::ActorDetail detail{tree(0)->front(), std::nullopt};
     detail.line.last_failure = Error{Code::corrupt, "a test"};
-    if (key != pipeline::ActorKey(std::string("silent"))) {
+    if (key != services::ActorKey(std::string("silent"))) {
       detail.says.emplace();
       detail.says->handled = {{"Tick", 3}, {"Tock", 0}};
       detail.says->bounds = {{"messages", 4, 5}};
@@ -52,16 +51,16 @@ class FakeActors final : public pipeline::Actors {
     }
     done(std::move(detail));
   }
-  pipeline::TopOptions asked;
-  std::vector<std::pair<pipeline::ActorKey, pipeline::EndAs>> ended;
+  services::TopOptions asked;
+  std::vector<std::pair<services::ActorKey, services::EndAs>> ended;
 };
 
 class ActorsServiceTest : public ServerFixture {
  protected:
   void SetUp() override {
     options.control_socket = folder.path() + "/control.sock";
-    auto started =
-        start_http2_server(options, {service, clock, telemetry, nullptr, nullptr, &actors});
+    auto started = api::ClientPort::start(
+        options, {service.pipeline, clock, telemetry, nullptr, nullptr, &actors});
     ASSERT_TRUE(started) << started.error().what;
     server = std::move(*started);
     remote = stub_to(address());
@@ -141,7 +140,7 @@ TEST_F(ActorsServiceTest, TheBusiestAreFoundAsAskedAndWithinTenSeconds) {
   request.set_order(aspen::v1::TopRequest::ORDER_MAILBOX);
   request.set_interval_milliseconds(10'000);
   ASSERT_EQ(top(request, response), StatusCode::OK);
-  EXPECT_EQ(actors.asked.by, pipeline::ActorOrder::mailbox);
+  EXPECT_EQ(actors.asked.by, services::ActorOrder::mailbox);
   request.set_interval_milliseconds(10'001);
   EXPECT_EQ(top(request, response), StatusCode::INVALID_ARGUMENT);
 }
@@ -171,8 +170,8 @@ TEST_F(ActorsServiceTest, AnActorIsEndedThroughTheControlSocketAlone) {
   EXPECT_TRUE(actors.ended.empty());
   EXPECT_TRUE(kill(*local, kill_request("raft")).ok());
   ASSERT_EQ(actors.ended.size(), 1U);
-  EXPECT_EQ(actors.ended[0].first, pipeline::ActorKey(std::string("raft")));
-  EXPECT_EQ(actors.ended[0].second, pipeline::EndAs::failed);
+  EXPECT_EQ(actors.ended[0].first, services::ActorKey(std::string("raft")));
+  EXPECT_EQ(actors.ended[0].second, services::EndAs::failed);
 }
 
 TEST_F(ActorsServiceTest, AKillSaysWhomAndHow) {

@@ -11,9 +11,9 @@
 
 #include "aspen/v1/cluster.grpc.pb.h"
 #include "etcd/rpc.grpc.pb.h"
+#include "node/api/client_port.h"
 #include "node/base/checksum.h"
-#include "node/net/http2/http2_server.h"
-#include "tests/api/grpc/fake_service.h"
+#include "tests/api/fake_backend.h"
 #include "tests/contract/counting_telemetry.h"
 #include "tests/support/certificates.h"
 #include "tests/support/eventually.h"
@@ -84,8 +84,9 @@ class ClientTls : public testing::Test {
   }
   void start(const std::string& bundle) {
     certificates.use(authority.issue(spec()), bundle);
-    auto started = start_http2_server({{"127.0.0.1:0"}, Reflection::off, "9.8.7"},
-                                      {service, clock, telemetry, &certificates, &log});
+    auto started =
+        api::ClientPort::start({{"127.0.0.1:0"}, services::Reflection::off, "9.8.7"},
+                               {service.pipeline, clock, telemetry, &certificates, &log});
     ASSERT_TRUE(started) << started.error().what;
     server = std::move(*started);
   }
@@ -115,8 +116,8 @@ class ClientTls : public testing::Test {
   KeptLog log;
   SteadyClock clock;
   CountingTelemetry telemetry;
-  FakeService service{clock};
-  std::unique_ptr<ClientPort> server;
+  FakeBackend service{clock};
+  std::unique_ptr<api::ClientPort> server;
 };
 
 TEST_F(ClientTls, ServesThoseThatTrustItsAuthorityAndNoPlaintext) {
@@ -169,9 +170,9 @@ TEST_F(ClientTls, TheGatewayLearnsWhomTheCertificateNames) {
   made.common_name = "alice";
   made.hosts = {"alice.example"};
   ASSERT_TRUE(ask(trusting(authority.certificate(), authority.issue(made))).ok());
-  const pipeline::Caller caller = service.last_caller();
+  const pipeline::RequestContext caller = service.last_context();
   server.reset();
-  const auto names = caller.connection->certificate();
+  const auto names = caller.client->certificate;
   ASSERT_TRUE(names);
   EXPECT_EQ(names->common_name, "alice");
   EXPECT_EQ(names->other_names, (std::vector<std::string>{"alice.example", "127.0.0.1"}));
@@ -181,7 +182,7 @@ TEST_F(ClientTls, TheGatewayLearnsWhomTheCertificateNames) {
 TEST_F(ClientTls, WithoutABundleNoClientHasACertificate) {
   ASSERT_NO_FATAL_FAILURE(start(""));
   ASSERT_TRUE(ask(trusting(authority.certificate(), authority.issue(spec()))).ok());
-  EXPECT_FALSE(service.last_caller().connection->certificate());
+  EXPECT_FALSE(service.last_context().client->certificate);
 }
 
 TEST_F(ClientTls, ExpiredClientIsRefused) {

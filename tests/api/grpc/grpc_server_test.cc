@@ -28,7 +28,7 @@ class GrpcServerTest : public ServerFixture {
   void SetUp() override {
     ServerFixture::SetUp();
     kv = etcdserverpb::KV::NewStub(channel);
-    service.on_put = [this](kv::PutRequest, pipeline::Caller, Done done) {
+    service.on_put = [this](kv::PutRequest, pipeline::RequestContext, Done done) {
       accepted.set_value(std::move(done));
     };
   }
@@ -110,27 +110,29 @@ TEST_F(GrpcServerTest, AStoppedServerAcceptsNothing) {
 }
 
 TEST_F(GrpcServerTest, APortInUseIsAnError) {
-  const auto second = start_http2_server({{"127.0.0.1:0", address()}, Reflection::off, ""},
-                                         {service, clock, telemetry});
+  const auto second =
+      api::ClientPort::start({{"127.0.0.1:0", address()}, services::Reflection::off, ""},
+                             {service.pipeline, clock, telemetry});
   ASSERT_FALSE(second);
   EXPECT_EQ(second.error().code, Code::unavailable);
   EXPECT_EQ(second.error().detail, 1U);
 }
 
 TEST_F(GrpcServerTest, AMalformedAddressIsAnError) {
-  const auto second =
-      start_http2_server({{"nonsense address"}, Reflection::off, ""}, {service, clock, telemetry});
+  const auto second = api::ClientPort::start({{"nonsense address"}, services::Reflection::off, ""},
+                                             {service.pipeline, clock, telemetry});
   ASSERT_FALSE(second);
   EXPECT_EQ(second.error().code, Code::unavailable);
-  EXPECT_FALSE(start_http2_server({{}, Reflection::off, ""}, {service, clock, telemetry}));
+  EXPECT_FALSE(api::ClientPort::start({{}, services::Reflection::off, ""},
+                                      {service.pipeline, clock, telemetry}));
 }
 
 TEST_F(GrpcServerTest, TheControlSocketIsItsOwnersAlone) {
   const support::TemporaryFolder folder;
-  ClientPortOptions with_socket = options;
+  api::ClientPort::Options with_socket = options;
   with_socket.control_socket = folder.path() + "/control.sock";
   for (int start = 0; start < 2; ++start) {
-    auto second = start_http2_server(with_socket, {service, clock, telemetry});
+    auto second = api::ClientPort::start(with_socket, {service.pipeline, clock, telemetry});
     ASSERT_TRUE(second) << second.error().what;
     const auto permissions = std::filesystem::status(with_socket.control_socket).permissions();
     EXPECT_EQ(permissions,
@@ -141,13 +143,14 @@ TEST_F(GrpcServerTest, TheControlSocketIsItsOwnersAlone) {
     EXPECT_TRUE(serving());
   }
   with_socket.control_socket = folder.path() + "/absent/control.sock";
-  const auto refused = start_http2_server(with_socket, {service, clock, telemetry});
+  const auto refused = api::ClientPort::start(with_socket, {service.pipeline, clock, telemetry});
   ASSERT_FALSE(refused);
   EXPECT_STREQ(refused.error().what, "cannot create the control socket");
 }
 
 TEST_F(GrpcServerTest, TheWildcardListensOnBothFamilies) {
-  auto both = start_http2_server({{":0"}, Reflection::off, ""}, {service, clock, telemetry});
+  auto both = api::ClientPort::start({{":0"}, services::Reflection::off, ""},
+                                     {service.pipeline, clock, telemetry});
   ASSERT_TRUE(both) << both.error().what;
   const std::string port = std::to_string((*both)->listening_ports().at(0));
   for (const char* host : {"127.0.0.1:", "[::1]:"}) {
@@ -234,8 +237,8 @@ TEST_F(GrpcServerTest, ReflectionIsServedIfAskedFor) {
     return code.get_future().get();
   };
   EXPECT_EQ(asks(address()), StatusCode::UNIMPLEMENTED);
-  auto with =
-      start_http2_server({{"127.0.0.1:0"}, Reflection::on, ""}, {service, clock, telemetry});
+  auto with = api::ClientPort::start({{"127.0.0.1:0"}, services::Reflection::on, ""},
+                                     {service.pipeline, clock, telemetry});
   ASSERT_TRUE(with);
   EXPECT_NE(asks("127.0.0.1:" + std::to_string((*with)->listening_ports().at(0))),
             StatusCode::UNIMPLEMENTED);
@@ -243,8 +246,8 @@ TEST_F(GrpcServerTest, ReflectionIsServedIfAskedFor) {
 
 // Method: the question of a ServerReflectionRequest, list_services = "*", by hand.
 TEST_F(GrpcServerTest, ReflectionListsEveryService) {
-  auto with =
-      start_http2_server({{"127.0.0.1:0"}, Reflection::on, ""}, {service, clock, telemetry});
+  auto with = api::ClientPort::start({{"127.0.0.1:0"}, services::Reflection::on, ""},
+                                     {service.pipeline, clock, telemetry});
   ASSERT_TRUE(with);
   const std::string target = "127.0.0.1:" + std::to_string((*with)->listening_ports().at(0));
   ::grpc::GenericStub stub(::grpc::CreateChannel(target, ::grpc::InsecureChannelCredentials()));

@@ -3,6 +3,7 @@
 
 #include "aspen/v1/cluster.grpc.pb.h"
 #include "etcd/rpc.grpc.pb.h"
+#include "node/membership/refusal.h"
 #include "tests/api/grpc/server_fixture.h"
 
 namespace aspen::net {
@@ -41,7 +42,7 @@ class Membership : public ServerFixture {
     view.raft.soft = {raft::RoleState::leader, NodeId(1), Term(7), false};
     view.raft.config = {Term(6), Index(60)};
     view.raft.last = {Term(7), Index(90)};
-    service.on_change_membership = [this](membership::Change request, pipeline::Caller,
+    service.on_change_membership = [this](membership::Change request, pipeline::RequestContext,
                                           pipeline::Done<membership::Changed> done) {
       seen = std::move(request);
       ++changes;
@@ -49,7 +50,7 @@ class Membership : public ServerFixture {
       done(reply(
           membership::Changed{{{Term(7), Index(70)}, two_voters_and_a_learner()}, NodeId(3)}));
     };
-    service.on_transfer_leadership = [this](NodeId to, pipeline::Caller,
+    service.on_transfer_leadership = [this](NodeId to, pipeline::RequestContext,
                                             pipeline::Done<membership::TransferResult> done) {
       transfer_to = to;
       if (error.code != Code::ok) return done(refusal<membership::TransferResult>(error));
@@ -233,10 +234,12 @@ TEST_F(Membership, ATransferThatWasNotSeenToEndIsUnknown) {
 
 TEST_F(Membership, DrainPassesItsRefusalOn) {
   aspen::v1::DrainResponse response;
-  service.on_drain = [](pipeline::Caller, auto done) { done(reply(pipeline::DrainResult{})); };
+  service.on_drain = [](pipeline::RequestContext, auto done) {
+    done(reply(pipeline::DrainResult{}));
+  };
   ::grpc::ClientContext c1;
   EXPECT_TRUE(aspen->Drain(&c1, {}, &response).ok());
-  service.on_drain = [](pipeline::Caller, auto done) {
+  service.on_drain = [](pipeline::RequestContext, auto done) {
     done(refusal<pipeline::DrainResult>({Code::failed_precondition, "nobody can take over"}));
   };
   ::grpc::ClientContext c2;

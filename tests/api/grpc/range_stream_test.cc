@@ -26,7 +26,7 @@ class RangeStreams : public ServerFixture {
  protected:
   void SetUp() override {
     ServerFixture::SetUp();
-    service.on_range_part = [this](kv::RangeRequest asked, pipeline::Caller, auto done) {
+    service.on_range_part = [this](kv::RangeRequest asked, pipeline::RequestContext, auto done) {
       const int at = ++reads;
       if (at == compacted_at) {
         return done(refusal<kv::RangeResponse>(
@@ -108,12 +108,12 @@ TEST_F(RangeStreams, WhatEtcdDoesNotStreamIsUnimplemented) {
 
 // A client that takes what it is sent when the test says so.
 struct SlowClient final : pipeline::Stream {
-  [[nodiscard]] const pipeline::Caller& caller() const noexcept override { return who; }
+  [[nodiscard]] const pipeline::RequestContext& caller() const noexcept override { return who; }
   void receive() override {}
   void send(pipeline::StreamMessage) override { ++sent; }
   void end(const Error& error) override { ended = error; }
 
-  pipeline::Caller who;
+  pipeline::RequestContext who;
   std::size_t sent = 0;
   std::optional<Error> ended;
 };

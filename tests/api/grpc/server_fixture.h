@@ -1,4 +1,4 @@
-// A server over a FakeService on a free loopback port, and a channel to it.
+// A server over a FakeBackend on a free loopback port, and a channel to it.
 #pragma once
 
 #include <grpcpp/create_channel.h>
@@ -7,8 +7,8 @@
 #include <memory>
 #include <string>
 
-#include "node/net/http2/http2_server.h"
-#include "tests/api/grpc/fake_service.h"
+#include "node/api/client_port.h"
+#include "tests/api/fake_backend.h"
 #include "tests/contract/counting_telemetry.h"
 
 namespace aspen::net {
@@ -16,7 +16,7 @@ namespace aspen::net {
 class ServerFixture : public ::testing::Test {
  protected:
   void SetUp() override {
-    auto started = start_http2_server(options, {service, clock, telemetry});
+    auto started = api::ClientPort::start(options, {service.pipeline, clock, telemetry});
     ASSERT_TRUE(started) << started.error().what;
     server = std::move(*started);
     channel = ::grpc::CreateChannel(address(), ::grpc::InsecureChannelCredentials());
@@ -26,11 +26,11 @@ class ServerFixture : public ::testing::Test {
   }
 
   // Before SetUp().
-  ClientPortOptions options{{"127.0.0.1:0"}, Reflection::off, "9.8.7"};
+  api::ClientPort::Options options{{"127.0.0.1:0"}, services::Reflection::off, "9.8.7"};
   SteadyClock clock;
   CountingTelemetry telemetry;
-  FakeService service{clock};
-  std::unique_ptr<ClientPort> server;
+  FakeBackend service{clock};
+  std::unique_ptr<api::ClientPort> server;
   std::shared_ptr<::grpc::Channel> channel;
 };
 

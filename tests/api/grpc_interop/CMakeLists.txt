@@ -15,7 +15,7 @@ target_link_libraries(aspen_test_service_proto PUBLIC gRPC::grpc++ protobuf::lib
 target_compile_options(aspen_test_service_proto PRIVATE -w -Og)
 
 add_library(aspen_test_service STATIC test_server.cc test_service.cc)
-target_link_libraries(aspen_test_service PUBLIC aspen_http2 aspen_test_service_proto)
+target_link_libraries(aspen_test_service PUBLIC aspen_client_port aspen_test_service_proto)
 target_compile_options(aspen_test_service PRIVATE ${ASPEN_WARNINGS} -Og)
 
 aspen_test(grpc_cases_test LABEL unit DEPS aspen_test_service)

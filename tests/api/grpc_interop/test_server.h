@@ -6,14 +6,10 @@
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <vector>
 
-#include "node/api/services/open_streams.h"
-#include "node/api/services/served_method.h"
-#include "node/net/http2/methods.h"
-#include "node/net/http2/server_loop.h"
-#include "node/net/tcp/accept_loop.h"
-#include "tests/api/grpc/fake_service.h"
+#include "node/api/rpc/router.h"
+#include "node/net/http/server.h"
+#include "tests/api/fake_backend.h"
 #include "tests/contract/counting_telemetry.h"
 
 namespace aspen::net::interop {
@@ -26,19 +22,14 @@ class TestServer {
   TestServer(const TestServer&) = delete;
   TestServer& operator=(const TestServer&) = delete;
 
-  [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
+  [[nodiscard]] std::uint16_t port() const { return server_->listening_ports().at(0); }
 
  private:
   SteadyClock clock_;
   CountingTelemetry telemetry_;
-  FakeService node_{clock_};
-  services::OpenStreams streams_{node_};
-  services::Shared shared_;
-  std::vector<std::unique_ptr<services::ServedMethod>> served_;
-  std::unique_ptr<http2::Methods> methods_;
-  std::uint16_t port_ = 0;
-  std::unique_ptr<http2::ServerLoop> loop_;
-  std::unique_ptr<tcp::AcceptLoop> accepting_;  // last: it hands connections to the loop
+  FakeBackend node_{clock_};
+  rpc::Router router_{{node_.pipeline, clock_, telemetry_}, limits::answers_in_flight_bytes_max};
+  std::unique_ptr<http::Server> server_;
 };
 
 }  // namespace aspen::net::interop

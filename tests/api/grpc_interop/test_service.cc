@@ -5,8 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "node/api/pipeline/stream.h"
-#include "node/api/services/messages.h"
+#include "node/api/services/handler.h"
 #include "node/api/services/status.h"
 #include "test_service.pb.h"
 
@@ -22,28 +21,27 @@ Error wanted_end(const schema::EchoStatus& status) {
           static_cast<std::uint64_t>(status.code())};
 }
 
-pipeline::Status status_of(const Error& error) {
+rpc::Status status_of(const Error& error) {
   if (error.code != Code::failed_precondition) return services::etcd_status(error);
-  return {static_cast<pipeline::StatusCode>(error.detail), error.what};
+  return {static_cast<rpc::StatusCode>(error.detail), error.what};
 }
 
 void fill(schema::Payload& payload, std::int32_t size_bytes) {
   payload.set_body(std::string(static_cast<std::size_t>(size_bytes), '\0'));
 }
 
-void answer_simple(pipeline::Call& call, const schema::SimpleRequest& request) {
-  if (request.response_status().code() != 0) {
-    return call.refuse(wanted_end(request.response_status()));
-  }
-  services::answer_with<schema::SimpleResponse>(call, [&](schema::SimpleResponse& response) {
-    fill(*response.mutable_payload(), request.response_size());
-    if (request.fill_username()) response.set_username(call.caller().token.value_or("nobody"));
-  });
+void answer_simple(const rpc::CallPtr& call, const schema::SimpleRequest& request) {
+  if (request.response_status().code() != 0)
+    return call->end(wanted_end(request.response_status()));
+  schema::SimpleResponse response;
+  fill(*response.mutable_payload(), request.response_size());
+  if (request.fill_username()) response.set_username(call->context().token.value_or("nobody"));
+  services::respond(*call, response);
 }
 
-class Handler : public pipeline::StreamHandler {
+class Handler : public rpc::StreamHandler {
  public:
-  explicit Handler(std::shared_ptr<pipeline::Stream> stream) : stream_(std::move(stream)) {}
+  explicit Handler(rpc::CallPtr stream) : stream_(std::move(stream)) {}
 
  protected:
   void send_payloads(const schema::StreamingOutputCallRequest& request) {
@@ -54,13 +52,13 @@ class Handler : public pipeline::StreamHandler {
     }
   }
 
-  const std::shared_ptr<pipeline::Stream> stream_;
+  const rpc::CallPtr stream_;
 };
 
 class Output final : public Handler {
  public:
-  Output(std::shared_ptr<pipeline::Stream> stream, std::string_view request)
-      : Handler(std::move(stream)), well_formed_(services::parse({&request, 1}, request_)) {}
+  Output(rpc::CallPtr stream, std::string_view request)
+      : Handler(std::move(stream)), well_formed_(services::parse(request, request_)) {}
   void on_open() override {
     if (!well_formed_) return stream_->end(services::malformed_request);
     send_payloads(request_);
@@ -75,11 +73,11 @@ class Output final : public Handler {
 // Tells at the end how much the client has said.
 class Input final : public Handler {
  public:
-  Input(std::shared_ptr<pipeline::Stream> stream, std::string_view) : Handler(std::move(stream)) {}
+  Input(rpc::CallPtr stream, std::string_view) : Handler(std::move(stream)) {}
   void on_open() override { stream_->receive(); }
   void on_request(std::string_view message) override {
     schema::StreamingInputCallRequest request;
-    if (!services::parse({&message, 1}, request)) return stream_->end(services::malformed_request);
+    if (!services::parse(message, request)) return stream_->end(services::malformed_request);
     said_bytes_ += request.payload().body().size();
     stream_->receive();
   }
@@ -96,11 +94,10 @@ class Input final : public Handler {
 
 class Dialogue final : public Handler {
  public:
-  Dialogue(std::shared_ptr<pipeline::Stream> stream, std::string_view)
-      : Handler(std::move(stream)) {}
+  Dialogue(rpc::CallPtr stream, std::string_view) : Handler(std::move(stream)) {}
   void on_open() override { stream_->receive(); }
   void on_request(std::string_view message) override {
-    if (!services::parse({&message, 1}, request_)) return stream_->end(services::malformed_request);
+    if (!services::parse(message, request_)) return stream_->end(services::malformed_request);
     if (request_.response_status().code() != 0) {
       return stream_->end(wanted_end(request_.response_status()));
     }
@@ -114,30 +111,29 @@ class Dialogue final : public Handler {
 };
 
 template <class Each>
-pipeline::MakeStreamHandler handled_by() {
-  return [](std::shared_ptr<pipeline::Stream> stream, std::string_view request) {
-    return std::make_shared<Each>(std::move(stream), request);
-  };
+void handled_by(const rpc::CallPtr& call, std::string_view request) {
+  call->attach(std::make_shared<Each>(call, request));
 }
+
+constexpr std::string_view test_service = "grpc.testing.TestService";
+constexpr pipeline::Operation empty_call{test_service, "EmptyCall"};
+constexpr pipeline::Operation unary_call{test_service, "UnaryCall"};
+constexpr pipeline::Operation output_call{test_service, "StreamingOutputCall",
+                                          Shape::server_stream};
+constexpr pipeline::Operation input_call{test_service, "StreamingInputCall", Shape::bidi};
+constexpr pipeline::Operation duplex_call{test_service, "FullDuplexCall", Shape::bidi};
 
 }  // namespace
 
-pipeline::MethodTable test_service_methods() {
-  const auto name = [](const char* method) {
-    return pipeline::MethodName{"grpc.testing.TestService", method};
+void add_test_service(rpc::Router& router) {
+  const auto answer_nothing = [](const rpc::CallPtr& call, const schema::Empty& nothing) {
+    services::respond(*call, nothing);
   };
-  const auto answer_nothing = [](pipeline::Call& call, const schema::Empty& nothing) {
-    services::answer(call, nothing);
-  };
-  return {
-      {name("EmptyCall"), Shape::unary, services::on<schema::Empty>(answer_nothing), status_of},
-      {name("UnaryCall"), Shape::unary, services::on<schema::SimpleRequest>(answer_simple),
-       status_of},
-      {name("StreamingOutputCall"), Shape::server_stream, handled_by<Output>(), status_of},
-      {name("StreamingInputCall"), Shape::bidi, handled_by<Input>(), status_of},
-      {name("FullDuplexCall"), Shape::bidi, handled_by<Dialogue>(), status_of},
-      {name("UnimplementedCall"), Shape::unary},
-  };
+  router.add(empty_call, services::on<schema::Empty>(answer_nothing), status_of);
+  router.add(unary_call, services::on<schema::SimpleRequest>(answer_simple), status_of);
+  router.add(output_call, handled_by<Output>, status_of);
+  router.add(input_call, handled_by<Input>, status_of);
+  router.add(duplex_call, handled_by<Dialogue>, status_of);
 }
 
 }  // namespace aspen::net::interop

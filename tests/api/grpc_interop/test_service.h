@@ -5,10 +5,10 @@
 // client's metadata.
 #pragma once
 
-#include "node/api/pipeline/method.h"
+#include "node/api/rpc/router.h"
 
 namespace aspen::net::interop {
 
-[[nodiscard]] pipeline::MethodTable test_service_methods();
+void add_test_service(rpc::Router& router);
 
 }  // namespace aspen::net::interop

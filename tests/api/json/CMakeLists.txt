@@ -1,1 +1,1 @@
-aspen_test(json_test LABEL unit DEPS aspen_json aspen_proto)
+aspen_test(json_test LABEL unit DEPS aspen_json aspen_pipeline aspen_proto)

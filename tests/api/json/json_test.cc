@@ -7,8 +7,8 @@
 #include "etcd/lock.pb.h"
 #include "etcd/rpc.pb.h"
 #include "node/api/json/json_reader.h"
-#include "node/api/json/json_routes.h"
 #include "node/api/json/json_writer.h"
+#include "node/api/pipeline/operations.h"
 #include "node/base/prng.h"
 
 namespace aspen::api::json {
@@ -92,10 +92,11 @@ TEST(JsonWriterTest, EveryAnswerHasKnownKindsOfFieldsAlone) {
   ASSERT_NE(v3lockpb::LockRequest::descriptor(), v3electionpb::LeaderKey::descriptor());
   std::set<const Descriptor*> seen;
   std::vector<const Descriptor*> open;
-  for (const JsonRoute& route : json_routes()) {
+  for (const pipeline::Operation& route : pipeline::operations()) {
+    if (route.json_routes[0].empty()) continue;
     const auto* method = google::protobuf::DescriptorPool::generated_pool()->FindMethodByName(
         std::string(route.service) + "." + std::string(route.method));
-    ASSERT_NE(method, nullptr) << route.path;
+    ASSERT_NE(method, nullptr) << route.method;
     open.push_back(method->output_type());
   }
   const std::set<FieldDescriptor::Type> known{

@@ -1,2 +1,1 @@
-file(GLOB sources CONFIGURE_DEPENDS *_test.cc)
-aspen_test(gateway_test LABEL unit SOURCES ${sources} DEPS aspen_pipeline)
+aspen_test(pipeline_test LABEL unit DEPS aspen_pipeline)

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "node/kv/errors.h"
-#include "tests/api/grpc/fake_service.h"
+#include "tests/api/fake_backend.h"
 
 namespace aspen::pipeline {
 namespace {

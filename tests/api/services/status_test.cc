@@ -5,7 +5,7 @@
 namespace aspen::services {
 namespace {
 
-using pipeline::StatusCode;
+using rpc::StatusCode;
 
 struct Row {
   Error error;

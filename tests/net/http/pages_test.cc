@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace aspen::net {
+namespace aspen::net::http {
 namespace {
 
 class Pages : public ::testing::Test {
@@ -143,4 +143,4 @@ TEST_F(Pages, NothingElseIsServed) {
 }
 
 }  // namespace
-}  // namespace aspen::net
+}  // namespace aspen::net::http

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/api/pipeline/gateway.h"
+#include "node/api/pipeline/pipeline.h"
 #include "node/kv/errors.h"
 #include "tests/sim/dice.h"
 #include "tests/sim/node/world.h"
@@ -49,8 +49,8 @@ void Holders::grant(std::size_t holder) {
   h.key = "lease" + std::to_string(h.lease);
   keys_.push_back(h.key);
   const Time asked = world_.now();
-  host.gateway().grant_lease(
-      {h.lease, h.ttl_s}, {Instant{} + to_duration(asked + lease_timeout)},
+  host.pipeline().submit(
+      kv::LeaseGrantRequest{h.lease, h.ttl_s}, {Instant{} + to_duration(asked + lease_timeout)},
       [this, holder, turn, asked](Result<pipeline::Reply<kv::LeaseGrantResponse>>&& granted) {
         Holder& own = holders_[holder];
         if (own.turn != turn || stopped_) return;
@@ -70,7 +70,7 @@ void Holders::attach(std::size_t holder) {
   put.key = h.key;
   put.value = foreign_value;
   put.lease = h.lease;
-  host.gateway().put(
+  host.pipeline().submit(
       std::move(put), {Instant{} + to_duration(world_.now() + lease_timeout)},
       [this, holder, turn = h.turn](Result<pipeline::Reply<kv::PutResponse>>&& done) {
         Holder& own = holders_[holder];
@@ -101,8 +101,9 @@ void Holders::renew(std::size_t holder) {
   Host& host = world_.host(dice.below(world_.nodes()));
   if (!host.serves()) return renew_later(holder);
   const Time asked = world_.now();
-  host.gateway().renew_lease(
-      holders_[holder].lease, {Instant{} + to_duration(asked + lease_timeout)},
+  host.pipeline().submit(
+      pipeline::RenewLease{holders_[holder].lease},
+      {Instant{} + to_duration(asked + lease_timeout)},
       [this, holder, asked,
        turn = holders_[holder].turn](Result<pipeline::Reply<kv::LeaseRenewal>>&& renewed) {
         Holder& own = holders_[holder];

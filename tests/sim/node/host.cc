@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "node/api/pipeline/replica_backend.h"
 #include "node/base/assert.h"
 #include "node/kv/layout.h"
 #include "node/kv/read_state.h"
@@ -55,7 +56,8 @@ struct Host::Process {
   std::unique_ptr<actor::SimSystem> system;
   actor::Ref<replica::RaftProtocol> raft;
   actor::Ref<replica::NodeProtocol> node;
-  std::unique_ptr<pipeline::Gateway> gateway;
+  std::optional<pipeline::ReplicaBackend> backend;
+  std::optional<pipeline::Pipeline> entry;
 };
 
 Host::Host(World& world, std::size_t number)
@@ -233,14 +235,14 @@ void Host::spawn() {
                                                     *p.peers, *this, *this, p.raft})
                .value();
   connect_handlers(p.memory, ClusterTargets{p.raft, p.node, *this});
-  p.gateway = std::make_unique<pipeline::Gateway>(
-      pipeline::Gateway::Parts{clock_, p.health, p.raft, p.node, entropy_},
-      pipeline::GatewayOptions{replica.election_timeout});
+  p.backend.emplace(pipeline::ReplicaBackend::Parts{clock_, p.health, p.raft, p.node, entropy_},
+                    pipeline::ReplicaBackend::Options{replica.election_timeout});
+  p.entry.emplace(*p.backend);
 }
 
-pipeline::Gateway& Host::gateway() noexcept {
-  ASPEN_ASSERT(process_ != nullptr && process_->gateway != nullptr);
-  return *process_->gateway;
+pipeline::Pipeline& Host::pipeline() noexcept {
+  ASPEN_ASSERT(process_ != nullptr && process_->entry.has_value());
+  return *process_->entry;
 }
 
 // ---- ends
@@ -363,7 +365,8 @@ void Host::end_process(contract::Crash kind) {
   world_.watchers().on_node_end(number_);
   // Nobody is told: what is sent to the machine waits until it is there again, or gives up.
   if (power) set_dark(Dark::yes);
-  process_->gateway.reset();
+  process_->entry.reset();
+  process_->backend.reset();
   if (process_->system != nullptr) process_->system->crash();
   process_.reset();
   disk_->files.restart(kind, crash_prng_);
@@ -543,7 +546,7 @@ void Host::fill(std::uint64_t bytes, Time duration) {
 }
 
 bool Host::serves() const noexcept {
-  return up() && !ending_ && process_->gateway != nullptr;
+  return up() && !ending_ && process_->entry.has_value();
 }
 
 void Host::heal() {

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "node/actor/sim_system.h"
-#include "node/api/pipeline/gateway.h"
+#include "node/api/pipeline/pipeline.h"
 #include "node/cluster/node_server.h"
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/members/node_actor.h"
@@ -102,7 +102,7 @@ class Host final : private Fatal, private LogSink {
   [[nodiscard]] bool serves() const noexcept;
   [[nodiscard]] std::uint32_t boots() const noexcept { return boots_; }
   // Precondition: up().
-  [[nodiscard]] pipeline::Gateway& gateway() noexcept;
+  [[nodiscard]] pipeline::Pipeline& pipeline() noexcept;
   [[nodiscard]] std::size_t number() const noexcept { return number_; }
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] std::string peer_address() const { return name_ + ":2380"; }

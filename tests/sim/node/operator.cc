@@ -222,8 +222,8 @@ void Operator::transfer(const Config& config, Dice& dice) {
   const NodeId to = dice.percent(30) ? NodeId() : voters[dice.below(voters.size())]->peer.id;
   if (!world_.host(asked).serves()) return;
   world_.trace(asked, fmt::format("the leadership is to go to {:x}", to.value));
-  world_.host(asked).gateway().transfer_leadership(
-      to, {world_.sim().now() + to_duration(patience)},
+  world_.host(asked).pipeline().submit(
+      pipeline::TransferLeadership{to}, {world_.sim().now() + to_duration(patience)},
       [this](Result<pipeline::Reply<membership::TransferResult>>&& reply) {
         if (reply) world_.coverage().hit(Site::leadership_transferred);
       });
@@ -234,8 +234,8 @@ void Operator::hand_over(std::size_t machine) {
   const Config* now = config();
   const Member* member = now == nullptr ? nullptr : member_at(*now, machine);
   if (healing_ || member == nullptr || !leads || !world_.host(*leads).serves()) return;
-  world_.host(*leads).gateway().transfer_leadership(
-      member->peer.id, {world_.sim().now() + to_duration(patience)},
+  world_.host(*leads).pipeline().submit(
+      pipeline::TransferLeadership{member->peer.id}, {world_.sim().now() + to_duration(patience)},
       [](Result<pipeline::Reply<membership::TransferResult>>&&) {});
 }
 
@@ -279,8 +279,9 @@ Identity Operator::foreign_identity(std::size_t machine, Dice& dice) const {
 void Operator::take_snapshots() {
   for (std::size_t i = 0; i < world_.nodes(); ++i) {
     if (!world_.host(i).serves()) continue;
-    world_.host(i).gateway().snapshot(
-        {}, [this](Result<pipeline::Reply<pipeline::SnapshotResult>>&& reply) {
+    world_.host(i).pipeline().submit(
+        pipeline::TakeSnapshot{}, {},
+        [this](Result<pipeline::Reply<pipeline::SnapshotResult>>&& reply) {
           if (reply) world_.coverage().hit(Site::snapshot_for_client);
         });
   }
@@ -321,8 +322,8 @@ void Operator::ask(membership::Change request, Site done, Then then) {
       if (then) then();
     };
     world_.after(patience + second, [finish] { finish(Error{Code::timed_out, "no answer"}); });
-    return world_.host(at).gateway().change_membership(
-        std::move(request), {world_.sim().now() + to_duration(patience)},
+    return world_.host(at).pipeline().submit(
+        pipeline::ChangeMembers{std::move(request)}, {world_.sim().now() + to_duration(patience)},
         [this, finish, stale, newest](Result<pipeline::Reply<membership::Changed>>&& reply) {
           // A change that leaves all as it is appends nothing, and is done whatever is expected.
           if (reply && stale && reply->body.config.id > newest) {

@@ -13,7 +13,7 @@
 #include <optional>
 #include <vector>
 
-#include "node/api/pipeline/gateway.h"
+#include "node/api/pipeline/pipeline.h"
 #include "node/base/identity.h"
 #include "tests/sim/dice.h"
 #include "tests/sim/node/coverage.h"

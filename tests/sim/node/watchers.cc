@@ -69,10 +69,13 @@ void Watchers::open(std::size_t watcher) {
   const bool useless = healing_ && !world_.in_core(w.node);
   if (!host.serves() || useless) return open_later(watcher);
   const std::uint64_t turn = w.turn;
-  host.gateway().watch(
-      std::make_shared<Sink>(*this, watcher, turn),
-      watcher == 0 ? pipeline::LeaderNeeded::yes : pipeline::LeaderNeeded::no, {},
-      [this, watcher, turn](Result<pipeline::Reply<std::shared_ptr<WatchStream>>>&& opened) {
+  host.pipeline().submit(
+      pipeline::OpenWatchSession{
+          std::make_shared<Sink>(*this, watcher, turn),
+          watcher == 0 ? pipeline::LeaderNeeded::yes : pipeline::LeaderNeeded::no},
+      {},
+      [this, watcher,
+       turn](Result<pipeline::Reply<std::shared_ptr<pipeline::WatchSession>>>&& opened) {
         Watcher& own = watchers_[watcher];
         if (own.turn != turn || stopped_) return;
         if (!opened) return open_later(watcher);
@@ -82,7 +85,8 @@ void Watchers::open(std::size_t watcher) {
         spec.range_end = "m";
         spec.start_revision = own.covered + 1;
         spec.previous = true;
-        own.stream->create(spec);
+        ASPEN_ASSERT(
+            world_.host(own.node).pipeline().create_watch(*own.stream, spec, {}).has_value());
         world_.trace(own.node,
                      fmt::format("watcher {} watches from {}", watcher, spec.start_revision));
       });

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "node/api/pipeline/watch_session.h"
 #include "node/port/watch.h"
 #include "tests/sim/node/history.h"
 #include "tests/sim/node/plan.h"
@@ -45,7 +46,7 @@ class Watchers {
   struct Watcher {
     std::size_t node = 0;
     std::uint64_t turn = 0;  // of its streams: what a former one says is not heard
-    std::shared_ptr<WatchStream> stream{};
+    std::shared_ptr<pipeline::WatchSession> stream{};
     Revision through = kv::revision_initial;  // told and compared
     Revision covered = kv::revision_initial;  // all up to here was told
     std::map<Revision, std::vector<Told>> told{};

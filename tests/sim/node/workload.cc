@@ -179,10 +179,10 @@ void Workload::arrive(AttemptId id) {
   Host& host = world_.host(at(id).node);
   if (!host.serves()) return answered(id, {Code::unavailable, "no connection"});
   owed_.insert(id);
-  send(id, host.gateway());
+  send(id, host.pipeline());
 }
 
-pipeline::Caller Workload::caller_of(const Attempt& attempt) const {
+pipeline::RequestContext Workload::caller_of(const Attempt& attempt) const {
   return {Instant{} + to_duration(clients_[attempt.client].deadline)};
 }
 
@@ -203,17 +203,17 @@ pipeline::Done<T> Workload::taking(AttemptId id) {
   };
 }
 
-void Workload::send(AttemptId id, pipeline::Gateway& gateway) {
-  if (writes(at(id).operation.kind)) return send_write(id, gateway);
-  if (at(id).operation.kind != Kind::compact) return send_read(id, gateway);
+void Workload::send(AttemptId id, pipeline::Pipeline& entry) {
+  if (writes(at(id).operation.kind)) return send_write(id, entry);
+  if (at(id).operation.kind != Kind::compact) return send_read(id, entry);
   kv::CompactRequest request;
   request.revision = at(id).operation.revision;
-  gateway.compact(request, caller_of(at(id)), taking<kv::CompactResponse>(id));
+  entry.submit(request, caller_of(at(id)), taking<kv::CompactResponse>(id));
 }
 
-void Workload::send_write(AttemptId id, pipeline::Gateway& gateway) {
+void Workload::send_write(AttemptId id, pipeline::Pipeline& entry) {
   const Operation operation = at(id).operation;
-  const pipeline::Caller caller = caller_of(at(id));
+  const pipeline::RequestContext caller = caller_of(at(id));
   const std::uint32_t most = world_.plan().workload.payload_bytes;
   const auto put = [&](const std::string& key) {
     kv::PutRequest request;
@@ -223,10 +223,11 @@ void Workload::send_write(AttemptId id, pipeline::Gateway& gateway) {
   };
   const std::string& key = operation.keys.front();
   if (operation.kind == Kind::put) {
-    return gateway.put(put(key), caller, taking<kv::PutResponse>(id));
+    return entry.submit(put(key), caller, taking<kv::PutResponse>(id));
   }
   if (operation.kind == Kind::erase) {
-    return gateway.delete_range({key, {}, false}, caller, taking<kv::DeleteRangeResponse>(id));
+    return entry.submit(kv::DeleteRangeRequest{key, {}, false}, caller,
+                        taking<kv::DeleteRangeResponse>(id));
   }
   kv::TxnRequest txn;
   for (const std::string& each : operation.keys) txn.success.emplace_back().request = put(each);
@@ -246,12 +247,12 @@ void Workload::send_write(AttemptId id, pipeline::Gateway& gateway) {
     get.key = key;
     txn.failure.push_back({get});
   }
-  gateway.txn(std::move(txn), caller, taking<kv::TxnResponse>(id));
+  entry.submit(std::move(txn), caller, taking<kv::TxnResponse>(id));
 }
 
-void Workload::send_read(AttemptId id, pipeline::Gateway& gateway) {
+void Workload::send_read(AttemptId id, pipeline::Pipeline& entry) {
   const Operation operation = at(id).operation;
-  const pipeline::Caller caller = caller_of(at(id));
+  const pipeline::RequestContext caller = caller_of(at(id));
   const auto range = [](const std::string& key) {
     kv::RangeRequest request;
     request.key = key;
@@ -260,7 +261,7 @@ void Workload::send_read(AttemptId id, pipeline::Gateway& gateway) {
   if (operation.kind == Kind::look) {
     kv::TxnRequest txn;
     for (const std::string& each : operation.keys) txn.success.push_back({range(each)});
-    return gateway.txn(std::move(txn), caller, taking<kv::TxnResponse>(id));
+    return entry.submit(std::move(txn), caller, taking<kv::TxnResponse>(id));
   }
   kv::RangeRequest request = range(operation.keys.front());
   if (operation.kind == Kind::scan) {
@@ -270,7 +271,7 @@ void Workload::send_read(AttemptId id, pipeline::Gateway& gateway) {
   const bool local = operation.kind == Kind::get_local || slips(Slip::local_linearizable);
   request.serializable = local;
   if (operation.kind == Kind::get_past) request.revision = operation.revision;
-  gateway.range(std::move(request), caller, taking<kv::RangeResponse>(id));
+  entry.submit(std::move(request), caller, taking<kv::RangeResponse>(id));
 }
 
 void Workload::read_into(Answer& answer, const kv::RangeResponse& response) const {
@@ -393,7 +394,7 @@ void Workload::retry(std::size_t client) {
 // The mistake of a client library that takes any error for a refusal.
 void Workload::repeat(AttemptId id) {
   const std::size_t node = (at(id).node + 1) % world_.nodes();
-  if (world_.host(node).serves()) send(id, world_.host(node).gateway());
+  if (world_.host(node).serves()) send(id, world_.host(node).pipeline());
   finish(at(id).client);
 }
 

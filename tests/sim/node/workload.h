@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "node/api/pipeline/gateway.h"
+#include "node/api/pipeline/pipeline.h"
 #include "tests/sim/dice.h"
 #include "tests/sim/node/history.h"
 #include "tests/sim/node/plan.h"
@@ -115,10 +115,10 @@ class Workload {
   [[nodiscard]] std::size_t endpoint(std::size_t node) const;
   void try_once(std::size_t client);
   void arrive(AttemptId id);
-  void send(AttemptId id, pipeline::Gateway& gateway);
-  void send_write(AttemptId id, pipeline::Gateway& gateway);
-  void send_read(AttemptId id, pipeline::Gateway& gateway);
-  [[nodiscard]] pipeline::Caller caller_of(const Attempt& attempt) const;
+  void send(AttemptId id, pipeline::Pipeline& entry);
+  void send_write(AttemptId id, pipeline::Pipeline& entry);
+  void send_read(AttemptId id, pipeline::Pipeline& entry);
+  [[nodiscard]] pipeline::RequestContext caller_of(const Attempt& attempt) const;
   template <class T>
   [[nodiscard]] pipeline::Done<T> taking(AttemptId id);
   void read_into(Answer& answer, const kv::RangeResponse& response) const;

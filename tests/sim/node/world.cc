@@ -198,8 +198,8 @@ void World::initialise() {
     request.members.push_back({name, hosts_[i]->peer_address(), {name + ":2379"}});
   }
   trace(0, "Init is asked for");
-  hosts_[0]->gateway().init(std::move(request), {sim_.now() + to_duration(5 * second)},
-                            [this](auto&& reply) { on_initialised(reply); });
+  hosts_[0]->pipeline().submit(std::move(request), {sim_.now() + to_duration(5 * second)},
+                               [this](auto&& reply) { on_initialised(reply); });
 }
 
 void World::on_initialised(const Result<pipeline::Reply<pipeline::InitResult>>& reply) {
@@ -355,7 +355,7 @@ std::optional<std::vector<kv::HashKvResponse>> World::ask_hashes() {
     if (!in_core(host->number()) || !host->serves()) continue;
     ++asked;
     ++answers->owed;
-    host->gateway().hash_kv(0, {sim_.now() + to_duration(10 * second)},
+    host->pipeline().submit(pipeline::HashKv{}, {sim_.now() + to_duration(10 * second)},
                             [answers](Result<pipeline::Reply<kv::HashKvResponse>>&& reply) {
                               --answers->owed;
                               if (reply) answers->hashes.push_back(reply->body);

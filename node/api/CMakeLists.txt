@@ -1,0 +1,1 @@
+aspen_module(client_port DEPS aspen_base aspen_port aspen_http aspen_services)

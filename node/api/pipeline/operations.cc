@@ -1,0 +1,278 @@
+#include "node/api/pipeline/operations.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+#include "node/api/pipeline/footprint.h"
+#include "node/kv/command.h"
+
+namespace aspen::pipeline {
+namespace {
+
+// ---- sets of request types. The alternatives of kv::Request have the low bits.
+
+constexpr std::size_t kv_types = std::variant_size_v<kv::Request>;
+static_assert(kv_types + std::variant_size_v<RequestRef> <= 8 * sizeof(RequestSet));
+
+// The number of alternatives, if T is not one of them.
+template <class T, class... Alternatives>
+constexpr std::size_t index_in(const std::variant<Alternatives...>*) {
+  const std::array<bool, sizeof...(Alternatives)> same{std::is_same_v<T, Alternatives>...};
+  return static_cast<std::size_t>(std::find(same.begin(), same.end(), true) - same.begin());
+}
+
+template <class R>
+constexpr RequestSet bit_of() {
+  constexpr std::size_t in_kv = index_in<R>(static_cast<const kv::Request*>(nullptr));
+  constexpr std::size_t in_others = index_in<const R*>(static_cast<const RequestRef*>(nullptr));
+  static_assert(in_kv < kv_types || in_others < std::variant_size_v<RequestRef>);
+  return RequestSet{1} << (in_kv < kv_types ? in_kv : kv_types + in_others);
+}
+
+template <class... R>
+constexpr RequestSet of = (bit_of<R>() | ...);
+constexpr RequestSet none = 0;
+// What a contender for a lock or an election does (node/api/services/contender.h).
+constexpr RequestSet contending = of<kv::TxnRequest, kv::LeaseGrantRequest, kv::LeaseRevokeRequest,
+                                     RenewLease, OpenWatchSession, CreateWatch>;
+
+// ---- the table
+
+using enum Shape;
+using enum Access;
+using enum Effect;
+
+// clang-format off
+constexpr Operation table[] = {
+    // service, method, shape, who may call it, effect, requests, JSON routes
+    {kv_service, "Range", unary, user, read, of<kv::RangeRequest>, {"/v3/kv/range"}},
+    {kv_service, "RangeStream", server_stream, user, read, of<RangePart>},
+    {kv_service, "Put", unary, user, any_member_write, of<kv::PutRequest>, {"/v3/kv/put"}},
+    {kv_service, "DeleteRange", unary, user, any_member_write, of<kv::DeleteRangeRequest>,
+     {"/v3/kv/deleterange"}},
+    {kv_service, "Txn", unary, user, any_member_write, of<kv::TxnRequest>, {"/v3/kv/txn"}},
+    {kv_service, "Compact", unary, admin, any_member_write, of<kv::CompactRequest>,
+     {"/v3/kv/compaction"}},
+
+    {watch_service, "Watch", bidi, user, read, of<OpenWatchSession, CreateWatch>, {"/v3/watch"}},
+
+    {lease_service, "LeaseGrant", unary, user, any_member_write, of<kv::LeaseGrantRequest>,
+     {"/v3/lease/grant"}},
+    {lease_service, "LeaseRevoke", unary, user, any_member_write, of<kv::LeaseRevokeRequest>,
+     {"/v3/lease/revoke", "/v3/kv/lease/revoke"}},
+    {lease_service, "LeaseKeepAlive", bidi, user, write, of<RenewLease>, {"/v3/lease/keepalive"}},
+    {lease_service, "LeaseTimeToLive", unary, user, read, of<GetLease>,
+     {"/v3/lease/timetolive", "/v3/kv/lease/timetolive"}},
+    {lease_service, "LeaseLeases", unary, user, read, of<ListLeases>,
+     {"/v3/lease/leases", "/v3/kv/lease/leases"}},
+
+    {cluster_service, "MemberAdd", unary, admin, any_member_write, of<GetStatus, ChangeMembers>,
+     {"/v3/cluster/member/add"}},
+    {cluster_service, "MemberRemove", unary, admin, any_member_write, of<GetStatus, ChangeMembers>,
+     {"/v3/cluster/member/remove"}},
+    {cluster_service, "MemberUpdate", unary, admin, any_member_write, of<ChangeMembers>,
+     {"/v3/cluster/member/update"}},
+    {cluster_service, "MemberPromote", unary, admin, any_member_write, of<ChangeMembers>,
+     {"/v3/cluster/member/promote"}},
+    {cluster_service, "MemberList", unary, user, read, of<ListMembers>,
+     {"/v3/cluster/member/list"}},
+
+    {maintenance_service, "Status", unary, user, read, of<GetStatus>, {"/v3/maintenance/status"}},
+    {maintenance_service, "Alarm", unary, user, write, of<ListAlarms, kv::AlarmRequest>,
+     {"/v3/maintenance/alarm"}, of<kv::AlarmRequest>},
+    {maintenance_service, "Defragment", unary, admin, write, of<Defragment>,
+     {"/v3/maintenance/defragment"}},
+    {maintenance_service, "Hash", unary, admin, read, of<Hash>, {"/v3/maintenance/hash"}},
+    {maintenance_service, "HashKV", unary, admin, read, of<HashKv>, {"/v3/maintenance/hashkv"}},
+    {maintenance_service, "Snapshot", server_stream, admin, read, of<TakeSnapshot>,
+     {"/v3/maintenance/snapshot"}},
+    {maintenance_service, "MoveLeader", unary, admin, write, of<GetStatus, TransferLeadership>,
+     {"/v3/maintenance/transfer-leadership"}},
+    {maintenance_service, "Downgrade", unary, admin, read, of<GetStatus>,
+     {"/v3/maintenance/downgrade"}},
+
+    {auth_service, "AuthEnable", unary, admin, write, none, {"/v3/auth/enable"}},
+    {auth_service, "AuthDisable", unary, admin, write, of<GetStatus>, {"/v3/auth/disable"}},
+    {auth_service, "AuthStatus", unary, anyone, read, of<GetStatus>, {"/v3/auth/status"}},
+    {auth_service, "Authenticate", unary, anyone, read, none, {"/v3/auth/authenticate"}},
+    {auth_service, "UserAdd", unary, admin, write, none, {"/v3/auth/user/add"}},
+    {auth_service, "UserGet", unary, user, read, none, {"/v3/auth/user/get"}},
+    {auth_service, "UserList", unary, admin, read, of<GetStatus>, {"/v3/auth/user/list"}},
+    {auth_service, "UserDelete", unary, admin, write, none, {"/v3/auth/user/delete"}},
+    {auth_service, "UserChangePassword", unary, admin, write, none, {"/v3/auth/user/changepw"}},
+    {auth_service, "UserGrantRole", unary, admin, write, none, {"/v3/auth/user/grant"}},
+    {auth_service, "UserRevokeRole", unary, admin, write, none, {"/v3/auth/user/revoke"}},
+    {auth_service, "RoleAdd", unary, admin, write, none, {"/v3/auth/role/add"}},
+    {auth_service, "RoleGet", unary, user, read, none, {"/v3/auth/role/get"}},
+    {auth_service, "RoleList", unary, admin, read, of<GetStatus>, {"/v3/auth/role/list"}},
+    {auth_service, "RoleDelete", unary, admin, write, none, {"/v3/auth/role/delete"}},
+    {auth_service, "RoleGrantPermission", unary, admin, write, none, {"/v3/auth/role/grant"}},
+    {auth_service, "RoleRevokePermission", unary, admin, write, none, {"/v3/auth/role/revoke"}},
+
+    {lock_service, "Lock", long_poll, user, write, contending, {"/v3/lock/lock"}},
+    {lock_service, "Unlock", unary, user, any_member_write, of<kv::DeleteRangeRequest>,
+     {"/v3/lock/unlock"}},
+
+    {election_service, "Campaign", long_poll, user, write, contending, {"/v3/election/campaign"}},
+    {election_service, "Proclaim", unary, user, any_member_write, of<kv::TxnRequest>,
+     {"/v3/election/proclaim"}},
+    {election_service, "Leader", unary, user, read, of<kv::RangeRequest>, {"/v3/election/leader"}},
+    {election_service, "Observe", server_stream, user, read,
+     of<kv::RangeRequest, OpenWatchSession, CreateWatch>, {"/v3/election/observe"}},
+    {election_service, "Resign", unary, user, any_member_write, of<kv::TxnRequest>,
+     {"/v3/election/resign"}},
+
+    {aspen_cluster_service, "Init", unary, admin, write, of<InitRequest>},
+    {aspen_cluster_service, "State", unary, user, read, of<GetStatus>},
+    {aspen_cluster_service, "Metrics", unary, user, read, of<GetStatus>},
+    {aspen_cluster_service, "NodeId", unary, user, read, of<GetStatus>},
+    {aspen_cluster_service, "Ping", unary, user, read, of<GetStatus>},
+    {aspen_cluster_service, "WatchNodes", server_stream, user, read, of<GetStatus>},
+    {aspen_cluster_service, "AddLearner", unary, admin, write, of<ChangeMembers>},
+    {aspen_cluster_service, "ChangeMembership", unary, admin, write, of<ChangeMembers>},
+    {aspen_cluster_service, "RemoveNode", unary, admin, write, of<ChangeMembers>},
+    {aspen_cluster_service, "TransferLeadership", unary, admin, write,
+     of<TransferLeadership, GetStatus>},
+    {aspen_cluster_service, "TriggerSnapshot", unary, admin, read, of<TakeSnapshot>},
+    {aspen_cluster_service, "Drain", unary, admin, write, of<Drain>},
+
+    {actors_service, "Tree", unary, admin, read, of<GetStatus>},
+    {actors_service, "Top", unary, admin, read, of<GetStatus>},
+    {actors_service, "Inspect", unary, admin, read, none},
+    {actors_service, "Kill", unary, owner, write, none},
+
+    {health_service, "Check", unary, anyone, read, none},
+    {health_service, "Watch", server_stream, anyone, read, none},
+    {reflection_service, "ServerReflectionInfo", bidi, anyone, read, none},
+    {old_reflection_service, "ServerReflectionInfo", bidi, anyone, read, none},
+};
+// clang-format on
+
+// ---- the keys of each type of request. A type without an overload does not compile.
+
+void add_keys(const kv::RangeRequest& request, Footprint& out) {
+  out.reads.push_back({request.key, request.range_end});
+}
+
+void add_keys(const kv::PutRequest& request, Footprint& out) {
+  out.writes.push_back({request.key, {}});
+  if (request.prev_kv) out.reads.push_back({request.key, {}});
+  if (request.lease != 0) out.lease_writes.push_back(request.lease);
+}
+
+void add_keys(const kv::DeleteRangeRequest& request, Footprint& out) {
+  out.writes.push_back({request.key, request.range_end});
+  if (request.prev_kv) out.reads.push_back({request.key, request.range_end});
+}
+
+void add_keys(const kv::EraseRequest& request, Footprint& out) {
+  out.writes.push_back({request.key, request.range_end});
+}
+
+void add_keys(const kv::LeaseRevokeRequest& request, Footprint& out) {
+  out.lease_writes.push_back(request.id);
+}
+
+void add_keys(const kv::LeaseRenewRequest& request, Footprint& out) {
+  out.lease_writes = request.ids;
+}
+
+void add_keys(const RenewLease& request, Footprint& out) {
+  out.lease_writes.push_back(request.id);
+}
+
+void add_keys(const GetLease& request, Footprint& out) {
+  if (request.with_keys) out.lease_reads.push_back(request.id);
+}
+
+void add_keys(const RangePart& request, Footprint& out) {
+  add_keys(request.range, out);
+}
+
+void add_keys(const CreateWatch& request, Footprint& out) {
+  out.reads.push_back({request.spec.key, request.spec.range_end});
+}
+
+template <class R, class... Types>
+concept OneOf = (std::is_same_v<R, Types> || ...);
+
+// These read every key.
+template <OneOf<HashKv, Hash, TakeSnapshot> R>
+void add_keys(const R&, Footprint& out) {
+  constexpr std::string_view zero("\0", 1);
+  out.reads.push_back({zero, zero});
+}
+
+// These touch no keys.
+template <OneOf<std::monostate, kv::CompactRequest, kv::LeaseGrantRequest, kv::LeaseClockRequest,
+                kv::AlarmRequest, StartCall, OpenWatchSession, ListLeases, GetStatus, ListMembers,
+                InitRequest, ChangeMembers, TransferLeadership, Drain, ListAlarms, Defragment>
+              R>
+void add_keys(const R&, Footprint&) {}
+
+// Depth: limits::txn_depth_max, once the request is validated.
+void add_keys(const kv::TxnRequest& request, Footprint& out) {
+  for (const kv::Compare& compare : request.compare) {
+    out.reads.push_back({compare.key, compare.range_end});
+  }
+  for (const auto* branch : {&request.success, &request.failure}) {
+    for (const kv::RequestOp& operation : *branch) {
+      std::visit([&out](const auto& nested) { add_keys(nested, out); }, operation.request);
+    }
+  }
+}
+
+template <std::size_t... Index>
+std::uint8_t newest_format(RequestSet requests, std::index_sequence<Index...>) {
+  const auto format = [requests](const kv::Request& command) {
+    const bool listed = (type_of(&command) & requests) != 0;
+    return listed ? kv::traits_of(command).format : std::uint8_t{0};
+  };
+  return std::max({format(kv::Request(std::in_place_index<Index>))...});
+}
+
+}  // namespace
+
+std::uint8_t Operation::format() const {
+  // A range is read, not logged. The replica logs renewals in batches.
+  RequestSet commands = requests & ~of<kv::RangeRequest>;
+  if ((requests & of<RenewLease>) != 0) commands |= of<kv::LeaseRenewRequest>;
+  return newest_format(commands, std::make_index_sequence<kv_types>());
+}
+
+std::span<const Operation> operations() noexcept {
+  return table;
+}
+
+const Operation* find_operation(std::string_view service, std::string_view method) noexcept {
+  const auto* found = std::ranges::find_if(
+      table, [&](const Operation& row) { return row.service == service && row.method == method; });
+  return found == std::end(table) ? nullptr : found;
+}
+
+Footprint footprint_of(const RequestRef& request) {
+  Footprint footprint;
+  const auto add = [&footprint]<class R>(const R* typed) {
+    if constexpr (std::is_same_v<R, kv::Request>) {
+      std::visit([&footprint](const auto& command) { add_keys(command, footprint); }, *typed);
+      footprint.frees_space = kv::traits_of(*typed).frees_space;
+    } else {
+      add_keys(*typed, footprint);
+    }
+  };
+  std::visit(add, request);
+  if (request_as<RenewLease>(request) != nullptr) {
+    footprint.frees_space = kv::traits_of(kv::LeaseRenewRequest{}).frees_space;
+  }
+  return footprint;
+}
+
+RequestSet type_of(const RequestRef& request) noexcept {
+  const auto* command = request_as<kv::Request>(request);
+  return RequestSet{1} << (command != nullptr ? command->index() : kv_types + request.index());
+}
+
+}  // namespace aspen::pipeline

@@ -1,0 +1,90 @@
+// The one entry for client requests: authenticate, validate, admit, dispatch. Services hold the
+// pipeline and never the backend, so that no request can skip a stage.
+//
+// Owner: the assembly; it outlives the client port. Thread: any. It keeps no state: requests wait
+// in the replica's bounded tables (limits::requests_pending_max).
+#pragma once
+
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "node/api/pipeline/request_context.h"
+#include "node/api/pipeline/requests.h"
+#include "node/api/pipeline/stages.h"
+#include "node/base/assert.h"
+#include "node/port/health.h"
+
+namespace aspen::pipeline {
+
+// Executes requests that have passed all stages. Thread: any.
+class Backend {
+ public:
+  virtual ~Backend() = default;
+  virtual void execute(PendingRequest&& request, const RequestContext& context) = 0;
+  // The latest deadline of a request that starts now.
+  [[nodiscard]] virtual Instant latest_deadline() const = 0;
+  // What the actors published last; it asks none of them.
+  [[nodiscard]] virtual Health health() const = 0;
+};
+
+class Pipeline {
+ public:
+  // The backend outlives the pipeline.
+  explicit Pipeline(Backend& backend, std::vector<Stage> stages = standard_stages())
+      : backend_(backend), stages_(std::move(stages)) {}
+
+  // `done` is a Done<R::Response>.
+  template <class R, class Callback>
+  void submit(R request, RequestContext context, Callback done) {
+    using Response = typename R::Response;
+    if constexpr (std::is_constructible_v<kv::Request, R>) {
+      auto unwrap = [done = std::move(done)](Result<Reply<kv::Response>>&& reply) mutable {
+        if (!reply) return done(Result<Reply<Response>>(tl::unexpect, reply.error()));
+        auto* body = std::get_if<Response>(&reply->body);
+        ASPEN_ASSERT(body != nullptr);
+        done(Result<Reply<Response>>(Reply<Response>{reply->header, std::move(*body)}));
+      };
+      run(Pending<kv::Request>{std::move(request), std::move(unwrap)}, context);
+    } else {
+      run(Pending<R>{std::move(request), std::move(done)}, context);
+    }
+  }
+
+  // If it fails, the call's handler must not run.
+  [[nodiscard]] Result<void> start_call(RequestContext& context) const {
+    const StartCall start;
+    return check(&start, context);
+  }
+
+  // An error is a stage's. What the replica makes of the watch arrives at the session's sink.
+  [[nodiscard]] Result<void> create_watch(WatchSession& session, WatchSpec spec,
+                                          RequestContext context) const {
+    CreateWatch request{std::move(spec)};
+    return check(&request, context).map([&] { session.stream_->create(std::move(request.spec)); });
+  }
+
+  [[nodiscard]] Instant latest_deadline() const { return backend_.latest_deadline(); }
+  [[nodiscard]] Health health() const { return backend_.health(); }
+
+ private:
+  [[nodiscard]] Result<void> check(const RequestRef& request, RequestContext& context) const {
+    for (const Stage& stage : stages_) {
+      if (Result<void> passed = stage(request, context); !passed) return passed;
+    }
+    return {};
+  }
+
+  template <class R>
+  void run(Pending<R>&& pending, RequestContext& context) {
+    const Result<void> passed = check(&pending.request, context);
+    if (!passed) return pending.done(tl::unexpected(passed.error()));
+    backend_.execute(std::move(pending), context);
+  }
+
+  Backend& backend_;
+  const std::vector<Stage> stages_;
+};
+
+}  // namespace aspen::pipeline

@@ -1,0 +1,319 @@
+#include "node/api/pipeline/replica_backend.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <variant>
+
+#include "node/base/assert.h"
+#include "node/kv/command.h"
+#include "node/kv/errors.h"
+#include "node/kv/validate.h"
+#include "node/replica/snapshots/checkpoint.h"
+#include "node/storage/snapshot/container.h"
+
+namespace aspen::pipeline {
+namespace {
+
+constexpr Duration request_timeout = std::chrono::seconds(5);
+// A delete of any size is answered when it is done; a client with a shorter timeout just leaves.
+constexpr Duration erase_timeout = std::chrono::minutes(10);
+
+class CheckpointReader final : public SnapshotReader {
+ public:
+  explicit CheckpointReader(std::shared_ptr<const replica::Checkpoint> checkpoint)
+      : checkpoint_(std::move(checkpoint)),
+        size_bytes_(snapshot::container_bytes(checkpoint_->manifest())),
+        source_(checkpoint_->files(), checkpoint_->directory(), checkpoint_->manifest()) {}
+
+  [[nodiscard]] std::uint64_t size_bytes() const override { return size_bytes_; }
+  [[nodiscard]] Result<std::string> next() override { return source_.next(); }
+
+ private:
+  const std::shared_ptr<const replica::Checkpoint> checkpoint_;
+  const std::uint64_t size_bytes_;
+  snapshot::ContainerSource source_;
+};
+
+Header header_of(const replica::ReplyHeader& header) {
+  return {header.cluster, header.member, header.revision, header.term};
+}
+
+Consistency consistency_of(bool serializable) {
+  return serializable ? Consistency::serializable : Consistency::linearizable;
+}
+
+// The callback for an actor's answer that has a header: `body_of(answer)` makes the reply's body.
+template <class T, class BodyOf>
+auto replying(Done<T> done, BodyOf body_of) {
+  return [done = std::move(done), body_of](auto&& answer) {
+    if (!answer) return done(tl::unexpected<Error>(answer.error()));
+    done(Reply<T>{header_of(answer->header), body_of(*answer)});
+  };
+}
+
+template <class T, class Variant>
+T take(Variant& result) {
+  ASPEN_ASSERT(std::holds_alternative<T>(result));
+  return std::get<T>(std::move(result));
+}
+
+NodeView view_of(replica::NodeState&& state) {
+  NodeView view;
+  view.phase = state.phase;
+  view.cluster = state.identity.cluster;
+  view.self = state.identity.self;
+  view.name = state.identity.name;
+  view.config = std::move(state.replica.config);
+  view.raft = std::move(state.replica.raft);
+  view.applied = state.replica.applied;
+  view.db_bytes = state.replica.sizes.on_disk_bytes;
+  view.db_in_use_bytes = state.replica.sizes.in_use_bytes;
+  view.disk_full = state.replica.disk_full;
+  view.quota_bytes = state.replica.quota_bytes;
+  if (state.replica.standing != nullptr) {
+    view.warning = state.replica.standing->warning;
+    view.alarms = state.replica.standing->alarms;
+  }
+  view.errors = std::move(state.errors);
+  return view;
+}
+
+}  // namespace
+
+void ReplicaBackend::execute(PendingRequest&& request, const RequestContext& context) {
+  const auto run = [this, &context](auto& pending) {
+    dispatch(std::move(pending.request), context.deadline, std::move(pending.done));
+  };
+  std::visit(run, request);
+}
+
+Instant ReplicaBackend::latest_deadline() const {
+  return parts_.clock.now() + request_timeout + 2 * options_.election_timeout;
+}
+
+Health ReplicaBackend::health() const {
+  return parts_.health.current(parts_.clock.now());
+}
+
+template <class T, class Body>
+void ReplicaBackend::read(replica::ReadOperation operation, Consistency consistency,
+                          Instant deadline, Done<Body> done) {
+  auto finish = replying(std::move(done),
+                         [](replica::ReadReply& reply) -> Body { return take<T>(reply.result); });
+  if (consistency == Consistency::serializable) {
+    parts_.raft.ask_from_outside(replica::LocalRead{std::move(operation), deadline},
+                                 std::move(finish));
+  } else {
+    parts_.raft.ask_from_outside(replica::Read{std::move(operation), deadline}, std::move(finish));
+  }
+}
+
+// ---- the key-value store
+
+// Whatever needs no preparation is proposed as it is, so a new command needs no line here.
+void ReplicaBackend::dispatch(kv::Request&& request, Instant deadline, Done<kv::Response> done) {
+  if (auto* range = std::get_if<kv::RangeRequest>(&request)) {
+    if (range->range_end.empty()) {
+      const Consistency consistency = consistency_of(range->serializable);
+      return read<kv::RangeResponse>(std::move(*range), consistency, deadline, std::move(done));
+    }
+    return read_whole(*range, deadline, [done = std::move(done)](auto&& whole) {
+      if (!whole) return done(tl::unexpected<Error>(whole.error()));
+      done(Reply<kv::Response>{whole->header, std::move(whole->body)});
+    });
+  }
+  if (auto* txn = std::get_if<kv::TxnRequest>(&request); txn != nullptr && kv::is_read_only(*txn)) {
+    const Consistency consistency = consistency_of(kv::is_serializable(*txn));
+    return read<kv::TxnResponse>(std::move(*txn), consistency, deadline, std::move(done));
+  }
+  if (std::holds_alternative<kv::DeleteRangeRequest>(request)) {
+    return delete_range(request, deadline, std::move(done));
+  }
+  if (auto* grant = std::get_if<kv::LeaseGrantRequest>(&request)) {
+    if (grant->id == 0) grant->id = static_cast<kv::LeaseId>(parts_.entropy.u64() >> 1U) | 1;
+    // The holder must have time to renew it across an election.
+    const auto ttl_min = std::chrono::ceil<std::chrono::seconds>(options_.election_timeout * 3 / 2);
+    grant->ttl_s = std::max<std::int64_t>(grant->ttl_s, ttl_min.count());
+  }
+  propose(request, deadline, std::move(done));
+}
+
+void ReplicaBackend::propose(const kv::Request& request, Instant deadline,
+                             Done<kv::Response> done) {
+  const std::string encoded = kv::encode_request(request);
+  // Very many tiny operations take more space in a log entry than in etcd's encoding.
+  if (encoded.size() + kv::command_header_bytes > limits::entry_bytes_max) {
+    return done(tl::unexpected<Error>(kv::errors::request_too_large));
+  }
+  const auto* compact = std::get_if<kv::CompactRequest>(&request);
+  const bool physical = compact != nullptr && compact->physical;
+  parts_.raft.ask_from_outside(
+      replica::Propose{Bytes(encoded), deadline, physical, kv::traits_of(request)},
+      replying(std::move(done), [](auto& reply) { return std::move(reply.response); }));
+}
+
+// A delete that is too large for one step is proposed again as an EraseRequest, which has no size
+// limit, returns no previous values and needs a newer format.
+void ReplicaBackend::delete_range(const kv::Request& request, Instant deadline,
+                                  Done<kv::Response> done) {
+  const auto& range = std::get<kv::DeleteRangeRequest>(request);
+  if (range.prev_kv) return propose(request, deadline, std::move(done));
+  auto retry = [this, erase = kv::EraseRequest{range.key, range.range_end},
+                done = std::move(done)](Result<Reply<kv::Response>>&& reply) {
+    if (reply || reply.error() != kv::errors::change_too_large) return done(std::move(reply));
+    propose(erase, parts_.clock.now() + erase_timeout, [done](Result<Reply<kv::Response>>&& again) {
+      const bool unknown = !again && again.error() == kv::errors::not_capable;
+      if (unknown) again = tl::unexpected<Error>(kv::errors::change_too_large);
+      done(std::move(again));
+    });
+  };
+  propose(request, deadline, std::move(retry));
+}
+
+void ReplicaBackend::read_whole(const kv::RangeRequest& request, Instant deadline,
+                                Done<kv::RangeResponse> done) {
+  auto follow = [this, request, deadline,
+                 done = std::move(done)](Result<Reply<kv::RangeResponse>>&& first) {
+    if (!first || !rest_of(request, *first)) return done(std::move(first));
+    // Each part has a deadline of its own.
+    const auto read_part = [this](kv::RangeRequest rest, Done<kv::RangeResponse> on_part) {
+      dispatch(RangePart{std::move(rest)}, latest_deadline(), std::move(on_part));
+    };
+    const auto finish = [this, request, deadline, done](Result<Reply<kv::RangeResponse>>&& whole) {
+      // A read of the newest revision starts again if a compaction overtakes it.
+      const bool overtaken =
+          !whole && whole.error().code == Code::compacted && request.revision <= 0;
+      if (!overtaken || parts_.clock.now() >= deadline) return done(std::move(whole));
+      read_whole(request, deadline, done);
+    };
+    std::make_shared<WholeRange>(large_answers_, read_part, finish)
+        ->follow(request, std::move(*first));
+  };
+  dispatch(RangePart{request}, deadline, std::move(follow));
+}
+
+void ReplicaBackend::dispatch(RangePart&& request, Instant deadline, Done<kv::RangeResponse> done) {
+  const Consistency consistency = consistency_of(request.range.serializable);
+  read<kv::RangeResponse>(std::move(request.range), consistency, deadline, std::move(done));
+}
+
+void ReplicaBackend::dispatch(HashKv request, Instant deadline, Done<kv::HashKvResponse> done) {
+  read<kv::HashKvResponse>(replica::HashKvRead{request.revision}, Consistency::serializable,
+                           deadline, std::move(done));
+}
+
+void ReplicaBackend::dispatch(Hash, Instant deadline, Done<kv::HashResponse> done) {
+  read<kv::HashResponse>(replica::HashRead{}, Consistency::serializable, deadline, std::move(done));
+}
+
+void ReplicaBackend::dispatch(OpenWatchSession&& request, Instant,
+                              Done<std::shared_ptr<WatchSession>> done) {
+  const auto session_of = [](replica::WatchesOpened& opened) {
+    return std::make_shared<WatchSession>(std::move(opened.stream));
+  };
+  parts_.raft.ask_from_outside(
+      replica::OpenWatches{std::move(request.sink), request.leader == LeaderNeeded::yes},
+      replying(std::move(done), session_of));
+}
+
+// ---- leases
+
+void ReplicaBackend::dispatch(RenewLease request, Instant deadline, Done<kv::LeaseRenewal> done) {
+  const auto renewal_of = [request](const replica::LeaseRenewed& renewed) {
+    return kv::LeaseRenewal{request.id, renewed.ttl_s};
+  };
+  parts_.raft.ask_from_outside(replica::RenewLease{request.id, deadline},
+                               replying(std::move(done), renewal_of));
+}
+
+void ReplicaBackend::dispatch(GetLease request, Instant deadline, Done<kv::LeaseView> done) {
+  read<kv::LeaseView>(replica::LeaseRead{request.id, request.with_keys}, Consistency::linearizable,
+                      deadline, std::move(done));
+}
+
+void ReplicaBackend::dispatch(ListLeases, Instant deadline, Done<kv::LeaseList> done) {
+  read<kv::LeaseList>(replica::LeasesRead{}, Consistency::linearizable, deadline, std::move(done));
+}
+
+// ---- the cluster
+
+void ReplicaBackend::dispatch(GetStatus, Instant, Done<NodeView> done) {
+  auto finish = [done = std::move(done)](Result<replica::NodeState>&& state) {
+    if (!state) return done(tl::unexpected<Error>(state.error()));
+    const Header header{state->identity.cluster, state->identity.self.id, state->replica.revision,
+                        state->replica.raft.soft.term};
+    done(Reply<NodeView>{header, view_of(std::move(*state))});
+  };
+  parts_.node.ask_from_outside(replica::GetNode{}, std::move(finish));
+}
+
+void ReplicaBackend::dispatch(ListMembers request, Instant deadline, Done<Config> done) {
+  read<Config>(replica::MembersRead{}, request.consistency, deadline, std::move(done));
+}
+
+void ReplicaBackend::dispatch(InitRequest&& request, Instant deadline, Done<InitResult> done) {
+  auto finish = [done = std::move(done)](Result<Identity>&& identity) {
+    if (!identity) return done(tl::unexpected<Error>(identity.error()));
+    const Header header{identity->cluster, identity->self.id, 0, Term()};
+    done(Reply<InitResult>{header, {identity->cluster, std::move(identity->bootstrap)}});
+  };
+  parts_.node.ask_from_outside(
+      replica::InitCluster{request.cluster, std::move(request.members), deadline},
+      std::move(finish));
+}
+
+template <class T>
+void ReplicaBackend::control(decltype(replica::Control::what) what, Instant deadline,
+                             Done<T> done) {
+  parts_.raft.ask_from_outside(
+      replica::Control{std::move(what), deadline},
+      replying(std::move(done), [](auto& answer) { return take<T>(answer.result); }));
+}
+
+void ReplicaBackend::dispatch(ChangeMembers&& request, Instant deadline,
+                              Done<membership::Changed> done) {
+  control(std::move(request.change), deadline, std::move(done));
+}
+
+void ReplicaBackend::dispatch(TransferLeadership request, Instant deadline,
+                              Done<membership::TransferResult> done) {
+  control(membership::TransferRequest{request.to}, deadline, std::move(done));
+}
+
+// The Raft core bounds the time of a leadership transfer.
+void ReplicaBackend::dispatch(Drain, Instant, Done<DrainResult> done) {
+  parts_.raft.ask_from_outside(replica::HandOver{replica::AfterHandOver::lead_no_more},
+                               replying(std::move(done), [](auto&) { return DrainResult{}; }));
+}
+
+// ---- maintenance
+
+void ReplicaBackend::dispatch(ListAlarms, Instant deadline, Done<kv::AlarmsResponse> done) {
+  read<kv::AlarmsResponse>(replica::AlarmsRead{}, Consistency::linearizable, deadline,
+                           std::move(done));
+}
+
+// A follower may not have applied the compaction that its client has just seen: a linearizable read
+// waits for that. Without a quorum the member defragments what it has.
+void ReplicaBackend::dispatch(Defragment, Instant deadline, Done<DefragmentResult> done) {
+  auto start = [raft = parts_.raft, done = std::move(done)] {
+    raft.ask_from_outside(replica::Defragment{},
+                          replying(done, [](auto&) { return DefragmentResult{}; }));
+  };
+  if (!health().member.linearizable) return start();
+  dispatch(ListMembers{}, deadline,
+           [start = std::move(start)](Result<Reply<Config>>&&) { start(); });
+}
+
+void ReplicaBackend::dispatch(TakeSnapshot, Instant, Done<SnapshotResult> done) {
+  const auto result_of = [](replica::SnapshotTaken& taken) {
+    ASPEN_ASSERT(taken.checkpoint != nullptr);
+    const snapshot::Manifest& manifest = taken.checkpoint->manifest();
+    return SnapshotResult{manifest.id, manifest.size_bytes(),
+                          std::make_shared<CheckpointReader>(taken.checkpoint)};
+  };
+  parts_.raft.ask_from_outside(replica::TakeSnapshot{}, replying(std::move(done), result_of));
+}
+
+}  // namespace aspen::pipeline

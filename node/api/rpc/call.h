@@ -1,0 +1,165 @@
+// One call of one operation, unary or streaming, over gRPC or JSON: the only thing that a service
+// sees of its client.
+//
+// A service may use it from any thread, while the connection lives on the server's thread and has
+// no locks. So the call queues what the service does and posts it to that thread. It also
+// guarantees that a call ends exactly once, whether the service ends it, the client leaves or the
+// server stops.
+//
+// Owner: shared. It keeps itself alive until its transport has detached and its end has run. After
+// its end every method is a no-op, so a service may hold it longer than the server lives. Nothing
+// blocks. Bound: the service's; it asks for each request, and hears when a message has been sent.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <list>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "node/api/pipeline/request_context.h"
+#include "node/api/rpc/status.h"
+#include "node/base/bytes.h"
+#include "node/base/error.h"
+#include "node/base/time.h"
+#include "node/net/http/executor.h"
+
+namespace aspen::pipeline {
+class Pipeline;
+}
+
+namespace aspen::rpc {
+
+struct Route;
+
+// An encoded message in parts, so that an event for many watchers is encoded once and shared.
+using Message = std::vector<Bytes>;
+using MessageView = std::span<const Bytes>;
+
+// A service's side of a streaming call. Different methods may run on different threads at once.
+class StreamHandler {
+ public:
+  virtual ~StreamHandler() = default;
+  // The first call.
+  virtual void on_open() = 0;
+  virtual void on_request(std::string_view /*message*/) {}
+  // The client sends no more requests, but may keep listening.
+  virtual void on_half_close() {}
+  // The oldest unsent message has been sent.
+  virtual void on_sent() {}
+  // The server is about to stop. False ends the call at once, with Code::shutting_down. True: the
+  // handler has a last message, and ends the call soon.
+  virtual bool on_stop() { return false; }
+  // The last call. `why` is what end() was given, or Code::cancelled if the client has left.
+  virtual void on_closed(const Error& /*why*/) {}
+};
+
+// The encoding that carries a call: gRPC or JSON. Thread: the server's.
+class CallTransport {
+ public:
+  // Call::on_request() or Call::on_half_close() follows.
+  virtual void read_next() = 0;
+  // The message is valid until Call::on_written().
+  virtual void write(MessageView message) = 0;
+  // With the response of a unary call, if it succeeded. Both are valid until Call::on_detached().
+  virtual void finish(const Status& status, std::optional<MessageView> response) = 0;
+
+ protected:
+  ~CallTransport() = default;
+};
+
+// What the request's headers say.
+struct CallMetadata {
+  pipeline::RequestContext context{};  // the call sets its deadline and operation
+  std::optional<Duration> timeout{};
+  bool requires_leader = false;  // etcd's `hasleader: true`
+  bool go_client = false;        // etcd's Go client, which retries by the text of a status
+};
+
+class Call final : public std::enable_shared_from_this<Call> {
+ public:
+  struct Parts {
+    Route& route;
+    CallTransport& transport;
+    net::http::Executor& executor;
+  };
+  // Use start().
+  Call(const Parts& parts, CallMetadata&& metadata);
+
+  // ---- for the transport, on the server's thread
+
+  // `request` is read before this returns; it is empty for a bidirectional stream. The call is
+  // valid until on_detached(), and never uses the transport from inside one of these methods.
+  [[nodiscard]] static Call& start(const Parts& parts, CallMetadata&& metadata,
+                                   std::string_view request);
+  void on_request(std::string_view message);
+  void on_half_close();
+  void on_written();
+  // Nothing reaches the client any more.
+  void on_detached();
+
+  // ---- for the service, on any thread
+
+  [[nodiscard]] pipeline::Pipeline& pipeline() const noexcept { return pipeline_; }
+  // For a request that starts now. A unary call has one deadline; each request of a stream or a
+  // long poll gets its own.
+  [[nodiscard]] pipeline::RequestContext context() const;
+  [[nodiscard]] bool ended() const;
+  // Runs `action` unless the call has ended. Meanwhile the server cannot be destroyed.
+  void unless_ended(const std::function<void()>& action);
+
+  // Ends a unary call or a long poll. `write` encodes the response into the call's memory, unless
+  // the call has ended or the budget for unread responses is exhausted.
+  void respond(std::size_t size_bytes, const std::function<void(char* to)>& write);
+  // Code::ok ends a stream after its messages. An error ends a call at once; only a message that is
+  // being written still arrives. `status_of` defaults to the route's.
+  void end(const Error& error, const StatusOf& status_of = nullptr);
+
+  // For streams and long polls, from the route's handler.
+  void attach(const std::shared_ptr<StreamHandler>& handler);
+  // Asks for the next request. Precondition: the previous one has arrived.
+  void receive();
+  void send(Message message);
+
+  // The server is about to stop.
+  void stop();
+
+ private:
+  void begin(std::string_view request);
+  void begin_with_leader(std::string_view request);
+  void written(bool ok);
+  void close();
+  // Preconditions: the lock is held, and no message is being written.
+  void write_next();
+  // Once, when `end_` is set and no message is left.
+  void finish();
+
+  Route& route_;
+  pipeline::Pipeline& pipeline_;
+  net::http::Executor& executor_;
+  const bool unary_;
+  const Instant started_;
+  CallMetadata metadata_;  // constant once the handler runs
+
+  // The server's thread.
+  CallTransport* transport_;    // null once detached
+  std::shared_ptr<Call> self_;  // until close()
+  bool writing_ = false;
+  bool finished_ = false;  // the transport has the end
+
+  mutable std::mutex mutex_;  // guards the rest, until `end_` is set
+  std::shared_ptr<StreamHandler> handler_;
+  bool open_ = false;            // on_open() has returned
+  std::list<Message> messages_;  // the first is being written
+  std::optional<Error> end_;
+  Status status_;
+  std::optional<Bytes> response_;
+};
+
+using CallPtr = std::shared_ptr<Call>;
+
+}  // namespace aspen::rpc

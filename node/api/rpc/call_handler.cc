@@ -1,0 +1,86 @@
+#include "node/api/rpc/call_handler.h"
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <cstdint>
+
+namespace aspen::rpc {
+namespace {
+
+constexpr Duration timeout_max = std::chrono::hours(24 * 365);
+
+constexpr Duration unit_of(char letter) noexcept {
+  switch (letter) {
+    case 'H':
+      return std::chrono::hours(1);
+    case 'M':
+      return std::chrono::minutes(1);
+    case 'S':
+      return std::chrono::seconds(1);
+    case 'm':
+      return std::chrono::milliseconds(1);
+    case 'u':
+      return std::chrono::microseconds(1);
+    case 'n':
+      return std::chrono::nanoseconds(1);
+    default:
+      return Duration::zero();
+  }
+}
+
+}  // namespace
+
+std::optional<Duration> parse_timeout(std::string_view text) noexcept {
+  constexpr std::size_t digits_max = 8;
+  if (text.size() < 2 || text.size() > digits_max + 1) return std::nullopt;
+  const Duration unit = unit_of(text.back());
+  std::int64_t count = 0;
+  const char* end = text.data() + text.size() - 1;
+  const auto [stopped, error] = std::from_chars(text.data(), end, count);
+  if (unit == Duration::zero() || error != std::errc() || stopped != end || count < 0) {
+    return std::nullopt;
+  }
+  return unit * std::min(count, timeout_max / unit);
+}
+
+bool CallHandler::read_timeout() {
+  const std::optional<std::string_view> header = headers_.find("grpc-timeout");
+  if (!header) return true;
+  const std::optional<Duration> timeout = parse_timeout(*header);
+  if (timeout) deadline_ = connection_.now + *timeout;
+  return timeout.has_value();
+}
+
+void CallHandler::start_call(std::string_view request) {
+  CallMetadata call;
+  call.context.client = connection_.client;
+  // etcd's clients send `token`; its JSON gateway passes on `authorization`.
+  std::optional<std::string_view> token = metadata("token");
+  if (!token) token = headers_.find("authorization");
+  if (token) call.context.token.emplace(*token);
+  if (deadline_ != Instant::never()) {
+    call.timeout = std::max(deadline_ - connection_.now, Duration::zero());
+  }
+  call.requires_leader = metadata("hasleader") == "true";
+  call.go_client = route_->operation.effect == pipeline::Effect::any_member_write &&
+                   metadata("user-agent").value_or("").find("grpc-go/") != std::string_view::npos;
+  call_ = &Call::start({*route_, *this, connection_.server.executor}, std::move(call), request);
+  headers_ = {};
+}
+
+void CallHandler::detach() {
+  if (call_ != nullptr) std::exchange(call_, nullptr)->on_detached();
+}
+
+void CallHandler::note_end(const Status& status) {
+  ended_ = true;
+  connection_.closing = connection_.closing || is_shutdown(status);
+}
+
+Status CallHandler::out_of_memory() {
+  return {StatusCode::resource_exhausted,
+          "no memory for the request: too many requests are in flight"};
+}
+
+}  // namespace aspen::rpc

@@ -1,0 +1,56 @@
+// What the gRPC and the JSON handler share: each is an HTTP request on one side and the transport
+// of a Call on the other.
+//
+// Owner: the HTTP stream or session. Thread: the server's.
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "node/api/rpc/call.h"
+#include "node/api/rpc/route.h"
+#include "node/net/http/request_handler.h"
+
+namespace aspen::rpc {
+
+// A grpc-timeout header: up to eight digits and a unit, such as 250m. Empty if it is malformed.
+[[nodiscard]] std::optional<Duration> parse_timeout(std::string_view text) noexcept;
+
+class CallHandler : public net::http::RequestHandler, protected CallTransport {
+ public:
+  ~CallHandler() override { detach(); }
+
+ protected:
+  // `route`: null if the path has none.
+  CallHandler(Route* route, net::http::ConnectionState& connection, Notify notify)
+      : RequestHandler(connection, std::move(notify)), route_(route) {}
+
+  // The call's metadata of that name, from the headers.
+  [[nodiscard]] virtual std::optional<std::string_view> metadata(std::string_view name) const = 0;
+
+  [[nodiscard]] bool bidirectional() const noexcept {
+    return route_ != nullptr && route_->operation.shape == pipeline::Shape::bidi;
+  }
+  // Sets the deadline. False if grpc-timeout is malformed.
+  [[nodiscard]] bool read_timeout();
+  void start_call(std::string_view request);
+  void detach();
+  // A status that says that the node is stopping also closes the connection.
+  void note_end(const Status& status);
+
+  [[nodiscard]] static Status out_of_memory();
+  [[nodiscard]] static Status stopping() {
+    return {StatusCode::unavailable, "the node is stopping"};
+  }
+
+  Route* const route_;
+  net::http::Headers headers_;
+  Instant deadline_ = Instant::never();
+  Call* call_ = nullptr;
+  bool wanted_ = false;  // the call waits for a request
+  bool request_complete_ = false;
+  bool ended_ = false;  // the response has its end
+};
+
+}  // namespace aspen::rpc

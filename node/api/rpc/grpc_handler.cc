@@ -1,0 +1,194 @@
+#include "node/api/rpc/grpc_handler.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "node/base/assert.h"
+
+namespace aspen::rpc {
+namespace {
+
+constexpr std::string_view grpc_type = "application/grpc";
+
+// For grpc-message: the percent sign and everything but printable ASCII become %XX.
+std::string percent_encoded(std::string_view text) {
+  constexpr std::string_view digits = "0123456789ABCDEF";
+  std::string encoded;
+  encoded.reserve(text.size());
+  for (const char c : text) {
+    if (c >= ' ' && c <= '~' && c != '%') {
+      encoded.push_back(c);
+      continue;
+    }
+    const auto byte = static_cast<unsigned char>(c);
+    encoded.append({'%', digits[byte >> 4U], digits[byte & 15U]});
+  }
+  return encoded;
+}
+
+}  // namespace
+
+// ---- requests
+
+void GrpcHandler::on_headers(net::http::Headers&& headers) {
+  headers_ = std::move(headers);
+  if (const std::optional<Status> rejected = check_headers()) return reject(*rejected);
+  count_held();
+  if (held_.over_budget()) return reject(out_of_memory());
+  if (!bidirectional()) return;
+  start_call({});
+  count_held();
+}
+
+std::optional<Status> GrpcHandler::check_headers() {
+  if (headers_.too_large()) {
+    return Status{StatusCode::resource_exhausted, "the metadata is larger than 16 KiB"};
+  }
+  if (route_ == nullptr) return Status{StatusCode::unimplemented, ""};
+  const std::string_view encoding = headers_.find("grpc-encoding").value_or("identity");
+  if (encoding == "gzip") {
+    reader_ = MessageReader(Encoding::gzip);
+  } else if (encoding != "identity") {
+    return Status{StatusCode::unimplemented,
+                  "grpc-encoding " + std::string(encoding) + " is not supported",
+                  {{"grpc-accept-encoding", "identity,gzip"}}};
+  }
+  if (!read_timeout()) return Status{StatusCode::internal, "malformed grpc-timeout"};
+  return std::nullopt;
+}
+
+void GrpcHandler::on_body(std::string_view bytes) {
+  if (ended_) return;
+  reader_.append(bytes);
+  count_held();
+  if (held_.over_budget()) return reject(out_of_memory());
+  deliver();
+  count_held();
+}
+
+void GrpcHandler::on_request_end() {
+  request_complete_ = true;
+  if (ended_) return;
+  bidirectional() ? deliver() : start_with_request();
+}
+
+// A call with one request starts when the client has sent all of it.
+void GrpcHandler::start_with_request() {
+  if (const std::optional<Status> rejected = reader_.refusal()) return reject(*rejected);
+  const std::optional<std::string_view> request = reader_.next();
+  if (const std::optional<Status> rejected = reader_.refusal()) return reject(*rejected);
+  if (!request || reader_.held_bytes() > 0) {
+    return reject({StatusCode::unimplemented, "the method takes exactly one message"});
+  }
+  start_call(*request);
+  reader_ = MessageReader();
+  count_held();
+}
+
+void GrpcHandler::read_next() {
+  ASPEN_ASSERT(!wanted_);
+  wanted_ = true;
+  if (ended_) return;
+  deliver();
+  count_held();
+  if (wanted_) notify_();
+}
+
+// Passes on a request that the call has asked for. An oversized one is rejected by its prefix.
+void GrpcHandler::deliver() {
+  if (const std::optional<Status> rejected = reader_.refusal()) return reject(*rejected);
+  if (call_ == nullptr || !wanted_) return;
+  if (const std::optional<std::string_view> request = reader_.next()) {
+    wanted_ = false;
+    return call_->on_request(*request);
+  }
+  if (const std::optional<Status> rejected = reader_.refusal()) return reject(*rejected);
+  if (!request_complete_) return;
+  if (reader_.held_bytes() > 0) {
+    return reject({StatusCode::internal, "the last message is truncated"});
+  }
+  wanted_ = false;
+  call_->on_half_close();
+}
+
+// A stream's messages are not counted, because many streams share them.
+void GrpcHandler::count_held() {
+  held_.set(overhead_bytes + headers_.size_bytes() + reader_.held_bytes() +
+            (ended_ ? unsent_bytes_ : 0));
+}
+
+// ---- responses
+
+void GrpcHandler::write(MessageView message) {
+  if (!response_) response_ = {.content_type = grpc_type, .streaming = true};
+  begin_message(message);
+  notify_();
+}
+
+void GrpcHandler::finish(const Status& status, std::optional<MessageView> response) {
+  // Without any message the response is trailers only.
+  if (!response_) response_ = {.content_type = grpc_type, .has_body = response.has_value()};
+  if (response) begin_message(*response);
+  set_trailers(status);
+  count_held();
+  notify_();
+}
+
+void GrpcHandler::set_trailers(const Status& status) {
+  note_end(status);
+  auto& trailers = response_->trailers;
+  trailers.emplace_back("grpc-status", std::to_string(static_cast<unsigned>(status.code)));
+  if (!status.text.empty()) trailers.emplace_back("grpc-message", percent_encoded(status.text));
+  trailers.insert(trailers.end(), status.metadata.begin(), status.metadata.end());
+}
+
+// Ends the response without the call: the request is malformed or too large, or the server stops.
+void GrpcHandler::reject(const Status& status) {
+  headers_ = {};
+  reader_ = MessageReader();
+  // The message is the call's, and trailers cannot follow half of one.
+  if (std::exchange(unsent_bytes_, 0) > 0) response_->aborted = true;
+  detach();
+  finish(status, std::nullopt);
+}
+
+void GrpcHandler::on_stop() {
+  if (!ended_) reject(stopping());
+}
+
+void GrpcHandler::begin_message(MessageView message) {
+  ASPEN_ASSERT(unsent_bytes_ == 0);
+  parts_ = message;
+  std::size_t bytes = 0;
+  for (const Bytes& part : message) bytes += part.size();
+  ASPEN_ASSERT(bytes <= UINT32_MAX);
+  unsent_bytes_ = message_prefix_bytes + bytes;
+  prefix_sent_ = part_sent_ = 0;
+  for (std::size_t i = message_prefix_bytes; i > 1; bytes >>= 8U) {
+    prefix_[--i] = static_cast<char>(bytes & 0xffU);
+  }
+}
+
+net::http::BodyChunk GrpcHandler::peek_body(std::size_t bytes_max) {
+  return {std::min(bytes_max, unsent_bytes_), !response_->streaming && unsent_bytes_ <= bytes_max};
+}
+
+void GrpcHandler::take_body(std::string& output, std::size_t bytes) {
+  ASPEN_ASSERT(bytes <= unsent_bytes_);
+  unsent_bytes_ -= bytes;
+  const std::size_t of_prefix = std::min(bytes, prefix_.size() - prefix_sent_);
+  output.append(prefix_.data() + prefix_sent_, of_prefix);
+  prefix_sent_ += of_prefix;
+  for (bytes -= of_prefix; bytes > 0;) {
+    const std::string_view part = parts_.front().view().substr(part_sent_, bytes);
+    output.append(part);
+    part_sent_ += part.size();
+    bytes -= part.size();
+    if (part_sent_ < parts_.front().size()) break;
+    parts_ = parts_.subspan(1);
+    part_sent_ = 0;
+  }
+  if (unsent_bytes_ == 0 && response_->streaming) call_->on_written();
+}
+
+}  // namespace aspen::rpc

@@ -1,0 +1,227 @@
+#include "node/api/rpc/json_handler.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "node/api/rpc/json_status.h"
+#include "node/base/assert.h"
+
+namespace aspen::rpc {
+namespace {
+
+// Up to these sizes a text is parsed or rendered in one go, in less than a millisecond.
+constexpr std::size_t parsed_at_once_bytes = std::size_t{16} * 1024;
+constexpr std::size_t rendered_at_once_bytes = std::size_t{64} * 1024;
+
+}  // namespace
+
+// ---- requests
+
+void JsonHandler::on_headers(net::http::Headers&& headers) {
+  headers_ = std::move(headers);
+  count_held();
+  if (const std::optional<Status> rejected = check_headers()) return end_response(*rejected);
+  if (held_.over_budget()) return end_response(out_of_memory());
+  if (bidirectional()) start_call({});
+}
+
+std::optional<Status> JsonHandler::check_headers() {
+  if (headers_.too_large()) {
+    return Status{StatusCode::resource_exhausted, "request headers exceed 16 KiB"};
+  }
+  if (route_ == nullptr) return Status{StatusCode::not_found, "Not Found"};
+  if (headers_.find(":method") != "POST") {
+    return Status{StatusCode::unimplemented, "Method Not Allowed"};
+  }
+  // Otherwise any web page that somebody inside the network visits could write.
+  if (headers_.find("origin")) {
+    return Status{StatusCode::permission_denied,
+                  "browser requests (with an Origin header) are not allowed"};
+  }
+  if (read_timeout()) return std::nullopt;
+  return Status{StatusCode::invalid_argument,
+                "invalid grpc-timeout: " + std::string(headers_.find("grpc-timeout").value_or(""))};
+}
+
+void JsonHandler::on_body(std::string_view bytes) {
+  if (ended_) return discard(bytes.size());
+  if (parsed_bytes_ > input_.size() / 2) input_.erase(0, std::exchange(parsed_bytes_, 0));
+  input_.append(bytes);
+  count_held();
+  if (input_.size() > json_request_bytes_max) {
+    return reject_early({StatusCode::resource_exhausted, "etcdserver: request is too large"});
+  }
+  if (held_.over_budget()) return reject_early(out_of_memory());
+  deliver();
+}
+
+// The response waits for the rest of a rejected request, up to the size of a valid one.
+void JsonHandler::discard(std::size_t bytes) {
+  discarded_bytes_ += bytes;
+  if (discarded_bytes_ > json_request_bytes_max && !std::exchange(respond_early_, true)) notify_();
+}
+
+void JsonHandler::on_request_end() {
+  request_complete_ = true;
+  if (ended_) return notify_();
+  bidirectional() ? deliver() : parse_request();
+}
+
+void JsonHandler::parse_request() {
+  const auto* type = route_->schema->input_type();
+  if (input_.size() <= parsed_at_once_bytes) {
+    return start_with_request(api::json::read_json(input_, *type));
+  }
+  const auto parsed = std::make_shared<tl::expected<std::string, std::string>>();
+  const auto text = std::make_shared<std::string>(std::move(input_));
+  offload([parsed, type, text] { *parsed = api::json::read_json(*text, *type); },
+          [this, parsed] {
+            if (!ended_) start_with_request(*parsed);
+          });
+}
+
+void JsonHandler::start_with_request(const tl::expected<std::string, std::string>& message) {
+  input_ = std::string();
+  count_held();
+  if (!message) return reject({StatusCode::invalid_argument, message.error()});
+  start_call(*message);
+}
+
+void JsonHandler::read_next() {
+  ASPEN_ASSERT(!wanted_);
+  wanted_ = true;
+  deliver();
+}
+
+// Passes on a request that the call has asked for.
+void JsonHandler::deliver() {
+  if (call_ == nullptr || !wanted_) return;
+  const std::string_view rest = std::string_view(input_).substr(parsed_bytes_);
+  std::size_t end = value_end_.find(rest);
+  if (end == std::string_view::npos) {
+    if (!request_complete_) return;
+    if (rest.find_first_not_of(" \t\r\n") == std::string_view::npos) {
+      wanted_ = false;
+      return call_->on_half_close();
+    }
+    end = rest.size();
+  }
+  const auto message = api::json::read_json(rest.substr(0, end), *route_->schema->input_type());
+  if (!message) return reject({StatusCode::invalid_argument, message.error()});
+  parsed_bytes_ += end;
+  value_end_ = {};
+  wanted_ = false;
+  call_->on_request(*message);
+}
+
+// A stream's messages are not counted, because many streams share them.
+void JsonHandler::count_held() {
+  const std::size_t output_bytes = ended_ ? output_.size() + response_bytes_ : 0;
+  held_.set(overhead_bytes + headers_.size_bytes() + input_.size() + output_bytes);
+}
+
+// ---- responses
+
+void JsonHandler::start_response(int status) {
+  response_ = {.status = status, .content_type = "application/json", .streaming = streams()};
+}
+
+void JsonHandler::write(MessageView message) {
+  ASPEN_ASSERT(!writer_ && streams());
+  if (!response_) start_response(200);
+  respond_early_ = true;
+  output_.append("{\"result\":");
+  begin_message(message);
+  notify_();
+}
+
+void JsonHandler::begin_message(MessageView message) {
+  const auto& type = *route_->schema->output_type();
+  if (message.size() == 1) {
+    writer_.emplace(type, message.front().view());
+    return;
+  }
+  joined_.clear();
+  for (const Bytes& part : message) joined_.append(part.view());
+  writer_.emplace(type, joined_);
+}
+
+void JsonHandler::finish(const Status& status, std::optional<MessageView> response) {
+  if (!response) return end_response(status);
+  ended_ = true;
+  start_response(200);
+  begin_message(*response);
+  if (writer_->write(output_, rendered_at_once_bytes)) {
+    for (const Bytes& part : *response) response_bytes_ += part.size();
+  } else {
+    writer_.reset();
+    response_->content_length = output_.size();
+    detach();
+  }
+  count_held();
+  notify_();
+}
+
+// `status` may be the call's, which detach() releases.
+void JsonHandler::end_response(const Status& status) {
+  note_end(status);
+  const bool ok = status.code == StatusCode::ok;
+  if (!ok) output_.append(streams() ? stream_error_json(status) : error_json(status));
+  if (!response_) {
+    start_response(http_status(status.code));
+    if (!ok) response_->content_length = output_.size();
+  }
+  count_held();
+  detach();
+  notify_();
+}
+
+// Ends the response without the call: the request is malformed or too large, or the server stops.
+void JsonHandler::reject(const Status& status) {
+  if (writer_) {
+    // The message is the call's, so its line is completed first.
+    static_cast<void>(writer_->write(output_, SIZE_MAX));
+    writer_.reset();
+    output_.append("}\n");
+  }
+  input_ = std::string();
+  parsed_bytes_ = 0;
+  end_response(status);
+}
+
+void JsonHandler::reject_early(const Status& status) {
+  respond_early_ = true;
+  reject(status);
+}
+
+void JsonHandler::on_stop() {
+  if (!ended_) reject_early(stopping());
+}
+
+// A client that is still sending may not be reading yet.
+const net::http::Response* JsonHandler::response() const noexcept {
+  return response_ && (request_complete_ || respond_early_) ? &*response_ : nullptr;
+}
+
+net::http::BodyChunk JsonHandler::peek_body(std::size_t bytes_max) {
+  if (writer_ && output_.size() - sent_bytes_ < bytes_max) render(bytes_max);
+  const std::size_t left = output_.size() - sent_bytes_;
+  return {std::min(left, bytes_max), ended_ && !writer_ && left <= bytes_max};
+}
+
+// Only as much text as the client can take, so that a large response is never in memory as a whole.
+void JsonHandler::render(std::size_t bytes_max) {
+  output_.erase(0, std::exchange(sent_bytes_, 0));
+  if (writer_->write(output_, bytes_max)) return;
+  writer_.reset();
+  if (!streams()) return;
+  output_.append("}\n");
+  call_->on_written();
+}
+
+void JsonHandler::take_body(std::string& output, std::size_t bytes) {
+  output.append(output_, sent_bytes_, bytes);
+  sent_bytes_ += bytes;
+}
+
+}  // namespace aspen::rpc

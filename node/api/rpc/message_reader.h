@@ -1,0 +1,45 @@
+// Splits the body of a gRPC request into its messages: each follows a flag and its length, and may
+// be compressed.
+//
+// Thread: one at a time. Bound: limits::grpc_message_bytes_max for a message, also unpacked; of
+// what follows it, what its owner appends.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "node/api/rpc/status.h"
+
+namespace aspen::rpc {
+
+inline constexpr std::size_t message_prefix_bytes = 5;
+
+enum class Encoding : std::uint8_t { identity, gzip };
+
+class MessageReader {
+ public:
+  explicit MessageReader(Encoding encoding = Encoding::identity) : encoding_(encoding) {}
+
+  void append(std::string_view bytes);
+  // Why the bytes cannot become a message; told as soon as its length is known.
+  [[nodiscard]] std::optional<Status> refusal() const;
+  // The next message, if it is whole; valid until the next call. Afterwards refusal() may have a
+  // reason that only its content shows. Precondition: refusal() is empty.
+  [[nodiscard]] std::optional<std::string_view> next();
+  [[nodiscard]] std::size_t held_bytes() const noexcept { return bytes_.size() - read_bytes_; }
+
+ private:
+  [[nodiscard]] std::size_t length() const noexcept;
+  [[nodiscard]] bool unpack(std::string_view packed);
+
+  Encoding encoding_;
+  std::string bytes_;
+  std::size_t read_bytes_ = 0;  // of them
+  std::string unpacked_;
+  std::optional<Status> damaged_;
+};
+
+}  // namespace aspen::rpc

@@ -1,0 +1,55 @@
+// The open streams and long polls. They are ended before the server stops, so that their clients
+// reconnect elsewhere at once. Those with etcd's `hasleader` are ended when the node loses its
+// leader.
+//
+// Owner: the Router. Thread: any. Bound: limits::watch_streams_max streams.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+
+#include "node/api/pipeline/pipeline.h"
+#include "node/port/watch.h"
+
+namespace aspen::rpc {
+
+class Call;
+
+class OpenStreams {
+ public:
+  explicit OpenStreams(pipeline::Pipeline& pipeline) : pipeline_(pipeline) {}
+  ~OpenStreams();
+  OpenStreams(const OpenStreams&) = delete;
+  OpenStreams& operator=(const OpenStreams&) = delete;
+
+  // The reason, if the stream is rejected.
+  [[nodiscard]] std::optional<Error> add(const std::shared_ptr<Call>& stream,
+                                         pipeline::LeaderNeeded leader);
+  void remove(Call& stream);
+  // The server stops: no stream opens any more.
+  void end_all();
+
+ private:
+  // One watch session without watches, shared by all streams: the node ends it without a leader.
+  class LeaderWatch;
+  struct Entry {
+    std::shared_ptr<Call> stream;
+    pipeline::LeaderNeeded leader = pipeline::LeaderNeeded::no;
+  };
+
+  void on_leader_watched(std::shared_ptr<pipeline::WatchSession>&& session);
+  void on_no_leader(const Error& error);
+
+  pipeline::Pipeline& pipeline_;
+
+  std::mutex mutex_;  // of what follows
+  std::map<Call*, Entry> streams_;
+  bool ended_ = false;
+  bool leader_watched_ = false;  // by the following
+  std::shared_ptr<LeaderWatch> leader_watch_;
+  std::shared_ptr<pipeline::WatchSession> leader_session_;
+};
+
+}  // namespace aspen::rpc

@@ -1,0 +1,127 @@
+#include "node/api/rpc/status.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+#include "node/base/assert.h"
+#include "node/wire/etcd_names.h"
+
+namespace aspen::rpc {
+namespace {
+
+struct Mapping {
+  StatusCode code;
+  const char* text;  // etcd's; null if etcd has none for it
+};
+
+constexpr const char* request_timed_out = "etcdserver: request timed out";
+
+Mapping mapping_of(Code code) {
+  switch (code) {
+    case Code::ok:
+      break;
+    case Code::invalid_argument:
+      return {StatusCode::invalid_argument, nullptr};
+    case Code::not_leader:
+      return {StatusCode::failed_precondition, "etcdserver: not leader"};
+    case Code::no_leader:
+      return {StatusCode::unavailable, "etcdserver: no leader"};
+    case Code::overloaded:
+      return {StatusCode::resource_exhausted, "etcdserver: too many requests"};
+    case Code::no_space:
+      return {StatusCode::resource_exhausted, "etcdserver: mvcc: database space exceeded"};
+    case Code::shutting_down:
+      return {StatusCode::unavailable, "etcdserver: server stopped"};
+    case Code::unauthenticated:
+      return {StatusCode::unauthenticated, "etcdserver: invalid auth token"};
+    case Code::wrong_cluster:
+      return {StatusCode::failed_precondition, "etcdserver: cluster ID mismatch"};
+    case Code::wrong_incarnation:
+    case Code::already_initialised:
+      return {StatusCode::failed_precondition, nullptr};
+    case Code::uninitialised:
+      return {StatusCode::failed_precondition,
+              "aspen: this node has no cluster yet, run `aspenctl cluster init`"};
+    case Code::unavailable:
+      return {StatusCode::unavailable, nullptr};
+    case Code::unsupported:
+      return {StatusCode::unimplemented, nullptr};
+    case Code::overwritten:
+      return {StatusCode::unavailable, "etcdserver: leader changed"};
+    case Code::cancelled:
+      return {StatusCode::cancelled, "etcdserver: request canceled"};
+    case Code::deadline_before_send:
+    case Code::timed_out:
+      return {StatusCode::unavailable, request_timed_out};
+    case Code::leader_lost:
+      return {StatusCode::unavailable,
+              "etcdserver: request timed out, possibly due to previous leader failure"};
+    case Code::connection_lost:
+      return {StatusCode::unavailable,
+              "etcdserver: request timed out, possibly due to connection lost"};
+    case Code::not_found:
+      return {StatusCode::not_found, nullptr};
+    case Code::already_exists:
+    case Code::failed_precondition:
+      return {StatusCode::failed_precondition, nullptr};
+    case Code::compacted:
+      return {StatusCode::out_of_range, "etcdserver: mvcc: required revision has been compacted"};
+    case Code::future_revision:
+      return {StatusCode::out_of_range, "etcdserver: mvcc: required revision is a future revision"};
+    case Code::permission_denied:
+      return {StatusCode::permission_denied, "etcdserver: permission denied"};
+    case Code::io_error:
+      return {StatusCode::unknown, nullptr};
+    case Code::corrupt:
+      return {StatusCode::data_loss, "etcdserver: corrupt cluster"};
+  }
+  ASPEN_UNREACHABLE();
+}
+
+}  // namespace
+
+Status etcd_status(const Error& error) {
+  Mapping mapping = mapping_of(error.code);
+  // etcd's clients then ask another endpoint: of an etcd without a cluster they would hear nothing.
+  if (error.code == Code::uninitialised) mapping.code = StatusCode::unavailable;
+  const std::string_view what(error.what);
+  if (what.starts_with("etcdserver: ")) return {mapping.code, error.what};
+  if (mapping.text != nullptr) return {mapping.code, mapping.text};
+  return {mapping.code, what.empty() ? to_string(error.code) : error.what};
+}
+
+std::optional<Status> elsewhere_status(const Error& error) {
+  const bool own_reason = error.code == Code::uninitialised || error.code == Code::shutting_down ||
+                          error.code == Code::no_leader;
+  if (!own_reason) return std::nullopt;
+  ASPEN_ASSERT(certainly_not_applied(error.code));
+  return Status{StatusCode::unavailable, "there is no connection available"};
+}
+
+Status aspen_status(const Error& error) {
+  const Mapping mapping = mapping_of(error.code);
+  const StatusCode code = outcome_unknown(error.code) ? StatusCode::unknown : mapping.code;
+  const std::string_view what(error.what);
+  if (!what.empty()) return {code, error.what};
+  return {code, mapping.text != nullptr ? mapping.text : to_string(error.code)};
+}
+
+bool is_shutdown(const Status& status) noexcept {
+  if (status.code != StatusCode::unavailable) return false;
+  return std::ranges::any_of(status.metadata, [](const auto& field) {
+    return field.first == wire::code_metadata && field.second == to_string(Code::shutting_down);
+  });
+}
+
+const char* code_name(StatusCode code) noexcept {
+  static constexpr std::array<const char*, status_codes> names{
+      "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
+      "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
+      "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
+      "DataLoss", "Unauthenticated"};
+  const auto index = static_cast<std::size_t>(code);
+  return index < names.size() ? names[index] : "Unknown";
+}
+
+}  // namespace aspen::rpc

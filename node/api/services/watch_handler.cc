@@ -1,0 +1,131 @@
+#include "node/api/services/watch_handler.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "etcd/rpc.pb.h"
+#include "node/base/assert.h"
+
+namespace aspen::services {
+
+namespace {
+
+// Smaller events are copied into one piece of memory, larger ones are shared.
+constexpr std::size_t copied_event_bytes_max = 1024;
+
+WatchSpec to_spec(etcdserverpb::WatchCreateRequest&& request) {
+  WatchSpec spec;
+  spec.id = request.watch_id();
+  spec.key = std::move(*request.mutable_key());
+  spec.range_end = std::move(*request.mutable_range_end());
+  spec.start_revision = request.start_revision();
+  spec.previous = request.prev_kv();
+  spec.progress = request.progress_notify();
+  spec.fragments = request.fragment();
+  for (const int filter : request.filters()) {
+    if (filter == etcdserverpb::WatchCreateRequest::NOPUT) spec.puts = false;
+    if (filter == etcdserverpb::WatchCreateRequest::NODELETE) spec.deletes = false;
+  }
+  return spec;
+}
+
+}  // namespace
+
+// The fields of a protobuf message may come in pieces: the head first, then the events.
+rpc::Message encode_watch(const pipeline::Header& header, const WatchMessage& message) {
+  etcdserverpb::WatchResponse head;
+  pipeline::Header own = header;
+  own.revision = message.revision;
+  own.term = std::max(header.term, message.term);
+  set_header(own, *head.mutable_header());
+  head.set_watch_id(message.id);
+  head.set_created(message.created);
+  head.set_canceled(message.cancelled);
+  head.set_compact_revision(message.compact_revision);
+  head.set_cancel_reason(message.reason);
+  head.set_fragment(message.fragment);
+  rpc::Message parts;
+  Writer small;
+  small.raw(head.SerializeAsString());
+  for (const Bytes& event : message.events) {
+    if (event.size() <= copied_event_bytes_max) {
+      small.raw(event.view());
+      continue;
+    }
+    parts.emplace_back(small.view());
+    small.clear();
+    parts.push_back(event);
+  }
+  if (small.size() > 0) parts.emplace_back(small.view());
+  return parts;
+}
+
+void WatchHandler::on_open() {
+  const auto opened = [self = shared_from_this()](auto& reply) {
+    {
+      const std::lock_guard lock(self->mutex_);
+      if (self->closed_) return;
+      self->header_ = reply.header;
+      self->watches_ = std::move(reply.body);
+    }
+    self->call_->receive();
+  };
+  // `hasleader` is the call's concern.
+  submit(call_, pipeline::OpenWatchSession{shared_from_this()}, opened);
+}
+
+void WatchHandler::on_closed(const Error&) {
+  std::shared_ptr<pipeline::WatchSession> watches;  // closed outside of the lock
+  const std::lock_guard lock(mutex_);
+  closed_ = true;
+  watches = std::move(watches_);
+}
+
+void WatchHandler::on_request(std::string_view message) {
+  etcdserverpb::WatchRequest request;
+  if (!parse(message, request)) {
+    return call_->end({Code::invalid_argument, "malformed WatchRequest"});
+  }
+  std::shared_ptr<pipeline::WatchSession> watches;
+  {
+    const std::lock_guard lock(mutex_);
+    watches = watches_;
+  }
+  ASPEN_ASSERT(watches != nullptr);  // requests come when it is open, and before it is closed
+  if (request.has_create_request()) {
+    WatchSpec spec = to_spec(std::move(*request.mutable_create_request()));
+    const auto created =
+        call_->pipeline().create_watch(*watches, std::move(spec), call_->context());
+    if (!created) return call_->end(created.error());
+  } else if (request.has_cancel_request()) {
+    watches->cancel(request.cancel_request().watch_id());
+  } else if (request.has_progress_request()) {
+    watches->ask_progress();
+  }
+  call_->receive();
+}
+
+// ---- to the client
+
+void WatchHandler::deliver(std::vector<WatchMessage>&& messages) noexcept {
+  const std::lock_guard lock(mutex_);
+  if (closed_) return;
+  const bool idle = messages_.empty();
+  for (WatchMessage& message : messages) messages_.push_back(std::move(message));
+  if (idle) send_first();
+}
+
+void WatchHandler::send_first() {
+  if (!messages_.empty()) call_->send(encode_watch(header_, messages_.front()));
+}
+
+void WatchHandler::on_sent() {
+  const std::lock_guard lock(mutex_);
+  ASPEN_ASSERT(!messages_.empty());
+  const std::size_t bytes = messages_.front().size_bytes();
+  messages_.pop_front();
+  send_first();
+  if (watches_ != nullptr) watches_->taken(bytes);
+}
+
+}  // namespace aspen::services

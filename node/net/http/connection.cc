@@ -1,0 +1,184 @@
+#include "node/net/http/connection.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/epoll.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+
+#include <cerrno>
+#include <utility>
+
+#include "node/net/http/client_info.h"
+#include "node/net/http/http1_session.h"
+#include "node/net/http/http2_session.h"
+#include "node/net/http/tls_acceptor.h"
+
+namespace aspen::net::http {
+namespace {
+
+// For a client that connects and sends nothing.
+constexpr Duration first_bytes_time = std::chrono::seconds(20);
+// Closing a socket with unread input resets it, which would discard the last response.
+constexpr Duration linger_time = std::chrono::seconds(1);
+
+constexpr std::size_t write_bytes_max = 128 * 1024;
+
+// The start of HTTP/2's connection preface; no method of HTTP/1.1 begins like this.
+constexpr std::string_view preface = "PRI";
+
+}  // namespace
+
+Connection::Connection(tcp::File file, tls::SslPtr ssl, Shared& shared, Instant now)
+    : shared_(shared), file_(std::move(file)), last_change_(now) {
+  if (ssl != nullptr) tls_ = std::make_unique<TlsFilter>(std::move(ssl));
+}
+
+std::uint32_t Connection::events() const noexcept {
+  if (!unsent_.empty()) return EPOLLOUT;
+  return listens() ? EPOLLIN : EPOLLRDHUP;
+}
+
+bool Connection::listens() const noexcept {
+  return session_ == nullptr || session_->listens();
+}
+
+void Connection::on_readable(std::span<char> buffer, Instant now) {
+  if (!listens()) {
+    over_ = true;  // all that it is told then
+    return;
+  }
+  const ssize_t read = ::recv(file_.get(), buffer.data(), buffer.size(), 0);
+  if (read < 0 && (errno == EAGAIN || errno == EINTR)) return;
+  if (read <= 0) {
+    over_ = true;
+    return;
+  }
+  const std::string_view bytes(buffer.data(), static_cast<std::size_t>(read));
+  if (lingering_) return;
+  if (tls_ != nullptr) return decrypt(bytes, now);
+  receive(bytes, now);
+}
+
+void Connection::receive(std::string_view plaintext, Instant now) {
+  if (session_ == nullptr) {
+    first_bytes_.append(plaintext);
+    if (first_bytes_.size() < preface.size() && preface.starts_with(first_bytes_)) return;
+    session_ = make_session(now);
+    session_->receive(std::exchange(first_bytes_, {}), now);
+  } else {
+    session_->receive(plaintext, now);
+  }
+  if (session_->expects_rest()) acknowledge();
+  request_flush();
+}
+
+// At once. Left to itself the kernel lets the client wait for 40 ms.
+void Connection::acknowledge() {
+  constexpr int on = 1;
+  static_cast<void>(::setsockopt(file_.get(), IPPROTO_TCP, TCP_QUICKACK, &on, sizeof(on)));
+}
+
+std::unique_ptr<Session> Connection::make_session(Instant now) {
+  const SSL* ssl = tls_ == nullptr ? nullptr : tls_->ssl();
+  ConnectionState state{shared_.server, std::make_shared<ClientInfo>(client_info(file_.get(), ssl)),
+                        [this] { request_flush(); }};
+  last_change_ = now;
+  if (shared_.server.mode == Mode::api && first_bytes_.starts_with(preface)) {
+    return std::make_unique<Http2Session>(std::move(state), now);
+  }
+  return std::make_unique<Http1Session>(std::move(state), now);
+}
+
+void Connection::decrypt(std::string_view ciphertext, Instant now) {
+  const bool shaken = tls_->shaken();
+  std::string& answer = unsent_;  // of TLS itself: all of a handshake, and little afterwards
+  if (tls_->open(ciphertext, answer,
+                 [this, now](std::string_view plaintext) { receive(plaintext, now); })) {
+    if (!answer.empty()) request_flush();
+    return;
+  }
+  const std::string why = explain_handshake_failure();
+  if (!shaken && shared_.log != nullptr) {
+    shared_.log->write(why, client_info(file_.get(), nullptr).address);
+  }
+  // The client should be able to read the alert.
+  if (!answer.empty()) send(std::exchange(answer, {}));
+  linger(now);
+}
+
+void Connection::request_flush() {
+  if (std::exchange(flush_requested_, true)) return;
+  shared_.to_flush.push_back(this);
+}
+
+void Connection::flush(Instant now) {
+  const bool more = write(now);
+  flush_requested_ = false;
+  if (more) request_flush();
+}
+
+// True: the socket has room, and there is more.
+bool Connection::write(Instant now) {
+  if (!unsent_.empty()) send(std::exchange(unsent_, {}));
+  if (!unsent_.empty() || over_ || !session_) return false;
+  shared_.plaintext.clear();
+  const bool more = session_->produce(shared_.plaintext, write_bytes_max);
+  std::string* output = &shared_.plaintext;
+  if (tls_ != nullptr) {
+    output = &shared_.ciphertext;
+    output->clear();
+    over_ = !tls_->seal(shared_.plaintext, *output);
+  }
+  if (!output->empty()) send(*output);
+  if (!session_->over()) return more && unsent_.empty();
+  linger(now);
+  return false;
+}
+
+void Connection::linger(Instant now) {
+  lingering_ = true;
+  last_change_ = now;
+  session_.reset();
+  if (!unsent_.empty()) return;
+  int unread_bytes = 0;
+  over_ = over_ || (::ioctl(file_.get(), FIONREAD, &unread_bytes) == 0 && unread_bytes == 0);
+  if (!over_) ::shutdown(file_.get(), SHUT_WR);
+}
+
+void Connection::send(std::string_view bytes) {
+  const ssize_t sent = ::send(file_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
+  if (sent < 0 && errno != EAGAIN && errno != EINTR) {
+    over_ = true;
+    return;
+  }
+  if (sent > 0) bytes.remove_prefix(static_cast<std::size_t>(sent));
+  unsent_.assign(bytes);
+  if (unsent_.empty() && lingering_) ::shutdown(file_.get(), SHUT_WR);
+}
+
+void Connection::go_away() {
+  if (session_) return session_->go_away();
+  over_ = over_ || !lingering_;
+}
+
+void Connection::cancel_requests() {
+  if (session_) session_->cancel_requests();
+}
+
+Instant Connection::due() const {
+  if (session_) return session_->due();
+  if (lingering_) return last_change_ + linger_time;
+  return last_change_ + (shared_.server.mode == Mode::api ? first_bytes_time : probe_request_time);
+}
+
+void Connection::on_time(Instant now) {
+  if (!session_) {
+    over_ = over_ || now >= due();
+    return;
+  }
+  session_->on_time(now);
+  request_flush();
+}
+
+}  // namespace aspen::net::http

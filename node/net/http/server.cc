@@ -1,0 +1,337 @@
+#include "node/net/http/server.h"
+
+#include <sys/epoll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <iterator>
+#include <list>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <thread>
+#include <utility>
+
+#include "node/base/assert.h"
+#include "node/net/http/connection.h"
+#include "node/net/http/tls_acceptor.h"
+#include "node/net/tcp/acceptor.h"
+#include "node/net/tcp/event_loop.h"
+#include "node/port/thread_name.h"
+
+namespace aspen::net::http {
+namespace {
+
+constexpr std::size_t read_buffer_bytes = 128 * 1024;
+constexpr int accepts_per_turn_max = 64;
+// After the grace period, for the last clients to read that their requests were cancelled.
+constexpr Duration cancel_time = std::chrono::milliseconds(250);
+constexpr Duration timer_interval_min = std::chrono::milliseconds(10);
+constexpr Duration sleep_max = std::chrono::hours(1);
+
+}  // namespace
+
+class Server::Loop final : public Executor {
+ public:
+  Loop(std::unique_ptr<tcp::EventLoop> events, const Options& options, const Ports& ports)
+      : events_(std::move(events)),
+        clock_(ports.clock),
+        control_socket_(options.control_socket),
+        state_{ports.router, *this, options.mode, options.held_bytes_max} {
+    if (ports.log != nullptr) shared_.log = &log_.emplace(*ports.log, "http2");
+  }
+
+  // Before start().
+  std::unique_ptr<TlsAcceptor> tls;
+  [[nodiscard]] bool listen(tcp::Acceptor acceptor, TlsAcceptor* with_tls) {
+    acceptor.detect_dead_clients();
+    const Listener& listener = listeners_.emplace_back(*this, std::move(acceptor), with_tls);
+    return events_->watch(listener.acceptor.file(), EPOLLIN, listener.key);
+  }
+  void start() {
+    thread_ = std::thread([this] { run(); });
+  }
+
+  void post(std::function<void()> task) override;
+  void drain_connections(Duration delay) {
+    post([this, at = clock_.now() + delay] { drain_at_ = at; });
+  }
+  void stop(Duration grace) {
+    if (!thread_.joinable()) return;
+    post([this, at = clock_.now() + grace] { begin_stop(at); });
+    thread_.join();
+    while (waking_ > 0) std::this_thread::yield();
+  }
+
+ private:
+  struct Source : tcp::Source {
+    explicit Source(Loop& owner) : loop(owner), key(owner.events_->add(*this)) {}
+    ~Source() override { loop.events_->remove(key); }
+    Source(const Source&) = delete;
+    Source& operator=(const Source&) = delete;
+    Loop& loop;
+    const std::uint64_t key;
+  };
+  struct Listener final : Source {
+    Listener(Loop& owner, tcp::Acceptor socket, TlsAcceptor* with_tls)
+        : Source(owner), acceptor(std::move(socket)), tls(with_tls) {}
+    void on_events(std::uint32_t) override { loop.accept(*this); }
+    tcp::Acceptor acceptor;
+    TlsAcceptor* const tls;  // null: plaintext
+  };
+  struct Client final : Source, Connection {
+    Client(Loop& owner, tcp::File socket, tls::SslPtr ssl)
+        : Source(owner), Connection(std::move(socket), std::move(ssl), owner.shared_, owner.now_) {}
+    void on_events(std::uint32_t ready) override { loop.serve(*this, ready); }
+    std::list<Client>::iterator position;
+    std::uint32_t watched = events();
+    Instant timer = Instant::never();
+  };
+
+  void run();
+  [[nodiscard]] Duration prepare_to_sleep();
+  void wake_up();
+  void accept(Listener& listener);
+  void serve(Client& client, std::uint32_t ready);
+  void run_tasks();
+  void flush();
+  void run_timers();
+  void update(Client& client);
+  void set_timer(Client& client, Instant at);
+  void close(Client& client);
+  void send_goaway();
+  void begin_stop(Instant cancel_at);
+
+  const std::unique_ptr<tcp::EventLoop> events_;
+  const Clock& clock_;
+  const std::string control_socket_;
+
+  std::mutex mutex_;  // guards the next two
+  std::vector<std::function<void()>> posted_;
+  bool asleep_ = false;  // a post() has to wake the thread
+  std::atomic<int> waking_{
+      0};  // posts that still use the event loop, though their task may have run
+
+  // The thread's own. Timers are kept here, not in the event loop, which scans all of its alarms.
+  ServerState state_;
+  std::optional<RejectionLog> log_;
+  Connection::Shared shared_{state_};
+  Instant now_ = clock_.now();
+  bool awake_ = false;  // wake_up() has run in this turn
+  std::list<Listener> listeners_;
+  std::list<Client> clients_;  // oldest first
+  std::set<std::pair<Instant, Client*>> timers_;
+  std::vector<char> buffer_ = std::vector<char>(read_buffer_bytes);
+  std::vector<std::function<void()>> running_;
+  std::vector<Connection*> flushing_;
+  Instant drain_at_ = Instant::never();
+  Instant cancel_at_ = Instant::never();
+  Instant close_at_ = Instant::never();
+  bool stopping_ = false;
+  std::thread thread_;
+};
+
+void Server::Loop::post(std::function<void()> task) {
+  {
+    const std::lock_guard lock(mutex_);
+    posted_.push_back(std::move(task));
+    if (!std::exchange(asleep_, false)) return;
+    ++waking_;
+  }
+  // Outside of the lock, which is the first thing that the thread needs.
+  events_->wake();
+  --waking_;
+}
+
+void Server::Loop::run() {
+  name_this_thread(state_.mode == Mode::api ? "clients" : "http");
+  while (!stopping_ || !clients_.empty() || holds() > 0) {
+    events_->wait(prepare_to_sleep());
+    wake_up();
+    run_tasks();
+    flush();
+    run_timers();
+  }
+}
+
+// How long to sleep at most.
+Duration Server::Loop::prepare_to_sleep() {
+  awake_ = false;
+  if (!shared_.to_flush.empty()) return Duration::zero();
+  Instant first = std::min({now_ + sleep_max, drain_at_, cancel_at_, close_at_});
+  if (!timers_.empty()) first = std::min(first, timers_.begin()->first);
+  const std::lock_guard lock(mutex_);
+  asleep_ = posted_.empty();
+  return asleep_ ? std::max(first - now_, Duration::zero()) : Duration::zero();
+}
+
+// Before the first event of a turn, so that what is posted meanwhile costs no system call.
+void Server::Loop::wake_up() {
+  if (std::exchange(awake_, true)) return;
+  now_ = clock_.now();
+  const std::lock_guard lock(mutex_);
+  asleep_ = false;
+}
+
+void Server::Loop::accept(Listener& listener) {
+  wake_up();
+  for (int i = 0; i < accepts_per_turn_max; ++i) {
+    std::optional<tcp::Connection> accepted = listener.acceptor.next();
+    if (!accepted) return;
+    const bool probes = state_.mode == Mode::probes;
+    // A real probe is answered within milliseconds, so the oldest connection is an idle one.
+    if (probes && clients_.size() >= probe_connections_max) close(clients_.front());
+    Client& client = clients_.emplace_back(*this, std::move(accepted->file),
+                                           listener.tls ? listener.tls->accept() : nullptr);
+    client.position = std::prev(clients_.end());
+    if (!events_->watch(client.file(), client.watched, client.key)) {
+      close(client);  // the kernel is out of memory
+    } else if (probes) {
+      // Its request has usually arrived. It is answered before a flood can push it out.
+      serve(client, EPOLLIN);
+      flush();
+    } else {
+      update(client);
+    }
+  }
+}
+
+void Server::Loop::serve(Client& client, std::uint32_t ready) {
+  wake_up();
+  if ((ready & EPOLLOUT) != 0) return client.request_flush();
+  client.on_readable(buffer_, now_);
+  update(client);
+}
+
+void Server::Loop::run_tasks() {
+  {
+    const std::lock_guard lock(mutex_);
+    std::swap(posted_, running_);
+  }
+  for (const std::function<void()>& task : running_) task();
+  running_.clear();
+}
+
+void Server::Loop::flush() {
+  std::swap(shared_.to_flush, flushing_);
+  for (Connection* connection : flushing_) {
+    connection->flush(now_);
+    update(static_cast<Client&>(*connection));
+  }
+  flushing_.clear();
+}
+
+// Follows what the connection waits for, and until when.
+void Server::Loop::update(Client& client) {
+  // It is closed by run_timers(), where nothing on the stack refers to it.
+  if (client.over()) return set_timer(client, Instant{0});
+  if (client.events() != client.watched) {
+    client.watched = client.events();
+    const bool changed = events_->rewatch(client.file(), client.watched, client.key);
+    ASPEN_ASSERT(changed);
+  }
+  // A timer is never postponed: the later time is found when the earlier one comes.
+  const Instant due = std::max(client.due(), now_ + timer_interval_min);
+  if (due < client.timer) set_timer(client, due);
+}
+
+void Server::Loop::set_timer(Client& client, Instant at) {
+  timers_.erase({client.timer, &client});
+  client.timer = at;
+  if (at != Instant::never()) timers_.insert({at, &client});
+}
+
+void Server::Loop::close(Client& client) {
+  set_timer(client, Instant::never());
+  std::erase(shared_.to_flush, &client);
+  clients_.erase(client.position);
+}
+
+void Server::Loop::run_timers() {
+  while (!timers_.empty() && timers_.begin()->first <= now_) {
+    Client& client = *timers_.begin()->second;
+    set_timer(client, Instant::never());
+    if (!client.over()) client.on_time(now_);
+    client.over() ? close(client) : update(client);
+  }
+  if (now_ >= drain_at_) send_goaway();
+  if (now_ >= cancel_at_) {
+    close_at_ = std::exchange(cancel_at_, Instant::never()) + cancel_time;
+    for (Client& client : clients_) client.cancel_requests();
+  } else if (now_ >= close_at_) {
+    close_at_ = Instant::never();
+    while (!clients_.empty()) close(clients_.front());
+  }
+}
+
+void Server::Loop::send_goaway() {
+  drain_at_ = Instant::never();
+  for (Client& client : clients_) {
+    if (!stopping_ && !client.has_session()) continue;  // it has just connected
+    client.go_away();
+    update(client);
+  }
+}
+
+void Server::Loop::begin_stop(Instant cancel_at) {
+  stopping_ = true;
+  cancel_at_ = cancel_at;
+  listeners_.clear();
+  if (!control_socket_.empty()) ::unlink(control_socket_.c_str());
+  send_goaway();
+}
+
+Result<std::unique_ptr<Server>> Server::open(const Options& options, const Ports& ports) {
+  if (options.listen.empty()) {
+    return fail(Code::invalid_argument, "a listen address (host:port) is required");
+  }
+  Result<std::unique_ptr<tcp::EventLoop>> events = tcp::EventLoop::create();
+  if (!events) return tl::unexpected(events.error());
+  std::unique_ptr<Server> server(new Server());
+  server->loop_ = std::make_unique<Loop>(std::move(*events), options, ports);
+  Loop& loop = *server->loop_;
+  if (ports.certificates != nullptr) {
+    Result<std::unique_ptr<TlsAcceptor>> tls = TlsAcceptor::make(*ports.certificates, ports.log);
+    if (!tls) return tl::unexpected(tls.error());
+    loop.tls = std::move(*tls);
+  }
+  for (std::size_t i = 0; i < options.listen.size(); ++i) {
+    auto acceptors = tcp::split_address(options.listen[i]).and_then([&](const tcp::HostPort& at) {
+      return tcp::listen_at(at, ports.admission);
+    });
+    if (!acceptors) return fail(Code::unavailable, acceptors.error().what, i);
+    server->ports_.push_back(acceptors->front().port());
+    for (tcp::Acceptor& acceptor : *acceptors) {
+      if (loop.listen(std::move(acceptor), loop.tls.get())) continue;
+      return fail(Code::unavailable, "listen: cannot poll the socket", i);
+    }
+  }
+  if (!options.control_socket.empty()) {
+    Result<tcp::Acceptor> control = tcp::listen_at_path(options.control_socket, nullptr);
+    if (!control || !loop.listen(std::move(*control), nullptr)) {
+      return fail(Code::unavailable, "cannot create the control socket", options.listen.size());
+    }
+  }
+  return server;
+}
+
+Server::Server() = default;
+
+Server::~Server() {
+  stop(Duration::zero());
+}
+
+void Server::start() {
+  loop_->start();
+}
+
+void Server::drain_connections(Duration delay) {
+  loop_->drain_connections(delay);
+}
+
+void Server::stop(Duration grace) {
+  loop_->stop(grace);
+}
+
+}  // namespace aspen::net::http

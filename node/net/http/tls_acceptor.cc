@@ -1,0 +1,133 @@
+#include "node/net/http/tls_acceptor.h"
+
+#include <openssl/err.h>
+
+#include <utility>
+
+#include "node/base/assert.h"
+#include "node/base/limits.h"
+#include "node/net/tls/pem.h"
+#include "node/net/tls/tls_context.h"
+
+namespace aspen::net::http {
+namespace {
+
+// Each name behind its length, the best first.
+constexpr unsigned char protocols[] = {2, 'h', '2', 8, 'h', 't', 't', 'p', '/', '1', '.', '1'};
+
+int choose_protocol(SSL*, const unsigned char** chosen, unsigned char* chosen_bytes,
+                    const unsigned char* offered, unsigned int offered_bytes, void*) {
+  unsigned char* found = nullptr;
+  if (::SSL_select_next_proto(&found, chosen_bytes, protocols, sizeof(protocols), offered,
+                              offered_bytes) != OPENSSL_NPN_NEGOTIATED) {
+    return SSL_TLSEXT_ERR_ALERT_FATAL;
+  }
+  *chosen = found;
+  return SSL_TLSEXT_ERR_OK;
+}
+
+bool ask_clients(SSL_CTX* context, const std::string& authorities) {
+  ::SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  const tls::Chain chain = tls::parse_chain(authorities);
+  for (const tls::CertificatePtr& each : chain) {
+    if (::X509_STORE_add_cert(::SSL_CTX_get_cert_store(context), each.get()) != 1) return false;
+  }
+  return !chain.empty();
+}
+
+Result<tls::SslContextPtr> make_context(const Certificates& certificates, bool mutual) {
+  tls::SslContextPtr made(::SSL_CTX_new(::TLS_server_method()));
+  ASPEN_ASSERT(made != nullptr);
+  SSL_CTX* context = made.get();
+  if (!tls::use_own_certificate(context, certificates) ||
+      (mutual && !ask_clients(context, certificates.ca)) ||
+      // HTTP/2 forbids the others of TLS 1.2.
+      ::SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1) {
+    const unsigned long why = ::ERR_peek_error();
+    ::ERR_clear_error();
+    return fail(Code::invalid_argument, "tls: certificate, key or CA cannot be used", why);
+  }
+  const long lowest = SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+  ASPEN_ASSERT(lowest == 1);
+  SSL_CTX_set_max_cert_list(context, limits::tls_chain_bytes_max);
+  ::SSL_CTX_set_options(
+      context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE);
+  // Each connection is verified anew.
+  SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+  ::SSL_CTX_set_num_tickets(context, 0);
+  // What a connection needs to read and write goes back while it is idle.
+  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
+  ::SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
+  return made;
+}
+
+}  // namespace
+
+TlsAcceptor::TlsAcceptor(CertificateSource& source, LogSink* log)
+    : source_(source), log_(log), mutual_(!source.current()->ca.empty()) {}
+
+TlsAcceptor::~TlsAcceptor() {
+  source_.set_listener({});
+}
+
+Result<std::unique_ptr<TlsAcceptor>> TlsAcceptor::make(CertificateSource& source, LogSink* log) {
+  std::unique_ptr<TlsAcceptor> made(new TlsAcceptor(source, log));
+  // First of all: a renewal that comes in between is used twice, and not forgotten.
+  source.set_listener([raw = made.get()] {
+    const Result<void> renewed = raw->renew();
+    if (renewed || raw->log_ == nullptr) return;
+    raw->log_->error("http2", "renewed certificates cannot be used", {{"error", renewed.error()}});
+  });
+  if (const Result<void> first = made->renew(); !first) return tl::unexpected(first.error());
+  return made;
+}
+
+Result<void> TlsAcceptor::renew() {
+  const std::lock_guard lock(mutex_);
+  Result<tls::SslContextPtr> context = make_context(*source_.current(), mutual_);
+  if (!context) return tl::unexpected(context.error());
+  context_ = std::move(*context);
+  return {};
+}
+
+tls::SslPtr TlsAcceptor::accept() {
+  const std::lock_guard lock(mutex_);
+  tls::SslPtr ssl(::SSL_new(context_.get()));
+  ASPEN_ASSERT(ssl != nullptr);
+  ::SSL_set_accept_state(ssl.get());
+  return ssl;
+}
+
+std::string explain_handshake_failure() {
+  const int reason = ERR_GET_REASON(::ERR_peek_error());
+  ::ERR_clear_error();
+  switch (reason) {
+    case SSL_R_CERTIFICATE_VERIFY_FAILED:
+      return "a client was refused: its certificate is not signed by a CA in --client-tls-ca, has "
+             "expired, or lacks the clientAuth extended key usage: issue a new client certificate";
+    case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
+      return "a client was refused: it sent no certificate, but --client-tls-ca requires one";
+    case SSL_R_WRONG_VERSION_NUMBER:
+    case SSL_R_HTTP_REQUEST:
+    case SSL_R_HTTPS_PROXY_REQUEST:
+    case SSL_R_UNSUPPORTED_PROTOCOL:
+    case SSL_R_UNKNOWN_PROTOCOL:
+    case SSL_R_BAD_RECORD_TYPE:
+    case SSL_R_PACKET_LENGTH_TOO_LONG:
+      return "a client was refused: it does not use TLS 1.2 or newer: connect with https://";
+    case SSL_R_NO_APPLICATION_PROTOCOL:
+      return "a client was refused: it supports neither HTTP/2 nor HTTP/1.1";
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
+    case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
+    case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
+    case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
+    case SSL_R_TLSV1_ALERT_DECRYPT_ERROR:
+      return "a client rejected the --client-tls-cert certificate: the client may trust a "
+             "different CA, or no SAN matches the host name that it dialed";
+    default:
+      return "the TLS handshake with a client failed";
+  }
+}
+
+}  // namespace aspen::net::http

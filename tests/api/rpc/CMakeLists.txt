@@ -1,0 +1,1 @@
+aspen_test(rpc_test LABEL unit DEPS aspen_client_port)

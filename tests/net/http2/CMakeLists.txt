@@ -1,1 +1,0 @@
-aspen_test(http2_test LABEL unit DEPS aspen_http2)
