@@ -21,6 +21,8 @@ namespace {
 constexpr Duration first_bytes_time = std::chrono::seconds(20);
 // Closing a socket with unread input resets it, which would discard the last response.
 constexpr Duration linger_time = std::chrono::seconds(1);
+// For a client that takes nothing of the end of the last response.
+constexpr Duration last_output_time = std::chrono::seconds(30);
 
 constexpr std::size_t write_bytes_max = 128 * 1024;
 
@@ -36,7 +38,9 @@ Connection::Connection(tcp::File file, tls::SslPtr ssl, Shared& shared, Instant 
 
 std::uint32_t Connection::events() const noexcept {
   if (!unsent_.empty()) return EPOLLOUT;
-  return listens() ? EPOLLIN : EPOLLRDHUP;
+  if (listens()) return EPOLLIN;
+  // A script may close its side after its request for a page, and still read the response.
+  return shared_.server.mode == Mode::probes ? EPOLLHUP : EPOLLRDHUP;
 }
 
 bool Connection::listens() const noexcept {
@@ -121,6 +125,7 @@ void Connection::flush(Instant now) {
 // True: the socket has room, and there is more.
 bool Connection::write(Instant now) {
   if (!unsent_.empty()) send(std::exchange(unsent_, {}));
+  if (lingering_) last_change_ = now;
   if (!unsent_.empty() || over_ || !session_) return false;
   shared_.plaintext.clear();
   const bool more = session_->produce(shared_.plaintext, write_bytes_max);
@@ -168,7 +173,7 @@ void Connection::cancel_requests() {
 
 Instant Connection::due() const {
   if (session_) return session_->due();
-  if (lingering_) return last_change_ + linger_time;
+  if (lingering_) return last_change_ + (unsent_.empty() ? linger_time : last_output_time);
   return last_change_ + (shared_.server.mode == Mode::api ? first_bytes_time : probe_request_time);
 }
 

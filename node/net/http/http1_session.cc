@@ -37,9 +37,9 @@ void Http1Session::receive(std::string_view bytes, Instant now) {
   if (held_.over_budget()) close();
 }
 
-// Pipelined requests wait until the current one is answered.
+// Pipelined requests wait until the current one is answered. A probe has only one.
 bool Http1Session::listens() const {
-  return !request_complete_ || unparsed_.size() < pipelined_bytes_max;
+  return !request_complete_ || (!probes() && unparsed_.size() < pipelined_bytes_max);
 }
 
 bool Http1Session::expects_rest() const {

@@ -11,6 +11,10 @@ namespace {
 // No page takes a body. A client may not read before it has sent one, so this much is waited for.
 constexpr std::size_t discarded_bytes_max = limits::grpc_message_bytes_max;
 
+HttpResponse over_budget() {
+  return {429, "text/plain; charset=utf-8", "too many requests are in flight\n"};
+}
+
 }  // namespace
 
 void PageHandler::on_headers(Headers&& headers) {
@@ -19,7 +23,7 @@ void PageHandler::on_headers(Headers&& headers) {
   held_.set(overhead_bytes + method_.size() + target_.size());
   if (!held_.over_budget()) return;
   rendered_ = true;
-  respond({429, "text/plain; charset=utf-8", "too many requests are in flight\n"});
+  respond(over_budget());
 }
 
 void PageHandler::on_body(std::string_view bytes) {
@@ -44,9 +48,12 @@ void PageHandler::render() {
 }
 
 void PageHandler::respond(HttpResponse&& page) {
-  page_ = std::move(page);
+  const std::size_t request_bytes = overhead_bytes + method_.size() + target_.size();
+  // Checked again, and without the page itself: a client may ask for many pages at once and read
+  // none, but one page is served however large it is.
+  page_ = held_.over_budget() ? over_budget() : std::move(page);
+  held_.set(request_bytes + page_.body.size());
   response_ = {page_.status, page_.content_type, page_.body.size(), method_ != "HEAD"};
-  held_.set(overhead_bytes + method_.size() + target_.size() + page_.body.size());
   notify_();
 }
 

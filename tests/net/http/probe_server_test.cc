@@ -9,6 +9,7 @@
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
+#include <future>
 #include <mutex>
 
 #include "node/platform/posix/clock.h"
@@ -139,6 +140,29 @@ TEST(ProbePort, SpeaksOnlyHttp1AndIsNeverCached) {
   const std::uint16_t port = (*server)->listening_ports().at(0);
   EXPECT_NE(get(port, "/livez").find("\r\nCache-Control: no-store\r\n"), std::string::npos);
   EXPECT_TRUE(answer_to(port, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n").starts_with("HTTP/1.1 400 "));
+}
+
+// As `printf 'GET /metrics HTTP/1.0\r\n\r\n' | nc -N` does. Method: the page is rendered only when
+// two later probes show that the server has seen the half-close.
+TEST(ProbePort, AClientMayCloseItsSideAfterItsRequest) {
+  std::promise<void> closed;
+  PageSources sources = test_sources();
+  sources.metrics = [seen = closed.get_future().share()] {
+    seen.wait();
+    return std::string("aspen_x 1\n");
+  };
+  auto server = start({"127.0.0.1:0"}, sources);
+  ASSERT_TRUE(server);
+  const std::uint16_t port = (*server)->listening_ports().at(0);
+  const int scrape = connect_to(port);
+  constexpr std::string_view request = "GET /metrics HTTP/1.0\r\n\r\n";
+  EXPECT_EQ(::send(scrape, request.data(), request.size(), 0), std::ssize(request));
+  ::shutdown(scrape, SHUT_WR);
+  EXPECT_NE(get(port, "/livez"), "");
+  EXPECT_NE(get(port, "/livez"), "");
+  closed.set_value();
+  EXPECT_TRUE(rest_of(scrape).ends_with("aspen_x 1\n"));
+  ::close(scrape);
 }
 
 class MovableClock final : public Clock {
