@@ -51,6 +51,7 @@ constexpr Operation table[] = {
     {kv_service, "Range", unary, user, read, of<kv::RangeRequest>, {"/v3/kv/range"}},
     {kv_service, "RangeStream", server_stream, user, read, of<RangePart>},
     {kv_service, "Put", unary, user, any_member_write, of<kv::PutRequest>, {"/v3/kv/put"}},
+    // The backend repeats a delete that is too large as a kv::EraseRequest, if all members know it.
     {kv_service, "DeleteRange", unary, user, any_member_write, of<kv::DeleteRangeRequest>,
      {"/v3/kv/deleterange"}},
     {kv_service, "Txn", unary, user, any_member_write, of<kv::TxnRequest>, {"/v3/kv/txn"}},
