@@ -51,6 +51,8 @@ inline constexpr Error supersedes_itself{Code::corrupt,
                                          "state store: a change that supersedes itself"};
 inline constexpr Error deletes_miscounted{
     Code::corrupt, "state store: the state row and the rows of large deletes disagree"};
+inline constexpr Error keys_miscounted{Code::corrupt,
+                                       "state store: the key rows and the change rows disagree"};
 inline constexpr Error lease_outlasts{Code::corrupt,
                                       "state store: a lease ends after its time to live"};
 

@@ -4,6 +4,7 @@
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/kv/errors.h"
+#include "node/kv/key_counts.h"
 #include "node/kv/reading.h"
 
 namespace aspen::kv {
@@ -256,9 +257,21 @@ Result<RangeResponse> Reading::part(const RangeRequest& request, Selection& sele
   ByteBudget nothing(0);
   const auto counted = range(rest, nothing);
   if (!counted) return tl::unexpected(counted.error());
+  if (counted->count <= 0) return tl::unexpected(errors::keys_miscounted);
   response.count += counted->count;
   ASPEN_ASSERT(response.count > request.limit);
   return response;
+}
+
+Result<std::optional<std::int64_t>> Reading::known_count(const RangeRequest& request,
+                                                         Revision revision) const {
+  if (counts_ == nullptr || !request.count_only || request.range_end.empty()) return std::nullopt;
+  const KeyInterval interval = interval_of(request.key, request.range_end);
+  if (interval.empty()) return std::nullopt;
+  auto count =
+      counts_->count({view_, revisions_.current, revisions_.compacted}, interval, revision);
+  if (count && count->value_or(0) < 0) return tl::unexpected(errors::keys_miscounted);
+  return count;
 }
 
 Result<RangeResponse> Reading::range(const RangeRequest& request, ByteBudget& budget,
@@ -268,6 +281,9 @@ Result<RangeResponse> Reading::range(const RangeRequest& request, ByteBudget& bu
   if (request.revision > revisions_.current) return tl::unexpected(errors::future_revision);
   const Revision revision = request.revision > 0 ? request.revision : revisions_.current;
   if (revision < revisions_.compacted) return tl::unexpected(errors::compacted);
+  const auto known = known_count(request, revision);
+  if (!known) return tl::unexpected(known.error());
+  if (*known) return RangeResponse{revisions_.current, {}, false, **known};
 
   Selection selection(*this, request, {budget.left(), part_bytes});
   auto selected = revision == revisions_.current ? select_latest(request, selection)

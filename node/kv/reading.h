@@ -22,6 +22,8 @@
 
 namespace aspen::kv {
 
+class KeyCounts;
+
 // What a response or a change may still take.
 class ByteBudget {
  public:
@@ -87,7 +89,9 @@ class Reading {
 
   Reading(const StateView& view, Revisions revisions, UnderWay under_way) noexcept
       : view_(view), revisions_(revisions), under_way_(under_way) {}
-  Reading(const StateView& view, Revisions revisions) noexcept : Reading(view, revisions, {}) {}
+  // Of a snapshot. Without `counts`, a count walks over its range.
+  Reading(const StateView& view, Revisions revisions, KeyCounts* counts = nullptr) noexcept
+      : view_(view), revisions_(revisions), counts_(counts) {}
 
   // The newest version of a key, none if it is absent. Possible errors: io_error, corrupt.
   [[nodiscard]] Result<std::optional<Found>> find(std::string_view key) const;
@@ -125,6 +129,9 @@ class Reading {
   class Selection;
 
   [[nodiscard]] Result<void> select_latest(const RangeRequest& request, Selection& out) const;
+  // Nothing if the range has to be walked. Possible errors: io_error, corrupt.
+  [[nodiscard]] Result<std::optional<std::int64_t>> known_count(const RangeRequest& request,
+                                                                Revision revision) const;
   // The answer that ends with what was selected, or before that. Possible errors: as range().
   [[nodiscard]] Result<RangeResponse> part(const RangeRequest& request, Selection& selection,
                                            RangeResponse response) const;
@@ -145,6 +152,7 @@ class Reading {
   const StateView& view_;
   Revisions revisions_;
   UnderWay under_way_;
+  KeyCounts* counts_ = nullptr;
 };
 
 }  // namespace aspen::kv

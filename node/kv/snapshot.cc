@@ -18,28 +18,28 @@ namespace {
 // between them.
 constexpr std::size_t part_bytes = 2 * 1024 * 1024;
 
-Reading reading_of(const StateView& view, const State& state) {
-  return Reading(view, {state.revision, state.compact_revision});
+Reading reading_of(const StateView& view, const State& state, KeyCounts* counts) {
+  return Reading(view, {state.revision, state.compact_revision}, counts);
 }
 
 }  // namespace
 
-Result<Snapshot> Snapshot::open(std::unique_ptr<StateView> view) {
+Result<Snapshot> Snapshot::open(std::unique_ptr<StateView> view, KeyCounts* counts) {
   ASPEN_ASSERT(view != nullptr);
   const auto state = read_state(*view);
   if (!state) return tl::unexpected(state.error());
-  return Snapshot(std::move(view), *state);
+  return Snapshot(std::move(view), *state, counts);
 }
 
 Result<RangeResponse> Snapshot::range(const RangeRequest& request) const {
   ASPEN_ASSERT(!request.key.empty());
   ByteBudget budget(limits::response_bytes_max);
-  return reading_of(*view_, state_).range(request, budget, part_bytes);
+  return reading_of(*view_, state_, counts_).range(request, budget, part_bytes);
 }
 
 Result<TxnResponse> Snapshot::txn(const TxnRequest& request) const {
   ASPEN_ASSERT(is_read_only(request));
-  const Reading reading = reading_of(*view_, state_);
+  const Reading reading = reading_of(*view_, state_, counts_);
   TxnResponse response;
   response.revision = state_.revision;
   response.succeeded = true;

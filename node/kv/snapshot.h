@@ -40,10 +40,14 @@ enum class HashScope : std::uint8_t {
   history,  // all versions up to the revision that a compaction at the floor keeps
 };
 
+class KeyCounts;
+
 class Snapshot {
  public:
+  // `counts`, if any, makes counts cheap. It is the thread's own and outlives the snapshot.
   // Possible errors: io_error, corrupt, unsupported (a newer format).
-  [[nodiscard]] static Result<Snapshot> open(std::unique_ptr<StateView> view);
+  [[nodiscard]] static Result<Snapshot> open(std::unique_ptr<StateView> view,
+                                             KeyCounts* counts = nullptr);
 
   [[nodiscard]] const State& state() const noexcept { return state_; }
   [[nodiscard]] LogId applied() const noexcept { return state_.applied; }
@@ -74,11 +78,12 @@ class Snapshot {
   [[nodiscard]] Result<Digest> digest(const DigestRequest& request) const;
 
  private:
-  Snapshot(std::unique_ptr<StateView> view, const State& state)
-      : view_(std::move(view)), state_(state) {}
+  Snapshot(std::unique_ptr<StateView> view, const State& state, KeyCounts* counts)
+      : view_(std::move(view)), state_(state), counts_(counts) {}
 
   std::unique_ptr<StateView> view_;
   State state_;
+  KeyCounts* counts_;
 };
 
 }  // namespace aspen::kv

@@ -64,7 +64,7 @@ void Reader::on(ScanRead&& message, Context& context) noexcept {
   };
   if (const std::optional<Error> late = halt()) return message.read.responder.fail(*late);
   const Result<kv::Snapshot> snapshot =
-      kv::Snapshot::open(std::make_unique<BoundedView>(std::move(message.state), halt));
+      kv::Snapshot::open(std::make_unique<BoundedView>(std::move(message.state), halt), &counts_);
   ASPEN_ASSERT(!snapshot || snapshot->revision() == message.header.revision);
   Result<ReadResult> result =
       snapshot.and_then([&](const auto& state) { return execute(message.read.operation, state); });

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "node/actor/actor.h"
+#include "node/kv/key_counts.h"
 #include "node/port/clock.h"
 #include "node/port/telemetry.h"
 #include "node/replica/protocols.h"
@@ -30,6 +31,7 @@ class Reader final : public actor::Actor<Reader, ReaderProtocol> {
  private:
   Parts parts_;
   Counter& slow_reads_;
+  kv::KeyCounts counts_;
 };
 
 // Executes one operation on a snapshot. Possible errors: as kv::Snapshot.
