@@ -1,12 +1,9 @@
 // Goal: RangeStream answers as etcd does: pairs in parts, and in the last what the same Range says
-// beside them; and it reads no further than its client does.
-#include "node/api/services/range_stream.h"
-
+// beside them.
 #include <grpcpp/grpcpp.h>
 
 #include <atomic>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -104,31 +101,6 @@ TEST_F(RangeStreams, WhatEtcdDoesNotStreamIsUnimplemented) {
   EXPECT_EQ(status.error_code(), StatusCode::UNIMPLEMENTED);
   EXPECT_EQ(status.error_message(), "RangeStream does not support custom sort orders");
   EXPECT_EQ(reads, 0);
-}
-
-// A client that takes what it is sent when the test says so.
-struct SlowClient final : pipeline::Stream {
-  [[nodiscard]] const pipeline::RequestContext& caller() const noexcept override { return who; }
-  void receive() override {}
-  void send(pipeline::StreamMessage) override { ++sent; }
-  void end(const Error& error) override { ended = error; }
-
-  pipeline::RequestContext who;
-  std::size_t sent = 0;
-  std::optional<Error> ended;
-};
-
-TEST_F(RangeStreams, WhoDoesNotReadIsNotReadFor) {
-  const auto client = std::make_shared<SlowClient>();
-  const auto range =
-      std::make_shared<services::RangeStream>(service, client, request.SerializeAsString());
-  range->on_open();
-  EXPECT_EQ(client->sent, services::RangeStream::parts_ahead_max);
-  range->on_sent(0);
-  EXPECT_EQ(client->sent, services::RangeStream::parts_ahead_max + 1);
-  EXPECT_FALSE(client->ended.has_value());
-  while (client->sent < 5) range->on_sent(0);
-  EXPECT_EQ(client->ended->code, Code::ok);
 }
 
 }  // namespace

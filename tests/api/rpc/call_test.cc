@@ -12,6 +12,7 @@
 #include "node/api/rpc/call_handler.h"
 #include "node/api/services/client_services.h"
 #include "node/api/services/handler.h"
+#include "node/api/services/range_stream.h"
 #include "tests/api/fake_backend.h"
 #include "tests/api/manual_executor.h"
 #include "tests/contract/counting_telemetry.h"
@@ -205,6 +206,25 @@ TEST_F(Calls, EachRenewalOfAStreamPassesTheStages) {
   ASSERT_TRUE(end);
   EXPECT_EQ(end->code, StatusCode::permission_denied);
   EXPECT_EQ(messages.size(), 1U);
+}
+
+TEST_F(Calls, ARangeStreamReadsNoFurtherThanItsClient) {
+  std::size_t reads = 0;
+  backend.on_range_part = [&reads](auto, auto, auto done) {
+    kv::KeyValue pair;
+    pair.key = std::to_string(++reads);
+    done(reply(kv::RangeResponse{42, {pair}, reads < 5, 1}));
+  };
+  etcdserverpb::RangeRequest request;
+  request.set_key("0");
+  request.set_range_end("9");
+  start("/etcdserverpb.KV/RangeStream", request.SerializeAsString());
+  EXPECT_EQ(reads, services::RangeStream::parts_ahead_max);
+  take_message();
+  EXPECT_EQ(reads, services::RangeStream::parts_ahead_max + 1);
+  while (!end) take_message();
+  EXPECT_EQ(messages.size(), 5U);
+  EXPECT_EQ(end->code, StatusCode::ok);
 }
 
 TEST_F(Calls, AStopEndsStreams) {
