@@ -18,7 +18,7 @@
 namespace aspen::net::http {
 namespace {
 
-class Pages : public ::testing::Test, protected Router {
+class PageRequests : public ::testing::Test, protected Router {
  protected:
   [[nodiscard]] std::unique_ptr<RequestHandler> route(const Headers&, Version,
                                                       ConnectionState& connection,
@@ -34,7 +34,7 @@ class Pages : public ::testing::Test, protected Router {
   ServerState server{*this, executor, Mode::probes};
 };
 
-TEST_F(Pages, ASlowClientGetsTheEndOfItsResponse) {
+TEST_F(PageRequests, ASlowClientGetsTheEndOfItsResponse) {
   std::array<int, 2> ends{};
   ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()), 0);
   const int small = 4096;
@@ -61,7 +61,7 @@ TEST_F(Pages, ASlowClientGetsTheEndOfItsResponse) {
 }
 
 // As the streams of one HTTP/2 connection do whose client reads nothing.
-TEST_F(Pages, UnreadPagesStayWithinTheBudget) {
+TEST_F(PageRequests, UnreadPagesStayWithinTheBudget) {
   server.held_bytes_max = 1'000'000;
   ConnectionState connection{server, nullptr, [] {}};
   std::vector<std::unique_ptr<RequestHandler>> handlers;
