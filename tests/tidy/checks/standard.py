@@ -7,7 +7,7 @@ USED = re.compile(r"\bstd::(\w+)")
 # A name may stand in several lines: then any of their headers will do.
 DECLARES = {
     "algorithm": "all_of any_of clamp copy copy_n count_if equal find find_if lower_bound max min "
-                 "none_of ranges sort upper_bound",
+                 "none_of ranges replace_if sort upper_bound",
     "array": "array get",
     "atomic": "atomic memory_order_acq_rel memory_order_acquire memory_order_relaxed "
               "memory_order_release memory_order_seq_cst",
@@ -47,7 +47,7 @@ DECLARES = {
     "system_error": "error_code generic_category",
     "thread": "jthread this_thread thread",
     "tuple": "apply get tie tuple",
-    "type_traits": "conditional_t decay_t invoke_result_t is_aggregate_v "
+    "type_traits": "conditional_t decay_t invoke_result_t is_aggregate_v is_constructible_v "
                    "is_default_constructible_v is_empty_v is_enum_v is_lvalue_reference_v "
                    "is_nothrow_move_constructible_v is_same_v is_trivially_copyable_v is_void_v "
                    "remove_const_t remove_cvref_t remove_pointer_t underlying_type_t",
