@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """What tests/run selects, and that no test is left out. usage: run_test.py BUILD"""
+import json
 import pathlib
 import subprocess
 import sys
@@ -57,9 +58,8 @@ class Selection(unittest.TestCase):
 
 class Build(unittest.TestCase):
     def test_every_ctest_can_be_selected(self):
-        declared = {line.split("add_test(")[1].split()[0].strip("[=]")
-                    for file in (BUILD / "tests").rglob("CTestTestfile.cmake")
-                    for line in file.read_text().splitlines() if line.startswith("add_test(")}
+        shown = subprocess.check_output(["ctest", "--test-dir", BUILD, "--show-only=json-v1"])
+        declared = {test["name"] for test in json.loads(shown)["tests"]}
         listed = {line.split()[0] for line in (BUILD / "tests.txt").read_text().splitlines()}
         self.assertIn("kv_test", declared)
         self.assertEqual(declared - listed, set())
