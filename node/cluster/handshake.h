@@ -77,7 +77,7 @@ struct HandshakeWorld {
   const Config& members;
   const Authenticator& authenticator;
   const Stream* stream = nullptr;                 // that carries it; null: one without identity
-  bool open = false;                              // whoever proves the secret may become a member
+  bool open = false;                              // any node with the secret may become a member
   std::uint8_t format = wire::understood_format;  // that this node announces
 };
 

@@ -2,7 +2,7 @@
 // the program when a call ends twice, fails without a status, or responds with bytes that are not
 // the method's response.
 //
-// Owner: whoever makes it, until the node has stopped. Thread: that of the simulated world.
+// Owner: the fuzz target, until the node has stopped. Thread: the simulation's.
 #pragma once
 
 #include <google/protobuf/descriptor.h>

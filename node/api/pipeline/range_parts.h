@@ -47,7 +47,7 @@ class WholeRange final : public std::enable_shared_from_this<WholeRange> {
   WholeRange& operator=(const WholeRange&) = delete;
 
   // Adds a part, the first one from outside, and asks for the next. Possible errors of `done`:
-  // those of a range, and overloaded: there is no room for the whole.
+  // those of a range, and overloaded: the whole response exceeds the memory budget.
   void follow(const kv::RangeRequest& asked, Reply<kv::RangeResponse>&& part);
 
  private:

@@ -54,7 +54,7 @@ using StatusOf = std::function<Status(const Error&)>;
 
 // For a write that any member takes and this one refuses for a reason of its own: what makes etcd's
 // client for Go try the next endpoint. It repeats writes only where it had no connection, and knows
-// that by the text alone, so that there is no room for the reason. Empty for other errors; other
+// that by the text alone, so the text cannot include the reason. Empty for other errors; other
 // clients get the reason.
 [[nodiscard]] std::optional<Status> elsewhere_status(const Error& error);
 

@@ -18,7 +18,7 @@ namespace aspen::backup::age {
 
 class SealedFiles final : public FileSystemDecorator {
  public:
-  // `files` outlives it. `known`: of a file that is read by whoever wrote it.
+  // `files` outlives it. `known` is the file key, with which a writer verifies its own file.
   SealedFiles(FileSystem& files, std::vector<Key> secret, std::optional<FileKey> known = {})
       : FileSystemDecorator(files), secret_(std::move(secret)), known_(known) {}
 

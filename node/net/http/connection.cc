@@ -122,7 +122,7 @@ void Connection::flush(Instant now) {
   if (more) request_flush();
 }
 
-// True: the socket has room, and there is more.
+// True if the socket is still writable and more output is pending.
 bool Connection::write(Instant now) {
   if (!unsent_.empty()) send(std::exchange(unsent_, {}));
   if (lingering_) last_change_ = now;

@@ -12,8 +12,8 @@ class Executor {
   // Any thread. Tasks run in the order in which they were posted.
   virtual void post(std::function<void()> task) = 0;
 
-  // The server's thread. Whoever may post later holds the executor until then; a server that stops
-  // waits until nothing holds it.
+  // The server's thread. Call hold() before a later post(), and release() after the last one: a
+  // stopping server waits until every hold is released.
   void hold() noexcept { ++holds_; }
   void release() noexcept { --holds_; }
   [[nodiscard]] std::size_t holds() const noexcept { return holds_; }

@@ -1,4 +1,4 @@
-// What the server needs of whoever answers a request. The same handler works over HTTP/1.1 and
+// The server's interface to the handler of one request. The same handler works over HTTP/1.1 and
 // HTTP/2, and the server knows nothing of gRPC, JSON or pages. The server pulls the response body
 // when the client can take it, so that a slow client costs no buffering.
 //

@@ -1,7 +1,7 @@
 // Accepts connections on a thread of its own, on an EventLoop, and hands them to a callback. It is
 // part of the installed library; Aspen's own servers accept on their own loops.
 //
-// Owner: whoever serves the connections; it destroys the loop first.
+// Owner: the server, which destroys the loop before its connections.
 #pragma once
 
 #include <atomic>

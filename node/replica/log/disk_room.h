@@ -37,8 +37,8 @@ class DiskRoom {
   [[nodiscard]] std::uint64_t headroom_bytes() const noexcept {
     return full_ || found_.free_bytes < reserve_bytes_ ? 0 : found_.free_bytes - reserve_bytes_;
   }
-  // Whether the log takes what a peer sends: with room on the disk anything, otherwise what makes
-  // room, and part of what was under way. Votes pass.
+  // Whether the log accepts a peer's message. A full disk accepts only votes, entries that free
+  // space, and some of the entries that were in flight.
   [[nodiscard]] bool takes(const raft::Message& message) noexcept;
   // Whether the log takes such entries all the same; then their room is taken. Precondition: full.
   [[nodiscard]] bool take(Entries what, std::size_t count, std::uint64_t bytes) noexcept;
