@@ -218,8 +218,15 @@ bool Http2Session::over() const {
 // ---- frames
 
 Http2Stream* Http2Session::find(std::int32_t id) {
+  if (current_ != nullptr && current_->id() == id) return current_;
   const auto found = streams_.find(id);
-  return found == streams_.end() ? nullptr : &found->second;
+  current_ = found == streams_.end() ? nullptr : &found->second;
+  return current_;
+}
+
+void Http2Session::erase(std::int32_t id) {
+  streams_.erase(id);
+  current_ = nullptr;
 }
 
 void Http2Session::count_frame(const nghttp2_frame_hd& head) {
@@ -248,7 +255,7 @@ void Http2Session::on_request_frame(Http2Stream& stream, const nghttp2_frame& fr
 
 void Http2Session::refuse_malformed(std::int32_t id) {
   reset(id, NGHTTP2_PROTOCOL_ERROR);
-  streams_.erase(id);
+  erase(id);
 }
 
 void Http2Session::on_frame_sent(const nghttp2_frame& frame) {
@@ -263,7 +270,7 @@ void Http2Session::on_frame_sent(const nghttp2_frame& frame) {
 
 void Http2Session::on_close(std::int32_t id) {
   last_call_ = connection_.now;
-  streams_.erase(id);
+  erase(id);
 }
 
 // As go-grpc counts them, which etcd's server is made of.

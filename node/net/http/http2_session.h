@@ -49,6 +49,7 @@ class Http2Session final : public Session {
   void on_close(std::int32_t id);
   // Null if it has ended.
   [[nodiscard]] Http2Stream* find(std::int32_t id);
+  void erase(std::int32_t id);
   void reject_client(std::string_view why);
   void ping();
   void send_final_goaway();
@@ -59,6 +60,7 @@ class Http2Session final : public Session {
   ConnectionState connection_;
   Http2Stream::Shared shared_{connection_};
   std::unordered_map<std::int32_t, Http2Stream> streams_;
+  Http2Stream* current_ = nullptr;  // last found; each header and frame looks its stream up
   HeaderRules rules_{HeaderRules::Of::request};  // of the head that comes in; one follows the other
   Instant last_received_;
   Instant last_call_;  // began or ended

@@ -82,8 +82,8 @@ void Http2Stream::submit_headers(const Response& response) {
   const std::string status = std::to_string(response.status);
   const std::string length =
       response.content_length ? std::to_string(*response.content_length) : "";
-  std::vector<nghttp2_nv> fields{name_value(":status", status),
-                                 name_value("content-type", response.content_type)};
+  std::vector<nghttp2_nv>& fields = shared_.fields;
+  fields = {name_value(":status", status), name_value("content-type", response.content_type)};
   if (response.content_length) fields.push_back(name_value("content-length", length));
   if (!response.has_body) {
     response_complete_ = true;
@@ -96,8 +96,8 @@ void Http2Stream::submit_headers(const Response& response) {
 
 void Http2Stream::submit_trailers(const Response& response) {
   response_complete_ = true;
-  std::vector<nghttp2_nv> fields;
-  fields.reserve(response.trailers.size());
+  std::vector<nghttp2_nv>& fields = shared_.fields;
+  fields.clear();
   for (const auto& [name, value] : response.trailers) fields.push_back(name_value(name, value));
   static_cast<void>(::nghttp2_submit_trailer(shared_.session, id_, fields.data(), fields.size()));
 }

@@ -12,6 +12,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "node/base/time.h"
 #include "node/net/http/headers.h"
@@ -26,7 +27,8 @@ class Http2Stream {
   struct Shared {
     ConnectionState& connection;
     nghttp2_session* session = nullptr;
-    std::string* output = nullptr;  // while frames are being made
+    std::string* output = nullptr;     // while frames are being made
+    std::vector<nghttp2_nv> fields{};  // scratch space for submitting headers
     Instant next_deadline = Instant::never();
     std::size_t awaited = 0;  // streams that wait for the client
   };
@@ -35,6 +37,8 @@ class Http2Stream {
   ~Http2Stream() { set_awaited(false); }
   Http2Stream(const Http2Stream&) = delete;
   Http2Stream& operator=(const Http2Stream&) = delete;
+
+  [[nodiscard]] std::int32_t id() const noexcept { return id_; }
 
   void on_header(std::string_view name, std::string_view value) { headers_.add(name, value); }
   void on_headers_end();
