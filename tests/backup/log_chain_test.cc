@@ -18,6 +18,7 @@ ChangeLog changes(std::int64_t after, std::int64_t last) {
 
 std::vector<std::int64_t> ends(const std::vector<ChangeLog>& files) {
   std::vector<std::int64_t> out;
+  out.reserve(files.size());
   for (const ChangeLog& file : files) out.push_back(file.last);
   return out;
 }

@@ -98,9 +98,9 @@ std::stop_token LeaseReplicator::next_lapse() {
 }
 
 void LeaseReplicator::repeat(Step step, const std::stop_token& stop) {
-  constexpr Duration poll_interval = std::chrono::milliseconds(300);
+  constexpr Duration check_interval = std::chrono::milliseconds(300);
   auto taken = std::chrono::steady_clock::now();
-  while (client::wait(stop, poll_interval)) {
+  while (client::wait(stop, check_interval)) {
     const auto now = std::chrono::steady_clock::now();
     std::int64_t ttl_s = 0;
     {

@@ -66,30 +66,30 @@ bool TlsFilter::shaken() const noexcept {
 
 bool TlsFilter::open(std::string_view sealed, std::string& output, const Take& take) {
   constexpr std::size_t record_bytes_max = 16 * 1024;
-  std::array<char, record_bytes_max> plain;
+  std::array<char, record_bytes_max> plaintext;
   input_ = sealed;
   output_ = &output;
   std::size_t bytes = 0;
   ::ERR_clear_error();
-  int result = ::SSL_read_ex(ssl_.get(), plain.data(), plain.size(), &bytes);
+  int result = ::SSL_read_ex(ssl_.get(), plaintext.data(), plaintext.size(), &bytes);
   while (result == 1) {
-    take({plain.data(), bytes});
+    take({plaintext.data(), bytes});
     output_ = &output;  // take() may have sealed something
-    result = ::SSL_read_ex(ssl_.get(), plain.data(), plain.size(), &bytes);
+    result = ::SSL_read_ex(ssl_.get(), plaintext.data(), plaintext.size(), &bytes);
   }
   output_ = nullptr;
   return ::SSL_get_error(ssl_.get(), result) == SSL_ERROR_WANT_READ;
 }
 
-bool TlsFilter::seal(std::string_view plain, std::string& output) {
+bool TlsFilter::seal(std::string_view plaintext, std::string& output) {
   ASPEN_ASSERT(shaken());
-  if (plain.empty()) return true;
+  if (plaintext.empty()) return true;
   output_ = &output;
   std::size_t bytes = 0;
   ::ERR_clear_error();
-  const int result = ::SSL_write_ex(ssl_.get(), plain.data(), plain.size(), &bytes);
+  const int result = ::SSL_write_ex(ssl_.get(), plaintext.data(), plaintext.size(), &bytes);
   output_ = nullptr;
-  return result == 1 && bytes == plain.size();
+  return result == 1 && bytes == plaintext.size();
 }
 
 }  // namespace aspen::net::http

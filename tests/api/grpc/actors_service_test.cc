@@ -116,7 +116,7 @@ TEST_F(ActorsServiceTest, TheTreeIsShownOnEveryPort) {
 
 // A tree that heals is when one looks: a replica that does not answer does not hide it.
 TEST_F(ActorsServiceTest, TheTreeDoesNotWaitForAReplicaThatDoesNotAnswer) {
-  service.on_view = [](pipeline::Done<pipeline::NodeView> done) {
+  service.on_view = [](const pipeline::Done<pipeline::NodeView>& done) {
     done(refusal<pipeline::NodeView>(Error{Code::timed_out, "no answer in time"}));
   };
   ::grpc::ClientContext context;

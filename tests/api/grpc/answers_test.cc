@@ -64,13 +64,14 @@ class Answers : public ServerFixture {
   void SetUp() override {
     ServerFixture::SetUp();
     kv = etcdserverpb::KV::NewStub(channel);
-    service.on_range = [](kv::RangeRequest request, pipeline::RequestContext, auto done) {
+    service.on_range = [](const kv::RangeRequest& request, const pipeline::RequestContext&,
+                          auto done) {
       kv::RangeResponse body;
       const std::size_t bytes = request.key == "small" ? 1 : large;
       body.kvs.push_back({request.key, 1, 1, 1, std::string(bytes, 'v'), 0});
       done(reply(std::move(body)));
     };
-    service.on_put = [](kv::PutRequest request, pipeline::RequestContext, auto done) {
+    service.on_put = [](const kv::PutRequest& request, const pipeline::RequestContext&, auto done) {
       kv::PutResponse body{42, std::nullopt};
       if (request.prev_kv) body.prev_kv = kv::KeyValue{"k", 1, 1, 1, std::string(large, 'v'), 0};
       done(reply(std::move(body)));

@@ -19,7 +19,8 @@ class AspenCluster : public ServerFixture {
   void SetUp() override {
     ServerFixture::SetUp();
     cluster = aspen::v1::Cluster::NewStub(channel);
-    service.on_init = [this](pipeline::InitRequest request, pipeline::RequestContext, auto done) {
+    service.on_init = [this](pipeline::InitRequest request, const pipeline::RequestContext&,
+                             auto done) {
       init_seen = std::move(request);
       if (init_error.code != Code::ok) {
         done(refusal<pipeline::InitResult>(init_error));

@@ -30,7 +30,8 @@ class LeaseService : public ServerFixture {
 };
 
 TEST_F(LeaseService, AGrantSaysWhatWasGranted) {
-  service.on_grant_lease = [](kv::LeaseGrantRequest asked, pipeline::RequestContext, auto done) {
+  service.on_grant_lease = [](kv::LeaseGrantRequest asked, const pipeline::RequestContext&,
+                              auto done) {
     done(reply(kv::LeaseGrantResponse{42, asked.id + 1, asked.ttl_s + 1}));
   };
   etcdserverpb::LeaseGrantRequest request;
@@ -44,7 +45,7 @@ TEST_F(LeaseService, AGrantSaysWhatWasGranted) {
 }
 
 TEST_F(LeaseService, ARevokeOfAnUnknownLeaseHasEtcdsText) {
-  service.on_revoke_lease = [](kv::LeaseId, pipeline::RequestContext, auto done) {
+  service.on_revoke_lease = [](kv::LeaseId, const pipeline::RequestContext&, auto done) {
     done(refusal<kv::LeaseRevokeResponse>(
         Error{Code::not_found, "etcdserver: requested lease not found"}));
   };
@@ -88,7 +89,7 @@ class KeepAlive : public LeaseService {
   };
   void SetUp() override {
     LeaseService::SetUp();
-    service.on_renew_lease = [this](kv::LeaseId id, pipeline::RequestContext, auto done) {
+    service.on_renew_lease = [this](kv::LeaseId id, const pipeline::RequestContext&, auto done) {
       const std::lock_guard lock(mutex);
       waiting.push_back({id, std::move(done)});
       most = std::max(most, waiting.size());

@@ -19,8 +19,8 @@ class EtcdServices : public ServerFixture {
     kv = etcdserverpb::KV::NewStub(channel);
     maintenance = etcdserverpb::Maintenance::NewStub(channel);
     cluster = etcdserverpb::Cluster::NewStub(channel);
-    service.on_put = [this](kv::PutRequest request, pipeline::RequestContext caller,
-                            pipeline::Done<kv::PutResponse> done) {
+    service.on_put = [this](kv::PutRequest request, const pipeline::RequestContext& caller,
+                            const pipeline::Done<kv::PutResponse>& done) {
       put_seen = std::move(request);
       put_deadline = caller.deadline;
       done(reply(kv::PutResponse{42, std::nullopt}));
@@ -52,20 +52,22 @@ TEST_F(EtcdServices, AnAnswerCarriesTheGatewaysHeader) {
 }
 
 TEST_F(EtcdServices, EachMethodReachesItsOwn) {
-  service.on_range = [](kv::RangeRequest request, pipeline::RequestContext, auto done) {
+  service.on_range = [](const kv::RangeRequest& request, const pipeline::RequestContext&,
+                        auto done) {
     kv::RangeResponse body;
     body.revision = 42;
     body.kvs.push_back({request.key, 1, 1, 1, "v", 0});
     body.count = 1;
     done(reply(std::move(body)));
   };
-  service.on_delete_range = [](kv::DeleteRangeRequest, pipeline::RequestContext, auto done) {
+  service.on_delete_range = [](const kv::DeleteRangeRequest&, const pipeline::RequestContext&,
+                               auto done) {
     done(reply(kv::DeleteRangeResponse{42, 3, {}}));
   };
-  service.on_txn = [](kv::TxnRequest, pipeline::RequestContext, auto done) {
+  service.on_txn = [](const kv::TxnRequest&, const pipeline::RequestContext&, auto done) {
     done(reply(kv::TxnResponse{42, true, {}}));
   };
-  service.on_compact = [](kv::CompactRequest, pipeline::RequestContext, auto done) {
+  service.on_compact = [](kv::CompactRequest, const pipeline::RequestContext&, auto done) {
     done(refusal<kv::CompactResponse>(
         Error{Code::compacted, "etcdserver: mvcc: required revision has been compacted"}));
   };
@@ -149,7 +151,7 @@ TEST_F(EtcdServices, StatusSaysWhatTheNodeKnows) {
 }
 
 TEST_F(EtcdServices, HashesAndAlarmsAnswer) {
-  service.on_hash_kv = [](std::int64_t revision, pipeline::RequestContext, auto done) {
+  service.on_hash_kv = [](std::int64_t revision, const pipeline::RequestContext&, auto done) {
     done(reply(kv::HashKvResponse{42, 77, -1, revision}));
   };
   service.hash_result.hash = 78;
@@ -177,7 +179,7 @@ TEST_F(EtcdServices, AlarmsAreRaisedListedAndEnded) {
   std::vector<kv::Alarm> raised{{NodeId(5), kv::AlarmKind::no_space}, {{}, kv::AlarmKind::corrupt}};
   std::optional<kv::AlarmRequest> asked;
   service.on_alarms = [&](auto done) { done(reply(kv::AlarmsResponse{42, raised})); };
-  service.on_set_alarm = [&](kv::AlarmRequest request, pipeline::RequestContext, auto done) {
+  service.on_set_alarm = [&](kv::AlarmRequest request, const pipeline::RequestContext&, auto done) {
     asked = request;
     done(reply(kv::AlarmsResponse{42, {request.alarm}}));
   };
@@ -244,7 +246,7 @@ TEST_F(EtcdServices, AuthenticationIsNotEnabledInEtcdsWords) {
 // Goal: a client that compares the leader with the member that answers finds none here.
 TEST_F(EtcdServices, ANodeWithoutAClusterIsNotItsOwnLeader) {
   service.node_view.self.incarnation = {7, 9};
-  service.on_view = [this](pipeline::Done<pipeline::NodeView> done) {
+  service.on_view = [this](const pipeline::Done<pipeline::NodeView>& done) {
     done(pipeline::Reply<pipeline::NodeView>{{}, service.node_view});
   };
   etcdserverpb::StatusResponse response;
@@ -258,7 +260,7 @@ TEST_F(EtcdServices, ANodeWithoutAClusterIsNotItsOwnLeader) {
 // name that its library gives itself; others hear the reason.
 TEST_F(EtcdServices, AWriteThatThisMemberCannotTakeIsSentElsewhere) {
   Error error{Code::uninitialised, "no cluster yet"};
-  service.on_put = [&error](kv::PutRequest, pipeline::RequestContext, auto done) {
+  service.on_put = [&error](const kv::PutRequest&, const pipeline::RequestContext&, auto done) {
     done(refusal<kv::PutResponse>(error));
   };
   const auto told = [this](const char* agent) {
@@ -282,7 +284,8 @@ TEST_F(EtcdServices, AWriteThatThisMemberCannotTakeIsSentElsewhere) {
 }
 
 TEST_F(EtcdServices, TheMemberListHasNoRevision) {
-  service.on_members = [](pipeline::Consistency consistency, pipeline::RequestContext, auto done) {
+  service.on_members = [](pipeline::Consistency consistency, const pipeline::RequestContext&,
+                          auto done) {
     EXPECT_EQ(consistency, pipeline::Consistency::linearizable);
     Config config;
     config.members.push_back({{NodeId(1), {1, 2}}, Role::voter, "n1", "h:2380", {"h:2379"}});

@@ -28,7 +28,7 @@ class GrpcServerTest : public ServerFixture {
   void SetUp() override {
     ServerFixture::SetUp();
     kv = etcdserverpb::KV::NewStub(channel);
-    service.on_put = [this](kv::PutRequest, pipeline::RequestContext, Done done) {
+    service.on_put = [this](const kv::PutRequest&, const pipeline::RequestContext&, Done done) {
       accepted.set_value(std::move(done));
     };
   }

@@ -42,16 +42,18 @@ class Membership : public ServerFixture {
     view.raft.soft = {raft::RoleState::leader, NodeId(1), Term(7), false};
     view.raft.config = {Term(6), Index(60)};
     view.raft.last = {Term(7), Index(90)};
-    service.on_change_membership = [this](membership::Change request, pipeline::RequestContext,
-                                          pipeline::Done<membership::Changed> done) {
+    service.on_change_membership = [this](membership::Change request,
+                                          const pipeline::RequestContext&,
+                                          const pipeline::Done<membership::Changed>& done) {
       seen = std::move(request);
       ++changes;
       if (error.code != Code::ok) return done(refusal<membership::Changed>(error));
       done(reply(
           membership::Changed{{{Term(7), Index(70)}, two_voters_and_a_learner()}, NodeId(3)}));
     };
-    service.on_transfer_leadership = [this](NodeId to, pipeline::RequestContext,
-                                            pipeline::Done<membership::TransferResult> done) {
+    service.on_transfer_leadership = [this](
+                                         NodeId to, const pipeline::RequestContext&,
+                                         const pipeline::Done<membership::TransferResult>& done) {
       transfer_to = to;
       if (error.code != Code::ok) return done(refusal<membership::TransferResult>(error));
       done(reply(membership::TransferResult{NodeId(2), Term(8)}));
@@ -234,12 +236,12 @@ TEST_F(Membership, ATransferThatWasNotSeenToEndIsUnknown) {
 
 TEST_F(Membership, DrainPassesItsRefusalOn) {
   aspen::v1::DrainResponse response;
-  service.on_drain = [](pipeline::RequestContext, auto done) {
+  service.on_drain = [](const pipeline::RequestContext&, auto done) {
     done(reply(pipeline::DrainResult{}));
   };
   ::grpc::ClientContext c1;
   EXPECT_TRUE(aspen->Drain(&c1, {}, &response).ok());
-  service.on_drain = [](pipeline::RequestContext, auto done) {
+  service.on_drain = [](const pipeline::RequestContext&, auto done) {
     done(refusal<pipeline::DrainResult>({Code::failed_precondition, "nobody can take over"}));
   };
   ::grpc::ClientContext c2;

@@ -23,7 +23,8 @@ class RangeStreams : public ServerFixture {
  protected:
   void SetUp() override {
     ServerFixture::SetUp();
-    service.on_range_part = [this](kv::RangeRequest asked, pipeline::RequestContext, auto done) {
+    service.on_range_part = [this](const kv::RangeRequest& asked, const pipeline::RequestContext&,
+                                   auto done) {
       const int at = ++reads;
       if (at == compacted_at) {
         return done(refusal<kv::RangeResponse>(

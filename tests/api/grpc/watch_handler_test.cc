@@ -65,7 +65,7 @@ class WatchCalls : public ServerFixture {
   void SetUp() override {
     ServerFixture::SetUp();
     service.on_watch = [this](std::shared_ptr<WatchSink> sink,
-                              pipeline::Done<std::shared_ptr<WatchStream>> done) {
+                              const pipeline::Done<std::shared_ptr<WatchStream>>& done) {
       auto node = std::make_shared<Node>(std::move(sink));
       closed = node->closed->get_future();
       done(reply(std::shared_ptr<WatchStream>(std::move(node))));

@@ -28,15 +28,15 @@ class SessionFixture : public testing::Test {
   static constexpr const char* renew_path = "/etcdserverpb.Lease/LeaseKeepAlive";
 
   SessionFixture() {
-    service.on_range = [this](kv::RangeRequest request, pipeline::RequestContext caller,
-                              auto done) {
+    service.on_range = [this](const kv::RangeRequest& request,
+                              const pipeline::RequestContext& caller, auto done) {
       keys.push_back(request.key);
       deadline = caller.deadline;
       kv::RangeResponse body;
       body.kvs.push_back({request.key, 1, 1, 1, std::string(value_bytes, 'v'), 0});
       done(reply(std::move(body)));
     };
-    service.on_renew_lease = [this](kv::LeaseId lease, pipeline::RequestContext, auto done) {
+    service.on_renew_lease = [this](kv::LeaseId lease, const pipeline::RequestContext&, auto done) {
       renewed.push_back(lease);
       done(reply(kv::LeaseRenewal{}));
     };

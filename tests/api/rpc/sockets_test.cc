@@ -26,7 +26,7 @@ class MovedClock final : public Clock {
   std::atomic<Duration> moved{Duration::zero()};
 
  private:
-  const SteadyClock steady_;
+  SteadyClock steady_;
 };
 
 class SocketsTest : public testing::Test {

@@ -42,22 +42,24 @@ class Contenders : public ::testing::Test {
   };
 
   void SetUp() override {
-    service.on_txn = [this](kv::TxnRequest request, RequestContext, Done<kv::TxnResponse> done) {
+    service.on_txn = [this](kv::TxnRequest request, const RequestContext&,
+                            Done<kv::TxnResponse> done) {
       asked.push_back({std::move(request), std::move(done)});
     };
     service.on_watch = [this](std::shared_ptr<WatchSink> opened, auto done) {
       sink = std::move(opened);
       done(net::reply(std::shared_ptr<WatchStream>(watches)));
     };
-    service.on_grant_lease = [this](kv::LeaseGrantRequest request, RequestContext, auto done) {
+    service.on_grant_lease = [this](kv::LeaseGrantRequest request, const RequestContext&,
+                                    auto done) {
       granted_s = request.ttl_s;
       done(net::reply(kv::LeaseGrantResponse{1, 10, request.ttl_s}));
     };
-    service.on_renew_lease = [this](kv::LeaseId id, RequestContext, auto done) {
+    service.on_renew_lease = [this](kv::LeaseId id, const RequestContext&, auto done) {
       renewed.push_back(id);
       done(net::reply(kv::LeaseRenewal{id, 60}));
     };
-    service.on_revoke_lease = [this](kv::LeaseId id, RequestContext, auto done) {
+    service.on_revoke_lease = [this](kv::LeaseId id, const RequestContext&, auto done) {
       revoked.push_back(id);
       done(net::reply(kv::LeaseRevokeResponse{1}));
     };

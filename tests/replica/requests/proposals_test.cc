@@ -96,7 +96,7 @@ TEST_F(ProposalsTest, ALeaseNeedsMembersThatAllKnowLeases) {
   formats_.linked(NodeId(2), kv::command_format_first);
   EXPECT_EQ(put().error(), kv::errors::not_capable.what);
 
-  for (const std::uint64_t n : {2, 3}) formats_.linked(NodeId(n), announced_format);
+  for (const std::uint64_t n : {2U, 3U}) formats_.linked(NodeId(n), announced_format);
   const auto answer = put();
   EXPECT_TRUE(answer.waits());
   const raft::Effects effects = pieces_.turn();
@@ -107,7 +107,7 @@ TEST_F(ProposalsTest, ALeaseNeedsMembersThatAllKnowLeases) {
 TEST_F(ProposalsTest, ALeaseBeginsWhenItIsProposedHoweverLateTheTurnIs) {
   request_ = Bytes(kv::encode_request(kv::LeaseGrantRequest{7, 10}));
   pieces_.lead();
-  for (const std::uint64_t n : {2, 3}) formats_.linked(NodeId(n), announced_format);
+  for (const std::uint64_t n : {2U, 3U}) formats_.linked(NodeId(n), announced_format);
   leases_.lead(Index(1));
   leases_.applied(Index(1), {});
   leases_.look(pieces_.clock.now(), true);
@@ -293,7 +293,7 @@ TEST_F(ProposalsTest, AFollowerReportsTheLeadersRefusalOfAFutureFormatAsNotCapab
 
 TEST_F(AdmissionTest, ACommandNeedsOnlyItsOwnFormat) {
   use(kv::EraseRequest{"k", ""});
-  for (const std::uint64_t n : {2, 3}) formats_.linked(NodeId(n), 2);
+  for (const std::uint64_t n : {2U, 3U}) formats_.linked(NodeId(n), 2);
   expect_both(Code::ok);
 }
 
