@@ -3,7 +3,7 @@ aspen_test(remote_test LABEL unit
            DEPS aspen_remote)
 aspen_test(remote_world_test LABEL sim SOURCES world_test.cc DEPS aspen_remote)
 aspen_test(remote_many_nodes_test LABEL sim EXTENDED SOURCES many_nodes_test.cc DEPS aspen_remote)
-aspen_test(remote_tcp_test LABEL contract SOURCES tcp_test.cc
+aspen_test(remote_tcp_test LABEL contract SOURCES tcp_test.cc public_header_test.cc
            DEPS aspen_tcp_node aspen_test_support)
 aspen_python_test(remote_example_test LABEL contract EXTENDED NEEDS two-nodes child-node partition
   SCRIPT example_test.py)
