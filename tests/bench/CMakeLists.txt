@@ -8,11 +8,13 @@ aspen_program(log_bench SOURCES log_bench.cc
 aspen_program(kv_bench SOURCES kv_bench.cc DEPS aspen_kv aspen_rocksdb)
 aspen_program(aspen-bench
               SOURCES aspen_bench.cc aspen_bench_load.cc aspen_bench_connection.cc
-                      aspen_bench_compare.cc aspen_bench_leases.cc
+                      aspen_bench_compare.cc aspen_bench_kubernetes.cc
+                      aspen_bench_kubernetes_table.cc aspen_bench_leases.cc
                       aspen_bench_watches.cc process_use.cc
               DEPS aspen_base aspen_client aspen_fsync_baseline aspen_posix aspen_prometheus
                    aspen_proto aspen_test_cluster aspen_version PkgConfig::NGHTTP2
                    CLI11::CLI11 fmt::fmt)
+aspen_python_test(kubernetes_bench_test LABEL interop EXTENDED NEEDS aspen-bench aspen-node)
 aspen_program(actor_bench
               SOURCES actor_bench.cc actor_contenders.cc actor_workloads.cc ref_workloads.cc
                       remote_workloads.cc

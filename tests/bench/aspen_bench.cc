@@ -10,6 +10,7 @@
 #include "node/client/client.h"
 #include "node/version.h"
 #include "tests/bench/aspen_bench_compare.h"
+#include "tests/bench/aspen_bench_kubernetes.h"
 #include "tests/bench/aspen_bench_leases.h"
 #include "tests/bench/aspen_bench_load.h"
 #include "tests/bench/aspen_bench_watches.h"
@@ -25,6 +26,7 @@ constexpr int exit_usage = 2;
 struct Arguments {
   bench::Load load;
   bench::Comparison comparison;
+  bench::KubernetesLoad kubernetes;
   bench::LeaseLoad leases;
   bench::WatchLoad watches;
   double ttl_seconds = 60;
@@ -120,6 +122,42 @@ void add_watch_flags(CLI::App& app, Arguments& arguments) {
       ->capture_default_str();
 }
 
+void add_comparison_flags(CLI::App& app, bench::Comparison& comparison) {
+  app.add_option("--dir", comparison.directory, "where the data goes: a folder on the disk")
+      ->required();
+  app.add_option("--aspen", comparison.aspen_binary, "default: aspen-node beside this program");
+  app.add_option("--etcd", comparison.etcd_binary,
+                 "default: $ASPEN_ETCD, or etcd on PATH; empty: Aspen alone");
+  app.add_option("--node-flag", comparison.aspen_flags,
+                 "a flag for aspen-node, as in --node-flag=--memory-limit=1GiB; repeatable")
+      ->allow_extra_args(false);
+  app.add_option("--rounds", comparison.rounds, "how often each is driven")
+      ->check(CLI::PositiveNumber)
+      ->capture_default_str();
+}
+
+void add_kubernetes_flags(CLI::App& app, Arguments& arguments) {
+  using bench::KubernetesLoad;
+  KubernetesLoad& load = arguments.kubernetes;
+  app.add_option("--objects", load.objects, "number of pods")
+      ->check(CLI::Range(KubernetesLoad::clients, KubernetesLoad::objects_max))
+      ->capture_default_str();
+  app.add_option("--value-bytes", load.object_bytes, "size of a pod")
+      ->transform(CLI::Validator(aspen::convert_to_bytes, "SIZE"))
+      ->check(CLI::Range(std::size_t{1}, KubernetesLoad::object_bytes_max))
+      ->capture_default_str();
+  app.add_option("--seconds", arguments.seconds, "length of a phase; short reads take half of it")
+      ->transform(as_seconds())
+      ->check(CLI::PositiveNumber)
+      ->capture_default_str();
+  app.add_option("--members", arguments.comparison.members, "size of each cluster")
+      ->check(CLI::Range(1, 7))
+      ->capture_default_str();
+  app.add_option("--phases", load.phases, "phases to run after create (default: all)")
+      ->delimiter(',')
+      ->check(CLI::IsMember(bench::kubernetes_phases()));
+}
+
 int run_load(Arguments& arguments) {
   bench::Load& load = arguments.load;
   load.endpoints = aspen::client::split_endpoints(arguments.endpoints);
@@ -198,14 +236,22 @@ int run_watches(Arguments& arguments) {
   return exit_failed;
 }
 
+int exit_status(const tl::expected<void, std::string>& done) {
+  if (done) return 0;
+  std::fprintf(stderr, "aspen-bench: %s\n", done.error().c_str());
+  return exit_failed;
+}
+
 int run_compare(Arguments& arguments) {
   arguments.comparison.load = arguments.load;
   if (arguments.target == "leader") arguments.comparison.targets = {bench::Target::leader};
   if (arguments.target == "all") arguments.comparison.targets = {bench::Target::all};
-  const auto done = bench::compare(arguments.comparison);
-  if (done) return 0;
-  std::fprintf(stderr, "aspen-bench: %s\n", done.error().c_str());
-  return exit_failed;
+  return exit_status(bench::compare(arguments.comparison));
+}
+
+int run_kubernetes(Arguments& arguments) {
+  arguments.kubernetes.duration = duration_of(arguments.seconds);
+  return exit_status(bench::compare_kubernetes(arguments.comparison, arguments.kubernetes));
 }
 
 std::string default_etcd() {
@@ -256,22 +302,19 @@ int main(int argc, char** argv) {
   add_watch_flags(*watches, arguments);
 
   auto* compare = app.add_subcommand("compare", "Aspen and etcd side by side, three nodes each");
-  compare->add_option("--dir", comparison.directory, "where the data goes: a folder on the disk")
-      ->required();
-  compare->add_option("--aspen", comparison.aspen_binary,
-                      "default: aspen-node beside this program");
-  compare->add_option("--etcd", comparison.etcd_binary,
-                      "default: $ASPEN_ETCD, or etcd on PATH; empty: Aspen alone");
+  add_comparison_flags(*compare, comparison);
   compare->add_option("--clients", comparison.clients, "requests outstanding, several values")
-      ->capture_default_str();
-  compare->add_option("--rounds", comparison.rounds, "how often each is driven")
-      ->check(CLI::PositiveNumber)
       ->capture_default_str();
   std::vector<std::string> operations{"put", "get"};
   compare->add_option("--ops", operations, "put, get, get-serializable")
       ->check(CLI::IsMember({"put", "get", "get-serializable"}))
       ->capture_default_str();
   add_load_flags(*compare, arguments);
+
+  auto* kubernetes =
+      app.add_subcommand("kubernetes", "Aspen and etcd under the requests of Kubernetes");
+  add_comparison_flags(*kubernetes, comparison);
+  add_kubernetes_flags(*kubernetes, arguments);
 
   try {
     app.parse(argc, argv);
@@ -282,6 +325,7 @@ int main(int argc, char** argv) {
   arguments.load.warmup = duration_of(arguments.warmup_seconds);
   comparison.operations.clear();
   for (const auto& name : operations) comparison.operations.push_back(operation_of(name));
+  if (kubernetes->parsed()) return run_kubernetes(arguments);
   if (leases->parsed()) return run_leases(arguments);
   if (watches->parsed()) return run_watches(arguments);
   return load->parsed() ? run_load(arguments) : run_compare(arguments);

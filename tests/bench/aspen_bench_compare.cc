@@ -6,9 +6,10 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <memory>
-#include <thread>
+#include <system_error>
 
 #include "node/platform/posix/clock.h"
 #include "node/platform/posix/file_system.h"
@@ -63,12 +64,6 @@ const char* name_of(Target target) {
 
 double milliseconds(Duration duration) {
   return std::chrono::duration<double, std::milli>(duration).count();
-}
-
-double median(std::vector<double> values) {
-  if (values.empty()) return 0;
-  std::sort(values.begin(), values.end());
-  return values[values.size() / 2];
 }
 
 std::string spread(const std::vector<double>& values) {
@@ -150,10 +145,11 @@ tl::expected<void, std::string> judge(const Cells& cells) {
   return {};
 }
 
-void print_baseline(const std::string& directory, const char* when) {
+void print_baseline(const std::string& directory, const char* when, Duration phase) {
   platform::posix::PosixFileSystem files;
   platform::posix::PosixClock clock;
-  const auto baseline = measure_fsync_baseline(files, clock, directory, std::chrono::seconds(1));
+  const Duration each = std::min<Duration>(phase, std::chrono::seconds(1));
+  const auto baseline = measure_fsync_baseline(files, clock, directory, each);
   if (!baseline) {
     fmt::print("disk {}: not measured: {}\n", when, baseline.error().what);
     return;
@@ -193,20 +189,29 @@ tl::expected<void, std::string> measure_all(const Comparison& comparison,
   return {};
 }
 
-tl::expected<std::vector<System>, std::string> start_all(const Comparison& comparison,
-                                                         const std::string& directory) {
+// Aspen, then etcd if there is one. Starts nothing.
+std::vector<System> systems_of(const Comparison& comparison, const std::string& directory) {
   std::vector<System> systems;
-  const support::ClusterOptions aspen{
-      .binary = comparison.aspen_binary, .directory = directory + "/aspen", .segment = ""};
+  const support::ClusterOptions aspen{.binary = comparison.aspen_binary,
+                                      .directory = directory + "/aspen",
+                                      .nodes = comparison.members,
+                                      .flags = comparison.aspen_flags,
+                                      .segment = ""};
   systems.push_back(
       {"aspen", std::make_unique<support::Cluster>(aspen), "aspen_wal_fsync_seconds_count"});
   if (!comparison.etcd_binary.empty()) {
     const support::ClusterOptions etcd{.binary = comparison.etcd_binary,
                                        .directory = directory + "/etcd",
+                                       .nodes = comparison.members,
                                        .flags = {"--quota-backend-bytes=8589934592"}};
     systems.push_back({"etcd", std::make_unique<support::EtcdCluster>(etcd),
                        "etcd_disk_wal_fsync_duration_seconds_count"});
   }
+  return systems;
+}
+
+tl::expected<void, std::string> start_all(const Comparison& comparison,
+                                          const std::vector<System>& systems) {
   for (const System& system : systems) {
     const auto formed = system.cluster->bootstrap();
     if (!formed) return tl::unexpected(formed.error());
@@ -217,42 +222,81 @@ tl::expected<std::vector<System>, std::string> start_all(const Comparison& compa
     const auto filled = fill(load);
     if (!filled) return tl::unexpected(system.name + ": " + filled.error());
   }
-  return systems;
+  return {};
+}
+
+tl::expected<void, std::string> run_rows(const Comparison& comparison,
+                                         const std::vector<System>& systems) {
+  Cells cells;
+  if (auto started = start_all(comparison, systems); !started) return started;
+  if (auto measured = measure_all(comparison, systems, cells); !measured) return measured;
+  fmt::print("three nodes each, {} connections, {} B values, {} keys, {} rounds of {:.0f} s\n",
+             comparison.load.connections, comparison.load.value_bytes, comparison.load.keys,
+             comparison.rounds, std::chrono::duration<double>(comparison.load.duration).count());
+  print_table(cells, systems);
+  for (const System& system : systems) {
+    fmt::print("{}: largest resident memory of a node {:.0f} MiB\n", system.name,
+               resident_bytes_max(*system.cluster) / (1024.0 * 1024.0));
+    system.cluster->stop_all();
+  }
+  return judge(cells);
+}
+
+tl::expected<void, std::string> run_phases(const Comparison& comparison, const KubernetesLoad& load,
+                                           const std::vector<System>& systems) {
+  std::vector<KubernetesResults> results(systems.size());
+  for (std::size_t round = 0; round < comparison.rounds; ++round) {
+    for (std::size_t i = 0; i < systems.size(); ++i) {
+      const std::size_t index = (i + round) % systems.size();
+      const System& system = systems[index];
+      fmt::print(stderr, "round {} of {}: {}\n", round + 1, comparison.rounds, system.name);
+      if (auto formed = system.cluster->bootstrap(); !formed) return formed;
+      results[index].system = system.name;
+      const auto done = run_kubernetes(load, *system.cluster, results[index].phases);
+      if (!done) return tl::unexpected(fmt::format("{}: {}", system.name, done.error()));
+      for (std::size_t node = 0; node < comparison.members; ++node) {
+        system.cluster->kill(node);
+        system.cluster->wipe(node);
+      }
+    }
+  }
+  fmt::print("\nmembers: {}, objects: {} of {} B, phases of {:g} s, medians of {} rounds\n\n",
+             comparison.members, load.objects, load.object_bytes,
+             std::chrono::duration<double>(load.duration).count(), comparison.rounds);
+  fmt::print("{}\n", kubernetes_table(results));
+  return {};
+}
+
+// Calls `run` with clusters in a new folder, between two measurements of the disk.
+tl::expected<void, std::string> with_systems(
+    const Comparison& comparison, Duration phase,
+    const std::function<tl::expected<void, std::string>(const std::vector<System>&)>& run) {
+  std::error_code reported_below;
+  std::filesystem::create_directories(comparison.directory, reported_below);
+  std::string directory = comparison.directory + "/aspen-bench.XXXXXX";
+  if (::mkdtemp(directory.data()) == nullptr) {
+    return tl::unexpected("cannot make a folder in " + comparison.directory);
+  }
+  print_baseline(directory, "before", phase);
+  auto done = run(systems_of(comparison, directory));
+  print_baseline(directory, "after", phase);
+  // After a failure the logs are what one wants to see.
+  if (done) std::filesystem::remove_all(directory);
+  if (!done) fmt::print(stderr, "the data and logs are kept in {}\n", directory);
+  return done;
 }
 
 }  // namespace
 
 tl::expected<void, std::string> compare(const Comparison& comparison) {
-  std::filesystem::create_directories(comparison.directory);
-  std::string directory = comparison.directory + "/aspen-bench.XXXXXX";
-  if (::mkdtemp(directory.data()) == nullptr) {
-    return tl::unexpected("cannot make a folder in " + comparison.directory);
-  }
-  print_baseline(directory, "before");
-  Cells cells;
-  tl::expected<void, std::string> done;
-  {
-    const auto systems = start_all(comparison, directory);
-    done = systems ? measure_all(comparison, *systems, cells)
-                   : tl::unexpected<std::string>(systems.error());
-    if (systems && done) {
-      fmt::print("three nodes each, {} connections, {} B values, {} keys, {} rounds of {:.0f} s\n",
-                 comparison.load.connections, comparison.load.value_bytes, comparison.load.keys,
-                 comparison.rounds,
-                 std::chrono::duration<double>(comparison.load.duration).count());
-      print_table(cells, *systems);
-      done = judge(cells);
-      for (const System& system : *systems) {
-        fmt::print("{}: largest resident memory of a node {:.0f} MiB\n", system.name,
-                   resident_bytes_max(*system.cluster) / (1024.0 * 1024.0));
-        system.cluster->stop_all();
-      }
-    }
-  }
-  print_baseline(directory, "after");
-  // After a failure the logs are what one wants to see.
-  if (done) std::filesystem::remove_all(directory);
-  return done;
+  return with_systems(comparison, comparison.load.duration,
+                      [&](const auto& systems) { return run_rows(comparison, systems); });
+}
+
+tl::expected<void, std::string> compare_kubernetes(const Comparison& comparison,
+                                                   const KubernetesLoad& load) {
+  return with_systems(comparison, load.duration,
+                      [&](const auto& systems) { return run_phases(comparison, load, systems); });
 }
 
 }  // namespace aspen::bench

@@ -3,6 +3,7 @@
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <nghttp2/nghttp2.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -20,9 +21,12 @@ namespace {
 
 constexpr std::size_t frame_head_bytes = 5;  // of a gRPC message
 constexpr std::int32_t window_bytes = 64 * 1024 * 1024;
+constexpr std::size_t large_response_bytes = 64 * 1024;
 
 struct Call {
   Caller* caller = nullptr;
+  CallKind kind = CallKind::unary;
+  bool cancelled = false;
   std::string request;
   std::size_t sent = 0;
   std::string answer;
@@ -43,6 +47,25 @@ std::string framed(std::string_view message) {
     text[4 - i] = static_cast<char>(message.size() >> (8 * i) & 0xff);
   }
   return text.append(message);
+}
+
+// The size of the first message in `data`, with its prefix; 0 if the prefix is incomplete.
+std::size_t frame_bytes(std::string_view data) {
+  if (data.size() < frame_head_bytes) return 0;
+  std::size_t size = 0;
+  for (const char byte : data.substr(1, 4)) size = size << 8 | static_cast<std::uint8_t>(byte);
+  return frame_head_bytes + size;
+}
+
+// Delivers the complete messages of a stream. False if the caller cancels it.
+bool deliver_messages(Call& call) {
+  std::string_view rest = call.answer;
+  for (std::size_t size = 0; (size = frame_bytes(rest)) != 0 && size <= rest.size();) {
+    if (!call.caller->on_message(rest.substr(0, size).substr(frame_head_bytes))) return false;
+    rest.remove_prefix(size);
+  }
+  call.answer.erase(0, call.answer.size() - rest.size());
+  return true;
 }
 
 int connected_socket(const std::string& endpoint) {
@@ -74,6 +97,7 @@ struct LoadConnection::Session {
   std::string authority;
   nghttp2_session* http2 = nullptr;
   std::string unsent;
+  std::string spare;  // reused for large responses, which would otherwise cost page faults
   std::map<Call*, std::unique_ptr<Call>> open;  // those who wait
   bool lost = false;
 
@@ -96,10 +120,21 @@ struct LoadConnection::Session {
   }
 
   static int on_data(nghttp2_session* http2, std::uint8_t, std::int32_t stream,
-                     const std::uint8_t* data, std::size_t size, void*) {
+                     const std::uint8_t* data, std::size_t size, void* self) {
     auto* call = static_cast<Call*>(nghttp2_session_get_stream_user_data(http2, stream));
-    if (call != nullptr) call->answer.append(reinterpret_cast<const char*>(data), size);
-    return 0;
+    if (call == nullptr || call->cancelled) return 0;
+    const std::string_view chunk(reinterpret_cast<const char*>(data), size);
+    if (call->kind == CallKind::unary && call->answer.empty() &&
+        frame_bytes(chunk) > large_response_bytes) {
+      call->answer.swap(static_cast<Session*>(self)->spare);
+      call->answer.clear();
+      call->answer.reserve(frame_bytes(chunk));
+    }
+    call->answer.append(chunk);
+    if (call->kind == CallKind::unary || deliver_messages(*call)) return 0;
+    call->cancelled = true;
+    call->end.status = 0;
+    return nghttp2_submit_rst_stream(http2, NGHTTP2_FLAG_NONE, stream, NGHTTP2_CANCEL);
   }
 
   static int on_close(nghttp2_session* http2, std::int32_t stream, std::uint32_t, void* self) {
@@ -115,6 +150,7 @@ struct LoadConnection::Session {
     std::memcpy(out, call.request.data() + call.sent, bytes);
     call.sent += bytes;
     if (call.sent == call.request.size()) *flags |= NGHTTP2_DATA_FLAG_EOF;
+    if (call.kind == CallKind::stream) *flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
     return static_cast<ssize_t>(bytes);
   }
 
@@ -125,6 +161,7 @@ struct LoadConnection::Session {
       call->end.message = std::string_view(call->answer).substr(frame_head_bytes);
     }
     call->caller->on_answer(call->end);
+    if (call->answer.capacity() > spare.capacity()) spare.swap(call->answer);
   }
 
   // Who hears of it may call again, and hears the same.
@@ -180,10 +217,12 @@ bool LoadConnection::lost() const noexcept {
   return session_->lost;
 }
 
-void LoadConnection::call(const char* path, std::string_view request, Caller& caller) {
+void LoadConnection::call(const char* path, std::string_view request, Caller& caller,
+                          CallKind kind) {
   Session& session = *session_;
   auto call = std::make_unique<Call>();
   call->caller = &caller;
+  call->kind = kind;
   call->request = framed(request);
   const std::array<nghttp2_nv, 7> head{field(":method", "POST"),
                                        field(":scheme", "http"),
@@ -228,6 +267,66 @@ void LoadConnection::flush() {
       ::send(session.fd, session.unsent.data(), session.unsent.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
   if (sent < 0 && errno != EAGAIN && errno != EINTR) return session.lose();
   if (sent > 0) session.unsent.erase(0, static_cast<std::size_t>(sent));
+}
+
+ConnectionPool::ConnectionPool(std::vector<std::string> endpoints)
+    : endpoints_(std::move(endpoints)), epoll_(::epoll_create1(EPOLL_CLOEXEC)) {}
+
+ConnectionPool::~ConnectionPool() {
+  ::close(epoll_);
+}
+
+tl::expected<void, std::string> ConnectionPool::open(std::size_t count) {
+  connections_.resize(count);
+  for (std::size_t i = 0; i < count; ++i) {
+    if (auto opened = open_one(i); !opened) return opened;
+  }
+  return {};
+}
+
+tl::expected<void, std::string> ConnectionPool::open_one(std::size_t index) {
+  auto opened = LoadConnection::open(endpoints_[index % endpoints_.size()]);
+  if (!opened) return tl::unexpected(opened.error());
+  connections_[index] = std::move(*opened);
+  epoll_event event{};
+  event.events = EPOLLIN;
+  event.data.u64 = index;
+  ::epoll_ctl(epoll_, EPOLL_CTL_ADD, connections_[index]->descriptor(), &event);
+  return {};
+}
+
+LoadConnection& ConnectionPool::of(std::size_t client) {
+  const std::size_t index = client % connections_.size();
+  // If the server is down, the old connection stays and fails the call.
+  if (connections_[index]->lost()) (void)open_one(index);
+  return *connections_[index];
+}
+
+void ConnectionPool::after(Duration delay, std::function<void()> task) {
+  timers_.emplace(std::chrono::steady_clock::now() + delay, std::move(task));
+}
+
+void ConnectionPool::poll() {
+  using std::chrono::milliseconds;
+  using std::chrono::steady_clock;
+  milliseconds timeout(100);
+  for (const auto& connection : connections_) {
+    connection->flush();
+    if (connection->has_unsent()) timeout = milliseconds(1);
+  }
+  if (!timers_.empty()) {
+    const auto due = std::chrono::ceil<milliseconds>(timers_.begin()->first - steady_clock::now());
+    timeout = std::clamp(due, milliseconds(0), timeout);
+  }
+  std::array<epoll_event, 64> events;
+  const int found =
+      ::epoll_wait(epoll_, events.data(), events.size(), static_cast<int>(timeout.count()));
+  for (int i = 0; i < found; ++i) {
+    connections_[events[static_cast<std::size_t>(i)].data.u64]->read();
+  }
+  while (!timers_.empty() && timers_.begin()->first <= steady_clock::now()) {
+    timers_.extract(timers_.begin()).mapped()();
+  }
 }
 
 }  // namespace aspen::bench

@@ -4,11 +4,18 @@
 // Thread: one. The caller waits for its descriptor, and reads and flushes when he hears of it.
 #pragma once
 
+#include <chrono>
+#include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
+#include <vector>
+
+#include "node/base/time.h"
 
 namespace aspen::bench {
 
@@ -25,7 +32,12 @@ class Caller {
   virtual ~Caller() = default;
   // It may call again at once.
   virtual void on_answer(const CallEnd& end) = 0;
+  // A message of a stream. Returning false cancels the stream, which then ends with status 0.
+  virtual bool on_message(std::string_view) { return true; }
 };
+
+// A stream sends one request and stays open; each response goes to Caller::on_message().
+enum class CallKind { unary, stream };
 
 class LoadConnection {
   struct Session;
@@ -41,7 +53,7 @@ class LoadConnection {
 
   [[nodiscard]] int descriptor() const noexcept;
   // Whoever calls on a connection that is lost hears so from here.
-  void call(const char* path, std::string_view request, Caller& caller);
+  void call(const char* path, std::string_view request, Caller& caller, CallKind kind);
   // Tells callers their answers; if the connection is lost, all of them.
   void read();
   void flush();
@@ -50,6 +62,31 @@ class LoadConnection {
 
  private:
   std::unique_ptr<Session> session_;
+};
+
+// The event loop of a load: connections to the endpoints in turn, and timers.
+class ConnectionPool {
+ public:
+  explicit ConnectionPool(std::vector<std::string> endpoints);
+  ~ConnectionPool();
+  ConnectionPool(const ConnectionPool&) = delete;
+  ConnectionPool& operator=(const ConnectionPool&) = delete;
+
+  [[nodiscard]] tl::expected<void, std::string> open(std::size_t count);
+  // The connection of a client. Reconnects if it was lost, so do not call this while a lost
+  // connection reports to its callers; retry with after().
+  [[nodiscard]] LoadConnection& of(std::size_t client);
+  void after(Duration delay, std::function<void()> task);
+  // Sends the requests, waits up to 100 ms, delivers the responses and runs the due timers.
+  void poll();
+
+ private:
+  [[nodiscard]] tl::expected<void, std::string> open_one(std::size_t index);
+
+  std::vector<std::string> endpoints_;
+  int epoll_;
+  std::vector<std::unique_ptr<LoadConnection>> connections_;
+  std::multimap<std::chrono::steady_clock::time_point, std::function<void()>> timers_;
 };
 
 }  // namespace aspen::bench

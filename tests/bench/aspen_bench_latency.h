@@ -4,10 +4,12 @@
 // Owner and thread: one at a time; merge() joins tables of different threads.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "node/base/time.h"
 
@@ -58,5 +60,12 @@ class Latencies {
   std::uint64_t count_ = 0;
   Duration max_{};
 };
+
+// Of an even number of values, the upper one. Zero if there are none.
+[[nodiscard]] inline double median(std::vector<double> values) {
+  if (values.empty()) return 0;
+  std::sort(values.begin(), values.end());
+  return values[values.size() / 2];
+}
 
 }  // namespace aspen::bench

@@ -2,14 +2,10 @@
 
 #include <grpcpp/create_channel.h>
 #include <grpcpp/grpcpp.h>
-#include <sys/epoll.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 #include <deque>
-#include <functional>
 #include <memory>
 #include <utility>
 
@@ -41,72 +37,10 @@ std::shared_ptr<::grpc::Channel> connect(const std::string& endpoint) {
 // A refusal comes at once; repeating it at once would only measure refusals.
 constexpr Duration pause_after_refusal = std::chrono::milliseconds(10);
 
-// The connections of a run, and those clients who wait before they ask again.
-class Lines {
- public:
-  explicit Lines(const Load& load) : endpoints_(load.endpoints) {}
-  ~Lines() { ::close(poll_); }
-  Lines(const Lines&) = delete;
-  Lines& operator=(const Lines&) = delete;
-
-  [[nodiscard]] tl::expected<void, std::string> open(std::size_t count) {
-    lines_.resize(count);
-    for (std::size_t i = 0; i < count; ++i) {
-      if (auto opened = open_one(i); !opened) return opened;
-    }
-    return {};
-  }
-
-  void call(std::size_t number, const char* path, std::string_view request, Caller& caller) {
-    const std::size_t i = number % lines_.size();
-    // Who finds no server hears so from the old connection.
-    if (lines_[i]->lost()) (void)open_one(i);
-    lines_[i]->call(path, request, caller);
-  }
-
-  void later(std::function<void()> task) {
-    later_.emplace_back(Steady::now() + pause_after_refusal, std::move(task));
-  }
-
-  // Sends what was asked, waits for answers and tells them.
-  void turn() {
-    bool waits_for_more = !later_.empty();
-    for (const auto& line : lines_) {
-      line->flush();
-      waits_for_more |= line->has_unsent();
-    }
-    std::array<epoll_event, 64> events;
-    const int found = ::epoll_wait(poll_, events.data(), events.size(), waits_for_more ? 1 : 100);
-    for (int i = 0; i < found; ++i) lines_[events[i].data.u64]->read();
-    while (!later_.empty() && later_.front().first <= Steady::now()) {
-      const std::function<void()> task = std::move(later_.front().second);
-      later_.pop_front();
-      task();
-    }
-  }
-
- private:
-  [[nodiscard]] tl::expected<void, std::string> open_one(std::size_t i) {
-    auto opened = LoadConnection::open(endpoints_[i % endpoints_.size()]);
-    if (!opened) return tl::unexpected(opened.error());
-    lines_[i] = std::move(*opened);
-    epoll_event event{};
-    event.events = EPOLLIN;
-    event.data.u64 = i;
-    ::epoll_ctl(poll_, EPOLL_CTL_ADD, lines_[i]->descriptor(), &event);
-    return {};
-  }
-
-  std::vector<std::string> endpoints_;
-  int poll_ = ::epoll_create1(EPOLL_CLOEXEC);
-  std::vector<std::unique_ptr<LoadConnection>> lines_;
-  std::deque<std::pair<Steady::time_point, std::function<void()>>> later_;
-};
-
 // What all clients of a run share.
 struct Run {
   const Load& load;
-  Lines& lines;
+  ConnectionPool& pool;
   Steady::time_point count_from;
   Steady::time_point end;
   std::uint64_t issued = 0;
@@ -150,7 +84,7 @@ class LoadClient final : public Caller {
     if (compacts_) return on_compacted(end);
     if (end.status != 0) {
       ++errors_[std::to_string(end.status) + " " + end.text];
-      run_.lines.later([this] { next(); });
+      run_.pool.after(pause_after_refusal, [this] { next(); });
       return;
     }
     if (now >= run_.count_from) latencies_.add(now - started_);
@@ -167,7 +101,7 @@ class LoadClient final : public Caller {
  private:
   void ask(const char* path, const google::protobuf::MessageLite& request) {
     request.SerializeToString(&text_);
-    run_.lines.call(number_, path, text_, *this);
+    run_.pool.of(number_).call(path, text_, *this, CallKind::unary);
   }
 
   void compact(std::string_view put) {
@@ -205,18 +139,18 @@ tl::expected<LoadResult, std::string> run_load(const Load& load) {
   ASPEN_ASSERT(!load.endpoints.empty());
   ASPEN_ASSERT(load.clients > 0);
   ASPEN_ASSERT(load.keys > 0);
-  Lines lines(load);
-  const auto opened = lines.open(std::max(load.connections, load.endpoints.size()));
+  ConnectionPool pool(load.endpoints);
+  const auto opened = pool.open(std::max(load.connections, load.endpoints.size()));
   if (!opened) return tl::unexpected(opened.error());
 
   const auto start = Steady::now();
   const auto count_from = load.operations == 0 ? start + load.warmup : start;
-  Run run{load, lines, count_from, count_from + load.duration};
+  Run run{load, pool, count_from, count_from + load.duration};
   run.running = load.clients;
   std::deque<LoadClient> clients;
   for (std::size_t i = 0; i < load.clients; ++i) clients.emplace_back(run, i);
   for (LoadClient& client : clients) client.next();
-  while (run.running > 0) lines.turn();
+  while (run.running > 0) pool.poll();
 
   LoadResult result;
   result.elapsed = Steady::now() - count_from;
