@@ -11,6 +11,8 @@ set_tests_properties(released_data_test released_roll_test released_jobs_test re
                      PROPERTIES RESOURCE_LOCK released_ports)
 aspen_python_test(released_commands_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT commands_test.py)
+aspen_python_test(released_large_values_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
+  SCRIPT large_values_test.py)
 aspen_python_test(released_location_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT location_test.py)
 if(NOT ASPEN_SANITIZE)

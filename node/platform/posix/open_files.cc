@@ -6,7 +6,6 @@
 #include <climits>
 
 #include "node/base/assert.h"
-#include "node/base/limits.h"
 
 namespace aspen::platform::posix {
 
@@ -22,7 +21,9 @@ OpenFiles share_open_files(std::uint64_t limit) {
   ASPEN_ASSERT(limit >= open_files_min);
   const std::uint64_t all = std::min<std::uint64_t>(limit, INT_MAX);
   OpenFiles shares;
-  shares.tables = std::min<std::uint64_t>(limits::state_store_open_files_max, all / 4);
+  // As many as a snapshot may have: the state store opens only those that its data needs.
+  constexpr std::uint64_t tables_max = 16'384;
+  shares.tables = std::min(tables_max, all / 4);
   const std::uint64_t links = std::min<std::uint64_t>(open_files_links, all / 8);
   shares.links_end = static_cast<int>(all - shares.tables - open_files_own);
   shares.clients_end = shares.links_end - static_cast<int>(links);

@@ -1,1 +1,1 @@
-aspen_module(rocksdb DEPS aspen_base aspen_port SYSTEM_DEPS RocksDB::rocksdb)
+aspen_module(rocksdb DEPS aspen_base aspen_port SYSTEM_DEPS RocksDB::rocksdb Boost::headers)

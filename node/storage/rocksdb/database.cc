@@ -1,12 +1,14 @@
 #include "node/storage/rocksdb/database.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <rocksdb/convenience.h>
 #include <rocksdb/metadata.h>
 
 #include "node/base/assert.h"
+#include "node/storage/rocksdb/blob_file.h"
 #include "node/storage/rocksdb/failed_loads.h"
 #include "node/storage/rocksdb/format_file.h"
 #include "node/storage/rocksdb/live_directory.h"
@@ -25,6 +27,22 @@ std::vector<::rocksdb::LiveFileMetaData> tables_of(::rocksdb::DB& db) {
   std::ranges::sort(
       tables, {}, [](const auto& table) -> const auto& { return table.name; });
   return tables;
+}
+
+// Of tables and blob files, ascending; each begins with a slash.
+std::vector<std::string> files_of(::rocksdb::DB& db) {
+  ::rocksdb::ColumnFamilyMetaData state;
+  db.GetColumnFamilyMetaData(&state);
+  std::vector<std::string> names;
+  const auto add = [&names](const std::string& name) {
+    names.push_back('/' + name.substr(name.rfind('/') + 1));
+  };
+  for (const auto& level : state.levels) {
+    for (const auto& table : level.files) add(table.name);
+  }
+  for (const auto& blobs : state.blob_files) add(blobs.blob_file_name);
+  std::ranges::sort(names);
+  return names;
 }
 
 class Iterator final : public StateIterator {
@@ -146,20 +164,20 @@ std::optional<std::string> Database::damage() const {
 }
 
 Result<std::string> Database::verify_file_after(std::string_view name) {
-  for (const ::rocksdb::LiveFileMetaData& table : tables_of(*db_)) {
-    if (table.name <= name) continue;
-    return verify_file(table.name).map([&table] { return table.name; });
+  for (const std::string& file : files_of(*db_)) {
+    if (file > name) return verify_file(file).map([&file] { return file; });
   }
   return std::string();
 }
 
 Result<void> Database::verify_file(const std::string& name) {
   const std::string path = path_ + name;
-  const auto status = ::rocksdb::VerifySstFileChecksum(uncached_, ::rocksdb::EnvOptions(), path);
+  const auto status = name.ends_with(".blob") ? verify_blob_file(*env_, path)
+                                              : ::rocksdb::VerifySstFileChecksum(
+                                                    uncached_, ::rocksdb::EnvOptions(), path);
   if (status.ok()) return {};
   // A compaction may have removed it meanwhile.
-  const auto is_it = [&name](const auto& table) { return table.name == name; };
-  if (std::ranges::none_of(tables_of(*db_), is_it)) return {};
+  if (!std::ranges::binary_search(files_of(*db_), name)) return {};
   if (is_damage(status)) mark_damaged(path + ": " + status.ToString());
   return tl::unexpected(read_failed(status));
 }
@@ -194,27 +212,29 @@ Result<std::vector<std::optional<std::string>>> DatabaseView::multi_get(
   ASPEN_ASSERT(!keys.empty());
   ::rocksdb::DB* const db = database_->db();
   if (keys.size() == 1 || db == nullptr) return StateView::multi_get(keys.first(1), bytes_max);
-  std::vector<::rocksdb::Slice> slices(keys.begin(), keys.end());
-  std::vector<::rocksdb::PinnableSlice> values(keys.size());
-  std::vector<::rocksdb::Status> statuses(keys.size());
-  // RocksDB aborts what it has not read by then, wherever it stands among the keys.
-  ::rocksdb::ReadOptions options = options_;
-  options.value_size_soft_limit = bytes_max;
-  db->MultiGet(options, db->DefaultColumnFamily(), keys.size(), slices.data(), values.data(),
-               statuses.data());
+  // Few at a time: the library's own size limit does not hold back the blobs of a batch.
+  constexpr std::size_t keys_at_once = 16;
   std::vector<std::optional<std::string>> result;
   std::size_t bytes = 0;
-  for (std::size_t i = 0; i < keys.size() && !statuses[i].IsAborted(); ++i) {
-    if (!statuses[i].ok() && !statuses[i].IsNotFound()) {
-      return tl::unexpected(database_->read_failed(statuses[i]));
+  for (std::size_t first = 0; first < keys.size(); first += keys_at_once) {
+    const auto some = keys.subspan(first, std::min(keys_at_once, keys.size() - first));
+    std::array<::rocksdb::Slice, keys_at_once> slices;
+    std::array<::rocksdb::PinnableSlice, keys_at_once> values;
+    std::array<::rocksdb::Status, keys_at_once> statuses;
+    std::ranges::copy(some, slices.begin());
+    db->MultiGet(options_, db->DefaultColumnFamily(), some.size(), slices.data(), values.data(),
+                 statuses.data());
+    for (std::size_t i = 0; i < some.size(); ++i) {
+      if (!statuses[i].ok() && !statuses[i].IsNotFound()) {
+        return tl::unexpected(database_->read_failed(statuses[i]));
+      }
+      bytes += values[i].size();
+      if (bytes > bytes_max && !result.empty()) return result;
+      result.emplace_back();
+      if (statuses[i].ok()) result.back().emplace(values[i].data(), values[i].size());
     }
-    bytes += values[i].size();
-    if (bytes > bytes_max && !result.empty()) break;
-    result.emplace_back();
-    if (statuses[i].ok()) result.back().emplace(values[i].data(), values[i].size());
   }
-  if (!result.empty()) return result;
-  return StateView::multi_get(keys.first(1), bytes_max);
+  return result;
 }
 
 std::unique_ptr<StateIterator> DatabaseView::iterator(std::string_view lower,

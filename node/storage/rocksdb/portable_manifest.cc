@@ -1,7 +1,6 @@
 #include "node/storage/rocksdb/portable_manifest.h"
 
 #include <algorithm>
-#include <bit>
 #include <cstdint>
 #include <cstring>
 #include <span>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "node/base/bytes.h"
+#include "node/storage/rocksdb/blob_file.h"
 
 namespace aspen::storage::rocksdb {
 namespace {
@@ -80,12 +80,7 @@ using Fragment = std::span<char>;        // with its header
 
 // The masked CRC-32C of the kind and the payload.
 std::uint32_t checksum_of(Fragment fragment) {
-  std::uint32_t crc = ~0U;
-  for (const char byte : fragment.subspan(header_bytes - 1)) {
-    crc ^= static_cast<std::uint8_t>(byte);
-    for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1U) ^ ((crc & 1U) * 0x82f63b78U);
-  }
-  return std::rotr(~crc, 15) + 0xa282ead8U;
+  return masked_crc32c({&fragment[header_bytes - 1], fragment.size() - header_bytes + 1});
 }
 
 void rewrite_record(std::span<const Fragment> fragments) {

@@ -4,6 +4,8 @@
 // - on request and above the quota, as soon as anything was erased;
 // - otherwise when about half of the rows were, or anything and the quota is near, and not more
 //   often than the disk can bear.
+// That shows which large values are dead. Their blob files are then rewritten in steps
+// (blob_garbage.h).
 //
 // Has a thread of its own, which nobody waits for. Owner: an open database, which outlives it.
 #pragma once
@@ -22,8 +24,8 @@ namespace aspen::storage::rocksdb {
 // An integer that RocksDB tells about itself; 0 if it does not.
 [[nodiscard]] std::uint64_t property(::rocksdb::DB& database, const std::string& name);
 
-// What the newest state takes in tables and write buffers. Erased rows count until they are gone,
-// so that this never falls below what is left.
+// What the newest state takes in tables, blob files and write buffers. Erased rows count until they
+// are gone, so that this never falls below what is left.
 [[nodiscard]] std::uint64_t bytes_in_use(::rocksdb::DB& database);
 
 class Reclaimer {
@@ -53,17 +55,21 @@ class Reclaimer {
   void run();
   void look();
   void serve_request();
-  [[nodiscard]] bool has_room(std::uint64_t used_bytes) const;
+  [[nodiscard]] std::uint64_t free_bytes() const;
+  [[nodiscard]] bool has_room() const;
   [[nodiscard]] bool worth_it(bool room_is_scarce) const;
-  void rewrite(std::uint64_t used_bytes, const ::rocksdb::CompactRangeOptions& options = {});
+  void rewrite(const ::rocksdb::CompactRangeOptions& options = {});
+  // `any_garbage`: as in BlobRewriteRules.
+  void collect_blobs(bool any_garbage);
 
   ::rocksdb::DB& database_;
   const std::uint64_t quota_bytes_;
   bool urgent_ = false;  // the quota was exceeded, and nothing was rewritten since
   Situation judged_;
-  Clock::time_point urgent_from_;  // not again before, if the quota is exceeded
-  Clock::time_point from_;         // and if it is not
-  mutable std::mutex mutex_;       // of `ends_` and the requests
+  std::uint64_t blobs_judged_ = 0;  // the version
+  Clock::time_point urgent_from_;   // not again before, if the quota is exceeded
+  Clock::time_point from_;          // and if it is not
+  mutable std::mutex mutex_;        // of `ends_` and the requests
   std::condition_variable wake_;
   bool ends_ = false;
   std::uint64_t requests_ = 0;

@@ -191,7 +191,8 @@ StateSizes RocksdbStateStore::sizes() const {
   if (database->db() == nullptr) return {};
   ::rocksdb::DB& db = *database->db();
   StateSizes sizes;
-  sizes.on_disk_bytes = property(db, ::rocksdb::DB::Properties::kTotalSstFilesSize);
+  sizes.on_disk_bytes = property(db, ::rocksdb::DB::Properties::kTotalSstFilesSize) +
+                        property(db, ::rocksdb::DB::Properties::kTotalBlobFileSize);
   sizes.in_use_bytes = bytes_in_use(db);
   // The cache's usage counts the write buffers.
   sizes.memory_bytes = settings_->cache->GetUsage() +

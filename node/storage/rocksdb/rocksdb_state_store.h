@@ -46,7 +46,8 @@ struct RocksdbOptions {
   std::uint64_t background_bytes_per_second = 128ULL * 1024 * 1024;
   // Above it erased rows give their space back at once, not in due time; 0: no quota.
   std::uint64_t quota_bytes = 0;
-  std::size_t open_files_max = limits::state_store_open_files_max;  // of tables
+  std::size_t open_files_max = limits::state_store_open_files_max;  // tables and blob files
+  std::size_t cpus = 1;           // of the node, for the number of background threads
   ::rocksdb::Env* env = nullptr;  // null: the real one; outlives the store
 };
 

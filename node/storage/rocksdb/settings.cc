@@ -21,10 +21,14 @@ namespace {
 
 constexpr std::size_t mib = 1024 * 1024;
 constexpr double index_share = 0.3;  // of the cache, kept for indexes and filters
+constexpr double block_share = 0.5;  // kept for the tables' other blocks, against large values
 constexpr double bloom_bits = 10;
 constexpr double memtable_bloom_share = 0.02;
 constexpr std::size_t protection_bytes = 8;
 constexpr std::size_t checkpoint_cache_bytes = 16 * mib;
+
+// From this size on a value is stored in a blob file.
+constexpr std::size_t blob_bytes_min = 1024;
 
 // A run of deletions this dense makes a file worth compacting by itself: what physical deletion
 // leaves behind goes before it is in the way of scans.
@@ -40,6 +44,7 @@ void set_memory(RocksdbSettings& out, std::uint64_t memory_bytes) {
   ::rocksdb::LRUCacheOptions cache;
   cache.capacity = memory_bytes;
   cache.high_pri_pool_ratio = index_share;
+  cache.low_pri_pool_ratio = block_share;
   out.cache = ::rocksdb::NewLRUCache(cache);
 
   const std::size_t buffer = write_buffer_bytes(memory_bytes);
@@ -74,8 +79,26 @@ void set_tables(::rocksdb::Options& options, const std::shared_ptr<::rocksdb::Ca
   options.table_factory.reset(::rocksdb::NewBlockBasedTableFactory(table));
 }
 
-void set_compaction(::rocksdb::Options& o, std::uint64_t bytes_per_second) {
-  o.max_background_jobs = 2;
+// Key-value separation: a large value is written once, by the flush, and compactions move only a
+// reference to it. Every RocksDB from 7.8 on reads blob files whatever its options say, so this is
+// no new format.
+void set_blobs(::rocksdb::Options& o, const std::shared_ptr<::rocksdb::Cache>& cache) {
+  o.enable_blob_files = true;
+  o.min_blob_size = blob_bytes_min;
+  o.blob_file_size = 128 * mib;
+  // Values get what tables leave of the cache. A new one is read soon, as a previous value.
+  o.blob_cache = cache;
+  o.prepopulate_blob_cache = ::rocksdb::PrepopulateBlobCache::kFlushOnly;
+  o.blob_compression_type = ::rocksdb::kLZ4Compression;
+  // The library's own garbage collection rewrites the oldest quarter of the files in every
+  // compaction, garbage or not. The Reclaimer asks for it when it pays.
+  o.enable_blob_garbage_collection = false;
+}
+
+void set_compaction(::rocksdb::Options& o, const RocksdbOptions& wanted) {
+  // One flushes. Of the others, one is left for the newest tables while the Reclaimer has one.
+  o.max_background_jobs = static_cast<int>(std::clamp<std::size_t>(wanted.cpus / 2, 3, 8));
+  const std::uint64_t bytes_per_second = wanted.background_bytes_per_second;
   o.max_subcompactions = 1;
   o.level_compaction_dynamic_level_bytes = true;
   o.target_file_size_base = 32 * mib;
@@ -121,7 +144,8 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
   o.max_open_files = static_cast<int>(options.open_files_max);
   set_memory(out, options.memory_bytes);
   set_tables(o, out.cache);
-  set_compaction(o, options.background_bytes_per_second);
+  set_blobs(o, out.cache);
+  set_compaction(o, options);
 
   // The library's own log and manifest stay small.
   o.info_log_level = ::rocksdb::WARN_LEVEL;
@@ -139,6 +163,8 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
 ::rocksdb::Options options_for_checkpoint(const RocksdbSettings& settings) {
   ::rocksdb::Options options = settings.options;
   options.create_if_missing = false;
+  options.blob_cache = nullptr;
+  options.prepopulate_blob_cache = ::rocksdb::PrepopulateBlobCache::kDisable;
   constexpr int one_shard = 0;
   set_tables(options, ::rocksdb::NewLRUCache(checkpoint_cache_bytes, one_shard));
   return options;

@@ -12,8 +12,10 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <thread>
 
+#include "node/base/prng.h"
 #include "tests/contract/state_store_contract.h"
 #include "tests/support/eventually.h"
 #include "tests/support/temporary_folder.h"
@@ -70,6 +72,14 @@ StateBatch one_row(const std::string& key, const std::string& value) {
   StateBatch batch;
   batch.put(key, value);
   return batch;
+}
+
+// It cannot be compressed.
+std::string noise(std::size_t size_bytes, std::uint64_t seed = 1) {
+  Prng random(seed);
+  std::string text(size_bytes, '\0');
+  for (char& byte : text) byte = static_cast<char>(random.next());
+  return text;
 }
 
 TEST(RocksdbStateStore, ACleanStopLosesNothing) {
@@ -168,7 +178,7 @@ TEST(RocksdbStateStore, OverItsQuotaItGivesBackWhateverWasErased) {
   StateBatch erased;
   for (int i = 0; i < 200; ++i) {
     const std::string key = "large" + std::to_string(i);
-    ASSERT_TRUE(store->write(one_row(key, std::string(100'000, 'x'))).has_value());
+    ASSERT_TRUE(store->write(one_row(key, noise(100'000))).has_value());
     erased.erase(key);
   }
   ASSERT_GT(store->sizes().in_use_bytes, options.quota_bytes);
@@ -185,7 +195,7 @@ TEST(RocksdbStateStore, ReclaimGivesBackAllThatWasErased) {
   const auto store = must_open(options_for(directory.path()));
   StateBatch rows;
   for (int i = 0; i < 1000; ++i) rows.put("small" + std::to_string(i), "1");
-  rows.put("large", std::string(2 * mib, 'x'));
+  rows.put("large", noise(2 * mib));
   ASSERT_TRUE(store->write(rows).has_value());
   ASSERT_TRUE(store->checkpoint(directory.path() + "/flushed").has_value());
   StateBatch erased;
@@ -196,6 +206,142 @@ TEST(RocksdbStateStore, ReclaimGivesBackAllThatWasErased) {
   ASSERT_TRUE(support::eventually([&] { return !store->reclaiming(); }));
   EXPECT_LT(store->sizes().in_use_bytes, mib / 4);
   EXPECT_EQ(**store->get("small1"), "1");
+}
+
+// ---- large values
+
+class LargeValues : public testing::Test {
+ protected:
+  static constexpr std::uint64_t rows = 1000;
+  static constexpr std::size_t value_bytes = 4096;
+
+  static std::string key(std::uint64_t number) { return "key" + std::to_string(number); }
+  void flush() { ASSERT_TRUE(store->checkpoint(folder.path() + "/" + key(++flushes)).has_value()); }
+  // Each of the four files has a quarter of every run of keys.
+  void SetUp() override {
+    for (std::uint64_t file = 0; file < 4; ++file) {
+      for (std::uint64_t i = file; i < rows; i += 4) {
+        ASSERT_TRUE(store->write(one_row(key(i), noise(value_bytes, i))).has_value());
+      }
+      flush();
+    }
+  }
+  void erase_below(std::uint64_t end) {
+    StateBatch batch;
+    for (std::uint64_t i = 0; i < end; ++i) batch.erase(key(i));
+    ASSERT_TRUE(store->write(batch).has_value());
+    flush();
+  }
+  void expect_from(std::uint64_t first) const {
+    for (std::uint64_t i = first; i < rows; ++i) {
+      ASSERT_EQ(store->get(key(i)).value(), noise(value_bytes, i)) << i;
+    }
+  }
+  void reclaim() {
+    store->reclaim();
+    ASSERT_TRUE(support::eventually([&] { return !store->reclaiming(); }));
+  }
+  [[nodiscard]] std::set<std::filesystem::path> blob_files() const {
+    std::set<std::filesystem::path> found;
+    for (const auto& file : std::filesystem::directory_iterator(folder.path() + "/state/db")) {
+      if (file.path().extension() == ".blob") found.insert(file.path());
+    }
+    return found;
+  }
+
+  support::TemporaryFolder folder;
+  std::unique_ptr<RocksdbStateStore> store = must_open(options_for(folder.path() + "/state"));
+  std::uint64_t flushes = 0;
+};
+
+TEST_F(LargeValues, ACompactionOfTheTablesDoesNotRewriteThem) {
+  const auto before = blob_files();
+  ASSERT_EQ(before.size(), 4U);
+  StateBatch small;
+  small.erase("small");
+  ASSERT_TRUE(store->write(small).has_value());
+  reclaim();
+  EXPECT_EQ(blob_files(), before);
+  EXPECT_GE(store->sizes().in_use_bytes, rows * value_bytes);
+  EXPECT_GE(store->sizes().on_disk_bytes, rows * value_bytes);
+  expect_from(0);
+}
+
+TEST_F(LargeValues, TheyAreCompressed) {
+  const std::uint64_t before = store->sizes().on_disk_bytes;
+  ASSERT_TRUE(store->write(one_row("plain", std::string(mib, 'x'))).has_value());
+  flush();
+  EXPECT_LT(store->sizes().on_disk_bytes, before + mib / 10);
+}
+
+TEST_F(LargeValues, FilesThatAreMostlyGarbageAreRewrittenUnasked) {
+  erase_below(800);
+  EXPECT_TRUE(support::eventually([&] { return store->sizes().in_use_bytes < 250 * value_bytes; }));
+  expect_from(800);
+}
+
+TEST_F(LargeValues, ReclaimGivesBackAnyGarbage) {
+  erase_below(100);
+  reclaim();
+  EXPECT_LT(store->sizes().in_use_bytes, 950 * value_bytes);
+  expect_from(100);
+}
+
+TEST_F(LargeValues, ASnapshotKeepsWhatItReads) {
+  const auto view = store->snapshot();
+  erase_below(800);
+  reclaim();
+  EXPECT_EQ(view->get(key(7)).value(), noise(value_bytes, 7));
+}
+
+void flip_bit(const std::filesystem::path& path, std::uintmax_t offset) {
+  std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
+  const int byte = file.seekg(static_cast<std::streamoff>(offset)).get();
+  file.seekp(static_cast<std::streamoff>(offset)).put(static_cast<char>(byte ^ 16));
+}
+
+TEST_F(LargeValues, VerifyingFindsAFlippedBitInAnyFieldAndNamesTheFile) {
+  const auto verify = [this] {
+    Result<std::string> name = store->verify_file_after("");
+    while (name && !name->empty()) name = store->verify_file_after(*name);
+    return name.has_value();
+  };
+  ASSERT_TRUE(verify());
+  const std::filesystem::path file = *blob_files().begin();
+  const std::uintmax_t size = std::filesystem::file_size(file);
+  for (std::uintmax_t i = 0; i < 100; ++i) {
+    const std::uintmax_t offset = i < 70 ? i : size - (100 - i);
+    flip_bit(file, offset);
+    EXPECT_FALSE(verify()) << offset;
+    flip_bit(file, offset);
+  }
+  EXPECT_NE(store->damage().value().find(file.filename()), std::string::npos);
+  std::filesystem::resize_file(file, size - 32);
+  EXPECT_FALSE(verify());
+}
+
+TEST_F(LargeValues, AReadOfAFlippedBitFails) {
+  store.reset();
+  flip_bit(*blob_files().begin(), 1000);
+  store = must_open(options_for(folder.path() + "/state"));
+  const std::array keys{key(0), key(1)};
+  EXPECT_EQ(store->get(key(0)).error().code, Code::corrupt);
+  EXPECT_EQ(store->multi_get(keys, mib).error().code, Code::corrupt);
+  const auto scan = store->iterator("", "");
+  scan->seek("");
+  ASSERT_FALSE(scan->valid());
+  EXPECT_EQ(scan->status().error().code, Code::corrupt);
+  EXPECT_TRUE(store->damage().has_value());
+}
+
+TEST_F(LargeValues, AMissingFileIsDamage) {
+  const std::filesystem::path first = *blob_files().begin();
+  store.reset();
+  std::filesystem::remove(first);
+  const auto read = RocksdbStateStore::open(options_for(folder.path() + "/state"))
+                        .and_then([](const auto& opened) { return opened->get(key(0)); });
+  ASSERT_FALSE(read.has_value());
+  EXPECT_EQ(read.error().code, Code::corrupt);
 }
 
 // ---- a full disk
