@@ -22,8 +22,10 @@ namespace {
 
 constexpr std::size_t parts_per_call_max = 256;
 static_assert(parts_per_call_max <= IOV_MAX, "one call of pwritev takes them");
-constexpr std::size_t zero_block_bytes = 1024 * 1024;
-constexpr std::uint64_t zero_blocks_per_sync = 4;
+// The kernel caches a write in folios of its size, and each later append and sync handles the
+// whole folio. With 1 MiB an append took half as much CPU again.
+constexpr std::size_t zero_block_bytes = 16 * 1024;
+constexpr std::uint64_t zero_blocks_per_sync = 256;
 
 tl::unexpected<Error> failed(const char* what, int error) noexcept {
   const auto detail = static_cast<std::uint64_t>(error);
