@@ -21,7 +21,8 @@ ClientPort::ClientPort(const Options& options, const Parts& parts)
 Result<std::unique_ptr<ClientPort>> ClientPort::start(const Options& options, const Parts& parts) {
   auto port = std::make_unique<ClientPort>(options, parts);
   auto server = net::http::Server::open(
-      {options.listen, net::http::Mode::api, options.control_socket, options.memory_bytes},
+      {options.listen, net::http::Mode::api, options.control_socket, options.memory_bytes,
+       options.threads},
       {port->services_.router(), parts.clock, parts.admission, parts.certificates, parts.log});
   if (!server) return tl::unexpected(server.error());
   port->server_ = std::move(*server);

@@ -24,7 +24,7 @@ constexpr std::size_t superseded_bytes_max = 2 * limits::request_bytes_max;
 }  // namespace
 
 Reading BatchBuilder::reading() const noexcept {
-  return Reading(view_, {revision_seen(), state_.compact_revision}, {&overlay_, &batch_});
+  return Reading(view_, {revision_seen(), state_.compact_revision}, {&overlay_, &batch_, &known_});
 }
 
 bool BatchBuilder::must_start_a_batch(const Request& request) const {
@@ -121,10 +121,6 @@ Result<BatchBuilder::Before> BatchBuilder::before(std::string_view key) const {
   if (const Pending* pending = overlay_.find(key)) {
     ASPEN_ASSERT(pending->meta.mod <= next_revision());
     return Before{pending->live, pending->meta};
-  }
-  if (const RecentKeys::Slot* slot = known_.find(key)) {
-    ASPEN_ASSERT(slot->meta.mod <= state_.revision);
-    return Before{slot->live, slot->meta};
   }
   const auto found = reading().find(key);
   if (!found) return tl::unexpected(found.error());

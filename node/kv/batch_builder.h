@@ -26,8 +26,7 @@ class BatchBuilder {
  public:
   // `view` shows the state that `state` describes; `known` and `ends` are true to it. All outlive
   // the builder.
-  BatchBuilder(const StateView& view, const State& state, const RecentKeys& known,
-               const LeaseEnds& ends)
+  BatchBuilder(const StateView& view, const State& state, RecentKeys& known, const LeaseEnds& ends)
       : view_(view), known_(known), ends_(ends), state_(state) {}
   BatchBuilder(const BatchBuilder&) = delete;
   BatchBuilder& operator=(const BatchBuilder&) = delete;
@@ -117,7 +116,7 @@ class BatchBuilder {
   }
 
   const StateView& view_;
-  const RecentKeys& known_;
+  RecentKeys& known_;
   const LeaseEnds& ends_;
   State state_;
   Overlay overlay_;

@@ -17,6 +17,14 @@ const Overlay::Map& entries_or_none(const Overlay* overlay) {
   return overlay == nullptr ? none : overlay->entries();
 }
 
+// Whether the version in `row`, the key's newest up to `revision`, was not live any more then.
+bool gone_at(Revision revision, const ErasedRanges& erased, std::string_view row,
+             const layout::Version& version) {
+  if (version.tombstone) return true;
+  const Revision erased_at = erased.erased_at(row, version.meta.mod);
+  return erased_at != 0 && erased_at <= revision;
+}
+
 }  // namespace
 
 KeyInterval interval_of(std::string_view key, std::string_view range_end) noexcept {
@@ -102,12 +110,6 @@ HistoryCursor::HistoryCursor(const StateView& view, KeyInterval interval, Revisi
   settle();
 }
 
-bool HistoryCursor::gone(const layout::Version& version) const {
-  if (version.tombstone) return true;
-  const Revision erased = erased_.erased_at(rows_->key(), version.meta.mod);
-  return erased != 0 && erased <= revision_;
-}
-
 void HistoryCursor::fail_with(const Error& error) noexcept {
   error_ = error;
   valid_ = false;
@@ -124,7 +126,7 @@ void HistoryCursor::settle() {
     }
     const auto version = layout::decode_version(*mod, rows_->value());
     if (!version) return fail_with(version.error());
-    if (!gone(*version)) {
+    if (!gone_at(revision_, erased_, rows_->key(), *version)) {
       version_ = *version;
       valid_ = true;
       ASPEN_ASSERT(version_.meta.mod <= revision_);
@@ -157,6 +159,30 @@ void HistoryCursor::next() {
 Result<void> HistoryCursor::status() const {
   if (error_.code != Code::ok) return tl::unexpected(error_);
   return rows_->status();
+}
+
+// ---- VersionLookup
+
+VersionLookup::VersionLookup(const StateView& view, Revision revision)
+    : erased_(ErasedRanges::read(view)), revision_(revision) {
+  ASPEN_ASSERT(revision > 0);
+  const layout::RowRange rows = layout::version_rows({}, {});
+  rows_ = view.iterator(rows.lower, rows.upper);
+}
+
+Result<std::optional<layout::Version>> VersionLookup::find(std::string_view key) {
+  if (!erased_) return tl::unexpected(erased_.error());
+  rows_->seek(layout::version_row(key, revision_));
+  if (!rows_->valid() || !rows_->key().starts_with(layout::version_prefix(key))) {
+    return rows_->status().map([] { return std::optional<layout::Version>(); });
+  }
+  const auto version = layout::mod_of_version_row(rows_->key()).and_then([this](Revision mod) {
+    return layout::decode_version(mod, rows_->value());
+  });
+  if (!version) return tl::unexpected(version.error());
+  ASPEN_ASSERT(version->meta.mod <= revision_);
+  if (gone_at(revision_, *erased_, rows_->key(), *version)) return std::nullopt;
+  return *version;
 }
 
 }  // namespace aspen::kv

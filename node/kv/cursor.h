@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -73,8 +74,6 @@ class HistoryCursor {
 
  private:
   void settle();
-  // Whether the version under the cursor was not live any more at the revision.
-  [[nodiscard]] bool gone(const layout::Version& version) const;
   // Behind all rows of the current key that are not newer than `mod`.
   void skip_to(Revision mod);
   void fail_with(const Error& error) noexcept;
@@ -85,6 +84,22 @@ class HistoryCursor {
   layout::Version version_;
   Error error_;
   bool valid_ = false;
+};
+
+// Single keys as they were at a revision. A lookup reads one version, however many the key has.
+class VersionLookup {
+ public:
+  // Precondition: revision > 0.
+  VersionLookup(const StateView& view, Revision revision);
+
+  // Nothing if the key was not live. The value is a view until the next call.
+  // Possible errors: io_error, corrupt.
+  [[nodiscard]] Result<std::optional<layout::Version>> find(std::string_view key);
+
+ private:
+  std::unique_ptr<StateIterator> rows_;
+  Result<ErasedRanges> erased_;
+  Revision revision_;
 };
 
 }  // namespace aspen::kv

@@ -1,5 +1,6 @@
 #include "node/kv/history.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -167,6 +168,13 @@ Result<History> read_history(const StateView& view, const HistoryRange& range,
   }
   ASPEN_ASSERT(history.first <= history.last);
   return history;
+}
+
+const KeyValue* replaced_by(const History& history, const Event& event) noexcept {
+  const auto found = std::ranges::lower_bound(history.replaced, event.key, {}, &KeyValue::key);
+  const bool is_it = found != history.replaced.end() && found->key == event.key &&
+                     found->mod_revision == event.previous;
+  return is_it ? &*found : nullptr;
 }
 
 Result<std::optional<KeyValue>> pair_before(const StateView& view, const Event& event) {

@@ -29,6 +29,8 @@ struct History {
   StateBatch rows;  // as layout.h describes them: each change behind the version that it made
   // > 0: this is a part of one large delete, and the rest of it begins with this change.
   std::uint32_t next_change = 0;
+  // Versions that these changes replaced, by key: those that the writer had in memory anyway.
+  std::vector<KeyValue> replaced{};
 
   [[nodiscard]] bool empty() const noexcept { return last < first; }
 };
@@ -51,6 +53,9 @@ struct Event {
 // above `from`. Possible errors: io_error, corrupt.
 [[nodiscard]] Result<History> read_history(const StateView& view, const HistoryRange& range,
                                            std::size_t bytes_max);
+
+// Null if it is not among `history.replaced`; then pair_before() reads it.
+[[nodiscard]] const KeyValue* replaced_by(const History& history, const Event& event) noexcept;
 
 // The pair as it was before `event`; none if there was none, or a compaction has removed it.
 // Possible errors: io_error, corrupt.

@@ -17,6 +17,10 @@ constexpr std::int64_t span_growth_max = 4;
 // A walk at a past revision reads values, so a key costs about as much as this many change rows.
 constexpr std::int64_t changes_per_walked_key = 16;
 
+// For as many lists at a time, if their bounds are no longer.
+constexpr std::size_t carried_max = 128;
+constexpr std::size_t carried_key_bytes_max = 4096;
+
 // An empty upper bound is beyond every key.
 bool below(std::string_view key, std::string_view upper) noexcept {
   return upper.empty() || key < upper;
@@ -92,8 +96,49 @@ Result<std::optional<std::int64_t>> KeyCounts::count(const Source& source, KeyIn
   });
 }
 
+Result<std::optional<std::vector<std::string_view>>> KeyCounts::deleted_since(const Source& source,
+                                                                              KeyInterval range,
+                                                                              Revision revision) {
+  ASPEN_ASSERT(revision < source.current);
+  if (revision <= too_old_) return std::nullopt;
+  const auto covered = [&] { return revision_ == source.current && journal_after_ <= revision; };
+  if (!covered()) {
+    // Counting brings the journal up to date and extends it, where that is cheaper than a walk.
+    if (const auto keys = count(source, range, revision); !keys)
+      return tl::unexpected(keys.error());
+    if (!covered()) return std::nullopt;
+  }
+  std::vector<std::string_view> keys;
+  for (auto event = journal_.rbegin(); event != journal_.rend(); ++event) {
+    if (event->revision <= revision) break;
+    if (event->delta < 0 && holds(range, event->key)) keys.emplace_back(event->key);
+  }
+  std::sort(keys.begin(), keys.end());
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  return keys;
+}
+
+void KeyCounts::remember(KeyInterval range, Revision revision, std::int64_t keys) {
+  ASPEN_ASSERT(keys > 0);
+  if (range.lower.size() + range.upper.size() > carried_key_bytes_max) return;
+  if (carried_.size() == carried_max) carried_.pop_front();
+  carried_.push_back({std::string(range.lower), std::string(range.upper), revision, keys});
+}
+
+std::optional<std::int64_t> KeyCounts::recall(KeyInterval range, Revision revision) {
+  const auto found = std::ranges::find_if(carried_, [&](const Carried& each) {
+    return each.revision == revision && each.lower == range.lower && each.upper == range.upper;
+  });
+  if (found == carried_.end()) return std::nullopt;
+  const std::int64_t keys = found->keys;
+  carried_.erase(found);
+  return keys;
+}
+
 void KeyCounts::clear(Revision revision) {
+  std::deque<Carried> carried = std::move(carried_);
   *this = KeyCounts(tuning_);
+  carried_ = std::move(carried);
   revision_ = journal_after_ = revision;
 }
 
@@ -151,7 +196,10 @@ Result<std::int64_t> KeyCounts::growth(const StateView& view, KeyInterval range,
   };
   const auto read = for_each_event(view, revision, journal_after_, add);
   if (!read) return tl::unexpected(read.error());
-  if (bytes > tuning_.journal_bytes_max) return grown;
+  if (bytes > tuning_.journal_bytes_max) {
+    too_old_ = std::max(too_old_, revision);
+    return grown;
+  }
   std::move(older.rbegin(), older.rend(), std::front_inserter(journal_));
   journal_after_ = revision;
   journal_bytes_ = bytes;

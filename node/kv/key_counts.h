@@ -5,7 +5,8 @@
 // It remembers the counts of spans of keys that it has walked once, and brings them up to date from
 // the change rows when it is next asked. So it is only a cache: writes pay nothing for it, nothing
 // of it is stored, and a count is exact whatever it holds. A journal of recent creations and
-// deletions corrects the count back to a past revision.
+// deletions corrects the count back to a past revision. And the count of what a page leaves is
+// carried to the next page, so a list that outlives the journal does not count again.
 //
 // Owner and thread: one reader, which shows it views of one history. Bound: Tuning, however many
 // keys there are; beyond it, spans are merged.
@@ -19,6 +20,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "node/base/error.h"
 #include "node/kv/cursor.h"
@@ -49,6 +51,15 @@ class KeyCounts {
   // Possible errors: those of the view. Spans that were counted by then are kept.
   [[nodiscard]] Result<std::optional<std::int64_t>> count(const Source& source, KeyInterval range,
                                                           Revision revision);
+  // The keys of the range that were deleted after `revision`, ascending; views until the next call.
+  // Nothing if the journal cannot reach back so far. Preconditions and errors: as count().
+  [[nodiscard]] Result<std::optional<std::vector<std::string_view>>> deleted_since(
+      const Source& source, KeyInterval range, Revision revision);
+
+  // A count at a revision never changes. The last few that are remembered can be recalled once.
+  void remember(KeyInterval range, Revision revision, std::int64_t keys);
+  [[nodiscard]] std::optional<std::int64_t> recall(KeyInterval range, Revision revision);
+
   [[nodiscard]] std::size_t memory_bytes() const noexcept { return spans_bytes_ + journal_bytes_; }
 
  private:
@@ -62,6 +73,13 @@ class KeyCounts {
     Revision revision = 0;
     std::string key;
     int delta = 0;
+  };
+
+  struct Carried {
+    std::string lower;
+    std::string upper;
+    Revision revision = 0;
+    std::int64_t keys = 0;
   };
 
   [[nodiscard]] Result<void> catch_up(const Source& source);
@@ -87,6 +105,8 @@ class KeyCounts {
   std::deque<Event> journal_;                   // all events after `journal_after_`
   Revision journal_after_ = 0;
   std::size_t journal_bytes_ = 0;
+  Revision too_old_ = 0;         // the journal cannot be extended back to this revision
+  std::deque<Carried> carried_;  // oldest first
 };
 
 }  // namespace aspen::kv

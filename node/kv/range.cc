@@ -71,7 +71,6 @@ class Reading::Selection {
 
   // The walk may end before the range does.
   [[nodiscard]] bool in_parts() const noexcept { return part_bytes_ > 0; }
-  [[nodiscard]] std::size_t part_bytes() const noexcept { return part_bytes_; }
   // Its limit is reached, or what it holds is enough.
   [[nodiscard]] bool part_is_full() const noexcept {
     if (!in_parts()) return false;
@@ -86,6 +85,8 @@ class Reading::Selection {
     return request_.count_only || (!sorted_ && more_);
   }
 
+  [[nodiscard]] bool is_cut() const noexcept { return in_parts() && more_; }
+
   void count_one() noexcept { ++count_; }
   // Keys are left behind the part.
   Result<void> cut() noexcept {
@@ -97,17 +98,20 @@ class Reading::Selection {
   [[nodiscard]] Result<void> offer(std::string_view key, const Found& found,
                                    std::optional<std::string_view> value) {
     if (counts_only() || !passes_filters(request_, found.meta)) return {};
-    if (!sorted_ && found_.size() == limit_) {
+    if (!sorted_ && found_.size() + waiting_.size() == limit_) {
       more_ = true;
       return {};
     }
     FoundKey one{std::string(key), found, {}, count_};
     if (value) one.value.emplace(*value);
-    if (!by_value_ || value) return accept(std::move(one));
+    // A part reads values as it goes, or it would walk over far more keys than it can hold.
+    const bool waits = by_value_ ? !value : in_parts() && wants_values();
+    if (!waits) return accept(std::move(one));
     waiting_bytes_ += one.cost_bytes();
     waiting_.push_back(std::move(one));
     const bool full = waiting_.size() == limits::read_batch_keys_max ||
-                      waiting_bytes_ >= limits::read_batch_bytes_max;
+                      waiting_bytes_ >= limits::read_batch_bytes_max ||
+                      (in_parts() && used_bytes_ + waiting_bytes_ >= part_bytes_);
     return full ? read_waiting() : Result<void>();
   }
 
@@ -130,6 +134,10 @@ class Reading::Selection {
   // Reads the values of those that wait, and lets them compete.
   [[nodiscard]] Result<void> read_waiting() {
     for (std::size_t done = 0; done < waiting_.size();) {
+      if (in_parts() && used_bytes_ >= part_bytes_) {
+        more_ = true;
+        break;
+      }
       const auto valued = reading_.fetch_some(std::span(waiting_).subspan(done));
       if (!valued) return tl::unexpected(valued.error());
       for (const std::size_t end = done + *valued; done < end; ++done) {
@@ -204,6 +212,47 @@ Result<void> Reading::select_latest(const RangeRequest& request, Selection& out)
   return cursor.status();
 }
 
+// Most keys have not changed since, and their small rows say so. Only the others are looked up
+// among the versions, where every step reads a value.
+Result<void> Reading::select_by_keys(KeyInterval interval, Revision revision,
+                                     std::span<const std::string_view> deleted,
+                                     Selection& out) const {
+  ASPEN_ASSERT(revision < revisions_.current);
+  ASPEN_ASSERT(deleted.empty() || deleted.front() >= interval.lower);
+  std::optional<VersionLookup> versions;
+  const auto offer = [&](std::string_view key, const layout::Meta* now) -> Result<void> {
+    std::optional<layout::Version> then;
+    if (now == nullptr || now->mod > revision) {
+      if (!versions) versions.emplace(view_, revision);
+      const auto found = versions->find(key);
+      if (!found || !*found) return found.map([](const auto&) {});
+      then = *found;
+    }
+    if (out.part_is_full()) return out.cut();
+    out.count_one();
+    const bool valued = then && out.wants_values();
+    return out.offer(key, {then ? then->meta : *now, std::nullopt},
+                     valued ? std::optional(then->value) : std::nullopt);
+  };
+  LatestCursor keys(view_, nullptr, interval);
+  while ((keys.valid() || !deleted.empty()) && !out.is_cut()) {
+    Result<void> offered;
+    if (!deleted.empty() && (!keys.valid() || deleted.front() <= keys.key())) {
+      if (keys.valid() && deleted.front() == keys.key()) keys.next();
+      offered = offer(deleted.front(), nullptr);
+      deleted = deleted.subspan(1);
+    } else {
+      const auto meta = keys.meta();
+      if (!meta) return tl::unexpected(meta.error());
+      if (meta->mod > revisions_.current) return tl::unexpected(errors::row_from_future);
+      if (meta->create <= revision) offered = offer(keys.key(), &*meta);
+      keys.next();
+    }
+    if (!offered) return offered;
+  }
+  return keys.status();
+}
+
 Result<void> Reading::select_at(const RangeRequest& request, Revision revision,
                                 Selection& out) const {
   ASPEN_ASSERT(revision > 0);
@@ -221,6 +270,11 @@ Result<void> Reading::select_at(const RangeRequest& request, Revision revision,
     interval = interval_of(request.key, request.range_end);
   }
   if (interval.empty()) return {};
+  if (counts_ != nullptr && !request.range_end.empty()) {
+    const auto deleted = counts_->deleted_since(source(), interval, revision);
+    if (!deleted) return tl::unexpected(deleted.error());
+    if (*deleted) return select_by_keys(interval, revision, **deleted, out);
+  }
   HistoryCursor cursor(view_, interval, revision);
   for (; cursor.valid(); cursor.next()) {
     if (out.part_is_full()) return out.cut();
@@ -237,30 +291,30 @@ Result<void> Reading::select_at(const RangeRequest& request, Revision revision,
   return cursor.status();
 }
 
-Result<RangeResponse> Reading::part(const RangeRequest& request, Selection& selection,
-                                    RangeResponse response) const {
-  std::vector<FoundKey>& found = selection.found();
-  auto kvs = first_pairs(found, selection.part_bytes());
-  if (!kvs) return tl::unexpected(kvs.error());
-  response.kvs = std::move(*kvs);
-  response.more = response.more || response.kvs.size() < found.size();
-  if (!response.more) return response;
-  ASPEN_ASSERT(!response.kvs.empty());
-  response.count = found[response.kvs.size() - 1].position;
-  if (static_cast<std::int64_t>(response.kvs.size()) != request.limit) return response;
-  // Nothing follows but the number of those that the limit left out.
+Result<std::int64_t> Reading::count_with_part(const RangeRequest& request, Revision revision,
+                                              std::span<const FoundKey> found) const {
+  ASPEN_ASSERT(!found.empty());
+  const std::int64_t passed = found.back().position;
+  ASPEN_ASSERT(passed >= static_cast<std::int64_t>(found.size()));
+  const bool last = static_cast<std::int64_t>(found.size()) == request.limit;
   RangeRequest rest;
-  rest.key = response.kvs.back().key + '\0';
+  rest.key = found.back().key + '\0';
   rest.range_end = request.range_end;
   rest.revision = request.revision;
   rest.count_only = true;
-  ByteBudget nothing(0);
-  const auto counted = range(rest, nothing);
-  if (!counted) return tl::unexpected(counted.error());
-  if (counted->count <= 0) return tl::unexpected(errors::keys_miscounted);
-  response.count += counted->count;
-  ASPEN_ASSERT(response.count > request.limit);
-  return response;
+  std::optional<std::int64_t> all;
+  if (counts_ != nullptr) all = counts_->recall(interval_of(request.key, rest.range_end), revision);
+  if (!all && last) {
+    ByteBudget nothing(0);
+    const auto counted = range(rest, nothing);
+    if (!counted) return tl::unexpected(counted.error());
+    all = passed + counted->count;
+  }
+  if (all && *all <= passed) return tl::unexpected(errors::keys_miscounted);
+  if (all && counts_ != nullptr) {
+    counts_->remember(interval_of(rest.key, rest.range_end), revision, *all - passed);
+  }
+  return last ? *all : passed;
 }
 
 Result<std::optional<std::int64_t>> Reading::known_count(const RangeRequest& request,
@@ -268,8 +322,7 @@ Result<std::optional<std::int64_t>> Reading::known_count(const RangeRequest& req
   if (counts_ == nullptr || !request.count_only || request.range_end.empty()) return std::nullopt;
   const KeyInterval interval = interval_of(request.key, request.range_end);
   if (interval.empty()) return std::nullopt;
-  auto count =
-      counts_->count({view_, revisions_.current, revisions_.compacted}, interval, revision);
+  auto count = counts_->count(source(), interval, revision);
   if (count && count->value_or(0) < 0) return tl::unexpected(errors::keys_miscounted);
   return count;
 }
@@ -298,7 +351,11 @@ Result<RangeResponse> Reading::range(const RangeRequest& request, ByteBudget& bu
   if (request.keys_only) {
     for (FoundKey& one : selection.found()) one.value.emplace();
   }
-  if (selection.in_parts()) return part(request, selection, std::move(response));
+  if (selection.in_parts() && response.more) {
+    const auto counted = count_with_part(request, revision, selection.found());
+    if (!counted) return tl::unexpected(counted.error());
+    response.count = *counted;
+  }
   auto kvs = pairs(std::move(selection.found()), budget);
   if (!kvs) return tl::unexpected(kvs.error());
   response.kvs = std::move(*kvs);

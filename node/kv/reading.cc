@@ -58,6 +58,7 @@ int order_of_meta(const Compare& compare, const layout::Meta& meta) {
 }  // namespace
 
 Result<std::optional<Found>> Reading::find(std::string_view key) const {
+  ASPEN_ASSERT((under_way_.overlay == nullptr) == (under_way_.batch == nullptr));
   if (under_way_.overlay != nullptr) {
     if (const Pending* pending = under_way_.overlay->find(key)) {
       if (!pending->live) return std::nullopt;
@@ -66,16 +67,19 @@ Result<std::optional<Found>> Reading::find(std::string_view key) const {
   }
   if (under_way_.known != nullptr) {
     if (const RecentKeys::Slot* slot = under_way_.known->find(key)) {
+      ASPEN_ASSERT(slot->meta.mod <= revisions_.current);
       if (!slot->live) return std::nullopt;
       return Found{slot->meta, std::nullopt};
     }
   }
   const auto row = view_.get(layout::key_row(key));
   if (!row) return tl::unexpected(row.error());
-  if (!*row) return std::nullopt;
-  const auto meta = layout::decode_meta(**row);
+  const auto meta = *row ? layout::decode_meta(**row) : layout::Meta{};
   if (!meta) return tl::unexpected(meta.error());
   if (meta->mod > revisions_.current) return tl::unexpected(errors::row_from_future);
+  // A transaction that compares a key usually writes it next.
+  if (under_way_.batch && under_way_.known) under_way_.known->set(key, row->has_value(), *meta);
+  if (!*row) return std::nullopt;
   return Found{*meta, std::nullopt};
 }
 
@@ -200,28 +204,10 @@ Result<void> Reading::fetch_rows(std::span<FoundKey* const> owners,
     const auto version = layout::decode_version(owners[done]->found.meta.mod, *text);
     if (!version) return tl::unexpected(version.error());
     if (version->tombstone) return tl::unexpected(missing_version());
-    owners[done]->value.emplace(version->value);
-    text.reset();
+    text->erase(0, text->size() - version->value.size());
+    owners[done]->value = std::move(text);
   }
   return {};
-}
-
-Result<std::vector<KeyValue>> Reading::first_pairs(std::vector<FoundKey>& found,
-                                                   std::size_t part_bytes) const {
-  ASPEN_ASSERT(part_bytes > 0);
-  std::vector<KeyValue> all;
-  std::size_t bytes = 0;
-  while (all.size() < found.size() && bytes < part_bytes) {
-    const auto valued = fetch_some(std::span(found).subspan(all.size()));
-    if (!valued) return tl::unexpected(valued.error());
-    for (const std::size_t end = all.size() + *valued; all.size() < end;) {
-      FoundKey& one = found[all.size()];
-      bytes += one.key.size() + one.value->size() + pair_overhead_bytes;
-      all.push_back(pair_of(std::move(one)));
-    }
-  }
-  ASPEN_ASSERT(all.size() <= found.size());
-  return all;
 }
 
 Result<std::vector<KeyValue>> Reading::pairs(std::vector<FoundKey> found,

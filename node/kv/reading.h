@@ -14,6 +14,7 @@
 
 #include "node/base/error.h"
 #include "node/kv/cursor.h"
+#include "node/kv/key_counts.h"
 #include "node/kv/layout.h"
 #include "node/kv/overlay.h"
 #include "node/kv/recent_keys.h"
@@ -21,8 +22,6 @@
 #include "node/port/state_store.h"
 
 namespace aspen::kv {
-
-class KeyCounts;
 
 // What a response or a change may still take.
 class ByteBudget {
@@ -84,7 +83,7 @@ class Reading {
   struct UnderWay {
     const Overlay* overlay = nullptr;
     const StateBatch* batch = nullptr;
-    const RecentKeys* known = nullptr;  // of `view`, which is the writer's then
+    RecentKeys* known = nullptr;  // of `view`, which is the writer's then; lookups add to it
   };
 
   Reading(const StateView& view, Revisions revisions, UnderWay under_way) noexcept
@@ -108,10 +107,6 @@ class Reading {
   // Reads the values that are not read yet. Possible errors: overloaded, io_error, corrupt.
   [[nodiscard]] Result<std::vector<KeyValue>> pairs(std::vector<FoundKey> found,
                                                     ByteBudget& budget) const;
-  // Ends when the pairs take `part_bytes`, or a little more: at least one, if any was found.
-  // Possible errors: io_error, corrupt.
-  [[nodiscard]] Result<std::vector<KeyValue>> first_pairs(std::vector<FoundKey>& found,
-                                                          std::size_t part_bytes) const;
 
   // `part_bytes` > 0: the answer may be a part, which ends when its pairs take so much, before the
   // limit is reached. It says `more`, and counts the keys up to its last pair. Requests with an
@@ -132,9 +127,17 @@ class Reading {
   // Nothing if the range has to be walked. Possible errors: io_error, corrupt.
   [[nodiscard]] Result<std::optional<std::int64_t>> known_count(const RangeRequest& request,
                                                                 Revision revision) const;
-  // The answer that ends with what was selected, or before that. Possible errors: as range().
-  [[nodiscard]] Result<RangeResponse> part(const RangeRequest& request, Selection& selection,
-                                           RangeResponse response) const;
+  // The count of a part that leaves keys behind: up to its last pair, or if it reaches the limit,
+  // of the whole range. Possible errors: as range().
+  [[nodiscard]] Result<std::int64_t> count_with_part(const RangeRequest& request, Revision revision,
+                                                     std::span<const FoundKey> found) const;
+  [[nodiscard]] KeyCounts::Source source() const noexcept {
+    return {view_, revisions_.current, revisions_.compacted};
+  }
+  // `deleted`: the keys of the interval that were deleted after `revision`, ascending.
+  [[nodiscard]] Result<void> select_by_keys(KeyInterval interval, Revision revision,
+                                            std::span<const std::string_view> deleted,
+                                            Selection& out) const;
   [[nodiscard]] Result<void> select_at(const RangeRequest& request, Revision revision,
                                        Selection& out) const;
   // Reads values from the front on, in a step of bounded size. How many of the first have theirs

@@ -30,10 +30,10 @@ RecentKeys::RecentKeys(std::size_t bytes_max) : bytes_max_(bytes_max) {
   groups_.resize(std::bit_floor(bytes_max / 2 / group_bytes));
 }
 
-const RecentKeys::Slot* RecentKeys::find(std::string_view key) const noexcept {
+RecentKeys::Slot* RecentKeys::slot_of(std::string_view key) const noexcept {
   if (key.empty()) return nullptr;
   const std::uint64_t hash = checksum64(key);
-  const Group* group = groups_[hash & (groups_.size() - 1)].get();
+  Group* group = groups_[hash & (groups_.size() - 1)].get();
   if (group == nullptr) return nullptr;
   for (std::size_t i = 0; i < Group::places; ++i) {
     if (group->tags[i] == tag_of(hash) && group->slots[i].key == key) return &group->slots[i];
@@ -66,8 +66,20 @@ RecentKeys::Slot* RecentKeys::place_for(std::string_view key) {
   return &slot;
 }
 
+std::optional<KeyValue> RecentKeys::take(std::string_view key) {
+  Slot* slot = slot_of(key);
+  if (slot == nullptr || !slot->has_value) return std::nullopt;
+  ASPEN_ASSERT(slot->live);
+  bytes_ -= heap_bytes(slot->value);
+  slot->has_value = false;
+  const layout::Meta& meta = slot->meta;
+  KeyValue pair{slot->key, meta.create, meta.mod, meta.version, {}, meta.lease};
+  pair.value.swap(slot->value);
+  return pair;
+}
+
 void RecentKeys::set(std::string_view key, bool live, const layout::Meta& meta) {
-  ASPEN_ASSERT(meta.mod > 0);
+  ASPEN_ASSERT(meta.mod > 0 || !live);
   Slot* slot = place_for(key);
   if (slot == nullptr) return;
   drop_value(*slot);

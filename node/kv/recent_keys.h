@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,7 +26,7 @@ class RecentKeys {
   static constexpr std::size_t bytes_default = 16 * 1024 * 1024;
   static constexpr std::size_t bytes_min = 64 * 1024;
   static constexpr std::size_t key_bytes_max = 128;
-  static constexpr std::size_t value_bytes_max = 4096;
+  static constexpr std::size_t value_bytes_max = 32 * 1024;
 
   struct Slot {
     std::string key;  // empty: a free place
@@ -39,8 +40,10 @@ class RecentKeys {
   explicit RecentKeys(std::size_t bytes_max);
 
   // Null if the key is not known here, which says nothing about the store.
-  [[nodiscard]] const Slot* find(std::string_view key) const noexcept;
+  [[nodiscard]] const Slot* find(std::string_view key) const noexcept { return slot_of(key); }
   void set_live(std::string_view key, const layout::Meta& meta, std::string_view value);
+  // The newest version, if its value is here; afterwards the value is not.
+  [[nodiscard]] std::optional<KeyValue> take(std::string_view key);
   // Its value is not known, or the key was deleted.
   void set(std::string_view key, bool live, const layout::Meta& meta);
   void clear() noexcept;
@@ -55,6 +58,7 @@ class RecentKeys {
     std::size_t next = 0;  // who comes takes this one
   };
 
+  [[nodiscard]] Slot* slot_of(std::string_view key) const noexcept;
   // Null if the key is too long to be kept.
   [[nodiscard]] Slot* place_for(std::string_view key);
   void drop_value(Slot& slot) noexcept;

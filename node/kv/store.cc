@@ -129,14 +129,18 @@ Result<Applied> Store::apply(std::span<const Entry> entries) {
   state_ = builder.state();
   applied.history.last = state_.revision;
   applied.history.rows = std::move(builder.batch());
-  remember(builder.overlay(), applied.history.rows);
+  remember(builder.overlay(), applied.history);
   ends_.follow(builder.leases());
   if (config) config_ = std::move(config);
   return applied;
 }
 
-void Store::remember(const Overlay& overlay, const StateBatch& rows) {
+void Store::remember(const Overlay& overlay, History& history) {
+  const StateBatch& rows = history.rows;
   for (const auto& [key, pending] : overlay.entries()) {
+    if (keeps_replaced_) {
+      if (auto replaced = known_.take(key)) history.replaced.push_back(std::move(*replaced));
+    }
     if (!pending.live) {
       known_.set(key, false, pending.meta);
       continue;

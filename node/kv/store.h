@@ -112,13 +112,16 @@ class Store {
   // Possible errors, and then nothing changed: no_space, io_error, corrupt.
   [[nodiscard]] Result<void> clean(std::size_t rows_max);
 
+  // From here on, apply() fills History::replaced.
+  void keep_replaced() noexcept { keeps_replaced_ = true; }
+
  private:
   enum class Step : std::uint8_t { done, needs_own_batch };
 
   Store(StateStore& state, std::size_t recent_bytes) : store_(&state), known_(recent_bytes) {}
 
   // What a batch wrote last to each key.
-  void remember(const Overlay& overlay, const StateBatch& rows);
+  void remember(const Overlay& overlay, History& history);
 
   [[nodiscard]] static Result<Step> apply_command(BatchBuilder& builder, const Entry& entry,
                                                   Applied& applied);
@@ -138,6 +141,7 @@ class Store {
   State state_;
   std::optional<AppliedConfig> config_;
   RecentKeys known_;
+  bool keeps_replaced_ = false;
   LeaseEnds ends_;
   std::optional<Erasure> erasure_;
 };

@@ -425,10 +425,14 @@ struct CleanStep {
 
 // ---- to the Reader: what may take long, on a state of its own
 
+// Each scan holds a copy until it is done or dropped, so the use count is its reader's load.
+using ScanToken = std::shared_ptr<const void>;
+
 struct ScanRead {
   std::unique_ptr<StateView> state;
   PendingRead read;
   ReplyHeader header;
+  ScanToken token{};
 };
 
 // ---- watches: watches/watch_actor.h

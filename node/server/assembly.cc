@@ -16,9 +16,9 @@
 #include "node/platform/posix/clock.h"
 #include "node/platform/posix/entropy.h"
 #include "node/platform/posix/file_system.h"
-#include "node/platform/posix/memory_limit.h"
 #include "node/platform/posix/open_files.h"
 #include "node/platform/posix/process_fatal.h"
+#include "node/platform/posix/resource_limits.h"
 #include "node/platform/prometheus/prometheus_telemetry.h"
 #include "node/server/actors_json.h"
 #ifndef ASPEN_WITHOUT_QUIC
@@ -55,6 +55,7 @@ constexpr std::size_t consensus_worker = 0;
 // What the workers are for, as replica::ReplicaOptions spreads the actors; the first has the links.
 constexpr const char* worker_names[] = {"consensus", "log",       "state",  "reads",
                                         "log-reads", "snapshots", "watches"};
+constexpr std::size_t client_threads_max = 8;
 constexpr Duration hand_over_time = std::chrono::seconds(2);
 constexpr Duration drain_time = std::chrono::seconds(3);
 constexpr Duration stop_time = std::chrono::seconds(10);
@@ -74,8 +75,7 @@ constexpr std::uint64_t client_memory(std::uint64_t limit) {
   return limit / 4;
 }
 
-// What answers may take together that are too large to be read in one step. They are put together,
-// then sent: by then each is in memory twice.
+// What answers may take together that are too large to be read in one step.
 constexpr std::size_t large_answers_memory(std::uint64_t limit) {
   return std::max<std::size_t>(limit / 8, limits::response_bytes_max);
 }
@@ -90,6 +90,20 @@ constexpr std::size_t answers_memory(std::uint64_t limit) {
 // The memory limit allows one client connection for each of these. One that is idle takes less than
 // 16 KiB.
 constexpr std::uint64_t client_connection_bytes = 128 * 1024;
+
+// One for each CPU. A reader has caches and a response of its own, so memory bounds them too.
+std::size_t reader_count(std::size_t cpus, std::uint64_t memory_limit) {
+  constexpr std::uint64_t memory_per_reader = 256 * 1024 * 1024;
+  constexpr std::uint64_t readers_max = 16;
+  return std::clamp<std::uint64_t>(memory_limit / memory_per_reader, 1,
+                                   std::min<std::uint64_t>(cpus, readers_max));
+}
+
+std::vector<std::string> all_worker_names(std::size_t readers) {
+  std::vector<std::string> names(std::begin(worker_names), std::end(worker_names));
+  for (std::size_t i = 2; i <= readers; ++i) names.push_back("reads-" + std::to_string(i));
+  return names;
+}
 
 // For the log.
 std::string tls_mode(const config::TlsFiles& files) {
@@ -150,6 +164,7 @@ struct Assembly::Parts {
 
   const config::NodeConfig config;
   LogSink& log;
+  const std::size_t cpus = platform::posix::cpu_limit("/");
   platform::posix::PosixClock clock;
   platform::posix::PosixEntropy entropy;
   platform::posix::PosixFileSystem files;
@@ -272,6 +287,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_state() {
   options.memory_bytes = std::max<std::uint64_t>(state_memory(limit) - recent_keys_memory(limit),
                                                  limits::state_store_memory_bytes_min);
   options.open_files_max = open_files.tables;
+  options.cpus = cpus;
   options.quota_bytes = config.quota_bytes;
   options.if_damaged = storage::rocksdb::RocksdbOptions::IfDamaged::await_install;
   if (auto full = directory.make_room_for_state()) return full;
@@ -279,7 +295,8 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_state() {
       storage::rocksdb::RocksdbStateStore::open(options);
   if (!opened) return failure("state store in " + options.directory, opened.error());
   state = std::move(*opened);
-  log.info("node", "state store open", {{"memory_limit_bytes", limit}});
+  log.info("node", "state store open",
+           {{"memory_limit_bytes", limit}, {"cpus", std::uint64_t{cpus}}});
   return nullptr;
 }
 
@@ -401,6 +418,8 @@ replica::ReplicaOptions Assembly::Parts::replica_options() const {
   options.log_bytes_max = config.log_keep_bytes;
   options.quota_bytes = config.quota_bytes;
   options.recent_keys_bytes = recent_keys_memory(memory_limit());
+  options.readers = reader_count(cpus, memory_limit());
+  options.more_read_workers = std::size(worker_names);
   options.history = {config.history_age, config.history_revisions};
   options.watch.progress_interval = config.watch_progress_interval;
   return options;
@@ -408,8 +427,8 @@ replica::ReplicaOptions Assembly::Parts::replica_options() const {
 
 std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
   actor::ThreadOptions options;
-  options.system.workers = std::size(worker_names);
-  options.names.assign(std::begin(worker_names), std::end(worker_names));
+  options.names = all_worker_names(replica_options().readers);
+  options.system.workers = options.names.size();
   options.system.seed = entropy.u64();
   options.system.on_give_up = [this](const Error& error) {
     log.error("node", "a supervisor gave up restarting an actor; exiting", {{"error", error}});
@@ -518,6 +537,8 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
   options.memory_bytes = client_memory(memory_limit());
   options.answers_bytes_max = answers_memory(memory_limit());
   options.control_socket = control_socket();
+  // The other CPUs are for the replica. Fewer threads gather more responses in one system call.
+  options.threads = std::clamp<std::size_t>(cpus / 2, 1, client_threads_max);
   Result<std::unique_ptr<api::ClientPort>> served = api::ClientPort::start(
       options, {*requests, clock, telemetry, client_certificates.get(), &log, actors.get(),
                 peer_certificates.get(), client_admission.get(), &pages,

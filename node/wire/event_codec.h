@@ -1,14 +1,18 @@
-// Changes as etcd's clients read them (the field `events` of a WatchResponse), in protobuf's
-// encoding: made once, and sent as they are to everybody who watches.
+// Changes and pairs as etcd's clients read them, in protobuf's encoding, without its message
+// objects: each value is copied once, and the result is sent as it is, to any number of clients.
 #pragma once
+
+#include <span>
 
 #include "node/base/bytes.h"
 #include "node/kv/history.h"
 
 namespace aspen::wire {
 
-// `before`: the pair that the change replaced, for those who asked for it; null: none.
-void append_event(Writer& out, const kv::Event& event, const kv::KeyValue* before = nullptr);
+// The field `events` of a WatchResponse. `before`: the pair that the change replaced, for those who
+// asked for it; null: none.
 [[nodiscard]] Bytes encode_event(const kv::Event& event, const kv::KeyValue* before = nullptr);
+// The field `kvs` of a RangeResponse.
+[[nodiscard]] Bytes encode_range_pairs(std::span<const kv::KeyValue> pairs);
 
 }  // namespace aspen::wire

@@ -12,6 +12,7 @@
 
 #include "node/api/pipeline/pipeline.h"
 #include "node/port/clock.h"
+#include "node/wire/event_codec.h"
 
 namespace aspen::net {
 
@@ -148,6 +149,18 @@ class FakeBackend final : public pipeline::Backend {
   }
   void run(pipeline::RangePart& part, const Context& context, Done<kv::RangeResponse> done) {
     pass(on_range_part, std::move(done), part.range, context);
+  }
+  void run(pipeline::EncodedRange& whole, const Context& context,
+           const Done<pipeline::EncodedRangeResponse>& done) {
+    const Done<kv::RangeResponse> encode =
+        [done](Result<pipeline::Reply<kv::RangeResponse>>&& read) {
+          if (!read) return done(refusal<pipeline::EncodedRangeResponse>(read.error()));
+          pipeline::EncodedRangeResponse response{{}, std::move(read->body)};
+          const std::vector<kv::KeyValue> pairs = std::exchange(response.rest.kvs, {});
+          if (!pairs.empty()) response.kvs.push_back(wire::encode_range_pairs(pairs));
+          done(pipeline::Reply<pipeline::EncodedRangeResponse>{read->header, std::move(response)});
+        };
+    pass(on_range, encode, whole.range, context);
   }
   void run(pipeline::HashKv hash, const Context& context, Done<kv::HashKvResponse> done) {
     pass(on_hash_kv, std::move(done), hash.revision, context);

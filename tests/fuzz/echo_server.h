@@ -71,7 +71,7 @@ class EchoServer {
     const auto echo = [&row, answer](const rpc::CallPtr& call, std::string_view request) {
       if (row.streams()) return call->attach(std::make_shared<Echo>(call, answer));
       const std::string_view message = answer.empty() ? request : answer;
-      call->respond(message.size(), [message](char* to) { message.copy(to, message.size()); });
+      call->respond(message.size(), [message] { return rpc::Message{Bytes(message)}; });
     };
     router_.add(row, echo, rpc::etcd_status);
   }

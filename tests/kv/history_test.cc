@@ -96,6 +96,21 @@ TEST(History, ADeletionIsToldWithoutItsValueAndThePairBeforeItIsThere) {
   EXPECT_EQ(**before, (KeyValue{"a", 2, 2, 1, "1", 0}));
 }
 
+TEST(History, TheWriterPassesOnTheVersionsThatItHadInMemory) {
+  MemoryStateStore state;
+  Machine machine(state);
+  machine.store().keep_replaced();
+  ASSERT_TRUE(machine.run(put("a", "1")).has_value());
+  for (const Request& request : {Request(put("a", "2")), Request(del("a"))})
+    machine.append(request);
+  const History history = machine.apply_some(SIZE_MAX).value().history;
+  const std::vector<Event> events = events_of(history).value();
+  ASSERT_EQ(events.size(), 2U);
+  ASSERT_NE(replaced_by(history, events[0]), nullptr);
+  EXPECT_EQ(*replaced_by(history, events[0]), (KeyValue{"a", 2, 2, 1, "1", 0}));
+  EXPECT_EQ(replaced_by(history, events[1]), nullptr) << "that version is of the same batch";
+}
+
 // etcd lets a delete without an upper bound pass beside a put of the same transaction.
 class KeyChangedTwice : public testing::Test {
  protected:

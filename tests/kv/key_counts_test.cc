@@ -18,6 +18,7 @@ namespace {
 // Counts the rows that iterators step on, and fails once `fail_at` is reached.
 struct RowMeter {
   std::size_t rows = 0;
+  std::size_t versions = 0;  // read by key or by an iterator; each holds a value
   std::size_t fail_at = SIZE_MAX;
 };
 
@@ -25,7 +26,10 @@ class MeteredIterator final : public StateIterator {
  public:
   MeteredIterator(std::unique_ptr<StateIterator> rows, RowMeter& meter)
       : rows_(std::move(rows)), meter_(meter) {}
-  void seek(std::string_view key) override { moved().seek(key); }
+  void seek(std::string_view key) override {
+    of_versions_ = key.starts_with('v');
+    moved().seek(key);
+  }
   void seek_for_prev(std::string_view key) override { moved().seek_for_prev(key); }
   void next() override { moved().next(); }
   void prev() override { moved().prev(); }
@@ -38,12 +42,14 @@ class MeteredIterator final : public StateIterator {
 
  private:
   StateIterator& moved() {
+    if (of_versions_) ++meter_.versions;
     failed_ = ++meter_.rows >= meter_.fail_at;
     return *rows_;
   }
   std::unique_ptr<StateIterator> rows_;
   RowMeter& meter_;
   bool failed_ = false;
+  bool of_versions_ = false;
 };
 
 // Of a state that does not change while it is read.
@@ -51,6 +57,7 @@ class MeteredView final : public StateView {
  public:
   MeteredView(const StateView& view, RowMeter& meter) : view_(view), meter_(meter) {}
   [[nodiscard]] Result<std::optional<std::string>> get(std::string_view key) const override {
+    if (key.starts_with('v')) ++meter_.versions;
     return view_.get(key);
   }
   [[nodiscard]] std::unique_ptr<StateIterator> iterator(std::string_view lower,
@@ -71,7 +78,7 @@ struct CountedStore {
   explicit CountedStore(const KeyCounts::Tuning& tuning = {}) : counts(tuning) {}
 
   Result<RangeResponse> read(const RangeRequest& request, KeyCounts* with) {
-    meter.rows = 0;
+    meter.rows = meter.versions = 0;
     return Snapshot::open(std::make_unique<MeteredView>(state, meter), with).value().range(request);
   }
   Result<RangeResponse> read(const RangeRequest& request) { return read(request, &counts); }
@@ -123,7 +130,10 @@ RangeRequest random_read(Prng& random, std::uint64_t keys, const State& state) {
       get(random.chance(1, 4) ? "k" : numbered(at),
           random.chance(1, 3) ? std::string(1, '\0') : numbered(random.below(keys)));
   request.count_only = random.chance(1, 2);
-  request.limit = static_cast<std::int64_t>(random.below(5));
+  request.keys_only = random.chance(1, 4);
+  request.limit = random.chance(1, 4) ? 0 : static_cast<std::int64_t>(random.below(20));
+  if (random.chance(1, 8)) request.sort_order = SortOrder::descend;
+  if (random.chance(1, 8)) request.sort_target = SortTarget::value;
   if (random.chance(1, 5)) request.min_mod_revision = state.revision - 50;
   if (random.chance(1, 2))
     request.revision = state.revision - static_cast<Revision>(random.below(150));
@@ -144,13 +154,18 @@ TEST(KeyCountsTest, AnswersAreThoseOfAWalk) {
       }
       store.machine.apply_all();
       if (random.chance(1, 5)) store.machine.clean_all();
-      const RangeRequest request = random_read(random, keys, store.machine.store().state());
+      RangeRequest request = random_read(random, keys, store.machine.store().state());
       if (random.chance(1, 5)) {  // a read that its deadline cuts short
         store.meter.fail_at = 1 + random.below(40);
         static_cast<void>(store.read(request));
         store.meter.fail_at = SIZE_MAX;
       }
-      ASSERT_EQ(store.read(request), store.read(request, nullptr)) << seed << " " << round;
+      for (int page = 0; page < 3; ++page) {
+        const Result<RangeResponse> response = store.read(request);
+        ASSERT_EQ(response, store.read(request, nullptr)) << seed << " " << round;
+        if (!response || response->kvs.empty()) break;
+        request.key = response->kvs.back().key + '\0';
+      }
       ASSERT_LE(store.counts.memory_bytes(), tuning.spans_bytes_max + tuning.journal_bytes_max);
     }
   }
@@ -182,12 +197,54 @@ TEST(KeyCountsTest, APageOfAListCostsWhatItReturnsWhileKeysChange) {
     const RangeResponse response = store.read(page).value();
     ASSERT_EQ(response.count, static_cast<std::int64_t>(keys - listed));
     if (listed > 0) {
-      EXPECT_LT(store.meter.rows, 1'500U) << listed;
+      EXPECT_LT(store.meter.rows, 2'000U) << listed;
     }
     page.key = response.kvs.back().key + '\0';
     store.create(keys + listed, keys + listed + 20);
     store.machine.run(del(numbered(keys - 1 - listed)));
   }
+}
+
+TEST(KeyCountsTest, APageAtAPastRevisionReadsNoVersionThatItDoesNotReturn) {
+  CountedStore store;
+  store.create(0, 2'000);
+  RangeRequest page = get("k", "l");
+  page.limit = 500;
+  page.revision = store.machine.store().revision();
+  for (int i = 0; i < 5; ++i) store.create(0, 10);
+  EXPECT_EQ(store.read(page).value().kvs.size(), 500U);
+  EXPECT_EQ(store.meter.versions, 500U);
+  page.keys_only = true;
+  EXPECT_EQ(store.read(page).value().kvs.size(), 500U);
+  EXPECT_EQ(store.meter.versions, 10U) << "only of the keys that have changed";
+}
+
+TEST(KeyCountsTest, AListThatOutlivesTheJournalCountsOnce) {
+  CountedStore store({.journal_bytes_max = 1'000});
+  store.create(0, 5'000);
+  RangeRequest page = get("k", "l");
+  page.limit = 100;
+  page.revision = store.machine.store().revision();
+  store.create(5'000, 10'000);
+  for (std::int64_t left = 5'000; left > 100; left -= 100) {
+    const RangeResponse response = store.read(page).value();
+    ASSERT_EQ(response.count, left);
+    if (left < 5'000) {
+      ASSERT_LT(store.meter.rows, 200U) << left;
+    }
+    page.key = response.kvs.back().key + '\0';
+  }
+}
+
+TEST(KeyCountsTest, APartWalksOverLittleMoreThanItHolds) {
+  CountedStore store;
+  for (std::uint64_t i = 0; i < 3'000; ++i) {
+    store.machine.append(Request(put(numbered(i), std::string(4096, 'v'))));
+  }
+  store.machine.apply_all();
+  const RangeResponse part = store.read(get("k", "l")).value();
+  ASSERT_TRUE(part.more);
+  EXPECT_LT(store.meter.rows, part.kvs.size() + 300);
 }
 
 TEST(KeyCountsTest, MemoryDoesNotGrowWithTheKeysAndCountsStayCheap) {

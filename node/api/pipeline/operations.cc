@@ -48,7 +48,7 @@ using enum Effect;
 // clang-format off
 constexpr Operation table[] = {
     // service, method, shape, who may call it, effect, requests, JSON routes
-    {kv_service, "Range", unary, user, read, of<kv::RangeRequest>, {"/v3/kv/range"}},
+    {kv_service, "Range", unary, user, read, of<kv::RangeRequest, EncodedRange>, {"/v3/kv/range"}},
     {kv_service, "RangeStream", server_stream, user, read, of<RangePart>},
     {kv_service, "Put", unary, user, any_member_write, of<kv::PutRequest>, {"/v3/kv/put"}},
     // The backend repeats a delete that is too large as a kv::EraseRequest, if all members know it.
@@ -189,6 +189,9 @@ void add_keys(const GetLease& request, Footprint& out) {
   if (request.with_keys) out.lease_reads.push_back(request.id);
 }
 
+void add_keys(const EncodedRange& request, Footprint& out) {
+  add_keys(request.range, out);
+}
 void add_keys(const RangePart& request, Footprint& out) {
   add_keys(request.range, out);
 }

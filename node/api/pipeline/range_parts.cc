@@ -7,6 +7,7 @@
 #include "node/base/assert.h"
 #include "node/kv/errors.h"
 #include "node/kv/validate.h"
+#include "node/wire/event_codec.h"
 
 namespace aspen::pipeline {
 namespace {
@@ -15,8 +16,8 @@ namespace {
 constexpr Error sorted{Code::unsupported, "RangeStream does not support custom sort orders"};
 constexpr Error filtered{Code::unsupported, "RangeStream does not support revision filters"};
 
-// What etcd's clients take as one message.
-constexpr std::size_t message_bytes_max = INT32_MAX;
+// What etcd's clients take as one message, less the fields beside the pairs.
+constexpr std::size_t message_bytes_max = INT32_MAX - 1024;
 // What a pair takes beside its key and value: in memory, and at least as much on the wire.
 constexpr std::size_t pair_bytes = 128;
 
@@ -72,7 +73,9 @@ void AnswerRoom::give_back(std::size_t bytes) noexcept {
 
 void WholeRange::follow(const kv::RangeRequest& asked, Reply<kv::RangeResponse>&& part) {
   std::optional<kv::RangeRequest> rest = rest_of(asked, part);
-  if (!add(std::move(part))) return done_(tl::unexpected<Error>(kv::errors::response_too_large));
+  if (!add(std::move(part), !whole_ && !rest)) {
+    return done_(tl::unexpected<Error>(kv::errors::response_too_large));
+  }
   if (!rest) return done_(std::move(*whole_));
   read_(*rest, [self = shared_from_this(), rest = *rest](auto&& next) {
     if (!next) return self->done_(tl::unexpected<Error>(next.error()));
@@ -80,19 +83,22 @@ void WholeRange::follow(const kv::RangeRequest& asked, Reply<kv::RangeResponse>&
   });
 }
 
-bool WholeRange::add(Reply<kv::RangeResponse>&& part) {
-  const std::size_t bytes = size_bytes(part.body);
+bool WholeRange::add(Reply<kv::RangeResponse>&& part, bool alone) {
+  if (!whole_) whole_ = {part.header, {{}, {part.body.revision, {}, false, 0}}};
+  EncodedRangeResponse& whole = whole_->body;
+  std::size_t bytes = 0;
+  if (pairs_ == Pairs::typed) {
+    bytes = size_bytes(part.body);
+    std::ranges::move(part.body.kvs, std::back_inserter(whole.rest.kvs));
+  } else if (!part.body.kvs.empty()) {
+    bytes = whole.kvs.emplace_back(wire::encode_range_pairs(part.body.kvs)).size();
+  }
+  whole.rest.more = part.body.more;
+  whole.rest.count += part.body.count;
+  ASPEN_ASSERT(part.body.count >= static_cast<std::int64_t>(part.body.kvs.size()));
+  if (alone) return true;
   if (held_bytes_ + bytes > message_bytes_max || !room_.take(bytes)) return false;
   held_bytes_ += bytes;
-  if (!whole_) {
-    whole_ = std::move(part);
-    return true;
-  }
-  kv::RangeResponse& whole = whole_->body;
-  std::ranges::move(part.body.kvs, std::back_inserter(whole.kvs));
-  whole.more = part.body.more;
-  whole.count += part.body.count;
-  ASPEN_ASSERT(whole.count >= static_cast<std::int64_t>(whole.kvs.size()));
   return true;
 }
 

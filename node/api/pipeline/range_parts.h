@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -40,8 +41,10 @@ class WholeRange final : public std::enable_shared_from_this<WholeRange> {
  public:
   // `read` is called once for each part, with a request for it. Both live as long as this object.
   using Read = std::function<void(kv::RangeRequest, Done<kv::RangeResponse>)>;
-  WholeRange(AnswerRoom& room, Read read, Done<kv::RangeResponse> done)
-      : room_(room), read_(std::move(read)), done_(std::move(done)) {}
+  // Typed pairs are in `rest` of the response.
+  enum class Pairs : std::uint8_t { typed, encoded };
+  WholeRange(AnswerRoom& room, Pairs pairs, Read read, Done<EncodedRangeResponse> done)
+      : room_(room), pairs_(pairs), read_(std::move(read)), done_(std::move(done)) {}
   ~WholeRange() { room_.give_back(held_bytes_); }
   WholeRange(const WholeRange&) = delete;
   WholeRange& operator=(const WholeRange&) = delete;
@@ -51,13 +54,14 @@ class WholeRange final : public std::enable_shared_from_this<WholeRange> {
   void follow(const kv::RangeRequest& asked, Reply<kv::RangeResponse>&& part);
 
  private:
-  // False if there is no room for it.
-  [[nodiscard]] bool add(Reply<kv::RangeResponse>&& part);
+  // False if there is no room for it. A range of one part needs none.
+  [[nodiscard]] bool add(Reply<kv::RangeResponse>&& part, bool alone);
 
   AnswerRoom& room_;
+  const Pairs pairs_;
   const Read read_;
-  const Done<kv::RangeResponse> done_;
-  std::optional<Reply<kv::RangeResponse>> whole_;
+  const Done<EncodedRangeResponse> done_;
+  std::optional<Reply<EncodedRangeResponse>> whole_;
   std::size_t held_bytes_ = 0;
 };
 

@@ -118,10 +118,11 @@ void ReplicaBackend::dispatch(kv::Request&& request, Instant deadline, Done<kv::
       const Consistency consistency = consistency_of(range->serializable);
       return read<kv::RangeResponse>(std::move(*range), consistency, deadline, std::move(done));
     }
-    return read_whole(*range, deadline, [done = std::move(done)](auto&& whole) {
-      if (!whole) return done(tl::unexpected<Error>(whole.error()));
-      done(Reply<kv::Response>{whole->header, std::move(whole->body)});
-    });
+    return read_whole(*range, WholeRange::Pairs::typed, deadline,
+                      [done = std::move(done)](auto&& whole) {
+                        if (!whole) return done(tl::unexpected<Error>(whole.error()));
+                        done(Reply<kv::Response>{whole->header, std::move(whole->body.rest)});
+                      });
   }
   if (auto* txn = std::get_if<kv::TxnRequest>(&request); txn != nullptr && kv::is_read_only(*txn)) {
     const Consistency consistency = consistency_of(kv::is_serializable(*txn));
@@ -171,23 +172,29 @@ void ReplicaBackend::delete_range(const kv::Request& request, Instant deadline,
   propose(request, deadline, std::move(retry));
 }
 
-void ReplicaBackend::read_whole(const kv::RangeRequest& request, Instant deadline,
-                                Done<kv::RangeResponse> done) {
-  auto follow = [this, request, deadline,
+void ReplicaBackend::dispatch(const EncodedRange& request, Instant deadline,
+                              Done<EncodedRangeResponse> done) {
+  read_whole(request.range, WholeRange::Pairs::encoded, deadline, std::move(done));
+}
+
+void ReplicaBackend::read_whole(const kv::RangeRequest& request, WholeRange::Pairs pairs,
+                                Instant deadline, Done<EncodedRangeResponse> done) {
+  auto follow = [this, request, pairs, deadline,
                  done = std::move(done)](Result<Reply<kv::RangeResponse>>&& first) {
-    if (!first || !rest_of(request, *first)) return done(std::move(first));
+    if (!first) return done(tl::unexpected<Error>(first.error()));
     // Each part has a deadline of its own.
     const auto read_part = [this](kv::RangeRequest rest, Done<kv::RangeResponse> on_part) {
       dispatch(RangePart{std::move(rest)}, latest_deadline(), std::move(on_part));
     };
-    const auto finish = [this, request, deadline, done](Result<Reply<kv::RangeResponse>>&& whole) {
+    const auto finish = [this, request, pairs, deadline,
+                         done](Result<Reply<EncodedRangeResponse>>&& whole) {
       // A read of the newest revision starts again if a compaction overtakes it.
       const bool overtaken =
           !whole && whole.error().code == Code::compacted && request.revision <= 0;
       if (!overtaken || parts_.clock.now() >= deadline) return done(std::move(whole));
-      read_whole(request, deadline, done);
+      read_whole(request, pairs, deadline, done);
     };
-    std::make_shared<WholeRange>(large_answers_, read_part, finish)
+    std::make_shared<WholeRange>(large_answers_, pairs, read_part, finish)
         ->follow(request, std::move(*first));
   };
   dispatch(RangePart{request}, deadline, std::move(follow));

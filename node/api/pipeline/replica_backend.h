@@ -42,6 +42,7 @@ class ReplicaBackend final : public Backend {
 
  private:
   void dispatch(kv::Request&& request, Instant deadline, Done<kv::Response> done);
+  void dispatch(const EncodedRange& request, Instant deadline, Done<EncodedRangeResponse> done);
   void dispatch(RangePart&& request, Instant deadline, Done<kv::RangeResponse> done);
   void dispatch(HashKv request, Instant deadline, Done<kv::HashKvResponse> done);
   void dispatch(Hash request, Instant deadline, Done<kv::HashResponse> done);
@@ -62,7 +63,8 @@ class ReplicaBackend final : public Backend {
 
   void propose(const kv::Request& request, Instant deadline, Done<kv::Response> done);
   void delete_range(const kv::Request& request, Instant deadline, Done<kv::Response> done);
-  void read_whole(const kv::RangeRequest& request, Instant deadline, Done<kv::RangeResponse> done);
+  void read_whole(const kv::RangeRequest& request, WholeRange::Pairs pairs, Instant deadline,
+                  Done<EncodedRangeResponse> done);
   // The replica answers with a T, which `done` takes as its Body.
   template <class T, class Body>
   void read(replica::ReadOperation operation, Consistency consistency, Instant deadline,

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "node/api/pipeline/watch_session.h"
+#include "node/base/bytes.h"
 #include "node/base/error.h"
 #include "node/base/ids.h"
 #include "node/base/membership.h"
@@ -50,6 +51,17 @@ enum class Consistency : std::uint8_t { linearizable, serializable };
 // Like kv::RangeRequest, but a large range is cut short; rest_of() (range_parts.h) continues it.
 struct RangePart {
   using Response = kv::RangeResponse;
+  kv::RangeRequest range;
+};
+
+// Like kv::RangeRequest, for a service that sends the pairs on. They are encoded part by part as
+// they are read, so a large response is in memory once.
+struct EncodedRangeResponse {
+  std::vector<Bytes> kvs;  // the field of etcd's RangeResponse
+  kv::RangeResponse rest;  // the other fields
+};
+struct EncodedRange {
+  using Response = EncodedRangeResponse;
   kv::RangeRequest range;
 };
 
@@ -231,9 +243,9 @@ struct RequestTypes {
   using AnyPending = std::variant<Pending<R>...>;
 };
 using Requests =
-    RequestTypes<kv::Request, RangePart, HashKv, Hash, OpenWatchSession, RenewLease, GetLease,
-                 ListLeases, GetStatus, ListMembers, InitRequest, ChangeMembers, TransferLeadership,
-                 Drain, ListAlarms, Defragment, TakeSnapshot>;
+    RequestTypes<kv::Request, RangePart, EncodedRange, HashKv, Hash, OpenWatchSession, RenewLease,
+                 GetLease, ListLeases, GetStatus, ListMembers, InitRequest, ChangeMembers,
+                 TransferLeadership, Drain, ListAlarms, Defragment, TakeSnapshot>;
 // Stages see a request by reference; the backend takes it over, with its callback.
 using RequestRef = Requests::Ref;
 using PendingRequest = Requests::AnyPending;

@@ -66,6 +66,7 @@ Result<void> authenticate(const RequestRef&, RequestContext& context) {
 
 Result<void> validate(const RequestRef& request, RequestContext&) {
   if (const auto* command = request_as<kv::Request>(request)) return validate_command(*command);
+  if (const auto* whole = request_as<EncodedRange>(request)) return kv::validate(whole->range);
   if (const auto* part = request_as<RangePart>(request)) return validate_streamed(part->range);
   if (const auto* change = request_as<ChangeMembers>(request)) {
     return validate_change(change->change);

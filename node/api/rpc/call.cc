@@ -101,11 +101,11 @@ void Call::on_half_close() {
 
 // ---- responses
 
-void Call::respond(std::size_t size_bytes, const std::function<void(char* to)>& write) {
+void Call::respond(std::size_t response_bytes, const std::function<Message()>& encode) {
   std::unique_lock lock(mutex_);
   if (end_) return;
   ASPEN_ASSERT(!route_.operation.streams());
-  if (!route_.shared.responses.take(size_bytes)) {
+  if (!route_.shared.responses.take(response_bytes)) {
     const bool read = route_.operation.effect == Effect::read;
     lock.unlock();
     return end(Error{read ? Code::overloaded : Code::timed_out}, etcd_status);
@@ -113,11 +113,9 @@ void Call::respond(std::size_t size_bytes, const std::function<void(char* to)>& 
   end_ = Error{Code::ok};
   // A large response is encoded without the lock, for which the server's thread may be waiting.
   lock.unlock();
-  BytesBuilder builder(size_bytes);
-  write(builder.spare().data());
-  builder.filled(size_bytes);
-  response_ = builder.finish();
-  route_.metrics.on_sent(size_bytes);
+  response_ = encode();
+  ASPEN_ASSERT(size_bytes(*response_) == response_bytes);
+  route_.metrics.on_sent(response_bytes);
   finish();
 }
 
@@ -147,7 +145,7 @@ void Call::written(bool ok) {
   {
     const std::lock_guard lock(mutex_);
     ASPEN_ASSERT(!messages_.empty() && (ok || end_));
-    for (const Bytes& part : messages_.front()) bytes += part.size();
+    bytes = size_bytes(messages_.front());
     messages_.pop_front();
     if (!ok) messages_.clear();
     if (!messages_.empty()) {
@@ -196,8 +194,7 @@ void Call::finish() {
   executor_.post([this] {
     finished_ = true;
     if (transport_ == nullptr) return close();
-    transport_->finish(status_,
-                       response_ ? std::optional(MessageView(&*response_, 1)) : std::nullopt);
+    transport_->finish(status_, response_ ? std::optional(MessageView(*response_)) : std::nullopt);
   });
 }
 
@@ -221,7 +218,7 @@ void Call::on_detached() {
 void Call::close() {
   const std::shared_ptr<Call> last = std::move(self_);
   executor_.release();
-  if (response_) route_.shared.responses.give_back(response_->size());
+  if (response_) route_.shared.responses.give_back(size_bytes(*response_));
   response_.reset();
   if (unary_) return;
   route_.shared.streams.remove(*this);

@@ -40,6 +40,12 @@ struct Route;
 using Message = std::vector<Bytes>;
 using MessageView = std::span<const Bytes>;
 
+[[nodiscard]] inline std::size_t size_bytes(MessageView message) noexcept {
+  std::size_t bytes = 0;
+  for (const Bytes& part : message) bytes += part.size();
+  return bytes;
+}
+
 // A service's side of a streaming call. Different methods may run on different threads at once.
 class StreamHandler {
  public:
@@ -112,9 +118,9 @@ class Call final : public std::enable_shared_from_this<Call> {
   // Runs `action` unless the call has ended. Meanwhile the server cannot be destroyed.
   void unless_ended(const std::function<void()>& action);
 
-  // Ends a unary call or a long poll. `write` encodes the response into the call's memory, unless
+  // Ends a unary call or a long poll. `encode` makes a response of that size, unless
   // the call has ended or the budget for unread responses is exhausted.
-  void respond(std::size_t size_bytes, const std::function<void(char* to)>& write);
+  void respond(std::size_t response_bytes, const std::function<Message()>& encode);
   // Code::ok ends a stream after its messages. An error ends a call at once; only a message that is
   // being written still arrives. `status_of` defaults to the route's.
   void end(const Error& error, const StatusOf& status_of = nullptr);
@@ -157,7 +163,7 @@ class Call final : public std::enable_shared_from_this<Call> {
   std::list<Message> messages_;  // the first is being written
   std::optional<Error> end_;
   Status status_;
-  std::optional<Bytes> response_;
+  std::optional<Message> response_;
 };
 
 using CallPtr = std::shared_ptr<Call>;

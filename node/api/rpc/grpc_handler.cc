@@ -159,8 +159,7 @@ void GrpcHandler::on_stop() {
 void GrpcHandler::begin_message(MessageView message) {
   ASPEN_ASSERT(unsent_bytes_ == 0);
   parts_ = message;
-  std::size_t bytes = 0;
-  for (const Bytes& part : message) bytes += part.size();
+  std::size_t bytes = size_bytes(message);
   ASPEN_ASSERT(bytes <= UINT32_MAX);
   unsent_bytes_ = message_prefix_bytes + bytes;
   prefix_sent_ = part_sent_ = 0;

@@ -18,6 +18,27 @@ rpc::Handler kv_handler() {
   });
 }
 
+void range(const CallPtr& call, etcdserverpb::RangeRequest& request) {
+  if (request.range_end().empty()) {
+    return serve<etcdserverpb::RangeResponse>(
+        call, wire::decode(std::move(request)),
+        [](auto& body, auto& out) { wire::encode(std::move(body), out); });
+  }
+  // Encoded messages may be concatenated. The fields stay in the order of their numbers.
+  submit(call, pipeline::EncodedRange{wire::decode(std::move(request))},
+         [to = call.get()](pipeline::Reply<pipeline::EncodedRangeResponse>& reply) {
+           etcdserverpb::RangeResponse before;
+           set_header(reply.header, *before.mutable_header());
+           etcdserverpb::RangeResponse after;
+           after.set_more(reply.body.rest.more);
+           after.set_count(reply.body.rest.count);
+           rpc::Message message = std::move(reply.body.kvs);
+           message.insert(message.begin(), to_bytes(before));
+           if (after.ByteSizeLong() > 0) message.push_back(to_bytes(after));
+           to->respond(rpc::size_bytes(message), [&message] { return std::move(message); });
+         });
+}
+
 void range_stream(const CallPtr& call, etcdserverpb::RangeRequest& request) {
   call->attach(std::make_shared<RangeStream>(call, wire::decode(std::move(request))));
 }
@@ -31,7 +52,7 @@ void watch(const CallPtr& call, std::string_view) {
 void add_kv_services(rpc::Router& router) {
   namespace pb = etcdserverpb;
   const ServiceRoutes routes{router, pipeline::kv_service};
-  routes.add("Range", kv_handler<pb::RangeRequest, pb::RangeResponse>());
+  routes.add("Range", on<pb::RangeRequest>(range));
   routes.add("RangeStream", on<pb::RangeRequest>(range_stream));
   routes.add("Put", kv_handler<pb::PutRequest, pb::PutResponse>());
   routes.add("DeleteRange", kv_handler<pb::DeleteRangeRequest, pb::DeleteRangeResponse>());

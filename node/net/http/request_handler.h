@@ -2,9 +2,10 @@
 // HTTP/2, and the server knows nothing of gRPC, JSON or pages. The server pulls the response body
 // when the client can take it, so that a slow client costs no buffering.
 //
-// Thread: the server's.
+// Thread: that of the request's connection.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -31,14 +32,15 @@ class Router;
 //         few connections, of which the oldest makes way for a new one
 enum class Mode : std::uint8_t { api, probes };
 
-// What all connections of a server share.
+// What all connections on one thread of a server share.
 struct ServerState {
   Router& router;
   Executor& executor;
   Mode mode = Mode::api;
-  // The memory budget for incomplete requests and unread responses.
+  // The memory budget for incomplete requests and unread responses, of all threads together.
   std::size_t held_bytes_max = SIZE_MAX;
-  std::size_t held_bytes = 0;
+  std::shared_ptr<std::atomic<std::size_t>> held_bytes =
+      std::make_shared<std::atomic<std::size_t>>();
   platform::posix::BackgroundThread worker{mode == Mode::api ? "clients-work" : "http-pages"};
 };
 
@@ -62,13 +64,15 @@ class HeldBytes {
 
   void set(std::size_t bytes) noexcept {
     const std::size_t before = std::exchange(bytes_, bytes);
-    connection_.held_bytes = connection_.held_bytes - before + bytes;
-    connection_.server.held_bytes = connection_.server.held_bytes - before + bytes;
+    if (bytes == before) return;
+    connection_.held_bytes += bytes - before;  // modulo 2^64
+    connection_.server.held_bytes->fetch_add(bytes - before, std::memory_order_relaxed);
   }
   // A connection that holds little is always served, so that one client cannot lock out the rest.
   [[nodiscard]] bool over_budget() const noexcept {
-    return connection_.server.held_bytes > connection_.server.held_bytes_max &&
-           connection_.held_bytes > limits::answer_small_bytes;
+    return connection_.held_bytes > limits::answer_small_bytes &&
+           connection_.server.held_bytes->load(std::memory_order_relaxed) >
+               connection_.server.held_bytes_max;
   }
 
  private:

@@ -32,18 +32,27 @@ constexpr Duration sleep_max = std::chrono::hours(1);
 
 }  // namespace
 
+// Constant once the threads run.
+struct Server::Common {
+  std::unique_ptr<TlsAcceptor> tls;
+  std::optional<RejectionLog> log;
+  std::vector<std::unique_ptr<Loop>> loops;  // the first has the listeners
+};
+
 class Server::Loop final : public Executor {
  public:
-  Loop(std::unique_ptr<tcp::EventLoop> events, const Options& options, const Ports& ports)
+  Loop(std::unique_ptr<tcp::EventLoop> events, Common& common, const Options& options,
+       const Ports& ports)
       : events_(std::move(events)),
+        common_(common),
         clock_(ports.clock),
         control_socket_(options.control_socket),
         state_{ports.router, *this, options.mode, options.held_bytes_max} {
-    if (ports.log != nullptr) shared_.log = &log_.emplace(*ports.log, "http2");
+    if (common.log) shared_.log = &*common.log;
+    if (!common.loops.empty()) state_.held_bytes = common.loops.front()->state_.held_bytes;
   }
 
   // Before start().
-  std::unique_ptr<TlsAcceptor> tls;
   [[nodiscard]] bool listen(tcp::Acceptor acceptor, TlsAcceptor* with_tls) {
     acceptor.detect_dead_clients();
     const Listener& listener = listeners_.emplace_back(*this, std::move(acceptor), with_tls);
@@ -57,9 +66,17 @@ class Server::Loop final : public Executor {
   void drain_connections(Duration delay) {
     post([this, at = clock_.now() + delay] { drain_at_ = at; });
   }
-  void stop(Duration grace) {
+  // Of the first loop. It tells the others, behind the last connection that it gave them.
+  void stop_all(Duration grace) {
     if (!thread_.joinable()) return;
-    post([this, at = clock_.now() + grace] { begin_stop(at); });
+    post([this, at = clock_.now() + grace] {
+      listeners_.clear();
+      if (!control_socket_.empty()) ::unlink(control_socket_.c_str());
+      for (const auto& loop : common_.loops) loop->post([&to = *loop, at] { to.begin_stop(at); });
+    });
+  }
+  void join() {
+    if (!thread_.joinable()) return;
     thread_.join();
     while (waking_ > 0) std::this_thread::yield();
   }
@@ -93,6 +110,7 @@ class Server::Loop final : public Executor {
   [[nodiscard]] Duration prepare_to_sleep();
   void wake_up();
   void accept(Listener& listener);
+  void adopt(tcp::File socket, TlsAcceptor* tls);
   void serve(Client& client, std::uint32_t ready);
   void run_tasks();
   void flush();
@@ -104,8 +122,10 @@ class Server::Loop final : public Executor {
   void begin_stop(Instant cancel_at);
 
   const std::unique_ptr<tcp::EventLoop> events_;
+  const Common& common_;
   const Clock& clock_;
   const std::string control_socket_;
+  std::atomic<std::size_t> connections_{0};  // with those on their way here
 
   std::mutex mutex_;  // guards the next two
   std::vector<std::function<void()>> posted_;
@@ -115,7 +135,6 @@ class Server::Loop final : public Executor {
 
   // The thread's own. Timers are kept here, not in the event loop, which scans all of its alarms.
   ServerState state_;
-  std::optional<RejectionLog> log_;
   Connection::Shared shared_{state_};
   Instant now_ = clock_.now();
   bool awake_ = false;  // wake_up() has run in this turn
@@ -179,21 +198,32 @@ void Server::Loop::accept(Listener& listener) {
   for (int i = 0; i < accepts_per_turn_max; ++i) {
     std::optional<tcp::Connection> accepted = listener.acceptor.next();
     if (!accepted) return;
-    const bool probes = state_.mode == Mode::probes;
-    // A real probe is answered within milliseconds, so the oldest connection is an idle one.
-    if (probes && clients_.size() >= probe_connections_max) close(clients_.front());
-    Client& client = clients_.emplace_back(*this, std::move(accepted->file),
-                                           listener.tls ? listener.tls->accept() : nullptr);
-    client.position = std::prev(clients_.end());
-    if (!events_->watch(client.file(), client.watched, client.key)) {
-      close(client);  // the kernel is out of memory
-    } else if (probes) {
-      // Its request has usually arrived. It is answered before a flood can push it out.
-      serve(client, EPOLLIN);
-      flush();
-    } else {
-      update(client);
+    const auto load = [](const auto& loop) { return loop->connections_.load(); };
+    Loop& to = **std::ranges::min_element(common_.loops, {}, load);
+    ++to.connections_;
+    if (&to == this) {
+      adopt(std::move(accepted->file), listener.tls);
+      continue;
     }
+    to.post([&to, socket = std::make_shared<tcp::File>(std::move(accepted->file)),
+             tls = listener.tls] { to.adopt(std::move(*socket), tls); });
+  }
+}
+
+void Server::Loop::adopt(tcp::File socket, TlsAcceptor* tls) {
+  const bool probes = state_.mode == Mode::probes;
+  // A real probe is answered within milliseconds, so the oldest connection is an idle one.
+  if (probes && clients_.size() >= probe_connections_max) close(clients_.front());
+  Client& client = clients_.emplace_back(*this, std::move(socket), tls ? tls->accept() : nullptr);
+  client.position = std::prev(clients_.end());
+  if (!events_->watch(client.file(), client.watched, client.key)) {
+    close(client);  // the kernel is out of memory
+  } else if (probes) {
+    // Its request has usually arrived. It is answered before a flood can push it out.
+    serve(client, EPOLLIN);
+    flush();
+  } else {
+    update(client);
   }
 }
 
@@ -246,6 +276,7 @@ void Server::Loop::close(Client& client) {
   set_timer(client, Instant::never());
   std::erase(shared_.to_flush, &client);
   clients_.erase(client.position);
+  --connections_;
 }
 
 void Server::Loop::run_timers() {
@@ -277,8 +308,6 @@ void Server::Loop::send_goaway() {
 void Server::Loop::begin_stop(Instant cancel_at) {
   stopping_ = true;
   cancel_at_ = cancel_at;
-  listeners_.clear();
-  if (!control_socket_.empty()) ::unlink(control_socket_.c_str());
   send_goaway();
 }
 
@@ -286,15 +315,20 @@ Result<std::unique_ptr<Server>> Server::open(const Options& options, const Ports
   if (options.listen.empty()) {
     return fail(Code::invalid_argument, "a listen address (host:port) is required");
   }
-  Result<std::unique_ptr<tcp::EventLoop>> events = tcp::EventLoop::create();
-  if (!events) return tl::unexpected(events.error());
+  ASPEN_ASSERT(options.threads > 0);
   std::unique_ptr<Server> server(new Server());
-  server->loop_ = std::make_unique<Loop>(std::move(*events), options, ports);
-  Loop& loop = *server->loop_;
+  Common& common = *server->common_;
+  if (ports.log != nullptr) common.log.emplace(*ports.log, "http2");
+  while (common.loops.size() < options.threads) {
+    Result<std::unique_ptr<tcp::EventLoop>> events = tcp::EventLoop::create();
+    if (!events) return tl::unexpected(events.error());
+    common.loops.push_back(std::make_unique<Loop>(std::move(*events), common, options, ports));
+  }
+  Loop& loop = *common.loops.front();
   if (ports.certificates != nullptr) {
     Result<std::unique_ptr<TlsAcceptor>> tls = TlsAcceptor::make(*ports.certificates, ports.log);
     if (!tls) return tl::unexpected(tls.error());
-    loop.tls = std::move(*tls);
+    common.tls = std::move(*tls);
   }
   for (std::size_t i = 0; i < options.listen.size(); ++i) {
     auto acceptors = tcp::split_address(options.listen[i]).and_then([&](const tcp::HostPort& at) {
@@ -303,7 +337,7 @@ Result<std::unique_ptr<Server>> Server::open(const Options& options, const Ports
     if (!acceptors) return fail(Code::unavailable, acceptors.error().what, i);
     server->ports_.push_back(acceptors->front().port());
     for (tcp::Acceptor& acceptor : *acceptors) {
-      if (loop.listen(std::move(acceptor), loop.tls.get())) continue;
+      if (loop.listen(std::move(acceptor), common.tls.get())) continue;
       return fail(Code::unavailable, "listen: cannot poll the socket", i);
     }
   }
@@ -316,22 +350,23 @@ Result<std::unique_ptr<Server>> Server::open(const Options& options, const Ports
   return server;
 }
 
-Server::Server() = default;
+Server::Server() : common_(std::make_unique<Common>()) {}
 
 Server::~Server() {
   stop(Duration::zero());
 }
 
 void Server::start() {
-  loop_->start();
+  for (const auto& loop : common_->loops) loop->start();
 }
 
 void Server::drain_connections(Duration delay) {
-  loop_->drain_connections(delay);
+  for (const auto& loop : common_->loops) loop->drain_connections(delay);
 }
 
 void Server::stop(Duration grace) {
-  loop_->stop(grace);
+  if (!common_->loops.empty()) common_->loops.front()->stop_all(grace);
+  for (const auto& loop : common_->loops) loop->join();
 }
 
 }  // namespace aspen::net::http

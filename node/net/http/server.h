@@ -1,6 +1,6 @@
-// The HTTP server: HTTP/1.1 and HTTP/2, plaintext or TLS, on one thread. In each turn it reads all
-// ready sockets, runs the tasks that other threads have posted, and then writes once per
-// connection, so that many responses share one wake-up and one system call.
+// The HTTP server: HTTP/1.1 and HTTP/2, plaintext or TLS. A connection stays on one of its threads.
+// In each turn a thread reads all ready sockets, runs the tasks that other threads have posted, and
+// then writes once per connection, so that many responses share one wake-up and one system call.
 //
 // A node runs two: the client port, and the probe port, which has its own thread so that a busy
 // client port cannot fail a health check.
@@ -33,6 +33,8 @@ class Server {
     Mode mode = Mode::api;
     std::string control_socket{};           // a unix socket with mode 0600, never TLS; empty: none
     std::size_t held_bytes_max = SIZE_MAX;  // see ServerState
+    // The first accepts, and gives each connection to the one that has the fewest.
+    std::size_t threads = 1;
   };
   // All outlive the server.
   struct Ports {
@@ -66,9 +68,10 @@ class Server {
 
  private:
   class Loop;
+  struct Common;
   Server();
 
-  std::unique_ptr<Loop> loop_;
+  std::unique_ptr<Common> common_;
   std::vector<std::uint16_t> ports_;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <string>
 
 #include "node/base/assert.h"
 #include "node/replica/driver/raft_actor.h"
@@ -57,9 +58,14 @@ void spawn(Children& children, RaftActor::Context& context, const ChildrenParts&
   children.log_reader = context.spawn<LogReader>(
       with_long_work(child_alone("log-reader", options.log_read_worker), options.long_work_max),
       LogReader::Parts{parts.log, context.self(), parts.boot, ports.fatal});
-  children.reader = context.spawn<Reader>(
-      with_long_work(child_alone("reader", options.read_worker), options.long_work_max),
-      Reader::Parts{ports.state, ports.clock, ports.telemetry});
+  children.readers.clear();
+  for (std::size_t i = 0; i < options.readers; ++i) {
+    const std::string name = i == 0 ? "reader" : "reader-" + std::to_string(i + 1);
+    const std::size_t worker = i == 0 ? options.read_worker : options.more_read_workers + i - 1;
+    children.readers.push_back(context.spawn<Reader>(
+        with_long_work(child_alone(name.c_str(), worker), options.long_work_max),
+        Reader::Parts{ports.state, ports.clock, ports.telemetry}));
+  }
   children.history = context.spawn<HistoryReader>(
       with_long_work(child_alone("history-reader", options.log_read_worker), options.long_work_max),
       std::cref(ports.state));
@@ -69,7 +75,7 @@ void spawn(Children& children, RaftActor::Context& context, const ChildrenParts&
                         identity.cluster, identity.self.id, options.watch});
   children.applier = context.spawn<Applier>(
       with_long_work(child("applier", options.state_worker), options.long_work_max),
-      Applier::Parts{parts.log, ports.state, context.self(), parts.boot, children.reader,
+      Applier::Parts{parts.log, ports.state, context.self(), parts.boot, children.readers,
                      children.watches, ports.clock, ports.fatal, ports.telemetry, ports.free_bytes,
                      identity.cluster, identity.self.id, options.recent_keys_bytes});
   children.scrub = context.spawn<ScrubActor>(

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <vector>
 
 #include "node/actor/actor.h"
 #include "node/base/limits.h"
@@ -17,7 +18,7 @@ struct Children {
   actor::Ref<LogOpenerProtocol> log_opener;
   actor::Ref<LogWriterProtocol> log_writer;
   actor::Ref<LogReaderProtocol> log_reader;
-  actor::Ref<ReaderProtocol> reader;
+  std::vector<actor::Ref<ReaderProtocol>> readers;
   actor::Ref<ApplierProtocol> applier;
   actor::Ref<HistoryReaderProtocol> history;
   actor::Ref<WatchProtocol> watches;

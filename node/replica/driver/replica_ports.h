@@ -80,6 +80,9 @@ struct ReplicaOptions {
   // Of exporter, importer and auditor, which read and write whole states.
   std::size_t snapshot_worker = 5;
   std::size_t watch_worker = 6;
+  // Each reader after the first has a worker of its own, from `more_read_workers` on.
+  std::size_t readers = 1;
+  std::size_t more_read_workers = 7;
   // More proposals are refused while so much waits to be committed.
   std::uint64_t uncommitted_bytes_max = limits::uncommitted_bytes_max;
   // A member that lags by more than such a log gets a snapshot.

@@ -27,6 +27,8 @@ Applier::Applier(Parts parts)
       apply_seconds_(apply_seconds_of(parts_.telemetry)),
       lease_metrics_(parts_.telemetry) {
   ASPEN_ASSERT(parts_.log != nullptr);
+  ASPEN_ASSERT(!parts_.readers.empty());
+  while (scans_.size() < parts_.readers.size()) scans_.push_back(std::make_shared<char>());
 }
 
 Result<void> Applier::pre_start(Context& context) noexcept {
@@ -144,6 +146,7 @@ bool Applier::apply_once(Context& context) noexcept {
   ASPEN_ASSERT(count > 0);
   batch.reserve(count);
   for (std::size_t i = 0; i < count; ++i) batch.push_back(entries_[i]);
+  if (tells_) store_->keep_replaced();
   Result<kv::Applied> applied = store_->apply(batch);
   if (!applied) {
     if (retry_later(applied.error())) stalled_ = true;
@@ -291,8 +294,11 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
 }
 
 void Applier::delegate(PendingRead&& read, Term term) noexcept {
-  ScanRead scan{parts_.state.snapshot(), std::move(read), header(term)};
-  const Result<void> sent = parts_.reader.tell(std::move(scan));
+  // The first of the least busy: a client that reads page after page stays with one reader's cache.
+  const auto least = std::ranges::min_element(scans_, {}, &ScanToken::use_count);
+  ScanRead scan{parts_.state.snapshot(), std::move(read), header(term), *least};
+  const auto reader = static_cast<std::size_t>(least - scans_.begin());
+  const Result<void> sent = parts_.readers[reader].tell(std::move(scan));
   if (!sent) scan.read.responder.fail(sent.error());  // NOLINT(bugprone-use-after-move)
 }
 

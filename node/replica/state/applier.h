@@ -38,7 +38,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
     StateStore& state;
     actor::Ref<RaftProtocol> raft;
     std::uint64_t boot = 0;
-    actor::Ref<ReaderProtocol> reader;
+    std::vector<actor::Ref<ReaderProtocol>> readers;
     actor::Ref<WatchProtocol> watches;
     const Clock& clock;
     Fatal& fatal;
@@ -120,6 +120,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   std::deque<ExecuteReads> reads_;  // in order of arrival
   std::size_t reads_waiting_ = 0;   // in reads_
   std::multimap<kv::Revision, PhysicalWait> physical_;
+  std::vector<ScanToken> scans_;  // one for each reader
   Term term_;
   FlushPace flush_pace_;
   Defragmenter defragmenter_;

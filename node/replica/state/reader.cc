@@ -69,6 +69,7 @@ void Reader::on(ScanRead&& message, Context& context) noexcept {
   Result<ReadResult> result =
       snapshot.and_then([&](const auto& state) { return execute(message.read.operation, state); });
   if (parts_.clock.now() - start > slow_read) slow_reads_.add(1);
+  message.token.reset();  // the reply may bring the next page at once
   if (!result) report_if_damage(parts_.state, result.error());
   if (!result) return message.read.responder.fail(result.error());
   message.read.responder.reply(ReadReply{message.header, std::move(*result)});

@@ -1,7 +1,7 @@
 // Executes what may take long, off the way of everything else: ranges, hashes and transactions on a
 // snapshot of the state. A scan ends at its deadline, and when the replica ends.
 //
-// Owner: the RaftActor, on a worker of its own. Bound: replica_mailbox_max messages.
+// Owner: the RaftActor, which has one on each read worker. Bound: replica_mailbox_max messages.
 #pragma once
 
 #include <memory>

@@ -98,7 +98,7 @@ Result<std::vector<Bytes>> Watches::encode_part(std::span<const kv::Event> event
       if (!pair) return tl::unexpected(pair.error());
       before = std::move(*pair);
     }
-    wire::append_event(out, event, before ? &*before : nullptr);
+    out.raw(wire::encode_event(event, before ? &*before : nullptr).view());
     if (out.size() < full_bytes) continue;
     pieces.emplace_back(out.view());
     out.clear();

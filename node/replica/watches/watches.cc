@@ -41,8 +41,9 @@ kv::Revision first_untold(kv::Revision revision) {
 
 // The encodings of one event, made when somebody wants them.
 struct Watches::Encoded {
-  std::optional<Bytes> plain;
-  std::optional<Bytes> with_previous;
+  const kv::History& history;
+  std::optional<Bytes> plain{};
+  std::optional<Bytes> with_previous{};
 };
 
 Watches::Watches(const StateView& state, const WatchTuning& tuning)
@@ -282,10 +283,12 @@ Result<void> Watches::changed(kv::History&& history, Revision revision, Revision
   revision_ = revision;
   if (history.empty()) return {};
   ASPEN_ASSERT(history.last == revision);
-  auto kept = std::make_shared<const kv::History>(std::move(history));
+  const auto kept = std::make_shared<kv::History>(std::move(history));
   keep_recent(kept);
-  if (!follows || watches_ == lagging_) return {};
-  return spread(*kept, true);
+  Result<void> told;
+  if (follows && watches_ != lagging_) told = spread(*kept, true);
+  kept->replaced = std::vector<kv::KeyValue>();  // they are not counted in `recent_bytes_`
+  return told;
 }
 
 Result<void> Watches::spread(const kv::History& history, bool live) {
@@ -293,7 +296,7 @@ Result<void> Watches::spread(const kv::History& history, bool live) {
   if (!events) return tl::unexpected(events.error());
   Result<void> sound;
   for (const kv::Event& event : *events) {
-    Encoded encoded;
+    Encoded encoded{history};
     index_.for_each(event.key, [&](Watch* watch) {
       const bool meant = live ? !watch->lags : watch->in_page;
       const bool early = event.meta.mod < watch->next && !mutant_active(Mutant::told_before_start);
@@ -319,15 +322,14 @@ Result<void> Watches::offer(Watch& watch, const kv::Event& event, Encoded& encod
     return {};
   }
   watch.telling = revision;
-  if (!encoded.plain) encoded.plain = wire::encode_event(event);
-  const Bytes* bytes = &*encoded.plain;
-  if (watch.previous && event.previous > 0 && revision > compacted_) {
-    if (!encoded.with_previous) {
-      const auto before = kv::pair_before(state_, event);
-      if (!before) return tl::unexpected(before.error());
-      encoded.with_previous = *before ? wire::encode_event(event, &**before) : *encoded.plain;
-    }
-    bytes = &*encoded.with_previous;
+  const bool with_previous = watch.previous && event.previous > 0 && revision > compacted_;
+  std::optional<Bytes>& bytes = with_previous ? encoded.with_previous : encoded.plain;
+  if (!bytes) {
+    const kv::KeyValue* before = with_previous ? kv::replaced_by(encoded.history, event) : nullptr;
+    Result<std::optional<kv::KeyValue>> stored;
+    if (with_previous && before == nullptr) stored = kv::pair_before(state_, event);
+    if (!stored) return tl::unexpected(stored.error());
+    bytes = wire::encode_event(event, *stored ? &**stored : before);
   }
   if (watch.events.empty()) touched_.push_back(&watch);
   watch.events.push_back(*bytes);

@@ -34,14 +34,14 @@ class Ranges : public ::testing::Test {
     kv::RangeResponse response{revision++, {pair(std::string(1, key))}, key < 'e', 1};
     return {net::test_header(), std::move(response)};
   }
-  void read_all(std::size_t room_bytes) {
+  void read_all(std::size_t room_bytes, WholeRange::Pairs pairs = WholeRange::Pairs::typed) {
     AnswerRoom room(room_bytes);
     const auto read = [this](kv::RangeRequest rest, Done<kv::RangeResponse> done) {
       asked.push_back(rest);
       if (failure.code != Code::ok) return done(tl::unexpected<Error>(failure));
       done(part(static_cast<char>(rest.key.front() + 1)));
     };
-    std::make_shared<WholeRange>(room, read, [this](auto&& reply) {
+    std::make_shared<WholeRange>(room, pairs, read, [this](auto&& reply) {
       ++answers;
       answer = std::move(reply);
     })->follow(everything(), part('b'));
@@ -52,18 +52,18 @@ class Ranges : public ::testing::Test {
   Error failure{Code::ok};
   std::vector<kv::RangeRequest> asked;
   int answers = 0;
-  Result<Reply<kv::RangeResponse>> answer;
+  Result<Reply<EncodedRangeResponse>> answer;
 };
 
 TEST_F(Ranges, PartsBecomeOneAnswerOfTheFirstOnesRevision) {
   read_all(10'000);
   EXPECT_EQ(answers, 1);
   ASSERT_TRUE(answer.has_value());
-  EXPECT_EQ(answer->body.revision, 7);
-  EXPECT_EQ(answer->body.count, 4);
-  EXPECT_FALSE(answer->body.more);
-  ASSERT_EQ(answer->body.kvs.size(), 4U);
-  EXPECT_EQ(answer->body.kvs.back().key, "e");
+  EXPECT_EQ(answer->body.rest.revision, 7);
+  EXPECT_EQ(answer->body.rest.count, 4);
+  EXPECT_FALSE(answer->body.rest.more);
+  ASSERT_EQ(answer->body.rest.kvs.size(), 4U);
+  EXPECT_EQ(answer->body.rest.kvs.back().key, "e");
   ASSERT_EQ(asked.size(), 3U);
   for (const kv::RangeRequest& rest : asked) EXPECT_EQ(rest.revision, 7);
   EXPECT_EQ(asked[0].key, std::string("b\0", 2));
@@ -73,6 +73,19 @@ TEST_F(Ranges, AnAnswerWithoutRoomIsRefused) {
   read_all(600);
   EXPECT_EQ(answers, 1);
   ASSERT_FALSE(answer.has_value());
+  EXPECT_EQ(answer.error(), kv::errors::response_too_large);
+}
+
+TEST_F(Ranges, EncodedPairsTakeOnlyTheirSizeOnTheWire) {
+  read_all(600, WholeRange::Pairs::encoded);
+  ASSERT_TRUE(answer.has_value());
+  EXPECT_EQ(answer->body.rest.count, 4);
+  ASSERT_EQ(answer->body.kvs.size(), 4U);
+  EXPECT_EQ(answer->body.kvs.back().view(),
+            "\x12\x69\x0a\x01"
+            "e\x2a\x64" +
+                std::string(100, 'v'));
+  read_all(300, WholeRange::Pairs::encoded);
   EXPECT_EQ(answer.error(), kv::errors::response_too_large);
 }
 

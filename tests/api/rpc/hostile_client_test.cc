@@ -135,9 +135,9 @@ TEST_F(HostileClientTest, CallsThatNeverBeginAreRefusedWhenTheyTakeTooMuch) {
                            request_fields(range_path) + "\xbe\xbe\xbe"),
                      now);
     hear();
-    ASSERT_LT(state.held_bytes, state.held_bytes_max + 50'000) << stream;
+    ASSERT_LT(state.held_bytes->load(), state.held_bytes_max + 50'000) << stream;
   }
-  EXPECT_GT(state.held_bytes, state.held_bytes_max / 2) << "the heads were not kept";
+  EXPECT_GT(state.held_bytes->load(), state.held_bytes_max / 2) << "the heads were not kept";
   // Another connection notices nothing.
   Http2Session other({state, nullptr, [] {}}, now);
   WireClient neighbour;
@@ -177,7 +177,7 @@ TEST_F(HostileClientTest, AnAnswerThatIsNotTakenIsGivenUp) {
     exchange();
   }
   EXPECT_EQ(answer(stream).reset, NGHTTP2_CANCEL);
-  EXPECT_EQ(state.held_bytes, 0U);
+  EXPECT_EQ(state.held_bytes->load(), 0U);
 }
 
 TEST_F(HostileClientTest, AnAnswerThatIsTakenSlowlyArrives) {

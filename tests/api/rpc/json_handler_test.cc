@@ -51,7 +51,7 @@ class JsonOverHttp1 : public testing::Test {
     session.reset();
     executor.run();
     EXPECT_EQ(executor.holds(), 0U) << "a call was not let go";
-    EXPECT_EQ(state.held_bytes, 0U);
+    EXPECT_EQ(state.held_bytes->load(), 0U);
   }
   void open() {
     session.emplace(ConnectionState{state, nullptr, [] {}}, now);
@@ -334,7 +334,7 @@ TEST_F(JsonOverHttp1, DamagedBytesHurtNobodyButTheirSender) {
     session.reset();
     executor.run();
     ASSERT_EQ(executor.holds(), 0U) << seed;
-    ASSERT_EQ(state.held_bytes, 0U) << seed;
+    ASSERT_EQ(state.held_bytes->load(), 0U) << seed;
   }
 }
 

@@ -46,7 +46,7 @@ class SessionFixture : public testing::Test {
     session.reset();
     executor.run();
     EXPECT_EQ(executor.holds(), 0U) << "a call was not let go";
-    EXPECT_EQ(state.held_bytes, 0U);
+    EXPECT_EQ(state.held_bytes->load(), 0U);
   }
   void open(std::uint32_t window_bytes = 65'535, bool reads = true) {
     client = std::make_unique<WireClient>(window_bytes, reads);

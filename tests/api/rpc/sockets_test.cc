@@ -9,6 +9,9 @@
 #include <atomic>
 #include <fstream>
 #include <future>
+#include <mutex>
+#include <set>
+#include <thread>
 
 #include "node/net/tcp/file.h"
 #include "tests/api/fake_backend.h"
@@ -32,8 +35,9 @@ class MovedClock final : public Clock {
 class SocketsTest : public testing::Test {
  protected:
   void SetUp() override {
-    auto started = api::ClientPort::start({{"127.0.0.1:0"}, services::Reflection::off, ""},
-                                          {service.pipeline, clock, telemetry});
+    api::ClientPort::Options options{{"127.0.0.1:0"}, services::Reflection::off, ""};
+    options.threads = 3;
+    auto started = api::ClientPort::start(options, {service.pipeline, clock, telemetry});
     ASSERT_TRUE(started) << started.error().what;
     server = std::move(*started);
   }
@@ -96,6 +100,24 @@ TEST_F(SocketsTest, AnIdleConnectionCostsLessThan16KiB) {
   const std::size_t before = resident_bytes();
   for (std::size_t i = 0; i < connections; ++i) add();
   EXPECT_LT((resident_bytes() - before) / connections, 16U * 1024);
+}
+
+TEST_F(SocketsTest, ConnectionsAreSpreadOverTheThreads) {
+  std::mutex mutex;
+  std::set<std::thread::id> threads;
+  service.on_range = [&](const auto&, const auto&, const auto& done) {
+    const std::lock_guard lock(mutex);
+    threads.insert(std::this_thread::get_id());
+    done(reply(kv::RangeResponse{}));
+  };
+  std::vector<tcp::File> files;
+  for (int i = 0; i < 6; ++i) {
+    WireClient client;
+    files.push_back(connect());
+    talk(files.back(), client, client.ask("/etcdserverpb.KV/Range", framed("\x0a\x01k")));
+  }
+  server->stop(Duration::zero());
+  EXPECT_EQ(threads.size(), 3U);
 }
 
 // Goal: no signal ends the process, and nobody else notices.

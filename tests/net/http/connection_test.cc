@@ -74,7 +74,7 @@ TEST_F(PageRequests, UnreadPagesStayWithinTheBudget) {
     handlers.back()->on_request_end();
   }
   ASSERT_TRUE(rendered());
-  EXPECT_LT(server.held_bytes, 1'200'000U);
+  EXPECT_LT(server.held_bytes->load(), 1'200'000U);
   EXPECT_EQ(handlers.front()->response()->status, 200);
   EXPECT_EQ(handlers.back()->response()->status, 429);
 }

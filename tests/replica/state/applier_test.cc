@@ -28,7 +28,7 @@ struct ApplierLaw : testing::Test {
                                                           state,
                                                           raft,
                                                           boot,
-                                                          reader,
+                                                          {reader},
                                                           {},
                                                           world,
                                                           fatal,

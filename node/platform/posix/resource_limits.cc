@@ -1,5 +1,6 @@
-#include "node/platform/posix/memory_limit.h"
+#include "node/platform/posix/resource_limits.h"
 
+#include <sched.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -37,11 +38,18 @@ void add_files_up(std::string base, std::string path, const char* name,
   }
 }
 
+struct Controller {
+  const char* name;
+  const char* file_v1;
+  const char* file_v2;
+};
+
 // Lines of /proc/self/cgroup: "0::/path" for version 2, "4:cpu,memory:/path" for version 1. Where
 // the path is not to be seen, as in many containers, the roots are.
-std::vector<std::string> limit_files(const std::string& root) {
+std::vector<std::string> limit_files(const std::string& root, const Controller& controller) {
   std::string unified;
-  std::string memory;
+  std::string own;
+  const std::string listed = std::string(",") + controller.name + ",";
   std::ifstream groups(root + "proc/self/cgroup");
   for (std::string line; std::getline(groups, line);) {
     const std::size_t first = line.find(':');
@@ -49,11 +57,11 @@ std::vector<std::string> limit_files(const std::string& root) {
     if (second == std::string::npos) continue;
     const std::string controllers = "," + line.substr(first + 1, second - first - 1) + ",";
     if (controllers == ",,") unified = line.substr(second + 1);
-    if (controllers.find(",memory,") != std::string::npos) memory = line.substr(second + 1);
+    if (controllers.find(listed) != std::string::npos) own = line.substr(second + 1);
   }
   std::vector<std::string> files;
-  add_files_up(root + "sys/fs/cgroup", unified, "memory.max", files);
-  add_files_up(root + "sys/fs/cgroup/memory", memory, "memory.limit_in_bytes", files);
+  add_files_up(root + "sys/fs/cgroup", unified, controller.file_v2, files);
+  add_files_up(root + "sys/fs/cgroup/" + controller.name, own, controller.file_v1, files);
   return files;
 }
 
@@ -62,12 +70,31 @@ std::vector<std::string> limit_files(const std::string& root) {
 std::uint64_t memory_limit_bytes(const std::string& root) {
   const std::uint64_t physical = physical_bytes();
   std::uint64_t smallest = physical;
-  for (const std::string& file : limit_files(root)) {
+  for (const std::string& file :
+       limit_files(root, {"memory", "memory.limit_in_bytes", "memory.max"})) {
     const std::optional<std::uint64_t> limit = read_number(file);
     // Version 1 says "no limit" by an absurd number.
     if (limit && *limit > 0) smallest = std::min(smallest, *limit);
   }
   return smallest < physical ? smallest : physical / 2;
+}
+
+std::size_t cpu_limit(const std::string& root) {
+  cpu_set_t allowed;
+  const bool known = ::sched_getaffinity(0, sizeof(allowed), &allowed) == 0;
+  std::int64_t cpus = known ? CPU_COUNT(&allowed) : ::sysconf(_SC_NPROCESSORS_ONLN);
+  for (const std::string& path : limit_files(root, {"cpu", "cpu.cfs_quota_us", "cpu.max"})) {
+    // Version 2 has "QUOTA PERIOD" or "max PERIOD"; version 1 has QUOTA or -1, and a second file.
+    std::ifstream file(path);
+    std::int64_t quota = 0;
+    std::int64_t period = 0;
+    if (!(file >> quota) || quota <= 0) continue;
+    if (!(file >> period)) {
+      std::ifstream(path.substr(0, path.rfind('/')) + "/cpu.cfs_period_us") >> period;
+    }
+    if (period > 0) cpus = std::min(cpus, (quota - 1) / period + 1);
+  }
+  return static_cast<std::size_t>(std::max<std::int64_t>(cpus, 1));
 }
 
 }  // namespace aspen::platform::posix

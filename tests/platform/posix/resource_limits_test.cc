@@ -1,8 +1,9 @@
-#include "node/platform/posix/memory_limit.h"
+#include "node/platform/posix/resource_limits.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 
@@ -60,6 +61,30 @@ TEST_F(MemoryLimit, WithoutALimitItIsHalfOfTheMachine) {
   put("sys/fs/cgroup/memory.max", "max\n");
   put("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
   EXPECT_EQ(memory_limit_bytes(root_), half);
+}
+
+using CpuLimit = MemoryLimit;
+
+TEST_F(CpuLimit, AQuotaIsRoundedUpAndNeverExceedsTheMachine) {
+  const std::size_t machine = cpu_limit(root_);
+  EXPECT_GE(machine, 1U);
+  put("proc/self/cgroup", "0::/pod/aspen\n");
+  put("sys/fs/cgroup/pod/aspen/cpu.max", "max 100000\n");
+  EXPECT_EQ(cpu_limit(root_), machine);
+  put("sys/fs/cgroup/pod/cpu.max", "150000 100000\n");
+  EXPECT_EQ(cpu_limit(root_), std::min<std::size_t>(machine, 2));
+  put("sys/fs/cgroup/pod/cpu.max", "25000 100000\n");
+  EXPECT_EQ(cpu_limit(root_), 1U);
+}
+
+TEST_F(CpuLimit, TheOlderCgroupVersionCountsToo) {
+  const std::size_t machine = cpu_limit(root_);
+  put("proc/self/cgroup", "3:cpu,cpuacct:/docker/7\n");
+  put("sys/fs/cgroup/cpu/docker/7/cpu.cfs_period_us", "100000\n");
+  put("sys/fs/cgroup/cpu/docker/7/cpu.cfs_quota_us", "-1\n");
+  EXPECT_EQ(cpu_limit(root_), machine);
+  put("sys/fs/cgroup/cpu/docker/7/cpu.cfs_quota_us", "100000\n");
+  EXPECT_EQ(cpu_limit(root_), 1U);
 }
 
 }  // namespace
