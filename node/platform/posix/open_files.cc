@@ -21,9 +21,9 @@ OpenFiles share_open_files(std::uint64_t limit) {
   ASPEN_ASSERT(limit >= open_files_min);
   const std::uint64_t all = std::min<std::uint64_t>(limit, INT_MAX);
   OpenFiles shares;
-  // As many as a snapshot may have: the state store opens only those that its data needs.
+  // The state store opens only those that its data needs, and a snapshot has no more than this.
   constexpr std::uint64_t tables_max = 16'384;
-  shares.tables = std::min(tables_max, all / 4);
+  shares.tables = std::clamp(all / 8, std::min<std::uint64_t>(open_files_min, all / 4), tables_max);
   const std::uint64_t links = std::min<std::uint64_t>(open_files_links, all / 8);
   shares.links_end = static_cast<int>(all - shares.tables - open_files_own);
   shares.clients_end = shares.links_end - static_cast<int>(links);
