@@ -89,6 +89,9 @@ void set_blobs(::rocksdb::Options& o, const std::shared_ptr<::rocksdb::Cache>& c
   // Values get what tables leave of the cache. A new one is read soon, as a previous value.
   o.blob_cache = cache;
   o.prepopulate_blob_cache = ::rocksdb::PrepopulateBlobCache::kFlushOnly;
+  // Each file is in key order, so a list reads all of them front to back: the kernel may read
+  // ahead.
+  o.advise_random_on_open = false;
   o.blob_compression_type = ::rocksdb::kLZ4Compression;
   // The library's own garbage collection rewrites the oldest quarter of the files in every
   // compaction, garbage or not. The Reclaimer asks for it when it pays.
