@@ -138,6 +138,17 @@ Row row_of(const Answer& answer) {
   return row;
 }
 
+// Until the snapshot is prepared, only the leader knows what the member waits for.
+bool awaits_snapshot(const Cluster& cluster, const aspen::v1::StateResponse& state) {
+  if (state.has_snapshot() || state.reason().empty()) return false;
+  const auto awaits = [&state](const aspen::v1::PeerMetrics& peer) {
+    return peer.node_id() == state.node_id() && peer.needs_snapshot();
+  };
+  return std::ranges::any_of(cluster.answers, [&awaits](const Answer* answer) {
+    return answer->metrics && std::ranges::any_of(answer->metrics->peers(), awaits);
+  });
+}
+
 std::vector<Row> rows_of(const Cluster& cluster, const std::vector<Answer>& answers) {
   std::vector<Row> rows;
   std::set<std::uint64_t> present;
@@ -145,6 +156,9 @@ std::vector<Row> rows_of(const Cluster& cluster, const std::vector<Answer>& answ
     // One member may be asked at several addresses.
     if (!present.insert(answer->state->node_id()).second) continue;
     Row row = row_of(*answer);
+    if (awaits_snapshot(cluster, *answer->state)) {
+      row.condition += "; waiting for a snapshot from the leader";
+    }
     const bool member = cluster.newest == nullptr ||
                         find_member(*cluster.newest, answer->state->node_id()) != nullptr;
     if (!member && !was_removed(*answer->state)) {

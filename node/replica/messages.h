@@ -20,6 +20,7 @@
 #include "node/base/entry.h"
 #include "node/base/identity.h"
 #include "node/base/ids.h"
+#include "node/base/snapshot_progress.h"
 #include "node/base/time.h"
 #include "node/kv/command.h"
 #include "node/kv/history.h"
@@ -308,6 +309,11 @@ struct SnapshotArrived {
 struct SnapshotRoom {
   std::uint64_t boot = 0;
   std::string missing;
+};
+// To the RaftActor; absent: no snapshot is being received.
+struct SnapshotProgressed {
+  std::uint64_t boot = 0;
+  std::optional<SnapshotProgress> progress;
 };
 // To the RaftActor, of the Applier: the state is that of the snapshot, durable, or was beyond it.
 struct StateInstalled {

@@ -391,22 +391,24 @@ Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) 
 }
 
 replica::ReplicaPorts Assembly::Parts::replica_ports() {
-  return replica::ReplicaPorts{clock,
-                               entropy,
-                               directory.identity_store(),
-                               [this](const Identity& of) { return open_log(of); },
-                               *state,
-                               [this] {
-                                 ASPEN_MAYBE(disk.measure(clock.now()));  // the fullest moment
-                                 return directory.free_bytes();
-                               },
-                               *peers,
-                               health,
-                               telemetry,
-                               log,
-                               fatal,
-                               &files,
-                               directory.snapshot_directory()};
+  return replica::ReplicaPorts{
+      clock,
+      entropy,
+      directory.identity_store(),
+      [this](const Identity& of) { return open_log(of); },
+      *state,
+      [this] {
+        ASPEN_MAYBE(disk.measure(clock.now()));  // the fullest moment
+        return directory.free_bytes();
+      },
+      *peers,
+      health,
+      telemetry,
+      log,
+      fatal,
+      &files,
+      directory.snapshot_directory(),
+      [this] { return files.free_bytes(directory.log_directory()).value_or(0); }};
 }
 
 replica::ReplicaOptions Assembly::Parts::replica_options() const {
@@ -416,6 +418,11 @@ replica::ReplicaOptions Assembly::Parts::replica_options() const {
   options.long_work_max = 60 * config.hang_after;
   options.reserve_bytes = 3 * config.segment_bytes;
   options.log_bytes_max = config.log_keep_bytes;
+  // Each segment is an open file.
+  const std::uint64_t segments_max = std::min<std::uint64_t>(
+      limits::log_segments_max / 2, static_cast<std::uint64_t>(open_files.clients_end) / 4);
+  options.log_bytes_in_transfer_max = segments_max * config.segment_bytes;
+  options.snapshot_bytes_per_second = config.snapshot_bytes_per_second;
   options.quota_bytes = config.quota_bytes;
   options.recent_keys_bytes = recent_keys_memory(memory_limit());
   options.readers = reader_count(cpus, memory_limit());

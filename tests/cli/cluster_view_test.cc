@@ -69,6 +69,19 @@ TEST(ClusterView, EachClusterHasItsTable) {
   EXPECT_NE(table.find("2 different clusters"), std::string::npos) << table;
 }
 
+TEST(ClusterView, AMemberWaitsForItsSnapshotUntilItReportsProgress) {
+  std::vector<Answer> answers{answer(7, 1, 1, {1, 2}), answer(7, 2, 1, {1, 2})};
+  aspen::v1::MetricsResponse metrics;
+  metrics.add_peers()->set_node_id(2);
+  metrics.mutable_peers(0)->set_needs_snapshot(true);
+  answers[0].metrics = metrics;
+  answers[1].state->set_reason("behind");
+  EXPECT_EQ(conditions(shown(answers))["n2"],
+            "not ready: behind; waiting for a snapshot from the leader");
+  answers[1].state->mutable_snapshot()->set_size_bytes(1);
+  EXPECT_EQ(conditions(shown(answers)), (Conditions{{"n1", "ready"}, {"n2", "not ready: behind"}}));
+}
+
 TEST(ClusterView, EveryMemberIsThere) {
   Answer first = answer(7, 1, 1, {1, 2});
   aspen::v1::Member never;

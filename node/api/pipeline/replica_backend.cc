@@ -74,6 +74,7 @@ NodeView view_of(replica::NodeState&& state) {
   if (state.replica.standing != nullptr) {
     view.warning = state.replica.standing->warning;
     view.alarms = state.replica.standing->alarms;
+    view.snapshot = state.replica.standing->snapshot;
   }
   view.errors = std::move(state.errors);
   return view;

@@ -18,6 +18,7 @@
 #include "node/base/error.h"
 #include "node/base/ids.h"
 #include "node/base/membership.h"
+#include "node/base/snapshot_progress.h"
 #include "node/kv/request.h"
 #include "node/membership/request.h"
 #include "node/raft/status.h"
@@ -128,8 +129,9 @@ struct NodeView {
   bool disk_full = false;  // or the quota is exceeded
   std::uint64_t quota_bytes = 0;
   std::vector<kv::Alarm> alarms;
-  std::string warning;              // for people; empty if `errors` says it all
-  std::vector<std::string> errors;  // for people: no leader, disk full, identity lost, ...
+  std::string warning;                       // for people; empty if `errors` says it all
+  std::vector<std::string> errors;           // for people: no leader, disk full, identity lost, ...
+  std::optional<SnapshotProgress> snapshot;  // that this node is receiving
 };
 struct GetStatus {
   using Response = NodeView;

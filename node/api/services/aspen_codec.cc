@@ -240,6 +240,11 @@ void encode_state(const pipeline::NodeView& view, aspen::v1::StateResponse& out)
   out.set_disk_full(view.disk_full);
   out.set_warning(view.warning);
   out.set_checks_snapshots(true);
+  if (!view.snapshot) return;
+  aspen::v1::SnapshotProgress& progress = *out.mutable_snapshot();
+  progress.set_received_bytes(view.snapshot->received_bytes);
+  progress.set_size_bytes(view.snapshot->size_bytes);
+  if (view.snapshot->seconds_left) progress.set_seconds_left(*view.snapshot->seconds_left);
 }
 
 void encode_certificates(const Certificates& certificates, Instant now,
@@ -278,6 +283,7 @@ void encode_metrics(const pipeline::NodeView& view, aspen::v1::MetricsResponse& 
     to.set_next_index(peer.next.value);
     to.set_active(peer.active);
     to.set_in_flight_bytes(peer.in_flight_bytes);
+    to.set_needs_snapshot(peer.state == raft::ProgressState::snapshot);
   }
 }
 

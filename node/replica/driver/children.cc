@@ -32,7 +32,7 @@ void spawn_snapshots(Children& children, RaftActor::Context& context, const Chil
       SnapshotExporter::Parts{*ports.files, ports.snapshot_directory, ports.state, ports.peers,
                               context.self(), parts.boot, parts.identity.cluster,
                               parts.identity.self.id, options.snapshot_bytes_per_second, ports.log,
-                              ports.telemetry});
+                              ports.telemetry, ports.clock});
   const auto room = [free = ports.free_bytes, reserve = options.reserve_bytes] {
     const std::uint64_t bytes = free();
     return bytes - std::min(bytes, reserve);

@@ -373,6 +373,7 @@ Standing RaftActor::standing() const noexcept {
   facts.doubt = place_.doubt;
   facts.full_disk = disk_.full() ? disk_.words() : quota_.words();
   facts.no_room_for_snapshot = no_room_for_snapshot_;
+  facts.snapshot = snapshot_progress_;
   if (!consensus_.core.has_value()) return standing_of(facts);
   const Instant now = consensus_.now();
   const Freshness& freshness = reads_.freshness();

@@ -40,6 +40,7 @@
 #include "node/replica/requests/reads.h"
 #include "node/replica/requests/renewals.h"
 #include "node/replica/snapshots/installation.h"
+#include "node/replica/snapshots/log_retention.h"
 #include "node/replica/state/commit_feed.h"
 #include "node/replica/state/lease_clock.h"
 #include "node/replica/state/quota.h"
@@ -103,6 +104,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   void on(SnapshotEnded&& message, Context& context) noexcept;
   void on(SnapshotArrived&& message, Context& context) noexcept;
   void on(SnapshotRoom&& message, Context& context) noexcept;
+  void on(SnapshotProgressed&& message, Context& context) noexcept;
   void on(StateInstalled&& message, Context& context) noexcept;
 
  private:
@@ -207,6 +209,8 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   AutoCompaction auto_compaction_;
   std::optional<Installation> installation_;
   std::string no_room_for_snapshot_;  // for people
+  std::optional<SnapshotProgress> snapshot_progress_;
+  LogRetention retention_;
   Repair repair_;
 
   LeaderSearch search_;

@@ -60,6 +60,7 @@ RaftActor::RaftActor(const ReplicaPorts& ports, const ReplicaOptions& options)
       disk_(options.reserve_bytes),
       quota_(options.quota_bytes),
       auto_compaction_(options.history),
+      retention_({options.log_bytes_max, options.log_bytes_in_transfer_max}),
       repair_(consensus_, place_, ports_.memory->repaired_at),
       search_(options.election_timeout, options.leaderless_elections_max),
       roster_(consensus_, place_, 3 * options.election_timeout,

@@ -6,6 +6,7 @@
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/errors.h"
 #include "node/replica/mutants.h"
+#include "node/replica/snapshots/work.h"
 
 namespace aspen::replica {
 
@@ -13,7 +14,10 @@ namespace aspen::replica {
 
 void RaftActor::request_snapshots(const std::vector<raft::SnapshotRequest>& requests) noexcept {
   for (const raft::SnapshotRequest& each : requests) {
-    const SendSnapshot asked{each.to, each.epoch, each.at_least, consensus_.core->soft().term};
+    const Index retained =
+        retention_.snapshot_requested(each.to.id, feed_.applied(), consensus_.now());
+    const SendSnapshot asked{each.to, each.epoch, std::max(each.at_least, retained),
+                             consensus_.core->soft().term};
     if (children_.exporter && !place_.corrupt() && children_.exporter.tell(asked)) continue;
     consensus_.ask(raft::SnapshotSent{each.to, each.epoch, LogId(), raft::SnapshotResult::failed});
   }
@@ -44,12 +48,24 @@ void RaftActor::on(TakeSnapshot&& message, actor::Responder<SnapshotTaken>&& res
 // A member that is gone must not hold the log for ever: it gets a snapshot when it comes back.
 void RaftActor::permit_purge() noexcept {
   if (!children_.exporter || options_.log_bytes_max == 0) return;
-  const std::uint64_t factor = hand_overs_.sends_snapshot() ? options_.log_factor_in_transfer : 1;
-  ASPEN_ASSERT(factor > 0);
-  const Index through = log_->purge_for(options_.log_bytes_max * factor);
-  if (through > consensus_.core->metrics().purged.index) {
-    consensus_.core->step(raft::PurgeUpTo{through});
+  const raft::Metrics metrics = consensus_.core->metrics();
+  retention_.update(metrics.peers, consensus_.now());
+  std::uint64_t headroom = disk_.headroom_bytes();
+  if (ports_.log_free_bytes) {
+    const std::uint64_t free = ports_.log_free_bytes();
+    headroom = free - std::min(free, options_.reserve_bytes);
   }
+  const StateSizes& sizes = feed_.sizes();
+  const LogRetention::Purge purge =
+      retention_.purge(*log_, {std::max(sizes.on_disk_bytes, sizes.in_use_bytes), headroom});
+  if (purge.overtakes) {
+    ports_.log.warn(
+        snapshot_component,
+        "the log outgrew its limit before a member caught up, so the member needs "
+        "another snapshot: raise --snapshot-rate or --log-keep-bytes, or add disk space",
+        {{"log_bytes", log_->size_bytes()}});
+  }
+  if (purge.through > metrics.purged.index) consensus_.core->step(raft::PurgeUpTo{purge.through});
 }
 
 // ---- the receiving side
@@ -89,6 +105,10 @@ void RaftActor::on(SnapshotRoom&& message, Context&) noexcept {
   if (repair_.active() && !no_room_for_snapshot_.empty()) {
     ASPEN_MAYBE(children_.applier.tell(DiscardState{}).has_value());
   }
+}
+
+void RaftActor::on(SnapshotProgressed&& message, Context&) noexcept {
+  if (is_current(message.boot)) snapshot_progress_ = message.progress;
 }
 
 void RaftActor::on(StateInstalled&& message, Context& context) noexcept {

@@ -57,6 +57,8 @@ struct ReplicaPorts {
   // and the log is purged only of what no member needs.
   FileSystem* files = nullptr;
   std::string snapshot_directory = {};
+  // Of the log's disk. Null: the log is on the disk of the data directory.
+  std::function<std::uint64_t()> log_free_bytes = {};
   std::shared_ptr<ReplicaMemory> memory = std::make_shared<ReplicaMemory>();
 };
 
@@ -87,8 +89,8 @@ struct ReplicaOptions {
   std::uint64_t uncommitted_bytes_max = limits::uncommitted_bytes_max;
   // A member that lags by more than such a log gets a snapshot.
   std::uint64_t log_bytes_max = 512ULL * 1024 * 1024;
-  // So many times as much is kept while a snapshot is on its way, for what comes behind it.
-  std::uint64_t log_factor_in_transfer = 4;
+  // The most that the log store can retain for a member that gets a snapshot (LogRetention).
+  std::uint64_t log_bytes_in_transfer_max = UINT64_MAX;
   // How long one handler of those that read and write whole files and ranges may take before it
   // counts as hanging (actor::ChildOptions).
   Duration long_work_max = std::chrono::hours(1);

@@ -26,6 +26,7 @@ std::string lag_of(const StandingFacts& facts) {
       distance(replica.applied, std::max(replica.applied, replica.committed));
   const bool old = replica.age.has_value() && *replica.age > ready_age_max;
   if (replica.age.has_value() && !old && entries <= ready_lag_entries_max) return {};
+  if (facts.snapshot) return progress_text(*facts.snapshot);
   std::string text = "the state has not caught up with the cluster";
   if (entries > 0) {
     text += ": " + std::to_string(replica.applied.value) + " of " +
@@ -46,7 +47,8 @@ Standing standing_of_replica(const StandingFacts& facts) {
     return not_ready(phase,
                      "the state of this member is damaged (alarm CORRUPT) and is being replaced by "
                      "a snapshot from another member: " +
-                         (no_room.empty() ? facts.damage : no_room));
+                         (no_room.empty() ? facts.damage : no_room) +
+                         (facts.snapshot ? "; " + progress_text(*facts.snapshot) : ""));
   }
   if (facts.draining) return not_ready(phase, "the node is drained");
   if (facts.corrupt) {
@@ -89,6 +91,7 @@ Standing standing_of(const StandingFacts& facts) {
   }
   Standing standing = standing_of_replica(facts);
   standing.current = has_leader && lag_of(facts).empty();
+  standing.snapshot = facts.snapshot;
   if (!facts.full_disk.empty()) {
     standing.warning = facts.full_disk + "; writes are refused, except deletes and compactions";
   }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "node/base/ids.h"
+#include "node/base/snapshot_progress.h"
 #include "node/base/time.h"
 #include "node/kv/request.h"
 
@@ -26,10 +27,11 @@ enum class NodePhase : std::uint8_t {
 struct Standing {
   NodePhase phase = NodePhase::uninitialised;
   bool ready = false;
-  std::string reason;               // why it is not ready, for people; empty if it is
-  std::string warning;              // what else they should look after; empty: nothing
-  std::vector<kv::Alarm> alarms{};  // of the cluster, and of this node for want of room
-  bool current = false;             // a leader is known, and the state keeps up with it
+  std::string reason;                          // why it is not ready, for people; empty if it is
+  std::string warning;                         // what else they should look after; empty: nothing
+  std::vector<kv::Alarm> alarms{};             // of the cluster, and of this node for want of room
+  bool current = false;                        // a leader is known, and the state keeps up with it
+  std::optional<SnapshotProgress> snapshot{};  // that this node is receiving
 };
 
 // What it follows from. Texts are for people; an empty one: there is no such thing.
@@ -43,6 +45,7 @@ struct StandingFacts {
   std::string damage;           // of the state, which is being repaired
   std::string full_disk;
   std::string no_room_for_snapshot;
+  std::optional<SnapshotProgress> snapshot{};
 
   struct Replica {
     bool has_leader = false;

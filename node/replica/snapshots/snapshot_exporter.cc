@@ -15,8 +15,7 @@ namespace aspen::replica {
 
 namespace {
 
-// So long a transfer that broke finds the same bytes.
-constexpr Duration linger = std::chrono::seconds(120);
+constexpr Duration prepare_pause_max = std::chrono::seconds(5);
 constexpr Duration make_again_delay = std::chrono::seconds(1);
 constexpr Duration send_again_delay = std::chrono::milliseconds(500);
 constexpr Duration report_again_delay = std::chrono::milliseconds(50);
@@ -171,7 +170,7 @@ void SnapshotExporter::make(Instant now) {
   if (making_ || now < make_again_) return;
   std::string directory = checkpoint_directory(parts_.root, {parts_.boot, next_number_++});
   const Result<void> copied = parts_.state.checkpoint(directory);
-  making_ = Making{directory, nullptr, nullptr, false, {}, now};
+  making_ = Making{directory, nullptr, nullptr, false, {}, now, now};
   if (!copied) return give_up_making(now, copied.error());
   Result<std::unique_ptr<StateView>> view = parts_.state.view_checkpoint(directory);
   if (!view) return give_up_making(now, view.error());
@@ -215,10 +214,15 @@ void SnapshotExporter::on(DescribeMore&&, Context& context) noexcept {
   describing_ = false;
   if (!making_) return;
   ASPEN_ASSERT(making_->describer != nullptr);
+  const Instant start = parts_.clock.now();  // context.now() does not advance in a handler
   const Result<bool> done = making_->hashed
                                 ? making_->audit.step(*making_->view, snapshot_audit_bytes_per_step)
                                 : making_->describer->step(snapshot_chunks_per_step);
   if (!done) return give_up_making(context.now(), done.error());
+  // Hashing and auditing read the whole state. Pausing as long as each step took leaves clients
+  // half of the disk's time, whatever its speed.
+  const Duration took = parts_.clock.now() - start;
+  making_->next_step = context.now() + took + std::min(took, prepare_pause_max);
   if (*done && std::exchange(making_->hashed, true))
     made(context.now(), making_->describer->take());
 }
@@ -261,7 +265,7 @@ void SnapshotExporter::give_up_making(Instant now, const Error& error) {
 }
 
 void SnapshotExporter::let_go(Instant now) {
-  if (current_ == nullptr || now - used_at_ < linger) return;
+  if (current_ == nullptr || now - used_at_ < snapshot_resume_timeout) return;
   const bool used = std::ranges::any_of(
       serving_, [this](const auto& each) { return each.second.checkpoint == current_; });
   if (used) {
@@ -340,15 +344,20 @@ void SnapshotExporter::report() {
 }
 
 void SnapshotExporter::schedule(Context& context) {
-  if (making_ && !describing_) describing_ = context.self().tell(DescribeMore{}).has_value();
   const Instant now = context.now();
   Instant at = sender_.next_deadline();
+  // A client that waits for a backup has a deadline.
+  if (making_ && clients_.empty() && now < making_->next_step) {
+    at = std::min(at, making_->next_step);
+  } else if (making_ && !describing_) {
+    describing_ = context.self().tell(DescribeMore{}).has_value();
+  }
   // Who waits for a slot or a checkpoint goes on when there is one.
   for (const Waiting& each : waiting_) {
     const Instant due = std::max(each.not_before, make_again_);
     if (due > now) at = std::min(at, due);
   }
-  if (current_ != nullptr) at = std::min(at, used_at_ + linger);
+  if (current_ != nullptr) at = std::min(at, used_at_ + snapshot_resume_timeout);
   if (!clients_.empty() && make_again_ > now) at = std::min(at, make_again_);
   if (!reports_.empty() || (making_ && !describing_)) at = std::min(at, now + report_again_delay);
   if (at == Instant::never()) return;

@@ -17,6 +17,7 @@
 
 #include "node/actor/actor.h"
 #include "node/kv/audit.h"
+#include "node/port/clock.h"
 #include "node/port/file_system.h"
 #include "node/port/log.h"
 #include "node/port/state_store.h"
@@ -44,6 +45,7 @@ class SnapshotExporter final : public actor::Actor<SnapshotExporter, SnapshotExp
     std::uint64_t bytes_per_second = 0;
     LogSink& log;
     Telemetry& telemetry;
+    const Clock& clock;
   };
   explicit SnapshotExporter(Parts parts);
 
@@ -76,6 +78,7 @@ class SnapshotExporter final : public actor::Actor<SnapshotExporter, SnapshotExp
     bool hashed = false;
     kv::Audit audit;
     Instant begun;
+    Instant next_step;
   };
   struct Client {
     actor::Responder<SnapshotTaken> responder;

@@ -33,6 +33,7 @@ SnapshotImporter::SnapshotImporter(Parts parts)
 }
 
 Result<void> SnapshotImporter::pre_start(Context&) noexcept {
+  metrics_.show({});
   // The log has followed the state by now: a manifest that is kept longer could hide a log that
   // loses its end some day.
   const Result<kv::State> state = kv::read_state(parts_.state);
@@ -72,10 +73,21 @@ void SnapshotImporter::batch_end(Context& context) noexcept {
   schedule(context);
 }
 
+bool SnapshotImporter::report_progress(Instant now) {
+  const std::optional<SnapshotProgress> progress = receiver_.progress(now);
+  metrics_.show(progress.value_or(SnapshotProgress{}));
+  if (progress == reported_) return true;
+  if (!parts_.raft.tell(SnapshotProgressed{parts_.boot, progress})) return false;
+  reported_ = progress;
+  return true;
+}
+
 void SnapshotImporter::schedule(Context& context) {
   if (checking_ && !check_on_way_) check_on_way_ = context.self().tell(CheckMore{}).has_value();
   Instant at = receiver_.next_deadline();
-  if (checking_ && !check_on_way_) at = std::min(at, context.now() + check_again_delay);
+  if (!report_progress(context.now()) || (checking_ && !check_on_way_)) {
+    at = std::min(at, context.now() + check_again_delay);
+  }
   if (at == Instant::never()) return;
   const Duration delay = std::max<Duration>(at - context.now(), std::chrono::milliseconds(1));
   timer_ = context.after(delay, ImporterTick{});

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "node/actor/actor.h"
+#include "node/base/snapshot_progress.h"
 #include "node/kv/audit.h"
 #include "node/port/file_system.h"
 #include "node/port/log.h"
@@ -82,6 +83,8 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
   void finished(Instant now, const Result<void>& result);
   [[nodiscard]] Result<SnapshotArrived> arrival() const;
   void send(std::vector<snapshot::Envelope>& envelopes);
+  // False if the RaftActor's mailbox is full.
+  [[nodiscard]] bool report_progress(Instant now);
   void schedule(Context& context);
 
   Parts parts_;
@@ -94,6 +97,7 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
   Instant begun_;              // at the offer
   bool check_on_way_ = false;  // a CheckMore
   std::string no_room_;        // as it was said last
+  std::optional<SnapshotProgress> reported_;
   actor::TimerHandle timer_;
 };
 

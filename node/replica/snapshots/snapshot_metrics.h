@@ -1,6 +1,7 @@
 // The metrics of snapshots, sent and received.
 #pragma once
 
+#include "node/base/snapshot_progress.h"
 #include "node/port/telemetry.h"
 
 namespace aspen::replica {
@@ -37,7 +38,25 @@ struct SnapshotMetrics {
              "Snapshots from peers that this node failed to install for a local reason.",
              {}})),
         sending(telemetry.gauge(
-            {"aspen_snapshot_transfers", "Snapshot transfers to peers in progress.", {}})) {}
+            {"aspen_snapshot_transfers", "Snapshot transfers to peers in progress.", {}})),
+        receive_size(telemetry.gauge(
+            {"aspen_snapshot_receive_size_bytes",
+             "Size of the snapshot that this node is receiving or verifying; 0 if there is none.",
+             {}})),
+        remaining_bytes(
+            telemetry.gauge({"aspen_snapshot_receive_remaining_bytes",
+                             "Bytes of the incoming snapshot that have not arrived yet.",
+                             {}})),
+        remaining_seconds(telemetry.gauge(
+            {"aspen_snapshot_receive_remaining_seconds",
+             "Estimated time until the incoming snapshot has arrived; 0 if there is no estimate.",
+             {}})) {}
+
+  void show(const SnapshotProgress& progress) const {
+    receive_size.set(static_cast<double>(progress.size_bytes));
+    remaining_bytes.set(static_cast<double>(progress.size_bytes - progress.received_bytes));
+    remaining_seconds.set(static_cast<double>(progress.seconds_left.value_or(0)));
+  }
 
   Histogram& save_seconds;
   Histogram& restore_seconds;
@@ -49,6 +68,9 @@ struct SnapshotMetrics {
   Counter& installed;
   Counter& receive_failures;
   Gauge& sending;
+  Gauge& receive_size;
+  Gauge& remaining_bytes;
+  Gauge& remaining_seconds;
 };
 
 }  // namespace aspen::replica

@@ -25,6 +25,7 @@ static_assert(segment_bytes_min >= 4 * limits::log_record_bytes_max);
 constexpr std::uint64_t log_segments_min = 2;
 constexpr std::uint64_t log_segments_default = 8;
 constexpr std::uint64_t log_keep_bytes_max = std::uint64_t{1} << 40U;
+constexpr std::uint64_t snapshot_rate_max = std::uint64_t{1} << 40U;
 constexpr std::uint64_t memory_limit_bytes_min = 256 * mib;
 // Less would be exceeded by what the store itself has in memory.
 constexpr std::uint64_t quota_bytes_min = 16 * mib;
@@ -168,6 +169,11 @@ Wrong check_sizes(const Settings& settings, NodeConfig& config) {
                        "expected a size from two segments (" + std::to_string(kept_min) +
                            ") to 1024GiB, such as 2GiB"};
   if (auto wrong = check_size(settings, "log-keep-bytes", kept, config.log_keep_bytes)) {
+    return wrong;
+  }
+  const SizeRange rate{mib, snapshot_rate_max,
+                       "expected bytes per second from 1MiB to 1024GiB, such as 64MiB"};
+  if (auto wrong = check_size(settings, "snapshot-rate", rate, config.snapshot_bytes_per_second)) {
     return wrong;
   }
   const SizeRange quota{quota_bytes_min, UINT64_MAX, "expected a size of at least 16MiB"};

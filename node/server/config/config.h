@@ -50,8 +50,9 @@ struct NodeConfig {
   Duration watch_progress_interval = std::chrono::minutes(10);
   std::uint64_t segment_bytes = 64 * 1024 * 1024;
   // Of the log, for a member that lags; one that needs more gets a snapshot. A whole number of
-  // segments is kept, and four times as much while a snapshot is on its way.
+  // segments is kept, and more for a member that gets a snapshot.
   std::uint64_t log_keep_bytes = 512 * 1024 * 1024;
+  std::uint64_t snapshot_bytes_per_second = 64 * 1024 * 1024;
   LogFormat log_format = LogFormat::text;
   std::string log_level = "info";
   bool grpc_reflection = false;

@@ -52,6 +52,7 @@ constexpr Flag flags[] = {
      "10m"},
     {"segment-bytes", "SIZE", "Size of a Raft log segment file", "64MiB"},
     {"log-keep-bytes", "SIZE", "Raft log to retain for slow followers (default: 8 segments)", ""},
+    {"snapshot-rate", "SIZE", "Bytes per second for sending snapshots to other members", "64MiB"},
     {"log-format", "text|json", "Format of the log on stderr", "text"},
     {"log-level", "LEVEL", "Log level: debug, info, warn or error", "info"},
     {"config", "FILE", "TOML configuration file; its keys are the flag names", ""},

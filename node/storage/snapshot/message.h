@@ -28,7 +28,7 @@ struct Offer {
 
 enum class Part : std::uint8_t { manifest = 0, content = 1 };
 
-// At most limits::snapshot_window_chunks numbers.
+// At most limits::snapshot_window_chunks numbers. None: the receiver is still at work on the offer.
 struct Want {
   TransferId transfer;
   Part part = Part::manifest;

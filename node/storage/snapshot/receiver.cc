@@ -1,6 +1,7 @@
 #include "node/storage/snapshot/receiver.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -12,6 +13,9 @@ namespace {
 
 // How often what was checked and found damaged is asked for again.
 constexpr std::uint32_t repairs_max = 2;
+constexpr Duration rate_sample_interval = std::chrono::seconds(10);
+// A shorter measurement shows the sender's burst rather than its rate.
+constexpr Duration rate_measurement_min = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -63,7 +67,11 @@ void SnapshotReceiver::on_offer(Instant now, const PeerId& from, const Offer& of
     asked_.clear();
     next_ask_ = 0;
     ASPEN_ASSERT(phase_ != Phase::idle);
-    return ask(now);
+    if (phase_ == Phase::manifest || phase_ == Phase::content) return ask(now);
+    // Verifying a large snapshot takes longer than the sender's timeout. An empty request resets
+    // that timeout, in every release.
+    effects_.send.push_back({from_, Want{offer_.transfer, Part::manifest, {}}});
+    return;
   }
   const bool replaces = offer.term > offer_.term || from == from_ || stale(now);
   // Work of the driver is under way in these phases, and its answer is still to come.
@@ -107,6 +115,12 @@ void SnapshotReceiver::opened(Instant now, Result<PartContent> content) {
   there_ = std::move(content->there);
   ASPEN_ASSERT(there_.size() == chunks_->size());
   missing_ = static_cast<std::uint64_t>(std::ranges::count(there_, false));
+  size_bytes_ = manifest_->size_bytes();
+  received_bytes_ = 0;
+  for (std::size_t chunk = 0; chunk < there_.size(); ++chunk) {
+    if (there_[chunk]) received_bytes_ += chunks_->at(chunk).size_bytes;
+  }
+  older_ = newer_ = {now, received_bytes_};
   phase_ = Phase::content;
   ask(now);
   finish_maybe();
@@ -192,6 +206,9 @@ void SnapshotReceiver::written(Instant now, std::uint32_t number, const Result<v
   ASPEN_ASSERT(number < there_.size() && !there_[number]);
   there_[number] = true;
   --missing_;
+  received_bytes_ += chunks_->at(number).size_bytes;
+  if (now - newer_.at >= rate_sample_interval)
+    older_ = std::exchange(newer_, {now, received_bytes_});
   progress_at_ = now;
   ask(now);
   finish_maybe();
@@ -269,6 +286,20 @@ void SnapshotReceiver::tick(Instant now) {
   if (late.empty()) return;
   const Part part = phase_ == Phase::content ? Part::content : Part::manifest;
   effects_.send.push_back({from_, Want{offer_.transfer, part, std::move(late)}});
+}
+
+std::optional<SnapshotProgress> SnapshotReceiver::progress(Instant now) const noexcept {
+  if (manifest_ == nullptr) return std::nullopt;
+  ASPEN_ASSERT(older_.received_bytes <= received_bytes_ && received_bytes_ <= size_bytes_);
+  SnapshotProgress progress{received_bytes_, size_bytes_};
+  const auto gained = static_cast<double>(received_bytes_ - older_.received_bytes);
+  const bool stalled = now - progress_at_ >= options_.request_timeout;
+  const bool measured = gained > 0 && progress_at_ - older_.at >= rate_measurement_min;
+  if (phase_ != Phase::content || stalled || !measured) return progress;
+  const double seconds = std::chrono::duration<double>(progress_at_ - older_.at).count();
+  const auto remaining = static_cast<double>(size_bytes_ - received_bytes_);
+  progress.seconds_left = static_cast<std::uint64_t>(std::ceil(remaining * seconds / gained));
+  return progress;
 }
 
 ReceiverEffects SnapshotReceiver::take() noexcept {

@@ -19,6 +19,7 @@
 #include "node/base/bytes.h"
 #include "node/base/error.h"
 #include "node/base/ids.h"
+#include "node/base/snapshot_progress.h"
 #include "node/base/time.h"
 #include "node/storage/snapshot/manifest.h"
 #include "node/storage/snapshot/message.h"
@@ -86,9 +87,15 @@ class SnapshotReceiver {
   // What is to be done; empty afterwards.
   [[nodiscard]] ReceiverEffects take() noexcept;
   [[nodiscard]] Instant next_deadline() const noexcept;
+  // Absent until the manifest is known and the chunks of an earlier attempt are counted.
+  [[nodiscard]] std::optional<SnapshotProgress> progress(Instant now) const noexcept;
 
  private:
   enum class Phase : std::uint8_t { idle, opening, manifest, content, finishing, installing };
+  struct Sample {
+    Instant at;
+    std::uint64_t received_bytes = 0;
+  };
 
   void on_offer(Instant now, const PeerId& from, const Offer& offer);
   void on_piece(Instant now, const Piece& piece);
@@ -119,6 +126,11 @@ class SnapshotReceiver {
   std::unique_ptr<ChunkMap> chunks_;
   std::vector<bool> there_;
   std::uint64_t missing_ = 0;
+  std::uint64_t size_bytes_ = 0;
+  std::uint64_t received_bytes_ = 0;
+  // The rate is measured from the older sample, which the newer one replaces periodically.
+  Sample older_;
+  Sample newer_;
   std::uint32_t next_ask_ = 0;  // numbers below it are there or were asked for
   std::uint32_t repairs_ = 0;
   ReceiverEffects effects_;

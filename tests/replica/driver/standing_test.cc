@@ -35,6 +35,21 @@ TEST(Standing, AMemberWithoutItsDataIsNotReadyAndSaysWhatItLacks) {
   EXPECT_EQ(errors_of(standing), std::vector<std::string>{standing.reason});
 }
 
+TEST(Standing, AMemberThatReceivesASnapshotShowsItsProgress) {
+  StandingFacts facts = follower();
+  facts.replica->age.reset();
+  const auto shown = [&facts](const SnapshotProgress& progress) {
+    facts.snapshot = progress;
+    return standing_of(facts).reason;
+  };
+  EXPECT_EQ(shown({0, 1000}), "receiving a snapshot: 0% of 1000 bytes");
+  EXPECT_EQ(shown({999, 1000, 1}), "receiving a snapshot: 99% of 1000 bytes, about 5 s left");
+  EXPECT_EQ(shown({10, 1000, 91}), "receiving a snapshot: 1% of 1000 bytes, about 2 min left");
+  EXPECT_EQ(shown({1000, 1000}), "verifying a snapshot of 1000 bytes");
+  facts.damage = "a bad block";
+  EXPECT_TRUE(shown({0, 1000}).ends_with("a bad block; receiving a snapshot: 0% of 1000 bytes"));
+}
+
 // Such as one that was stopped for minutes, or whose disk takes no more entries.
 TEST(Standing, AStateThatIsOldOrFarBehindIsNotReady) {
   StandingFacts facts = follower();

@@ -121,6 +121,30 @@ TEST_F(Snapshots, AMemberWithoutRoomForOneSaysSoAndAnswersNobody) {
   EXPECT_TRUE(behind().get_local("key0").has_value());
 }
 
+// The log grows to 12 times what is kept for a member that lags, and the member restarts meanwhile.
+TEST_F(Snapshots, OneSufficesUnderWritesThatOutgrowTheUsualLog) {
+  leave_behind();
+  bool stalled = true;
+  on_chunk = [&](NodeId) { return stalled && chunks.size() > 2; };
+  cluster.heal();
+  ASSERT_TRUE(cluster.run_until([&] { return chunks.size() > 2; }));
+  put_some(200, "during");
+  cluster.run_for(seconds(10));
+  EXPECT_TRUE(behind().health.last.reason.starts_with("receiving a snapshot: "))
+      << behind().health.last.reason;
+  behind().crash(0);
+  cluster.run_for(seconds(10));
+  behind().start();
+  stalled = false;
+  const Index snapshot_end = cluster.at(leader()).view().applied - 200;
+  EXPECT_LE(cluster.at(leader()).view().raft.purged.index, snapshot_end);
+  ASSERT_TRUE(cluster.run_until([this] { return caught_up(); }));
+  EXPECT_LE(std::ranges::max(chunks), puts * value_bytes / limits::snapshot_chunk_bytes + 1)
+      << "a second snapshot would be larger";
+  EXPECT_EQ(behind().view().standing->snapshot, std::nullopt);
+  expect_equal();
+}
+
 TEST_F(Snapshots, GoOnAfterTheLinkBroke) {
   leave_behind();
   std::size_t cut_at = 3;

@@ -63,6 +63,7 @@ TEST(Config, DefaultsAreThoseOfTheContract) {
   EXPECT_EQ(line.config->watch_progress_interval, seconds(600));
   EXPECT_EQ(line.config->segment_bytes, 64U << 20U);
   EXPECT_EQ(line.config->log_keep_bytes, 512U << 20U);
+  EXPECT_EQ(line.config->snapshot_bytes_per_second, 64U << 20U);
 }
 
 TEST(Config, TheLogThatIsKeptGrowsWithTheSegmentsUnlessItIsGiven) {
@@ -170,6 +171,7 @@ TEST(Config, BadValuesNameTheFlagAndWhatIsAccepted) {
       {"--auto-compaction=1h or so", "an age from 1s"},
       {"--log-keep-bytes=127MiB", "two segments (134217728)"},
       {"--log-keep-bytes=2TiB", "to 1024GiB"},
+      {"--snapshot-rate=64", "bytes per second from 1MiB"},
       {"--log-keep-bytes=much", "expected a size"},
       {"--listen-client=2379", "expected host:port"},
       {"--listen-peer=:99999", "expected host:port"},

@@ -146,6 +146,55 @@ TEST_F(TransferTest, TheRateIsKept) {
   expect_installed();
 }
 
+TEST_F(TransferTest, ProgressHasTheTimeLeftAndSurvivesARestart) {
+  begin(1, {.bytes_per_second = 256 * 1024});
+  EXPECT_EQ(transfers->receiver->progress(transfers->now), std::nullopt);
+  ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
+  transfers->run(seconds(14));
+  const SnapshotProgress half = transfers->receiver->progress(transfers->now).value();
+  EXPECT_EQ(half.size_bytes, transfers->senders.at(leader).manifest.size_bytes());
+  ASSERT_GT(half.received_bytes, 0U);
+  const double expected = static_cast<double>(half.size_bytes - half.received_bytes) / (256 * 1024);
+  EXPECT_NEAR(static_cast<double>(half.seconds_left.value()), expected, expected / 3 + 1);
+  EXPECT_EQ(transfers->receiver->progress(transfers->now + seconds(5))->seconds_left, std::nullopt)
+      << "a stalled transfer has no estimate";
+  transfers->start_receiver();
+  transfers->run(seconds(2));
+  EXPECT_GE(transfers->receiver->progress(transfers->now).value().received_bytes,
+            half.received_bytes);
+  transfers->run(seconds(60));
+  expect_installed();
+  EXPECT_EQ(transfers->receiver->progress(transfers->now), std::nullopt);
+}
+
+// Both ends without a driver: the receiver's disk never finishes its work.
+TEST(SlowVerification, DoesNotTimeTheSenderOut) {
+  SimFileSystem files;
+  const auto manifest = std::make_shared<const Manifest>(make_sample(files, "state", 1));
+  const std::string text = encode(*manifest);
+  SnapshotSender sender({}, TransferId(1));
+  SnapshotReceiver receiver({.cluster = manifest->cluster});
+  Instant now;
+  const Source source{Term(4), manifest->id, crypto::sha256(text), Bytes(text), sample_chunks};
+  ASSERT_TRUE(sender.start(now, follower, 0, source).has_value());
+  const auto run_minutes = [&](int minutes) {
+    for (int i = 0; i < 60 * minutes; ++i) {
+      for (const Envelope& each : sender.take().send) receiver.receive(now, leader, each.message);
+      for (const Envelope& each : receiver.take().send) sender.receive(now, follower, each.message);
+      now = now + seconds(1);
+      sender.tick(now);
+    }
+  };
+  run_minutes(5);
+  ASSERT_EQ(sender.size(), 1U) << "while the chunks of an earlier attempt are read";
+  receiver.opened(now, PartContent{manifest, std::vector<bool>(sample_chunks, true)});
+  run_minutes(5);
+  ASSERT_EQ(sender.size(), 1U) << "while the snapshot is verified";
+  receiver.finished(now, {});
+  run_minutes(5);
+  EXPECT_EQ(sender.size(), 1U) << "while the snapshot is installed";
+}
+
 // A state of many small files goes as fast as one large file of as many bytes.
 TEST_F(TransferTest, TheRateCountsWhatIsSent) {
   constexpr std::size_t small_files = 100;
