@@ -118,6 +118,7 @@ Settings read_settings(const Json& settings) {
   out.quota_bytes = text_of(settings, "quotaBytes");
   out.auto_compaction = text_of(settings, "autoCompaction");
   out.watch_progress_interval = text_of(settings, "watchProgressInterval");
+  out.snapshot_rate = text_of(settings, "snapshotRate");
   out.segment_bytes = text_of(settings, "segmentBytes");
   out.log_level = text_of(settings, "logLevel");
   return out;

@@ -66,6 +66,7 @@ struct Settings {
   std::string quota_bytes{};
   std::string auto_compaction{};
   std::string watch_progress_interval{};
+  std::string snapshot_rate{};
 };
 
 struct Placement {

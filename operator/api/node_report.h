@@ -2,8 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
+
+#include "node/base/snapshot_progress.h"
 
 namespace aspen::api {
 
@@ -39,6 +42,7 @@ struct ReportedPeer {
   std::uint64_t node_id = 0;
   std::uint64_t match_index = 0;
   bool active = false;  // heard from within an election timeout
+  bool needs_snapshot = false;
   friend bool operator==(const ReportedPeer&, const ReportedPeer&) = default;
 };
 
@@ -74,6 +78,7 @@ struct NodeReport {
   std::vector<ReportedPeer> peers;  // empty unless it leads
   PortCertificates client_port;
   PortCertificates peer_port;
+  std::optional<SnapshotProgress> snapshot;  // that it is receiving
   friend bool operator==(const NodeReport&, const NodeReport&) = default;
 };
 

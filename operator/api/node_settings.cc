@@ -80,6 +80,9 @@ std::optional<Complaint> normalize_settings(Settings& settings) {
   if (auto wrong = normalize_size(settings.segment_bytes, {"segmentBytes", "16MiB", "256MiB"})) {
     return wrong;
   }
+  if (auto wrong = normalize_size(settings.snapshot_rate, {"snapshotRate", "1MiB", "1024GiB"})) {
+    return wrong;
+  }
   const SettingRange progress{"watchProgressInterval", "100ms", "24h"};
   if (auto wrong = normalize_duration(settings.watch_progress_interval, progress)) return wrong;
   // A bare number counts revisions.

@@ -67,6 +67,18 @@ void show_failing(const View& view, Decision& decision) {
                      " failed: " + failing.why;
 }
 
+// An operation can wait many minutes for a snapshot. Without an operation, the conditions quote the
+// members' own reasons, which include the progress.
+void show_snapshots(const View& view, Decision& decision) {
+  if (decision.operation.empty() || decision.message.empty()) return;
+  for (const auto& [ordinal, report] : view.facts().reports) {
+    const std::string transfer = view.snapshot_transfer(ordinal);
+    if (transfer.empty()) continue;
+    decision.message.append("; ").append(pod_name(view.cluster(), ordinal));
+    decision.message.append(" is ").append(transfer);
+  }
+}
+
 struct Named {
   std::string operator()(const Nothing&) const { return "Nothing"; }
   std::string operator()(const ChooseClusterId&) const { return "ChooseClusterId"; }
@@ -130,6 +142,7 @@ Plan plan(const Facts& facts) {
   const View view(facts);
   Decision decision = decide(view);
   show_failing(view, decision);
+  show_snapshots(view, decision);
   Plan plan;
   plan.status = status_of(view, decision);
   plan.step = std::move(decision.step);

@@ -25,8 +25,8 @@ void line(std::string& text, const char* key, const std::string& value) {
 }
 
 // Files of the log that are at most a 32nd of the volume, and as much of it kept for a member that
-// lags as an eighth: four times that is kept while a snapshot is on its way. A node refuses writes
-// when three files would not fit any more.
+// lags as an eighth: more is kept for a member that gets a snapshot. A node refuses writes when
+// three files would not fit any more.
 void log_files(std::string& text, const api::Spec& spec) {
   constexpr std::uint64_t mib = 1 << 20U;
   const std::string& size = spec.storage.log ? spec.storage.log->size : spec.storage.size;
@@ -54,6 +54,7 @@ std::string config_file(const api::Spec& spec) {
   line(text, "quota-bytes", spec.settings.quota_bytes);
   line(text, "auto-compaction", spec.settings.auto_compaction);
   line(text, "watch-progress-interval", spec.settings.watch_progress_interval);
+  line(text, "snapshot-rate", spec.settings.snapshot_rate);
   log_files(text, spec);
   line(text, "log-level", spec.settings.log_level);
   line(text, "log-format", "json");

@@ -30,6 +30,10 @@ Ruling await_template(const View& view) {
   return decision;
 }
 
+bool receives_snapshot(const View& view, int ordinal) {
+  return view.report(ordinal) != nullptr && view.report(ordinal)->snapshot.has_value();
+}
+
 // A pod that is up to date has to be ready for a while, and its member caught up, before the next.
 Ruling await_pods(const View& view) {
   for (int ordinal = 0; ordinal < view.spec().replicas; ++ordinal) {
@@ -44,7 +48,7 @@ Ruling await_pods(const View& view) {
       if (pod != nullptr && !pod->waiting.empty()) {
         decision.message = name + ": " + pod->waiting + " " + pod->message;
         decision.trouble = "UpgradeBlocked";
-      } else if (view.lasts("Roll", name)) {
+      } else if (view.lasts("Roll", name) && !receives_snapshot(view, ordinal)) {
         decision.trouble = "UpgradeBlocked";
         decision.message = name + " does not become ready with the new pod template";
       }

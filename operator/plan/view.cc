@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/base/assert.h"
+#include "node/base/snapshot_progress.h"
 
 namespace aspen::plan {
 
@@ -138,6 +139,9 @@ std::uint64_t View::match(std::uint64_t node_id) const {
 
 bool View::caught_up(std::uint64_t node_id) const {
   if (!active(node_id)) return false;
+  // A few entries can hold a large state.
+  const api::ReportedPeer* const peer = peer_of(*leader_, node_id);
+  if (peer != nullptr && peer->needs_snapshot) return false;
   const std::uint64_t matched = match(node_id);
   return matched >= leader_->commit_index || leader_->commit_index - matched <= lag_max;
 }
@@ -241,6 +245,16 @@ std::string View::obstruction(int ordinal) const {
   }
   const bool runs = pod->ready || answers(report(ordinal));
   return runs || claim == nullptr ? std::string() : refused_mount(facts_, *pod, *claim);
+}
+
+std::string View::snapshot_transfer(int ordinal) const {
+  const api::NodeReport* const report = this->report(ordinal);
+  if (!answers(report)) return {};
+  if (report->snapshot) return progress_text(*report->snapshot);
+  const api::ReportedPeer* const peer =
+      leader_ == nullptr ? nullptr : peer_of(*leader_, report->node_id);
+  const bool waits = peer != nullptr && peer->active && peer->needs_snapshot;
+  return waits ? "waiting for a snapshot from the leader" : "";
 }
 
 bool View::ready(int ordinal) const noexcept {

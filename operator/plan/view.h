@@ -67,6 +67,8 @@ class View {
   [[nodiscard]] int pods_of_volumes() const;
   // Why no node runs there, as Kubernetes says; empty: it says nothing.
   [[nodiscard]] std::string obstruction(int ordinal) const;
+  // Such as "receiving a snapshot: 42% of 20.0 GiB"; empty if the member needs no snapshot.
+  [[nodiscard]] std::string snapshot_transfer(int ordinal) const;
   // The pod is ready, and its node does not say otherwise.
   [[nodiscard]] bool ready(int ordinal) const noexcept;
   // Those of all replicas are.

@@ -571,6 +571,20 @@ spec:
                             (!self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$') ||
                             duration(self) >= duration('100ms') && duration(self) <= duration('24h'))
                           message: must be a duration from 100ms to 24h, such as 5s
+                    snapshotRate:
+                      type: string
+                      minLength: 2
+                      maxLength: 16
+                      description: >-
+                        Bytes per second at which a member sends snapshots to new or lagging members, from
+                        1MiB to 1024GiB. Defaults to 64MiB. Nodes of release 0.2.0 do not start with it.
+                      x-kubernetes-validations:
+                        - rule: >-
+                            self.matches('(?i)^[+]?([0-9]+[.]?[0-9]*|[.][0-9]+)(e[+]?[0-9]+)? *(b|bytes?|[kmgtpe](ib?)?)?$') &&
+                            !self.matches('^[0-9.]{1,6}$') &&
+                            (!self.matches('(?i)^[0-9]{1,9}([.][0-9]{1,3})?[KMGT](iB?)?$') ||
+                            quantity(self.upperAscii().find('[0-9.]+[KMGT]') + 'i').compareTo(quantity('1Mi')) >= 0)
+                          message: must be a size of at least 1MiB, such as 64MiB
                     segmentBytes:
                       type: string
                       minLength: 2

@@ -44,6 +44,12 @@ api::PortCertificates certificates_of(const aspen::v1::PortCertificates& port) {
   return {port.certificate(), port.authorities(), port.in_use_seconds()};
 }
 
+SnapshotProgress snapshot_progress_of(const aspen::v1::SnapshotProgress& progress) {
+  SnapshotProgress out{progress.received_bytes(), progress.size_bytes()};
+  if (progress.has_seconds_left()) out.seconds_left = progress.seconds_left();
+  return out;
+}
+
 }  // namespace
 
 api::NodeReport node_report_of(const aspen::v1::StateResponse& state,
@@ -74,9 +80,11 @@ api::NodeReport node_report_of(const aspen::v1::StateResponse& state,
   report.applied_index = metrics.applied().index();
   report.client_port = certificates_of(state.client_certificates());
   report.peer_port = certificates_of(state.peer_certificates());
+  if (state.has_snapshot()) report.snapshot = snapshot_progress_of(state.snapshot());
   if (!report.leads || metrics.raft_state() != aspen::v1::RAFT_STATE_LEADER) return report;
   for (const auto& peer : metrics.peers()) {
-    report.peers.push_back({peer.node_id(), peer.match_index(), peer.active()});
+    report.peers.push_back(
+        {peer.node_id(), peer.match_index(), peer.active(), peer.needs_snapshot()});
   }
   return report;
 }

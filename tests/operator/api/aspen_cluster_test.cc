@@ -381,6 +381,7 @@ TEST(Spec, SettingsAcceptTheSpellingsOfTheNodeAndAreNormalized) {
                                        {"memoryLimit", "1Gi"},
                                        {"quotaBytes", "0.5GiB"},
                                        {"segmentBytes", "32 M"},
+                                       {"snapshotRate", "8Mi"},
                                        {"autoCompaction", "2 days"}}}})
                                 .settings;
   EXPECT_EQ(settings.election_timeout, "1500ms");
@@ -388,6 +389,7 @@ TEST(Spec, SettingsAcceptTheSpellingsOfTheNodeAndAreNormalized) {
   EXPECT_EQ(settings.memory_limit, "1048576KiB");
   EXPECT_EQ(settings.quota_bytes, "0.5GiB");
   EXPECT_EQ(settings.segment_bytes, "32768KiB");
+  EXPECT_EQ(settings.snapshot_rate, "8192KiB");
   EXPECT_EQ(settings.auto_compaction, "172800000ms");
   EXPECT_EQ(spec_of({{"settings", {{"autoCompaction", "100"}}}}).settings.auto_compaction, "100");
 }
@@ -396,7 +398,7 @@ TEST(Spec, SettingsThatANodeWouldRefuseAreRefused) {
   const std::pair<const char*, const char*> refused[] = {
       {"electionTimeout", "1 minute"}, {"electionTimeout", "1000"}, {"heartbeatInterval", "1 sec"},
       {"memoryLimit", "1e6"},          {"quotaBytes", "2GB"},       {"segmentBytes", "1 g"},
-      {"autoCompaction", "500d"}};
+      {"autoCompaction", "500d"},      {"snapshotRate", "64KiB"}};
   for (const auto& [key, value] : refused) {
     const std::string complaint = complaint_of({{"settings", {{key, value}}}});
     EXPECT_TRUE(complaint.starts_with(std::string("spec.settings.") + key)) << key << complaint;

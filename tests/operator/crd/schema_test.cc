@@ -158,6 +158,7 @@ Json sample_of(const Json& schema, const std::string& name, bool second) {
       {"memoryLimit", {"1GiB", "2GiB"}},
       {"quotaBytes", {"1GiB", "2GiB"}},
       {"segmentBytes", {"32MiB", "128MiB"}},
+      {"snapshotRate", {"32MiB", "128MiB"}},
       {"until", {"2031-04-01T12:30:00Z", "2031-04-02T12:30:00Z"}},
       {"clusterId", {"00000000000000a1", "00000000000000a2"}}};
   if (schema.contains("properties")) {

@@ -5,6 +5,8 @@ aspen_python_test(operator_authority_test LABEL interop EXTENDED
   NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT authority_test.py)
 aspen_python_test(operator_change_test LABEL interop EXTENDED
   NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT change_test.py)
+aspen_python_test(operator_snapshot_test LABEL interop EXTENDED
+  NEEDS aspen-node aspenctl aspen-operator SCRIPT snapshot_test.py)
 aspen_python_test(operator_rest_test LABEL interop EXTENDED TIMEOUT 180
   NEEDS aspen-node aspenctl aspen-operator SCRIPT rest_test.py)
 aspen_python_test(operator_upgrade_test LABEL interop EXTENDED TIMEOUT 600

@@ -435,6 +435,13 @@ TEST(Config, HasTheWatchProgressIntervalOnlyIfItIsSet) {
   EXPECT_NE(config_text(cluster).find("watch-progress-interval = \"5s\"\n"), std::string::npos);
 }
 
+TEST(Config, HasTheSnapshotRateOnlyIfItIsSet) {
+  api::Cluster cluster = cluster_of(3);
+  EXPECT_EQ(config_text(cluster).find("snapshot-rate"), std::string::npos);
+  cluster.spec.settings.snapshot_rate = "8MiB";
+  EXPECT_NE(config_text(cluster).find("snapshot-rate = \"8MiB\"\n"), std::string::npos);
+}
+
 TEST(Config, KeepsRoomAsTheClusterAsks) {
   api::Cluster cluster = cluster_of(3);
   EXPECT_EQ(config_text(cluster).find("auto-compaction"), std::string::npos);

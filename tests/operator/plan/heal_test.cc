@@ -251,6 +251,22 @@ TEST(Replace, GivesTheVoteOnceTheNewDiskHasCaughtUp) {
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
 }
 
+TEST(Replace, ShowsTheProgressOfTheSnapshot) {
+  Sample sample = replacing();
+  sample.facts.reports[1].node_id = fresh_id;
+  fresh_peer(sample).match_index = 0;
+  const auto message = [&sample] { return condition(sample.decide(), "Progressing").message; };
+  const std::string catching_up = "c-1 is catching up on its new disk";
+  EXPECT_EQ(message(), catching_up);
+  fresh_peer(sample).match_index = sample.leader().commit_index - 1;
+  fresh_peer(sample).needs_snapshot = true;
+  EXPECT_NE(as<Nothing>(sample.decide()), nullptr) << "it gets no vote, however short its lag";
+  EXPECT_EQ(message(), catching_up + "; c-1 is waiting for a snapshot from the leader");
+  sample.facts.reports[1].snapshot = SnapshotProgress{5ULL << 30U, 20ULL << 30U, 240};
+  EXPECT_EQ(message(),
+            catching_up + "; c-1 is receiving a snapshot: 25% of 20.0 GiB, about 4 min left");
+}
+
 TEST(Replace, GivesNoVoteWhileTheOthersAreNoMajority) {
   Sample sample = replacing();
   sample.peer(2).match_index = 10;

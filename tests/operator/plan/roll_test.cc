@@ -142,6 +142,18 @@ TEST(Roll, TheNextPodWaitsUntilTheLastIsWell) {
       << "it restarts anyway";
 }
 
+TEST(Roll, IsNotBlockedByAPodThatReceivesASnapshotForLong) {
+  Sample sample = rolling(3);
+  restart(sample, 2);
+  sample.facts.pods[2].ready = false;
+  sample.under_way("Roll", "c-2", 3600);
+  EXPECT_EQ(condition(sample.decide(), "Degraded").reason, "UpgradeBlocked");
+  sample.facts.reports[2].snapshot = SnapshotProgress{1024, 2048};
+  EXPECT_EQ(condition(sample.decide(), "Degraded").status, api::Truth::no);
+  EXPECT_EQ(condition(sample.decide(), "Progressing").message,
+            "c-2 is not ready yet; c-2 is receiving a snapshot: 50% of 2.0 KiB");
+}
+
 // Also where the others are a majority without it, and whichever it is.
 TEST(Roll, TheNextPodWaitsUntilTheLastHasCaughtUp) {
   Sample sample = rolling(5);
