@@ -1,5 +1,6 @@
 // NodeServer's streams and links: from an accepted or dialled stream to a ready link, and its end.
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -21,6 +22,13 @@ std::string text_of(const Error& error) {
   std::string text = error.what;
   if (error.detail != 0) text += " (" + std::to_string(error.detail) + ")";
   return text;
+}
+
+PeerTable::How how_closed(const Link& link, const Refusal& why) {
+  if (why.error == LinkError::duplicate) return PeerTable::How::duplicate;
+  const Error& error = link.error();
+  const bool refused = error.code == Code::unavailable && error.detail == ECONNREFUSED;
+  return refused ? PeerTable::How::refused : PeerTable::How::failed;
 }
 
 }  // namespace
@@ -414,9 +422,7 @@ void NodeServer::drop_link(Link& link, const Refusal& why) {
   if (peer != nullptr) {
     const std::uint64_t epoch = peer->epoch;
     peer->figures.add(link.figures());
-    const bool duplicate = why.error == LinkError::duplicate;
-    peers_.on_closed(link.member, link.number(),
-                     duplicate ? PeerTable::How::duplicate : PeerTable::How::failed, now_);
+    peers_.on_closed(link.member, link.number(), how_closed(link, why), now_);
     if (was_ready) {
       if (!why.text.empty()) peer->last_error = why.text;
       deps_.log.warn(component, "lost the connection to a member",

@@ -55,6 +55,7 @@ struct NodeEvent {
     ready,          // casts go both ways
     disconnected,   // casts of this epoch that were not delivered are lost
     refused,        // by us or by the other side; text says why and what to do
+    down,           // a member's process seems to have exited; repeated at each refused dial
   };
   Kind kind = Kind::opened;
   PeerId peer;              // empty until authenticated

@@ -228,6 +228,7 @@ void NodeServer::on(Tick&&, Ctx& context) noexcept {
   }
   check_links();
   check_requests();
+  report_down_members();
   dial_members();
   count_traffic();
 }
@@ -290,6 +291,22 @@ void NodeServer::check_requests() {
     refuse_link(*link, {wire::LinkError::timed_out, Refusal::By::us,
                         Error{Code::timed_out, "the node did not answer in time", 0},
                         link->address() + " did not answer a request in time"});
+  }
+}
+
+void NodeServer::report_down_members() {
+  // An incoming connection that is still in its handshake may come from such a member.
+  const bool accepting = std::ranges::any_of(links_, [](const auto& entry) {
+    const Link::Phase phase = entry.second->phase();
+    return entry.second->role() == LinkRole::acceptor &&
+           (phase == Link::Phase::greeting || phase == Link::Phase::proven);
+  });
+  if (accepting) return;
+  for (const PeerId& peer : peers_.take_down(now_ - options_.down_after)) {
+    NodeEvent event;
+    event.kind = NodeEvent::Kind::down;
+    event.peer = peer;
+    emit(std::move(event));
   }
 }
 

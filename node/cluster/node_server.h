@@ -41,6 +41,10 @@ struct NodeServerOptions {
   Duration tick_interval = std::chrono::milliseconds(50);
   // Announced to peers. The layers above may understand more than this one.
   std::uint8_t format = wire::understood_format;
+  // A member that refuses connections is reported down when it has had no link for this long. That
+  // exceeds backoff.min + tick_interval, within which a live member dials this node: so a firewall
+  // that rejects connections in one direction does not make the member look down.
+  Duration down_after = std::chrono::milliseconds(125);
 };
 
 // All outlive the actor.
@@ -126,6 +130,8 @@ class NodeServer final : public actor::Actor<NodeServer, NodeProtocol>,
   void check_link(Link& link);
   // Dials members without a link whose time has come.
   void dial_members();
+  // Tells the subscribers of members whose process seems to have exited.
+  void report_down_members();
   // Ends probes and assignments whose deadline has passed.
   void check_requests();
   // Tells the subscribers.

@@ -132,13 +132,27 @@ void PeerTable::on_closed(NodeId id, LinkNumber link, How how, Instant now) {
   if (peer == nullptr) return;
   const bool was_ours = peer->current == link || peer->dialled == link;
   if (peer->current == link) {
+    // The first redial is prompt, even if a duplicate dial was closed after this link came up.
+    if (peer->confirmed()) peer->backoff.reset();
     peer->current.reset();
     peer->confirmed_before = 0;
+    peer->link_lost = now;
   }
   if (peer->dialled == link) peer->dialled.reset();
   // A duplicate is no failure: the other link is about to be admitted, or to end.
   if (how == How::duplicate) peer->backoff.reset();
-  if (was_ours) peer->next_dial = now + peer->backoff.next(prng_);
+  if (!was_ours) return;
+  peer->next_dial = now + peer->backoff.next(prng_);
+  peer->dial_refused = how == How::refused;
+}
+
+std::vector<PeerId> PeerTable::take_down(Instant since) {
+  std::vector<PeerId> down;
+  for (auto& [id, peer] : peers_) {
+    if (peer.current.has_value() || peer.link_lost > since) continue;
+    if (std::exchange(peer.dial_refused, false)) down.push_back(peer.member.peer);
+  }
+  return down;
 }
 
 }  // namespace aspen::cluster

@@ -32,6 +32,8 @@ struct Peer {
   LinkNumber confirmed_before = 0;
   Instant next_dial;
   Backoff backoff;
+  Instant link_lost;
+  bool dial_refused = false;       // the latest dial was refused, and that is not reported yet
   std::uint64_t epoch = 0;         // counts the links that became ready
   LinkFigures figures;             // of the links that have ended
   std::uint64_t casts_unsent = 0;  // there was no link
@@ -73,9 +75,13 @@ class PeerTable {
   [[nodiscard]] std::optional<LinkNumber> on_admitted(NodeId id, LinkNumber link,
                                                       LinkNumber next_link);
 
-  // A link has ended or is being closed. `failed`: wait longer before the next dial.
-  enum class How : std::uint8_t { failed, duplicate };
+  // A link has ended or is being closed. `failed`: wait longer before the next dial. `refused`: the
+  // same, and nothing listens at the member's address.
+  enum class How : std::uint8_t { failed, refused, duplicate };
   void on_closed(NodeId id, LinkNumber link, How how, Instant now);
+  // Members that have had no link since `since` and refused the latest dial. Each refusal is
+  // returned once.
+  [[nodiscard]] std::vector<PeerId> take_down(Instant since);
 
  private:
   [[nodiscard]] bool taken(NodeId id, const std::string& address) const;

@@ -53,8 +53,9 @@ class Stream {
   virtual void set_sink(StreamSink* sink) = 0;
 
   // Bytes read into `space`, 0 if there are none now. Possible errors: connection_lost (the other
-  // side closed or the stream broke; detail: errno), unavailable (it never was connected),
-  // unauthenticated (one side refused the other's certificate, or there was none).
+  // side closed or the stream broke; detail: errno), unavailable (it never was connected; detail:
+  // ECONNREFUSED if nothing listens at the address), unauthenticated (one side refused the other's
+  // certificate, or there was none).
   [[nodiscard]] virtual Result<std::size_t> read(std::span<char> space) = 0;
 
   // Takes as much of the parts, in order, as there is room for now: 0 before it is connected.

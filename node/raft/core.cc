@@ -150,6 +150,7 @@ void Core::State::on(Received& received) {
   ASPEN_ASSERT(received.from.id != self.id);
   ASPEN_ASSERT(received.from.id.value != 0);
   if (!admits(received.from) || !pinned(received.from)) return;
+  if (received.from.id == down_leader) down_leader = NodeId();
   std::visit([&](auto& m) { on_message(received.from, m); }, received.message);
 }
 

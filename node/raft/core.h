@@ -94,6 +94,11 @@ struct PeerLink {
   PeerId peer;
   bool up = false;
 };
+// The transport believes that a peer's process has exited: there is no link, and its address
+// refuses connections. A firewall can cause the same, so only timing may depend on this (P16).
+struct PeerDown {
+  NodeId peer;
+};
 // Makes a voter campaign now, without waiting for its timeout: the node that executed Init.
 struct Campaign {};
 
@@ -139,8 +144,9 @@ struct PurgeUpTo {
   Index index;
 };
 
-using Input = std::variant<Tick, Received, Propose, Read, LogDurable, Applied, PeerLink, Campaign,
-                           ChangeConfig, Transfer, SnapshotSent, SnapshotInstalled, PurgeUpTo>;
+using Input =
+    std::variant<Tick, Received, Propose, Read, LogDurable, Applied, PeerLink, PeerDown, Campaign,
+                 ChangeConfig, Transfer, SnapshotSent, SnapshotInstalled, PurgeUpTo>;
 
 // ---- effects
 

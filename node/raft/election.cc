@@ -63,18 +63,25 @@ void Core::State::tick_election() {
     pre_campaign();
     return;
   }
-  if (election_elapsed >= election_wait) {
-    if (may_campaign()) {
-      pre_campaign();
-      return;
-    }
-    leader = NodeId();
-    end_follower_reads(Code::no_leader);
-    draw_election_wait();
-  }
+  if (election_elapsed >= election_wait) return expire_election_timer();
   if (role == RoleState::follower) return;
   // A request or its answer may be lost, or a peer may have heard the leader a little later.
   if (++heartbeat_elapsed >= tuning.heartbeat_ticks) ask_for_votes();
+}
+
+void Core::State::expire_election_timer() {
+  if (may_campaign()) return pre_campaign();
+  become_follower(term(), NodeId());
+  end_follower_reads(Code::no_leader);
+}
+
+// P16: voters that still hear the leader refuse the pre-vote, so a term begins only if a majority
+// has lost the leader. The leader's next message makes this node its follower again.
+void Core::State::on(const PeerDown& down) {
+  ASPEN_ASSERT(down.peer.value != 0);
+  if (role != RoleState::follower || down.peer != leader) return;
+  down_leader = down.peer;
+  expire_election_timer();
 }
 
 void Core::State::pre_campaign() {
@@ -96,6 +103,8 @@ void Core::State::campaign(Summons summons) {
   role = RoleState::candidate;
   summoned = summons == Summons::by_leader;
   ballots.clear();
+  // A leader that is down will not answer. Counting it as a refusal reveals a split vote at once.
+  if (quorum.contains(down_leader)) ballots.push_back({down_leader, false});
   ask_for_votes();
   maybe_count_own_vote();
 }
@@ -135,8 +144,20 @@ void Core::State::count_ballot(NodeId voter, bool granted) {
   if (result == VoteResult::won) {
     role == RoleState::pre_candidate ? campaign(Summons::own) : become_leader();
   } else if (result == VoteResult::lost) {
-    become_follower(term(), NodeId());
+    end_candidacy();
   }
+}
+
+// While the leader is down, the next attempt follows after one to two heartbeats, which lets a
+// winner announce itself first. That happens only once: where votes take longer than a heartbeat,
+// only the full election timeout keeps the candidates apart.
+void Core::State::end_candidacy() {
+  become_follower(term(), NodeId());
+  if (!std::exchange(down_leader, NodeId())) return;
+  const std::uint32_t heartbeat = tuning.heartbeat_ticks;
+  const std::uint32_t delay = heartbeat + static_cast<std::uint32_t>(prng.below(heartbeat));
+  ASPEN_ASSERT(delay < election_wait);
+  election_elapsed = election_wait - delay;
 }
 
 // P1: the own candidacy counts when it is durable.
@@ -166,6 +187,7 @@ void Core::State::become_follower(Term new_term, NodeId new_leader) {
   // P12: in the same term the vote stays.
   role = RoleState::follower;
   leader = new_leader;
+  if (leader) down_leader = NodeId();
   summoned = false;
   ballots.clear();
   heartbeat_elapsed = 0;
@@ -182,6 +204,7 @@ void Core::State::become_leader() {
   ASPEN_ASSERT(follower_reads.empty());
   role = RoleState::leader;
   leader = self.id;
+  down_leader = NodeId();
   summoned = false;
   term_leader = self;
   ballots.clear();
@@ -238,6 +261,12 @@ void Core::State::on_message(const PeerId& from, const PreVote& m) {
   if (granted && role == RoleState::follower) yield_to_candidate();
   const Term said = granted ? m.term : term();
   send(from, PreVoteReply{said, granted}, after_hard_state());
+  // The followers of a leader that is down all campaign at about the same time. Of two rivals the
+  // worse one withdraws. The better one asks again at once, because its first request was refused
+  // if it arrived before the report.
+  if (!down_leader || role != RoleState::pre_candidate || m.term != Term(term().value + 1)) return;
+  if (granted) return end_candidacy();
+  send(from, PreVote{m.term, log.last()}, after_hard_state());
 }
 
 void Core::State::on_message(const PeerId& from, const PreVoteReply& m) {

@@ -172,7 +172,7 @@ std::uint64_t Core::State::hash() const noexcept {
   add(h, log);
   add(h, disk);
   add_all(h, configs);
-  h.add(static_cast<std::uint64_t>(role)).add(leader).add(term_leader);
+  h.add(static_cast<std::uint64_t>(role)).add(leader).add(term_leader).add(down_leader);
   h.add(election_elapsed).add(election_wait).add(heartbeat_elapsed);
   add_all(h, ballots);
   h.add(commit).add(delivered).add(applied).add(applied_durable).add(held).add(permitted);
@@ -227,6 +227,7 @@ void Core::State::invariants() const noexcept {
   const bool campaigns = role == RoleState::pre_candidate || role == RoleState::candidate;
   if (campaigns) ASPEN_ASSERT(may_campaign());
   if (!campaigns) ASPEN_ASSERT(!summoned);
+  ASPEN_ASSERT(!leader || !down_leader);
   if (role != RoleState::leader) ASPEN_ASSERT(peers.empty() && leader != self.id && !change);
   if (role == RoleState::leader) invariants_leader();
 }

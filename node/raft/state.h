@@ -92,6 +92,7 @@ struct Core::State {
   RoleState role = RoleState::follower;
   NodeId leader;
   PeerId term_leader;  // once known, of the whole term
+  NodeId down_leader;  // reported down; cleared when it is heard again or has a successor
   std::uint32_t election_elapsed = 0;
   std::uint32_t election_wait = 0;  // drawn from [T, 2T)
   std::uint32_t heartbeat_elapsed = 0;
@@ -199,6 +200,11 @@ struct Core::State {
   // Lets somebody who was granted a pre-vote finish first.
   void yield_to_candidate() noexcept;
   void tick_election();
+  // Forgets the leader, so that other candidates get this node's vote, and campaigns if it may.
+  void expire_election_timer();
+  void on(const PeerDown& down);
+  // Returns to follower: the vote is lost, or a rival goes first.
+  void end_candidacy();
   // Asks whether an election would be won. No term changes.
   void pre_campaign();
   // Begins a term and asks for votes in it, which leave when the own one is durable (P1).

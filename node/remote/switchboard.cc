@@ -167,6 +167,8 @@ void Switchboard::on_link_event(const cluster::NodeEvent& event) {
       return on_unlinked(event);
     case Of::refused:
       return emit({NodeEvent::Kind::refused, name, event.address, event.text});
+    case Of::down:
+      return;  // a session outlives its links, and ends by its own timeout
   }
 }
 

@@ -192,6 +192,7 @@ struct PeerLinkChanged {
   PeerId peer;
   bool up = false;
   std::uint8_t format = 1;  // the newest that both ends understand
+  bool refused = false;     // there is no link, and the peer's address refuses connections
 };
 // A proposal that another node accepted, and the refusal of one that was sent to it.
 struct ForwardReceived {

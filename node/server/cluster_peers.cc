@@ -158,6 +158,10 @@ void connect_handlers(cluster::NodeMemory& memory, const ClusterTargets& targets
       ASPEN_MAYBE(raft.tell(replica::PeerLinkChanged{event.peer, up, event.format}).has_value());
       ASPEN_MAYBE(node.tell(replica::PeerLinkChanged{event.peer, up}).has_value());
     }
+    if (event.kind == Kind::down) {
+      ASPEN_MAYBE(
+          raft.tell(replica::PeerLinkChanged{.peer = event.peer, .refused = true}).has_value());
+    }
     if (event.kind != Kind::refused) return;
     using About = cluster::Refusal::About;
     if (event.about == About::self) {

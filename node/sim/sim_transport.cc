@@ -272,7 +272,9 @@ void SimNetwork::due(const std::shared_ptr<Connection>& connection, int to) {
 
 void SimNetwork::accept(const std::shared_ptr<Connection>& connection) {
   const auto listener = listeners_.find(connection->ends[1].address);
-  if (listener == listeners_.end()) return send(connection, 0, reset, {});
+  if (listener == listeners_.end() || rejected_.contains(way_of(*connection, 1))) {
+    return send(connection, 0, reset, {});
+  }
   connection->ends[1].connected = true;
   send(connection, 0, answer, {});
   listener->second->on_accept(std::make_unique<SimStream>(*this, connection, 1));

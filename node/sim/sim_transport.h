@@ -4,7 +4,7 @@
 // Faults: a delay drawn for each piece; a link cut in the middle of what is under way; a blocked
 // direction, which keeps bytes and calls until it is opened, as a network does that retransmits;
 // with both directions blocked a host has vanished without a word; a slow direction; a bit that
-// flips on the way, unnoticed by a weak checksum.
+// flips on the way, unnoticed by a weak checksum; a firewall that rejects new connections.
 //
 // Owner: the simulator; it outlives all transports and streams. One thread.
 #pragma once
@@ -55,6 +55,9 @@ class SimNetwork {
   void open_all();
   // From now on nothing goes between these hosts and the others, until open_all().
   void part(std::set<std::string> island) { island_ = std::move(island); }
+  // Until admit(), `to` refuses new connections from `from`, as if nothing listened there.
+  void reject(const std::string& from, const std::string& to) { rejected_.insert({from, to}); }
+  void admit(const std::string& from, const std::string& to) { rejected_.erase({from, to}); }
   // From now on each piece from `from` to `to` takes so much longer.
   void slow_down(const std::string& from, const std::string& to, Duration extra);
   // A bit of the next bytes that arrive from `from` at `to` is inverted.
@@ -87,6 +90,7 @@ class SimNetwork {
   std::map<std::string, ListenerSink*> listeners_;  // by address
   using Way = std::pair<std::string, std::string>;  // from, to
   std::set<Way> blocked_;
+  std::set<Way> rejected_;
   std::set<std::string> island_;
   std::map<Way, Duration> slow_;
   std::set<Way> corrupt_;

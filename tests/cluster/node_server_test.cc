@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 
 #include "tests/cluster/sim_cluster.h"
@@ -109,6 +110,48 @@ TEST(NodeServer, CrashedPeerIsTakenBackAtOnceWhenItReturns) {
   cluster.node(3).start();
   EXPECT_LT(cluster.run_until([&] { return cluster.all_linked(); }, seconds(5)), milliseconds(200));
   EXPECT_EQ(cluster.node(1).ready.at(NodeId(3)), 2u);
+}
+
+TEST(NodeServer, CrashedPeerIsReportedDownAfterTheGracePeriod) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    SimCluster cluster(seed);
+    cluster.start();
+    cluster.world.run_for(seconds(1) + milliseconds(7 * seed));
+    SimNode& node = cluster.node(1);
+    node.events.clear();
+    cluster.node(3).crash();
+    const Duration took = cluster.run_until([&] { return node.count(Kind::down) > 0; }, seconds(2));
+    EXPECT_GE(took, milliseconds(125));
+    EXPECT_LE(took, milliseconds(180));
+    EXPECT_EQ(std::ranges::find(node.events, Kind::down, &NodeEvent::kind)->peer.id, NodeId(3));
+  }
+}
+
+TEST(NodeServer, ResetOrSilentPeerIsNotReportedDown) {
+  SimCluster cluster(3, 2);
+  cluster.start();
+  cluster.world.run_for(seconds(1));
+  cluster.network.cut("host1", "host2");
+  cluster.world.run_for(seconds(1));
+  cluster.network.part({"host2"});
+  cluster.world.run_for(seconds(10));
+  EXPECT_EQ(cluster.node(1).count(Kind::disconnected), 2U);
+  EXPECT_EQ(cluster.node(1).count(Kind::down), 0U);
+}
+
+// On the slow network the peer's handshake outlasts the grace period.
+TEST(NodeServer, PeerThatRejectsConnectionsButDialsIsNotReportedDown) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    const milliseconds delay(seed % 2 == 0 ? 1 : 20);
+    SimCluster cluster(seed, 2, {.delay_min = delay, .delay_max = delay});
+    cluster.start();
+    cluster.world.run_for(seconds(1) + milliseconds(7 * seed));
+    cluster.network.reject("host1", "host2");
+    cluster.network.cut("host1", "host2");
+    cluster.world.run_for(seconds(2));
+    EXPECT_EQ(cluster.node(1).count(Kind::ready), 2U) << seed;
+    EXPECT_EQ(cluster.node(1).count(Kind::down), 0U) << seed;
+  }
 }
 
 // The other side restarts without a word having reached us: its new link replaces the one that we

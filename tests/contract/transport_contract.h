@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -184,7 +186,7 @@ TEST_P(TransportContract, NobodyListeningShowsAfterTheFirstTelling) {
     return !bytes;
   }));
   EXPECT_EQ(error.code, Code::unavailable);
-  EXPECT_NE(error.detail, 0u);
+  EXPECT_EQ(error.detail, std::uint64_t{ECONNREFUSED});
   const std::string_view parts[] = {"x"};
   EXPECT_EQ((*dialled)->write(parts).error().code, Code::unavailable);
 }

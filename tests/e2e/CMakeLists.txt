@@ -20,6 +20,7 @@ if(TARGET aspen-node)
     COMMAND $<TARGET_FILE:aspen-chaos> --node $<TARGET_FILE:aspen-node> --seed 1
             --cycles 1 --actors)
 
+  aspen_python_test(failover_test LABEL interop NEEDS aspen-node aspenctl)
   aspen_python_test(quickstart_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
   aspen_python_test(install_test LABEL interop EXTENDED NEEDS aspen-node aspenctl aspen-operator
     SCRIPT install_test.py ${CMAKE_BINARY_DIR})

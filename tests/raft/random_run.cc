@@ -77,6 +77,8 @@ class Run {
       node.applied_durable = Index(dice_.between(
           node.applied_durable.value, std::max(node.applied, node.applied_durable).value));
       if (node.core) cluster_.turn(n, {Applied{node.applied, node.applied_durable}});
+    } else if (what < 922) {
+      cluster_.turn(n, {PeerDown{NodeId(any_other(n))}});
     } else if (what < 930) {
       cluster_.turn(n, {PeerLink{peer_id(any_other(n)), dice_.chance(1, 2)}});
     } else if (what < 940) {

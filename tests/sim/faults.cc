@@ -8,7 +8,7 @@
 
 namespace aspen::sim {
 
-Faults::Faults(World& world) : world_(world) {
+Faults::Faults(World& world) : world_(world), refusals_(world.stream("refusals")) {
   for (std::size_t i = 0; i < families; ++i) {
     dice_.emplace_back(world.stream("fault", i));
   }
@@ -77,6 +77,7 @@ void Faults::on_fault(Family family) {
       const std::size_t peer = d.below(world_.nodes());
       if (peer == node) return;
       ++world_.counters().hints;
+      if (refusals_.percent(30)) world_.report_down(peer, node, 0);
       return replica.link(peer, d.percent(50));
     }
     case Family::campaign:
@@ -104,7 +105,16 @@ void Faults::crash(std::size_t node, Family family) {
   for (std::size_t i = 0; i < world_.nodes(); ++i) {
     if (i != node && d.percent(50)) world_.replica(i).link(node, false);
   }
+  // The process died and its machine refuses connections; or the machine died, and is silent.
+  if (refusals_.percent(50)) {
+    for (std::size_t i = 0; i < world_.nodes(); ++i) refuse(i, node);
+  }
   world_.schedule(world_.now() + duration(family), Task::restart, node, replica.boots());
+}
+
+void Faults::refuse(std::size_t dialler, std::size_t peer) {
+  if (dialler == peer) return;
+  world_.report_down(dialler, peer, refusals_.log_uniform(1, world_.plan().election_max() / 4));
 }
 
 void Faults::crash_many(Family family) {
@@ -153,14 +163,17 @@ void Faults::on_end(std::size_t place) {
   world_.schedule(std::min(l.until, world_.now() + next), Task::fault_end, 0, place);
 }
 
-// The transport may notice a cut, at either end.
+// The transport may notice a cut, at either end. Some cuts are firewalls that reject connections,
+// which makes live nodes look down.
 void Faults::hint_about(const Cut& cut, bool up) {
   Dice& d = dice(Family::partition);
+  const bool rejects = !up && refusals_.percent(30);
   for (std::size_t i = 0; i < world_.nodes(); ++i) {
     for (std::size_t j = 0; j < world_.nodes(); ++j) {
       if (((cut[i] >> j) & 1U) == 0) continue;
       if (d.percent(40)) world_.replica(i).link(j, up);
       if (d.percent(40)) world_.replica(j).link(i, up);
+      if (rejects) refuse(i, j);
     }
   }
 }

@@ -36,11 +36,14 @@ class Faults {
   void schedule_next(Family family);
   void crash(std::size_t node, Family family);
   void crash_many(Family family);
+  // A moment later, `dialler` takes `peer` for down.
+  void refuse(std::size_t dialler, std::size_t peer);
   void partition();
   void hint_about(const Cut& cut, bool up);
   void record(Family family, std::uint64_t detail, Time time = 0);
 
   World& world_;
+  Dice refusals_;
   std::vector<Dice> dice_;
   std::vector<Lasting> lasting_;
 };

@@ -42,7 +42,7 @@ enum class Family : std::uint8_t {
   partition,
   disk_stall,
   disk_slow,
-  link_hint,   // PeerLink that is wrong
+  link_hint,   // PeerLink or PeerDown that is wrong
   campaign,    // somebody asks for an election
   membership,  // somebody changes the configuration
   transfer,    // somebody hands the leadership over

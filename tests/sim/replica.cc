@@ -189,6 +189,13 @@ void Replica::link(std::size_t peer, bool is_up) {
   if (up()) enqueue(Lane::messages, raft::PeerLink{world_.replica(peer).self(), is_up});
 }
 
+void Replica::peer_down(std::size_t peer) {
+  if (!up()) return;
+  const NodeId id = world_.replica(peer).self().id;
+  if (id == soft_.leader) ++world_.counters().leaders_reported_down;
+  enqueue(Lane::messages, raft::PeerDown{id});
+}
+
 void Replica::campaign() {
   if (up()) enqueue(Lane::messages, raft::Campaign{});
 }
@@ -229,6 +236,7 @@ void Replica::on(Task task, std::uint32_t boot, std::uint64_t argument) {
     case Task::watcher:
     case Task::fault:
     case Task::fault_end:
+    case Task::peer_down:
     case Task::snapshot_here:
     case Task::snapshot_end:
       break;

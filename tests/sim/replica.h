@@ -74,6 +74,7 @@ class Replica {
   void propose(std::uint64_t operation, Bytes payload);
   void read(std::uint64_t operation);
   void link(std::size_t peer, bool up);
+  void peer_down(std::size_t peer);
   void campaign();
   // Requests of clients that watch here. Precondition: running.
   void ask_watches(const std::function<void(replica::Watches&)>& request);

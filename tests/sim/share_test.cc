@@ -79,6 +79,7 @@ TEST(Simulator, SeedsCoverFaultsAndEnds) {
   EXPECT_GT(sum.crashes_with_loss, 5U);
   EXPECT_GT(sum.pauses, 10U);
   EXPECT_GT(sum.cuts, 10U);
+  EXPECT_GT(sum.leaders_reported_down, 20U);
   EXPECT_GT(sum.stalls, 10U);
   EXPECT_GT(sum.purges, 10U);
   EXPECT_GT(sum.changes, 50U);

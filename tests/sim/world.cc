@@ -62,6 +62,7 @@ void Counters::add(const Counters& other) {
   cuts += other.cuts;
   stalls += other.stalls;
   hints += other.hints;
+  leaders_reported_down += other.leaders_reported_down;
   purges += other.purges;
   changes += other.changes;
   changes_refused += other.changes_refused;
@@ -262,6 +263,8 @@ void World::dispatch(const Event& event) {
       return faults_->on_fault(static_cast<Family>(event.subject));
     case Task::fault_end:
       return faults_->on_end(event.argument);
+    case Task::peer_down:
+      return replicas_[event.subject]->peer_down(event.argument);
     case Task::snapshot_here:
       return snapshot_arrives(event.argument);
     case Task::snapshot_end: {
@@ -345,9 +348,10 @@ void World::heal() {
   watchers_->heal();
 }
 
-Report World::run() {
+Report World::run(const std::function<void()>& script) {
   start();
-  run_until(plan_.horizon, [] { return false; });
+  if (script) script();
+  run_until(std::max(now_, plan_.horizon), [] { return false; });
   if (!oracle_.violated()) heal();
   if (!oracle_.violated()) check_recovery();
   if (!oracle_.violated()) check_end();

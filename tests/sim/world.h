@@ -43,6 +43,7 @@ enum class Task : std::uint8_t {
   watcher,        // subject: the watcher
   fault,          // subject: the family
   fault_end,      // argument: place of what ends
+  peer_down,      // subject: the node that is told; argument: the peer
   snapshot_here,  // argument: its place
   snapshot_end,   // its sender learns how it ended; argument: its place
 };
@@ -74,6 +75,7 @@ struct Counters {
   std::uint64_t cuts = 0;
   std::uint64_t stalls = 0;
   std::uint64_t hints = 0;
+  std::uint64_t leaders_reported_down = 0;  // to a follower, rightly or not
   std::uint64_t purges = 0;
   std::uint64_t changes = 0;  // of the configuration, committed
   std::uint64_t changes_refused = 0;
@@ -112,7 +114,11 @@ class World {
   World& operator=(const World&) = delete;
 
   // Runs to the horizon, heals, and checks that all is well again; or to the first violation.
-  [[nodiscard]] Report run();
+  // `script` runs first, and may inject faults of its own.
+  [[nodiscard]] Report run(const std::function<void()>& script = {});
+  // Runs until `done()` holds or the time is over; false in the second case.
+  template <class Done>
+  bool run_until(Time end, Done done);
   [[nodiscard]] std::string trace_tail() const { return trace_.tail(); }
 
   // ---- for the parts of the world
@@ -126,6 +132,10 @@ class World {
   void record(Record record);
   // Puts a message on the network.
   void send(std::size_t from, const PeerId& to, raft::Message message);
+  // After `delay`, the transport of `node` reports that `peer` is down.
+  void report_down(std::size_t node, std::size_t peer, Time delay) {
+    schedule(now_ + delay, Task::peer_down, node, peer);
+  }
   // The driver of `from` was asked for a snapshot. The state goes as it is now.
   void send_snapshot(std::size_t from, const raft::SnapshotRequest& request);
   // How it ended, as the receiver says.
@@ -174,9 +184,6 @@ class World {
   void dispatch(const Event& event);
   void deliver(std::size_t place);
   void put_in_flight(Flight flight, Time at);
-  // Runs until `done()` holds or the time is over; false in the second case.
-  template <class Done>
-  bool run_until(Time end, Done done);
   void record_cores();
   void heal();
   void leave_one_outside(Dice& dice);

@@ -4,6 +4,7 @@ Only this module knows how a cluster is formed, so that a new flag or step chang
 `Cluster` runs aspen-node and `EtcdCluster` runs etcd. They share an interface, so that a test's
 expectations can be checked against etcd itself. A node dies with the thread that started it.
 """
+import base64
 import json
 import os
 import shutil
@@ -121,6 +122,17 @@ class _BaseCluster:
         self.start_all()
         self.init()
         self.wait_ready()
+
+    def put(self, i, key, timeout_s):
+        """Writes a key through the JSON gateway of a node without TLS; OSError if that fails."""
+        body = json.dumps({"key": base64.b64encode(key.encode()).decode()}).encode()
+        urllib.request.urlopen(f"http://{self.client[i]}/v3/kv/put", body, timeout_s).close()
+
+    def raft_status(self, i):
+        """The response of Maintenance.Status, from the same gateway."""
+        url = f"http://{self.client[i]}/v3/maintenance/status"
+        with urllib.request.urlopen(url, b"{}", START_WAIT_S) as answer:
+            return json.load(answer)
 
     def ready(self, i):
         self.must_live(i)

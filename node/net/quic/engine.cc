@@ -394,8 +394,7 @@ Ending Engine::ending_by_peer() {
   if (!by_quic || code == NGTCP2_NO_ERROR)
     return {{lost, "quic: connection closed by the peer", code}, true};
   if (code == NGTCP2_CONNECTION_REFUSED) {
-    return {{lost, "quic: connection refused: the peer has too many connections", ECONNREFUSED},
-            true};
+    return {{lost, "quic: connection refused: the peer has too many connections", EBUSY}, true};
   }
   if (code < NGTCP2_CRYPTO_ERROR || code > NGTCP2_CRYPTO_ERROR + 0xff) {
     return {{lost, "quic: the peer closed the connection with an error", code}, true};

@@ -37,6 +37,7 @@ void RaftActor::on(PeerLinkChanged&& message, Context&) noexcept {
   // Links may be there before the log is open.
   if (message.up) ports_.memory->peer_formats.linked(message.peer.id, message.format);
   if (!consensus_.core.has_value()) return;
+  if (message.refused) return on_peer_down(message.peer.id);
   consensus_.core->step(raft::PeerLink{message.peer, message.up});
   if (!message.up) return;
   if (children_.importer) {
@@ -44,6 +45,15 @@ void RaftActor::on(PeerLinkChanged&& message, Context&) noexcept {
   }
   // Forwards that did not leave for want of this link wait no longer than it.
   if (message.peer.id == consensus_.core->soft().leader) route_waiting();
+}
+
+void RaftActor::on_peer_down(NodeId peer) noexcept {
+  if (place_.identity.removed) return;
+  if (peer == consensus_.core->soft().leader) {
+    ports_.log.warn("raft", "the leader refuses connections: not waiting for the election timeout",
+                    {{"leader", peer}});
+  }
+  consensus_.core->step(raft::PeerDown{peer});
 }
 
 void RaftActor::on(Introduced&& message, Context&) noexcept {
@@ -110,6 +120,9 @@ void RaftActor::on(AppliedUpTo&& message, Context&) noexcept {
   }
   reads_.freshness().applied(message.applied);
   consensus_.core->step(raft::Applied{message.applied, message.durable});
+  // A new leader refuses lease requests until it has applied the first entry of its term.
+  const Term term = consensus_.core->term_at(message.applied).value_or(applied_term_);
+  if (std::exchange(applied_term_, term) != term && consensus_.soft.leader) route_waiting();
   // A write that follows a defragmentation must find the space that it freed.
   if (message.sizes && full()) {
     measure_disk();

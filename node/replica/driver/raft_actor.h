@@ -156,6 +156,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   void write(raft::LogIo&& io) noexcept;
   void feed(raft::CommitRange&& range) noexcept;
   void flush_casts() noexcept;
+  void on_peer_down(NodeId peer) noexcept;
   void on_config(const Config& config) noexcept;
   void on_soft(const raft::SoftState& soft) noexcept;
   void every_tenth_tick() noexcept;
@@ -193,7 +194,8 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   std::uint64_t ticks_ = 0;
   Opening opening_;
   Children children_;
-  Term watch_term_;  // the WatchActor was told of it
+  Term watch_term_;    // the WatchActor was told of it
+  Term applied_term_;  // of the last applied entry
 
   Place place_;
   Consensus consensus_;

@@ -21,4 +21,4 @@ aspen_program(aspen-sim-node-mutants
               DEPS aspen_sim_node aspen_sim_command_line)
 target_compile_definitions(aspen-sim-node-mutants PRIVATE ASPEN_MUTANTS=1)
 
-aspen_test(sim_node_test LABEL sim SOURCES share_test.cc DEPS aspen_sim_node)
+aspen_test(sim_node_test LABEL sim SOURCES share_test.cc failover_test.cc DEPS aspen_sim_node)

@@ -47,6 +47,7 @@ constexpr std::array<const char*, sites> names{
     "paused",
     "partitioned",
     "link reset",
+    "connections rejected",
     "bytes corrupted",
     "disk full and back",
     "disk full at start",

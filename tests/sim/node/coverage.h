@@ -51,6 +51,7 @@ enum class Site : std::uint8_t {
   paused,
   partitioned,
   link_reset,
+  connections_rejected,
   bytes_corrupted,
   disk_full_and_back,
   full_disk_at_start,  // the log has no room to begin with, and waits for it

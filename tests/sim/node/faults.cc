@@ -83,6 +83,8 @@ void Faults::happen(const Fault& fault) {
       return strike_pair(fault, node, peer);
     case Family::partition:
       return partition(fault, node, dice);
+    case Family::firewall:
+      return firewall(draw_cut(nodes, node, dice), fault.duration);
     case Family::crash:
       return host.crash(dice.percent(50) ? contract::Crash::power : contract::Crash::process,
                         fault.duration);
@@ -253,6 +255,22 @@ void Faults::partition(const Fault& fault, std::size_t node, Dice& dice) {
   toggle(cuts_.size() - 1);
 }
 
+// Live nodes look down to those whose dials are rejected. Where two firewalls overlap, the first to
+// end opens the way.
+void Faults::firewall(const Cut& cut, Time duration) {
+  world_.coverage().hit(Site::connections_rejected);
+  for (std::size_t i = 0; i < world_.nodes(); ++i) {
+    for (std::size_t j = 0; j < world_.nodes(); ++j) {
+      if (((cut[i] >> j) & 1U) == 0) continue;
+      const std::string& from = world_.host(i).name();
+      const std::string& to = world_.host(j).name();
+      world_.network().reject(from, to);
+      world_.network().cut(from, to);
+      world_.after(duration, [this, from, to] { world_.network().admit(from, to); });
+    }
+  }
+}
+
 void Faults::toggle(std::size_t place) {
   if (over_) return;
   Lasting& lasting = cuts_[place];
@@ -287,6 +305,7 @@ void Faults::heal() {
     for (std::size_t to = 0; to < world_.nodes(); ++to) {
       if (from == to) continue;
       world_.network().slow_down(world_.host(from).name(), world_.host(to).name(), {});
+      world_.network().admit(world_.host(from).name(), world_.host(to).name());
     }
   }
 }

@@ -38,6 +38,7 @@ class Faults {
   void hollow_majority(Dice& dice);
   void crash_some(const Fault& fault, Dice& dice);
   void partition(const Fault& fault, std::size_t node, Dice& dice);
+  void firewall(const Cut& cut, Time duration);
   void toggle(std::size_t place);
   void apply(const Cut& cut, bool closed);
 

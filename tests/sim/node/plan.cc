@@ -58,6 +58,7 @@ constexpr std::array<Range, families> ranges{{
     {3 * second, 30 * second, 0, 0},                            // hollow_majority
     {3 * second, 30 * second, 0, 0},                            // foreign_disk
     {2 * second, 30 * second, 0, 0},                            // damage_state
+    {second, 20 * second, 20 * millisecond, 5 * second},        // firewall
 }};
 
 void draw_faults(Plan& plan, const Prng& root) {
@@ -180,7 +181,7 @@ const char* to_string(Family family) {
       "clock jump",     "kill actor", "add member",     "promote",         "change voters",
       "remove member",  "transfer",   "lose disk",      "lose log end",    "break transfer",
       "take snapshots", "swing",      "joint snapshot", "hollow majority", "foreign disk",
-      "damage state"};
+      "damage state",   "firewall"};
   return names[static_cast<std::size_t>(family)];
 }
 

@@ -67,8 +67,9 @@ enum class Family : std::uint8_t {
   hollow_majority,  // power fails where the disks stood still, and the leader stays away
   foreign_disk,     // a machine comes back with the data directory of another cluster
   damage_state,     // rows of one kind cannot be read any more, until the member repairs itself
+  firewall,         // resets connections and rejects new ones, in the shape of a partition
 };
-inline constexpr std::size_t families = 31;
+inline constexpr std::size_t families = 32;
 [[nodiscard]] const char* to_string(Family family);
 
 struct Fault {

@@ -211,7 +211,7 @@ void World::on_initialised(const Result<pipeline::Reply<pipeline::InitResult>>& 
   trace(0, fmt::format("Init failed: {}: {}", to_string(reply.error().code), reply.error().what));
 }
 
-Report World::run() {
+Report World::run(const std::function<void()>& script) {
   for (const auto& host : hosts_) host->start();
   initialise();
   workload_->start();
@@ -223,6 +223,7 @@ Report World::run() {
   if (!begun && !violated()) violate("Init gives a leader", "there is none after a minute");
   if (!plan_.faults_from_start) faults_->start();
   const Time begin = now();
+  if (script && !violated()) script();
   static_cast<void>(run_until(begin + plan_.horizon, [] { return false; }));
   counters_.healthy_us = now() - begin;
   if (!violated()) heal();

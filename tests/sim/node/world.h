@@ -59,7 +59,10 @@ class World {
   World& operator=(const World&) = delete;
 
   // Runs to the horizon, heals, and checks that all is well again; or to the first violation.
-  [[nodiscard]] Report run();
+  // `script` runs once there is a leader, and may inject faults of its own.
+  [[nodiscard]] Report run(const std::function<void()>& script = {});
+  // Runs until `done()` holds or the time is over; false in the second case, and on a violation.
+  bool run_until(Time end, const std::function<bool()>& done);
   [[nodiscard]] std::string trace_tail() const { return trace_.tail(); }
 
   // ---- for the parts of the world
@@ -115,8 +118,6 @@ class World {
   void on_initialised(const Result<pipeline::Reply<pipeline::InitResult>>& reply);
   void observe_all();
   void count_leader();
-  // Runs until `done()` holds or the time is over; false in the second case, and on a violation.
-  bool run_until(Time end, const std::function<bool()>& done);
   void heal();
   void leave_one_outside();
   void check_recovery();

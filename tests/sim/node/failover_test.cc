@@ -1,0 +1,167 @@
+// Single scripted faults in an otherwise calm cluster of whole nodes with default timeouts: when
+// the leader is replaced, and when not. Each run also passes all the checks of a random run.
+#include <gtest/gtest.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "node/api/pipeline/pipeline.h"
+#include "tests/sim/dice.h"
+#include "tests/sim/node/world.h"
+
+namespace aspen::sim::node {
+namespace {
+
+class Scenario {
+ public:
+  explicit Scenario(const Plan& plan) : world(plan, {}, {}) {}
+
+  void run_for(Time time) {
+    world.run_until(world.now() + time, [] { return false; });
+  }
+  Host& follower(std::size_t number) { return world.host((leader + 1 + number) % world.nodes()); }
+  const std::string& leader_name() { return world.host(leader).name(); }
+
+  // Resets the connections of the first `count` followers to the leader, and rejects their dials.
+  enum class Direction : std::uint8_t { to_leader, both };
+  void firewall(std::size_t count, Direction direction) {
+    for (std::size_t i = 0; i < count; ++i) {
+      world.network().reject(follower(i).name(), leader_name());
+      if (direction == Direction::both) world.network().reject(leader_name(), follower(i).name());
+      world.network().cut(follower(i).name(), leader_name());
+    }
+  }
+
+  // Submits a request once. The result is set to the time that it took, when it has succeeded.
+  template <class Request>
+  std::shared_ptr<Time> submit(Host& host, Request request) {
+    auto took = std::make_shared<Time>(UINT64_MAX);
+    const Time begin = world.now();
+    host.pipeline().submit(std::move(request), {Instant{} + to_duration(begin + 5 * second)},
+                           [this, took, begin](auto&& reply) {
+                             if (reply) *took = world.now() - begin;
+                           });
+    return took;
+  }
+  std::shared_ptr<Time> put(Host& host) {
+    kv::PutRequest request;
+    request.key = "last";  // in the range that the watchers cover
+    request.value = foreign_value;
+    return submit(host, std::move(request));
+  }
+
+  void expect_same_term() {
+    run_for(4 * second);
+    for (std::size_t i = 0; i < world.nodes(); ++i) {
+      EXPECT_EQ(world.host(i).view().raft.soft.term, term);
+    }
+  }
+
+  World world;
+  std::size_t leader = 0;
+  Term term;
+};
+
+void for_each_scenario(const std::function<void(Scenario&)>& script) {
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    SCOPED_TRACE(seed);
+    Plan plan = draw_plan(seed, Profile::calm, second);
+    plan.nodes = seed % 2 == 0 ? 3 : 5;
+    Scenario s(plan);
+    const Report report = s.world.run([&] {
+      s.run_for(2 * second + Dice(s.world.stream("scenario")).below(second));
+      s.leader = s.world.leader().value();
+      s.term = s.world.led();
+      script(s);
+    });
+    ASSERT_FALSE(report.violation) << report.violation->check << ": " << report.violation->text;
+  }
+}
+
+TEST(NodeFailover, RequestsResumeWithin300MsOfTheLeadersDeath) {
+  for_each_scenario([](Scenario& s) {
+    s.world.host(s.leader).crash(contract::Crash::process, 3 * second);
+    for (std::size_t i = 0; i + 1 < s.world.nodes(); ++i) {
+      const auto lease = static_cast<kv::LeaseId>(1'000'000 + i);
+      const auto write = s.put(s.follower(i));
+      const auto grant = s.submit(s.follower(i), kv::LeaseGrantRequest{lease, 2});
+      // Of five nodes, three followers can commit before the leader's own disk does. The leader
+      // then refuses the lease request once more, and a timer repeats it.
+      const Time slack = (s.world.nodes() == 3 ? 20 : 120) * millisecond;
+      s.world.after(second, [write, grant, slack] {
+        EXPECT_LT(*write, 300 * millisecond);
+        EXPECT_LT(*grant, *write + slack);
+      });
+    }
+    s.run_for(2 * second);
+  });
+}
+
+TEST(NodeFailover, PowerLossTakesTheElectionTimeout) {
+  for_each_scenario([](Scenario& s) {
+    s.world.host(s.leader).crash(contract::Crash::power, 5 * second);
+    s.run_for(800 * millisecond);
+    EXPECT_EQ(s.follower(0).view().raft.soft.term, s.term);
+    EXPECT_TRUE(
+        s.world.run_until(s.world.now() + 4 * second, [&] { return s.world.led() > s.term; }));
+  });
+}
+
+// Clients and lease holders go on using the former leader, which believes for a while that it
+// leads.
+TEST(NodeFailover, LiveLeaderBehindARejectingFirewallIsReplacedSafely) {
+  for_each_scenario([](Scenario& s) {
+    s.firewall(s.world.nodes() - 1, Scenario::Direction::both);
+    const auto write = s.put(s.follower(0));
+    s.run_for(500 * millisecond);
+    EXPECT_LT(*write, 300 * millisecond);
+    EXPECT_TRUE(s.world.host(s.leader).leads());
+    s.run_for(8 * second);
+  });
+}
+
+TEST(NodeFailover, FirewallAroundAMinorityBeginsNoTerm) {
+  for_each_scenario([](Scenario& s) {
+    s.firewall(s.world.nodes() / 2, Scenario::Direction::both);
+    s.run_for(300 * millisecond);
+    EXPECT_EQ(s.follower(0).view().raft.soft.leader, NodeId());
+    s.expect_same_term();
+  });
+}
+
+TEST(NodeFailover, FirewallInOneDirectionBeginsNoTerm) {
+  for_each_scenario([](Scenario& s) {
+    s.firewall(s.world.nodes() - 1, Scenario::Direction::to_leader);
+    s.expect_same_term();
+  });
+}
+
+TEST(NodeFailover, ResetsAndAShortCutBeginNoTerm) {
+  for_each_scenario([](Scenario& s) {
+    for (std::size_t i = 0; i + 1 < s.world.nodes(); ++i) {
+      s.world.network().cut(s.follower(i).name(), s.leader_name());
+    }
+    s.run_for(20 * millisecond);
+    s.world.network().part({s.leader_name()});
+    s.run_for(600 * millisecond);
+    s.world.network().open_all();
+    s.expect_same_term();
+  });
+}
+
+TEST(NodeFailover, SlowLeaderBeginsNoTerm) {
+  for_each_scenario([](Scenario& s) {
+    s.world.host(s.leader).pause(600 * millisecond);
+    for (std::size_t i = 0; i + 1 < s.world.nodes(); ++i) {
+      s.world.network().cut(s.follower(i).name(), s.leader_name());
+    }
+    s.expect_same_term();
+  });
+}
+
+}  // namespace
+}  // namespace aspen::sim::node
