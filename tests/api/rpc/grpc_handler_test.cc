@@ -255,10 +255,10 @@ TEST_F(SessionTest, WhatAServiceHasNotAskedForFillsTheClientsWindow) {
   while (many.size() < 3'000'000) many += renewal(1);
   client->ask(renew_path, many, false);
   exchange();
-  const std::size_t held = state.held_bytes;
+  const std::size_t held = state.held_bytes->load();
   EXPECT_GT(held, 500'000U);
   EXPECT_LE(held, 1'100'000U);
-  while (state.held_bytes > 10'000) {
+  while (state.held_bytes->load() > 10'000) {
     ASSERT_FALSE(waiting.empty());
     for (const auto& done : std::exchange(waiting, {})) done(reply(kv::LeaseRenewal{}));
     exchange();
@@ -382,7 +382,7 @@ TEST_F(SessionTest, DamagedBytesHurtNobodyButTheirSender) {
     session.reset();
     executor.run();
     ASSERT_EQ(executor.holds(), 0U) << seed;
-    ASSERT_EQ(state.held_bytes, 0U) << seed;
+    ASSERT_EQ(state.held_bytes->load(), 0U) << seed;
   }
 }
 
