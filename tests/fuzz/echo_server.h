@@ -62,7 +62,7 @@ class EchoServer {
     }
     executor_.run();
     ASPEN_ASSERT(executor_.holds() == 0);
-    ASPEN_ASSERT(state_.held_bytes == 0);
+    ASPEN_ASSERT(state_.held_bytes->load() == 0);
   }
 
  private:
