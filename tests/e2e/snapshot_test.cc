@@ -18,6 +18,14 @@ constexpr std::size_t value_bytes = 64 * 1024;
 constexpr std::size_t values = 2500;  // more than the log keeps for a member that is away
 constexpr std::size_t writers = 8;
 
+// A value that the state store cannot compress.
+std::string random_value(std::uint64_t seed) {
+  Prng prng(seed);
+  std::string value(value_bytes, '\0');
+  for (char& byte : value) byte = static_cast<char>(prng.below(256));
+  return value;
+}
+
 class Snapshots : public testing::Test {
  protected:
   // A metric of a node; 0 if it is not there.
@@ -33,8 +41,7 @@ class Snapshots : public testing::Test {
     RepeatingClients clients(writers, [&](std::size_t, std::size_t) {
       const std::size_t i = next++;
       if (i >= values) return false;
-      const std::string value(value_bytes, static_cast<char>('a' + i % 26));
-      EXPECT_TRUE(cluster.put(through, "key" + std::to_string(i % 1800), value).ok());
+      EXPECT_TRUE(cluster.put(through, "key" + std::to_string(i % 1800), random_value(i)).ok());
       return true;
     });
     ASSERT_TRUE(eventually([&] { return next >= values; }, seconds(60)));
@@ -77,14 +84,6 @@ TEST_F(Snapshots, BringBackAMemberThatWasAwayWhileTheLogWasPurged) {
   cluster.kill(away);
   cluster.start(away);
   EXPECT_TRUE(cluster.eventually_put(away, "last", "1"));
-}
-
-// A value that the state store cannot compress.
-std::string random_value(std::uint64_t seed) {
-  Prng prng(seed);
-  std::string value(value_bytes, '\0');
-  for (char& byte : value) byte = static_cast<char>(prng.below(256));
-  return value;
 }
 
 // Goal: one rate-limited snapshot replaces a member under writes, and the status shows its

@@ -2,6 +2,7 @@
 compaction, whatever it was that filled the store; and history that is compacted by itself needs
 nobody at all."""
 import json
+import random
 import sys
 import time
 
@@ -34,8 +35,8 @@ class Store:
     def fill(self, prefix, value_bytes, number, keys=10**9):
         """One transaction of puts; the keys repeat after `keys` of them."""
         count = FILL // value_bytes
-        puts = [f"put {prefix}{(number * count + i) % keys} {'v' * value_bytes}"
-                for i in range(count)]
+        value = random.Random(number).randbytes(value_bytes // 2).hex()  # LZ4 cannot shrink it
+        puts = [f"put {prefix}{(number * count + i) % keys} {value}" for i in range(count)]
         return self.etcdctl("txn", stdin="\n".join(["", *puts, "", "", ""]))
 
     def fill_up(self, prefix, value_bytes, keys=10**9):
