@@ -13,6 +13,9 @@ namespace aspen::kv {
 
 namespace {
 
+// Changes are small and their versions may be large: more would often be read only to be dropped.
+constexpr std::size_t page_changes_max = 512;
+
 // Rows of the store that wait for their versions, which are read together.
 struct Page {
   std::vector<std::string> changes;  // values of change rows
@@ -30,7 +33,8 @@ struct Page {
     if (ids.empty()) return false;
     const bool full = bytes >= bytes_max;
     if (ids.back().revision == id.revision) return full && of_large_delete();
-    return full || of_large_delete() || layout::holds_erased_keys(change);
+    return full || ids.size() >= page_changes_max || of_large_delete() ||
+           layout::holds_erased_keys(change);
   }
 };
 

@@ -48,9 +48,9 @@ struct Event {
 // revision deletes and puts, in either order, has an event for each. Possible errors: corrupt.
 [[nodiscard]] Result<std::vector<Event>> events_of(const History& history);
 
-// Reads whole revisions: as many as fit into bytes_max, and at least one. Only a large delete comes
-// in parts, alone. Preconditions: 0 < from <= last, and `view` shows a state whose floor is not
-// above `from`. Possible errors: io_error, corrupt.
+// Reads whole revisions up to bytes_max or some hundred changes, and at least one. Only a large
+// delete comes in parts, alone. Preconditions: 0 < from <= last, and `view` shows a state whose
+// floor is not above `from`. Possible errors: io_error, corrupt.
 [[nodiscard]] Result<History> read_history(const StateView& view, const HistoryRange& range,
                                            std::size_t bytes_max);
 

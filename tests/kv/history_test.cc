@@ -96,6 +96,15 @@ TEST(History, ADeletionIsToldWithoutItsValueAndThePairBeforeItIsThere) {
   EXPECT_EQ(**before, (KeyValue{"a", 2, 2, 1, "1", 0}));
 }
 
+TEST(History, APageReadsFewChangesAhead) {
+  MemoryStateStore state;
+  Machine machine(state);
+  for (int i = 0; i < 2'000; ++i) machine.append(put("a", "1"));
+  machine.apply_all();
+  const History page = read_history(state, {2, 2'001}, SIZE_MAX).value();
+  EXPECT_EQ(page.last, 513);
+}
+
 TEST(History, TheWriterPassesOnTheVersionsThatItHadInMemory) {
   MemoryStateStore state;
   Machine machine(state);
