@@ -122,4 +122,10 @@ Bytes encode_range_pairs(std::span<const kv::KeyValue> pairs) {
   });
 }
 
+std::size_t range_pairs_bytes(std::span<const kv::KeyValue> pairs) {
+  Sizer sizer;
+  for (const kv::KeyValue& pair : pairs) put(sizer, kvs_field, view_of(pair));
+  return sizer.size;
+}
+
 }  // namespace aspen::wire

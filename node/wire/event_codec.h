@@ -14,5 +14,6 @@ namespace aspen::wire {
 [[nodiscard]] Bytes encode_event(const kv::Event& event, const kv::KeyValue* before = nullptr);
 // The field `kvs` of a RangeResponse.
 [[nodiscard]] Bytes encode_range_pairs(std::span<const kv::KeyValue> pairs);
+[[nodiscard]] std::size_t range_pairs_bytes(std::span<const kv::KeyValue> pairs);
 
 }  // namespace aspen::wire

@@ -73,26 +73,39 @@ void AnswerRoom::give_back(std::size_t bytes) noexcept {
 
 void WholeRange::follow(const kv::RangeRequest& asked, Reply<kv::RangeResponse>&& part) {
   std::optional<kv::RangeRequest> rest = rest_of(asked, part);
-  if (!add(std::move(part), !whole_ && !rest)) {
-    return done_(tl::unexpected<Error>(kv::errors::response_too_large));
+  if (!add(part, !whole_ && !rest)) return fail_step(kv::errors::response_too_large);
+  const bool encodes = pairs_ == Pairs::encoded && !part.body.kvs.empty();
+  Bytes* const slot = encodes ? &encoded_.emplace_back() : nullptr;
+  // Before the encoding, which takes as long as the read: another reader can have the next part.
+  if (rest) {
+    steps_.fetch_add(1, std::memory_order_relaxed);
+    read_(*rest, [self = shared_from_this(), rest = *rest](auto&& next) {
+      if (!next) return self->fail_step(next.error());
+      self->follow(rest, std::move(*next));
+    });
   }
-  if (!rest) return done_(std::move(*whole_));
-  read_(*rest, [self = shared_from_this(), rest = *rest](auto&& next) {
-    if (!next) return self->done_(tl::unexpected<Error>(next.error()));
-    self->follow(rest, std::move(*next));
-  });
+  if (slot != nullptr) *slot = wire::encode_range_pairs(part.body.kvs);
+  end_step();
 }
 
-bool WholeRange::add(Reply<kv::RangeResponse>&& part, bool alone) {
+void WholeRange::fail_step(const Error& error) {
+  error_ = error;
+  end_step();
+}
+
+void WholeRange::end_step() {
+  if (steps_.fetch_sub(1, std::memory_order_acq_rel) > 1) return;
+  if (error_) return done_(tl::unexpected<Error>(*error_));
+  std::ranges::move(encoded_, std::back_inserter(whole_->body.kvs));
+  done_(std::move(*whole_));
+}
+
+bool WholeRange::add(Reply<kv::RangeResponse>& part, bool alone) {
   if (!whole_) whole_ = {part.header, {{}, {part.body.revision, {}, false, 0}}};
   EncodedRangeResponse& whole = whole_->body;
-  std::size_t bytes = 0;
-  if (pairs_ == Pairs::typed) {
-    bytes = size_bytes(part.body);
-    std::ranges::move(part.body.kvs, std::back_inserter(whole.rest.kvs));
-  } else if (!part.body.kvs.empty()) {
-    bytes = whole.kvs.emplace_back(wire::encode_range_pairs(part.body.kvs)).size();
-  }
+  const bool typed = pairs_ == Pairs::typed;
+  const std::size_t bytes = typed ? size_bytes(part.body) : wire::range_pairs_bytes(part.body.kvs);
+  if (typed) std::ranges::move(part.body.kvs, std::back_inserter(whole.rest.kvs));
   whole.rest.more = part.body.more;
   whole.rest.count += part.body.count;
   ASPEN_ASSERT(part.body.count >= static_cast<std::int64_t>(part.body.kvs.size()));

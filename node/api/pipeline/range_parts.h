@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -36,7 +37,8 @@ class AnswerRoom {
 };
 
 // Puts the parts of one range together. Owner: itself, until `done` is called. Thread: that of each
-// answer, one at a time. Bound: the room, and what etcd's clients take as one message.
+// answer; only the encoding of parts overlaps. Bound: the room, and what etcd's clients take as one
+// message.
 class WholeRange final : public std::enable_shared_from_this<WholeRange> {
  public:
   // `read` is called once for each part, with a request for it. Both live as long as this object.
@@ -55,13 +57,19 @@ class WholeRange final : public std::enable_shared_from_this<WholeRange> {
 
  private:
   // False if there is no room for it. A range of one part needs none.
-  [[nodiscard]] bool add(Reply<kv::RangeResponse>&& part, bool alone);
+  [[nodiscard]] bool add(Reply<kv::RangeResponse>& part, bool alone);
+  void fail_step(const Error& error);
+  // The last one calls `done`.
+  void end_step();
 
   AnswerRoom& room_;
   const Pairs pairs_;
   const Read read_;
   const Done<EncodedRangeResponse> done_;
   std::optional<Reply<EncodedRangeResponse>> whole_;
+  std::deque<Bytes> encoded_;  // its elements stay in place while others are added
+  std::optional<Error> error_;
+  std::atomic<std::size_t> steps_{1};  // parts that are being read or encoded
   std::size_t held_bytes_ = 0;
 };
 
