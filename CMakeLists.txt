@@ -36,12 +36,13 @@ enable_testing()
 
 # In the order of the layers.
 foreach(folder
-    proto node/base node/crypto node/port node/sim node/raft node/kv node/storage/snapshot
-    node/membership node/wire node/actor node/cluster node/remote node/ractor node/replica
+    proto node/base node/crypto node/port node/sim node/raft node/auth node/kv
+    node/storage/snapshot node/membership node/wire node/actor node/cluster node/remote
+    node/ractor node/replica
     node/platform/posix node/platform/prometheus node/platform/log
     node/storage/wal node/storage/rocksdb node/storage/data_directory
     node/net/tcp node/net/tls node/net/quic node/net/http node/net/tcp_node
-    node/api/pipeline node/api/json node/api/rpc node/api/services node/api
+    node/api/pipeline node/api/security node/api/json node/api/rpc node/api/services node/api
     node/client node/backup/s3 node/backup/age node/backup node/cli
     node/server/config node/server examples/remote examples/replicated)
   add_subdirectory(${folder})

@@ -1,6 +1,7 @@
 # Generated code of all schemas: the static library aspen_proto. Its headers are included as
 # "etcd/rpc.pb.h" or "aspen/v1/cluster.grpc.pb.h".
 set(services
+    aspen/v1/access.proto
     aspen/v1/actors.proto
     aspen/v1/cluster.proto
     etcd/election.proto

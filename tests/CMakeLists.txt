@@ -1,9 +1,9 @@
 set(folders
-    support released base crypto raft kv storage/snapshot membership wire actor cluster remote
-    ractor replica platform/posix platform/prometheus platform/log
+    support released base crypto raft auth kv storage/snapshot membership wire actor cluster
+    remote ractor replica platform/posix platform/prometheus platform/log
     storage/wal storage/rocksdb storage/data_directory
     net/tcp net/tls net/quic net/http
-    api/pipeline api/rpc api/services api/json api/grpc api/grpc_interop
+    api/pipeline api/security api/rpc api/services api/json api/grpc api/grpc_interop
     client backup/s3 backup/age backup cli
     server/config server operator contract sim fuzz bench interop e2e tidy docker charts)
 # The program of the fuzz targets holds decoders of both.

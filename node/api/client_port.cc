@@ -22,7 +22,7 @@ Result<std::unique_ptr<ClientPort>> ClientPort::start(const Options& options, co
   auto port = std::make_unique<ClientPort>(options, parts);
   auto server = net::http::Server::open(
       {options.listen, net::http::Mode::api, options.control_socket, options.memory_bytes,
-       options.threads},
+       options.threads, options.certificate_optional},
       {port->services_.router(), parts.clock, parts.admission, parts.certificates, parts.log});
   if (!server) return tl::unexpected(server.error());
   port->server_ = std::move(*server);

@@ -28,6 +28,7 @@ class ClientPort {
     std::size_t answers_bytes_max = limits::answers_in_flight_bytes_max;  // for unread responses
     std::string control_socket = {};                                      // empty: none
     std::size_t threads = 1;                                              // that serve connections
+    bool certificate_optional = false;
   };
   // All outlive the port. What is null or empty is described in services::Ports and
   // net::http::Server::Ports.

@@ -152,6 +152,23 @@ static_assert(apply_batch_bytes_max + apply_batch_responses_bytes_max + change_b
               "the smallest node survives any command; an answer counts twice: found, and encoded");
 static_assert(2 * response_bytes_max <= memory_limit_bytes_min / 100 * 65, "and any read");
 
+// ---- users, roles and logins
+inline constexpr std::size_t auth_name_bytes_max = 512;
+inline constexpr std::size_t user_roles_max = 1000;
+inline constexpr std::size_t role_permissions_max = 10'000;
+inline constexpr std::size_t permission_key_bytes_max = 4096;
+inline constexpr std::size_t password_bytes_max = 72;  // bcrypt ignores the rest
+inline constexpr std::size_t token_bytes_max = 12 * 1024;
+inline constexpr std::size_t logins_waiting_max = 8192;  // for a password or bearer token check
+inline constexpr std::size_t host_logins_waiting_max = 1024;
+// Principals, and roles, with metrics of their own.
+inline constexpr std::size_t principals_measured_max = 256;
+inline constexpr std::size_t fair_queue_bytes_max = 64 * 1024 * 1024;
+inline constexpr std::size_t audit_queue_bytes_max = 16 * 1024 * 1024;
+// Of one audit record.
+inline constexpr std::size_t audit_keys_max = 256;
+inline constexpr std::size_t audit_text_bytes_max = 1024;
+
 // ---- durable files of our own
 inline constexpr std::size_t small_file_bytes_max = 64 * 1024;  // an identity
 inline constexpr std::uint64_t log_segment_bytes_default = 64 * 1024 * 1024;

@@ -2,6 +2,7 @@
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include "node/crypto/sha256.h"
 
+#include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <openssl/sha.h>
@@ -41,6 +42,10 @@ Digest hmac_sha256(std::string_view key, std::string_view text) noexcept {
       reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data(), &size_bytes);
   ASPEN_ASSERT(done != nullptr && size_bytes == digest.size());
   return digest;
+}
+
+bool equal(std::string_view a, std::string_view b) noexcept {
+  return a.size() == b.size() && ::CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
 }
 
 std::string to_hex(const Digest& digest) {

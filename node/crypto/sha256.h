@@ -29,6 +29,9 @@ class Sha256 {
 [[nodiscard]] Digest sha256(std::string_view text) noexcept;
 [[nodiscard]] Digest hmac_sha256(std::string_view key, std::string_view text) noexcept;
 
+// For secrets: its time does not show where they differ.
+[[nodiscard]] bool equal(std::string_view a, std::string_view b) noexcept;
+
 // 64 lower-case hex digits.
 [[nodiscard]] std::string to_hex(const Digest& digest);
 [[nodiscard]] inline std::string_view view(const Digest& digest) noexcept {

@@ -6,6 +6,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
+#include "node/kv/auth_state.h"
 #include "node/kv/erased_ranges.h"
 #include "node/kv/errors.h"
 #include "node/kv/layout.h"
@@ -83,6 +84,7 @@ class Audit::Rows {
     if (kind == 's') return check_superseded_put(row, text);
     if (kind == 'a') return check_attachment(row);
     if (kind == 'l') return check_lease(row, text);
+    if (kind == 'u' && state_.has_auth) return check_auth_row(row, text);
     if (kind == 'e' || kind == 'm') return {};  // each step reads them
     return contradiction("state store: unknown row type");
   }

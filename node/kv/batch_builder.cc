@@ -35,6 +35,7 @@ Result<Response> BatchBuilder::execute(const Command& command) {
   const Request& request = command.request;
   ASPEN_ASSERT(!must_start_a_batch(request));
   ASPEN_ASSERT(!changed());
+  if (const auto allowed = authorize(command); !allowed) return tl::unexpected(allowed.error());
   const CommandTraits traits = traits_of(request);
   if (traits.uses_lease_clock) {
     // Never 0: that says that there never was a lease.
@@ -59,7 +60,11 @@ Result<Response> BatchBuilder::execute_one(const Request& request) {
   superseded_ = ByteBudget(superseded_bytes_max);
   charged_text_bytes_ = batch_.size_bytes();
   responses_ = ByteBudget(limits::command_response_bytes_max);
+  charges_.clear();
   auto response = apply_request(*this, request);
+  if (response && !charges_.empty()) {
+    if (const auto fits = settle_charges(); !fits) response = tl::unexpected(fits.error());
+  }
   if (!response) {
     overlay_.roll_back();
     batch_.truncate(operations);
@@ -133,6 +138,7 @@ Result<void> BatchBuilder::write_version(std::string_view key, const Before& bef
                                          const layout::Meta& meta, std::string_view value) {
   ASPEN_ASSERT(meta.mod == next_revision());
   ASPEN_ASSERT(meta.create <= meta.mod);
+  if (auto charged = charge(key, value.size()); !charged) return charged;
   mark_superseded(key);
   attach(key, before.live ? before.meta.lease : 0, meta.lease);
   const Pending pending{true, meta, sub_, batch_.size()};
@@ -204,6 +210,7 @@ Result<DeleteRangeResponse> BatchBuilder::delete_range(const DeleteRangeRequest&
 Result<void> BatchBuilder::write_tombstone(std::string_view key, const layout::Meta& meta) {
   const Revision mod = next_revision();
   ASPEN_ASSERT(meta.mod <= mod);
+  if (auto charged = charge(key, std::nullopt); !charged) return charged;
   mark_superseded(key);
   attach(key, meta.lease, 0);
   Pending pending;
@@ -234,6 +241,7 @@ void BatchBuilder::finish() {
       batch_.erase(layout::lease_row(id));
     }
   }
+  write_rows(usage_, batch_);
   batch_.put(layout::state_row, layout::encode(state_));
 }
 

@@ -7,10 +7,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <span>
 #include <vector>
 
 #include "node/base/error.h"
+#include "node/kv/auth_state.h"
 #include "node/kv/command.h"
 #include "node/kv/lease_ends.h"
 #include "node/kv/overlay.h"
@@ -22,17 +25,30 @@
 
 namespace aspen::kv {
 
+// Possible errors: as auth::Rights::of().
+[[nodiscard]] Result<auth::Rights> rights_of(const auth::Policy& policy, const Command& command);
+
 class BatchBuilder {
  public:
-  // `view` shows the state that `state` describes; `known` and `ends` are true to it. All outlive
-  // the builder.
-  BatchBuilder(const StateView& view, const State& state, RecentKeys& known, const LeaseEnds& ends)
-      : view_(view), known_(known), ends_(ends), state_(state) {}
+  // What the store keeps in memory.
+  struct Caches {
+    RecentKeys& known;
+    const LeaseEnds& ends;
+    const AuthState& auth;
+  };
+  // `view` shows the state that `state` and the caches describe. All outlive the builder.
+  BatchBuilder(const StateView& view, const State& state, const Caches& caches)
+      : view_(view),
+        known_(caches.known),
+        ends_(caches.ends),
+        stored_usage_(caches.auth.usage),
+        state_(state),
+        policy_(caches.auth.policy) {}
   BatchBuilder(const BatchBuilder&) = delete;
   BatchBuilder& operator=(const BatchBuilder&) = delete;
 
-  // Executes a command. Possible errors of the command: those of errors.h. Errors of the store
-  // (io_error, corrupt) end the batch: durability_failure(code).
+  // Executes a command. Possible errors of the command: those of errors.h and auth/errors.h. Errors
+  // of the store (io_error, corrupt) end the batch: durability_failure(code).
   [[nodiscard]] Result<Response> execute(const Command& command);
 
   // The command must see the batch's writes as a past revision, or reads what only the state store
@@ -46,6 +62,8 @@ class BatchBuilder {
   // What the batch wrote last to each key.
   [[nodiscard]] const Overlay& overlay() const noexcept { return overlay_; }
   [[nodiscard]] const LeaseChanges& leases() const noexcept { return leases_; }
+  [[nodiscard]] const auth::PolicyPtr& policy() const noexcept { return policy_; }
+  [[nodiscard]] const UsageChanges& usage() const noexcept { return usage_; }
 
   // Adds the rows of what is newest now: keys, leases and state. Call it once, last.
   void finish();
@@ -62,6 +80,7 @@ class BatchBuilder {
   [[nodiscard]] Result<LeaseRenewResponse> renew(const LeaseRenewRequest& request);
   [[nodiscard]] Result<LeaseRevokeResponse> revoke(const LeaseRevokeRequest& request);
   [[nodiscard]] Result<LeaseClockResponse> end_leases();
+  [[nodiscard]] Result<AuthResponse> change_auth(const AuthRequest& request);
   // For rows other than keys. The view lacks what the batch has written: a command that reads it
   // says `reads_stored_rows` in its row.
   [[nodiscard]] const StateView& view() const noexcept { return view_; }
@@ -96,6 +115,24 @@ class BatchBuilder {
   [[nodiscard]] Result<void> check_lease(LeaseId id) const;
   void attach(std::string_view key, LeaseId former, LeaseId lease);
 
+  // ---- permissions and usage: batch_auth.cc
+  // What the current command adds to a quota.
+  struct Charge {
+    const auth::Limits* limits = nullptr;
+    auth::Usage added{};
+  };
+  // Sets `rights_`. Possible errors: those of auth::Rights, io_error, corrupt.
+  [[nodiscard]] Result<void> authorize(const Command& command);
+  [[nodiscard]] Result<bool> may_write_lease(LeaseId id) const;
+  [[nodiscard]] Result<void> recount(const auth::Role& role, const auth::Limits& limits);
+  [[nodiscard]] auth::Usage usage_of(auth::RoleId role) const;
+  // Before the key gets a value of that size, or is deleted.
+  [[nodiscard]] Result<void> charge(std::string_view key, std::optional<std::size_t> value_bytes);
+  // Books the command's charges, or none of them. Possible errors: bytes_exceeded, keys_exceeded.
+  [[nodiscard]] Result<void> settle_charges();
+  [[nodiscard]] Result<void> charge_lease(LeaseId id);
+  [[nodiscard]] Result<void> refund_lease(LeaseId id);
+
   [[nodiscard]] Result<Before> before(std::string_view key) const;
   [[nodiscard]] Result<void> write_version(std::string_view key, const Before& before,
                                            const layout::Meta& meta, std::string_view value);
@@ -118,7 +155,12 @@ class BatchBuilder {
   const StateView& view_;
   RecentKeys& known_;
   const LeaseEnds& ends_;
+  const UsageByRole& stored_usage_;
   State state_;
+  auth::PolicyPtr policy_;
+  UsageChanges usage_;
+  auth::Rights rights_;                     // of the current command
+  std::map<auth::RoleId, Charge> charges_;  // of the current command
   Overlay overlay_;
   LeaseChanges leases_;
   StateBatch batch_;

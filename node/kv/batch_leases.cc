@@ -64,6 +64,7 @@ Result<LeaseGrantResponse> BatchBuilder::grant(const LeaseGrantRequest& request)
   const auto known = lease(request.id);
   if (!known) return tl::unexpected(known.error());
   if (*known) return tl::unexpected(errors::lease_exists);
+  if (const auto fits = charge_lease(request.id); !fits) return tl::unexpected(fits.error());
   set_lease(request.id, std::nullopt, lasting(request.ttl_s, state_.lease_clock_ms));
   return LeaseGrantResponse{state_.revision, request.id, request.ttl_s};
 }
@@ -74,6 +75,12 @@ Result<LeaseRenewResponse> BatchBuilder::renew(const LeaseRenewRequest& request)
   for (const LeaseId id : request.ids) {
     const auto known = lease(id);
     if (!known) return tl::unexpected(known.error());
+    const Result<bool> allowed = may_write_lease(id);
+    if (!allowed) return tl::unexpected(allowed.error());
+    if (!*allowed) {
+      response.ttls_s.push_back(LeaseRenewResponse::denied);
+      continue;
+    }
     const bool lives = *known && (*known)->ends_ms > state_.lease_clock_ms;
     response.ttls_s.push_back(lives ? (*known)->ttl_s : 0);
     if (lives) set_lease(id, **known, lasting((*known)->ttl_s, state_.lease_clock_ms));
@@ -109,6 +116,9 @@ Result<LeaseRevokeResponse> BatchBuilder::revoke(const LeaseRevokeRequest& reque
   const std::optional<layout::Lease> rest =
       all ? std::nullopt : std::optional(layout::Lease{(*known)->ttl_s, 0});
   ASPEN_ASSERT(all || changed());
+  if (const auto refunded = all ? refund_lease(request.id) : Result<void>(); !refunded) {
+    return tl::unexpected(refunded.error());
+  }
   set_lease(request.id, **known, rest);
   return LeaseRevokeResponse{revision_seen()};
 }

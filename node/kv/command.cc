@@ -2,13 +2,43 @@
 
 #include <utility>
 
+#include "node/auth/codec.h"
 #include "node/base/assert.h"
 #include "node/kv/command_table.h"
 
 namespace aspen::kv {
 
+namespace {
+
+// All of a command but its header.
+Result<void> decode_body(std::string_view text, Command& command) {
+  if (Reader in(text); in.u8() == caller_tag) {
+    auto caller = auth::decode<auth::Caller>(in.bytes());
+    if (!caller) return tl::unexpected(caller.error());
+    command.caller = std::move(*caller);
+    text = in.rest();
+  }
+  auto request = decode_request(text);
+  if (!request) return tl::unexpected(request.error());
+  ASPEN_ASSERT(!text.empty());
+  command.request = std::move(*request);
+  return {};
+}
+
+}  // namespace
+
+std::string encode_caller(const auth::Caller& caller) {
+  Writer out;
+  return out.u8(caller_tag).bytes(auth::encode(caller)).take();
+}
+
 Result<CommandTraits> decode_traits(std::string_view text) {
-  return decode_request(text).map(traits_of);
+  Command command;
+  if (const auto body = decode_body(text, command); !body) return tl::unexpected(body.error());
+  CommandTraits traits = traits_of(command.request);
+  ASPEN_ASSERT(traits.format <= command_format_of(text));
+  traits.format = command_format_of(text);
+  return traits;
 }
 
 Bytes encode_command(const CommandHeader& header, std::string_view encoded_request) {
@@ -47,13 +77,11 @@ Result<Command> decode_command(const Bytes& bytes) {
   if (!in.ok() || format < command_format_first)
     return fail(Code::corrupt, "malformed command header");
   ASPEN_ASSERT(in.left() == bytes.size() - command_header_bytes);
-  auto request = decode_request(in.rest());
-  if (!request) return tl::unexpected(request.error());
+  if (const auto body = decode_body(in.rest(), command); !body) return tl::unexpected(body.error());
   if (format != command_format_of(bytes.view().substr(command_header_bytes))) {
     return fail(Code::corrupt, "a command's format does not match its request");
   }
   ASPEN_ASSERT(!in.rest().empty());
-  command.request = std::move(*request);
   return command;
 }
 

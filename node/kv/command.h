@@ -33,12 +33,14 @@ struct CommandHeader {
 struct Command {
   CommandHeader header;
   Request request;
+  std::optional<auth::Caller> caller{};  // only while auth is enabled
   friend bool operator==(const Command&, const Command&) = default;
 };
 
 // A command keeps the format that introduced it, so that a member that lacks it can say so.
 inline constexpr std::uint8_t command_format_first = 1;
 inline constexpr std::uint8_t command_format_leases = 2;  // also large deletes and alarms
+inline constexpr std::uint8_t command_format_auth = 4;    // also any command with a caller
 inline constexpr std::size_t command_header_bytes = 1 + 8 + 8 + 8;
 
 // What admission needs to know about a request, so that it never looks into the encoding.
@@ -50,10 +52,14 @@ struct CommandTraits {
 };
 [[nodiscard]] CommandTraits traits_of(const Request& request);
 
-[[nodiscard]] std::string encode_request(const Request& request);
+// A caller stands in front of the request, so any request can be given one.
+[[nodiscard]] std::string encode_caller(const auth::Caller& caller);
+[[nodiscard]] std::string encode_request(const Request& request,
+                                         const auth::Caller* caller = nullptr);
+// Of a request without a caller.
 // Possible errors: corrupt (malformed, nested deeper than limits::txn_depth_max).
 [[nodiscard]] Result<Request> decode_request(std::string_view text);
-// The traits of a request that is at hand only in its encoding. Possible errors: the same.
+// The traits of an encoded request, with or without a caller. Possible errors: the same.
 [[nodiscard]] Result<CommandTraits> decode_traits(std::string_view text);
 
 // Whose command this is, without decoding it; nothing if it is no command of a known format.

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "node/auth/codec.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/kv/batch_builder.h"
@@ -102,6 +103,16 @@ constexpr auto alarm_fields = [](auto& io, auto& m) {
   io.byte(m.alarm.kind);
   io.require(is_known(m.alarm.kind));
 };
+
+void encode_auth(FieldWriter& io, const AuthRequest& request) {
+  io.text(auth::encode(request.change));
+}
+
+void decode_auth(FieldReader& io, AuthRequest& request) {
+  Result<auth::Change> change = auth::decode<auth::Change>(io.in.bytes());
+  io.require(change.has_value());
+  if (change) request.change = std::move(*change);
+}
 
 // ---- validation and traits; the checks of a transaction's operations are in validate.cc
 
@@ -243,6 +254,11 @@ constexpr std::tuple command_rows{
   Row<AlarmRequest>{.tag = 11, .format = 2, .changes_alarms = true, .frees_space = always,
     .validate = validate_alarm, .encode = alarm_fields, .decode = alarm_fields,
     .apply = apply_alarm},
+  // Counts as freeing space: an administrator must be able to stop the user who fills the store.
+  Row<AuthRequest>{.tag = 12, .format = 4, .frees_space = always,
+    .reads_stored_rows = [](const AuthRequest& m) { return m.change.limits.has_quota(); },
+    .validate = [](const AuthRequest& m) { return auth::validate(m.change); },
+    .encode = encode_auth, .decode = decode_auth, .apply = method<&BatchBuilder::change_auth>},
 };
 // clang-format on
 
@@ -289,7 +305,7 @@ constexpr auto entries_by_tag = [] {
   constexpr std::uint8_t announced_tag_max = 11;
   std::array<TagEntry, UINT8_MAX + 1> entries{};
   const auto add = [&entries]<class R>(const Row<R>& row) {
-    ASPEN_ASSERT(row.tag != tag_none && entries[row.tag].format == 0);
+    ASPEN_ASSERT(row.tag != tag_none && row.tag != caller_tag && entries[row.tag].format == 0);
     static_assert(row_of<R>.tag <= announced_tag_max || row_of<R>.format > announced_format_max,
                   "a new command needs a new format: see newest_command_format");
     entries[row.tag] = {row.format, read_as<R>};
@@ -336,11 +352,13 @@ std::size_t etcd_size_bytes(const Request& request) {
   return with_row(request, [](const auto& row, const auto& one) { return row.etcd_size(one); });
 }
 
-std::string encode_request(const Request& request) {
+std::string encode_request(const Request& request, const auth::Caller* caller) {
   Writer out;
+  const std::string front = caller == nullptr ? std::string() : encode_caller(*caller);
   if (const auto* put = std::get_if<PutRequest>(&request)) {
-    out.reserve(put->key.size() + put->value.size() + 32);
+    out.reserve(front.size() + put->key.size() + put->value.size() + 32);
   }
+  out.raw(front);
   FieldWriter io{out};
   std::visit([&io](const auto& one) { write_tagged(io, one); }, request);
   ASPEN_ASSERT(out.size() > 0);
@@ -360,12 +378,20 @@ Result<Request> decode_request(std::string_view text) {
 
 std::uint8_t command_format_of(std::string_view encoded_request) noexcept {
   ASPEN_ASSERT(!encoded_request.empty());
-  return entries_by_tag[static_cast<std::uint8_t>(encoded_request.front())].format;
+  Reader in(encoded_request);
+  const std::uint8_t tag = in.u8();
+  if (tag != caller_tag) return entries_by_tag[tag].format;
+  static_cast<void>(in.bytes());
+  return std::max(command_format_auth, entries_by_tag[in.u8()].format);
 }
 
 bool is_erase(std::string_view encoded_request) noexcept {
   ASPEN_ASSERT(!encoded_request.empty());
-  return static_cast<std::uint8_t>(encoded_request.front()) == row_of<EraseRequest>.tag;
+  Reader in(encoded_request);
+  const std::uint8_t tag = in.u8();
+  if (tag != caller_tag) return tag == row_of<EraseRequest>.tag;
+  static_cast<void>(in.bytes());
+  return in.u8() == row_of<EraseRequest>.tag;
 }
 
 bool reads_stored_rows(const Request& request) {

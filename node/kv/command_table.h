@@ -16,6 +16,9 @@ namespace aspen::kv {
 
 class BatchBuilder;
 
+// Begins the caller in front of a request. No command has this tag.
+inline constexpr std::uint8_t caller_tag = 13;
+
 // By the tag alone, to spare a decode. Precondition: encoded_request is not empty.
 [[nodiscard]] std::uint8_t command_format_of(std::string_view encoded_request) noexcept;
 [[nodiscard]] bool is_erase(std::string_view encoded_request) noexcept;

@@ -13,6 +13,7 @@
 //                                       two rows, and have no tombstones
 //   l be64(lease)                       one lease: its time, and when it ends
 //   a be64(lease) key                   a live key that is attached to the lease
+//   u ...                               users and roles: auth_state.h
 #pragma once
 
 #include <cstddef>
@@ -30,9 +31,11 @@
 namespace aspen::kv::layout {
 
 // Stands at the beginning of the state row, as a varint; a newer one is refused. A state is of the
-// oldest that can say it: the second has leases, deletes that are under way, and alarms.
+// oldest that can say it: the second has leases, deletes that are under way, and alarms; the
+// third has the same fields, and users or roles.
 inline constexpr std::uint32_t format_first = 1;
-inline constexpr std::uint32_t format_number = 2;
+inline constexpr std::uint32_t format_leases = 2;
+inline constexpr std::uint32_t format_number = 3;
 inline constexpr std::string_view state_row = "mstate";
 inline constexpr std::string_view config_row = "mconfig";
 inline constexpr std::string_view lineage_row = "mlineage";  // lineage.h

@@ -1,8 +1,10 @@
 #include <algorithm>
 #include <vector>
 
+#include "node/auth/errors.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/kv/auth_state.h"
 #include "node/kv/errors.h"
 #include "node/kv/layout.h"
 #include "node/kv/lease_ends.h"
@@ -60,6 +62,16 @@ Result<LeaseList> Snapshot::leases() const {
     if (end.ends_ms > state_.lease_clock_ms) list.ids.push_back(end.id);
   }
   return list;
+}
+
+Result<void> Snapshot::permit_lease_reads(const auth::Rights& rights,
+                                          std::span<const LeaseId> ids) const {
+  for (const LeaseId id : ids) {
+    const Result<bool> covered = covers_lease(rights, auth::Mode::read, {*view_, id});
+    if (!covered) return tl::unexpected(covered.error());
+    if (!*covered) return tl::unexpected(auth::errors::permission_denied);
+  }
+  return {};
 }
 
 }  // namespace aspen::kv

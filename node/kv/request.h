@@ -13,6 +13,7 @@
 #include <variant>
 #include <vector>
 
+#include "node/auth/types.h"
 #include "node/base/ids.h"
 
 namespace aspen::kv {
@@ -168,15 +169,22 @@ struct AlarmRequest {
   friend bool operator==(const AlarmRequest&, const AlarmRequest&) noexcept = default;
 };
 
+// Changes users and roles.
+struct AuthRequest {
+  using Response = struct AuthResponse;
+  auth::Change change;
+  friend bool operator==(const AuthRequest&, const AuthRequest&) = default;
+};
+
 // The newest format that a command has. A member announces one number, and with it claims every
 // format up to that number, of commands and of the messages between nodes (node/wire/frame.h).
-// A new command therefore takes a number that no build has announced yet: the next one is 4.
-inline constexpr std::uint8_t newest_command_format = 2;
+// A new command therefore takes a number that no build has announced yet: the next one is 5.
+inline constexpr std::uint8_t newest_command_format = 4;
 
 // The replicated commands. Each has a row in the table of command_table.cc.
 using Request = std::variant<PutRequest, DeleteRangeRequest, TxnRequest, CompactRequest,
                              RangeRequest, LeaseGrantRequest, LeaseRevokeRequest, LeaseRenewRequest,
-                             LeaseClockRequest, EraseRequest, AlarmRequest>;
+                             LeaseClockRequest, EraseRequest, AlarmRequest, AuthRequest>;
 
 // ---- responses
 
@@ -233,6 +241,7 @@ struct LeaseRevokeResponse {
 };
 
 struct LeaseRenewResponse {
+  static constexpr std::int64_t denied = -1;  // the caller may not write all keys of the lease
   Revision revision = 0;
   std::vector<std::int64_t> ttls_s;  // of the leases asked for, in their order; 0: there is none
   friend bool operator==(const LeaseRenewResponse&, const LeaseRenewResponse&) = default;
@@ -250,9 +259,14 @@ struct AlarmsResponse {
   friend bool operator==(const AlarmsResponse&, const AlarmsResponse&) = default;
 };
 
+struct AuthResponse {
+  Revision revision = 0;
+  friend bool operator==(const AuthResponse&, const AuthResponse&) = default;
+};
+
 using Response = std::variant<PutResponse, DeleteRangeResponse, TxnResponse, CompactResponse,
                               RangeResponse, LeaseGrantResponse, LeaseRevokeResponse,
-                              LeaseRenewResponse, LeaseClockResponse, AlarmsResponse>;
+                              LeaseRenewResponse, LeaseClockResponse, AlarmsResponse, AuthResponse>;
 
 struct HashKvResponse {
   Revision revision = 0;  // the store's

@@ -5,12 +5,17 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "node/base/error.h"
 #include "node/base/ids.h"
 #include "node/kv/request.h"
 #include "node/port/state_store.h"
+
+namespace aspen::auth {
+class Rights;
+}
 
 namespace aspen::kv {
 
@@ -32,6 +37,7 @@ struct State {
   std::vector<Alarm> alarms;
   // Whose rows are there.
   std::uint64_t large_deletes = 0;
+  bool has_auth = false;  // there were users or roles at some time (auth_state.h)
   friend bool operator==(const State&, const State&) = default;
 };
 
@@ -64,6 +70,10 @@ class Snapshot {
   [[nodiscard]] Result<LeaseView> lease(LeaseId id, std::uint64_t now_ms, bool with_keys) const;
   // Those that end first come first. Possible errors: io_error, corrupt.
   [[nodiscard]] Result<LeaseList> leases() const;
+  // Whether the caller may read every key of these leases. Possible errors: permission_denied,
+  // io_error, corrupt.
+  [[nodiscard]] Result<void> permit_lease_reads(const auth::Rights& rights,
+                                                std::span<const LeaseId> ids) const;
 
   // A checksum as of `revision` (<= 0: the newest), whatever physical deletion has done. Walks the
   // whole store. Possible errors: compacted, future_revision, io_error, corrupt.

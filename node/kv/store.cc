@@ -10,6 +10,7 @@
 #include "node/kv/batch_builder.h"
 #include "node/kv/command_table.h"
 #include "node/kv/errors.h"
+#include "node/kv/footprint.h"
 #include "node/kv/layout.h"
 #include "node/kv/read_state.h"
 #include "node/kv/reading.h"
@@ -91,6 +92,9 @@ Result<Store> Store::open(StateStore& state, std::size_t recent_bytes) {
   auto ends = LeaseEnds::read(state);
   if (!ends) return tl::unexpected(ends.error());
   store.ends_ = std::move(*ends);
+  auto auth = store.state_.has_auth ? read_auth(state) : AuthState();
+  if (!auth) return tl::unexpected(auth.error());
+  store.auth_ = std::move(*auth);
   ASPEN_ASSERT(store.state_.cleaned_revision <= store.state_.compact_revision);
   ASPEN_ASSERT(store.state_.compact_revision <= store.state_.revision);
   return store;
@@ -101,7 +105,7 @@ Result<Applied> Store::apply(std::span<const Entry> entries) {
   ASPEN_ASSERT(entries.front().id.index == state_.applied.index + 1);
   ASPEN_ASSERT(entries.front().id.term >= state_.applied.term);
   if (is_erasure(entries.front())) return erase_some(entries.front());
-  BatchBuilder builder(*store_, state_, known_, ends_);
+  BatchBuilder builder(*store_, state_, {known_, ends_, auth_});
   builder.batch().reserve(batch_bytes_expected(entries));
   Applied applied;
   std::optional<AppliedConfig> config;
@@ -131,6 +135,8 @@ Result<Applied> Store::apply(std::span<const Entry> entries) {
   applied.history.rows = std::move(builder.batch());
   remember(builder.overlay(), applied.history);
   ends_.follow(builder.leases());
+  auth_.policy = builder.policy();
+  auth_.follow(builder.usage());
   if (config) config_ = std::move(config);
   return applied;
 }
@@ -155,16 +161,24 @@ void Store::remember(const Overlay& overlay, History& history) {
 Result<Applied> Store::erase_some(const Entry& entry) {
   const auto command = decode_command(entry.payload);
   if (!command) return tl::unexpected(command.error());
+  const auto& erase = std::get<EraseRequest>(command->request);
   if (!erasure_) {
-    erasure_.emplace(std::get<EraseRequest>(command->request), state_.revision + 1);
+    const Result<void> allowed = rights_of(*auth_.policy, *command).and_then([&](auto&& rights) {
+      return rights.permit(footprint_of(command->request));
+    });
+    if (!allowed) return refuse_erase(entry, *command, allowed.error());
+    erasure_.emplace(erase, state_.revision + 1);
   }
   ASPEN_ASSERT(entry.id.index == state_.applied.index + 1);
   StateBatch batch;
   const auto done = erasure_->step(*store_, batch);
-  if (!done) {
+  const auto usage =
+      done.and_then([&](bool last) { return last ? usage_after(erase) : UsageChanges(); });
+  if (!usage) {
     erasure_.reset();
-    return tl::unexpected(done.error());
+    return tl::unexpected(usage.error());
   }
+  write_rows(*usage, batch);
   State next = state_;
   next.erasing = !*done;
   if (*done) {
@@ -180,6 +194,7 @@ Result<Applied> Store::erase_some(const Entry& entry) {
     return tl::unexpected(written.error());
   }
   state_ = next;
+  auth_.follow(*usage);
   Applied applied;
   if (!*done) return applied;
   ASPEN_ASSERT(!state_.erasing);
@@ -190,6 +205,36 @@ Result<Applied> Store::erase_some(const Entry& entry) {
   known_.clear();
   erasure_.reset();
   return applied;
+}
+
+Result<Applied> Store::refuse_erase(const Entry& entry, const Command& command, const Error& why) {
+  State next = state_;
+  next.applied = entry.id;
+  StateBatch batch;
+  batch.put(layout::state_row, layout::encode(next));
+  if (const auto written = store_->write(batch); !written) return tl::unexpected(written.error());
+  ASPEN_ASSERT(!next.erasing);
+  state_ = next;
+  Applied applied;
+  applied.entries = 1;
+  applied.results.push_back({entry.id, command.header.origin, tl::unexpected(why)});
+  return applied;
+}
+
+// The last step has not been written yet, so the store still has all keys.
+Result<UsageChanges> Store::usage_after(const EraseRequest& erase) const {
+  UsageChanges changes;
+  ASPEN_ASSERT(erasure_.has_value());
+  for (const auth::Role* role : auth_.policy->roles()) {
+    const auto before = auth_.usage.find(role->id);
+    if (!role->limits.has_quota() || before == auth_.usage.end()) continue;
+    const auto gone = measure_usage(*store_, role->limits.prefix, {erase.key, erase.range_end});
+    if (!gone) return tl::unexpected(gone.error());
+    const auth::Usage& used = before->second;
+    changes[role->id] = {std::max<std::int64_t>(used.bytes - gone->bytes, 0),
+                         std::max<std::int64_t>(used.keys - gone->keys, 0), used.leases};
+  }
+  return changes;
 }
 
 Result<Store::Step> Store::apply_command(BatchBuilder& builder, const Entry& entry,

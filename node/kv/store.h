@@ -17,6 +17,7 @@
 #include "node/base/entry.h"
 #include "node/base/error.h"
 #include "node/base/ids.h"
+#include "node/kv/auth_state.h"
 #include "node/kv/command.h"
 #include "node/kv/erasure.h"
 #include "node/kv/history.h"
@@ -86,6 +87,7 @@ class Store {
   [[nodiscard]] Revision revision() const noexcept { return state_.revision; }
   [[nodiscard]] Revision compact_revision() const noexcept { return state_.compact_revision; }
   [[nodiscard]] const std::optional<AppliedConfig>& config() const noexcept { return config_; }
+  [[nodiscard]] const AuthState& auth() const noexcept { return auth_; }
 
   [[nodiscard]] std::size_t leases() const noexcept { return ends_.size(); }
   // When the first lease ends, by the lease clock; nothing if there is none.
@@ -127,6 +129,11 @@ class Store {
                                                   Applied& applied);
   // One step of the delete that is under way, or begins.
   [[nodiscard]] Result<Applied> erase_some(const Entry& entry);
+  // Applies a delete as refused.
+  [[nodiscard]] Result<Applied> refuse_erase(const Entry& entry, const Command& command,
+                                             const Error& why);
+  // The usage of all quotas once the delete is done.
+  [[nodiscard]] Result<UsageChanges> usage_after(const EraseRequest& erase) const;
   // Walks over some `rows_max` changes and says in `next` where it stopped.
   [[nodiscard]] Result<void> clean_rows(std::size_t rows_max, StateBatch& batch, State& next) const;
   // Adds what goes with the row under the iterator. Gives the number of its changes.
@@ -143,6 +150,7 @@ class Store {
   RecentKeys known_;
   bool keeps_replaced_ = false;
   LeaseEnds ends_;
+  AuthState auth_;
   std::optional<Erasure> erasure_;
 };
 

@@ -20,6 +20,7 @@ struct ClientInfo {
   // Only the owner of the data directory can open the control socket.
   bool over_control_socket = false;
   std::optional<CertificateNames> certificate{};  // absent: none was sent, or it has no name
+  bool lacks_certificate = false;                 // the listener has a client CA, and none was sent
 };
 
 }  // namespace aspen

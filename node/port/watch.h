@@ -8,12 +8,17 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "node/base/bytes.h"
 #include "node/base/error.h"
 #include "node/base/ids.h"
+
+namespace aspen::auth {
+struct Caller;
+}
 
 namespace aspen {
 
@@ -31,6 +36,8 @@ struct WatchSpec {
   bool fragments = false;           // large messages may be divided
   bool puts = true;
   bool deletes = true;
+  std::shared_ptr<const auth::Caller> caller{};  // set by the pipeline; null: trusted
+  Error refusal{};                               // the pipeline has refused it: it is only answered
 };
 
 // All events up to `revision` have been told by then, but for a watch that lags, where `revision`
@@ -45,6 +52,7 @@ struct WatchMessage {
   const char* reason = "";            // cancelled, for people
   std::vector<Bytes> events{};        // pieces of etcd's WatchResponse, each of one event or more
   Term term{};                        // this member's when the message was made
+  Error refusal{};                    // cancelled: the caller lacks the right, or is over a limit
 
   // What it counts as outstanding.
   [[nodiscard]] std::size_t size_bytes() const noexcept {

@@ -22,6 +22,7 @@
 #include "node/base/ids.h"
 #include "node/base/snapshot_progress.h"
 #include "node/base/time.h"
+#include "node/kv/auth_state.h"
 #include "node/kv/command.h"
 #include "node/kv/history.h"
 #include "node/kv/request.h"
@@ -66,6 +67,8 @@ struct Propose {
   bool physical = false;  // of a compaction: answer when the space is given back
   // Of `request`. Without them the replica decodes it, and refuses a malformed one.
   std::optional<kv::CommandTraits> traits = {};
+  // A client's request names its caller already, or is anonymous. Any other is the node's own.
+  bool from_client = false;
 };
 
 // Answered when the lease lives for its whole time again; `ttl_s` 0: there is no such lease.
@@ -78,6 +81,7 @@ struct RenewLease {
   static constexpr actor::Priority priority = actor::Priority::normal;
   kv::LeaseId id = 0;
   Instant deadline;
+  auth::CallerPtr caller{};
 };
 
 struct HashKvRead {
@@ -96,15 +100,19 @@ struct LeasesRead {};
 struct AlarmsRead {
   std::optional<NodeId> full{};  // this node, if it has no room; added by the RaftActor
 };
+struct AuthRead {
+  bool with_usage = false;
+};
 struct DigestRead {
   kv::DigestRequest part;
 };
 
-using ReadOperation = std::variant<kv::RangeRequest, kv::TxnRequest, HashKvRead, HashRead,
-                                   MembersRead, LeaseRead, LeasesRead, AlarmsRead, DigestRead>;
+using ReadOperation =
+    std::variant<kv::RangeRequest, kv::TxnRequest, HashKvRead, HashRead, MembersRead, LeaseRead,
+                 LeasesRead, AlarmsRead, DigestRead, AuthRead>;
 using ReadResult =
     std::variant<kv::RangeResponse, kv::TxnResponse, kv::HashKvResponse, kv::HashResponse, Config,
-                 kv::LeaseView, kv::LeaseList, kv::AlarmsResponse, kv::Digest>;
+                 kv::LeaseView, kv::LeaseList, kv::AlarmsResponse, kv::Digest, kv::AuthState>;
 
 struct ReadReply {
   ReplyHeader header;
@@ -117,6 +125,7 @@ struct Read {
   static constexpr actor::Priority priority = actor::Priority::normal;
   ReadOperation operation;
   Instant deadline;
+  auth::CallerPtr caller{};
 };
 // A read of what this node has applied.
 struct LocalRead {
@@ -124,6 +133,7 @@ struct LocalRead {
   static constexpr actor::Priority priority = actor::Priority::normal;
   ReadOperation operation;
   Instant deadline;
+  auth::CallerPtr caller{};
 };
 
 // What the replica says of itself; zero before Init.
@@ -152,6 +162,7 @@ struct Control {
   static constexpr actor::Priority priority = actor::Priority::normal;
   std::variant<membership::Change, membership::TransferRequest> what;
   Instant deadline;
+  auth::CallerPtr caller{};
 };
 // The node hands over what it leads. Answered when it leads no more. Possible errors:
 // failed_precondition (nobody can take over), unavailable (another hand-over goes on), timed_out:
@@ -403,6 +414,7 @@ struct PendingRead {
   ReadOperation operation;
   ReadResponder responder;
   Instant deadline;
+  auth::CallerPtr caller{};
 };
 // Reads to be served when `index` is applied; 0: at once.
 struct ExecuteReads {
@@ -440,6 +452,7 @@ struct ScanRead {
   PendingRead read;
   ReplyHeader header;
   ScanToken token{};
+  auth::PolicyPtr policy{};  // of that state; null: auth is disabled
 };
 
 // ---- watches: watches/watch_actor.h
@@ -464,6 +477,7 @@ struct StateChanged {
   kv::Revision revision = 0;
   kv::Revision compact_revision = 0;
   Instant applied_at{};
+  auth::PolicyPtr policy{};  // after these changes; null: as before
 };
 // Of a client, by way of its WatchStream.
 struct CancelWatch {

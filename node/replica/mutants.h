@@ -43,6 +43,10 @@ enum class Mutant : std::uint8_t {
   lease_clock_rules_too_early,  // a leader that has not applied what others said
   lease_ends_not_heard,         // nobody tells the log that a lease is over
   lease_end_proposed_once,      // nor again, if that was lost
+  // Permissions.
+  client_write_trusted,  // a write is checked where it arrives, and not at its place in the log
+  read_not_checked,      // likewise a read
+  watch_outlives_right,  // a watch goes on after its permission is revoked
   // Alarms.
   digest_of_own_revision,  // members compare what each has applied, and not one revision
 };

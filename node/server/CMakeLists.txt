@@ -11,12 +11,12 @@ target_compile_options(aspen_node_health PRIVATE ${ASPEN_WARNINGS})
 target_link_libraries(aspen_node_health PUBLIC aspen_base aspen_port)
 
 # A whole node, also for programs that have actors of their own on it (examples/replicated).
-add_library(aspen_assembly STATIC assembly.cc actors_json.cc)
+add_library(aspen_assembly STATIC assembly.cc actors_json.cc security_parts.cc)
 target_compile_options(aspen_assembly PRIVATE ${ASPEN_WARNINGS})
 target_link_libraries(aspen_assembly PUBLIC
   aspen_config aspen_data_directory aspen_node_health aspen_node_peers aspen_pipeline aspen_replica
   aspen_cluster aspen_client_port aspen_http aspen_prometheus aspen_log aspen_posix aspen_wal
-  aspen_rocksdb aspen_tcp aspen_tls aspen_quic)
+  aspen_rocksdb aspen_tcp aspen_tls aspen_quic aspen_security)
 aspen_old_include(assembly assembly server/assembly)
 aspen_old_include(assembly adapter/log/log_sink platform/log/log_sink)
 target_include_directories(aspen_assembly INTERFACE ${ASPEN_OLD_INCLUDES}/assembly)

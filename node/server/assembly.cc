@@ -32,6 +32,7 @@
 #include "node/base/limits.h"
 #include "node/base/written_address.h"
 #include "node/cluster/node_server.h"
+#include "node/kv/auth_state.h"
 #include "node/net/tcp/admission.h"
 #include "node/net/tcp/tcp_transport.h"
 #include "node/net/tls/certificate_files.h"
@@ -42,6 +43,8 @@
 #include "node/server/cluster_peers.h"
 #include "node/server/disk_gauge.h"
 #include "node/server/health_board.h"
+#include "node/server/security_parts.h"
+#include "node/server/sizing.h"
 #include "node/storage/data_directory/data_directory.h"
 #include "node/storage/rocksdb/rocksdb_state_store.h"
 #include "node/storage/wal/segment_log.h"
@@ -55,49 +58,9 @@ constexpr std::size_t consensus_worker = 0;
 // What the workers are for, as replica::ReplicaOptions spreads the actors; the first has the links.
 constexpr const char* worker_names[] = {"consensus", "log",       "state",  "reads",
                                         "log-reads", "snapshots", "watches"};
-constexpr std::size_t client_threads_max = 8;
 constexpr Duration hand_over_time = std::chrono::seconds(2);
 constexpr Duration drain_time = std::chrono::seconds(3);
 constexpr Duration stop_time = std::chrono::seconds(10);
-
-// The state store's share of the memory limit; the rest is the log's tail, messages and clients.
-constexpr std::uint64_t state_memory(std::uint64_t limit) {
-  return limit * 35 / 100;
-}
-
-// Of that, what the applier remembers of recent keys.
-constexpr std::uint64_t recent_keys_memory(std::uint64_t limit) {
-  return std::min<std::uint64_t>(state_memory(limit) / 5, 256 * 1024 * 1024);
-}
-
-// What requests may occupy that are coming in, and what unread answers may besides.
-constexpr std::uint64_t client_memory(std::uint64_t limit) {
-  return limit / 4;
-}
-
-// What answers may take together that are too large to be read in one step.
-constexpr std::size_t large_answers_memory(std::uint64_t limit) {
-  return std::max<std::size_t>(limit / 8, limits::response_bytes_max);
-}
-
-// What answers may take that their clients have not read: many usual ones, or one of any size.
-constexpr std::size_t answers_memory(std::uint64_t limit) {
-  constexpr std::size_t others = 16 * 1024 * 1024;
-  return std::max(std::min<std::size_t>(limits::answers_in_flight_bytes_max, client_memory(limit)),
-                  large_answers_memory(limit) + others);
-}
-
-// The memory limit allows one client connection for each of these. One that is idle takes less than
-// 16 KiB.
-constexpr std::uint64_t client_connection_bytes = 128 * 1024;
-
-// One for each CPU. A reader has caches and a response of its own, so memory bounds them too.
-std::size_t reader_count(std::size_t cpus, std::uint64_t memory_limit) {
-  constexpr std::uint64_t memory_per_reader = 256 * 1024 * 1024;
-  constexpr std::uint64_t readers_max = 16;
-  return std::clamp<std::uint64_t>(memory_limit / memory_per_reader, 1,
-                                   std::min<std::uint64_t>(cpus, readers_max));
-}
 
 std::vector<std::string> all_worker_names(std::size_t readers) {
   std::vector<std::string> names(std::begin(worker_names), std::end(worker_names));
@@ -151,6 +114,7 @@ struct Assembly::Parts {
   [[nodiscard]] std::unique_ptr<StartFailure> load_certificates();
   [[nodiscard]] std::unique_ptr<StartFailure> load_secret();
   [[nodiscard]] std::unique_ptr<StartFailure> open_state();
+  [[nodiscard]] std::unique_ptr<StartFailure> start_security();
   [[nodiscard]] std::unique_ptr<StartFailure> open_transport();
   [[nodiscard]] std::unique_ptr<StartFailure> open_quic();
   [[nodiscard]] std::unique_ptr<StartFailure> spawn_actors();
@@ -172,6 +136,7 @@ struct Assembly::Parts {
   DiskGauge disk;
   platform::PrometheusTelemetry telemetry;
   LockedHealthBoard health;
+  const std::shared_ptr<auth::PolicyBoard> policy = std::make_shared<auth::PolicyBoard>();
   platform::posix::ProcessFatal fatal;
   platform::posix::OpenFiles open_files;
   std::unique_ptr<net::tcp::Admission> client_admission;
@@ -196,6 +161,7 @@ struct Assembly::Parts {
   actor::Ref<replica::NodeProtocol> node;
   std::unique_ptr<pipeline::ReplicaBackend> backend;
   std::unique_ptr<pipeline::Pipeline> requests;
+  std::unique_ptr<SecurityParts> security;
   std::unique_ptr<services::SystemActors> actors;
   net::http::PageSources pages;
   std::unique_ptr<api::ClientPort> client_port;
@@ -300,6 +266,15 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_state() {
   return nullptr;
 }
 
+// The client port must not serve before the policy is known. A state that cannot be read is the
+// applier's to report, and serves no data.
+std::unique_ptr<StartFailure> Assembly::Parts::start_security() {
+  if (const auto stored = kv::read_auth(*state)) policy->publish(stored->policy);
+  security = std::make_unique<SecurityParts>(
+      config, SecurityParts::Ports{*policy, clock, entropy, log, telemetry}, cpus);
+  return security->start();
+}
+
 std::unique_ptr<StartFailure> Assembly::Parts::open_transport() {
   Result<std::unique_ptr<net::tcp::TcpTransport>> created =
       net::tcp::TcpTransport::create(peer_admission.get());
@@ -391,7 +366,7 @@ Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) 
 }
 
 replica::ReplicaPorts Assembly::Parts::replica_ports() {
-  return replica::ReplicaPorts{
+  replica::ReplicaPorts ports{
       clock,
       entropy,
       directory.identity_store(),
@@ -409,6 +384,8 @@ replica::ReplicaPorts Assembly::Parts::replica_ports() {
       &files,
       directory.snapshot_directory(),
       [this] { return files.free_bytes(directory.log_directory()).value_or(0); }};
+  ports.policy = policy;
+  return ports;
 }
 
 replica::ReplicaOptions Assembly::Parts::replica_options() const {
@@ -530,9 +507,10 @@ std::string Assembly::Parts::control_socket() const {
 std::unique_ptr<StartFailure> Assembly::Parts::serve() {
   using pipeline::ReplicaBackend;
   backend = std::make_unique<ReplicaBackend>(
-      ReplicaBackend::Parts{clock, health, raft, node, entropy},
-      ReplicaBackend::Options{config.election_timeout, large_answers_memory(memory_limit())});
-  requests = std::make_unique<pipeline::Pipeline>(*backend);
+      ReplicaBackend::Parts{clock, health, raft, node, entropy, policy, &security->passwords()},
+      ReplicaBackend::Options{config.election_timeout, large_answers_memory(memory_limit()),
+                              config.auth.token_ttl});
+  requests = std::make_unique<pipeline::Pipeline>(*backend, security->for_pipeline());
   actors = std::make_unique<services::SystemActors>(*system);
   pages = {[this] { return metrics(); }, [this] { return backend->health(); }, version};
   pages.actors = [this] { return actors_json(*actors, clock.now()); };
@@ -544,8 +522,8 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
   options.memory_bytes = client_memory(memory_limit());
   options.answers_bytes_max = answers_memory(memory_limit());
   options.control_socket = control_socket();
-  // The other CPUs are for the replica. Fewer threads gather more responses in one system call.
-  options.threads = std::clamp<std::size_t>(cpus / 2, 1, client_threads_max);
+  options.threads = client_thread_count(cpus);
+  options.certificate_optional = config.auth.certificate_optional;
   Result<std::unique_ptr<api::ClientPort>> served = api::ClientPort::start(
       options, {*requests, clock, telemetry, client_certificates.get(), &log, actors.get(),
                 peer_certificates.get(), client_admission.get(), &pages,
@@ -584,9 +562,10 @@ Assembly::Actors Assembly::actors() const {
 
 std::unique_ptr<StartFailure> Assembly::start() {
   Parts& parts = *parts_;
-  for (const auto step : {&Parts::share_files, &Parts::load_certificates, &Parts::open_directory,
-                          &Parts::load_identity, &Parts::load_secret, &Parts::open_transport,
-                          &Parts::open_state, &Parts::spawn_actors, &Parts::serve}) {
+  for (const auto step :
+       {&Parts::share_files, &Parts::load_certificates, &Parts::open_directory,
+        &Parts::load_identity, &Parts::load_secret, &Parts::open_transport, &Parts::open_state,
+        &Parts::start_security, &Parts::spawn_actors, &Parts::serve}) {
     if (auto failed = (parts.*step)()) return failed;
   }
   return nullptr;
@@ -624,6 +603,7 @@ void Assembly::stop() {
       parts.log.warn("node", "an actor did not stop in time");
     }
   }
+  parts.security.reset();
   parts.client_port.reset();
   parts.state.reset();
 }

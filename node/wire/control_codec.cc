@@ -210,12 +210,13 @@ Bytes encode(const Control& control) {
   out.u64(control.origin).u64(control.sequence).u32(control.wait_ms);
   if (const auto* transfer = std::get_if<TransferRequest>(&control.what)) {
     out.u8(number(Ask::transfer)).u64(transfer->to.value);
-    return Bytes(out.view());
+  } else {
+    const auto& change = std::get<Change>(control.what);
+    std::visit(PutChange{out}, change.what);
+    out.u8(change.expect.has_value() ? 1 : 0);
+    if (change.expect) put(out, *change.expect);
   }
-  const auto& change = std::get<Change>(control.what);
-  std::visit(PutChange{out}, change.what);
-  out.u8(change.expect.has_value() ? 1 : 0);
-  if (change.expect) put(out, *change.expect);
+  if (control.authorized) out.u8(1);
   ASPEN_ASSERT(out.size() <= limits::frame_payload_bytes_max);
   return Bytes(out.view());
 }
@@ -253,6 +254,8 @@ Result<Control> decode_control(const Bytes& bytes) {
     if (expects == 1) change.expect = take_log_id(in);
     control.what = std::move(change);
   }
+  control.authorized = in.left() > 0;
+  if (control.authorized && in.u8() != 1) in.fail();
   if (!in.done()) return fail(Code::invalid_argument, "control: malformed", bytes.size());
   return control;
 }

@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "node/api/pipeline/pipeline.h"
+#include "node/auth/errors.h"
 #include "node/port/clock.h"
 #include "node/wire/event_codec.h"
 
@@ -79,7 +80,7 @@ class FakeBackend final : public pipeline::Backend {
   // Key-value requests are not validated, so that tests of the transport can send empty ones.
   pipeline::Pipeline pipeline{
       *this,
-      {pipeline::authenticate,
+      {pipeline::authenticate(),
        [this](const pipeline::RequestRef& request, pipeline::RequestContext& context) {
          note(context);
          const bool skipped = pipeline::request_as<kv::Request>(request) != nullptr;
@@ -164,6 +165,15 @@ class FakeBackend final : public pipeline::Backend {
   }
   void run(pipeline::HashKv hash, const Context& context, Done<kv::HashKvResponse> done) {
     pass(on_hash_kv, std::move(done), hash.revision, context);
+  }
+  void run(const pipeline::LogIn&, const Context&, const Done<pipeline::Token>& done) {
+    done(refusal<pipeline::Token>(auth::errors::not_enabled));
+  }
+  void run(const pipeline::ReadAuth&, const Context&, const Done<pipeline::AuthView>& done) {
+    done(reply(pipeline::AuthView{std::make_shared<auth::Policy>()}));
+  }
+  void run(const pipeline::ChangeAuth&, const Context&, const Done<pipeline::AuthChanged>& done) {
+    done(reply(pipeline::AuthChanged{}));
   }
   void run(pipeline::Hash, const Context&, const Done<kv::HashResponse>& done) {
     done(reply(hash_result));

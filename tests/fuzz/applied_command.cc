@@ -1,6 +1,6 @@
 // Requests as entries of the log, applied one behind the other. Whatever decodes may reach the log
 // by way of another member, and there every member meets it. The laws: each gets its answer, none
-// harms the store, and what they leave can be opened and read.
+// harms the store, and what they leave can be opened and read, with exact usage of quotas.
 #include "node/base/limits.h"
 #include "node/kv/command.h"
 #include "node/kv/store.h"
@@ -17,7 +17,7 @@ std::vector<Entry> entries_of(Reader in) {
   std::vector<Entry> entries;
   while (in.left() > 0 && entries.size() < requests_max) {
     const std::string_view text = in.bytes();
-    if (!in.ok() || !kv::decode_request(text)) break;
+    if (!in.ok() || !kv::decode_traits(text)) break;
     const std::uint64_t index = entries.size() + 1;
     entries.push_back(
         {{Term(1), Index(index)}, EntryKind::command, kv::encode_command({{1, index}, 0}, text)});
@@ -40,6 +40,13 @@ void attempt(std::string_view input) {
   while (store.clean_pending()) ASPEN_ASSERT(store.clean(limits::clean_rows_max).has_value());
   const kv::Store again = kv::Store::open(state).value();
   ASPEN_ASSERT(again.state() == store.state());
+  ASPEN_ASSERT(again.auth().policy->dump() == store.auth().policy->dump());
+  for (const auth::Role* role : store.auth().policy->roles()) {
+    if (!role->limits.has_quota()) continue;
+    auth::Usage counted = kv::UsageByRole(again.auth().usage)[role->id];
+    counted.leases = 0;
+    ASPEN_ASSERT(counted == kv::measure_usage(state, role->limits.prefix).value());
+  }
   ASPEN_ASSERT(again.snapshot()->hash().has_value());
 }
 
@@ -52,6 +59,26 @@ std::vector<std::string> seeds() {
     for (int i = 0; i < 8; ++i) out.bytes(kv::encode_request(requests.any()));
     made.push_back(out.take());
   }
+  using enum auth::Change::Kind;
+  const auth::Caller user{false, "u"};
+  Writer out;
+  for (const auth::Change& change : std::vector<auth::Change>{
+           {add_user, "root"},
+           {grant_role, "root", "root"},
+           {add_user, "u"},
+           {add_role, "", "r"},
+           {grant_role, "u", "r"},
+           {grant_permission, "", "r", "", false, {auth::Mode::read_write, "a", "z"}},
+           {set_limits, "", "r", "", false, {}, {"k", 100, 2, 1}},
+           {enable, "", "", "key"}}) {
+    out.bytes(kv::encode_request(kv::AuthRequest{change}));
+  }
+  for (const kv::Request& request : std::vector<kv::Request>{
+           kv::LeaseGrantRequest{1, 10}, kv::PutRequest{"k1", "v", 1}, kv::PutRequest{"k2", "v"},
+           kv::DeleteRangeRequest{"k2", "l"}, kv::LeaseRevokeRequest{1}}) {
+    out.bytes(kv::encode_request(request, &user));
+  }
+  made.push_back(out.take());
   return made;
 }
 

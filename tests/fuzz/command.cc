@@ -10,7 +10,9 @@ namespace aspen::fuzz::command {
 namespace {
 
 void check_request(std::string_view text) {
-  if (!comes_back(text, kv::decode_request, kv::encode_request)) return;
+  const auto encode = [](const kv::Request& request) { return kv::encode_request(request); };
+  ASPEN_MAYBE(kv::decode_traits(text).has_value());
+  if (!comes_back(text, kv::decode_request, encode)) return;
   const kv::Request request = kv::decode_request(text).value();
   ASPEN_ASSERT(kv::decode_request(kv::encode_request(request)).value() == request);
   const auto sound = kv::validate(request);
@@ -20,7 +22,9 @@ void check_request(std::string_view text) {
 
 void check_command(const Bytes& bytes) {
   const bool accepted = comes_back(bytes, kv::decode_command, [](const kv::Command& command) {
-    return kv::encode_command(command.header, kv::encode_request(command.request));
+    return kv::encode_command(
+        command.header,
+        kv::encode_request(command.request, command.caller ? &*command.caller : nullptr));
   });
   if (accepted) ASPEN_ASSERT(kv::command_origin(bytes) == kv::decode_command(bytes)->header.origin);
 }
@@ -34,6 +38,9 @@ std::vector<std::string> seeds() {
     made.push_back(input_of({0}, request));
     if (i % 5 == 0) made.push_back(input_of({1}, kv::encode_command({{1, 2}, 3}, request).view()));
   }
+  const auth::Caller caller{false, "user", 3, {"role"}};
+  const kv::AuthRequest change{{auth::Change::Kind::grant_role, "user", "role"}};
+  made.push_back(input_of({1}, kv::encode_command({}, kv::encode_request(change, &caller)).view()));
   return made;
 }
 

@@ -110,7 +110,7 @@ TEST_F(AlarmTest, TheStateIsOfTheFirstFormatAgainWhenTheLastAlarmHasEnded) {
   EXPECT_TRUE(machine.run(put("a", "1")).has_value());
   EXPECT_EQ(format(), layout::format_first);
   set(true, corrupt);
-  EXPECT_EQ(format(), layout::format_number);
+  EXPECT_EQ(format(), layout::format_leases);
   set(false, corrupt);
   EXPECT_EQ(format(), layout::format_first);
 }

@@ -378,7 +378,7 @@ TEST_F(StoreTest, AFailedReadAppliesNothing) {
 }
 
 TEST_F(StoreTest, ACommandOfANewerFormatIsNotSkipped) {
-  machine.append(Entry{{}, EntryKind::command, Bytes("\x03not ours")});
+  machine.append(Entry{{}, EntryKind::command, Bytes("\x7fnot ours")});
   EXPECT_EQ(machine.apply_some(1).error().code, Code::unsupported);
   EXPECT_EQ(machine.store().applied(), LogId{});
 }
@@ -421,12 +421,12 @@ TEST_F(StoreTest, DurableIsWhatTheStateStoreWouldKeep) {
 
 TEST_F(StoreTest, ANewerFormatIsRefusedByName) {
   StateBatch batch;
-  batch.put("mstate", "\x03");
+  batch.put("mstate", "\x7f");
   ASSERT_TRUE(state.write(batch).has_value());
   const auto store = Store::open(state);
   ASSERT_FALSE(store.has_value());
   EXPECT_EQ(store.error().code, Code::unsupported);
-  EXPECT_EQ(store.error().detail, 3U);
+  EXPECT_EQ(store.error().detail, 0x7fU);
 }
 
 TEST_F(StoreTest, DataWithoutAStateIsDamage) {

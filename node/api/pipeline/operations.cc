@@ -8,6 +8,7 @@
 
 #include "node/api/pipeline/footprint.h"
 #include "node/kv/command.h"
+#include "node/kv/footprint.h"
 
 namespace aspen::pipeline {
 namespace {
@@ -58,7 +59,8 @@ constexpr Operation table[] = {
     {kv_service, "Compact", unary, admin, any_member_write, of<kv::CompactRequest>,
      {"/v3/kv/compaction"}},
 
-    {watch_service, "Watch", bidi, user, read, of<OpenWatchSession, CreateWatch>, {"/v3/watch"}},
+    // As in etcd, the stream opens without a login, and each watch on it is refused.
+    {watch_service, "Watch", bidi, anyone, read, of<OpenWatchSession, CreateWatch>, {"/v3/watch"}},
 
     {lease_service, "LeaseGrant", unary, user, any_member_write, of<kv::LeaseGrantRequest>,
      {"/v3/lease/grant"}},
@@ -95,23 +97,26 @@ constexpr Operation table[] = {
     {maintenance_service, "Downgrade", unary, admin, read, of<GetStatus>,
      {"/v3/maintenance/downgrade"}},
 
-    {auth_service, "AuthEnable", unary, admin, write, none, {"/v3/auth/enable"}},
-    {auth_service, "AuthDisable", unary, admin, write, of<GetStatus>, {"/v3/auth/disable"}},
-    {auth_service, "AuthStatus", unary, anyone, read, of<GetStatus>, {"/v3/auth/status"}},
-    {auth_service, "Authenticate", unary, anyone, read, none, {"/v3/auth/authenticate"}},
-    {auth_service, "UserAdd", unary, admin, write, none, {"/v3/auth/user/add"}},
-    {auth_service, "UserGet", unary, user, read, none, {"/v3/auth/user/get"}},
-    {auth_service, "UserList", unary, admin, read, of<GetStatus>, {"/v3/auth/user/list"}},
-    {auth_service, "UserDelete", unary, admin, write, none, {"/v3/auth/user/delete"}},
-    {auth_service, "UserChangePassword", unary, admin, write, none, {"/v3/auth/user/changepw"}},
-    {auth_service, "UserGrantRole", unary, admin, write, none, {"/v3/auth/user/grant"}},
-    {auth_service, "UserRevokeRole", unary, admin, write, none, {"/v3/auth/user/revoke"}},
-    {auth_service, "RoleAdd", unary, admin, write, none, {"/v3/auth/role/add"}},
-    {auth_service, "RoleGet", unary, user, read, none, {"/v3/auth/role/get"}},
-    {auth_service, "RoleList", unary, admin, read, of<GetStatus>, {"/v3/auth/role/list"}},
-    {auth_service, "RoleDelete", unary, admin, write, none, {"/v3/auth/role/delete"}},
-    {auth_service, "RoleGrantPermission", unary, admin, write, none, {"/v3/auth/role/grant"}},
-    {auth_service, "RoleRevokePermission", unary, admin, write, none, {"/v3/auth/role/revoke"}},
+    {auth_service, "AuthEnable", unary, admin, write, of<ChangeAuth>, {"/v3/auth/enable"}},
+    {auth_service, "AuthDisable", unary, admin, write, of<ChangeAuth>, {"/v3/auth/disable"}},
+    {auth_service, "AuthStatus", unary, anyone, read, of<ReadAuth>, {"/v3/auth/status"}},
+    {auth_service, "Authenticate", unary, anyone, read, of<LogIn>, {"/v3/auth/authenticate"}},
+    {auth_service, "UserAdd", unary, admin, write, of<ChangeAuth>, {"/v3/auth/user/add"}},
+    {auth_service, "UserGet", unary, user, read, of<ReadAuth>, {"/v3/auth/user/get"}},
+    {auth_service, "UserList", unary, admin, read, of<ReadAuth>, {"/v3/auth/user/list"}},
+    {auth_service, "UserDelete", unary, admin, write, of<ChangeAuth>, {"/v3/auth/user/delete"}},
+    {auth_service, "UserChangePassword", unary, admin, write, of<ChangeAuth>,
+     {"/v3/auth/user/changepw"}},
+    {auth_service, "UserGrantRole", unary, admin, write, of<ChangeAuth>, {"/v3/auth/user/grant"}},
+    {auth_service, "UserRevokeRole", unary, admin, write, of<ChangeAuth>, {"/v3/auth/user/revoke"}},
+    {auth_service, "RoleAdd", unary, admin, write, of<ChangeAuth>, {"/v3/auth/role/add"}},
+    {auth_service, "RoleGet", unary, user, read, of<ReadAuth>, {"/v3/auth/role/get"}},
+    {auth_service, "RoleList", unary, admin, read, of<ReadAuth>, {"/v3/auth/role/list"}},
+    {auth_service, "RoleDelete", unary, admin, write, of<ChangeAuth>, {"/v3/auth/role/delete"}},
+    {auth_service, "RoleGrantPermission", unary, admin, write, of<ChangeAuth>,
+     {"/v3/auth/role/grant"}},
+    {auth_service, "RoleRevokePermission", unary, admin, write, of<ChangeAuth>,
+     {"/v3/auth/role/revoke"}},
 
     {lock_service, "Lock", long_poll, user, write, contending, {"/v3/lock/lock"}},
     {lock_service, "Unlock", unary, user, any_member_write, of<kv::DeleteRangeRequest>,
@@ -145,6 +150,11 @@ constexpr Operation table[] = {
     {actors_service, "Inspect", unary, admin, read, none},
     {actors_service, "Kill", unary, owner, write, none},
 
+    {access_service, "SetLimits", unary, admin, write, of<ChangeAuth>},
+    {access_service, "GetLimits", unary, user, read, of<ReadAuth>},
+    {access_service, "Usage", unary, admin, read, of<ReadAuth>},
+    {access_service, "Export", unary, admin, read, of<ReadAuth>},
+
     {health_service, "Check", unary, anyone, read, none},
     {health_service, "Watch", server_stream, anyone, read, none},
     {reflection_service, "ServerReflectionInfo", bidi, anyone, read, none},
@@ -154,35 +164,13 @@ constexpr Operation table[] = {
 
 // ---- the keys of each type of request. A type without an overload does not compile.
 
-void add_keys(const kv::RangeRequest& request, Footprint& out) {
-  out.reads.push_back({request.key, request.range_end});
-}
-
-void add_keys(const kv::PutRequest& request, Footprint& out) {
-  out.writes.push_back({request.key, {}});
-  if (request.prev_kv) out.reads.push_back({request.key, {}});
-  if (request.lease != 0) out.lease_writes.push_back(request.lease);
-}
-
-void add_keys(const kv::DeleteRangeRequest& request, Footprint& out) {
-  out.writes.push_back({request.key, request.range_end});
-  if (request.prev_kv) out.reads.push_back({request.key, request.range_end});
-}
-
-void add_keys(const kv::EraseRequest& request, Footprint& out) {
-  out.writes.push_back({request.key, request.range_end});
-}
-
-void add_keys(const kv::LeaseRevokeRequest& request, Footprint& out) {
-  out.lease_writes.push_back(request.id);
-}
-
-void add_keys(const kv::LeaseRenewRequest& request, Footprint& out) {
-  out.lease_writes = request.ids;
+void add_keys(const kv::Request& request, Footprint& out) {
+  out = kv::footprint_of(request);
 }
 
 void add_keys(const RenewLease& request, Footprint& out) {
   out.lease_writes.push_back(request.id);
+  out.frees_space = kv::traits_of(kv::LeaseRenewRequest{}).frees_space;
 }
 
 void add_keys(const GetLease& request, Footprint& out) {
@@ -190,10 +178,10 @@ void add_keys(const GetLease& request, Footprint& out) {
 }
 
 void add_keys(const EncodedRange& request, Footprint& out) {
-  add_keys(request.range, out);
+  out = kv::footprint_of(request.range);
 }
 void add_keys(const RangePart& request, Footprint& out) {
-  add_keys(request.range, out);
+  out = kv::footprint_of(request.range);
 }
 
 void add_keys(const CreateWatch& request, Footprint& out) {
@@ -210,24 +198,21 @@ void add_keys(const R&, Footprint& out) {
   out.reads.push_back({zero, zero});
 }
 
+void add_keys(const ChangeAuth&, Footprint& out) {
+  out.admin = true;
+}
+
+void add_keys(const ReadAuth& request, Footprint& out) {
+  out.admin = request.scope == ReadAuth::Scope::all;
+  if (request.scope == ReadAuth::Scope::user) out.user = request.name;
+  if (request.scope == ReadAuth::Scope::role) out.role = request.name;
+}
+
 // These touch no keys.
-template <OneOf<std::monostate, kv::CompactRequest, kv::LeaseGrantRequest, kv::LeaseClockRequest,
-                kv::AlarmRequest, StartCall, OpenWatchSession, ListLeases, GetStatus, ListMembers,
-                InitRequest, ChangeMembers, TransferLeadership, Drain, ListAlarms, Defragment>
+template <OneOf<StartCall, OpenWatchSession, ListLeases, GetStatus, ListMembers, InitRequest,
+                ChangeMembers, TransferLeadership, Drain, ListAlarms, Defragment, LogIn>
               R>
 void add_keys(const R&, Footprint&) {}
-
-// Depth: limits::txn_depth_max, once the request is validated.
-void add_keys(const kv::TxnRequest& request, Footprint& out) {
-  for (const kv::Compare& compare : request.compare) {
-    out.reads.push_back({compare.key, compare.range_end});
-  }
-  for (const auto* branch : {&request.success, &request.failure}) {
-    for (const kv::RequestOp& operation : *branch) {
-      std::visit([&out](const auto& nested) { add_keys(nested, out); }, operation.request);
-    }
-  }
-}
 
 template <std::size_t... Index>
 std::uint8_t newest_format(RequestSet requests, std::index_sequence<Index...>) {
@@ -244,6 +229,7 @@ std::uint8_t Operation::format() const {
   // A range is read, not logged. The replica logs renewals in batches.
   RequestSet commands = requests & ~of<kv::RangeRequest>;
   if ((requests & of<RenewLease>) != 0) commands |= of<kv::LeaseRenewRequest>;
+  if ((requests & of<ChangeAuth>) != 0) commands |= of<kv::AuthRequest>;
   return newest_format(commands, std::make_index_sequence<kv_types>());
 }
 
@@ -259,18 +245,7 @@ const Operation* find_operation(std::string_view service, std::string_view metho
 
 Footprint footprint_of(const RequestRef& request) {
   Footprint footprint;
-  const auto add = [&footprint]<class R>(const R* typed) {
-    if constexpr (std::is_same_v<R, kv::Request>) {
-      std::visit([&footprint](const auto& command) { add_keys(command, footprint); }, *typed);
-      footprint.frees_space = kv::traits_of(*typed).frees_space;
-    } else {
-      add_keys(*typed, footprint);
-    }
-  };
-  std::visit(add, request);
-  if (request_as<RenewLease>(request) != nullptr) {
-    footprint.frees_space = kv::traits_of(kv::LeaseRenewRequest{}).frees_space;
-  }
+  std::visit([&footprint](const auto* typed) { add_keys(*typed, footprint); }, request);
   return footprint;
 }
 

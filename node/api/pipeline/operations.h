@@ -26,6 +26,7 @@ inline constexpr std::string_view lock_service = "v3lockpb.Lock";
 inline constexpr std::string_view election_service = "v3electionpb.Election";
 inline constexpr std::string_view aspen_cluster_service = "aspen.v1.Cluster";
 inline constexpr std::string_view actors_service = "aspen.v1.Actors";
+inline constexpr std::string_view access_service = "aspen.v1.Access";
 inline constexpr std::string_view health_service = "grpc.health.v1.Health";
 inline constexpr std::string_view reflection_service = "grpc.reflection.v1.ServerReflection";
 inline constexpr std::string_view old_reflection_service =
@@ -38,7 +39,8 @@ enum class Shape : std::uint8_t {
   bidi,           // many of both
 };
 
-// Who may call an operation. The cluster has no users, so every client is a user and an admin.
+// Who may call an operation. An admin has the role root, and the owner uses the control socket.
+// While auth is disabled, every client is an admin.
 enum class Access : std::uint8_t { anyone, user, admin, owner };
 
 // Whether a call that got no response may have changed something.
@@ -66,6 +68,8 @@ struct Operation {
   [[nodiscard]] bool streams() const noexcept {
     return shape == Shape::server_stream || shape == Shape::bidi;
   }
+  // Whether it waits for its fair share of a busy member.
+  [[nodiscard]] bool queues() const noexcept { return service == kv_service; }
   // The newest format among its commands, which every member has to understand; 0 if it has none.
   [[nodiscard]] std::uint8_t format() const;
 };

@@ -5,6 +5,7 @@
 // in the replica's bounded tables (limits::requests_pending_max).
 #pragma once
 
+#include <functional>
 #include <type_traits>
 #include <utility>
 #include <variant>
@@ -34,6 +35,8 @@ class Pipeline {
   // The backend outlives the pipeline.
   explicit Pipeline(Backend& backend, std::vector<Stage> stages = standard_stages())
       : backend_(backend), stages_(std::move(stages)) {}
+  Pipeline(Backend& backend, const Security& security)
+      : backend_(backend), security_(security), stages_(standard_stages(security)) {}
 
   // `done` is a Done<R::Response>.
   template <class R, class Callback>
@@ -53,37 +56,32 @@ class Pipeline {
   }
 
   // If it fails, the call's handler must not run.
-  [[nodiscard]] Result<void> start_call(RequestContext& context) const {
-    const StartCall start;
-    return check(&start, context);
-  }
+  [[nodiscard]] Result<void> start_call(RequestContext& context,
+                                        ConnectionLogin* connection = nullptr) const;
 
   // An error is a stage's. What the replica makes of the watch arrives at the session's sink.
   [[nodiscard]] Result<void> create_watch(WatchSession& session, WatchSpec spec,
-                                          RequestContext context) const {
-    CreateWatch request{std::move(spec)};
-    return check(&request, context).map([&] { session.stream_->create(std::move(request.spec)); });
-  }
+                                          RequestContext context) const;
+
+  // This member may not have applied a grant or a login that another one has acknowledged. So a
+  // refusal by start_call() or create_watch() may be provisional: try once more with the context
+  // that refresh() gives, from any thread. submit() does that by itself.
+  [[nodiscard]] bool is_provisional(const Error& error, const RequestContext& context) const;
+  void refresh(RequestContext context, std::function<void(RequestContext&&)> done) const;
 
   [[nodiscard]] Instant latest_deadline() const { return backend_.latest_deadline(); }
   [[nodiscard]] Health health() const { return backend_.health(); }
 
  private:
-  [[nodiscard]] Result<void> check(const RequestRef& request, RequestContext& context) const {
-    for (const Stage& stage : stages_) {
-      if (Result<void> passed = stage(request, context); !passed) return passed;
-    }
-    return {};
-  }
-
-  template <class R>
-  void run(Pending<R>&& pending, RequestContext& context) {
-    const Result<void> passed = check(&pending.request, context);
-    if (!passed) return pending.done(tl::unexpected(passed.error()));
-    backend_.execute(std::move(pending), context);
-  }
+  [[nodiscard]] Result<void> check(const RequestRef& request, RequestContext& context) const;
+  void run(PendingRequest&& pending, RequestContext& context);
+  [[nodiscard]] bool audits(const RequestContext& context) const noexcept;
+  void audit(const RequestRef& request, const RequestContext& context,
+             const Result<void>& passed) const;
+  void audit_when_done(PendingRequest& pending, const RequestContext& context) const;
 
   Backend& backend_;
+  const Security security_{};
   const std::vector<Stage> stages_;
 };
 

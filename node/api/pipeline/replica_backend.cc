@@ -84,7 +84,7 @@ NodeView view_of(replica::NodeState&& state) {
 
 void ReplicaBackend::execute(PendingRequest&& request, const RequestContext& context) {
   const auto run = [this, &context](auto& pending) {
-    dispatch(std::move(pending.request), context.deadline, std::move(pending.done));
+    dispatch(std::move(pending.request), context, std::move(pending.done));
   };
   std::visit(run, request);
 }
@@ -99,27 +99,31 @@ Health ReplicaBackend::health() const {
 
 template <class T, class Body>
 void ReplicaBackend::read(replica::ReadOperation operation, Consistency consistency,
-                          Instant deadline, Done<Body> done) {
+                          const RequestContext& context, Done<Body> done) {
   auto finish = replying(std::move(done),
                          [](replica::ReadReply& reply) -> Body { return take<T>(reply.result); });
   if (consistency == Consistency::serializable) {
-    parts_.raft.ask_from_outside(replica::LocalRead{std::move(operation), deadline},
-                                 std::move(finish));
+    parts_.raft.ask_from_outside(
+        replica::LocalRead{std::move(operation), context.deadline, context.principal.caller},
+        std::move(finish));
   } else {
-    parts_.raft.ask_from_outside(replica::Read{std::move(operation), deadline}, std::move(finish));
+    parts_.raft.ask_from_outside(
+        replica::Read{std::move(operation), context.deadline, context.principal.caller},
+        std::move(finish));
   }
 }
 
 // ---- the key-value store
 
 // Whatever needs no preparation is proposed as it is, so a new command needs no line here.
-void ReplicaBackend::dispatch(kv::Request&& request, Instant deadline, Done<kv::Response> done) {
+void ReplicaBackend::dispatch(kv::Request&& request, const RequestContext& context,
+                              Done<kv::Response> done) {
   if (auto* range = std::get_if<kv::RangeRequest>(&request)) {
     if (range->range_end.empty()) {
       const Consistency consistency = consistency_of(range->serializable);
-      return read<kv::RangeResponse>(std::move(*range), consistency, deadline, std::move(done));
+      return read<kv::RangeResponse>(std::move(*range), consistency, context, std::move(done));
     }
-    return read_whole(*range, WholeRange::Pairs::typed, deadline,
+    return read_whole(*range, WholeRange::Pairs::typed, context,
                       [done = std::move(done)](auto&& whole) {
                         if (!whole) return done(tl::unexpected<Error>(whole.error()));
                         done(Reply<kv::Response>{whole->header, std::move(whole->body.rest)});
@@ -127,10 +131,10 @@ void ReplicaBackend::dispatch(kv::Request&& request, Instant deadline, Done<kv::
   }
   if (auto* txn = std::get_if<kv::TxnRequest>(&request); txn != nullptr && kv::is_read_only(*txn)) {
     const Consistency consistency = consistency_of(kv::is_serializable(*txn));
-    return read<kv::TxnResponse>(std::move(*txn), consistency, deadline, std::move(done));
+    return read<kv::TxnResponse>(std::move(*txn), consistency, context, std::move(done));
   }
   if (std::holds_alternative<kv::DeleteRangeRequest>(request)) {
-    return delete_range(request, deadline, std::move(done));
+    return delete_range(request, context, std::move(done));
   }
   if (auto* grant = std::get_if<kv::LeaseGrantRequest>(&request)) {
     if (grant->id == 0) grant->id = static_cast<kv::LeaseId>(parts_.entropy.u64() >> 1U) | 1;
@@ -138,12 +142,19 @@ void ReplicaBackend::dispatch(kv::Request&& request, Instant deadline, Done<kv::
     const auto ttl_min = std::chrono::ceil<std::chrono::seconds>(options_.election_timeout * 3 / 2);
     grant->ttl_s = std::max<std::int64_t>(grant->ttl_s, ttl_min.count());
   }
-  propose(request, deadline, std::move(done));
+  propose(request, context, std::move(done));
 }
 
-void ReplicaBackend::propose(const kv::Request& request, Instant deadline,
+void ReplicaBackend::propose(const kv::Request& request, const RequestContext& context,
                              Done<kv::Response> done) {
-  const std::string encoded = kv::encode_request(request);
+  static const auth::Caller node{.trusted = true};
+  kv::CommandTraits traits = kv::traits_of(request);
+  const auth::Caller* caller = nullptr;
+  if (context.policy != nullptr) {
+    caller = context.principal.caller != nullptr ? context.principal.caller.get() : &node;
+    traits.format = std::max(traits.format, kv::command_format_auth);
+  }
+  const std::string encoded = kv::encode_request(request, caller);
   // Very many tiny operations take more space in a log entry than in etcd's encoding.
   if (encoded.size() + kv::command_header_bytes > limits::entry_bytes_max) {
     return done(tl::unexpected<Error>(kv::errors::request_too_large));
@@ -151,71 +162,76 @@ void ReplicaBackend::propose(const kv::Request& request, Instant deadline,
   const auto* compact = std::get_if<kv::CompactRequest>(&request);
   const bool physical = compact != nullptr && compact->physical;
   parts_.raft.ask_from_outside(
-      replica::Propose{Bytes(encoded), deadline, physical, kv::traits_of(request)},
+      replica::Propose{Bytes(encoded), context.deadline, physical, traits, true},
       replying(std::move(done), [](auto& reply) { return std::move(reply.response); }));
 }
 
 // A delete that is too large for one step is proposed again as an EraseRequest, which has no size
 // limit, returns no previous values and needs a newer format.
-void ReplicaBackend::delete_range(const kv::Request& request, Instant deadline,
+void ReplicaBackend::delete_range(const kv::Request& request, const RequestContext& context,
                                   Done<kv::Response> done) {
   const auto& range = std::get<kv::DeleteRangeRequest>(request);
-  if (range.prev_kv) return propose(request, deadline, std::move(done));
-  auto retry = [this, erase = kv::EraseRequest{range.key, range.range_end},
-                done = std::move(done)](Result<Reply<kv::Response>>&& reply) {
+  if (range.prev_kv) return propose(request, context, std::move(done));
+  auto retry = [this, sender = context, erase = kv::EraseRequest{range.key, range.range_end},
+                done = std::move(done)](Result<Reply<kv::Response>>&& reply) mutable {
     if (reply || reply.error() != kv::errors::change_too_large) return done(std::move(reply));
-    propose(erase, parts_.clock.now() + erase_timeout, [done](Result<Reply<kv::Response>>&& again) {
+    sender.deadline = parts_.clock.now() + erase_timeout;
+    propose(erase, sender, [done](Result<Reply<kv::Response>>&& again) {
       const bool unknown = !again && again.error() == kv::errors::not_capable;
       if (unknown) again = tl::unexpected<Error>(kv::errors::change_too_large);
       done(std::move(again));
     });
   };
-  propose(request, deadline, std::move(retry));
+  propose(request, context, std::move(retry));
 }
 
-void ReplicaBackend::dispatch(const EncodedRange& request, Instant deadline,
+void ReplicaBackend::dispatch(const EncodedRange& request, const RequestContext& context,
                               Done<EncodedRangeResponse> done) {
-  read_whole(request.range, WholeRange::Pairs::encoded, deadline, std::move(done));
+  read_whole(request.range, WholeRange::Pairs::encoded, context, std::move(done));
 }
 
 void ReplicaBackend::read_whole(const kv::RangeRequest& request, WholeRange::Pairs pairs,
-                                Instant deadline, Done<EncodedRangeResponse> done) {
-  auto follow = [this, request, pairs, deadline,
+                                const RequestContext& context, Done<EncodedRangeResponse> done) {
+  auto follow = [this, request, pairs, context,
                  done = std::move(done)](Result<Reply<kv::RangeResponse>>&& first) {
     if (!first) return done(tl::unexpected<Error>(first.error()));
     // Each part has a deadline of its own.
-    const auto read_part = [this](kv::RangeRequest rest, Done<kv::RangeResponse> on_part) {
-      dispatch(RangePart{std::move(rest)}, latest_deadline(), std::move(on_part));
+    const auto read_part = [this, principal = context.principal](kv::RangeRequest rest,
+                                                                 Done<kv::RangeResponse> on_part) {
+      dispatch(RangePart{std::move(rest)}, {.deadline = latest_deadline(), .principal = principal},
+               std::move(on_part));
     };
-    const auto finish = [this, request, pairs, deadline,
+    const auto finish = [this, request, pairs, context,
                          done](Result<Reply<EncodedRangeResponse>>&& whole) {
       // A read of the newest revision starts again if a compaction overtakes it.
       const bool overtaken =
           !whole && whole.error().code == Code::compacted && request.revision <= 0;
-      if (!overtaken || parts_.clock.now() >= deadline) return done(std::move(whole));
-      read_whole(request, pairs, deadline, done);
+      if (!overtaken || parts_.clock.now() >= context.deadline) return done(std::move(whole));
+      read_whole(request, pairs, context, done);
     };
     std::make_shared<WholeRange>(large_answers_, pairs, read_part, finish)
         ->follow(request, std::move(*first));
   };
-  dispatch(RangePart{request}, deadline, std::move(follow));
+  dispatch(RangePart{request}, context, std::move(follow));
 }
 
-void ReplicaBackend::dispatch(RangePart&& request, Instant deadline, Done<kv::RangeResponse> done) {
+void ReplicaBackend::dispatch(RangePart&& request, const RequestContext& context,
+                              Done<kv::RangeResponse> done) {
   const Consistency consistency = consistency_of(request.range.serializable);
-  read<kv::RangeResponse>(std::move(request.range), consistency, deadline, std::move(done));
+  read<kv::RangeResponse>(std::move(request.range), consistency, context, std::move(done));
 }
 
-void ReplicaBackend::dispatch(HashKv request, Instant deadline, Done<kv::HashKvResponse> done) {
+void ReplicaBackend::dispatch(HashKv request, const RequestContext& context,
+                              Done<kv::HashKvResponse> done) {
   read<kv::HashKvResponse>(replica::HashKvRead{request.revision}, Consistency::serializable,
-                           deadline, std::move(done));
+                           context, std::move(done));
 }
 
-void ReplicaBackend::dispatch(Hash, Instant deadline, Done<kv::HashResponse> done) {
-  read<kv::HashResponse>(replica::HashRead{}, Consistency::serializable, deadline, std::move(done));
+void ReplicaBackend::dispatch(Hash, const RequestContext& context, Done<kv::HashResponse> done) {
+  read<kv::HashResponse>(replica::HashRead{}, Consistency::serializable, context, std::move(done));
 }
 
-void ReplicaBackend::dispatch(OpenWatchSession&& request, Instant,
+void ReplicaBackend::dispatch(OpenWatchSession&& request, const RequestContext&,
                               Done<std::shared_ptr<WatchSession>> done) {
   const auto session_of = [](replica::WatchesOpened& opened) {
     return std::make_shared<WatchSession>(std::move(opened.stream));
@@ -227,26 +243,29 @@ void ReplicaBackend::dispatch(OpenWatchSession&& request, Instant,
 
 // ---- leases
 
-void ReplicaBackend::dispatch(RenewLease request, Instant deadline, Done<kv::LeaseRenewal> done) {
+void ReplicaBackend::dispatch(RenewLease request, const RequestContext& context,
+                              Done<kv::LeaseRenewal> done) {
   const auto renewal_of = [request](const replica::LeaseRenewed& renewed) {
     return kv::LeaseRenewal{request.id, renewed.ttl_s};
   };
-  parts_.raft.ask_from_outside(replica::RenewLease{request.id, deadline},
-                               replying(std::move(done), renewal_of));
+  parts_.raft.ask_from_outside(
+      replica::RenewLease{request.id, context.deadline, context.principal.caller},
+      replying(std::move(done), renewal_of));
 }
 
-void ReplicaBackend::dispatch(GetLease request, Instant deadline, Done<kv::LeaseView> done) {
+void ReplicaBackend::dispatch(GetLease request, const RequestContext& context,
+                              Done<kv::LeaseView> done) {
   read<kv::LeaseView>(replica::LeaseRead{request.id, request.with_keys}, Consistency::linearizable,
-                      deadline, std::move(done));
+                      context, std::move(done));
 }
 
-void ReplicaBackend::dispatch(ListLeases, Instant deadline, Done<kv::LeaseList> done) {
-  read<kv::LeaseList>(replica::LeasesRead{}, Consistency::linearizable, deadline, std::move(done));
+void ReplicaBackend::dispatch(ListLeases, const RequestContext& context, Done<kv::LeaseList> done) {
+  read<kv::LeaseList>(replica::LeasesRead{}, Consistency::linearizable, context, std::move(done));
 }
 
 // ---- the cluster
 
-void ReplicaBackend::dispatch(GetStatus, Instant, Done<NodeView> done) {
+void ReplicaBackend::dispatch(GetStatus, const RequestContext&, Done<NodeView> done) {
   auto finish = [done = std::move(done)](Result<replica::NodeState>&& state) {
     if (!state) return done(tl::unexpected<Error>(state.error()));
     const Header header{state->identity.cluster, state->identity.self.id, state->replica.revision,
@@ -256,65 +275,69 @@ void ReplicaBackend::dispatch(GetStatus, Instant, Done<NodeView> done) {
   parts_.node.ask_from_outside(replica::GetNode{}, std::move(finish));
 }
 
-void ReplicaBackend::dispatch(ListMembers request, Instant deadline, Done<Config> done) {
-  read<Config>(replica::MembersRead{}, request.consistency, deadline, std::move(done));
+void ReplicaBackend::dispatch(ListMembers request, const RequestContext& context,
+                              Done<Config> done) {
+  read<Config>(replica::MembersRead{}, request.consistency, context, std::move(done));
 }
 
-void ReplicaBackend::dispatch(InitRequest&& request, Instant deadline, Done<InitResult> done) {
+void ReplicaBackend::dispatch(InitRequest&& request, const RequestContext& context,
+                              Done<InitResult> done) {
   auto finish = [done = std::move(done)](Result<Identity>&& identity) {
     if (!identity) return done(tl::unexpected<Error>(identity.error()));
     const Header header{identity->cluster, identity->self.id, 0, Term()};
     done(Reply<InitResult>{header, {identity->cluster, std::move(identity->bootstrap)}});
   };
   parts_.node.ask_from_outside(
-      replica::InitCluster{request.cluster, std::move(request.members), deadline},
+      replica::InitCluster{request.cluster, std::move(request.members), context.deadline},
       std::move(finish));
 }
 
 template <class T>
-void ReplicaBackend::control(decltype(replica::Control::what) what, Instant deadline,
+void ReplicaBackend::control(decltype(replica::Control::what) what, const RequestContext& context,
                              Done<T> done) {
   parts_.raft.ask_from_outside(
-      replica::Control{std::move(what), deadline},
+      replica::Control{std::move(what), context.deadline, context.principal.caller},
       replying(std::move(done), [](auto& answer) { return take<T>(answer.result); }));
 }
 
-void ReplicaBackend::dispatch(ChangeMembers&& request, Instant deadline,
+void ReplicaBackend::dispatch(ChangeMembers&& request, const RequestContext& context,
                               Done<membership::Changed> done) {
-  control(std::move(request.change), deadline, std::move(done));
+  control(std::move(request.change), context, std::move(done));
 }
 
-void ReplicaBackend::dispatch(TransferLeadership request, Instant deadline,
+void ReplicaBackend::dispatch(TransferLeadership request, const RequestContext& context,
                               Done<membership::TransferResult> done) {
-  control(membership::TransferRequest{request.to}, deadline, std::move(done));
+  control(membership::TransferRequest{request.to}, context, std::move(done));
 }
 
 // The Raft core bounds the time of a leadership transfer.
-void ReplicaBackend::dispatch(Drain, Instant, Done<DrainResult> done) {
+void ReplicaBackend::dispatch(Drain, const RequestContext&, Done<DrainResult> done) {
   parts_.raft.ask_from_outside(replica::HandOver{replica::AfterHandOver::lead_no_more},
                                replying(std::move(done), [](auto&) { return DrainResult{}; }));
 }
 
 // ---- maintenance
 
-void ReplicaBackend::dispatch(ListAlarms, Instant deadline, Done<kv::AlarmsResponse> done) {
-  read<kv::AlarmsResponse>(replica::AlarmsRead{}, Consistency::linearizable, deadline,
+void ReplicaBackend::dispatch(ListAlarms, const RequestContext& context,
+                              Done<kv::AlarmsResponse> done) {
+  read<kv::AlarmsResponse>(replica::AlarmsRead{}, Consistency::linearizable, context,
                            std::move(done));
 }
 
 // A follower may not have applied the compaction that its client has just seen: a linearizable read
 // waits for that. Without a quorum the member defragments what it has.
-void ReplicaBackend::dispatch(Defragment, Instant deadline, Done<DefragmentResult> done) {
+void ReplicaBackend::dispatch(Defragment, const RequestContext& context,
+                              Done<DefragmentResult> done) {
   auto start = [raft = parts_.raft, done = std::move(done)] {
     raft.ask_from_outside(replica::Defragment{},
                           replying(done, [](auto&) { return DefragmentResult{}; }));
   };
   if (!health().member.linearizable) return start();
-  dispatch(ListMembers{}, deadline,
+  dispatch(ListMembers{}, context,
            [start = std::move(start)](Result<Reply<Config>>&&) { start(); });
 }
 
-void ReplicaBackend::dispatch(TakeSnapshot, Instant, Done<SnapshotResult> done) {
+void ReplicaBackend::dispatch(TakeSnapshot, const RequestContext&, Done<SnapshotResult> done) {
   const auto result_of = [](replica::SnapshotTaken& taken) {
     ASPEN_ASSERT(taken.checkpoint != nullptr);
     const snapshot::Manifest& manifest = taken.checkpoint->manifest();

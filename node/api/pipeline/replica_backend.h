@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 
 #include "node/actor/actor.h"
 #include "node/api/pipeline/pipeline.h"
@@ -26,11 +27,14 @@ class ReplicaBackend final : public Backend {
     actor::Ref<replica::RaftProtocol> raft;
     actor::Ref<replica::NodeProtocol> node;
     Entropy& entropy;
+    std::shared_ptr<const auth::PolicyBoard> policy;  // the replica's
+    PasswordHasher* passwords = nullptr;
   };
   struct Options {
     Duration election_timeout = std::chrono::seconds(1);
     // For all range responses that are being assembled from parts.
     std::size_t large_answers_bytes = limits::response_bytes_max;
+    Duration token_ttl = Security().token_ttl;
   };
   ReplicaBackend(const Parts& parts, const Options& options)
       : parts_(parts), options_(options), large_answers_(options.large_answers_bytes) {}
@@ -41,36 +45,45 @@ class ReplicaBackend final : public Backend {
   [[nodiscard]] Health health() const override;
 
  private:
-  void dispatch(kv::Request&& request, Instant deadline, Done<kv::Response> done);
-  void dispatch(const EncodedRange& request, Instant deadline, Done<EncodedRangeResponse> done);
-  void dispatch(RangePart&& request, Instant deadline, Done<kv::RangeResponse> done);
-  void dispatch(HashKv request, Instant deadline, Done<kv::HashKvResponse> done);
-  void dispatch(Hash request, Instant deadline, Done<kv::HashResponse> done);
-  void dispatch(OpenWatchSession&& request, Instant, Done<std::shared_ptr<WatchSession>> done);
-  void dispatch(RenewLease request, Instant deadline, Done<kv::LeaseRenewal> done);
-  void dispatch(GetLease request, Instant deadline, Done<kv::LeaseView> done);
-  void dispatch(ListLeases request, Instant deadline, Done<kv::LeaseList> done);
-  void dispatch(GetStatus request, Instant, Done<NodeView> done);
-  void dispatch(ListMembers request, Instant deadline, Done<Config> done);
-  void dispatch(InitRequest&& request, Instant deadline, Done<InitResult> done);
-  void dispatch(ChangeMembers&& request, Instant deadline, Done<membership::Changed> done);
-  void dispatch(TransferLeadership request, Instant deadline,
+  void dispatch(kv::Request&& request, const RequestContext& context, Done<kv::Response> done);
+  void dispatch(const EncodedRange& request, const RequestContext& context,
+                Done<EncodedRangeResponse> done);
+  void dispatch(RangePart&& request, const RequestContext& context, Done<kv::RangeResponse> done);
+  void dispatch(HashKv request, const RequestContext& context, Done<kv::HashKvResponse> done);
+  void dispatch(Hash request, const RequestContext& context, Done<kv::HashResponse> done);
+  void dispatch(OpenWatchSession&& request, const RequestContext&,
+                Done<std::shared_ptr<WatchSession>> done);
+  void dispatch(RenewLease request, const RequestContext& context, Done<kv::LeaseRenewal> done);
+  void dispatch(GetLease request, const RequestContext& context, Done<kv::LeaseView> done);
+  void dispatch(ListLeases request, const RequestContext& context, Done<kv::LeaseList> done);
+  void dispatch(GetStatus request, const RequestContext&, Done<NodeView> done);
+  void dispatch(ListMembers request, const RequestContext& context, Done<Config> done);
+  void dispatch(InitRequest&& request, const RequestContext& context, Done<InitResult> done);
+  void dispatch(ChangeMembers&& request, const RequestContext& context,
+                Done<membership::Changed> done);
+  void dispatch(TransferLeadership request, const RequestContext& context,
                 Done<membership::TransferResult> done);
-  void dispatch(Drain request, Instant, Done<DrainResult> done);
-  void dispatch(ListAlarms request, Instant deadline, Done<kv::AlarmsResponse> done);
-  void dispatch(Defragment request, Instant deadline, Done<DefragmentResult> done);
-  void dispatch(TakeSnapshot request, Instant, Done<SnapshotResult> done);
+  void dispatch(Drain request, const RequestContext&, Done<DrainResult> done);
+  void dispatch(ListAlarms request, const RequestContext& context, Done<kv::AlarmsResponse> done);
+  void dispatch(Defragment request, const RequestContext& context, Done<DefragmentResult> done);
+  void dispatch(TakeSnapshot request, const RequestContext&, Done<SnapshotResult> done);
+  void dispatch(LogIn&& request, const RequestContext& context, Done<Token> done);
+  void dispatch(ReadAuth&& request, const RequestContext& context, Done<AuthView> done);
+  void dispatch(ChangeAuth&& request, const RequestContext& context, Done<AuthChanged> done);
 
-  void propose(const kv::Request& request, Instant deadline, Done<kv::Response> done);
-  void delete_range(const kv::Request& request, Instant deadline, Done<kv::Response> done);
-  void read_whole(const kv::RangeRequest& request, WholeRange::Pairs pairs, Instant deadline,
-                  Done<EncodedRangeResponse> done);
+  void propose_auth(auth::Change&& change, const RequestContext& context,
+                    const Done<AuthChanged>& done);
+  void propose(const kv::Request& request, const RequestContext& context, Done<kv::Response> done);
+  void delete_range(const kv::Request& request, const RequestContext& context,
+                    Done<kv::Response> done);
+  void read_whole(const kv::RangeRequest& request, WholeRange::Pairs pairs,
+                  const RequestContext& context, Done<EncodedRangeResponse> done);
   // The replica answers with a T, which `done` takes as its Body.
   template <class T, class Body>
-  void read(replica::ReadOperation operation, Consistency consistency, Instant deadline,
-            Done<Body> done);
+  void read(replica::ReadOperation operation, Consistency consistency,
+            const RequestContext& context, Done<Body> done);
   template <class T>
-  void control(decltype(replica::Control::what) what, Instant deadline, Done<T> done);
+  void control(decltype(replica::Control::what) what, const RequestContext& context, Done<T> done);
 
   Parts parts_;
   Options options_;

@@ -8,13 +8,32 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
+#include "node/auth/policy.h"
+#include "node/base/error.h"
 #include "node/base/time.h"
 #include "node/port/client_info.h"
 
 namespace aspen::pipeline {
 
 struct Operation;
+
+// A verified token.
+struct Login {
+  auth::CallerPtr caller{};
+  WallTime expires{};
+};
+
+// What a connection has proved before, so that its later calls cost no cryptography. Thread: the
+// connection's.
+struct ConnectionLogin {
+  auth::CallerPtr by_certificate{};
+  std::string token{};      // the last one that was valid
+  std::string token_key{};  // of the policy at that time
+  Login login{};
+  const char* unaudited = nullptr;  // the method of a login that the audit log lacks
+};
 
 // The authenticated identity behind a request.
 struct Principal {
@@ -25,16 +44,30 @@ struct Principal {
     node,             // the node itself
   };
   Kind kind = Kind::unauthenticated;
-  std::string name{};  // the common name of the client's certificate, if it has one
+  bool named = false;        // auth was enabled when its call began
+  auth::CallerPtr caller{};  // of a client, by its token or else by its certificate
+  Error rejected{};          // why its token is not accepted
+
+  // Empty for an anonymous client.
+  [[nodiscard]] std::string_view name() const noexcept {
+    if (caller != nullptr) return caller->name;
+    return kind == Kind::owner ? "(control socket)" : "";
+  }
 };
 
 struct RequestContext {
   Instant deadline = Instant::never();
   std::shared_ptr<const ClientInfo> client = nullptr;  // null: the node itself makes the request
-  // An etcd auth token as the client sent it, not verified. An empty one differs from none.
+  // An auth token as the client sent it, until it is verified. An empty one differs from none.
   std::optional<std::string> token = std::nullopt;
   const Operation* operation = nullptr;  // what the client called; null outside of a call
   Principal principal{};
+
+  // Set by the pipeline.
+  auth::PolicyPtr policy{};                       // null while auth is disabled
+  ConnectionLogin* connection = nullptr;          // during Pipeline::start_call()
+  bool refreshed = false;                         // see Pipeline::refresh()
+  std::shared_ptr<const Result<Login>> bearer{};  // the identity provider's verdict on the token
 };
 
 }  // namespace aspen::pipeline

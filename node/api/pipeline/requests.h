@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "node/api/pipeline/watch_session.h"
+#include "node/auth/policy.h"
 #include "node/base/bytes.h"
 #include "node/base/error.h"
 #include "node/base/ids.h"
@@ -218,6 +220,41 @@ struct TakeSnapshot {
   using Response = SnapshotResult;
 };
 
+// ---- users and roles
+
+struct Token {
+  std::string text;
+};
+// Writes nothing to the log. Possible errors: not_enabled, login_failed (node/auth/errors.h),
+// overloaded.
+struct LogIn {
+  using Response = Token;
+  std::string user;
+  std::string password;
+};
+
+struct AuthView {
+  auth::PolicyPtr policy;  // all of it: the handler shows only what the scope allows
+  std::map<auth::RoleId, auth::Usage> usage{};
+};
+// Linearizable. Without a quorum, the scope `status` gets what this member has applied.
+struct ReadAuth {
+  using Response = AuthView;
+  enum class Scope : std::uint8_t { status, user, role, all };
+  Scope scope = Scope::status;
+  std::string name{};  // of the user or role
+  bool with_usage = false;
+};
+
+// Possible errors: those of auth::Policy::plan(); failed_precondition while a member's release has
+// no users.
+struct AuthChanged {};
+struct ChangeAuth {
+  using Response = AuthChanged;
+  auth::Change change;
+  std::optional<std::string> password{};  // its hash becomes the change's secret
+};
+
 // ---- all of them
 
 // The start of any call. Stages see it before the handler runs, so that they also cover operations
@@ -244,10 +281,10 @@ struct RequestTypes {
   using Ref = std::variant<const StartCall*, const CreateWatch*, const R*...>;
   using AnyPending = std::variant<Pending<R>...>;
 };
-using Requests =
-    RequestTypes<kv::Request, RangePart, EncodedRange, HashKv, Hash, OpenWatchSession, RenewLease,
-                 GetLease, ListLeases, GetStatus, ListMembers, InitRequest, ChangeMembers,
-                 TransferLeadership, Drain, ListAlarms, Defragment, TakeSnapshot>;
+using Requests = RequestTypes<kv::Request, RangePart, EncodedRange, HashKv, Hash, OpenWatchSession,
+                              RenewLease, GetLease, ListLeases, GetStatus, ListMembers, InitRequest,
+                              ChangeMembers, TransferLeadership, Drain, ListAlarms, Defragment,
+                              TakeSnapshot, LogIn, ReadAuth, ChangeAuth>;
 // Stages see a request by reference; the backend takes it over, with its callback.
 using RequestRef = Requests::Ref;
 using PendingRequest = Requests::AnyPending;

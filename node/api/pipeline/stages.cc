@@ -1,11 +1,13 @@
 #include "node/api/pipeline/stages.h"
 
 #include <algorithm>
+#include <string>
 #include <variant>
 
 #include "node/api/pipeline/footprint.h"
 #include "node/api/pipeline/operations.h"
 #include "node/api/pipeline/range_parts.h"
+#include "node/auth/errors.h"
 #include "node/base/limits.h"
 #include "node/kv/validate.h"
 
@@ -43,26 +45,42 @@ const Operation* row_of(const RequestRef& request, const Operation* called) {
   return found == operations().end() ? nullptr : &*found;
 }
 
-// The most that a principal may do.
-Access access_of(const Principal& principal) {
-  if (principal.kind == Principal::Kind::unauthenticated) return Access::anyone;
-  return principal.kind == Principal::Kind::client ? Access::admin : Access::owner;
+Result<void> validate_password(const ChangeAuth& request) {
+  if (Result<void> valid = auth::validate(request.change); !valid || !request.password)
+    return valid;
+  const std::string& password = *request.password;
+  if (password.size() <= limits::password_bytes_max && password.find('\0') == std::string::npos) {
+    return {};
+  }
+  return fail(Code::invalid_argument,
+              "etcdserver: a password has at most 72 bytes, and no zero byte");
+}
+
+// Older versions of etcd took longer passwords, and hashed their first 72 bytes.
+Result<void> validate_login(const LogIn& request) {
+  const std::size_t longest = std::max(request.user.size(), request.password.size());
+  if (longest <= limits::auth_name_bytes_max) return {};
+  return tl::unexpected(auth::errors::login_failed);
+}
+
+Result<void> admit_client(const RequestRef& request, const RequestContext& context, Access needed) {
+  const Principal& principal = context.principal;
+  if (context.policy == nullptr) {
+    const bool uncertified = context.client != nullptr && context.client->lacks_certificate;
+    return uncertified ? tl::unexpected(certificate_required) : Result<void>();
+  }
+  if (principal.rejected.code == Code::unauthenticated) {
+    return tl::unexpected(auth::errors::invalid_token);
+  }
+  if (principal.rejected.code != Code::ok) return tl::unexpected(principal.rejected);
+  const Result<auth::Rights> rights = auth::Rights::of(*context.policy, principal.caller.get());
+  if (!rights) return tl::unexpected(rights.error());
+  if (rights->admin()) return {};
+  if (needed == Access::admin) return tl::unexpected(auth::errors::permission_denied);
+  return rights->permit(footprint_of(request));
 }
 
 }  // namespace
-
-Result<void> authenticate(const RequestRef&, RequestContext& context) {
-  Principal& principal = context.principal;
-  if (principal.kind != Principal::Kind::unauthenticated) return {};  // at the start of its call
-  if (context.client == nullptr) {
-    principal.kind = Principal::Kind::node;
-    return {};
-  }
-  const ClientInfo& client = *context.client;
-  principal.kind = client.over_control_socket ? Principal::Kind::owner : Principal::Kind::client;
-  if (client.certificate) principal.name = client.certificate->common_name;
-  return {};
-}
 
 Result<void> validate(const RequestRef& request, RequestContext&) {
   if (const auto* command = request_as<kv::Request>(request)) return validate_command(*command);
@@ -71,6 +89,8 @@ Result<void> validate(const RequestRef& request, RequestContext&) {
   if (const auto* change = request_as<ChangeMembers>(request)) {
     return validate_change(change->change);
   }
+  if (const auto* change = request_as<ChangeAuth>(request)) return validate_password(*change);
+  if (const auto* login = request_as<LogIn>(request)) return validate_login(*login);
   return {};
 }
 
@@ -80,17 +100,42 @@ Result<void> admit(const RequestRef& request, RequestContext& context) {
     return fail(Code::unsupported, "the table of operations has no row for this request");
   }
   const bool admin_only = (row->admin_requests & type_of(request)) != 0;
-  const Access needed = admin_only ? Access::admin : row->access;
-  if (access_of(context.principal) >= needed) return {};
-  return fail(
-      Code::permission_denied,
-      needed == Access::owner
-          ? "this operation is allowed only through the control socket in the data directory"
-          : "etcdserver: permission denied");
+  Access needed = admin_only ? Access::admin : row->access;
+  if (request_as<CreateWatch>(request) != nullptr) needed = std::max(needed, Access::user);
+  const Principal::Kind kind = context.principal.kind;
+  if (needed == Access::anyone || kind == Principal::Kind::owner || kind == Principal::Kind::node) {
+    return {};
+  }
+  if (needed == Access::owner) {
+    return fail(Code::permission_denied,
+                "this operation is allowed only through the control socket in the data directory");
+  }
+  if (kind != Principal::Kind::client) return tl::unexpected(auth::errors::permission_denied);
+  return admit_client(request, context, needed);
 }
 
-std::vector<Stage> standard_stages() {
-  return {authenticate, validate, admit};
+// Deletes and lease renewals are never limited: a role must be able to shrink, and to stay alive.
+Stage limit_rate(RateLimiter& limiter) {
+  return [&limiter](const RequestRef& request, RequestContext& context) -> Result<void> {
+    if (context.policy == nullptr || !context.policy->has_rate_limits()) return {};
+    const auto* command = request_as<kv::Request>(request);
+    const Footprint footprint = footprint_of(request);
+    const auto* txn = command == nullptr ? nullptr : std::get_if<kv::TxnRequest>(command);
+    const bool frees = footprint.frees_space && (txn == nullptr || !footprint.writes.empty());
+    const bool counts = command != nullptr || !footprint.reads.empty() ||
+                        request_as<GetLease>(request) != nullptr ||
+                        request_as<ListLeases>(request) != nullptr;
+    if (frees || !counts) return {};
+    const auto rights = auth::Rights::of(*context.policy, context.principal.caller.get());
+    if (!rights || limiter.take(rights->roles())) return {};
+    return tl::unexpected(auth::errors::rate_exceeded);
+  };
+}
+
+std::vector<Stage> standard_stages(const Security& security) {
+  std::vector<Stage> stages{authenticate(security), validate, admit};
+  if (security.rate_limiter != nullptr) stages.push_back(limit_rate(*security.rate_limiter));
+  return stages;
 }
 
 }  // namespace aspen::pipeline

@@ -16,6 +16,12 @@ class WatchSession {
  public:
   explicit WatchSession(std::shared_ptr<WatchStream> stream) : stream_(std::move(stream)) {}
 
+  // Answers a create request that the pipeline has refused, in order with the other answers.
+  void refuse(const Error& why) {
+    WatchSpec spec;
+    spec.refusal = why;
+    stream_->create(std::move(spec));
+  }
   void cancel(WatchId id) { stream_->cancel(id); }
   void ask_progress() { stream_->ask_progress(); }
   void taken(std::size_t bytes) { stream_->taken(bytes); }

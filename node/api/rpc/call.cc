@@ -7,6 +7,7 @@
 #include "node/api/pipeline/pipeline.h"
 #include "node/api/rpc/open_streams.h"
 #include "node/api/rpc/route.h"
+#include "node/auth/errors.h"
 #include "node/base/assert.h"
 #include "node/wire/etcd_names.h"
 
@@ -42,9 +43,73 @@ Call& Call::start(const Parts& parts, CallMetadata&& metadata, std::string_view 
 void Call::begin(std::string_view request) {
   route_.metrics.on_started();
   route_.metrics.on_received(request.size());
-  if (const Result<void> admitted = pipeline_.start_call(metadata_.context); !admitted) {
-    return end(admitted.error());
+  if (metadata_.connection == nullptr) metadata_.connection = std::make_shared<CallConnection>();
+  admit(request);
+}
+
+void Call::admit(std::string_view request) {
+  const auto admitted = pipeline_.start_call(metadata_.context, &metadata_.connection->login);
+  if (!admitted && pipeline_.is_provisional(admitted.error(), metadata_.context)) {
+    return admit_later(request);
   }
+  find_flow(*std::exchange(metadata_.connection, nullptr));
+  flow_->add(Flow::Total::requests, 1);
+  flow_->add(Flow::Total::received_bytes, request.size());
+  if (!admitted) return end(admitted.error());
+  route_.operation.queues() ? take_turn(request) : serve(request);
+}
+
+void Call::admit_later(std::string_view request) {
+  auto again = [self = self_, copy = std::string(request)](pipeline::RequestContext&& fresh) {
+    self->unless_ended([&] {
+      self->executor_.post([self, copy, fresh] {
+        if (self->ended()) return;
+        self->metadata_.context = fresh;
+        self->admit(copy);
+      });
+    });
+  };
+  pipeline_.refresh(metadata_.context, std::move(again));
+}
+
+void Call::find_flow(CallConnection& connection) {
+  const pipeline::RequestContext& context = metadata_.context;
+  const pipeline::Principal& principal = context.principal;
+  const bool named = principal.named && principal.caller != nullptr && !principal.name().empty();
+  const auth::Caller* caller = named ? principal.caller.get() : nullptr;
+  if (connection.flow == nullptr || connection.flow_of.get() != caller) {
+    FairQueue& queue = route_.shared.queue;
+    const std::string address = context.client == nullptr ? "" : context.client->address;
+    connection.flow = named ? queue.flow(FairQueue::Of::principal, caller->name, started_)
+                            : queue.flow(FairQueue::Of::connection, address, started_);
+    connection.flow_of = named ? principal.caller : nullptr;
+  }
+  flow_ = connection.flow;
+}
+
+void Call::take_turn(std::string_view request) {
+  FairQueue& queue = route_.shared.queue;
+  // A transaction that only reads counts as a write: it is not decoded yet.
+  ticket_ = {flow_.get(), route_.operation.effect == Effect::read ? Lane::read : Lane::write,
+             request.size()};
+  has_turn_ = queue.enter(ticket_);
+  if (has_turn_) return serve(request);
+  // What is posted before the end runs before finish() leaves the queue.
+  auto start = [self = self_, copy = std::string(request)]() mutable {
+    bool posted = false;
+    self->unless_ended([&] {
+      self->executor_.post([self, text = std::move(copy)] {
+        self->has_turn_ = true;
+        if (!self->ended()) self->serve(text);
+      });
+      posted = true;
+    });
+    return posted;
+  };
+  if (!queue.wait(ticket_, std::move(start))) end(Error{Code::overloaded}, etcd_status);
+}
+
+void Call::serve(std::string_view request) {
   if (!unary_) {
     const auto leader =
         metadata_.requires_leader ? pipeline::LeaderNeeded::yes : pipeline::LeaderNeeded::no;
@@ -92,6 +157,7 @@ void Call::receive() {
 
 void Call::on_request(std::string_view message) {
   route_.metrics.on_received(message.size());
+  flow_->add(Flow::Total::received_bytes, message.size());
   handler_->on_request(message);
 }
 
@@ -156,6 +222,8 @@ void Call::written(bool ok) {
   }
   if (!ok) return;
   route_.metrics.on_sent(bytes);
+  flow_->add(Flow::Total::sent_bytes, bytes);
+  streamed_bytes_ += bytes;
   handler_->on_sent();
 }
 
@@ -190,12 +258,26 @@ void Call::finish() {
   if (!unary_ || !response_) {
     status_.metadata.emplace_back(wire::code_metadata, to_string(end_->code));
   }
-  route_.metrics.on_handled(status_.code, route_.shared.clock.now() - started_);
-  executor_.post([this] {
+  const Instant now = route_.shared.clock.now();
+  route_.metrics.on_handled(status_.code, now - started_);
+  executor_.post([this, now] {
     finished_ = true;
+    leave_queue(now);
     if (transport_ == nullptr) return close();
     transport_->finish(status_, response_ ? std::optional(MessageView(*response_)) : std::nullopt);
   });
+}
+
+void Call::leave_queue(Instant now) {
+  if (flow_ == nullptr) return;
+  const std::size_t response_bytes = response_ ? size_bytes(*response_) : 0;
+  flow_->add(Flow::Total::sent_bytes, response_bytes);
+  if (auth::errors::is_denial(*end_) || auth::errors::is_limit(*end_)) {
+    flow_->add(Flow::Total::refused, 1);
+  }
+  if (!has_turn_) return;
+  const Duration took = end_->code == Code::ok ? now - started_ : Duration::zero();
+  route_.shared.queue.leave(ticket_, {now, took, response_bytes + streamed_bytes_});
 }
 
 void Call::stop() {
@@ -220,6 +302,7 @@ void Call::close() {
   executor_.release();
   if (response_) route_.shared.responses.give_back(size_bytes(*response_));
   response_.reset();
+  flow_.reset();
   if (unary_) return;
   route_.shared.streams.remove(*this);
   std::shared_ptr<StreamHandler> handler;

@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "node/api/pipeline/request_context.h"
+#include "node/api/rpc/fair_queue.h"
 #include "node/api/rpc/status.h"
 #include "node/base/bytes.h"
 #include "node/base/error.h"
@@ -78,12 +79,20 @@ class CallTransport {
   ~CallTransport() = default;
 };
 
+// What the calls of one connection share. Thread: the server's.
+struct CallConnection {
+  pipeline::ConnectionLogin login;
+  std::shared_ptr<Flow> flow;  // of the last call
+  auth::CallerPtr flow_of;     // null: the flow is the connection's own
+};
+
 // What the request's headers say.
 struct CallMetadata {
   pipeline::RequestContext context{};  // the call sets its deadline and operation
   std::optional<Duration> timeout{};
   bool requires_leader = false;  // etcd's `hasleader: true`
   bool go_client = false;        // etcd's Go client, which retries by the text of a status
+  std::shared_ptr<CallConnection> connection{};  // null: it shares nothing
 };
 
 class Call final : public std::enable_shared_from_this<Call> {
@@ -136,6 +145,12 @@ class Call final : public std::enable_shared_from_this<Call> {
 
  private:
   void begin(std::string_view request);
+  void admit(std::string_view request);
+  void admit_later(std::string_view request);
+  void find_flow(CallConnection& connection);
+  void take_turn(std::string_view request);
+  void serve(std::string_view request);
+  void leave_queue(Instant now);
   void begin_with_leader(std::string_view request);
   void written(bool ok);
   void close();
@@ -155,7 +170,11 @@ class Call final : public std::enable_shared_from_this<Call> {
   CallTransport* transport_;    // null once detached
   std::shared_ptr<Call> self_;  // until close()
   bool writing_ = false;
-  bool finished_ = false;  // the transport has the end
+  bool finished_ = false;       // the transport has the end
+  std::shared_ptr<Flow> flow_;  // from admission until close()
+  FairQueue::Ticket ticket_;
+  std::size_t streamed_bytes_ = 0;
+  bool has_turn_ = false;  // it has entered the fair queue
 
   mutable std::mutex mutex_;  // guards the rest, until `end_` is set
   std::shared_ptr<StreamHandler> handler_;

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <chrono>
 #include <cstdint>
+#include <memory>
 
 namespace aspen::rpc {
 namespace {
@@ -55,6 +56,8 @@ bool CallHandler::read_timeout() {
 void CallHandler::start_call(std::string_view request) {
   CallMetadata call;
   call.context.client = connection_.client;
+  if (connection_.of_router == nullptr) connection_.of_router = std::make_shared<CallConnection>();
+  call.connection = std::static_pointer_cast<CallConnection>(connection_.of_router);
   // etcd's clients send `token`; its JSON gateway passes on `authorization`.
   std::optional<std::string_view> token = metadata("token");
   if (!token) token = headers_.find("authorization");

@@ -56,6 +56,7 @@ struct Route {
     pipeline::Pipeline& pipeline;
     const Clock& clock;
     OpenStreams& streams;
+    FairQueue& queue;
     ResponseBudget responses;
   };
 

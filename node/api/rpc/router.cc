@@ -27,7 +27,8 @@ bool is_grpc(std::string_view content_type) noexcept {
 Router::Router(const Ports& ports, std::size_t response_bytes_max)
     : ports_(ports),
       streams_(std::make_unique<OpenStreams>(ports.pipeline)),
-      shared_{ports.pipeline, ports.clock, *streams_, ResponseBudget(response_bytes_max)} {}
+      queue_(ports.telemetry),
+      shared_{ports.pipeline, ports.clock, *streams_, queue_, ResponseBudget(response_bytes_max)} {}
 
 Router::~Router() = default;
 

@@ -43,6 +43,8 @@ class Router final : public net::http::Router {
       const net::http::Headers& headers, net::http::Version version,
       net::http::ConnectionState& connection, net::http::RequestHandler::Notify notify) override;
 
+  [[nodiscard]] const FairQueue& fair_queue() const noexcept { return queue_; }
+
   // The server is about to stop: ends all streams and rejects new ones. Unary calls go on.
   void end_streams();
 
@@ -55,6 +57,7 @@ class Router final : public net::http::Router {
 
   const Ports ports_;
   const std::unique_ptr<OpenStreams> streams_;
+  FairQueue queue_;
   Route::Shared shared_;
   std::deque<Route> routes_;
   ByPath grpc_routes_;

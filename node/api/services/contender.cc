@@ -195,10 +195,13 @@ void Contender::watch(const std::string& key_before, kv::Revision revision,
 void Contender::deliver(std::vector<WatchMessage>&& messages) noexcept {
   std::size_t bytes = 0;
   bool changed = false;
+  Error refusal;
   for (const WatchMessage& message : messages) {
     bytes += message.size_bytes();
     changed = changed || !message.events.empty() || message.compact_revision != 0;
+    if (message.refusal.code != Code::ok) refusal = message.refusal;
   }
+  if (refusal.code != Code::ok) return end(refusal);
   {
     const std::lock_guard lock(mutex_);
     if (session_ != nullptr) session_->taken(bytes);

@@ -130,6 +130,7 @@ void ElectionObserver::deliver(std::vector<WatchMessage>&& messages) noexcept {
 
 kv::Revision ElectionObserver::take(const WatchMessage& message) {
   header_.term = std::max(header_.term, message.term);
+  if (message.refusal.code != Code::ok) call_->end(message.refusal);
   // Of a watch that was given up, perhaps.
   if (watched_ == Watched::nothing || message.id != watch_) return look_for_nothing;
   if (message.compact_revision != 0) {

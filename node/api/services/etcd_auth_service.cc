@@ -1,50 +1,193 @@
+#include <optional>
+#include <string>
 #include <string_view>
+#include <utility>
 
 #include "node/api/services/services.h"
+#include "node/auth/errors.h"
+#include "node/base/base64.h"
 
 namespace aspen::services {
 namespace {
 
-constexpr Error not_enabled{Code::failed_precondition, "etcdserver: authentication is not enabled"};
-constexpr Error no_root{Code::failed_precondition, "etcdserver: root user does not exist"};
-constexpr Error no_user{Code::failed_precondition, "etcdserver: user name not found"};
-constexpr Error no_role{Code::failed_precondition, "etcdserver: role name not found"};
-constexpr Error without_users{Code::unsupported, "aspen: users and roles are not supported"};
+namespace auth_pb = etcdserverpb;
+using ChangeKind = auth::Change::Kind;
+using pipeline::AuthView;
+using pipeline::ChangeAuth;
+using pipeline::ReadAuth;
 
-rpc::Handler failing(const Error& error) {
-  return [error](const CallPtr& call, std::string_view) { call->end(error); };
+constexpr Error malformed_hash{Code::invalid_argument,
+                               "etcdserver: hashedPassword must be a bcrypt hash in base64"};
+
+// `convert(request)` gives a ChangeAuth, or the error.
+template <class Request, class Response, class Convert>
+rpc::Handler changing(Convert convert) {
+  return on<Request>([convert](const CallPtr& call, const Request& request) {
+    Result<ChangeAuth> change = convert(request);
+    if (!change) return call->end(change.error());
+    serve<Response>(call, std::move(*change), no_body);
+  });
 }
 
-template <class Response>
-void header_only(const CallPtr& call, std::string_view) {
-  serve<Response>(call, pipeline::GetStatus{}, no_body);
+Result<ChangeAuth> with_hash(auth::Change change, const std::string& encoded) {
+  constexpr std::size_t hash_bytes = 60;
+  change.secret = decode_base64(encoded).value_or("");
+  const bool valid = change.secret.size() == hash_bytes && change.secret.starts_with("$2");
+  if (!encoded.empty() && !valid) return tl::unexpected(malformed_hash);
+  return ChangeAuth{std::move(change)};
+}
+
+Result<ChangeAuth> add_user(const auth_pb::AuthUserAddRequest& request) {
+  const auth::Change change{.kind = ChangeKind::add_user,
+                            .user = request.name(),
+                            .no_password = request.options().no_password()};
+  if (change.no_password) return ChangeAuth{change};
+  const bool hashed = request.password().empty() && !request.hashedpassword().empty();
+  return hashed ? with_hash(change, request.hashedpassword())
+                : ChangeAuth{change, request.password()};
+}
+
+// As in etcd, no password matches after a change to an empty one.
+Result<ChangeAuth> change_password(const auth_pb::AuthUserChangePasswordRequest& request) {
+  const auth::Change change{ChangeKind::change_password, request.name()};
+  if (request.password().empty()) return with_hash(change, request.hashedpassword());
+  return ChangeAuth{change, request.password()};
+}
+
+Result<ChangeAuth> grant_permission(const auth_pb::AuthRoleGrantPermissionRequest& request) {
+  if (!request.has_perm()) return tl::unexpected(auth::errors::permission_not_given);
+  const authpb::Permission& given = request.perm();
+  if (!authpb::Permission::Type_IsValid(given.permtype())) {
+    return tl::unexpected(auth::errors::invalid_management);
+  }
+  return ChangeAuth{
+      {.kind = ChangeKind::grant_permission,
+       .role = request.name(),
+       .permission = {static_cast<auth::Mode>(given.permtype()), given.key(), given.range_end()}}};
+}
+
+Result<ChangeAuth> revoke_permission(const auth_pb::AuthRoleRevokePermissionRequest& request) {
+  return ChangeAuth{{.kind = ChangeKind::revoke_permission,
+                     .role = request.role(),
+                     .permission = {auth::Mode::read, request.key(), request.range_end()}}};
 }
 
 void auth_status(const CallPtr& call, std::string_view) {
-  serve<etcdserverpb::AuthStatusResponse>(call, pipeline::GetStatus{},
-                                          [](const auto&, auto& out) { out.set_authrevision(1); });
+  serve<auth_pb::AuthStatusResponse>(call, ReadAuth{}, [](const AuthView& view, auto& out) {
+    out.set_enabled(view.policy->enabled());
+    out.set_authrevision(view.policy->settings().revision);
+  });
+}
+
+void log_in(const CallPtr& call, const auth_pb::AuthenticateRequest& request) {
+  serve<auth_pb::AuthenticateResponse>(
+      call, pipeline::LogIn{request.name(), request.password()},
+      [](pipeline::Token& token, auto& out) { out.set_token(std::move(token.text)); });
+}
+
+void get_user(const CallPtr& call, const auth_pb::AuthUserGetRequest& request) {
+  submit(call, ReadAuth{ReadAuth::Scope::user, request.name()},
+         [call, name = request.name()](const pipeline::Reply<AuthView>& view) {
+           const auth::User* user = view.body.policy->user(name);
+           if (user == nullptr) return call->end(auth::errors::user_not_found);
+           auth_pb::AuthUserGetResponse out;
+           set_header(view.header, *out.mutable_header());
+           for (const std::string& role : user->roles) out.add_roles(role);
+           respond(*call, out);
+         });
+}
+
+void encode_permissions(const auth::Role& role, auth_pb::AuthRoleGetResponse& out) {
+  const std::vector<auth::Permission> all{{auth::Mode::read_write, "", std::string(1, '\0')}};
+  for (const auth::Permission& each : role.name == auth::root ? all : role.permissions) {
+    authpb::Permission& permission = *out.add_perm();
+    permission.set_permtype(static_cast<authpb::Permission::Type>(each.mode));
+    permission.set_key(each.key);
+    permission.set_range_end(each.range_end);
+  }
+}
+
+void get_role(const CallPtr& call, const auth_pb::AuthRoleGetRequest& request) {
+  submit(call, ReadAuth{ReadAuth::Scope::role, request.role()},
+         [call, name = request.role()](const pipeline::Reply<AuthView>& view) {
+           const auth::Role* role = view.body.policy->role(name);
+           if (role == nullptr) return call->end(auth::errors::role_not_found);
+           auth_pb::AuthRoleGetResponse out;
+           set_header(view.header, *out.mutable_header());
+           encode_permissions(*role, out);
+           respond(*call, out);
+         });
+}
+
+void list_users(const CallPtr& call, std::string_view) {
+  serve<auth_pb::AuthUserListResponse>(call, ReadAuth{ReadAuth::Scope::all},
+                                       [](const AuthView& view, auto& out) {
+                                         for (const auth::User* user : view.policy->users())
+                                           out.add_users(user->name);
+                                       });
+}
+
+void list_roles(const CallPtr& call, std::string_view) {
+  serve<auth_pb::AuthRoleListResponse>(call, ReadAuth{ReadAuth::Scope::all},
+                                       [](const AuthView& view, auto& out) {
+                                         for (const auth::Role* role : view.policy->roles())
+                                           out.add_roles(role->name);
+                                       });
+}
+
+void add_user_routes(const ServiceRoutes& routes) {
+  using namespace etcdserverpb;
+  routes.add("UserAdd", changing<AuthUserAddRequest, AuthUserAddResponse>(add_user));
+  routes.add("UserGet", on<AuthUserGetRequest>(get_user));
+  routes.add("UserList", list_users);
+  routes.add("UserDelete", changing<AuthUserDeleteRequest, AuthUserDeleteResponse>([](auto& m) {
+               return ChangeAuth{{ChangeKind::delete_user, m.name()}};
+             }));
+  routes.add(
+      "UserChangePassword",
+      changing<AuthUserChangePasswordRequest, AuthUserChangePasswordResponse>(change_password));
+  routes.add("UserGrantRole",
+             changing<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>([](auto& m) {
+               return ChangeAuth{{ChangeKind::grant_role, m.user(), m.role()}};
+             }));
+  routes.add("UserRevokeRole",
+             changing<AuthUserRevokeRoleRequest, AuthUserRevokeRoleResponse>([](auto& m) {
+               return ChangeAuth{{ChangeKind::revoke_role, m.name(), m.role()}};
+             }));
+}
+
+void add_role_routes(const ServiceRoutes& routes) {
+  using namespace etcdserverpb;
+  routes.add("RoleAdd", changing<AuthRoleAddRequest, AuthRoleAddResponse>([](auto& m) {
+               return ChangeAuth{{ChangeKind::add_role, {}, m.name()}};
+             }));
+  routes.add("RoleGet", on<AuthRoleGetRequest>(get_role));
+  routes.add("RoleList", list_roles);
+  routes.add("RoleDelete", changing<AuthRoleDeleteRequest, AuthRoleDeleteResponse>([](auto& m) {
+               return ChangeAuth{{ChangeKind::delete_role, {}, m.role()}};
+             }));
+  routes.add(
+      "RoleGrantPermission",
+      changing<AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionResponse>(grant_permission));
+  routes.add("RoleRevokePermission",
+             changing<AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionResponse>(
+                 revoke_permission));
 }
 
 }  // namespace
 
 void add_auth_service(rpc::Router& router) {
   const ServiceRoutes routes{router, pipeline::auth_service};
-  routes.add("AuthEnable", failing(no_root));
-  routes.add("AuthDisable", header_only<etcdserverpb::AuthDisableResponse>);
+  routes.add("AuthEnable", [](const CallPtr& call, std::string_view) {
+    serve<auth_pb::AuthEnableResponse>(call, ChangeAuth{{ChangeKind::enable}}, no_body);
+  });
+  routes.add("AuthDisable", [](const CallPtr& call, std::string_view) {
+    serve<auth_pb::AuthDisableResponse>(call, ChangeAuth{{ChangeKind::disable}}, no_body);
+  });
   routes.add("AuthStatus", auth_status);
-  routes.add("Authenticate", failing(not_enabled));
-  routes.add("UserAdd", failing(without_users));
-  routes.add("UserList", header_only<etcdserverpb::AuthUserListResponse>);
-  for (const char* method :
-       {"UserGet", "UserDelete", "UserChangePassword", "UserGrantRole", "UserRevokeRole"}) {
-    routes.add(method, failing(no_user));
-  }
-  routes.add("RoleAdd", failing(without_users));
-  routes.add("RoleList", header_only<etcdserverpb::AuthRoleListResponse>);
-  for (const char* method :
-       {"RoleGet", "RoleDelete", "RoleGrantPermission", "RoleRevokePermission"}) {
-    routes.add(method, failing(no_role));
-  }
+  routes.add("Authenticate", on<auth_pb::AuthenticateRequest>(log_in));
+  add_user_routes(routes);
+  add_role_routes(routes);
 }
 
 }  // namespace aspen::services

@@ -54,9 +54,8 @@ void add_election_service(rpc::Router& router);
 // it has no name and no client address, as in etcd.
 void add_cluster_service(rpc::Router& router, const Environment& environment);
 void add_maintenance_service(rpc::Router& router, Environment& environment);
-// Answers as an etcd without users does. Clients that have a password ask for a token first, and go
-// on without one when they hear that authentication is not enabled.
 void add_auth_service(rpc::Router& router);
+void add_access_service(rpc::Router& router);
 void add_aspen_cluster_service(rpc::Router& router, Environment& environment);
 void add_actors_service(rpc::Router& router, const Environment& environment);
 // SERVING while the node is live, for the whole server ("") and for each service.

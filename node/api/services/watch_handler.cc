@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "etcd/rpc.pb.h"
+#include "node/api/pipeline/audit.h"
+#include "node/api/rpc/status.h"
 #include "node/base/assert.h"
 
 namespace aspen::services {
@@ -43,6 +45,12 @@ rpc::Message encode_watch(const pipeline::Header& header, const WatchMessage& me
   head.set_canceled(message.cancelled);
   head.set_compact_revision(message.compact_revision);
   head.set_cancel_reason(message.reason);
+  if (message.refusal.code != Code::ok) {
+    // As etcd's Go code prints a status: clients match this text.
+    const rpc::Status status = rpc::etcd_status(message.refusal);
+    head.set_cancel_reason(std::string("rpc error: code = ") + rpc::code_name(status.code) +
+                           " desc = " + status.text);
+  }
   head.set_fragment(message.fragment);
   rpc::Message parts;
   Writer small;
@@ -93,15 +101,27 @@ void WatchHandler::on_request(std::string_view message) {
   }
   ASPEN_ASSERT(watches != nullptr);  // requests come when it is open, and before it is closed
   if (request.has_create_request()) {
-    WatchSpec spec = to_spec(std::move(*request.mutable_create_request()));
-    const auto created =
-        call_->pipeline().create_watch(*watches, std::move(spec), call_->context());
-    if (!created) return call_->end(created.error());
-  } else if (request.has_cancel_request()) {
+    return create(watches, to_spec(std::move(*request.mutable_create_request())), call_->context());
+  }
+  if (request.has_cancel_request()) {
     watches->cancel(request.cancel_request().watch_id());
   } else if (request.has_progress_request()) {
     watches->ask_progress();
   }
+  call_->receive();
+}
+
+void WatchHandler::create(const std::shared_ptr<pipeline::WatchSession>& watches,
+                          const WatchSpec& spec, const pipeline::RequestContext& context) {
+  const pipeline::Pipeline& requests = call_->pipeline();
+  const Result<void> created = requests.create_watch(*watches, spec, context);
+  if (!created && requests.is_provisional(created.error(), context)) {
+    return requests.refresh(context, [self = shared_from_this(), watches, spec](auto&& fresh) {
+      self->create(watches, spec, fresh);
+    });
+  }
+  if (!created && !pipeline::is_refusal(created.error())) return call_->end(created.error());
+  if (!created) watches->refuse(created.error());
   call_->receive();
 }
 

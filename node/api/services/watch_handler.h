@@ -36,6 +36,9 @@ class WatchHandler final : public rpc::StreamHandler,
   void end(const Error& error) noexcept override { call_->end(error); }
 
  private:
+  // Asks for the next request when it is done.
+  void create(const std::shared_ptr<pipeline::WatchSession>& watches, const WatchSpec& spec,
+              const pipeline::RequestContext& context);
   void send_first();  // precondition: the lock is held
 
   const CallPtr call_;

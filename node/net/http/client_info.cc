@@ -73,7 +73,8 @@ ClientInfo client_info(int socket, const SSL* ssl) {
   if (known && !control) text = to_text(address);
   const tls::CertificatePtr certificate(ssl == nullptr ? nullptr
                                                        : ::SSL_get1_peer_certificate(ssl));
-  return {std::move(text), control, names_of(certificate)};
+  const bool asked = ssl != nullptr && (::SSL_get_verify_mode(ssl) & SSL_VERIFY_PEER) != 0;
+  return {std::move(text), control, names_of(certificate), asked && certificate == nullptr};
 }
 
 }  // namespace aspen::net::http

@@ -50,8 +50,9 @@ struct ConnectionState {
   std::shared_ptr<const ClientInfo> client;
   std::function<void()> on_output;  // there is something to write
   Instant now{};
-  std::size_t held_bytes = 0;  // its share of ServerState::held_bytes
-  bool closing = false;        // set by a handler: the client should reconnect elsewhere
+  std::size_t held_bytes = 0;         // its share of ServerState::held_bytes
+  bool closing = false;               // set by a handler: the client should reconnect elsewhere
+  std::shared_ptr<void> of_router{};  // whatever the router's handlers keep between requests
 };
 
 // A share of the server's memory budget.

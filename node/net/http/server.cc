@@ -326,7 +326,8 @@ Result<std::unique_ptr<Server>> Server::open(const Options& options, const Ports
   }
   Loop& loop = *common.loops.front();
   if (ports.certificates != nullptr) {
-    Result<std::unique_ptr<TlsAcceptor>> tls = TlsAcceptor::make(*ports.certificates, ports.log);
+    Result<std::unique_ptr<TlsAcceptor>> tls =
+        TlsAcceptor::make(*ports.certificates, ports.log, options.certificate_optional);
     if (!tls) return tl::unexpected(tls.error());
     common.tls = std::move(*tls);
   }

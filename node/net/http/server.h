@@ -35,6 +35,7 @@ class Server {
     std::size_t held_bytes_max = SIZE_MAX;  // see ServerState
     // The first accepts, and gives each connection to the one that has the fewest.
     std::size_t threads = 1;
+    bool certificate_optional = false;  // although there is a client CA
   };
   // All outlive the server.
   struct Ports {

@@ -63,15 +63,19 @@ Result<tls::SslContextPtr> make_context(const Certificates& certificates, bool m
 
 }  // namespace
 
-TlsAcceptor::TlsAcceptor(CertificateSource& source, LogSink* log)
-    : source_(source), log_(log), mutual_(!source.current()->ca.empty()) {}
+TlsAcceptor::TlsAcceptor(CertificateSource& source, LogSink* log, bool certificate_optional)
+    : source_(source),
+      log_(log),
+      mutual_(!source.current()->ca.empty()),
+      certificate_optional_(certificate_optional) {}
 
 TlsAcceptor::~TlsAcceptor() {
   source_.set_listener({});
 }
 
-Result<std::unique_ptr<TlsAcceptor>> TlsAcceptor::make(CertificateSource& source, LogSink* log) {
-  std::unique_ptr<TlsAcceptor> made(new TlsAcceptor(source, log));
+Result<std::unique_ptr<TlsAcceptor>> TlsAcceptor::make(CertificateSource& source, LogSink* log,
+                                                       bool certificate_optional) {
+  std::unique_ptr<TlsAcceptor> made(new TlsAcceptor(source, log, certificate_optional));
   // First of all: a renewal that comes in between is used twice, and not forgotten.
   source.set_listener([raw = made.get()] {
     const Result<void> renewed = raw->renew();
@@ -86,6 +90,8 @@ Result<void> TlsAcceptor::renew() {
   const std::lock_guard lock(mutex_);
   Result<tls::SslContextPtr> context = make_context(*source_.current(), mutual_);
   if (!context) return tl::unexpected(context.error());
+  if (mutual_ && certificate_optional_)
+    ::SSL_CTX_set_verify(context->get(), SSL_VERIFY_PEER, nullptr);
   context_ = std::move(*context);
   return {};
 }

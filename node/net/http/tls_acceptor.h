@@ -1,7 +1,7 @@
 // The TLS configuration of a server: 1.2 and newer, HTTP/2 and HTTP/1.1 by ALPN, with the
 // certificates that their source has at the time: new connections get what is current, existing
 // ones go on. Clients must show a certificate of the bundle's CAs if the source had a bundle at the
-// start.
+// start. Where that is optional, a certificate that is sent must still be valid.
 //
 // Owner: the server. Thread: any; renewals come on one of the source.
 #pragma once
@@ -22,7 +22,8 @@ class TlsAcceptor {
   // The source outlives it; `log` may be null. Possible errors: invalid_argument (OpenSSL refuses
   // the certificates; detail: its error).
   [[nodiscard]] static Result<std::unique_ptr<TlsAcceptor>> make(CertificateSource& source,
-                                                                 LogSink* log);
+                                                                 LogSink* log,
+                                                                 bool certificate_optional = false);
   ~TlsAcceptor();
   TlsAcceptor(const TlsAcceptor&) = delete;
   TlsAcceptor& operator=(const TlsAcceptor&) = delete;
@@ -31,12 +32,13 @@ class TlsAcceptor {
   [[nodiscard]] tls::SslPtr accept();
 
  private:
-  TlsAcceptor(CertificateSource& source, LogSink* log);
+  TlsAcceptor(CertificateSource& source, LogSink* log, bool certificate_optional);
   [[nodiscard]] Result<void> renew();
 
   CertificateSource& source_;
   LogSink* log_;
   const bool mutual_;
+  const bool certificate_optional_;
   std::mutex mutex_;            // guards the rest
   tls::SslContextPtr context_;  // connections hold the one that they began with
 };

@@ -73,13 +73,13 @@ RaftActor::RaftActor(const ReplicaPorts& ports, const ReplicaOptions& options)
                   [this](const Member& member, const wire::Assign& a) { assign(member, a); }}),
       hand_overs_({consensus_, place_, ports_.memory->draining, [this] { publish_health(); },
                    ports.log, gauges_->disk_lag, gauges_->slow_disk_transfers}),
-      admission_(
-          {consensus_, place_, feed_, lease_clock_, ports_.memory->peer_formats, disk_, quota_}),
+      admission_({consensus_, place_, feed_, lease_clock_, ports_.memory->peer_formats, disk_,
+                  quota_, *ports_.policy}),
       proposals_(
           {consensus_, place_, admission_, lease_clock_, ports.log, gauges_->proposals_failed}),
-      renewals_(proposals_),
+      renewals_(proposals_, *ports_.policy),
       reads_(consensus_, place_, ports_.memory->freshness, gauges_->slow_reads),
-      controls_({consensus_, place_, search_, service_,
+      controls_({consensus_, place_, search_, service_, *ports_.policy,
                  [this](std::uint64_t sequence, const std::string& address, Duration within) {
                    probe(sequence, address, within);
                  }}) {

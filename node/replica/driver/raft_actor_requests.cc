@@ -128,6 +128,11 @@ void RaftActor::on(ForwardRefused&& message, Context&) noexcept {
 void RaftActor::on(ControlReceived&& message, Context&) noexcept {
   const wire::Control& control = message.control;
   const ControlService::Asker asker{message.from.id, control.origin, control.sequence};
+  // The sender has not applied the enabling of auth, so it could not check its caller. It tries
+  // again, and checks each time.
+  if (ports_.policy->enabled() && !control.authorized) {
+    return deliver({asker, membership::ControlRefusal{{}, membership::Objection::busy}});
+  }
   if (auto outcome = service_.serve(asker, control)) deliver({asker, std::move(*outcome)});
 }
 

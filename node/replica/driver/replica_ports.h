@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "node/auth/policy_board.h"
 #include "node/base/limits.h"
 #include "node/kv/recent_keys.h"
 #include "node/port/clock.h"
@@ -60,6 +61,8 @@ struct ReplicaPorts {
   // Of the log's disk. Null: the log is on the disk of the data directory.
   std::function<std::uint64_t()> log_free_bytes = {};
   std::shared_ptr<ReplicaMemory> memory = std::make_shared<ReplicaMemory>();
+  // The applier publishes there. The request pipeline needs the same one.
+  std::shared_ptr<auth::PolicyBoard> policy = std::make_shared<auth::PolicyBoard>();
 };
 
 struct ReplicaOptions {

@@ -26,8 +26,10 @@ std::optional<Code> Admission::leader_refusal(const kv::CommandTraits& traits) c
   if (traits.uses_lease_clock && !parts_.leases.rules()) return Code::unavailable;
   // A lease in the state proves that the cluster has committed that format, so leases go on while
   // a member is down that this leader has never heard. It proves nothing about a later format.
-  const std::uint8_t proven =
+  // Users and roles prove theirs likewise.
+  std::uint8_t proven =
       parts_.leases.in_use() ? kv::command_format_leases : kv::command_format_first;
+  if (parts_.policy.in_use()) proven = kv::command_format_auth;
   if (traits.format <= proven) return std::nullopt;
   const PeerFormats::Support support = parts_.formats.support(
       parts_.consensus.core->config(), parts_.place.identity.self.id, traits.format);

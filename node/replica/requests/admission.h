@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "node/auth/policy_board.h"
 #include "node/base/error.h"
 #include "node/kv/command.h"
 #include "node/replica/driver/consensus.h"
@@ -30,6 +31,7 @@ class Admission {
     const PeerFormats& formats;
     DiskRoom& disk;
     const Quota& quota;
+    const auth::PolicyBoard& policy;
   };
   // `internal`: the replica's own writes, such as the lease clock's.
   enum class Source : std::uint8_t { client, internal, forwarded };
@@ -43,6 +45,7 @@ class Admission {
   // On the leader, before each attempt to propose: the members may have changed since admit().
   // `unavailable`: try again later; `unsupported`: a member lacks the command's format.
   [[nodiscard]] std::optional<Code> leader_refusal(const kv::CommandTraits& traits) const noexcept;
+  [[nodiscard]] bool auth_enabled() const noexcept { return parts_.policy.enabled(); }
 
  private:
   const Parts parts_;

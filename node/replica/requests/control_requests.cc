@@ -71,7 +71,8 @@ void ControlRequests::add(Control&& message, Responder&& responder) noexcept {
   const std::string address = probes ? added->peer_address : std::string();
   const Duration left = message.deadline - parts_.consensus.now();
   const std::uint64_t sequence = requests_.add(
-      {Asked{std::move(message.what), std::move(responder)}, message.deadline, Term(), probes});
+      {Asked{std::move(message.what), std::move(responder), std::move(message.caller)},
+       message.deadline, Term(), probes});
   if (probes) return parts_.probe(sequence, address, std::min<Duration>(left, probe_time_max));
   route(sequence);
 }
@@ -123,6 +124,10 @@ void ControlRequests::route(std::uint64_t sequence) noexcept {
   if (!consensus.core.has_value() || parts_.place.identity.removed) return;
   const raft::SoftState soft = consensus.core->soft();
   if (soft.leader.value == 0) return;
+  const auth::PolicyPtr policy = parts_.policy.current();
+  const Result<void> allowed =
+      auth::authorize(*policy, request->what.caller.get(), {.admin = true});
+  if (!allowed) return requests_.take(sequence)->what.responder.fail(allowed.error());
   request->given = soft.term;
   if (soft.role == raft::RoleState::leader) {
     auto outcome = parts_.service.serve({NodeId(), consensus.boot, sequence}, request->what.what);
@@ -130,7 +135,7 @@ void ControlRequests::route(std::uint64_t sequence) noexcept {
     return;
   }
   const wire::Control control{consensus.boot, sequence, to_ms(request->deadline - consensus.now()),
-                              request->what.what};
+                              request->what.what, policy->enabled()};
   consensus.cast(soft.leader, wire::cast_control, wire::encode(control));
 }
 

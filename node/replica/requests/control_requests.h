@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "node/auth/policy_board.h"
 #include "node/replica/driver/consensus.h"
 #include "node/replica/members/control_service.h"
 #include "node/replica/members/leader_search.h"
@@ -26,6 +27,7 @@ class ControlRequests {
     const Place& place;
     const LeaderSearch& search;
     ControlService& service;
+    const auth::PolicyBoard& policy;
     // Asks who is at the address of a new member; answered by probed(sequence, reply) or never.
     std::function<void(std::uint64_t sequence, const std::string& address, Duration within)> probe;
   };
@@ -52,6 +54,7 @@ class ControlRequests {
   struct Asked {
     ControlService::Ask what;
     Responder responder;
+    auth::CallerPtr caller;
     std::optional<membership::ControlRefusal> last_refusal{};
   };
   using Request = LeaderRequests<Asked>::Request;

@@ -27,6 +27,18 @@ Error error_of_refusal(Code code, const kv::CommandTraits& traits) {
   return Error{code, "refused by the leader"};
 }
 
+// While auth is enabled, the state machine refuses a command without a caller.
+void name_node_as_caller(Propose& message) {
+  Reader request(message.request.view());
+  if (mutant_active(Mutant::client_write_trusted) && message.from_client) {
+    if (!message.traits || message.traits->format < kv::command_format_auth) return;
+    static_cast<void>(request.u8());
+    static_cast<void>(request.bytes());
+  }
+  message.request = Bytes(kv::encode_caller({.trusted = true}).append(request.rest()));
+  message.traits.reset();
+}
+
 // A new member, to which the cluster's data is on its way.
 constexpr Error error_joining{Code::uninitialised,
                               "etcdserver: this member has no data yet: ask another one"};
@@ -39,6 +51,8 @@ Proposals::Proposals(const Parts& parts)
       forwarded_(limits::requests_pending_max) {}
 
 void Proposals::add(Propose&& message, CommandResponder&& responder) noexcept {
+  const bool own = !message.from_client || mutant_active(Mutant::client_write_trusted);
+  if (own && parts_.admission.auth_enabled()) name_node_as_caller(message);
   const Result<kv::CommandTraits> traits =
       message.traits ? *message.traits : kv::decode_traits(message.request.view());
   if (!traits) return refuse(std::move(responder), error_malformed);

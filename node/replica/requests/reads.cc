@@ -37,16 +37,17 @@ void Reads::add(Read&& message, ReadResponder&& responder) noexcept {
   const std::uint64_t bytes = size_bytes(message.operation);
   if (linearizable_.full(bytes)) return responder.fail(error_overloaded);
   const Instant deadline = message.deadline;
-  route(linearizable_.add(
-      {Linearizable{std::move(message.operation), consensus_.now(), std::move(responder)},
-       deadline},
-      bytes));
+  route(linearizable_.add({Linearizable{std::move(message.operation), consensus_.now(),
+                                        std::move(responder), std::move(message.caller)},
+                           deadline},
+                          bytes));
 }
 
 void Reads::add_local(LocalRead&& message, ReadResponder&& responder) noexcept {
   if (const std::optional<Error> why = stale()) return responder.fail(*why);
   if (place_.corrupt() && is_of_data(message.operation)) return responder.fail(error_corrupt);
-  local_.push_back({std::move(message.operation), std::move(responder), message.deadline});
+  local_.push_back({std::move(message.operation), std::move(responder), message.deadline,
+                    std::move(message.caller)});
 }
 
 std::optional<Error> Reads::distrusted() const noexcept {
@@ -104,8 +105,8 @@ ExecuteReads Reads::take_granted(const std::vector<raft::ReadGrant>& grants) noe
     if (consensus_.now() - read.arrived > slow_read) slow_.add(1);
     freshness_.answers_at(each.index);
     granted.index = std::max(granted.index, each.index);
-    granted.reads.push_back(
-        {std::move(read.operation), std::move(read.responder), request->deadline});
+    granted.reads.push_back({std::move(read.operation), std::move(read.responder),
+                             request->deadline, std::move(read.caller)});
   }
   return granted;
 }

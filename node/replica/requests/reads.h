@@ -56,6 +56,7 @@ class Reads {
     ReadOperation operation;
     Instant arrived;
     ReadResponder responder;
+    auth::CallerPtr caller;
   };
   using Request = LeaderRequests<Linearizable>::Request;
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "node/auth/errors.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/kv/command.h"
@@ -20,27 +21,41 @@ void answer(std::vector<Renewals::Responder>& responders, const Result<CommandRe
   const auto& response = std::get<kv::LeaseRenewResponse>(reply->response);
   ASPEN_ASSERT(response.ttls_s.size() == responders.size());
   for (std::size_t i = 0; i < responders.size(); ++i) {
-    responders[i].reply(LeaseRenewed{reply->header, response.ttls_s[i]});
+    if (response.ttls_s[i] == kv::LeaseRenewResponse::denied) {
+      responders[i].fail(auth::errors::permission_denied);
+    } else {
+      responders[i].reply(LeaseRenewed{reply->header, response.ttls_s[i]});
+    }
   }
 }
 
 }  // namespace
 
 void Renewals::add(const RenewLease& message, Responder&& responder) noexcept {
-  if (ids_.size() == limits::lease_renewals_max) propose();
-  deadline_ = ids_.empty() ? message.deadline : std::max(deadline_, message.deadline);
-  ids_.push_back(message.id);
-  responders_.push_back(std::move(responder));
-  ASPEN_ASSERT(ids_.size() == responders_.size());
-  ASPEN_ASSERT(ids_.size() <= limits::lease_renewals_max);
+  const auth::Caller node{.trusted = true};
+  std::string caller;
+  if (policy_.enabled()) caller = kv::encode_caller(message.caller ? *message.caller : node);
+  Batch& batch = batches_[caller];
+  if (batch.ids.size() == limits::lease_renewals_max) propose(caller, std::exchange(batch, {}));
+  batch.deadline = std::max(batch.deadline, message.deadline);
+  batch.ids.push_back(message.id);
+  batch.responders.push_back(std::move(responder));
+  ASPEN_ASSERT(batch.ids.size() == batch.responders.size());
+  ASPEN_ASSERT(batch.ids.size() <= limits::lease_renewals_max);
 }
 
 void Renewals::propose() noexcept {
-  if (ids_.empty()) return;
-  const Bytes request(kv::encode_request(kv::LeaseRenewRequest{std::exchange(ids_, {})}));
-  auto answered = [responders = std::exchange(responders_, {})](
-                      Result<CommandReply>&& reply) mutable { answer(responders, reply); };
-  proposals_.add({request, deadline_}, CommandResponder::calling(std::move(answered)));
+  if (batches_.empty()) return;
+  for (auto& [caller, batch] : std::exchange(batches_, {})) propose(caller, std::move(batch));
+}
+
+void Renewals::propose(const std::string& caller, Batch&& batch) noexcept {
+  const Bytes request(caller + kv::encode_request(kv::LeaseRenewRequest{std::move(batch.ids)}));
+  auto answered = [responders = std::move(batch.responders)](Result<CommandReply>&& reply) mutable {
+    answer(responders, reply);
+  };
+  proposals_.add({.request = request, .deadline = batch.deadline, .from_client = true},
+                 CommandResponder::calling(std::move(answered)));
 }
 
 }  // namespace aspen::replica

@@ -5,6 +5,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/kv/footprint.h"
 #include "node/replica/errors.h"
 #include "node/replica/log/disk_metrics.h"
 #include "node/replica/mutants.h"
@@ -20,12 +21,23 @@ constexpr std::uint64_t ticks_per_measurement = 10;
 constexpr std::size_t clean_rows = 512;
 constexpr std::size_t entries_per_batch = 1024;
 
+// The Reader checks the keys of leases.
+auth::Footprint keys_of(const ReadOperation& operation) {
+  if (const auto* range = std::get_if<kv::RangeRequest>(&operation))
+    return kv::footprint_of(*range);
+  if (const auto* txn = std::get_if<kv::TxnRequest>(&operation)) return kv::footprint_of(*txn);
+  return {.admin = std::holds_alternative<HashKvRead>(operation) ||
+                   std::holds_alternative<HashRead>(operation) ||
+                   std::holds_alternative<DigestRead>(operation)};
+}
+
 }  // namespace
 
 Applier::Applier(Parts parts)
     : parts_(std::move(parts)),
       apply_seconds_(apply_seconds_of(parts_.telemetry)),
-      lease_metrics_(parts_.telemetry) {
+      lease_metrics_(parts_.telemetry),
+      role_metrics_(parts_.telemetry) {
   ASPEN_ASSERT(parts_.log != nullptr);
   ASPEN_ASSERT(!parts_.readers.empty());
   while (scans_.size() < parts_.readers.size()) scans_.push_back(std::make_shared<char>());
@@ -44,6 +56,7 @@ Result<void> Applier::pre_start(Context& context) noexcept {
     return tl::unexpected<Error>(store.error());
   }
   store_.emplace(std::move(*store));
+  publish_policy();
   lease_commands_ = 1;  // those before the start
   lease_metrics_.leases.set(static_cast<double>(store_->leases()));
   committed_ = store_->applied().index;
@@ -164,6 +177,7 @@ bool Applier::apply_once(Context& context) noexcept {
   }
   // First, so that whoever is answered and then begins to watch is not told his own change.
   tell_watches(std::move(applied->history));
+  publish_policy();
   if (!waiting_.empty() && waiting_.front().index <= store_->applied().index) {
     report_before_first_answer(context);
   }
@@ -175,12 +189,20 @@ bool Applier::apply_once(Context& context) noexcept {
 // What finds no room is told by the next tick, without the changes: they are on the disk.
 void Applier::tell_watches(kv::History&& history) noexcept {
   if (!tells_ || damaged_) return;
-  const Told now{store_->revision(), store_->compact_revision()};
+  const auth::PolicyPtr& policy = store_->auth().policy;
+  const Told now{store_->revision(), store_->compact_revision(), policy->settings().version()};
   if (now == told_) return;
   if (parts_.watches.tell(
-          StateChanged{std::move(history), now.revision, now.compacted, parts_.clock.now()})) {
+          StateChanged{std::move(history), now.revision, now.compacted, parts_.clock.now(),
+                       now.policy_version == told_.policy_version ? nullptr : policy})) {
     told_ = now;
   }
+}
+
+void Applier::publish_policy() noexcept {
+  if (published_ == store_->auth().policy) return;
+  published_ = store_->auth().policy;
+  parts_.policy->publish(published_);
 }
 
 void Applier::on(TellWatches&&, Context&) noexcept {
@@ -281,6 +303,16 @@ void Applier::serve(std::vector<PendingRead>& reads, const ExecuteReads& asked) 
 
 // A read of one key is done here; whatever may take longer gets a snapshot of its own.
 void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept {
+  const auth::Policy& policy = *store_->auth().policy;
+  if (policy.enabled() && !mutant_active(Mutant::read_not_checked)) {
+    const auto allowed = auth::authorize(policy, read.caller.get(), keys_of(read.operation));
+    if (!allowed) return read.responder.fail(allowed.error());
+  }
+  if (const auto* users = std::get_if<AuthRead>(&read.operation)) {
+    kv::AuthState state{store_->auth().policy};
+    if (users->with_usage) state.usage = store_->auth().usage;
+    return read.responder.reply(ReadReply{header(asked.term), std::move(state)});
+  }
   if (std::holds_alternative<MembersRead>(read.operation)) {
     const Config config = asked.config == nullptr ? Config{} : *asked.config;
     return read.responder.reply(ReadReply{header(asked.term), config});
@@ -297,6 +329,7 @@ void Applier::delegate(PendingRead&& read, Term term) noexcept {
   // The first of the least busy: a client that reads page after page stays with one reader's cache.
   const auto least = std::ranges::min_element(scans_, {}, &ScanToken::use_count);
   ScanRead scan{parts_.state.snapshot(), std::move(read), header(term), *least};
+  if (store_->auth().policy->enabled()) scan.policy = store_->auth().policy;
   const auto reader = static_cast<std::size_t>(least - scans_.begin());
   const Result<void> sent = parts_.readers[reader].tell(std::move(scan));
   if (!sent) scan.read.responder.fail(sent.error());  // NOLINT(bugprone-use-after-move)
@@ -310,7 +343,10 @@ void Applier::on(ApplierTick&&, Context& context) noexcept {
   tell_watches({});
   stalled_ = false;
   ++ticks_;
-  if (ticks_ % ticks_per_measurement == 0) sizes_ = parts_.state.sizes();
+  if (ticks_ % ticks_per_measurement == 0) {
+    sizes_ = parts_.state.sizes();
+    role_metrics_.update(store_->auth());
+  }
   const Result<LogId> durable = store_->applied_durable();
   if (!durable) {
     ASPEN_MAYBE(retry_later(durable.error()));

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "node/actor/actor.h"
+#include "node/auth/policy_board.h"
 #include "node/kv/store.h"
 #include "node/port/clock.h"
 #include "node/port/fatal.h"
@@ -27,6 +28,7 @@
 #include "node/replica/state/defragmenter.h"
 #include "node/replica/state/flush_pace.h"
 #include "node/replica/state/lease_metrics.h"
+#include "node/replica/state/role_metrics.h"
 
 namespace aspen::replica {
 
@@ -47,6 +49,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
     ClusterId cluster;
     NodeId self;
     std::size_t recent_keys_bytes = kv::RecentKeys::bytes_default;
+    std::shared_ptr<auth::PolicyBoard> policy = std::make_shared<auth::PolicyBoard>();
   };
   explicit Applier(Parts parts);
 
@@ -69,6 +72,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   struct Told {
     kv::Revision revision = 0;
     kv::Revision compacted = 0;
+    std::uint64_t policy_version = 0;
     friend bool operator==(const Told&, const Told&) noexcept = default;
   };
   // To the RaftActor.
@@ -87,6 +91,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   [[nodiscard]] bool load_more() noexcept;
   [[nodiscard]] bool apply_once(Context& context) noexcept;
   void tell_watches(kv::History&& history) noexcept;
+  void publish_policy() noexcept;
   void answer(std::vector<kv::CommandResult>& results) noexcept;
   void answer_one(Waiting&& waiting, Result<kv::Response>&& response) noexcept;
   void answer_cleaned() noexcept;
@@ -113,6 +118,8 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   Parts parts_;
   Histogram& apply_seconds_;
   LeaseMetrics lease_metrics_;
+  RoleMetrics role_metrics_;
+  auth::PolicyPtr published_;
   std::optional<kv::Store> store_;  // absent: the state was damaged at the start
   Index committed_;                 // may be applied up to here
   std::deque<Entry> entries_;       // contiguous, the next ones after what is applied, if loaded

@@ -58,6 +58,8 @@ bool Applier::install(const InstallState& message, StateInstalled& done) noexcep
     return false;
   }
   store_.emplace(std::move(*store));
+  tell_watches({});
+  publish_policy();
   ++lease_commands_;  // those within the snapshot
   ASPEN_ASSERT(store_->applied() == message.id);
   skip_to_installed();

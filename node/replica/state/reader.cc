@@ -1,5 +1,6 @@
 #include "node/replica/state/reader.h"
 
+#include <span>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -33,6 +34,7 @@ struct Execute {
   }
   Result<ReadResult> operator()(const HashRead&) const { return widen(snapshot.hash()); }
   Result<ReadResult> operator()(const MembersRead&) const { ASPEN_UNREACHABLE(); }
+  Result<ReadResult> operator()(const AuthRead&) const { ASPEN_UNREACHABLE(); }
   Result<ReadResult> operator()(const LeaseRead& read) const {
     return widen(snapshot.lease(read.id, read.now_ms, read.with_keys));
   }
@@ -46,6 +48,20 @@ struct Execute {
     return widen(snapshot.digest(part));
   }
 };
+
+// As in etcd, a caller sees the keys of a lease, or the list of leases, only if it may read all of
+// their keys.
+Result<void> permit_leases(const ScanRead& scan, const kv::Snapshot& state,
+                           const ReadResult& read) {
+  std::span<const kv::LeaseId> ids;
+  if (const auto* list = std::get_if<kv::LeaseList>(&read)) ids = list->ids;
+  const auto* lease = std::get_if<kv::LeaseView>(&read);
+  if (lease != nullptr && !lease->keys.empty()) ids = {&lease->id, 1};
+  if (scan.policy == nullptr || ids.empty()) return {};
+  return auth::Rights::of(*scan.policy, scan.read.caller.get()).and_then([&](const auto& rights) {
+    return state.permit_lease_reads(rights, ids);
+  });
+}
 
 }  // namespace
 
@@ -68,6 +84,10 @@ void Reader::on(ScanRead&& message, Context& context) noexcept {
   ASPEN_ASSERT(!snapshot || snapshot->revision() == message.header.revision);
   Result<ReadResult> result =
       snapshot.and_then([&](const auto& state) { return execute(message.read.operation, state); });
+  if (const auto allowed = result ? permit_leases(message, *snapshot, *result) : Result<void>();
+      !allowed) {
+    result = tl::unexpected(allowed.error());
+  }
   if (parts_.clock.now() - start > slow_read) slow_reads_.add(1);
   message.token.reset();  // the reply may bring the next page at once
   if (!result) report_if_damage(parts_.state, result.error());

@@ -29,6 +29,9 @@ struct Watches::Watch {
   bool busy = false;            // was told something since
   std::vector<Bytes> events{};  // to be sent
   Revision last_event = 0;      // of them
+
+  auth::CallerPtr caller{};
+  std::vector<auth::RoleId> roles{};  // whose limits it counts against
 };
 
 struct Watches::Stream {

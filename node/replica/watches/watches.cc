@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/auth/errors.h"
+#include "node/auth/rights.h"
 #include "node/base/assert.h"
 #include "node/kv/errors.h"
 #include "node/replica/mutants.h"
@@ -106,20 +108,63 @@ void Watches::send(Stream& stream, WatchMessage&& message) {
 
 // ---- requests
 
-void Watches::refuse(Stream& stream, const char* reason) {
+void Watches::refuse(Stream& stream, const char* reason, const Error& refusal) {
   WatchMessage message{watch_id_none, revision_};
+  message.refusal = refusal;
   message.created = true;
   message.cancelled = true;
   message.reason = reason;
   send(stream, std::move(message));
 }
 
+Result<std::vector<auth::RoleId>> Watches::admit(const WatchSpec& spec) const {
+  const Result<auth::Rights> rights = auth::Rights::of(*policy_, spec.caller.get());
+  if (!rights) return tl::unexpected(rights.error());
+  if (!rights->covers(auth::Mode::read, {spec.key, spec.range_end})) {
+    return tl::unexpected(auth::errors::permission_denied);
+  }
+  std::vector<auth::RoleId> roles;
+  for (const auth::Role* role : rights->roles()) {
+    const auto open = watches_by_role_.find(role->id);
+    const std::uint64_t most = role->limits.watches;
+    if (most > 0 && open != watches_by_role_.end() && open->second >= most) {
+      return tl::unexpected(auth::errors::watches_exceeded);
+    }
+    roles.push_back(role->id);
+  }
+  return roles;
+}
+
+void Watches::follow(auth::PolicyPtr policy) {
+  const bool withdrawn = policy->withdrawn_at() != policy_->withdrawn_at();
+  policy_ = std::move(policy);
+  if (!withdrawn || !policy_->enabled() || mutant_active(Mutant::watch_outlives_right)) return;
+  for (const auto& [id, stream] : streams_) {
+    for (auto at = stream->watches.begin(); at != stream->watches.end();) {
+      const Watch& watch = *at->second;
+      const std::string end = watch.range.end.value_or(std::string(1, '\0'));
+      const Result<void> allowed =
+          auth::authorize(*policy_, watch.caller.get(), {.reads = {{watch.range.begin, end}}});
+      const auto checked = at++;
+      if (allowed) continue;
+      WatchMessage message{watch.id, revision_};
+      message.cancelled = true;
+      message.refusal = allowed.error();
+      remove(*stream, checked);
+      send(*stream, std::move(message));
+    }
+  }
+}
+
 void Watches::create(StreamId id, WatchSpec&& spec, Instant now) {
   Stream* stream = find(id);
   if (stream == nullptr) return;
+  if (spec.refusal.code != Code::ok) return refuse(*stream, "", spec.refusal);
   if (spec.key.empty()) spec.key.assign(1, '\0');
   KeyRange range = range_of(spec);
   if (spec.start_revision < 0) return refuse(*stream, kv::errors::compacted.what);
+  Result<std::vector<auth::RoleId>> roles = admit(spec);
+  if (!roles) return refuse(*stream, "", roles.error());
   if (range.end && *range.end <= range.begin) return refuse(*stream, range_is_empty);
   if (spec.id == 0) {
     while (stream->watches.contains(stream->next_id)) ++stream->next_id;
@@ -132,6 +177,9 @@ void Watches::create(StreamId id, WatchSpec&& spec, Instant now) {
                                              spec.puts, spec.deletes});
   watch->next = spec.start_revision;
   watch->asked = now;
+  watch->caller = std::move(spec.caller);
+  watch->roles = std::move(*roles);
+  for (const auth::RoleId role : watch->roles) ++watches_by_role_[role];
   index_.insert(watch->range, watch.get());
   ++watches_;
   Watch& placed = *stream->watches.emplace(spec.id, std::move(watch)).first->second;
@@ -151,6 +199,9 @@ void Watches::remove(Stream& stream, std::map<WatchId, std::unique_ptr<Watch>>::
   if (watch.lags) one_lags_no_more();
   index_.erase(watch.range, &watch);
   --watches_;
+  for (const auth::RoleId role : watch.roles) {
+    if (--watches_by_role_[role] == 0) watches_by_role_.erase(role);
+  }
   stream.watches.erase(at);
 }
 

@@ -24,6 +24,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/auth/policy.h"
 #include "node/base/time.h"
 #include "node/kv/history.h"
 #include "node/port/watch.h"
@@ -44,6 +45,10 @@ class Watches {
   // What the applier has done. `history`: the changes of its last batch. If revisions are missing
   // before them, whoever watches reads those from the disk. Possible errors: those of the state.
   [[nodiscard]] Result<void> changed(kv::History&& history, Revision revision, Revision compacted);
+
+  // Cancels the watches whose callers lack the right under this policy. Call it before the changes
+  // that were applied with it.
+  void follow(auth::PolicyPtr policy);
 
   // Every message from now on carries this term, or a higher one that was set before.
   void raise_term(Term term) noexcept { term_ = std::max(term_, term); }
@@ -102,7 +107,10 @@ class Watches {
 
   [[nodiscard]] Stream* find(StreamId id) noexcept;
   void send(Stream& stream, WatchMessage&& message);
-  void refuse(Stream& stream, const char* reason);
+  void refuse(Stream& stream, const char* reason, const Error& refusal = {});
+  // The roles whose limits a new watch counts against. Possible errors: those of auth::Rights,
+  // watches_exceeded.
+  [[nodiscard]] Result<std::vector<auth::RoleId>> admit(const WatchSpec& spec) const;
   void end(StreamId stream, const Error& error);
   void remove(Stream& stream, std::map<WatchId, std::unique_ptr<Watch>>::iterator at);
 
@@ -148,6 +156,8 @@ class Watches {
   std::uint64_t last_watch_ = 0;
   std::size_t lagging_ = 0;
   std::uint64_t events_ = 0;
+  auth::PolicyPtr policy_ = std::make_shared<auth::Policy>();
+  std::map<auth::RoleId, std::uint64_t> watches_by_role_;
 
   Revision revision_ = 0;  // told to all that keep up
   Revision compacted_ = 0;

@@ -245,6 +245,7 @@ Wrong check(const Settings& settings, NodeConfig& config) {
   }
   config.grpc_reflection = reflection == "true";
   if (auto wrong = check_tls(settings, config)) return wrong;
+  if (auto wrong = read_auth_settings(settings, config.auth)) return wrong;
   if (auto wrong = check_peer_transport(settings, config)) return wrong;
   if (auto wrong = check_addresses(settings, config)) return wrong;
   if (auto wrong = check_times(settings, config)) return wrong;

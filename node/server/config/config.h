@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "node/base/time.h"
+#include "node/server/config/auth_settings.h"
 
 namespace aspen::config {
 
@@ -39,6 +40,7 @@ struct NodeConfig {
   std::string peer_secret_file;
   TlsFiles client_tls;
   TlsFiles peer_tls;
+  AuthSettings auth;
   Duration election_timeout = std::chrono::seconds(1);
   Duration hang_after = std::chrono::minutes(1);
   Duration heartbeat_interval{0};        // 0: a tenth of the election timeout

@@ -65,11 +65,9 @@ constexpr Pair consequences[] = {
 
 constexpr std::string_view without_counterpart[] = {
     "auth-token",
-    "auth-token-ttl",
     "backend-batch-interval",
     "backend-batch-limit",
     "backend-bbolt-freelist-type",
-    "bcrypt-cost",
     "bootstrap-defrag-threshold-megabytes",
     "cipher-suites",
     "client-cert-file",

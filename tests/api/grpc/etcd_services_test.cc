@@ -240,7 +240,7 @@ TEST_F(EtcdServices, AuthenticationIsNotEnabledInEtcdsWords) {
   EXPECT_EQ(said.header().member_id(), 161U);
   etcdserverpb::AuthUserAddResponse added;
   ::grpc::ClientContext c3;
-  EXPECT_EQ(auth->UserAdd(&c3, {}, &added).error_code(), StatusCode::UNIMPLEMENTED);
+  EXPECT_EQ(auth->UserAdd(&c3, {}, &added).error_message(), "etcdserver: user name is empty");
 }
 
 // Goal: a client that compares the leader with the member that answers finds none here.

@@ -45,7 +45,7 @@ TEST_F(Chain, TheBackendGetsThePrincipalAndTheDeadline) {
   context.deadline = Instant{7};
   ASSERT_EQ(outcome(put, context).code, Code::ok);
   EXPECT_EQ(dispatched->principal.kind, Principal::Kind::client);
-  EXPECT_EQ(dispatched->principal.name, "alice");
+  EXPECT_EQ(dispatched->principal.name(), "alice");
   EXPECT_EQ(dispatched->deadline, Instant{7});
   ASSERT_EQ(outcome(put, from({"control socket", true})).code, Code::ok);
   EXPECT_EQ(dispatched->principal.kind, Principal::Kind::owner);

@@ -161,11 +161,11 @@ TEST_F(Calls, OneStageRejectsEveryOperation) {
 }
 
 struct CountedWatches final : WatchStream {
-  void create(WatchSpec) override { ++created; }
+  void create(WatchSpec spec) override { refusals.push_back(spec.refusal.code); }
   void cancel(WatchId) override {}
   void ask_progress() override {}
   void taken(std::size_t) override {}
-  int created = 0;
+  std::vector<Code> refusals;  // of each watch
 };
 
 TEST_F(Calls, EachWatchOfAStreamPassesTheStagesWithItsPrincipal) {
@@ -173,7 +173,7 @@ TEST_F(Calls, EachWatchOfAStreamPassesTheStagesWithItsPrincipal) {
   backend.on_watch = [&](auto, auto done) { done(reply(std::shared_ptr<WatchStream>(watches))); };
   backend.extra_stage = [](const auto& request, const auto& context) -> Result<void> {
     const auto* watch = pipeline::request_as<pipeline::CreateWatch>(request);
-    if (watch == nullptr || watch->spec.key == context.principal.name) return {};
+    if (watch == nullptr || watch->spec.key == context.principal.name()) return {};
     return fail(Code::permission_denied, "etcdserver: permission denied");
   };
   const ClientInfo client{"a:1", false, CertificateNames{"alice", {}}};
@@ -184,9 +184,8 @@ TEST_F(Calls, EachWatchOfAStreamPassesTheStagesWithItsPrincipal) {
   EXPECT_FALSE(end);
   request.mutable_create_request()->set_key("bob");
   send(request);
-  ASSERT_TRUE(end);
-  EXPECT_EQ(end->code, StatusCode::permission_denied);
-  EXPECT_EQ(watches->created, 1);
+  EXPECT_FALSE(end) << "as in etcd, a refusal cancels one watch and not the stream";
+  EXPECT_EQ(watches->refusals, (std::vector{Code::ok, Code::permission_denied}));
 }
 
 TEST_F(Calls, EachRenewalOfAStreamPassesTheStages) {

@@ -46,7 +46,9 @@ class ProposalsTest : public testing::Test {
   std::optional<kv::CommandTraits> traits_;  // of request_; none: it is decoded
   Quota quota_{1000};
   PeerFormats formats_;
-  Admission admission_{{pieces_.consensus, pieces_.place, feed_, leases_, formats_, disk_, quota_}};
+  auth::PolicyBoard policy_;
+  Admission admission_{
+      {pieces_.consensus, pieces_.place, feed_, leases_, formats_, disk_, quota_, policy_}};
   Proposals proposals_{{pieces_.consensus, pieces_.place, admission_, leases_, log_,
                         telemetry_.counter({"failed", "", {}})}};
 };

@@ -80,6 +80,8 @@ constexpr std::array<const char*, sites> names{
     "end of a log lost",
     "snapshot in joint",
     "slow disk handed over",
+    "tenant served",
+    "tenant refused",
     "lease held",
     "lease renewed",
     "lease ended",

@@ -84,7 +84,9 @@ enum class Site : std::uint8_t {
   end_of_log_lost,        // and the node refused to go on
   snapshot_in_joint,      // taken while a joint configuration was in force
   slow_disk_handed_over,  // a leader whose own disk was the slow one
-  lease_held,             // its key was written
+  tenant_served,
+  tenant_refused,
+  lease_held,  // its key was written
   lease_renewed,
   lease_ended,        // with its key, after its time
   lease_not_renewed,  // it had ended

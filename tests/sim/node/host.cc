@@ -14,6 +14,7 @@
 #include "node/storage/wal/segment_log.h"
 #include "tests/sim/node/border.h"
 #include "tests/sim/node/slips.h"
+#include "tests/sim/node/tenants.h"
 #include "tests/sim/node/transfers.h"
 #include "tests/sim/node/watchers.h"
 #include "tests/sim/node/workload.h"
@@ -51,6 +52,7 @@ struct Host::Process {
   KeptHealth health;
   cluster::NodeMemory memory;
   OnDisk on_disk;
+  std::shared_ptr<auth::PolicyBoard> policy = std::make_shared<auth::PolicyBoard>();
   std::unique_ptr<ClusterPeers> peers;
   std::unique_ptr<WatchedPeers> border;  // of the replica
   std::unique_ptr<actor::SimSystem> system;
@@ -58,6 +60,12 @@ struct Host::Process {
   actor::Ref<replica::NodeProtocol> node;
   std::optional<pipeline::ReplicaBackend> backend;
   std::optional<pipeline::Pipeline> entry;
+  bool crashed = false;
+
+  // Before the pipeline goes: the requests that fail here still pass through it.
+  void crash() {
+    if (!std::exchange(crashed, true) && system != nullptr) system->crash();
+  }
 };
 
 Host::Host(World& world, std::size_t number)
@@ -90,7 +98,9 @@ Host::Disk::Disk() {
   if (slips(Slip::sync_error_ignored)) files.hide_failed_syncs();
 }
 
-Host::~Host() = default;
+Host::~Host() {
+  if (up()) process_->crash();
+}
 
 // ---- life
 
@@ -172,6 +182,24 @@ Result<std::shared_ptr<LogStore>> Host::open_watched_log(const Identity& identit
   return std::make_shared<WatchedLog>(std::move(*log), process_->on_disk);
 }
 
+replica::ReplicaOptions Host::replica_options() const {
+  replica::ReplicaOptions replica;
+  replica.election_timeout = to_duration(world_.plan().election_timeout);
+  replica.heartbeat_interval = to_duration(world_.plan().heartbeat);
+  replica.reserve_bytes = 3 * world_.plan().disk.segment_bytes;
+  const DiskPlan& disk = world_.plan().disk;
+  replica.log_bytes_max = disk.log_bytes_max;
+  const bool keeps_long = ((disk.long_logs >> number_) & 1U) != 0;
+  if (keeps_long)
+    replica.log_bytes_max = std::max(disk.log_bytes_max, long_log_segments * disk.segment_bytes);
+  replica.uncommitted_bytes_max = disk.uncommitted_bytes_max;
+  replica.snapshot_bytes_per_second = disk.snapshot_bytes_per_second;
+  // Small, so that slow clients fall behind within a run.
+  replica.watch.window_bytes = 1000;
+  replica.watch.recent_bytes = 4000;
+  return replica;
+}
+
 void Host::spawn() {
   Process& p = *process_;
   actor::SystemOptions options;
@@ -203,29 +231,27 @@ void Host::spawn() {
                           [this](NodeId to, const snapshot::Message& message) {
                             world_.transfers().said(number_, to, message);
                           }});
-  replica::ReplicaOptions replica;
-  replica.election_timeout = to_duration(world_.plan().election_timeout);
-  replica.heartbeat_interval = to_duration(world_.plan().heartbeat);
-  replica.reserve_bytes = 3 * world_.plan().disk.segment_bytes;
-  const DiskPlan& disk = world_.plan().disk;
-  replica.log_bytes_max = disk.log_bytes_max;
-  const bool keeps_long = ((disk.long_logs >> number_) & 1U) != 0;
-  if (keeps_long)
-    replica.log_bytes_max = std::max(disk.log_bytes_max, long_log_segments * disk.segment_bytes);
-  replica.uncommitted_bytes_max = disk.uncommitted_bytes_max;
-  replica.snapshot_bytes_per_second = disk.snapshot_bytes_per_second;
-  // Small, so that slow clients fall behind within a run.
-  replica.watch.window_bytes = 1000;
-  replica.watch.recent_bytes = 4000;
+  const replica::ReplicaOptions replica = replica_options();
   p.raft = p.system
                ->spawn<replica::RaftActor>(
                    child,
                    replica::ReplicaPorts{
-                       clock_, entropy_, p.directory->identity_store(),
-                       [this](const Identity& of) { return open_watched_log(of); }, *disk_->state,
+                       clock_,
+                       entropy_,
+                       p.directory->identity_store(),
+                       [this](const Identity& of) { return open_watched_log(of); },
+                       *disk_->state,
                        [this] { return disk_->files.free_bytes(data_dir).value_or(UINT64_MAX); },
-                       *p.border, p.health, telemetry_, *this, *this, &disk_->files,
-                       std::string(data_dir) + "/snapshots"},
+                       *p.border,
+                       p.health,
+                       telemetry_,
+                       *this,
+                       *this,
+                       &disk_->files,
+                       std::string(data_dir) + "/snapshots",
+                       {},
+                       std::make_shared<replica::ReplicaMemory>(),
+                       p.policy},
                    replica)
                .value();
   p.peers->set_raft(p.raft);
@@ -235,9 +261,10 @@ void Host::spawn() {
                                                     *p.peers, *this, *this, p.raft})
                .value();
   connect_handlers(p.memory, ClusterTargets{p.raft, p.node, *this});
-  p.backend.emplace(pipeline::ReplicaBackend::Parts{clock_, p.health, p.raft, p.node, entropy_},
-                    pipeline::ReplicaBackend::Options{replica.election_timeout});
-  p.entry.emplace(*p.backend);
+  p.backend.emplace(
+      pipeline::ReplicaBackend::Parts{clock_, p.health, p.raft, p.node, entropy_, p.policy},
+      pipeline::ReplicaBackend::Options{replica.election_timeout});
+  p.entry.emplace(*p.backend, pipeline::Security{p.policy.get(), &clock_});
 }
 
 pipeline::Pipeline& Host::pipeline() noexcept {
@@ -363,11 +390,10 @@ void Host::end_process(contract::Crash kind) {
                                     power ? "loses power" : "dies", kept, unflushed));
   world_.workload().on_node_end(number_);
   world_.watchers().on_node_end(number_);
+  world_.tenants().on_node_end(number_);
   // Nobody is told: what is sent to the machine waits until it is there again, or gives up.
   if (power) set_dark(Dark::yes);
-  process_->entry.reset();
-  process_->backend.reset();
-  if (process_->system != nullptr) process_->system->crash();
+  process_->crash();
   process_.reset();
   disk_->files.restart(kind, crash_prng_);
   disk_->files.on_crash(nullptr);
@@ -546,7 +572,7 @@ void Host::fill(std::uint64_t bytes, Time duration) {
 }
 
 bool Host::serves() const noexcept {
-  return up() && !ending_ && process_->entry.has_value();
+  return up() && !ending_ && process_->entry.has_value() && !process_->crashed;
 }
 
 void Host::heal() {

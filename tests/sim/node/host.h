@@ -150,6 +150,7 @@ class Host final : private Fatal, private LogSink {
   // False, and the process is over, if it could not start.
   [[nodiscard]] bool begin();
   void take_identity(const Identity& identity);
+  [[nodiscard]] replica::ReplicaOptions replica_options() const;
   void spawn();
   void insert_disk();
   void insert_state();

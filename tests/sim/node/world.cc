@@ -11,6 +11,7 @@
 #include "tests/sim/node/holders.h"
 #include "tests/sim/node/laggard.h"
 #include "tests/sim/node/operator.h"
+#include "tests/sim/node/tenants.h"
 #include "tests/sim/node/transfers.h"
 #include "tests/sim/node/watchers.h"
 #include "tests/sim/node/workload.h"
@@ -66,6 +67,7 @@ World::World(const Plan& plan, const Reduction& reduction, WorldOptions options)
   workload_ = std::make_unique<Workload>(*this);
   watchers_ = std::make_unique<Watchers>(*this);
   holders_ = std::make_unique<Holders>(*this);
+  tenants_ = std::make_unique<Tenants>(*this);
   faults_ = std::make_unique<Faults>(*this);
   operator_ = std::make_unique<Operator>(*this);
   transfers_ = std::make_unique<Transfers>(*this);
@@ -76,6 +78,7 @@ World::World(const Plan& plan, const Reduction& reduction, WorldOptions options)
 World::~World() {
   watchers_->stop();
   holders_->stop();
+  tenants_->stop();
   hosts_.clear();
 }
 
@@ -217,6 +220,7 @@ Report World::run(const std::function<void()>& script) {
   workload_->start();
   watchers_->start();
   holders_->start();
+  tenants_->start();
   if (plan_.faults_from_start) faults_->start();
   const bool begun =
       run_until(init_limit, [this] { return plan_.faults_from_start || leader().has_value(); });
@@ -285,6 +289,7 @@ void World::heal() {
   workload_->heal();
   watchers_->heal();
   holders_->heal();
+  tenants_->stop();
 }
 
 void World::check_recovery() {
@@ -305,6 +310,7 @@ void World::check_equal() {
     return violate("liveness: each lease ends with its keys", "one has not");
   }
   holders_->stop();
+  tenants_->stop();
   const auto quiet = [this] {
     return workload_->all_answered() && operator_->settled() && all_equal();
   };

@@ -31,6 +31,7 @@ class Operator;
 class Transfers;
 class Watchers;
 class Holders;
+class Tenants;
 
 // Operations that clients began, in memory that outlives a failed assertion.
 struct Begun {
@@ -85,6 +86,7 @@ class World {
   [[nodiscard]] Transfers& transfers() noexcept { return *transfers_; }
   [[nodiscard]] Laggard& laggard() noexcept { return *laggard_; }
   [[nodiscard]] Watchers& watchers() noexcept { return *watchers_; }
+  [[nodiscard]] Tenants& tenants() noexcept { return *tenants_; }
   [[nodiscard]] Coverage& coverage() noexcept { return counters_.coverage; }
   [[nodiscard]] Counters& counters() noexcept { return counters_; }
   [[nodiscard]] Host& host(std::size_t number) { return *hosts_[number]; }
@@ -149,6 +151,7 @@ class World {
   std::unique_ptr<Workload> workload_;
   std::unique_ptr<Watchers> watchers_;
   std::unique_ptr<Holders> holders_;
+  std::unique_ptr<Tenants> tenants_;
   std::unique_ptr<Faults> faults_;
   std::unique_ptr<Operator> operator_;
   std::unique_ptr<Transfers> transfers_;

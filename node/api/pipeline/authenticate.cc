@@ -1,0 +1,125 @@
+// The stage that finds out who calls. A failed login does not fail the stage: the principal keeps
+// the reason, and `admit` returns it if the operation needs a login.
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "node/api/pipeline/footprint.h"
+#include "node/api/pipeline/stages.h"
+#include "node/api/pipeline/token.h"
+#include "node/auth/errors.h"
+
+namespace aspen::pipeline {
+namespace {
+
+// Shared by all threads without a reference count.
+auth::CallerPtr anonymous() {
+  static const auth::Caller caller;
+  return {auth::CallerPtr(), &caller};
+}
+
+auth::CallerPtr by_certificate(const Security& security, const ClientInfo& client,
+                               ConnectionLogin& known) {
+  if (!client.certificate || client.certificate->common_name.empty()) return anonymous();
+  if (known.by_certificate == nullptr) {
+    const std::string& name = client.certificate->common_name;
+    known.by_certificate =
+        std::make_shared<auth::Caller>(auth::Caller{name == security.root_common_name, name});
+    known.unaudited = "certificate";
+  }
+  return known.by_certificate;
+}
+
+// A null caller: auth is disabled, so the token is ignored, as in etcd.
+Result<Login> verify_token(const Security& security, std::string_view token,
+                           const RequestContext& context) {
+  if (const std::optional<ParsedToken> parsed = parse_token(token)) {
+    const TokenClaims& claims = parsed->claims;
+    const auth::PolicyPtr policy = context.policy ? context.policy : security.policy->current();
+    const bool behind = claims.policy_version > policy->settings().version();
+    if (behind && !context.refreshed) return tl::unexpected(needs_refresh);
+    if (!policy->enabled()) return Login{};
+    if (!parsed->is_signed_by(policy->settings().token_key)) {
+      return fail(Code::unauthenticated, "the token was not signed by this cluster");
+    }
+    const auth::Caller caller{false, claims.user, claims.password_revision};
+    return Login{std::make_shared<auth::Caller>(caller), claims.expires};
+  }
+  if (context.policy == nullptr) return Login{};
+  if (security.identity_provider == nullptr || !is_jwt(token)) {
+    return fail(Code::unauthenticated, "the token is malformed, or of an unknown issuer");
+  }
+  if (context.bearer == nullptr) return tl::unexpected(needs_refresh);
+  return *context.bearer;
+}
+
+Result<auth::CallerPtr> by_token(const Security& security, const RequestContext& context,
+                                 ConnectionLogin& known) {
+  const std::string_view token = without_bearer(*context.token);
+  const WallTime now = security.clock->wall();
+  const bool cached = context.policy != nullptr && known.login.caller != nullptr &&
+                      known.token == token &&
+                      known.token_key == context.policy->settings().token_key;
+  if (!cached) {
+    Result<Login> login = verify_token(security, token, context);
+    if (!login) return tl::unexpected(login.error());
+    if (login->caller == nullptr || context.policy == nullptr) return login->caller;
+    known.token = token;
+    known.token_key = context.policy->settings().token_key;
+    known.login = std::move(*login);
+    if (context.bearer != nullptr) known.unaudited = "oidc";
+  }
+  if (known.login.expires.ns <= now.ns) return fail(Code::unauthenticated, "the token has expired");
+  // Like etcd's simple tokens, it stays valid while it is in use: some clients never log in again.
+  if (known.login.caller->password_revision != 0) known.login.expires = now + security.token_ttl;
+  return known.login.caller;
+}
+
+// Clients send their old token along when they log in again.
+bool needs_token(const Operation* operation) {
+  const CreateWatch watch;
+  return operation == nullptr || operation->access != Access::anyone ||
+         (operation->requests & type_of(&watch)) != 0;
+}
+
+Result<void> identify_client(const Security& security, RequestContext& context) {
+  ConnectionLogin first;
+  ConnectionLogin& known = context.connection != nullptr ? *context.connection : first;
+  Result<auth::CallerPtr> caller;
+  if (context.token && security.policy != nullptr && needs_token(context.operation)) {
+    caller = by_token(security, context, known);
+    if (!caller && caller.error() == needs_refresh) return tl::unexpected(needs_refresh);
+    if (context.policy != nullptr) context.token.reset();
+  }
+  Principal& principal = context.principal;
+  principal.kind = Principal::Kind::client;
+  if (!caller) {
+    principal.caller = anonymous();
+    principal.rejected = caller.error();
+  } else {
+    principal.caller = *caller ? *caller : by_certificate(security, *context.client, known);
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string_view without_bearer(std::string_view token) noexcept {
+  constexpr std::string_view scheme = "Bearer ";
+  return token.starts_with(scheme) || token.starts_with("bearer ") ? token.substr(scheme.size())
+                                                                   : token;
+}
+
+Stage authenticate(const Security& security) {
+  return [security](const RequestRef&, RequestContext& context) -> Result<void> {
+    Principal::Kind& kind = context.principal.kind;
+    if (kind != Principal::Kind::unauthenticated) return {};  // at the start of its call
+    if (context.client != nullptr && !context.client->over_control_socket) {
+      return identify_client(security, context);
+    }
+    kind = context.client == nullptr ? Principal::Kind::node : Principal::Kind::owner;
+    return {};
+  };
+}
+
+}  // namespace aspen::pipeline

@@ -1,0 +1,119 @@
+// Logins, and reads and changes of users and roles.
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "node/api/pipeline/footprint.h"
+#include "node/api/pipeline/replica_backend.h"
+#include "node/api/pipeline/token.h"
+#include "node/auth/errors.h"
+#include "node/kv/errors.h"
+
+namespace aspen::pipeline {
+namespace {
+
+constexpr Error no_hasher{Code::unsupported, "this node has no password hasher"};
+constexpr Error older_members{
+    Code::failed_precondition,
+    "etcdserver: not capable: users and roles need every member to run a release that has them: "
+    "finish the rolling upgrade, and start or remove the members that are down"};
+
+std::string host_of(const RequestContext& context) {
+  if (context.client == nullptr) return {};
+  return context.client->address.substr(0, context.client->address.rfind(':'));
+}
+
+std::string random_key(Entropy& entropy) {
+  std::string key(auth::token_key_bytes, '\0');
+  entropy.fill(std::as_writable_bytes(std::span(key)));
+  return key;
+}
+
+}  // namespace
+
+void ReplicaBackend::dispatch(ReadAuth&& request, const RequestContext& context,
+                              Done<AuthView> done) {
+  // Clients ask for the status before anything else, so it needs no quorum.
+  const auto read_local = [this, done] {
+    dispatch(GetStatus{}, {}, [policy = parts_.policy, done](Result<Reply<NodeView>>&& node) {
+      if (!node) return done(tl::unexpected(node.error()));
+      done(Reply<AuthView>{node->header, {policy->current()}});
+    });
+  };
+  const bool status = request.scope == ReadAuth::Scope::status;
+  if (status && !health().member.linearizable) return read_local();
+  const replica::AuthRead operation{request.with_usage};
+  auto finish = [read_local, done, status, request = std::move(request),
+                 caller = context.principal.caller](Result<replica::ReadReply>&& reply) {
+    if (!reply) return status ? read_local() : done(tl::unexpected(reply.error()));
+    auto& state = std::get<kv::AuthState>(reply->result);
+    const auto allowed =
+        auth::authorize(*state.policy, status ? nullptr : caller.get(), footprint_of(&request));
+    if (!allowed) return done(tl::unexpected(allowed.error()));
+    const replica::ReplyHeader& header = reply->header;
+    done(Reply<AuthView>{{header.cluster, header.member, header.revision, header.term},
+                         {std::move(state.policy), std::move(state.usage)}});
+  };
+  parts_.raft.ask_from_outside(replica::Read{operation, context.deadline}, std::move(finish));
+}
+
+void ReplicaBackend::dispatch(LogIn&& request, const RequestContext& context, Done<Token> done) {
+  auto check = [this, request = std::move(request), host = host_of(context),
+                deadline = context.deadline,
+                done = std::move(done)](Result<Reply<AuthView>>&& read) {
+    if (!read) return done(tl::unexpected(read.error()));
+    const auth::PolicyPtr policy = read->body.policy;
+    if (!policy->enabled()) return done(tl::unexpected(auth::errors::not_enabled));
+    if (parts_.passwords == nullptr) return done(tl::unexpected(no_hasher));
+    const auth::User* user = policy->user(request.user);
+    auto issue = [this, policy, user, header = read->header, done](Result<void>&& verified) {
+      if (!verified) return done(tl::unexpected(verified.error()));
+      ASPEN_ASSERT(user != nullptr);
+      const TokenClaims claims{user->name, user->password_revision, policy->settings().version(),
+                               parts_.clock.wall() + options_.token_ttl};
+      done(Reply<Token>{header, {sign_token(claims, policy->settings().token_key)}});
+    };
+    parts_.passwords->verify({host, request.user, request.password,
+                              user == nullptr ? std::string() : user->password_hash, deadline},
+                             std::move(issue));
+  };
+  dispatch(ReadAuth{}, context, std::move(check));
+}
+
+// A change that would fail or do nothing stays out of the log: its entry would have the new format,
+// and so end the chance to roll back a cluster that has no users.
+void ReplicaBackend::dispatch(ChangeAuth&& request, const RequestContext& context,
+                              Done<AuthChanged> done) {
+  if (request.change.kind == auth::Change::Kind::enable) {
+    request.change.secret = random_key(parts_.entropy);
+  }
+  auto plan = [this, request = std::move(request), sender = context,
+               done = std::move(done)](Result<Reply<AuthView>>&& read) mutable {
+    if (!read) return done(tl::unexpected(read.error()));
+    const auth::Policy& policy = *read->body.policy;
+    const Result<auth::Update> update = policy.plan(request.change);
+    if (!update) return done(tl::unexpected(update.error()));
+    if (update->settings == policy.settings()) return done(Reply<AuthChanged>{read->header, {}});
+    sender.policy = policy.enabled() ? read->body.policy : nullptr;
+    if (!request.password) return propose_auth(std::move(request.change), sender, done);
+    if (parts_.passwords == nullptr) return done(tl::unexpected(no_hasher));
+    auto hashed = [this, change = request.change, sender,
+                   done](Result<std::string>&& hash) mutable {
+      if (!hash) return done(tl::unexpected(hash.error()));
+      change.secret = std::move(*hash);
+      propose_auth(std::move(change), sender, done);
+    };
+    parts_.passwords->hash(std::move(*request.password), std::move(hashed));
+  };
+  dispatch(ReadAuth{ReadAuth::Scope::all}, context, std::move(plan));
+}
+
+void ReplicaBackend::propose_auth(auth::Change&& change, const RequestContext& context,
+                                  const Done<AuthChanged>& done) {
+  propose(kv::AuthRequest{std::move(change)}, context, [done](Result<Reply<kv::Response>>&& reply) {
+    if (reply) return done(Reply<AuthChanged>{reply->header, {}});
+    done(tl::unexpected(reply.error() == kv::errors::not_capable ? older_members : reply.error()));
+  });
+}
+
+}  // namespace aspen::pipeline

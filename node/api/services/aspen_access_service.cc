@@ -1,0 +1,100 @@
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "aspen/v1/access.pb.h"
+#include "node/api/services/services.h"
+#include "node/auth/codec.h"
+#include "node/auth/errors.h"
+
+namespace aspen::services {
+namespace {
+
+void set_limits(const CallPtr& call, const aspen::v1::SetLimitsRequest& request) {
+  const aspen::v1::Limits& given = request.limits();
+  const auth::Limits limits{given.prefix(),
+                            given.max_bytes(),
+                            given.max_keys(),
+                            given.max_leases(),
+                            given.max_requests_per_second(),
+                            given.max_watches()};
+  const auth::Change change{
+      .kind = auth::Change::Kind::set_limits, .role = request.role(), .limits = limits};
+  serve<aspen::v1::SetLimitsResponse>(call, pipeline::ChangeAuth{change}, no_body);
+}
+
+void encode_role(const auth::Role& role, const pipeline::AuthView& view,
+                 aspen::v1::RoleUsage& out) {
+  out.set_role(role.name);
+  aspen::v1::Limits& limits = *out.mutable_limits();
+  limits.set_prefix(role.limits.prefix);
+  limits.set_max_bytes(role.limits.bytes);
+  limits.set_max_keys(role.limits.keys);
+  limits.set_max_leases(role.limits.leases);
+  limits.set_max_requests_per_second(role.limits.requests_per_second);
+  limits.set_max_watches(role.limits.watches);
+  const auto used = view.usage.find(role.id);
+  if (used == view.usage.end()) return;
+  out.set_bytes(static_cast<std::uint64_t>(used->second.bytes));
+  out.set_keys(static_cast<std::uint64_t>(used->second.keys));
+  out.set_leases(static_cast<std::uint64_t>(used->second.leases));
+}
+
+void get_limits(const CallPtr& call, const aspen::v1::GetLimitsRequest& request) {
+  submit(call, pipeline::ReadAuth{pipeline::ReadAuth::Scope::role, request.role(), true},
+         [call, name = request.role()](const pipeline::Reply<pipeline::AuthView>& view) {
+           const auth::Role* role = view.body.policy->role(name);
+           if (role == nullptr) return call->end(auth::errors::role_not_found);
+           aspen::v1::RoleUsage out;
+           encode_role(*role, view.body, out);
+           respond(*call, out);
+         });
+}
+
+void encode_use(const rpc::FairQueue::Use& use, aspen::v1::ClientUsage& out) {
+  const auto& [requests, refused, received_bytes, sent_bytes] = use.totals;
+  const bool principal = use.kind == rpc::FairQueue::Of::principal;
+  *(principal ? out.mutable_principal() : out.mutable_address()) = use.name;
+  out.set_requests(requests);
+  out.set_refused(refused);
+  out.set_received_bytes(received_bytes);
+  out.set_sent_bytes(sent_bytes);
+  out.set_running(use.running);
+  out.set_waiting(use.waiting);
+}
+
+void get_usage(const rpc::FairQueue& queue, const CallPtr& call, const aspen::v1::UsageRequest&) {
+  const auto encode = [uses = queue.uses()](const pipeline::AuthView& view, auto& out) {
+    for (const rpc::FairQueue::Use& use : uses) encode_use(use, *out.add_clients());
+    for (const auth::Role* role : view.policy->roles()) {
+      if (role->limits != auth::Limits()) encode_role(*role, view, *out.add_roles());
+    }
+  };
+  serve<aspen::v1::UsageResponse>(
+      call, pipeline::ReadAuth{pipeline::ReadAuth::Scope::all, {}, true}, encode);
+}
+
+void export_policy(const CallPtr& call, const aspen::v1::ExportRequest& request) {
+  const auto encode = [known = request.known_version()](const pipeline::AuthView& view, auto& out) {
+    out.set_version(view.policy->settings().version());
+    if (out.version() == known) return;
+    auth::Update all = view.policy->dump();
+    all.settings.token_key.clear();
+    out.set_policy(auth::encode(all));
+  };
+  serve<aspen::v1::ExportResponse>(call, pipeline::ReadAuth{pipeline::ReadAuth::Scope::all},
+                                   encode);
+}
+
+}  // namespace
+
+void add_access_service(rpc::Router& router) {
+  const ServiceRoutes routes{router, pipeline::access_service, aspen_status};
+  routes.add("SetLimits", on<aspen::v1::SetLimitsRequest>(set_limits));
+  routes.add("GetLimits", on<aspen::v1::GetLimitsRequest>(get_limits));
+  routes.add("Usage", on<aspen::v1::UsageRequest>(get_usage, std::cref(router.fair_queue())));
+  routes.add("Export", on<aspen::v1::ExportRequest>(export_policy));
+}
+
+}  // namespace aspen::services

@@ -1,0 +1,1 @@
+aspen_module(auth DEPS aspen_base)

@@ -1,0 +1,133 @@
+#include "node/auth/codec.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <type_traits>
+#include <vector>
+
+#include "node/base/bytes.h"
+
+namespace aspen::auth {
+namespace {
+
+template <class M, class T>
+concept Is = std::is_same_v<std::remove_const_t<M>, T>;
+template <class T>
+concept Scalar = std::is_integral_v<T> || std::is_enum_v<T>;
+
+// The fields of each type in their order, for both directions.
+void fields(auto& io, Is<Permission> auto& m) {
+  io(m.mode, m.key, m.range_end);
+}
+void fields(auto& io, Is<Limits> auto& m) {
+  io(m.prefix, m.bytes, m.keys, m.leases, m.requests_per_second, m.watches);
+}
+void fields(auto& io, Is<Usage> auto& m) {
+  io(m.bytes, m.keys, m.leases);
+  io.require(m.bytes >= 0 && m.keys >= 0 && m.leases >= 0);
+}
+void fields(auto& io, Is<Role> auto& m) {
+  io(m.name, m.id, m.permissions, m.limits);
+  io.require(!m.name.empty() && std::ranges::is_sorted(m.permissions, {}, &Permission::key));
+}
+void fields(auto& io, Is<User> auto& m) {
+  io(m.name, m.password_hash, m.no_password, m.password_revision, m.roles);
+  const bool ascending = std::ranges::adjacent_find(m.roles, std::greater_equal()) == m.roles.end();
+  io.require(!m.name.empty() && m.password_revision > 0 && ascending);
+}
+void fields(auto& io, Is<Settings> auto& m) {
+  io(m.revision, m.enabled, m.token_key, m.changed_at);
+  io.require(m.revision > 0 && m.revision < UINT64_MAX / 4 && m.changed_at >= 0);
+}
+void fields(auto& io, Is<Caller> auto& m) {
+  io(m.trusted, m.name, m.password_revision, m.roles);
+}
+void fields(auto& io, Is<Change> auto& m) {
+  io(m.kind, m.user, m.role, m.secret, m.no_password, m.permission, m.limits);
+}
+void fields(auto& io, Is<Update> auto& m) {
+  io(m.settings, m.users, m.roles);
+}
+
+struct Encoder {
+  Writer out;
+
+  void operator()(const auto&... each) { (put(each), ...); }
+  void require(bool /*condition*/) {}
+
+  void put(const std::string& text) { out.bytes(text); }
+  template <class T>
+  void put(const std::vector<T>& items) {
+    out.varint(items.size());
+    for (const T& item : items) put(item);
+  }
+  template <class T>
+  void put(const T& value) {
+    if constexpr (Scalar<T>) {
+      out.varint(static_cast<std::uint64_t>(value));
+    } else {
+      fields(*this, value);
+    }
+  }
+};
+
+struct Decoder {
+  Reader in;
+
+  void operator()(auto&... each) { (get(each), ...); }
+  void require(bool condition) {
+    if (!condition) in.fail();
+  }
+
+  void get(std::string& text) { text = in.bytes(); }
+  template <class T>
+  void get(std::vector<T>& items) {
+    for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) get(items.emplace_back());
+  }
+  template <class T>
+  void get(T& value) {
+    if constexpr (Scalar<T>) {
+      const std::uint64_t number = in.varint();
+      value = static_cast<T>(number);
+      require(static_cast<std::uint64_t>(value) == number);
+    } else {
+      fields(*this, value);
+    }
+  }
+};
+
+}  // namespace
+
+template <class T>
+std::string encode(const T& value) {
+  Encoder encoder;
+  encoder(value);
+  return encoder.out.take();
+}
+
+template <class T>
+Result<T> decode(std::string_view text) {
+  Decoder decoder{Reader(text)};
+  T value{};
+  decoder(value);
+  if (!decoder.in.done()) return fail(Code::corrupt, "malformed user, role or caller");
+  return value;
+}
+
+template std::string encode(const Caller&);
+template std::string encode(const Change&);
+template std::string encode(const Settings&);
+template std::string encode(const User&);
+template std::string encode(const Role&);
+template std::string encode(const Usage&);
+template std::string encode(const Update&);
+template Result<Caller> decode(std::string_view);
+template Result<Change> decode(std::string_view);
+template Result<Settings> decode(std::string_view);
+template Result<User> decode(std::string_view);
+template Result<Role> decode(std::string_view);
+template Result<Usage> decode(std::string_view);
+template Result<Update> decode(std::string_view);
+
+}  // namespace aspen::auth

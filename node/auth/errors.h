@@ -1,0 +1,62 @@
+// etcd's texts to the letter: client libraries decide by them whether to log in again. The texts
+// that etcd does not have come last.
+#pragma once
+
+#include "node/base/error.h"
+
+namespace aspen::auth::errors {
+
+// Also the answer to a request without a login.
+inline constexpr Error user_empty{Code::invalid_argument, "etcdserver: user name is empty"};
+inline constexpr Error role_empty{Code::invalid_argument, "etcdserver: role name is empty"};
+inline constexpr Error login_failed{
+    Code::invalid_argument, "etcdserver: authentication failed, invalid user ID or password"};
+inline constexpr Error permission_not_given{Code::invalid_argument,
+                                            "etcdserver: permission not given"};
+inline constexpr Error invalid_management{Code::invalid_argument,
+                                          "etcdserver: invalid auth management"};
+inline constexpr Error no_root_user{Code::failed_precondition,
+                                    "etcdserver: root user does not exist"};
+inline constexpr Error no_root_role{Code::failed_precondition,
+                                    "etcdserver: root user does not have root role"};
+inline constexpr Error user_exists{Code::already_exists, "etcdserver: user name already exists"};
+inline constexpr Error user_not_found{Code::failed_precondition, "etcdserver: user name not found"};
+inline constexpr Error role_exists{Code::already_exists, "etcdserver: role name already exists"};
+inline constexpr Error role_not_found{Code::failed_precondition, "etcdserver: role name not found"};
+inline constexpr Error role_not_granted{Code::failed_precondition,
+                                        "etcdserver: role is not granted to the user"};
+inline constexpr Error permission_not_granted{Code::failed_precondition,
+                                              "etcdserver: permission is not granted to the role"};
+inline constexpr Error not_enabled{Code::failed_precondition,
+                                   "etcdserver: authentication is not enabled"};
+inline constexpr Error permission_denied{Code::permission_denied, "etcdserver: permission denied"};
+inline constexpr Error invalid_token{Code::unauthenticated, "etcdserver: invalid auth token"};
+
+inline constexpr Error name_too_long{Code::invalid_argument,
+                                     "etcdserver: a user or role name has at most 512 bytes"};
+inline constexpr Error key_too_long{
+    Code::invalid_argument,
+    "etcdserver: the keys of a permission or quota have at most 4096 bytes"};
+inline constexpr Error too_many_roles{Code::invalid_argument,
+                                      "etcdserver: a user has at most 1000 roles"};
+inline constexpr Error too_many_permissions{Code::invalid_argument,
+                                            "etcdserver: a role has at most 10000 permissions"};
+inline constexpr Error bytes_exceeded{Code::no_space, "etcdserver: role limit exceeded: max-bytes"};
+inline constexpr Error keys_exceeded{Code::no_space, "etcdserver: role limit exceeded: max-keys"};
+inline constexpr Error leases_exceeded{Code::no_space,
+                                       "etcdserver: role limit exceeded: max-leases"};
+inline constexpr Error watches_exceeded{Code::no_space,
+                                        "etcdserver: role limit exceeded: max-watches"};
+inline constexpr Error rate_exceeded{Code::overloaded,
+                                     "etcdserver: role limit exceeded: max-requests-per-second"};
+
+// Whether the caller was refused for who it is, as opposed to what the store holds.
+[[nodiscard]] inline bool is_denial(const Error& error) noexcept {
+  return error.code == Code::permission_denied || error == invalid_token || error == user_empty;
+}
+[[nodiscard]] inline bool is_limit(const Error& error) noexcept {
+  return error == bytes_exceeded || error == keys_exceeded || error == leases_exceeded ||
+         error == watches_exceeded || error == rate_exceeded;
+}
+
+}  // namespace aspen::auth::errors

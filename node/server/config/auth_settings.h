@@ -1,0 +1,43 @@
+// The flags for logins and the audit log. Users and roles are in the cluster's state, not here.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/base/time.h"
+
+namespace aspen::config {
+
+class Settings;
+
+struct OidcSettings {
+  struct Rule {
+    std::string claim;
+    std::string value;
+    std::string role;
+  };
+  std::string issuer;  // empty: no OIDC
+  std::string audience;
+  std::string jwks;
+  std::string ca;
+  std::string user_claim = "sub";
+  std::vector<Rule> roles;
+};
+
+struct AuthSettings {
+  Duration token_ttl = std::chrono::hours(1);
+  unsigned bcrypt_cost = 10;
+  std::string root_common_name;
+  bool certificate_optional = false;
+  OidcSettings oidc;
+  std::string audit_log;              // empty: none
+  std::string audit_level = "admin";  // or writes, reads
+};
+
+// Returns what is wrong, with the flag and what is accepted.
+[[nodiscard]] std::optional<std::string> read_auth_settings(const Settings& settings,
+                                                            AuthSettings& out);
+
+}  // namespace aspen::config

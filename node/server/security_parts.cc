@@ -1,0 +1,63 @@
+#include "node/server/security_parts.h"
+
+#include <algorithm>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include "node/base/written_address.h"
+
+namespace aspen {
+
+SecurityParts::SecurityParts(const config::NodeConfig& config, const Ports& ports, std::size_t cpus)
+    : config_(config),
+      ports_(ports),
+      rates_(ports.clock),
+      passwords_({config.auth.bcrypt_cost, std::clamp<std::size_t>(cpus / 2, 1, 8)}, ports.clock,
+                 ports.entropy) {}
+
+std::unique_ptr<StartFailure> SecurityParts::start() {
+  const config::AuthSettings& auth = config_.auth;
+  if (!auth.audit_log.empty()) {
+    auto opened = security::AuditLog::open(auth.audit_log, ports_.clock, ports_.telemetry);
+    if (!opened) {
+      const std::string why =
+          std::generic_category().message(static_cast<int>(opened.error().detail));
+      return std::make_unique<StartFailure>(
+          StartFailure{exit_usage, "--audit-log " + auth.audit_log + ": " + why});
+    }
+    audit_ = std::move(*opened);
+  }
+  if (!auth.oidc.issuer.empty()) {
+    security::JwtRules rules{auth.oidc.issuer, auth.oidc.audience, auth.oidc.user_claim};
+    for (const auto& [claim, value, role] : auth.oidc.roles)
+      rules.roles.push_back({claim, value, role});
+    oidc_ = std::make_unique<security::OidcProvider>(
+        security::OidcProvider::Options{std::move(rules), auth.oidc.jwks, auth.oidc.ca},
+        ports_.clock, ports_.log);
+  }
+  warn_if_open();
+  return nullptr;
+}
+
+void SecurityParts::warn_if_open() const {
+  if (ports_.policy.enabled() || !config_.client_tls.ca.empty()) return;
+  const Result<WrittenAddress> address = parse_written_address(config_.listen_client);
+  const std::string host = address ? address->host : std::string();
+  if (host.starts_with("127.") || host == "localhost" || host == "::1" || host == "[::1]") return;
+  ports_.log.warn("auth",
+                  "any client that can reach the client port can read and change everything: "
+                  "enable authentication, or set --client-tls-ca (docs/security.md)",
+                  {{"client", config_.listen_client}});
+}
+
+pipeline::Security SecurityParts::for_pipeline() {
+  const config::AuthSettings& auth = config_.auth;
+  pipeline::AuditLevel level = pipeline::AuditLevel::admin;
+  if (auth.audit_level == "writes") level = pipeline::AuditLevel::writes;
+  if (auth.audit_level == "reads") level = pipeline::AuditLevel::reads;
+  return {&ports_.policy, &ports_.clock, oidc_.get(),    &rates_,
+          audit_.get(),   level,         auth.token_ttl, auth.root_common_name};
+}
+
+}  // namespace aspen

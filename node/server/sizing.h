@@ -1,0 +1,56 @@
+// How a node divides its memory limit and its CPUs. Pure.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+#include "node/base/limits.h"
+
+namespace aspen {
+
+// The state store's share of the memory limit; the rest is the log's tail, messages and clients.
+constexpr std::uint64_t state_memory(std::uint64_t limit) {
+  return limit * 35 / 100;
+}
+
+// Of that, what the applier remembers of recent keys.
+constexpr std::uint64_t recent_keys_memory(std::uint64_t limit) {
+  return std::min<std::uint64_t>(state_memory(limit) / 5, 256 * 1024 * 1024);
+}
+
+// What requests may occupy that are coming in, and what unread answers may besides.
+constexpr std::uint64_t client_memory(std::uint64_t limit) {
+  return limit / 4;
+}
+
+// What answers may take together that are too large to be read in one step.
+constexpr std::size_t large_answers_memory(std::uint64_t limit) {
+  return std::max<std::size_t>(limit / 8, limits::response_bytes_max);
+}
+
+// What answers may take that their clients have not read: many usual ones, or one of any size.
+constexpr std::size_t answers_memory(std::uint64_t limit) {
+  constexpr std::size_t others = 16 * 1024 * 1024;
+  return std::max(std::min<std::size_t>(limits::answers_in_flight_bytes_max, client_memory(limit)),
+                  large_answers_memory(limit) + others);
+}
+
+// The memory limit allows one client connection for each of these. One that is idle takes less than
+// 16 KiB.
+inline constexpr std::uint64_t client_connection_bytes = 128 * 1024;
+
+// One for each CPU. A reader has caches and a response of its own, so memory bounds them too.
+constexpr std::size_t reader_count(std::size_t cpus, std::uint64_t memory_limit) {
+  constexpr std::uint64_t memory_per_reader = 256 * 1024 * 1024;
+  constexpr std::uint64_t readers_max = 16;
+  return std::clamp<std::uint64_t>(memory_limit / memory_per_reader, 1,
+                                   std::min<std::uint64_t>(cpus, readers_max));
+}
+
+// The other CPUs are for the replica. Fewer threads gather more responses in one system call.
+constexpr std::size_t client_thread_count(std::size_t cpus) {
+  return std::clamp<std::size_t>(cpus / 2, 1, 8);
+}
+
+}  // namespace aspen

@@ -1,0 +1,1 @@
+aspen_test(auth_test LABEL unit DEPS aspen_auth)
