@@ -1,14 +1,17 @@
 #include "node/cli/command_line.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <exception>
 #include <optional>
 #include <ostream>
 
+#include "node/auth/errors.h"
 #include "node/base/assert.h"
 #include "node/cli/empty_values.h"
 #include "node/cli/grammar.h"
 #include "node/cli/manual.h"
+#include "node/cli/password.h"
 #include "node/cli/usage_error.h"
 #include "node/net/tls/client_certificates.h"
 #include "node/platform/posix/clock.h"
@@ -25,6 +28,9 @@ constexpr const char* default_endpoint = "127.0.0.1:2379";
 
 // What to do where the server's words, which are etcd's, do not say it.
 std::string next_step(const client::Failure& failure) {
+  if (failure.message.ends_with(auth::errors::user_empty.what)) {
+    return "with authentication enabled, log in with --user, --token-file or a client certificate";
+  }
   const bool said = failure.message.find("majority") != std::string::npos;
   if (failure.code != Code::no_leader || said) return "";
   return "a majority of the voters must be running and able to reach each other; check `aspenctl "
@@ -92,6 +98,35 @@ tl::expected<client::Credentials, std::string> credentials_of(const Flags& flags
   return credentials;
 }
 
+std::string variable(const std::string& name) {
+  const char* const value = std::getenv(name.c_str());
+  return value == nullptr ? "" : value;
+}
+
+// The variables are `stem`_USER and `stem`_PASSWORD.
+tl::expected<client::Credentials, std::string> with_login(client::Credentials credentials,
+                                                          const Flags& flags,
+                                                          const std::string& stem) {
+  credentials.token_file = flags.token_file;
+  if (!flags.token_file.empty()) return credentials;
+  credentials.user = flags.user.empty() ? variable(stem + "_USER") : flags.user;
+  if (credentials.user.empty()) {
+    if (flags.password_file.empty()) return credentials;
+    return tl::unexpected("a password file needs a user: give one with its flag, or set " + stem +
+                          "_USER");
+  }
+  Password password = variable(stem + "_PASSWORD");
+  if (!flags.password_file.empty()) {
+    password = read_password(flags.password_file);
+  } else if (password->empty()) {
+    password = ask_password("Password of " + credentials.user + ": ",
+                            "give a password file, or set " + stem + "_PASSWORD");
+  }
+  if (!password) return tl::unexpected(password.error());
+  credentials.password = std::move(*password);
+  return credentials;
+}
+
 // Exit status of what was parsed and is ready to run.
 int run_command(Parsed& parsed, const Environment& environment) {
   ASPEN_ASSERT(parsed.command);
@@ -100,13 +135,15 @@ int run_command(Parsed& parsed, const Environment& environment) {
     const Flags& flags;
     const char* flag;
     client::Options& options;
+    const char* variables = "ASPEN";
   };
   std::vector<Reached> reached;
   if (parsed.asks == Asks::cluster) {
     reached.push_back({parsed.flags, "--endpoints (or ASPEN_ENDPOINTS)", parsed.options});
   }
   if (!parsed.other.endpoints.empty()) {
-    reached.push_back({parsed.other, parsed.other_flag.c_str(), parsed.other_options});
+    reached.push_back({parsed.other, parsed.other_flag.c_str(), parsed.other_options,
+                       parsed.other_flag == "--to" ? "ASPEN_TO" : "ASPEN_FROM"});
   }
   for (const Reached& each : reached) {
     auto options = options_of(each.flags, each.flag);
@@ -116,6 +153,7 @@ int run_command(Parsed& parsed, const Environment& environment) {
     }
     each.options = std::move(*options);
     auto credentials = credentials_of(each.flags, doubts);
+    if (credentials) credentials = with_login(*credentials, each.flags, each.variables);
     if (!credentials) {
       environment.err << "aspenctl: " << credentials.error() << "\n";
       return exit_refused;

@@ -12,31 +12,6 @@ Duration wait_of(const Parsed& parsed) {
   return duration_of(parsed.wait_seconds);
 }
 
-// Runs `verb` with the node on this machine, which its folder's permissions protect.
-template <class Verb>
-Command with_control_socket(Parsed& parsed, Verb verb) {
-  parsed.asks = Asks::this_machine;
-  return [&parsed, verb]() -> client::Outcome<Report> {
-    const auto endpoint = control_endpoint(parsed.data_directory);
-    if (!endpoint) return tl::unexpected(endpoint.error());
-    client::Options options;
-    options.endpoints = {*endpoint};
-    options.timeout = duration_of(parsed.flags.timeout_seconds);
-    const auto client = client::Client::create(options);
-    if (!client) return tl::unexpected(client.error());
-    auto outcome = verb(**client);
-    if (!outcome && outcome.error().conclusion == client::Conclusion::unreachable) {
-      const std::string& why = outcome.error().message;
-      const bool denied = why.find("permission denied") != std::string::npos;
-      outcome.error().message =
-          "--data-dir " + parsed.data_directory +
-          (denied ? ": permission denied: run this command as the node's user"
-                  : ": the node is not running: its control socket does not respond");
-    }
-    return outcome;
-  };
-}
-
 void add_global_flags(CLI::App& app, Flags& flags) {
   app.add_option("--endpoints", flags.endpoints,
                  "comma-separated client endpoints, each HOST:PORT (default: $ASPEN_ENDPOINTS, or "
@@ -49,6 +24,11 @@ void add_global_flags(CLI::App& app, Flags& flags) {
   app.add_option("--key", flags.key,
                  "private key file of the client certificate (default: the --cert file)")
       ->needs(cert);
+  auto* user = app.add_option("--user", flags.user, "log in as this user (default: $ASPEN_USER)");
+  app.add_option("--password-file", flags.password_file,
+                 "read the user's password from this file (default: $ASPEN_PASSWORD, or a prompt)");
+  app.add_option("--token-file", flags.token_file, "log in with the OIDC token in this file")
+      ->excludes(user);
   app.add_option("-o,--output", flags.format, "output format (default: table)")
       ->check(CLI::IsMember({"table", "json"}));
   app.add_option("--timeout", flags.timeout_seconds,
@@ -265,6 +245,30 @@ Command with_client(const Parsed& parsed,
   };
 }
 
+Command with_control_socket(Parsed& parsed,
+                            std::function<client::Outcome<Report>(client::Client&)> verb) {
+  parsed.asks = Asks::this_machine;
+  return [&parsed, verb = std::move(verb)]() -> client::Outcome<Report> {
+    const auto endpoint = control_endpoint(parsed.data_directory);
+    if (!endpoint) return tl::unexpected(endpoint.error());
+    client::Options options;
+    options.endpoints = {*endpoint};
+    options.timeout = duration_of(parsed.flags.timeout_seconds);
+    const auto client = client::Client::create(options);
+    if (!client) return tl::unexpected(client.error());
+    auto outcome = verb(**client);
+    if (!outcome && outcome.error().conclusion == client::Conclusion::unreachable) {
+      const std::string& why = outcome.error().message;
+      const bool denied = why.find("permission denied") != std::string::npos;
+      outcome.error().message =
+          "--data-dir " + parsed.data_directory +
+          (denied ? ": permission denied: run this command as the node's user"
+                  : ": the node is not running: its control socket does not respond");
+    }
+    return outcome;
+  };
+}
+
 void add_grammar(CLI::App& app, Parsed& parsed) {
   add_global_flags(app, parsed.flags);
   add_cluster_commands(app, parsed);
@@ -276,6 +280,7 @@ void add_grammar(CLI::App& app, Parsed& parsed) {
   add_actor_commands(app, parsed);
   add_kv_commands(app, parsed);
   add_coordination_commands(app, parsed);
+  add_auth_commands(app, parsed);
   add_import_command(app, parsed);
 }
 

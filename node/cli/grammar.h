@@ -15,6 +15,7 @@
 #include "node/cli/lock.h"
 #include "node/cli/membership.h"
 #include "node/cli/recover.h"
+#include "node/cli/users.h"
 #include "node/cli/watch.h"
 #include "node/client/client.h"
 
@@ -25,6 +26,9 @@ struct Flags {
   std::string cacert;
   std::string cert;
   std::string key;
+  std::string user;
+  std::string password_file;
+  std::string token_file;
   std::string format = "table";
   double timeout_seconds = 5;
 };
@@ -71,6 +75,10 @@ struct Parsed {
   bool keys = false;
   bool once = false;
   HoldArguments hold;
+  auth::Change change;
+  std::string access;
+  bool from_key = false;
+  LimitArguments limits;
   Flags other;  // another cluster, to copy from or to
   std::string other_flag;
   client::Options other_options;
@@ -96,10 +104,15 @@ struct Parsed {
 [[nodiscard]] Command with_client(const Parsed& parsed,
                                   std::function<client::Outcome<Report>(client::Client&)> verb);
 
+// Runs `verb` with the node on this machine, which its folder's permissions protect.
+[[nodiscard]] Command with_control_socket(
+    Parsed& parsed, std::function<client::Outcome<Report>(client::Client&)> verb);
+
 // `parsed` outlives `app`.
 void add_grammar(CLI::App& app, Parsed& parsed);
 // The part of it that makes clients wait for each other: watch, lease, lock, elect, alarm.
 void add_coordination_commands(CLI::App& app, Parsed& parsed);
+void add_auth_commands(CLI::App& app, Parsed& parsed);
 void add_import_command(CLI::App& app, Parsed& parsed);
 void add_snapshot_commands(CLI::App& app, Parsed& parsed);
 void add_backup_commands(CLI::App& app, Parsed& parsed);

@@ -53,6 +53,12 @@ void add_other_cluster(CLI::App& command, Parsed& parsed, const std::string& wor
   command.add_option(flag + "-cacert", other.cacert, "like --cacert, for " + whose);
   auto* cert = command.add_option(flag + "-cert", other.cert, "like --cert, for " + whose);
   command.add_option(flag + "-key", other.key, "like --key, for " + whose)->needs(cert);
+  const std::string variable = word == "to" ? "$ASPEN_TO" : "$ASPEN_FROM";
+  command.add_option(flag + "-user", other.user,
+                     "like --user, for " + whose + " (default: " + variable + "_USER)");
+  command.add_option(
+      flag + "-password-file", other.password_file,
+      "like --password-file, for " + whose + " (default: " + variable + "_PASSWORD)");
   command.add_option("--prefix", parsed.import.prefix, "copy only the keys with this prefix");
 }
 

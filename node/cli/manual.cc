@@ -12,7 +12,7 @@ struct Page {
   std::string_view keys;
 };
 
-constexpr std::array<Page, 36> pages{{
+constexpr std::array<Page, 54> pages{{
     {"cluster init",
      "aspenctl cluster init --member name=n1,peer=10.0.0.1:2380,client=10.0.0.1:2379 \\\n"
      "      --member name=n2,peer=10.0.0.2:2380,client=10.0.0.2:2379 --member ...",
@@ -117,6 +117,33 @@ constexpr std::array<Page, 36> pages{{
     {"alarm list", "aspenctl alarm list", "alarms[]: alarm (nospace, corrupt), node_id, member"},
     {"alarm disarm", "aspenctl alarm disarm",
      "alarms[] (the disarmed alarms): alarm, node_id, member"},
+    {"user add", "aspenctl user add shop\n  aspenctl user add web --no-password", "user"},
+    {"user delete", "aspenctl user delete shop", "user"},
+    {"user get", "aspenctl user get shop", "user, roles[]"},
+    {"user list", "aspenctl user list", "users[]: user"},
+    {"user passwd",
+     "aspenctl --user root user passwd shop\n"
+     "  aspenctl user passwd root --data-dir /var/lib/aspen   # resets a lost root password",
+     "user"},
+    {"user grant-role", "aspenctl user grant-role shop shop-rw", "user, role"},
+    {"user revoke-role", "aspenctl user revoke-role shop shop-rw", "user, role"},
+    {"role add", "aspenctl role add shop-rw", "role"},
+    {"role delete", "aspenctl role delete shop-rw", "role"},
+    {"role get", "aspenctl role get shop-rw",
+     "role, permissions[]: access, key, range_end; with limits: prefix, bytes, max_bytes, keys,\n"
+     "max_keys, leases, max_leases, max_requests_per_second, max_watches"},
+    {"role list", "aspenctl role list", "roles[]: role"},
+    {"role grant-permission", "aspenctl role grant-permission shop-rw readwrite shop/ --prefix",
+     "role"},
+    {"role revoke-permission", "aspenctl role revoke-permission shop-rw shop/ --prefix", "role"},
+    {"role limit", "aspenctl role limit shop-rw --prefix shop/ --max-bytes 1GiB --max-watches 500",
+     "the keys of role get"},
+    {"auth enable", "aspenctl user add root\n  aspenctl auth enable", "enabled"},
+    {"auth disable", "aspenctl --user root auth disable", "enabled"},
+    {"auth status", "aspenctl --user root auth status", "enabled, auth_revision"},
+    {"top", "aspenctl --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379 top",
+     "interval_ms, clients[]: principal or address, waiting, and during the interval: requests,\n"
+     "refused, received_bytes, sent_bytes; limits[]: roles[]: role and the limits of role get"},
     {"import etcd",
      "aspenctl import etcd --from https://10.0.1.1:2379 --from-cacert ca.crt --follow",
      "keys, revision (source revision that the copy matches), written, deleted, leases"},
@@ -136,7 +163,8 @@ std::string indented(std::string_view text, std::string_view indent) {
 std::string below(const Page& page) {
   return "Example:\n  " + std::string(page.example) +
          "\n\nJSON keys with -o json (IDs are 16 hex digits):\n" + indented(page.keys, "  ") +
-         "\n\nGlobal flags: --endpoints, --cacert, --cert, --key, --output, --timeout.\n"
+         "\n\nGlobal flags: --endpoints, --cacert, --cert, --key, --user, --password-file,\n"
+         "--token-file, --output, --timeout. "
          "See `aspenctl --help`.";
 }
 

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "node/base/assert.h"
+#include "node/client/auth_calls.h"
 #include "node/client/server.h"
 
 namespace aspen::client {
@@ -28,12 +29,18 @@ struct Client::State {
     ASPEN_ASSERT(i < servers->all.size());
     Server& endpoint = servers->all[i];
     if (const auto failure = connect(endpoint, deadline)) return tl::unexpected(*failure);
-    ::grpc::ClientContext context;
-    context.set_deadline(deadline);
-    Response response;
-    const ::grpc::Status status = invoke(endpoint, context, response);
-    if (status.ok()) return response;
-    return tl::unexpected(failure_of(endpoint, context, status));
+    for (bool renewed = false;; renewed = true) {
+      const Outcome<std::string> token = servers->login.token(endpoint, deadline);
+      if (!token) return tl::unexpected(token.error());
+      ::grpc::ClientContext context;
+      context.set_deadline(deadline);
+      add_token(*token, context);
+      Response response{};
+      const ::grpc::Status status = invoke(endpoint, context, response);
+      if (status.ok()) return response;
+      const Failure failure = failure_of(endpoint, context, status);
+      if (renewed || !servers->login.renews_after(failure)) return tl::unexpected(failure);
+    }
   }
 
   template <class Response, class Invoke>
@@ -234,6 +241,78 @@ Outcome<etcdserverpb::MemberListResponse> Client::member_list() {
       Repeat::freely, [&request](Server& endpoint, auto& context, auto& response) {
         return endpoint.etcd_cluster->MemberList(&context, request, &response);
       });
+}
+
+Outcome<void> Client::change_auth(const auth::Change& change) {
+  return state_
+      ->anywhere<bool>(
+          Repeat::if_not_applied,
+          [&change](Server& to, auto& context, bool&) { return send_change(to, context, change); })
+      .map([](bool) {});
+}
+
+Outcome<etcdserverpb::AuthStatusResponse> Client::auth_status() {
+  return state_->anywhere<etcdserverpb::AuthStatusResponse>(
+      Repeat::freely, [](Server& to, auto& context, auto& response) {
+        return to.auth->AuthStatus(&context, {}, &response);
+      });
+}
+
+Outcome<etcdserverpb::AuthUserGetResponse> Client::user(const std::string& name) {
+  etcdserverpb::AuthUserGetRequest request;
+  request.set_name(name);
+  return state_->anywhere<etcdserverpb::AuthUserGetResponse>(
+      Repeat::freely, [&request](Server& to, auto& context, auto& response) {
+        return to.auth->UserGet(&context, request, &response);
+      });
+}
+
+Outcome<etcdserverpb::AuthUserListResponse> Client::users() {
+  return state_->anywhere<etcdserverpb::AuthUserListResponse>(
+      Repeat::freely, [](Server& to, auto& context, auto& response) {
+        return to.auth->UserList(&context, {}, &response);
+      });
+}
+
+Outcome<etcdserverpb::AuthRoleGetResponse> Client::role(const std::string& name) {
+  etcdserverpb::AuthRoleGetRequest request;
+  request.set_role(name);
+  return state_->anywhere<etcdserverpb::AuthRoleGetResponse>(
+      Repeat::freely, [&request](Server& to, auto& context, auto& response) {
+        return to.auth->RoleGet(&context, request, &response);
+      });
+}
+
+Outcome<etcdserverpb::AuthRoleListResponse> Client::roles() {
+  return state_->anywhere<etcdserverpb::AuthRoleListResponse>(
+      Repeat::freely, [](Server& to, auto& context, auto& response) {
+        return to.auth->RoleList(&context, {}, &response);
+      });
+}
+
+Outcome<aspen::v1::RoleUsage> Client::role_limits(const std::string& name) {
+  aspen::v1::GetLimitsRequest request;
+  request.set_role(name);
+  return state_->anywhere<aspen::v1::RoleUsage>(
+      Repeat::freely, [&request](Server& to, auto& context, auto& response) {
+        return to.access->GetLimits(&context, request, &response);
+      });
+}
+
+Outcome<aspen::v1::ExportResponse> Client::export_auth(std::uint64_t known_version, Within within) {
+  aspen::v1::ExportRequest request;
+  request.set_known_version(known_version);
+  return state_->anywhere<aspen::v1::ExportResponse>(
+      {Repeat::freely, within}, [&request](Server& to, auto& context, auto& response) {
+        return to.access->Export(&context, request, &response);
+      });
+}
+
+Outcome<aspen::v1::UsageResponse> Client::usage(std::size_t endpoint) {
+  return state_->at<aspen::v1::UsageResponse>(endpoint, Repeat::freely,
+                                              [](Server& to, auto& context, auto& response) {
+                                                return to.access->Usage(&context, {}, &response);
+                                              });
 }
 
 Outcome<aspen::v1::StateResponse> Client::any_state() {

@@ -1,6 +1,6 @@
 // A small client of a cluster: endpoints in turn, deadlines, and for every failure the one thing a
-// caller must know, whether the request may have taken effect. It speaks etcd's KV, Lease, Cluster
-// and Maintenance services, aspen.v1.Cluster and aspen.v1.Actors.
+// caller must know, whether the request may have taken effect. It speaks etcd's KV, Lease, Auth,
+// Cluster and Maintenance services, and those of aspen.v1.
 //
 // Owner: the caller. Thread: any; calls block until answered or until their deadline.
 #pragma once
@@ -15,9 +15,11 @@
 #include <tl/expected.hpp>
 #include <vector>
 
+#include "aspen/v1/access.pb.h"
 #include "aspen/v1/actors.pb.h"
 #include "aspen/v1/cluster.pb.h"
 #include "etcd/rpc.pb.h"
+#include "node/auth/types.h"
 #include "node/base/error.h"
 #include "node/base/time.h"
 #include "node/client/endpoint.h"
@@ -32,6 +34,10 @@ struct Credentials {
   std::string ca{};
   std::string cert{};
   std::string key{};
+  // A login, with or without TLS. The client logs in again when its token expires.
+  std::string user{};
+  std::string password{};
+  std::string token_file{};  // a bearer token, instead of a user
 };
 
 // Whether connections use the HTTP proxy of grpc_proxy, https_proxy or http_proxy. Inside a pod,
@@ -119,6 +125,17 @@ class Client {
   [[nodiscard]] Outcome<etcdserverpb::AlarmResponse> alarm(
       const etcdserverpb::AlarmRequest& request);
 
+  // `change.secret` is a password.
+  [[nodiscard]] Outcome<void> change_auth(const auth::Change& change);
+  [[nodiscard]] Outcome<etcdserverpb::AuthStatusResponse> auth_status();
+  [[nodiscard]] Outcome<etcdserverpb::AuthUserGetResponse> user(const std::string& name);
+  [[nodiscard]] Outcome<etcdserverpb::AuthUserListResponse> users();
+  [[nodiscard]] Outcome<etcdserverpb::AuthRoleGetResponse> role(const std::string& name);
+  [[nodiscard]] Outcome<etcdserverpb::AuthRoleListResponse> roles();
+  [[nodiscard]] Outcome<aspen::v1::RoleUsage> role_limits(const std::string& name);
+  [[nodiscard]] Outcome<aspen::v1::ExportResponse> export_auth(std::uint64_t known_version,
+                                                               Within within = std::nullopt);
+
   // The state of the first node that knows of a leader; if none does, of the first that answers.
   [[nodiscard]] Outcome<aspen::v1::StateResponse> any_state();
   // Changes of the cluster. Any endpoint serves them; one whose outcome is unknown is not repeated.
@@ -151,6 +168,7 @@ class Client {
   [[nodiscard]] Outcome<aspen::v1::MetricsResponse> metrics(std::size_t endpoint,
                                                             Within within = std::nullopt);
   [[nodiscard]] Outcome<etcdserverpb::StatusResponse> status(std::size_t endpoint);
+  [[nodiscard]] Outcome<aspen::v1::UsageResponse> usage(std::size_t endpoint);
 
   // The endpoint's snapshot file, piece by piece, until `take` gives false; there is no deadline.
   using TakePiece = std::function<bool(std::string_view piece)>;

@@ -168,6 +168,8 @@ void add_stubs(Server& server) {
   server.maintenance = etcdserverpb::Maintenance::NewStub(server.channel);
   server.cluster = aspen::v1::Cluster::NewStub(server.channel);
   server.actors = aspen::v1::Actors::NewStub(server.channel);
+  server.auth = etcdserverpb::Auth::NewStub(server.channel);
+  server.access = aspen::v1::Access::NewStub(server.channel);
 }
 
 }  // namespace
@@ -176,7 +178,7 @@ Outcome<std::unique_ptr<Servers>> open_servers(const Options& options) {
   if (options.endpoints.empty()) return wrong_options("no endpoint was given");
   const auto tls = load_tls(options.credentials);
   if (!tls) return tl::unexpected(tls.error());
-  auto servers = std::make_unique<Servers>();
+  auto servers = std::make_unique<Servers>(options.credentials);
   servers->timeout = options.timeout;
   for (const std::string& text : options.endpoints) {
     const auto parsed = parse_endpoint(text);

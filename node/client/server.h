@@ -15,11 +15,13 @@
 #include <string>
 #include <vector>
 
+#include "aspen/v1/access.grpc.pb.h"
 #include "aspen/v1/actors.grpc.pb.h"
 #include "aspen/v1/cluster.grpc.pb.h"
 #include "etcd/rpc.grpc.pb.h"
 #include "node/client/client.h"
 #include "node/client/connect_failure.h"
+#include "node/client/login.h"
 
 namespace aspen::client {
 
@@ -37,10 +39,14 @@ struct Server {
   std::unique_ptr<etcdserverpb::Maintenance::Stub> maintenance;
   std::unique_ptr<aspen::v1::Cluster::Stub> cluster;
   std::unique_ptr<aspen::v1::Actors::Stub> actors;
+  std::unique_ptr<etcdserverpb::Auth::Stub> auth;
+  std::unique_ptr<aspen::v1::Access::Stub> access;
 };
 
 // All that a client may ask.
 struct Servers {
+  explicit Servers(const Credentials& credentials) : login(credentials) {}
+  Login login;
   std::vector<Server> all;
   Duration timeout{};                // of a call
   std::atomic<std::size_t> next{0};  // the one that is asked first

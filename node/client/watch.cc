@@ -31,7 +31,9 @@ class Watch::Call {
  public:
   enum class Got { answer, nothing_yet, end };
 
-  Call(Server& server, const etcdserverpb::WatchCreateRequest& range) : server_(server) {
+  Call(Server& server, const etcdserverpb::WatchCreateRequest& range, const std::string& token)
+      : server_(server) {
+    add_token(token, context_);
     context_.AddMetadata("hasleader", "true");
     stream_ = server.watch->AsyncWatch(&context_, &queue_, tag_of(Operation::open));
     finish_operation(Operation::open);
@@ -133,7 +135,8 @@ Outcome<void> Watch::start(const std::stop_token& stop) {
     const std::size_t first = servers_.next.load();
     for (std::size_t tried = 0; tried < servers_.all.size() && call_ == nullptr; ++tried) {
       const std::size_t server = (first + tried) % servers_.all.size();
-      const auto refusal = start_at(server, stop);
+      auto refusal = start_at(server, stop);
+      if (refusal && servers_.login.renews_after(*refusal)) refusal = start_at(server, stop);
       if (refusal && !may_pass(*refusal)) return tl::unexpected(*refusal);
       if (refusal) refusals.push_back(*refusal);
       if (stop.stop_requested()) return {};
@@ -155,7 +158,9 @@ std::optional<Failure> Watch::start_at(std::size_t server, const std::stop_token
   Server& asked = servers_.all[server];
   const SystemTime by = from_now(servers_.timeout);
   if (auto failure = connect(asked, by)) return failure;
-  auto call = std::make_unique<Call>(asked, range_);
+  const Outcome<std::string> token = servers_.login.token(asked, by);
+  if (!token) return token.error();
+  auto call = std::make_unique<Call>(asked, range_, *token);
   etcdserverpb::WatchResponse response;
   const Call::Got got = call->next(stop, by, response);
   if (stop.stop_requested()) return std::nullopt;
@@ -219,7 +224,8 @@ Outcome<Watch::Changes> Watch::next(const std::stop_token& stop, Duration within
       if (!may_pass(why)) return tl::unexpected(why);
       if (tell_lost_) tell_lost_(why);
     } else if (const auto failure = take(response, call_->server())) {
-      return tl::unexpected(*failure);
+      if (!servers_.login.renews_after(*failure)) return tl::unexpected(*failure);
+      call_.reset();
     } else if (response.events_size() > 0) {
       return Changes(response.events().begin(), response.events().end());
     }
