@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/auth/codec.h"
 #include "node/backup/backups.h"
 #include "node/backup/cluster_calls.h"
 #include "node/backup/keys.h"
@@ -162,6 +163,7 @@ class ContinuousBackup {
   // Once a second.
   void poll();
   void note_revision();
+  void note_policy();
   void fetch_lease_ttls();
   [[nodiscard]] bool is_due() const;
   // Writes the change log and starts the next. Retries until a stop; always tries once.
@@ -182,6 +184,9 @@ class ContinuousBackup {
   std::int64_t position_ = 0;  // the watch has delivered all changes up to here
   std::optional<Sightings> sightings_;
   std::optional<snapshot::ChangesWriter> changes_;
+  auth::Settings policy_settings_;
+  snapshot::SeenPolicy policy_;
+  bool policy_changed_ = false;  // since the change log began
   std::size_t leases_fetched_ = 0;
   steady_clock::time_point file_begun_;
   steady_clock::time_point polled_;
@@ -270,6 +275,9 @@ void ContinuousBackup::start_new_chain(const Sample& now) {
 void ContinuousBackup::start_log() {
   changes_.emplace(cluster_, archived_,
                    file_bytes + file_bytes / 4);  // the last changes may be many
+  // Repeated until a revision follows it, so that a restore needs only the last quiet change log.
+  if (policy_settings_.in_use() && policy_settings_.changed_at >= archived_) changes_->add(policy_);
+  policy_changed_ = false;
   leases_fetched_ = 0;
   file_begun_ = steady_clock::now();
 }
@@ -293,7 +301,8 @@ Outcome<void> ContinuousBackup::run() {
     // So that a restart resumes in the new chain.
     if (auto stored = flush(); !stored) return stored;
   }
-  return changes_->empty() ? Outcome<void>() : flush();
+  note_policy();
+  return changes_->empty() && !policy_changed_ ? Outcome<void>() : flush();
 }
 
 Outcome<bool> ContinuousBackup::archive() {
@@ -322,6 +331,7 @@ Outcome<bool> ContinuousBackup::archive() {
 
 void ContinuousBackup::poll() {
   polled_ = steady_clock::now();
+  note_policy();
   note_revision();
   base_.poll();
 }
@@ -332,6 +342,18 @@ void ContinuousBackup::note_revision() {
   if (now && now->cluster == cluster_) sightings_->add(now->sighting);
 }
 
+// A release without users does not know the call.
+void ContinuousBackup::note_policy() {
+  const auto exported = client_.export_auth(policy_settings_.version());
+  if (!exported || exported->version() <= policy_settings_.version()) return;
+  const auto policy = auth::decode<auth::Update>(exported->policy());
+  if (!policy) return;
+  policy_settings_ = policy->settings;
+  policy_ = {platform::posix::PosixClock().wall().ns / 1'000'000, exported->policy()};
+  changes_->add(policy_);
+  policy_changed_ = true;
+}
+
 void ContinuousBackup::fetch_lease_ttls() {
   const std::span<snapshot::Lease> leases = changes_->leases();
   if (fetch_ttls(client_, leases.subspan(leases_fetched_))) leases_fetched_ = leases.size();
@@ -340,11 +362,12 @@ void ContinuousBackup::fetch_lease_ttls() {
 bool ContinuousBackup::is_due() const {
   if (changes_->size_bytes() >= file_bytes) return true;
   const Duration open = steady_clock::now() - file_begun_;
-  return open >= options_.interval * (changes_->empty() ? quiet_intervals : 1);
+  return open >= options_.interval * (changes_->empty() && !policy_changed_ ? quiet_intervals : 1);
 }
 
 Outcome<void> ContinuousBackup::flush() {
   constexpr int pause_s = 10;
+  note_policy();
   fetch_lease_ttls();
   const std::vector<snapshot::Sighting> sightings = sightings_->take(position_);
   const ChangeLog file{"", archived_, position_, sightings.back().unix_ms / 1000, name_suffix_};

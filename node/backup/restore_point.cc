@@ -7,11 +7,21 @@
 #include "node/storage/snapshot/container.h"
 
 namespace aspen::backup {
+namespace {
+
+// The first that is complete until `time`.
+auto log_at(UnixSeconds time, const LogChain& chain) {
+  return std::ranges::find_if(chain.files,
+                              [time](const ChangeLog& file) { return file.until >= time; });
+}
+
+}  // namespace
 
 Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoint& point,
                                    data_directory::RestoreRequest& request) {
   request.file = store_.path_of(backup.name);
   request.changes.clear();
+  request.last_log.clear();
   request.last_revision = std::numeric_limits<std::int64_t>::max();
   const bool anything_else = point.until || point.revision > 0 || !stored_.changes.empty();
   if (!anything_else) return true;
@@ -36,6 +46,11 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
     const bool wanted = file.last > manifest->revision && file.after < request.last_revision;
     if (wanted) request.changes.push_back(store_.path_of(file.name));
   }
+  if (point.revision == 0 && !chain.files.empty()) {
+    const ChangeLog& last = point.until ? *log_at(*point.until, chain) : chain.files.back();
+    request.last_log = store_.path_of(last.name);
+    if (point.until) request.until_ms = *point.until * 1000;
+  }
   return true;
 }
 
@@ -55,8 +70,7 @@ LogChain RestorePlanner::chain_after(const StoredBackup& backup, const BackupOri
 }
 
 Outcome<std::int64_t> RestorePlanner::revision_at(UnixSeconds time, const LogChain& chain) {
-  const auto covers = [time](const ChangeLog& file) { return file.until >= time; };
-  const auto file = std::ranges::find_if(chain.files, covers);
+  const auto file = log_at(time, chain);
   if (file == chain.files.end()) return tl::unexpected(missing(time_text(time), chain));
   const std::string path = store_.path_of(file->name);
   const auto changes = snapshot::ChangesFile::read(store_.files(), path);

@@ -18,6 +18,7 @@ std::string sample() {
   writer.add({11, 0, false, "a", "1", 11, 1, 0});
   writer.add({13, 0, true, "b", "", 0, 0, 0});
   writer.add({13, 1, false, "c", "", 3, 9, -77});
+  writer.add(SeenPolicy{1500, "users"});
   return writer.finish(15, {{1000, 10}, {2000, 15}});
 }
 

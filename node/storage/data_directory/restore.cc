@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/auth/codec.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/kv/auth_state.h"
 #include "node/kv/floor.h"
 #include "node/kv/lineage.h"
 #include "node/kv/state_copy.h"
@@ -71,10 +73,12 @@ struct Source {
   std::string checkpoint;  // a folder; empty: from the backup
   std::optional<snapshot::EtcdBackup> etcd{};
   ClusterId cluster{};
-  ClusterId successor{};  // the new cluster
+  ClusterId successor{};    // the new cluster
+  std::string token_key{};  // of the new cluster
   // The file of changes that is at fault, if one is, and how far those before it go.
   std::string bad_changes{};
   std::int64_t reached = 0;
+  auth::Update policy{};  // the newest so far
 };
 
 kv::StateCopy::Change copied(const snapshot::Change& change) {
@@ -113,6 +117,46 @@ Result<void> add_changes(const snapshot::ChangesFile& file, std::int64_t reached
   });
 }
 
+Result<void> take_policies(const snapshot::ChangesHead& head, const RestoreRequest& request,
+                           auth::Update& policy) {
+  for (const snapshot::SeenPolicy& seen : head.policies) {
+    Result<auth::Update> next = auth::decode<auth::Update>(seen.encoded);
+    if (!next) return tl::unexpected<Error>(next.error());
+    const auth::Settings& settings = next->settings;
+    const bool in_time = settings.changed_at < request.last_revision ||
+                         (settings.changed_at == request.last_revision &&
+                          !request.last_log.empty() && seen.unix_ms <= request.until_ms);
+    if (in_time && settings.version() > policy.settings.version()) policy = std::move(*next);
+  }
+  return {};
+}
+
+Result<auth::Update> policy_of(const Source& source, const StateStore& store) {
+  if (source.etcd) return source.etcd->policy();
+  return kv::read_auth(store).map([](const kv::AuthState& state) { return state.policy->dump(); });
+}
+
+// The new token key ends all logins of the old cluster.
+Result<void> restore_policy(FileSystem& files, const RestoreRequest& request, StateStore& store,
+                            Source& source) {
+  auth::Update& policy = source.policy;
+  if (!request.last_log.empty()) {
+    Result<void> taken =
+        snapshot::ChangesFile::read(files, request.last_log).and_then([&](const auto& file) {
+          const bool own = file.head().cluster == source.cluster;
+          return own ? take_policies(file.head(), request, policy) : Result<void>();
+        });
+    // It has no keys that are needed, so its loss stops only a cluster that has users.
+    if (!taken && policy.settings.in_use()) {
+      source.bad_changes = request.last_log;
+      return taken;
+    }
+  }
+  if (!policy.settings.in_use()) return {};
+  policy.settings.token_key = policy.settings.enabled ? source.token_key : "";
+  return kv::replace_auth(store, policy);
+}
+
 Result<void> take_on(FileSystem& files, const RestoreRequest& request, StateStore& store,
                      Source& source) {
   Result<kv::StateCopy> state = kv::StateCopy::behind(store);
@@ -134,6 +178,7 @@ Result<void> take_on(FileSystem& files, const RestoreRequest& request, StateStor
       if (added.error().code != Code::corrupt) source.bad_changes.clear();  // it is the disk
       return added;
     }
+    if (Result<void> taken = take_policies(head, request, source.policy); !taken) return taken;
     source.reached = std::max(source.reached, head.last);
   }
   source.bad_changes.clear();
@@ -151,9 +196,13 @@ Result<void> fill(FileSystem& files, const RestoreRequest& request, Source& sour
   if (Result<void> sound = check_state(**store, config.id); !sound) {
     return fail(sound.error().code, sound.error().what);  // the detail is no offset in the file
   }
+  Result<auth::Update> policy = policy_of(source, **store);
+  if (!policy) return tl::unexpected<Error>(policy.error());
+  source.policy = std::move(*policy);
   if (!request.changes.empty()) {
     if (Result<void> taken = take_on(files, request, **store, source); !taken) return taken;
   }
+  if (Result<void> kept = restore_policy(files, request, **store, source); !kept) return kept;
   const Result<kv::Store> state = kv::Store::open(**store);
   if (!state) return tl::unexpected<Error>(state.error());
   if (Result<void> replaced = kv::replace_config(**store, config); !replaced) {
@@ -188,6 +237,8 @@ Result<Restored> restore_to_empty(FileSystem& files, Entropy& entropy,
   source.reached = manifest->revision;
   const Identity identity = found_cluster(entropy, request.member);
   source.successor = identity.cluster;
+  source.token_key.resize(auth::token_key_bytes);
+  entropy.fill(std::as_writable_bytes(std::span(source.token_key)));
   const kv::AppliedConfig config{manifest->id, Bytes(encode(identity.bootstrap))};
   if (Result<void> filled = fill(files, request, source, config); !filled) {
     return tl::unexpected<Error>(filled.error());

@@ -38,6 +38,10 @@ struct RestoreRequest {
   // node/storage/snapshot/changes_file.h, each going on where the one before ends, or earlier.
   std::vector<std::string> changes{};
   std::int64_t last_revision = std::numeric_limits<std::int64_t>::max();  // of the changes
+  // Users and roles also change between revisions. This change log has those that changed after the
+  // last restored revision; they count up to `until_ms`. Empty: none do.
+  std::string last_log{};
+  std::int64_t until_ms = std::numeric_limits<std::int64_t>::max();
 };
 
 struct Restored {

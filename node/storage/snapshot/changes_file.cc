@@ -56,6 +56,17 @@ std::vector<Lease> get_leases(Reader& in) {
   return leases;
 }
 
+std::vector<SeenPolicy> get_policies(Reader& in) {
+  std::vector<SeenPolicy> policies;
+  Reader all(in.bytes());
+  while (all.ok() && all.left() > 0) {
+    const std::int64_t unix_ms = get_number(all);
+    policies.push_back({unix_ms, std::string(all.bytes())});
+  }
+  if (!all.ok()) in.fail();
+  return policies;
+}
+
 // Behind `before`, the last one. Fails the reader if it is none.
 Change get_change(Reader& in, const Change& before, const ChangesHead& head) {
   Change change;
@@ -109,13 +120,20 @@ void ChangesWriter::add(const Change& change) {
   if (change.deletes) {
     deleted_.push_back(checksum64(change.key));
   } else {
-    if (std::ranges::count(deleted_, checksum64(change.key)) > 0) format_ = changes_format;
+    if (std::ranges::count(deleted_, checksum64(change.key)) > 0) {
+      format_ = std::max(format_, changes_format_rewrites);
+    }
     ASPEN_ASSERT(change.create_revision > 0 && change.version > 0);
     changes_.bytes(change.value).varint(unsigned_of(change.revision - change.create_revision));
     changes_.varint(unsigned_of(change.version)).varint(number_of(change.lease));
   }
   revision_ = change.revision;
   ++count_;
+}
+
+void ChangesWriter::add(const SeenPolicy& policy) {
+  policies_.varint(unsigned_of(policy.unix_ms)).bytes(policy.encoded);
+  format_ = changes_format;
 }
 
 std::string ChangesWriter::finish(std::int64_t last, const std::vector<Sighting>& sightings) const {
@@ -131,6 +149,7 @@ std::string ChangesWriter::finish(std::int64_t last, const std::vector<Sighting>
   for (const Lease& lease : leases_) {
     head.u64(static_cast<std::uint64_t>(lease.id)).varint(unsigned_of(lease.ttl_s));
   }
+  if (format_ >= changes_format) head.bytes(policies_.view());
   Writer file;
   file.reserve(head.size() + changes_.size() + sum_bytes);
   file.raw(head.view()).raw(changes_.view());
@@ -147,7 +166,8 @@ Result<ChangesFile> ChangesFile::decode(std::string text) {
   if (kind.raw(changes_magic.size()) != changes_magic) {
     return fail(Code::unsupported, "the file is not a change log");
   }
-  if (const std::uint32_t format = kind.u32(); format > changes_format) {
+  const std::uint32_t format = kind.u32();
+  if (format > changes_format) {
     return fail(Code::unsupported, "the change log has a newer format than this release supports",
                 format);
   }
@@ -166,6 +186,7 @@ Result<ChangesFile> ChangesFile::decode(std::string text) {
   if (file.head_.last < file.head_.after) in.fail();
   file.head_.sightings = get_sightings(in, file.head_.last);
   file.head_.leases = get_leases(in);
+  if (format >= changes_format) file.head_.policies = get_policies(in);
   if (!in.ok()) return malformed(kind_bytes);
   ASPEN_ASSERT(file.head_.after >= 0 && file.head_.after <= file.head_.last);
   file.changes_at_ = end - in.left();

@@ -26,11 +26,12 @@
 namespace aspen::snapshot {
 
 inline constexpr std::string_view changes_magic = "ASPENCHG";
-// Both formats have the same layout. A file has the second only if a revision deletes a key and
-// puts it again: a release that knows only the first would lose that value, and so refuses the
-// file.
+// A file has the lowest format that it needs, so that a release refuses only what it would restore
+// wrongly. The second has the layout of the first, and a revision that deletes a key and puts it
+// again. The third has policies in its head.
 inline constexpr std::uint32_t changes_format_first = 1;
-inline constexpr std::uint32_t changes_format = 2;
+inline constexpr std::uint32_t changes_format_rewrites = 2;
+inline constexpr std::uint32_t changes_format = 3;
 
 // The revision holds nothing that began after this time, and all that had been acknowledged when it
 // was asked for, a moment before.
@@ -40,12 +41,20 @@ struct Sighting {
   friend bool operator==(const Sighting&, const Sighting&) noexcept = default;
 };
 
+// All users and roles, and when they were first seen like this.
+struct SeenPolicy {
+  std::int64_t unix_ms = 0;
+  std::string encoded;  // an auth::Update
+  friend bool operator==(const SeenPolicy&, const SeenPolicy&) = default;
+};
+
 struct ChangesHead {
   ClusterId cluster;
   std::int64_t after = 0;  // a state at this revision lacks nothing but the changes here
   std::int64_t last = 0;
   std::vector<Sighting> sightings;  // by revision, none above `last`
   std::vector<Lease> leases;  // that keys are attached to; ttl_s 0: it was over before it was asked
+  std::vector<SeenPolicy> policies;
 };
 
 // Collects the changes of one file. Owner: the caller.
@@ -56,8 +65,11 @@ class ChangesWriter {
 
   // Preconditions: changes come in the order of their revisions, all behind `after`.
   void add(const Change& change);
+  void add(const SeenPolicy& policy);
   [[nodiscard]] bool empty() const noexcept { return changes_.size() == 0; }
-  [[nodiscard]] std::size_t size_bytes() const noexcept { return changes_.size(); }
+  [[nodiscard]] std::size_t size_bytes() const noexcept {
+    return changes_.size() + policies_.size();
+  }
   [[nodiscard]] std::uint64_t count() const noexcept { return count_; }
   // Those that were named so far, in the order in which they were; their times are the caller's to
   // fill in.
@@ -76,6 +88,7 @@ class ChangesWriter {
   std::uint32_t format_ = changes_format_first;
   std::vector<std::uint64_t> deleted_;  // checksums of the keys that `revision_` has deleted
   Writer changes_;
+  Writer policies_;
   std::vector<Lease> leases_;
   std::map<std::int64_t, std::uint64_t> lease_numbers_;  // from 1 on
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -46,9 +47,11 @@ struct Fields {
   static constexpr std::size_t count = 8;
   std::int64_t numbers[count]{};
   std::string_view texts[count];
+  std::vector<std::string_view> repeated;  // every text of the one field that was asked for
 };
 
-std::optional<Fields> fields_of(std::string_view message) {
+std::optional<Fields> fields_of(std::string_view message, std::size_t repeated = Fields::count) {
+  ASPEN_ASSERT(repeated <= Fields::count);
   Fields fields;
   Reader in(message);
   while (in.ok() && in.left() > 0) {
@@ -60,12 +63,44 @@ std::optional<Fields> fields_of(std::string_view message) {
         break;
       case 2:
         fields.texts[field] = in.bytes();
+        if (field == repeated) fields.repeated.push_back(fields.texts[field]);
         break;
       default:
         return std::nullopt;
     }
   }
+  ASPEN_ASSERT(fields.repeated.size() <= message.size());
   return in.ok() ? std::optional(fields) : std::nullopt;
+}
+
+// {1: name, 2: password hash, 3: roles, 4: {1: no password}}
+std::optional<auth::User> user_of(std::string_view message) {
+  const auto fields = fields_of(message, 3);
+  const auto options = fields ? fields_of(fields->texts[4]) : std::nullopt;
+  if (!fields || !options || fields->texts[1].empty()) return std::nullopt;
+  auth::User user{std::string(fields->texts[1]), std::string(fields->texts[2]),
+                  options->numbers[1] != 0, 1};
+  const std::set<std::string_view> roles(fields->repeated.begin(), fields->repeated.end());
+  user.roles.assign(roles.begin(), roles.end());
+  return user;
+}
+
+// {1: name, 2: permissions {1: type, 2: key, 3: range end}}
+std::optional<auth::Role> role_of(std::string_view message, auth::RoleId id) {
+  const auto fields = fields_of(message, 2);
+  if (!fields || fields->texts[1].empty()) return std::nullopt;
+  auth::Role role{std::string(fields->texts[1]), id};
+  for (const std::string_view text : fields->repeated) {
+    const auto permission = fields_of(text);
+    if (!permission) return std::nullopt;
+    const std::int64_t type = permission->numbers[1];
+    // etcd stores a permission of an unknown type, and grants nothing by it.
+    if (type < 0 || type > static_cast<int>(auth::Mode::read_write)) continue;
+    role.permissions.push_back({static_cast<auth::Mode>(type), std::string(permission->texts[2]),
+                                std::string(permission->texts[3])});
+  }
+  std::ranges::stable_sort(role.permissions, {}, &auth::Permission::key);
+  return role;
 }
 
 Result<void> check_sum(const File& file, std::uint64_t size_bytes) {
@@ -217,6 +252,38 @@ Result<void> EtcdBackup::read_leases() {
     leases_.push_back({fields->numbers[1], fields->numbers[2]});
     return Result<void>();
   });
+}
+
+Result<auth::Update> EtcdBackup::policy() const {
+  auth::Update all;
+  auth::Settings& settings = all.settings;
+  const auto add = [](auto&& item, auto& items) -> Result<void> {
+    if (!item) return tl::unexpected(damaged_pair);
+    items.push_back(std::move(*item));
+    return {};
+  };
+  Result<void> read = database_.walk("auth", [&](std::string_view name, std::string_view value) {
+    if (name == "authEnabled") settings.enabled = value == "\1";
+    if (name == "authRevision") settings.revision = static_cast<std::uint32_t>(big_endian(value));
+    return Result<void>();
+  });
+  if (read) {
+    read = database_.walk("authUsers", [&](std::string_view, std::string_view value) {
+      return add(user_of(value), all.users);
+    });
+  }
+  if (read) {
+    read = database_.walk("authRoles", [&](std::string_view, std::string_view value) {
+      return add(role_of(value, all.roles.size() + 2), all.roles);
+    });
+  }
+  if (!read) return tl::unexpected(read.error());
+  // Each creation took an auth revision, and no later role may get the id of one of these.
+  settings.revision =
+      std::max<std::uint64_t>(settings.revision, all.users.size() + all.roles.size() + 1);
+  ASPEN_ASSERT(all.roles.empty() || all.roles.back().id <= settings.revision);
+  ASPEN_ASSERT(all.users.empty() || settings.in_use());
+  return all;
 }
 
 Result<void> EtcdBackup::walk(const std::function<Result<void>(const Change&)>& see) const {

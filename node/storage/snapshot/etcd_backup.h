@@ -1,6 +1,6 @@
 // A backup of etcd: the file that `etcdctl snapshot save` writes, or `member/snap/db` of an etcd
 // that has stopped. It has the changes since the last compaction, and the newest ones of all keys
-// before it. Users and members are left out.
+// before it. Members are left out.
 //
 // Owner: the caller. Thread: any; it blocks.
 #pragma once
@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/auth/types.h"
 #include "node/base/error.h"
 #include "node/port/file_system.h"
 #include "node/storage/snapshot/bolt_file.h"
@@ -46,6 +47,8 @@ class EtcdBackup {
   [[nodiscard]] const std::vector<Lease>& leases() const noexcept { return leases_; }
   // In the order of their revisions. Possible errors: corrupt, io_error, those of `see`.
   [[nodiscard]] Result<void> walk(const std::function<Result<void>(const Change&)>& see) const;
+  // Users and roles, without a token key. Possible errors: corrupt, io_error.
+  [[nodiscard]] Result<auth::Update> policy() const;
 
  private:
   EtcdBackup(std::unique_ptr<File> file, BoltFile database)
