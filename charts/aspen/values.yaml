@@ -95,6 +95,9 @@ networkPolicy:
   # -- Ports on which the API server itself listens (not its Service), often 6443, 8443 or 16443.
   # If empty, the policy allows egress to every TCP port.
   apiServerPorts: []
+  # -- AspenClusters whose members get a NetworkPolicy, each with `namespace`, `name` and `clients`:
+  # the NetworkPolicy peers that may connect to the client port besides the operator and its Jobs.
+  clusters: []
 
 metrics:
   # -- Add prometheus.io/* annotations to the operator's pods, for Prometheus without the Prometheus

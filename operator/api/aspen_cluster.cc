@@ -163,6 +163,12 @@ std::optional<Complaint> read_extras(const Json& spec, Spec& out) {
   const Json& tls = child_of(spec, "tls");
   out.extra_names = list_of_texts(tls, "extraNames");
   out.client_namespaces = list_of_texts(spec, "clientNamespaces");
+  if (spec.contains("auth")) {
+    auto auth = decode_auth(child_of(spec, "auth"));
+    if (!auth) return auth.error();
+    if (text_of(tls, "mode") == "Disabled") return "spec.auth: it needs spec.tls.mode Managed";
+    out.auth = *std::move(auth);
+  }
   if (auto wrong = read_issuer(tls, out)) return wrong;
   return read_service(child_of(spec, "clientService"), out.client_service);
 }

@@ -14,6 +14,7 @@
 #include <tl/expected.hpp>
 #include <vector>
 
+#include "operator/api/auth.h"
 #include "operator/api/backup.h"
 #include "operator/api/takeover.h"
 
@@ -115,6 +116,7 @@ struct Spec {
   std::map<std::string, std::string> pod_annotations;
   ClientService client_service;
   std::vector<std::string> client_namespaces{};  // whose AspenClients get credentials; "*": all
+  std::optional<AuthSpec> auth{};  // nothing: the operator leaves users and roles alone
   std::optional<BackupWish> backup{};
   std::optional<RestoreWish> restore{};  // spec.bootstrap.backup
   std::optional<TakeoverWish> etcd{};    // spec.bootstrap.etcd

@@ -33,6 +33,11 @@ tl::expected<Client, std::string> decode_client(const Json& object) {
   const std::string secret = text_at(object, "/spec/secretName");
   client.secret = secret.empty() ? client.name : secret;
   ASPEN_ASSERT(!client.cluster_space.empty() && !client.secret.empty());
+  auto access =
+      decode_access(object.value("/spec/access"_json_pointer, Json::array()), "spec.access");
+  if (!access) return tl::unexpected(access.error());
+  client.access = *std::move(access);
+  client.service_account = text_at(object, "/spec/serviceAccountName");
   const Json::json_pointer ready("/status/ready");
   client.status.ready = object.contains(ready) && object.at(ready) == true;
   client.status.message = text_at(object, "/status/message");

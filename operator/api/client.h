@@ -6,6 +6,9 @@
 #include <nlohmann/json.hpp>
 #include <string>
 #include <tl/expected.hpp>
+#include <vector>
+
+#include "operator/api/auth.h"
 
 namespace aspen::api {
 
@@ -16,6 +19,8 @@ struct Client {
   std::string cluster;
   std::string cluster_space;
   std::string secret;  // the name of what it gets
+  std::vector<PrefixAccess> access{};
+  std::string service_account{};
 
   struct Status {
     bool ready = false;

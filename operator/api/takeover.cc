@@ -46,6 +46,7 @@ tl::expected<TakeoverWish, std::string> decode_takeover_wish(const Json& wish) {
   }
   ASPEN_ASSERT(!out.endpoints.front().empty());
   out.secret = text_in(wish, "secret");
+  out.login_secret = text_in(wish, "loginSecret");
   const auto switches = wish.find("switch");
   out.switches = switches != wish.end() && switches->is_boolean() && switches->get<bool>();
   return out;

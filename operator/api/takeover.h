@@ -12,8 +12,9 @@ namespace aspen::api {
 
 struct TakeoverWish {
   std::vector<std::string> endpoints;
-  std::string secret;     // with ca.crt, tls.crt and tls.key; empty: the etcd speaks plaintext
-  bool switches = false;  // the etcd is to refuse writes, and the cluster to be the only one
+  std::string secret;          // with ca.crt, tls.crt and tls.key; empty: the etcd speaks plaintext
+  bool switches = false;       // the etcd is to refuse writes, and the cluster to be the only one
+  std::string login_secret{};  // with username and password; empty: no login
 };
 
 enum class TakeoverPhase : std::uint8_t {

@@ -14,14 +14,9 @@ namespace aspen::control {
 namespace {
 
 constexpr Duration client_poll = std::chrono::seconds(10);
+constexpr Duration access_poll = std::chrono::seconds(2);  // bounds the time to revoke access
 constexpr Duration client_retry = std::chrono::seconds(1);
 constexpr std::int64_t nanoseconds = 1'000'000'000;
-
-bool is_open_to(const api::Cluster& cluster, const std::string& space) {
-  const auto& open = cluster.spec.client_namespaces;
-  return space == cluster.space || std::ranges::find(open, space) != open.end() ||
-         std::ranges::find(open, "*") != open.end();
-}
 
 }  // namespace
 
@@ -39,19 +34,24 @@ ApiResult<ObjectList> ClientReconciler::list(const ApiResource& resource,
 ReconcileResult ClientReconciler::reconcile(const std::string& space, const std::stop_token& stop) {
   const auto clients = list(resources::aspen_clients, {space}, stop);
   if (!clients) return {true, client_retry};
-  if (clients->items.empty()) return {false, client_poll};
+  std::vector<api::Client> live;
+  for (const Json& object : clients->items) {
+    auto client = api::decode_client(object);  // the schema rejects malformed ones
+    const bool deleting = field(object, {"metadata", "deletionTimestamp"}) != nullptr;
+    if (client && !deleting) live.push_back(*std::move(client));
+  }
+  access_errors_ = access_.write(live, space, stop);
+  const Duration poll = access_errors_.empty() ? client_poll : access_poll;
+  if (live.empty()) return {false, poll};
   const auto listed = list(resources::secrets, {space, client_selector}, stop);
   if (!listed) return {true, client_retry};
   std::map<NamespacedName, const Json*> secrets;
   for (const Json& secret : listed->items) secrets[namespaced_name(secret)] = &secret;
-  for (const Json& object : clients->items) {
-    const auto client = api::decode_client(object);
-    const bool deleting = field(object, {"metadata", "deletionTimestamp"}) != nullptr;
-    if (!client || deleting) continue;  // the schema rejects malformed ones
+  for (const api::Client& client : live) {
     if (stop.stop_requested() || !ports_.leads()) break;
-    reconcile_client(*client, secrets[{client->space, client->secret}], stop);
+    reconcile_client(client, secrets[{client.space, client.secret}], stop);
   }
-  return {false, client_poll};
+  return {false, poll};
 }
 
 tl::expected<ClientReconciler::Granted, std::string> ClientReconciler::grant(
@@ -132,15 +132,32 @@ tl::expected<std::int64_t, std::string> ClientReconciler::issue(const api::Clien
   return facts ? facts->not_after : 0;
 }
 
+std::string ClientReconciler::access_obstacle(const api::Client& client,
+                                              const api::Cluster& cluster) const {
+  if (!cluster.spec.auth) {
+    if (client.access.empty() && client.service_account.empty()) return {};
+    return "spec.access and spec.serviceAccountName need a cluster with spec.auth";
+  }
+  const auto error = access_errors_.find({cluster.space, cluster.name});
+  if (error == access_errors_.end()) return "the permissions are not applied yet";
+  return error->second.empty() ? "" : "the permissions cannot be applied: " + error->second;
+}
+
 void ClientReconciler::reconcile_client(const api::Client& client, const Json* present,
                                         const std::stop_token& stop) {
   const auto granted = grant(client);
-  const auto issued =
-      granted ? issue(client, *granted, present, stop) : tl::unexpected(granted.error());
+  std::string obstacle = granted ? access_obstacle(client, granted->cluster) : granted.error();
+  // A first certificate waits for its limits: without them it would have all rights.
+  const bool issues = granted && (obstacle.empty() || present != nullptr);
+  const auto issued = issues ? issue(client, *granted, present, stop) : tl::unexpected(obstacle);
+  if (issued && obstacle.empty() && granted->cluster.spec.auth &&
+      granted->cluster.spec.auth->enabled) {
+    obstacle = plan::grant_of(client, *granted->cluster.spec.auth).refusal;
+  }
   api::Client::Status status;
-  status.ready = issued.has_value();
+  status.ready = issued && obstacle.empty();
   status.not_after = issued.value_or(0);
-  if (!issued) status.message = issued.error();
+  status.message = issued ? obstacle : issued.error();
   if (!granted && present != nullptr) {
     const auto revoked = revoke(client, *present, stop);
     if (!revoked) status.message += "; " + revoked.error();

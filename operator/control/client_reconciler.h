@@ -4,7 +4,7 @@
 // An error goes into the status of its AspenClient and delays no other. A Secret that belongs to
 // someone else is never overwritten; an orphan that the operator made is adopted. The Secret is
 // deleted with its AspenClient, or when its namespace loses permission, but the certificate stays
-// valid until it expires.
+// valid until it expires. With spec.auth its user is deleted, which ends the access at once.
 //
 // The key is a watched namespace, for the reason given in backup_reconciler.h. That also serializes
 // AspenClients that name the same Secret.
@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "operator/api/client.h"
+#include "operator/control/access_writer.h"
 #include "operator/control/reconciler.h"
 #include "operator/control/secrets.h"
 
@@ -43,6 +44,9 @@ class ClientReconciler {
     SecretContent authority;
   };
   [[nodiscard]] tl::expected<Granted, std::string> grant(const api::Client& client) const;
+  // Why the client's permissions are not in force; empty: they are, or it needs none.
+  [[nodiscard]] std::string access_obstacle(const api::Client& client,
+                                            const api::Cluster& cluster) const;
   // Deletes the Secret if the cluster refuses the namespace. Fails with why the Secret stays.
   [[nodiscard]] tl::expected<void, std::string> revoke(const api::Client& client,
                                                        const Json& secret,
@@ -55,6 +59,8 @@ class ClientReconciler {
 
   ReconcilerPorts ports_;
   LastErrors errors_;
+  AccessWriter access_{ports_};
+  AccessWriter::Errors access_errors_;  // of the running reconcile
 };
 
 }  // namespace aspen::control

@@ -8,6 +8,7 @@
 #include "node/base/ids.h"
 #include "node/base/written_text.h"
 #include "operator/control/fields.h"
+#include "operator/plan/access.h"
 #include "operator/plan/children.h"
 
 namespace aspen::control {
@@ -48,7 +49,7 @@ CertificateRequest request_for(const api::Cluster& cluster, SecretKind kind, std
   request.not_before = now - backdated;
   request.not_after = now + leaf_life;
   if (kind == SecretKind::clients) {
-    request.common_name = cluster.name + "-client";
+    request.common_name = plan::admin_common_name(cluster);
     return request;
   }
   request.common_name = cluster.name;
@@ -86,15 +87,6 @@ bool same_names(std::vector<std::string> left, std::vector<std::string> right) {
   std::ranges::sort(left);
   std::ranges::sort(right);
   return left == right;
-}
-
-// As many characters as a certificate takes there.
-std::string client_common_name(const api::Client& client) {
-  constexpr std::size_t common_name_max = 64;
-  const std::string whole = client.space + "/" + client.name;
-  if (whole.size() <= common_name_max) return whole;
-  const std::string hash = to_hex(checksum64(whole));
-  return whole.substr(0, common_name_max - hash.size() - 1) + "-" + hash;
 }
 
 // That wish for another authority is answered by this one.
@@ -260,7 +252,7 @@ Result<std::optional<Json>> SecretMaker::make_client(const api::Client& client,
                                                      const api::Cluster& cluster,
                                                      const SecretContent& ca, const Json* present) {
   CertificateRequest wanted;
-  wanted.common_name = client_common_name(client);
+  wanted.common_name = plan::client_common_name(client);
   wanted.not_before = now_ - backdated;
   wanted.not_after = now_ + leaf_life;
   const auto pair = renew(wanted, ca, present);

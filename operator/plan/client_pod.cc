@@ -81,10 +81,10 @@ Json client_resources() {
 Json client_pod(const api::Cluster& cluster, const Work& work, const Defaults& defaults) {
   const Json member_template = render_pods(cluster, defaults).pod;
   const Json& members = member_template.at("spec");
-  Json pod = {{"restartPolicy", "Never"}};
+  Json pod = {{"restartPolicy", "Never"}, {"automountServiceAccountToken", false}};
   for (const char* const name :
-       {"automountServiceAccountToken", "enableServiceLinks", "securityContext", "imagePullSecrets",
-        "nodeSelector", "tolerations", "priorityClassName", "terminationGracePeriodSeconds"}) {
+       {"enableServiceLinks", "securityContext", "imagePullSecrets", "nodeSelector", "tolerations",
+        "priorityClassName", "terminationGracePeriodSeconds"}) {
     if (members.contains(name)) pod[name] = members.at(name);
   }
   Json affinity = client_affinity(cluster, member_template.at("metadata").at("labels"));

@@ -9,6 +9,7 @@
 #include "node/base/ids.h"
 #include "node/base/quantity.h"
 #include "operator/api/quantity.h"
+#include "operator/plan/access.h"
 
 namespace aspen::plan {
 
@@ -44,7 +45,21 @@ void log_files(std::string& text, const api::Spec& spec) {
   line(text, "log-keep-bytes", std::to_string(kept) + "MiB");
 }
 
-std::string config_file(const api::Spec& spec) {
+bool takes_tokens(const api::Spec& spec) {
+  return spec.auth && spec.auth->service_accounts;
+}
+
+// The same whether or not auth is enabled: a member without auth still requires a certificate.
+void auth_settings(std::string& text, const api::Cluster& cluster) {
+  if (cluster.spec.auth) line(text, "root-common-name", admin_common_name(cluster));
+  if (!takes_tokens(cluster.spec)) return;
+  line(text, "client-certificate", "optional");
+  line(text, "oidc-issuer", "kubernetes");
+  line(text, "oidc-audience", token_audience(cluster));
+}
+
+std::string config_file(const api::Cluster& cluster) {
+  const api::Spec& spec = cluster.spec;
   std::string text;
   ASPEN_ASSERT(spec.settings.log_level.find('"') == std::string::npos);
   line(text, "data-dir", data_dir);
@@ -67,6 +82,7 @@ std::string config_file(const api::Spec& spec) {
     line(text, (key + "key").c_str(), std::string(tls_dir) + "/tls.key");
     line(text, (key + "ca").c_str(), std::string(tls_dir) + "/ca.crt");
   }
+  auth_settings(text, cluster);
   ASPEN_ASSERT(text.find("peer-tls-ca") != std::string::npos);
   return text;
 }
@@ -191,7 +207,8 @@ Json pod_spec(const api::Cluster& cluster, const Defaults& defaults) {
   const api::Placement& placement = cluster.spec.placement;
   ASPEN_ASSERT(placement.tolerations.is_array());
   ASPEN_ASSERT(!cluster.name.empty());
-  Json spec = {{"automountServiceAccountToken", false},
+  // With its own token a member fetches the keys that verify those of its clients.
+  Json spec = {{"automountServiceAccountToken", takes_tokens(cluster.spec)},
                {"enableServiceLinks", false},
                {"terminationGracePeriodSeconds", 60},
                {"securityContext", security(defaults.pod_user)},
@@ -266,7 +283,7 @@ Json labels_of(const api::Cluster& cluster) {
 }
 
 PodDesign render_pods(const api::Cluster& cluster, const Defaults& defaults) {
-  PodDesign design{Json::object(), config_file(cluster.spec), {}};
+  PodDesign design{Json::object(), config_file(cluster), {}};
   design.pod = {{"metadata", pod_metadata(cluster, design.config)},
                 {"spec", pod_spec(cluster, defaults)}};
   ASPEN_ASSERT(!design.config.empty());

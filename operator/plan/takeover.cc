@@ -52,6 +52,15 @@ void mount_word(Json& pod) {
                                  {"periodSeconds", 2}};
 }
 
+void add_login(const std::string& secret, Json& pod) {
+  if (secret.empty()) return;
+  for (const auto& [variable, key] :
+       {std::pair("ASPEN_FROM_USER", "username"), std::pair("ASPEN_FROM_PASSWORD", "password")}) {
+    const Json from = {{"secretKeyRef", {{"name", secret}, {"key", key}}}};
+    pod.at("containers").at(0).at("env").push_back({{"name", variable}, {"valueFrom", from}});
+  }
+}
+
 bool has_begun(const api::Cluster& cluster) {
   return !cluster.status.cluster_id.empty() || cluster.status.is("Initialized");
 }
@@ -148,6 +157,7 @@ Json takeover_job(const api::Cluster& cluster, const Defaults& defaults) {
   let_in(cluster, pod);
   const std::string& secret = cluster.spec.etcd->secret;
   if (!secret.empty()) mount_secret(secret, {"etcd", source_dir}, pod);
+  add_login(cluster.spec.etcd->login_secret, pod);
   mount_word(pod);
   Json job = client_job(cluster, work.name, client_labels(cluster, "takeover"), std::move(pod));
   job.at("spec")["suspend"] = true;

@@ -4,10 +4,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
 
+#include "node/auth/types.h"
 #include "node/base/time.h"
 #include "operator/api/node_report.h"
 
@@ -56,6 +58,9 @@ struct ChangeFailure {
 
 using ChangeResult = tl::expected<void, ChangeFailure>;
 
+// Nothing: the known version is current.
+using PolicyResult = tl::expected<std::optional<auth::Update>, ChangeFailure>;
+
 class NodeControl {
  public:
   virtual ~NodeControl() = default;
@@ -81,6 +86,12 @@ class NodeControl {
                                             const api::LogPosition& expect,
                                             std::uint64_t node_id) = 0;
   [[nodiscard]] virtual ChangeResult transfer(const NodeTargets& targets, std::uint64_t to) = 0;
+
+  // All users and roles.
+  [[nodiscard]] virtual PolicyResult read_policy(const NodeTargets& targets,
+                                                 std::uint64_t known_version) = 0;
+  [[nodiscard]] virtual ChangeResult change_auth(const NodeTargets& targets,
+                                                 const auth::Change& change) = 0;
 };
 
 }  // namespace aspen

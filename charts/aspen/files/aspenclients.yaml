@@ -82,6 +82,33 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                       message: must be the name of a namespace, such as databases
+                access:
+                  type: array
+                  maxItems: 100
+                  description: >-
+                    The keys that the application needs, in a cluster with spec.auth. The cluster's
+                    spec.auth.allow must permit each entry.
+                  items:
+                    type: object
+                    description: Requests a type of access to a prefix.
+                    required: [prefix, access]
+                    properties:
+                      prefix:
+                        type: string
+                        maxLength: 1024
+                        description: A key prefix. An empty one means all keys.
+                      access:
+                        type: string
+                        enum: [Read, Write, ReadWrite]
+                        description: The type of access to the keys with this prefix.
+                serviceAccountName:
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                  description: A ServiceAccount in this namespace whose tokens get the same access as the certificate.
+                  x-kubernetes-validations:
+                    - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                      message: must be the name of a ServiceAccount, such as shop
                 secretName:
                   type: string
                   minLength: 1
@@ -96,7 +123,7 @@ spec:
               properties:
                 ready:
                   type: boolean
-                  description: Whether the Secret exists and holds a valid certificate.
+                  description: Whether the Secret holds a valid certificate and all requested access is granted.
                 notAfter:
                   type: string
                   format: date-time

@@ -115,6 +115,16 @@ spec:
               type: object
               description: The desired state of the cluster.
               x-kubernetes-validations:
+                - rule: "!has(self.auth) || !has(self.tls) || self.tls.mode != 'Disabled'"
+                  message: auth needs tls.mode Managed
+                  fieldPath: .auth
+                - rule: "!has(self.auth) || !has(self.version) || !self.version.matches('^v?0[.][01][.]')"
+                  message: auth needs version 0.3.0 or later
+                  fieldPath: .auth
+                - rule: has(self.auth) || !has(oldSelf.auth) || !oldSelf.auth.enabled
+                  message: set auth.enabled to false before you remove auth
+                  fieldPath: .auth
+                  reason: FieldValueForbidden
                 - rule: >-
                     !has(self.settings) || !has(self.settings.memoryLimit) ||
                     !self.settings.memoryLimit.matches('(?i)^[0-9]{1,9}([.][0-9]{1,3})?[KMGT](iB?)?$') ||
@@ -1589,6 +1599,16 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               message: must be the name of a Secret, such as etcd-client
+                        loginSecret:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: >-
+                            Name of a Secret in this namespace with the username and password of an etcd user
+                            that has the role root.
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              message: must be the name of a Secret, such as etcd-login
                         switch:
                           type: boolean
                           description: >-
@@ -1753,6 +1773,50 @@ spec:
                             - rule: self.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*$')
                               message: >-
                                 must be a file name without a directory, such as aspen-20310401T030000Z.db
+                auth:
+                  type: object
+                  description: >-
+                    Role-based access control. The operator enables authentication, and gives each AspenClient
+                    a user with the access that it requests and that allow permits. Adding this field restarts
+                    the members one at a time.
+                  properties:
+                    enabled:
+                      type: boolean
+                      default: true
+                      description: With false, the operator disables authentication, and every certificate has all rights.
+                    serviceAccounts:
+                      type: boolean
+                      default: true
+                      description: >-
+                        Whether pods can log in with a projected service account token for the audience
+                        aspen.io/NAMESPACE/NAME of this cluster, without a client certificate.
+                    allow:
+                      type: array
+                      maxItems: 200
+                      description: The most that the AspenClients of a namespace may request.
+                      items:
+                        type: object
+                        description: Allows namespaces a type of access to a prefix.
+                        required: [namespaces, prefix, access]
+                        properties:
+                          namespaces:
+                            type: array
+                            minItems: 1
+                            maxItems: 100
+                            description: The namespaces that the rule applies to.
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 63
+                              description: A namespace name, or "*".
+                          prefix:
+                            type: string
+                            maxLength: 1024
+                            description: A key prefix. {namespace} stands for the namespace of the AspenClient.
+                          access:
+                            type: string
+                            enum: [Read, Write, ReadWrite]
+                            description: The type of access to the keys with this prefix.
                 clientNamespaces:
                   type: array
                   maxItems: 100

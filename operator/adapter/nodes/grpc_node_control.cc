@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "node/auth/codec.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/port/thread_name.h"
@@ -173,6 +174,28 @@ ChangeResult GrpcNodeControl::transfer(const NodeTargets& targets, std::uint64_t
   return change(targets, [to](client::Client& client, Duration left) {
     return client.transfer_leadership(to, left);
   });
+}
+
+PolicyResult GrpcNodeControl::read_policy(const NodeTargets& targets, std::uint64_t known_version) {
+  std::string encoded;
+  const ChangeResult read = change(targets, [&](client::Client& client, Duration left) {
+    // A member that hangs must not hold up a revocation.
+    const Duration within = std::min<Duration>(left, std::chrono::seconds(1));
+    auto exported = client.export_auth(known_version, within);
+    if (exported) encoded = std::move(*exported->mutable_policy());
+    if (!exported) exported.error().conclusion = Conclusion::unreachable;  // so: ask the next one
+    return exported;
+  });
+  if (!read) return tl::unexpected(read.error());
+  if (encoded.empty()) return std::nullopt;
+  Result<auth::Update> policy = auth::decode<auth::Update>(encoded);
+  if (!policy) return tl::unexpected(ChangeFailure{ChangeConclusion::refused, policy.error().what});
+  return *std::move(policy);
+}
+
+ChangeResult GrpcNodeControl::change_auth(const NodeTargets& targets, const auth::Change& change) {
+  return this->change(
+      targets, [&change](client::Client& client, Duration) { return client.change_auth(change); });
 }
 
 }  // namespace aspen::adapter::nodes

@@ -40,6 +40,10 @@ class GrpcNodeControl final : public NodeControl {
   [[nodiscard]] ChangeResult remove(const NodeTargets& targets, const api::LogPosition& expect,
                                     std::uint64_t node_id) override;
   [[nodiscard]] ChangeResult transfer(const NodeTargets& targets, std::uint64_t to) override;
+  [[nodiscard]] PolicyResult read_policy(const NodeTargets& targets,
+                                         std::uint64_t known_version) override;
+  [[nodiscard]] ChangeResult change_auth(const NodeTargets& targets,
+                                         const auth::Change& change) override;
 
   [[nodiscard]] std::size_t connections() const;
 

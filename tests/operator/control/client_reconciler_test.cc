@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "node/auth/rights.h"
 #include "node/base/base64.h"
 #include "tests/operator/control/pass_world.h"
 
@@ -30,6 +31,27 @@ class ClientReconcilerTest : public testing::Test {
   }
   [[nodiscard]] Json secret(const std::string& space, const std::string& name) const {
     return world_.kube.get(resources::secrets, {space, name});
+  }
+
+  // Of the user, in the cluster.
+  [[nodiscard]] bool may(const std::string& user, auth::Mode mode, const std::string& key) const {
+    const auth::Caller caller{false, user};
+    const auto rights = auth::Rights::of(world_.nodes.policy, &caller);
+    return rights && rights->covers(mode, {key, {}});
+  }
+  void allow(Json auth = Json::object()) {
+    auth["allow"] = Json::parse(R"([
+        {"namespaces": ["*"], "prefix": "/{namespace}/", "access": "ReadWrite"},
+        {"namespaces": ["green"], "prefix": "/common/", "access": "Read"}])");
+    world_.ask_for(1, {{"clientNamespaces", {"green", "red"}}, {"auth", auth}});
+  }
+  void ask_access(const std::string& space, const std::string& name,
+                  const std::map<std::string, std::string>& access) {
+    Json spec = {{"clusterNamespace", "blue"}, {"serviceAccountName", "app"}};
+    for (const auto& [prefix, mode] : access) {
+      spec["access"].push_back({{"prefix", prefix}, {"access", mode}});
+    }
+    ask(space, name, spec);
   }
 
   PassWorld world_;
@@ -80,6 +102,67 @@ TEST_F(ClientReconcilerTest, ANamespaceThatLosesItsPermissionLosesItsSecret) {
   EXPECT_FALSE(look_at("green", "shop").ready);
   EXPECT_TRUE(secret("green", "shop").is_null());
   EXPECT_EQ(secret("green", "web"), foreign);
+}
+
+constexpr auth::Mode reading = auth::Mode::read;
+constexpr auth::Mode writing = auth::Mode::write;
+constexpr const char* green_app = "oidc:system:serviceaccount:green:app";
+
+TEST_F(ClientReconcilerTest, AClientGetsWhatItAsksForWithinWhatItsNamespaceIsAllowed) {
+  allow();
+  ask_access("green", "shop", {{"/green/shop/", "ReadWrite"}, {"/common/", "Read"}});
+  ask_access("red", "spy", {{"/green/", "Read"}, {"/red/", "Write"}, {"", "Read"}});
+  ask_access("grey", "out", {{"/grey/", "Read"}});
+  EXPECT_TRUE(look_at("green", "shop").ready);
+  EXPECT_TRUE(world_.nodes.policy.enabled());
+  for (const char* user : {"green/shop", green_app}) {
+    EXPECT_TRUE(may(user, writing, "/green/shop/a") && may(user, reading, "/common/a"));
+    EXPECT_FALSE(may(user, writing, "/common/a") || may(user, reading, "/green/web"));
+  }
+  EXPECT_TRUE(has(look_at("red", "spy").message, "does not let namespace red read"));
+  EXPECT_TRUE(may("red/spy", writing, "/red/a"));
+  EXPECT_FALSE(may("red/spy", reading, "/green/a") || may("red/spy", reading, "/red/a"));
+  EXPECT_FALSE(may("grey/out", reading, "/grey/a"));
+  EXPECT_TRUE(may("c-client", writing, "anything"));
+  world_.nodes.changes.clear();
+  reconcile();
+  EXPECT_TRUE(world_.nodes.changes.empty());
+  EXPECT_EQ(result_.again, std::chrono::seconds(2));
+}
+
+TEST_F(ClientReconcilerTest, AccessEndsWithTheClientOrItsRequestOrThePermission) {
+  allow();
+  ask_access("green", "shop", {{"/green/shop/", "ReadWrite"}, {"/common/", "Read"}});
+  ask_access("green", "web", {{"/green/web/", "Read"}});
+  reconcile();
+  ask_access("green", "shop", {{"/green/shop/", "Read"}});
+  world_.kube.erase(resources::aspen_clients, {"green", "web"});
+  reconcile();
+  EXPECT_TRUE(may(green_app, reading, "/green/shop/a"));
+  EXPECT_FALSE(may(green_app, writing, "/green/shop/a") || may(green_app, reading, "/common/a") ||
+               may(green_app, reading, "/green/web/a"));
+  EXPECT_EQ(world_.nodes.policy.user("green/web"), nullptr);
+  // The key of another watched namespace does not see these clients.
+  result_ = reconciler_.reconcile("red", world_.source.get_token());
+  EXPECT_TRUE(may("green/shop", reading, "/green/shop/a"));
+  world_.ask_for(1, {{"auth", Json::object()}});
+  reconcile();
+  EXPECT_EQ(world_.nodes.policy.users().size(), 2U) << "root and the operator";
+  EXPECT_EQ(world_.nodes.policy.roles().size(), 1U);
+  allow({{"enabled", false}});
+  reconcile();
+  EXPECT_FALSE(world_.nodes.policy.enabled());
+}
+
+TEST_F(ClientReconcilerTest, NoCertificateIsIssuedBeforeItsLimitsAreInForce) {
+  ask_access("blue", "shop", {{"/blue/", "Read"}});
+  EXPECT_TRUE(has(look_at("blue", "shop").message, "need a cluster with spec.auth"));
+  allow();
+  world_.nodes.answer = tl::unexpected(ChangeFailure{{}, "an old member"});
+  EXPECT_TRUE(has(look_at("blue", "shop").message, "an old member"));
+  EXPECT_TRUE(secret("blue", "shop").is_null());
+  world_.nodes.answer = {};
+  EXPECT_TRUE(look_at("blue", "shop").ready);
 }
 
 TEST_F(ClientReconcilerTest, ItsSecretIsAdoptedWhenItHasNoOwner) {

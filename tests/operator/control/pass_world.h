@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "node/auth/policy.h"
 #include "node/base/checksum.h"
 #include "operator/control/cluster_reconciler.h"
 #include "operator/control/fields.h"
@@ -179,7 +180,19 @@ class ToldNodes final : public NodeControl {
   ChangeResult transfer(const NodeTargets& targets, std::uint64_t) override {
     return take("transfer", targets);
   }
+  PolicyResult read_policy(const NodeTargets&, std::uint64_t known_version) override {
+    if (!answer) return tl::unexpected(answer.error());
+    if (known_version == policy.settings().version()) return std::nullopt;
+    return policy.dump();
+  }
+  ChangeResult change_auth(const NodeTargets& targets, const auth::Change& change) override {
+    const Result<auth::Update> update = policy.plan(change);
+    if (!update) return tl::unexpected(ChangeFailure{{}, update.error().what});
+    policy = policy.with(*update);
+    return take("auth", targets);
+  }
 
+  auth::Policy policy;
   std::map<std::string, api::NodeReport> reports;
   std::vector<std::string> changes;
   std::vector<std::string> asked;  // the first endpoint of each change

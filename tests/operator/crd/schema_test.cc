@@ -86,6 +86,8 @@ TEST(Schema, FillsInWhatDecodingFillsIn) {
   const std::map<std::string, std::string> expected{
       {"replicas", std::to_string(spec.replicas)},
       {"version", ASPEN_PROJECT_VERSION},
+      {"auth.enabled", Json(AuthSpec().enabled).dump()},
+      {"auth.serviceAccounts", Json(AuthSpec().service_accounts).dump()},
       {"backup.keep", std::to_string(backups_kept)},
       {"status.observedGeneration", std::to_string(Status().observed_generation)},
       {"storage.size", spec.storage.size},

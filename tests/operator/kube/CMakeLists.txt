@@ -11,11 +11,14 @@ aspen_python_test(kube_takeover_test LABEL kube TIMEOUT 600
   NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT takeover_test.py)
 aspen_python_test(kube_volumes_test LABEL kube TIMEOUT 900
   NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT volumes_test.py)
+aspen_python_test(kube_auth_test LABEL kube TIMEOUT 600
+  NEEDS aspen-node aspenctl aspen-operator SCRIPT auth_test.py)
 # There is one definition of AspenCluster in a Kubernetes: one test at a time installs it. Those
 # tests take the longest and begin first.
 if(TEST kube_life_test)
   set_tests_properties(kube_life_test PROPERTIES RESOURCE_LOCK kubernetes COST 300)
   set_tests_properties(kube_backup_test PROPERTIES RESOURCE_LOCK kubernetes COST 200)
   set_tests_properties(kube_takeover_test PROPERTIES RESOURCE_LOCK kubernetes COST 100)
+  set_tests_properties(kube_auth_test PROPERTIES RESOURCE_LOCK kubernetes COST 50)
   set_tests_properties(kube_volumes_test PROPERTIES RESOURCE_LOCK kubernetes COST 150)
 endif()

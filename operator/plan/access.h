@@ -1,0 +1,36 @@
+// The users and roles that follow from spec.auth and from AspenClients, and the changes that lead
+// to them. Each AspenClient has one role, named aspenclient:NAMESPACE/NAME; other roles are left
+// alone. Any prefix of the changes is a safe state, so a failed pass is simply repeated.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "node/auth/policy.h"
+#include "operator/api/aspen_cluster.h"
+#include "operator/api/client.h"
+
+namespace aspen::plan {
+
+// The common names of the certificates of the operator and its Jobs, and of an AspenClient.
+[[nodiscard]] std::string admin_common_name(const api::Cluster& cluster);
+[[nodiscard]] std::string client_common_name(const api::Client& client);
+// What the service account tokens for this cluster must be issued for.
+[[nodiscard]] std::string token_audience(const api::Cluster& cluster);
+
+struct ClientGrant {
+  std::string role;
+  std::vector<std::string> users{};
+  std::vector<auth::Permission> permissions{};
+  std::string refusal{};  // the first thing that it asks for in vain; for people
+};
+[[nodiscard]] ClientGrant grant_of(const api::Client& client, const api::AuthSpec& allowed);
+
+// `grants` are those of all AspenClients in the namespace `space`; empty: in all namespaces.
+// Precondition: the cluster has spec.auth.
+[[nodiscard]] std::vector<auth::Change> plan_access(const api::Cluster& cluster,
+                                                    const auth::Policy& policy,
+                                                    const std::vector<ClientGrant>& grants,
+                                                    const std::string& space);
+
+}  // namespace aspen::plan

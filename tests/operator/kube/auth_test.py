@@ -1,0 +1,104 @@
+#!/usr/bin/env python3
+"""spec.auth is turned on in a running cluster. A pod of another namespace gets in with its service
+account alone, is refused outside its prefix, and is out within 5 s of its AspenClient's deletion.
+"""
+import json
+import subprocess
+import sys
+
+import kube
+from kube import kubectl, run, wait
+from verdict import check, say, status
+
+NAMESPACE, SHOP = "aspen-auth", "aspen-auth-shop"
+AUTH = {"allow": [{"namespaces": ["*"], "prefix": "/{namespace}/", "access": "ReadWrite"}]}
+
+
+def resource(kind, space, name, spec):
+    return {"apiVersion": "v1" if kind == "Pod" else "aspen.io/v1beta1", "kind": kind,
+            "metadata": {"namespace": space, "name": name}, "spec": spec}
+
+
+def start_pod(cluster, name, *command, audience=f"aspen.io/{NAMESPACE}/c"):
+    """It has the CA and a token, and no certificate."""
+    sources = [{"serviceAccountToken": {"audience": audience, "path": "token"}},
+               {"secret": {"name": "shop", "items": [{"key": "ca.crt", "path": "ca.crt"}]}}]
+    kube.apply([resource("Pod", SHOP, name, {
+        "restartPolicy": "Never", "serviceAccountName": "shop", "terminationGracePeriodSeconds": 1,
+        "volumes": [{"name": "login", "projected": {"sources": sources}}],
+        "containers": [{
+            "name": "main", "image": cluster.pods()[0]["spec"]["containers"][0]["image"],
+            "imagePullPolicy": "IfNotPresent",
+            "volumeMounts": [{"name": "login", "mountPath": "/login"}],
+            "command": ["aspenctl", "--endpoints", cluster.endpoint(), "--timeout", "30",
+                        "--cacert", "/login/ca.crt", "--token-file", "/login/token", *command]}]})])
+
+
+def wait_output(pod, text):
+    def output():
+        return kubectl("-n", SHOP, "logs", pod, check=False)
+    try:
+        return wait(f"{pod} prints '{text}'", lambda: text in output(), 90)[1]
+    except kube.Timeout:
+        print(output() + kubectl("-n", SHOP, "describe", "pod", pod, check=False), flush=True)
+        raise
+
+
+def live(cluster):
+    kubectl("create", "namespace", SHOP)
+    kubectl("-n", SHOP, "create", "serviceaccount", "shop")
+    kube.apply([resource("AspenCluster", NAMESPACE, "c", {
+        "replicas": 1, "storage": {"size": "1Gi"}, "clientNamespaces": [SHOP]})])
+    cluster.wait_ready(1, 180)
+    first = cluster.pods()[0]["metadata"]["uid"]
+    kubectl("-n", NAMESPACE, "patch", "aspen", "c", "--type=merge", "-p",
+            json.dumps({"spec": {"auth": AUTH}}))
+    kube.apply([resource("AspenClient", SHOP, "shop", {
+        "cluster": "c", "clusterNamespace": NAMESPACE, "serviceAccountName": "shop",
+        "access": [{"prefix": f"/{SHOP}/", "access": "ReadWrite"}]})])
+    wait("the member restarts", lambda: [p["metadata"]["uid"] for p in cluster.pods()] != [first],
+         120)
+    cluster.wait_ready(1, 180)
+    wait("the AspenClient is ready",
+         lambda: kube.get("aspenclients", "shop", SHOP)["status"]["ready"], 60)
+    start_pod(cluster, "watch", "watch", f"/{SHOP}/", "--prefix", "--rev", "1")
+    start_pod(cluster, "inside", "put", f"/{SHOP}/key", "hello")
+    start_pod(cluster, "outside", "get", "/other/key")
+    start_pod(cluster, "foreign", "get", f"/{SHOP}/key", audience="another service")
+    wait_output("watch", "hello")
+    wait_output("outside", "permission denied")
+    wait_output("foreign", "invalid auth token")
+    kubectl("-n", SHOP, "delete", "aspenclient", "shop", "--wait=false")
+    took = wait_output("watch", "permission denied")
+    say(f"the watch ended {took:.1f} s after the deletion")
+    check(took < 5, "the access ends within 5 s")
+    check(cluster.ready(1), "the operator still reaches the cluster")
+
+
+def main():
+    if lacks := kube.missing():
+        print(f"skipped: this test needs {lacks}")
+        return 77
+    cluster = kube.Cluster(NAMESPACE, "c")
+    try:
+        kube.load_images()
+        kube.remove_definitions()
+        run(["helm", "upgrade", "--install", "aspen", kube.CHART, "-n", NAMESPACE,
+             "--create-namespace", "--set-json",
+             "networkPolicy.clusters=" + json.dumps([{
+                 "namespace": NAMESPACE, "name": "c", "clients": [{"namespaceSelector": {}}]}]),
+             "--wait", "--timeout", "120s"], timeout=180)
+        live(cluster)
+    except (kube.Timeout, RuntimeError, subprocess.SubprocessError) as error:
+        print(cluster.describe(), flush=True)
+        check(False, str(error))
+    finally:
+        kubectl("-n", SHOP, "delete", "pods", "--all", "--wait=false", check=False)
+        kubectl("-n", NAMESPACE, "delete", "aspen", "--all", "--wait=true", check=False)
+        run(["helm", "uninstall", "aspen", "-n", NAMESPACE, "--wait"], check=False, timeout=180)
+        kube.delete_namespaces(NAMESPACE, SHOP)
+    return status()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
