@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 #include <map>
 #include <utility>
@@ -224,20 +225,24 @@ void LoadConnection::call(const char* path, std::string_view request, Caller& ca
   call->caller = &caller;
   call->kind = kind;
   call->request = framed(request);
-  const std::array<nghttp2_nv, 7> head{field(":method", "POST"),
+  static const char* const variable = std::getenv("ASPEN_TOKEN");
+  const std::string_view token = variable == nullptr ? "" : variable;
+  const std::array<nghttp2_nv, 8> head{field(":method", "POST"),
                                        field(":scheme", "http"),
                                        field(":path", path),
                                        field(":authority", session.authority),
                                        field("te", "trailers"),
                                        field("content-type", "application/grpc"),
-                                       field("user-agent", "aspen-bench")};
+                                       field("user-agent", "aspen-bench"),
+                                       field("token", token)};
   nghttp2_data_provider body{};
   body.source.ptr = call.get();
   body.read_callback = Session::on_send;
-  const std::int32_t stream = session.lost
-                                  ? -1
-                                  : nghttp2_submit_request(session.http2, nullptr, head.data(),
-                                                           head.size(), &body, call.get());
+  const std::int32_t stream =
+      session.lost
+          ? -1
+          : nghttp2_submit_request(session.http2, nullptr, head.data(),
+                                   head.size() - (token.empty() ? 1 : 0), &body, call.get());
   if (stream < 0) {
     caller.on_answer({CallEnd::connection_lost, "the connection was lost", {}});
     return;

@@ -1,5 +1,5 @@
 // One connection that carries gRPC calls for next to nothing, so that a load leaves the machine to
-// the servers. It knows no deadlines, TLS or compression.
+// the servers. It knows no deadlines, TLS or compression. It sends $ASPEN_TOKEN as its login.
 //
 // Thread: one. The caller waits for its descriptor, and reads and flushes when he hears of it.
 #pragma once

@@ -18,6 +18,10 @@ aspen_python_test(aspenctl_watch_test LABEL interop EXTENDED NEEDS aspen-node as
 aspen_python_test(aspenctl_lock_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(paused_lock_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_import_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(auth_interop_test LABEL interop NEEDS aspen-node aspenctl SCRIPT auth_test.py)
+aspen_python_test(auth_oidc_test LABEL interop NEEDS aspen-node aspenctl)
+aspen_python_test(auth_backup_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(auth_differential_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(etcd_backup_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(actors_page_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT actors_test.py)
@@ -36,8 +40,13 @@ aspen_python_test(lease_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(etcdctl_lock_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(mirror_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 foreach(language go python java node etcd3gw patroni)
+  # Libraries that can log in do so here, and not in the test with TLS.
+  set(login)
+  if(language MATCHES "^(go|java|patroni)$")
+    set(login --user)
+  endif()
   aspen_python_test(${language}_client_test LABEL interop EXTENDED TIMEOUT 600
-    NEEDS aspen-node aspenctl SCRIPT clients/clients_test.py ${language})
+    NEEDS aspen-node aspenctl SCRIPT clients/clients_test.py ${language} ${login})
   aspen_python_test(${language}_client_tls_test LABEL interop EXTENDED TIMEOUT 600
     NEEDS aspen-node aspenctl SCRIPT clients/clients_test.py ${language} --tls)
   if(TEST ${language}_client_tls_test)

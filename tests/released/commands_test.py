@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
 """The commands of format 2 (alarms, large deletes, leases) in a cluster with one released member,
 whichever release leads: they work if that member understands them. Otherwise they are refused, and
-the member goes on. Exit status 77: etcdctl or the released programs are missing."""
+the member goes on. Users are refused with either release. Exit status 77: etcdctl or the released
+programs are missing."""
 import sys
 import tempfile
 import urllib.error
 
 sys.dont_write_bytecode = True
 from released_test import check, check_lead, clusters, etcdctl, say, status, unpack  # noqa: E402
+from auth_client import User  # noqa: E402
 from gateway_client import GatewayClient, coded  # noqa: E402
 
 NODES = 3
@@ -90,6 +92,14 @@ def check_refused(binary, cluster):
     check(counts(binary, cluster, "large/") == [LARGE_KEYS] * NODES, "no key is deleted")
 
 
+def check_auth_refused(cluster):
+    for via in (NEW, FOLLOWER):
+        for path, body in (("auth/user/add", {"name": "root"}), ("auth/role/add", {"name": "r"})):
+            answer = User(cluster.client[via]).error(path, **body) or "accepted"
+            check("upgrade" in answer, f"{cluster.name(via)} refuses {path} and says why: {answer}")
+        check(User(cluster.client[via]).error("auth/enable"), "auth is not enabled without root")
+
+
 def run(binary, programs, leader, check_commands):
     with clusters.Cluster(NODES, flags=["--memory-limit", "300MiB"]) as cluster:
         cluster.programs[OLD] = programs
@@ -99,6 +109,7 @@ def run(binary, programs, leader, check_commands):
         put_large_keys(cluster)
         check_lead(cluster, leader)
         check_commands(binary, cluster)
+        check_auth_refused(cluster)
         client(cluster, NEW).call("kv/put", key=coded("after"))
         check(counts(binary, cluster, "after") == [1] * NODES, "every member applies a later put")
         cluster.must_live(OLD)

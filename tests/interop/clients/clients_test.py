@@ -3,8 +3,8 @@
 killed and restarted, one after the other: the one that it is connected to, and the leader.
 
 `clients_test.py go`, `python`, `java`, `node`, `etcd3gw` or `patroni`. `--tls`: both sides show
-certificates, and one member alone is killed. `--against-etcd` shows that etcd itself meets the
-expectations.
+certificates, and one member alone is killed. `--user`: the program logs in, and its tokens last
+two seconds. `--against-etcd` shows that etcd itself meets the expectations.
 Exit 77: the language or its packages are missing.
 """
 import argparse
@@ -15,6 +15,7 @@ import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.dirname(HERE))
+from auth_client import enable_auth  # noqa: E402
 from cluster import Cluster, ClusterError, EtcdCluster, processes, wait_until  # noqa: E402
 
 EXIT_SKIPPED = 77
@@ -219,6 +220,7 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("language", choices=PROGRAMS)
     parser.add_argument("--tls", action="store_true")
+    parser.add_argument("--user", action="store_true")
     parser.add_argument("--against-etcd", action="store_true")
     options = parser.parse_args()
     work = os.path.join(os.environ["ASPEN_BIN"], "..", "clients", options.language)
@@ -229,8 +231,14 @@ def main():
         print(f"skipped: {missing}")
         return EXIT_SKIPPED
     os.environ.update(settings)
-    with (EtcdCluster if options.against_etcd else Cluster)(tls=options.tls) as cluster:
+    flags = ["--auth-token-ttl", "2", "--bcrypt-cost", "4"] if options.user else []
+    with (EtcdCluster if options.against_etcd else Cluster)(tls=options.tls,
+                                                            flags=flags) as cluster:
         cluster.bootstrap()
+        if options.user:
+            everything = {"permType": "READWRITE", "key": "AA==", "range_end": "AA=="}
+            enable_auth(cluster).add_user("app", everything)
+            os.environ.update(CLIENT_USER="app", CLIENT_PASSWORD="app-secret")
         # What is particular to TLS is the connection, and clients make a new one for each death.
         outlives(cluster, range(1 if options.tls else len(cluster)), command,
                  LONG_STEPS_AGAIN.get(options.language, STEPS_AGAIN))

@@ -13,6 +13,7 @@ import socket
 import sys
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from auth_client import enable_auth  # noqa: E402
 from cluster import Cluster, EtcdCluster  # noqa: E402
 from differential_test import etcd_missing  # noqa: E402
 from json_gateway_test import EXIT_SKIPPED, b64, normal  # noqa: E402
@@ -32,8 +33,9 @@ class Connection:
     """lua-resty-http: the head and the body of a request are sent one after the other, and little
     is taken from the head of an answer."""
 
-    def __init__(self, address):
+    def __init__(self, address, token=None):
         self.address = address
+        self.login = {"Authorization": token} if token else {}
         self.socket = socket.create_connection(address.split(":"), timeout=TIMEOUT_S)
         self.answer = self.socket.makefile("rb")
         self.fields = {}
@@ -49,7 +51,7 @@ class Connection:
     def ask(self, method, path, body="", fields=None):
         """The status; the body is still to be read."""
         fields = fields or {"User-Agent": "lua-resty-http/0.16.1 (Lua) ngx_lua/10021",
-                            "Host": self.address}
+                            "Host": self.address, **self.login}
         if method == "POST":
             fields = {**fields, "Content-Length": len(body)}
         head = "".join(f"{name}: {value}\r\n" for name, value in fields.items())
@@ -90,8 +92,8 @@ class Client:
     """lua-resty-etcd: one connection is kept for all requests, each watch has its own. Remembers
     the answers, without what differs from server to server."""
 
-    def __init__(self, address):
-        self.connection = Connection(address)
+    def __init__(self, address, token=None):
+        self.connection = Connection(address, token)
         self.lease = "none yet"
         self.answers = []
 
@@ -207,7 +209,16 @@ def answers(cluster):
     client = Client(address)
     requests(client)
     watches(client, address)
-    return client.answers
+    root = enable_auth(cluster)
+    user = Client(address, root.add_tenant("/apisix").token)
+    requests(user)
+    with Connection(address, root.login("/apisix").token) as connection:
+        user.watch(connection, 0)
+    # The library logs in again when it gets the status 401.
+    root.must("auth/user/changepw", name="/apisix", password="another")
+    user.get(ROUTE)
+    root.must("auth/disable")
+    return client.answers + user.answers
 
 
 def main():

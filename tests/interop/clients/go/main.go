@@ -176,7 +176,11 @@ func settle(client *clientv3.Client, seen *atomic.Int64) {
 
 // With a folder of ca.crt, tls.crt and tls.key: over TLS, and each side shows a certificate.
 func connect(endpoints string, folder ...string) (*clientv3.Client, error) {
-	config := clientv3.Config{Endpoints: strings.Split(endpoints, ",")}
+	config := clientv3.Config{
+		Endpoints: strings.Split(endpoints, ","),
+		Username:  os.Getenv("CLIENT_USER"),
+		Password:  os.Getenv("CLIENT_PASSWORD"),
+	}
 	if len(folder) > 0 {
 		files := transport.TLSInfo{
 			TrustedCAFile: filepath.Join(folder[0], "ca.crt"),

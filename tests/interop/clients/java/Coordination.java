@@ -252,6 +252,10 @@ public final class Coordination {
       builder.sslContext(context -> context.trustManager(new File(folder, "ca.crt"))
           .keyManager(new File(folder, "tls.crt"), new File(folder, "tls.key")));
     }
+    if (System.getenv("CLIENT_USER") != null) {
+      builder.user(bytes(System.getenv("CLIENT_USER")))
+          .password(bytes(System.getenv("CLIENT_PASSWORD")));
+    }
     // Otherwise a lease whose first renewal takes five seconds counts as lost.
     return builder.keepaliveTimeout(Duration.ofSeconds(LEASE_S)).build();
   }

@@ -5,6 +5,7 @@ a second cluster whoever leads falls silent, and the other instance takes over.
 Prints a line for each step; an assertion is a law that was broken.
 """
 import json
+import os
 import signal
 import sys
 import time
@@ -112,8 +113,10 @@ def main():
         folder = sys.argv[2]
         store.update(protocol="https", cacert=f"{folder}/ca.crt", cert=f"{folder}/tls.crt",
                      key=f"{folder}/tls.key")
-    # The user is not known to the store, which has none.
-    guest = {**store, "username": "guest", "password": "guest"}
+    if "CLIENT_USER" in os.environ:
+        store.update(username=os.environ["CLIENT_USER"], password=os.environ["CLIENT_PASSWORD"])
+    # A store without authentication ignores a login.
+    guest = {"username": "guest", "password": "guest", **store}
     instances = Instance(store, "main", "a"), Instance(guest, "main", "b"), Control(store, "main")
     silent, waiting = (Instance(store, "silent", name, ttl=SHORT_TTL_S) for name in "cd")
     until(silent.leads)
