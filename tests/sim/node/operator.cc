@@ -36,6 +36,7 @@ const Config* Operator::config() const {
   const replica::ReplicaView& view = world_.host(*leads).view();
   // One that stands still does not know what a later leader has changed meanwhile.
   if (view.raft.soft.term < world_.led()) return nullptr;
+  if (view.raft.config < changed_) return nullptr;  // nor, if it is paused, its own last change
   // A leader whose own term has committed something knows of every change that is committed.
   const bool current = view.raft.commit.term == view.raft.soft.term;
   if (!current || view.raft.config.index > view.raft.commit.index) return nullptr;
@@ -330,6 +331,7 @@ void Operator::ask(membership::Change request, Site done, Then then) {
             world_.violate("a change follows the configuration that it expects",
                            "one that expected an older configuration is done");
           }
+          if (reply) changed_ = std::max(changed_, reply->body.config.id);
           finish(reply ? Error{} : reply.error());
         });
   }

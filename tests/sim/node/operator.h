@@ -75,6 +75,7 @@ class Operator {
   std::vector<LogId> known_;  // configurations that were in force, oldest first
   std::size_t waiting_ = 0;   // requests without an answer
   Time quiet_from_ = 0;       // until then a change may still appear
+  LogId changed_;             // the newest configuration that a change was answered with
   bool healing_ = false;
 };
 
