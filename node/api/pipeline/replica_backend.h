@@ -68,7 +68,7 @@ class ReplicaBackend final : public Backend {
   void dispatch(Defragment request, const RequestContext& context, Done<DefragmentResult> done);
   void dispatch(TakeSnapshot request, const RequestContext&, Done<SnapshotResult> done);
   void dispatch(LogIn&& request, const RequestContext& context, Done<Token> done);
-  void dispatch(ReadAuth&& request, const RequestContext& context, Done<AuthView> done);
+  void dispatch(ReadAuth&& request, const RequestContext& context, const Done<AuthView>& done);
   void dispatch(ChangeAuth&& request, const RequestContext& context, Done<AuthChanged> done);
 
   void propose_auth(auth::Change&& change, const RequestContext& context,

@@ -32,7 +32,7 @@ std::string random_key(Entropy& entropy) {
 }  // namespace
 
 void ReplicaBackend::dispatch(ReadAuth&& request, const RequestContext& context,
-                              Done<AuthView> done) {
+                              const Done<AuthView>& done) {
   // Clients ask for the status before anything else, so it needs no quorum.
   const auto read_local = [this, done] {
     dispatch(GetStatus{}, {}, [policy = parts_.policy, done](Result<Reply<NodeView>>&& node) {
