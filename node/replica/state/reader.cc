@@ -63,6 +63,13 @@ Result<void> permit_leases(const ScanRead& scan, const kv::Snapshot& state,
   });
 }
 
+// Whether a range has stopped for its size, before its limit.
+bool is_cut_short(const ReadOperation& operation, const ReadResult& result) {
+  const auto* asked = std::get_if<kv::RangeRequest>(&operation);
+  const auto* part = std::get_if<kv::RangeResponse>(&result);
+  return asked != nullptr && part != nullptr && part->more && std::ssize(part->kvs) != asked->limit;
+}
+
 }  // namespace
 
 Result<ReadResult> execute(const ReadOperation& operation, const kv::Snapshot& snapshot) {
@@ -89,7 +96,9 @@ void Reader::on(ScanRead&& message, Context& context) noexcept {
     result = tl::unexpected(allowed.error());
   }
   if (parts_.clock.now() - start > slow_read) slow_reads_.add(1);
-  message.token.reset();  // the reply may bring the next page at once
+  // The reply may bring the next page at once, which this reader's cache serves best. The next part
+  // of one response is for another reader: this thread still has to encode the present one.
+  if (!result || !is_cut_short(message.read.operation, *result)) message.token.reset();
   if (!result) report_if_damage(parts_.state, result.error());
   if (!result) return message.read.responder.fail(result.error());
   message.read.responder.reply(ReadReply{message.header, std::move(*result)});
