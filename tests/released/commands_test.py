@@ -94,7 +94,8 @@ def check_refused(binary, cluster):
 
 def check_auth_refused(cluster):
     for via in (NEW, FOLLOWER):
-        for path, body in (("auth/user/add", {"name": "root"}), ("auth/role/add", {"name": "r"})):
+        for path, body in (("auth/user/add", {"name": "root", "options": {"no_password": True}}),
+                           ("auth/role/add", {"name": "r"})):
             answer = User(cluster.client[via]).error(path, **body) or "accepted"
             check("upgrade" in answer, f"{cluster.name(via)} refuses {path} and says why: {answer}")
         check(User(cluster.client[via]).error("auth/enable"), "auth is not enabled without root")
