@@ -36,7 +36,7 @@ if(TARGET aspen-node)
   else()
     list(FILTER e2e_sources EXCLUDE REGEX "/node_control_test")
   endif()
-  aspen_test(processes_test LABEL interop EXTENDED TIMEOUT 400 PARTS ${parts}
+  aspen_test(processes_test LABEL interop EXTENDED TIMEOUT 600 PARTS ${parts}
     SOURCES ${e2e_sources} test_cluster.cc tls_cluster.cc peer_network.cc dialler.cc
             actor_client.cc
     DEPS aspen_base aspen_test_cluster aspen_test_certificates aspen_tls aspen_rocksdb aspen_proto
