@@ -15,10 +15,17 @@ inline constexpr std::size_t member_addresses_max = 16;
 // ---- requests (etcd's defaults: reference etcd-api 1.5)
 inline constexpr std::size_t request_bytes_max = 1536 * 1024;
 inline constexpr std::size_t txn_operations_max = 128;
+// How far --max-request-bytes and --max-txn-ops may raise them. Only the member that takes a
+// request applies its own setting; the log and the state machine accept these.
+inline constexpr std::size_t request_bytes_ceiling = 10 * 1024 * 1024;
+inline constexpr std::size_t txn_operations_ceiling = 65'536;
 
 // ---- entries and appends
 // A request and its header: the origin, the time, field lengths.
-inline constexpr std::size_t entry_bytes_max = request_bytes_max + 64 * 1024;
+inline constexpr std::size_t entry_header_bytes_max = 64 * 1024;
+inline constexpr std::size_t entry_bytes_max = request_bytes_ceiling + entry_header_bytes_max;
+// What releases without --max-request-bytes accept.
+inline constexpr std::size_t ordinary_entry_bytes_max = request_bytes_max + entry_header_bytes_max;
 inline constexpr std::size_t append_bytes_max = 1024 * 1024;  // one append; one entry always fits
 inline constexpr std::size_t append_entries_max = 4096;
 inline constexpr std::size_t window_bytes_max = 8 * 1024 * 1024;  // in flight to one peer
@@ -33,11 +40,11 @@ inline constexpr std::size_t log_io_in_flight_max = 4;
 // ---- links between nodes
 // What a frame says about its payload; a handshake frame is nothing else.
 inline constexpr std::size_t frame_meta_bytes_max = 4096;
-inline constexpr std::size_t frame_payload_bytes_max = 2 * 1024 * 1024;
+inline constexpr std::size_t frame_payload_bytes_max = 11 * 1024 * 1024;
 inline constexpr std::size_t cast_target_bytes_max = 64;  // an actor's registered name
 inline constexpr std::size_t node_name_bytes_max = 255;
 inline constexpr std::size_t address_bytes_max = 300;  // a host name, a colon and a port
-inline constexpr std::size_t link_queue_bytes_max = 16 * 1024 * 1024;  // waiting for one peer
+inline constexpr std::size_t link_queue_bytes_max = 32 * 1024 * 1024;  // waiting for one peer
 inline constexpr std::size_t link_read_bytes = 64 * 1024;              // one read of a stream
 inline constexpr std::size_t link_reads_per_turn_max = 8;
 // Streams accepted or dialled whose peer has not proved itself yet.
@@ -145,7 +152,7 @@ inline constexpr std::size_t lease_renewals_max = 4096;           // of one comm
 // Leases that one command ends; a lease with very many keys takes several.
 inline constexpr std::size_t lease_ends_max = 4096;
 
-static_assert(change_bytes_max >= 8 * entry_bytes_max, "what a request itself carries always fits");
+static_assert(change_bytes_max >= 6 * entry_bytes_max, "what a request itself carries always fits");
 static_assert(apply_batch_bytes_max + apply_batch_responses_bytes_max + change_bytes_max +
                       2 * command_response_bytes_max <=
                   memory_limit_bytes_min / 100 * 65,
@@ -177,13 +184,15 @@ inline constexpr std::uint64_t log_segment_bytes_max = 256 * 1024 * 1024;
 inline constexpr std::size_t log_segments_max = 65'536;
 // One record of the log. A larger batch is split, and may then survive a crash in part.
 inline constexpr std::size_t log_record_bytes_max = 4 * 1024 * 1024;
+// A larger entry has a record to itself.
+inline constexpr std::size_t log_large_record_bytes_max = entry_bytes_max + 64 * 1024;
 inline constexpr std::size_t log_read_bytes = 1024 * 1024;  // read at once, unless a record is more
 inline constexpr std::size_t log_spares_ready = 2;  // one to go on with, one in reserve for votes
 inline constexpr std::size_t log_spares_max = 8;    // more recycled segments are removed
 // What entries leave free at the end of a segment while no spare is ready: votes and purge marks.
 inline constexpr std::uint64_t log_margin_bytes = 512 * 1024;
 
-static_assert(log_record_bytes_max >= entry_bytes_max + 64 * 1024, "any entry fits a record");
+static_assert(log_record_bytes_max >= ordinary_entry_bytes_max + 64 * 1024, "it fits a record");
 static_assert(log_segment_bytes_default >= 8 * log_record_bytes_max, "little is left at the end");
 
 // ---- snapshots
@@ -203,7 +212,8 @@ static_assert(link_bulk_queue_bytes_max >= (snapshot_window_chunks + 2) * snapsh
 
 // ---- protocol adapters
 // A call beyond etcd's request limit but below this one gets etcd's refusal instead of gRPC's.
-inline constexpr std::size_t grpc_message_bytes_max = request_bytes_max + 512 * 1024;
+inline constexpr std::size_t grpc_overhead_bytes = 512 * 1024;
+inline constexpr std::size_t grpc_message_bytes_max = request_bytes_max + grpc_overhead_bytes;
 // What etcd's own envelope adds to a request before it compares it with the limit.
 inline constexpr std::size_t etcd_envelope_bytes = 18;
 inline constexpr int grpc_streams_per_connection_max = 65'536;

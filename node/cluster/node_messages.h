@@ -205,6 +205,7 @@ struct OpenMembership {
 struct NodeMemory {
   LocalIdentity identity;
   std::string client_address;  // told to whoever asks who this node is; may be empty
+  wire::Candidacy candidacy;   // likewise, while it has no cluster
   Config members;
   OpenMembership open;
   std::map<wire::CastType, CastHandler> handlers;

@@ -107,7 +107,8 @@ void NodeServer::on_request_frame(Link& link, const wire::Frame& frame) {
 wire::ProbeReply NodeServer::probe_reply() const {
   const LocalIdentity& own = deps_.memory.identity;
   ASPEN_ASSERT(!own.self.incarnation.empty());
-  return {own.cluster, own.self, own.name, deps_.memory.client_address};
+  return {own.cluster, own.self, own.name, deps_.memory.client_address,
+          own.cluster ? wire::Candidacy() : deps_.memory.candidacy};
 }
 
 void NodeServer::on_probe(Link& link) {

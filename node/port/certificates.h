@@ -8,10 +8,23 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "node/base/time.h"
 
 namespace aspen {
+
+// What the other side must satisfy besides having a certificate from a trusted CA.
+struct TlsPolicy {
+  std::vector<std::string> allowed_common_names{};  // empty: any
+  std::vector<std::string> allowed_hostnames{};     // matched against SANs; empty: any
+  // Of the client port; links between nodes are always TLS 1.3.
+  std::string cipher_list{};  // for TLS 1.2, in OpenSSL's names; empty: the default
+  bool allows_tls12 = true;
+  bool allows_tls13 = true;
+  // Of links, like etcd's --peer-auto-tls: they are encrypted, and any certificate is accepted.
+  bool unverified = false;
+};
 
 // In PEM, checked: they fit together.
 struct Certificates {
@@ -23,6 +36,8 @@ struct Certificates {
   // texts above are the files.
   std::uint64_t chain_file = 0;
   std::uint64_t ca_file = 0;
+  std::string crl{};  // certificate revocation lists, in PEM or DER; empty: none
+  TlsPolicy policy{};
 };
 
 class CertificateSource {

@@ -54,7 +54,7 @@ Refusal check_target(const Config& from, const Config& to) noexcept {
   }
   if (voters == 0) return Refusal::no_voter;
   if (voters > limits::voters_max) return Refusal::too_many_voters;
-  if (encode(to).size() > limits::entry_bytes_max / 2) return Refusal::malformed;
+  if (encode(to).size() > limits::ordinary_entry_bytes_max / 2) return Refusal::malformed;
   ASPEN_ASSERT(!to.empty());
   return Refusal::none;
 }

@@ -208,7 +208,11 @@ std::string encode(const ProbeReply& reply) {
   put(out, reply.self);
   out.bytes(reply.name);
   // Absent from nodes that were not told, which older nodes understand.
-  if (!reply.client_address.empty()) out.bytes(reply.client_address);
+  const Candidacy& candidacy = reply.candidacy;
+  if (!reply.client_address.empty() || candidacy.group != 0) out.bytes(reply.client_address);
+  if (candidacy.group != 0) {
+    out.u64(candidacy.group).u64(candidacy.last.term.value).u64(candidacy.last.index.value);
+  }
   return out.take();
 }
 
@@ -219,6 +223,10 @@ Result<ProbeReply> decode_probe_reply(std::string_view meta) {
   reply.self = take_peer(in);
   reply.name = in.bytes_up_to(limits::node_name_bytes_max);
   if (in.left() > 0) reply.client_address = in.bytes_up_to(limits::address_bytes_max);
+  if (in.left() > 0) {
+    reply.candidacy = {in.u64(), {Term(in.u64()), Index(in.u64())}};
+    if (reply.candidacy.group == 0) in.fail();
+  }
   if (!in.done() || reply.self.incarnation.empty()) {
     return fail(Code::invalid_argument, "probe reply: malformed");
   }

@@ -99,12 +99,20 @@ struct BulkCredit {
   std::uint32_t bytes = 0;
 };
 
+// What a node without a cluster wants to become part of, if it forms one by itself.
+struct Candidacy {
+  std::uint64_t group = 0;  // equal for the nodes that belong together; 0: it waits to be added
+  LogId last{};             // of its etcd log, if it has etcd's data
+  friend bool operator==(const Candidacy&, const Candidacy&) = default;
+};
+
 struct Probe {};
 struct ProbeReply {
   ClusterId cluster;  // 0: the node is empty
   PeerId self;
   std::string name;
   std::string client_address;  // where clients reach it, if it was told so
+  Candidacy candidacy{};
   friend bool operator==(const ProbeReply&, const ProbeReply&) = default;
 };
 

@@ -26,7 +26,7 @@ constexpr Duration place_timeout = std::chrono::seconds(5);
 // Few, as an entry may be large. The log frees whole segments anyway, and what may go grows by
 // flushes of the state.
 constexpr std::uint64_t purge_entries = 64;
-static_assert(purge_entries * limits::entry_bytes_max <= 2 * limits::unflushed_bytes_max);
+static_assert(purge_entries * limits::ordinary_entry_bytes_max <= 2 * limits::unflushed_bytes_max);
 
 std::uint32_t ticks_of(Duration duration) {
   const auto ticks = duration / raft_tick_interval;

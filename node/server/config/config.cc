@@ -21,6 +21,7 @@ constexpr std::uint64_t mib = 1024 * 1024;
 // Below that, not every entry fits with room to spare.
 constexpr std::uint64_t segment_bytes_min = 16 * mib;
 static_assert(segment_bytes_min >= 4 * limits::log_record_bytes_max);
+static_assert(segment_bytes_min >= limits::log_large_record_bytes_max + 4 * mib);
 // Only whole segments are given back, and never the one that is written.
 constexpr std::uint64_t log_segments_min = 2;
 constexpr std::uint64_t log_segments_default = 8;

@@ -214,7 +214,7 @@ const EncodedRecord& RecordEncoder::seal(RecordHeader header, std::uint64_t salt
     body_bytes += part.size();
   }
   ASPEN_ASSERT(copied.empty());
-  ASPEN_ASSERT(body_bytes + record_header_bytes <= limits::log_record_bytes_max);
+  ASPEN_ASSERT(body_bytes + record_header_bytes <= limits::log_large_record_bytes_max);
   record_.parts.push_back(padding.substr(0, aligned(body_bytes) - body_bytes));
   header.body_bytes = static_cast<std::uint32_t>(body_bytes);
   record_.record_bytes = header.record_bytes();
@@ -254,7 +254,8 @@ std::optional<RecordHeader> find_record(std::string_view bytes, std::uint64_t of
   static_cast<void>(in.raw(3));
   header.group = GroupId(in.u64());
   if (!in.done() || header.generation != generation || header.offset != offset) return std::nullopt;
-  if (!known_kind(kind) || header.body_bytes > limits::log_record_bytes_max) return std::nullopt;
+  if (!known_kind(kind) || header.body_bytes > limits::log_large_record_bytes_max)
+    return std::nullopt;
   header.kind = static_cast<RecordKind>(kind);
   return header;
 }

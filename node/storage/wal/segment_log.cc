@@ -185,8 +185,6 @@ Result<void> SegmentLog::append_planned(const LogBatch& batch, Index before) {
 SegmentLog::Plan SegmentLog::plan(const LogBatch& batch) const {
   const LogBatch nothing;
   const std::uint64_t fresh_bytes = records_end(options_.segment_bytes) - header_block_bytes;
-  const std::uint64_t record_max =
-      std::min<std::uint64_t>(limits::log_record_bytes_max, fresh_bytes);
   // While no spare is ready, entries leave room for votes and purge marks.
   const bool keeps_margin = !batch.entries.empty() && pool_.ready() == 0;
   const std::uint64_t capacity = records_end(segments_.back().segment_bytes);
@@ -197,6 +195,9 @@ SegmentLog::Plan SegmentLog::plan(const LogBatch& batch) const {
   std::span<const Entry> rest = batch.entries;
   do {
     const LogBatch& state = planned.chunks.empty() ? batch : nothing;
+    const std::uint64_t first_bytes = batch_record_bytes(state, rest.first(rest.empty() ? 0 : 1));
+    const std::uint64_t record_max =
+        std::min(std::max<std::uint64_t>(limits::log_record_bytes_max, first_bytes), fresh_bytes);
     const std::size_t count = record_entries(state, rest, record_max);
     const std::uint64_t bytes = batch_record_bytes(state, rest.first(count));
     ASPEN_ASSERT(bytes <= record_max);
