@@ -152,6 +152,12 @@ class Context {
     return ask_target<M>(target, std::move(message), timeout, std::move(continuation));
   }
 
+  // The same for a durable actor (node/durable).
+  template <class Entity, class M, class F, class = typename Entity::EntityType>
+  Result<void> ask(const Entity& target, M message, Duration timeout, F continuation) const {
+    return target.ask(*this, message, timeout, std::move(continuation));
+  }
+
   // For who was refused as `target` is full: `continuation(A& self, Result<void>&&, Context<A>&)`
   // runs once, when half of that mailbox is free, or with an error: timed_out, or connection_lost
   // if the target has ended meanwhile. Others may have taken the room then; tell() says so.

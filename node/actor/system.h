@@ -105,6 +105,12 @@ class System {
   template <class P, AcceptedBy<P> M>
   [[nodiscard]] Result<typename M::Reply> ask(const Ref<P>& target, M message,
                                               Duration timeout = std::chrono::seconds(5));
+  // The same for a durable actor (node/durable).
+  template <class Entity, class M, class = typename Entity::EntityType>
+  [[nodiscard]] auto ask(const Entity& target, const M& message,
+                         Duration timeout = std::chrono::seconds(5)) {
+    return target.ask(*this, message, timeout);
+  }
 
   // Ends an actor for good, whatever its restart option says, and waits until it has ended: for
   // threads that belong to no actor. The second has it drain first (Context::drain).

@@ -63,6 +63,13 @@ struct NodeDeps {
   Telemetry& telemetry;
 };
 
+// The state that node/durable keeps for a node.
+class Hosting {
+ public:
+  virtual ~Hosting() = default;
+  virtual void stop() = 0;
+};
+
 class Node {
  public:
   Node(NodeDeps deps, NodeOptions options);
@@ -122,6 +129,31 @@ class Node {
                        });
   }
 
+  // Durable actors. node/durable/durable.h describes these calls and their errors.
+  template <class E, class... Args>
+  Result<void> host(const std::string& name, Args... args) {
+    return E::host_on(*this, name, std::move(args)...);
+  }
+  template <class E>
+  Result<void> proxy(const std::string& name) {
+    return E::proxy_on(*this, name);
+  }
+  template <class E>
+  [[nodiscard]] auto entity(std::string key = {}) {
+    return E::entity_on(*this, std::move(key));
+  }
+  // Hands this node's entities to the other hosts. Blocks like System::ask().
+  void stop_hosting() {
+    if (hosting_ != nullptr) hosting_->stop();
+  }
+  // For node/durable. `system` is null before start().
+  struct Internals {
+    actor::System* system;
+    const NodeDeps& deps;
+    std::unique_ptr<Hosting>& hosting;
+  };
+  [[nodiscard]] Internals internals() noexcept { return {system_, deps_, hosting_}; }
+
  private:
   // The hub's own answer comes first.
   static constexpr Duration grace = std::chrono::seconds(1);
@@ -141,6 +173,7 @@ class Node {
   Switchboard board_;
   actor::System* system_ = nullptr;
   HubRef hub_;
+  std::unique_ptr<Hosting> hosting_;
 };
 
 }  // namespace aspen::remote

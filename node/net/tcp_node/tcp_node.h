@@ -63,6 +63,7 @@ class TcpNode final : private TcpNodeParts, public remote::Node {
   [[nodiscard]] static Result<std::unique_ptr<TcpNode>> start(TcpNodeOptions options);
 
   TcpNode(std::unique_ptr<tcp::TcpTransport> transport, TcpNodeOptions&& options);
+  ~TcpNode() { stop_hosting(); }
 
   [[nodiscard]] actor::ThreadSystem& system() noexcept { return system_; }
 
