@@ -2,6 +2,7 @@
 // on the actor's own thread. Nothing here blocks; effects on other actors are messages.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -20,6 +21,12 @@ template <class A>
 using ProtocolOf = typename A::ProtocolType;
 template <class A>
 using RefTo = Ref<ProtocolOf<A>>;
+
+// Why a watch has fired.
+enum class EndReason : std::uint8_t {
+  terminated,   // the actor has ended for good, or its node has stopped or restarted
+  unreachable,  // its node has not answered for silence_max: the actor may still be running
+};
 
 // Those that speak P.
 template <class P>
@@ -108,13 +115,16 @@ class Context {
 
   // Delivers `message` to this actor once `other` has ended for good; a restart is no end. If it
   // has already, or the ref is empty, it comes at once. The next instance of this actor watches
-  // anew. Possible errors: overloaded (this actor watches too many), unsupported (`other` is on
-  // a node from which nobody tells).
+  // anew. The message also comes when the node of a remote actor is unreachable: a member
+  // `EndReason reason` of the message, if it has one, is set to tell the two cases apart.
+  // Possible errors: overloaded (this actor watches too many), unsupported (`other` is on a node
+  // from which nobody tells).
   template <class P, AcceptedBy<ProtocolOf<A>> M>
   Result<void> watch(const Ref<P>& other, M message) const;
 
-  // For an actor that cannot do without `other`: it fails when that has ended for good, and at once
-  // if it has already. The next instance links anew; two that need each other do so both.
+  // For an actor that cannot do without `other`: it fails when that has ended for good or is
+  // unreachable, and at once if it is so already.
+  // The next instance links anew; two that need each other do so both.
   // Possible errors: as watch().
   template <class P>
   Result<void> link(const Ref<P>& other) const;

@@ -13,6 +13,7 @@ using actor::ChildEnd;
 using actor::ChildOptions;
 using actor::Context;
 using actor::Description;
+using actor::EndReason;
 using actor::FailureNote;
 using actor::home_of_parent;
 using actor::Inspection;

@@ -66,6 +66,9 @@ struct ChildOptions {
   // How long a handler may take before ThreadOptions::on_hang is called. Zero: as the System says
   // for all; an actor with a thread of its own may take as long as it needs then.
   Duration hang_after = Duration::zero();
+  // When its supervisor ends, the child drains (Context::drain) instead of stopping at once, for
+  // stop_deadline at most. Context::stop_wanted() is true meanwhile.
+  bool drain_on_stop = false;
 
   friend bool operator==(const ChildOptions&, const ChildOptions&) = default;
 };

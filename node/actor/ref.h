@@ -2,11 +2,12 @@
 // copy and compare it freely. It stays the same across restarts of the actor. An empty ref, and the
 // ref of a stopped actor, answer not_found.
 //
-// Thread: any. Lifetime: a ref must not be used after its System is gone. Nothing here blocks; a
-// send takes one pooled block.
+// Thread: any. A ref may outlive its System or node, and answers not_found then. Nothing here
+// blocks; a send takes one pooled block.
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -101,7 +102,10 @@ struct RemoteKind<M> {
 class RemoteTarget {
  public:
   virtual ~RemoteTarget() = default;
-  // Answers once, when the actor has ended for good, or at once if it has already.
+  // The name of the actor's node; empty if it is not known.
+  [[nodiscard]] virtual std::string node_name() const { return {}; }
+  // Answers once: when the actor has ended for good, or at once if it has already; with an error
+  // when its node is unreachable.
   // Possible errors: unsupported, overloaded; the responder is not consumed then.
   virtual Result<void> await_end(Responder<void>&& responder) noexcept {
     static_cast<void>(responder);
@@ -192,6 +196,11 @@ class Ref {
 
   [[nodiscard]] explicit operator bool() const noexcept { return target_ != nullptr; }
   [[nodiscard]] bool remote() const noexcept { return target_ != nullptr && generation_ == 0; }
+  // The name of a remote actor's node. Empty for a local actor, and until that node is known here.
+  [[nodiscard]] std::string node() const {
+    const RemoteTarget* const actor = remote_actor();
+    return actor == nullptr ? std::string() : actor->node_name();
+  }
   // Meaningful for local actors only; empty for a remote one.
   [[nodiscard]] Address address() const noexcept {
     if (generation_ == 0) return {};

@@ -215,7 +215,7 @@ void SimSystem::on_worker_made(Worker& made) {
 
 // The world goes on meanwhile.
 bool SimSystem::wait(ThreadGate& gate, Duration timeout) {
-  ASPEN_ASSERT(Worker::current() == nullptr);
+  ASPEN_ASSERT(Worker::current() == nullptr || Worker::current()->may_block());
   const Instant deadline = now() + timeout;
   while (!gate.is_open() && (world_.run_one(1) || world_.fire_next(deadline))) {
   }

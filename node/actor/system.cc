@@ -1,6 +1,7 @@
 #include "node/actor/system.h"
 
 #include <algorithm>
+#include <iterator>
 #include <system_error>
 
 #include "node/base/assert.h"
@@ -55,6 +56,24 @@ class EndWatcher final : public Actor<EndWatcher, ItEnded> {
 
 }  // namespace
 
+struct System::SpareCells {
+  ThreadLock lock;
+  std::vector<std::unique_ptr<CellRoom>> blocks;
+
+  // Never destroyed: a ref may be used until the process ends.
+  [[nodiscard]] static SpareCells& of_process() {
+    static SpareCells& spare = *std::make_unique<SpareCells>().release();
+    return spare;
+  }
+  [[nodiscard]] std::unique_ptr<CellRoom> take() {
+    const ThreadLockGuard guard(lock);
+    if (blocks.empty()) return std::make_unique_for_overwrite<CellRoom>();
+    std::unique_ptr<CellRoom> block = std::move(blocks.back());
+    blocks.pop_back();
+    return block;
+  }
+};
+
 System::System(SystemOptions options) : options_(std::move(options)), prng_(options_.seed) {
   ASPEN_ASSERT(options_.workers >= 1 && options_.workers <= limits::workers_max);
   workers_.reserve(limits::workers_max);
@@ -69,7 +88,26 @@ System::System(SystemOptions options) : options_(std::move(options)), prng_(opti
   send_control(root_, control::Start{std::move(blueprint), {}});
 }
 
-System::~System() = default;
+System::~System() {
+  for (const Entry& entry : entries_) entry.cell->detach();
+  SpareCells& spare = SpareCells::of_process();
+  const ThreadLockGuard guard(spare.lock);
+  std::move(rooms_.rbegin(), rooms_.rend(), std::back_inserter(spare.blocks));
+}
+
+Result<void> System::check_blocking(const Address& awaited) noexcept {
+  const Worker* const caller = Worker::current();
+  if (caller == nullptr) return {};
+  if (!caller->may_block()) {
+    return fail(Code::unsupported,
+                "a handler must not block: use context.ask() or context.watch(), or run the actor "
+                "with .worker = own_thread in a ThreadSystem");
+  }
+  if (awaited.endpoint == nullptr || !awaited.endpoint->at_home()) return {};
+  return fail(Code::unsupported,
+              "waiting for an actor on the caller's own thread would deadlock: use context.ask() "
+              "or context.watch()");
+}
 
 Result<std::size_t> System::place(std::size_t wanted, const Worker& home) {
   if (wanted == home_of_parent) return home.number();
@@ -107,17 +145,14 @@ Result<System::Entry*> System::take_entry(const Blueprint& blueprint, const Work
   std::vector<std::size_t>& free = homes_[worker_number].free;
   if (free.empty()) {
     if (entries_.size() >= limits::actors_max) {
-      return fail(Code::overloaded, "too many actors", limits::actors_max);
+      return fail(Code::overloaded, "too many actors (limit 1048576)", limits::actors_max);
     }
     Entry& made = entries_.emplace_back();
     made.worker = worker_number;
     const std::size_t number = entries_.size() - 1;
-    if (number % cells_of_a_room == 0) {
-      rooms_.push_back(std::make_unique_for_overwrite<CellRoom>());
-    }
-    std::byte* const place = &rooms_.back()->bytes[number % cells_of_a_room * sizeof(Cell)];
-    made.cell.reset(
-        std::construct_at(reinterpret_cast<Cell*>(place), *this, *workers_[worker_number], number));
+    if (number % cells_of_a_room == 0) rooms_.push_back(SpareCells::of_process().take());
+    made.cell = &(*rooms_.back())[number % cells_of_a_room];
+    made.cell->attach(*this, *workers_[worker_number], number);
     free.push_back(number);
   }
   Entry& entry = entries_[free.back()];
@@ -173,7 +208,7 @@ void System::release(Cell& cell) noexcept {
   {
     const ThreadLockGuard guard(lock_);
     Entry& entry = entries_[cell.number()];
-    ASPEN_ASSERT(entry.cell.get() == &cell);
+    ASPEN_ASSERT(entry.cell == &cell);
     ASPEN_ASSERT(entry.type != nullptr);
     name = std::move(entry.name);
     address = entry.address;
@@ -197,7 +232,9 @@ void System::release(Cell& cell) noexcept {
 
 System::Entry* System::find_entry(const Address& actor) noexcept {
   if (actor.endpoint == nullptr) return nullptr;
-  Entry& entry = entries_[static_cast<const Cell*>(actor.endpoint)->number()];
+  const std::size_t number = static_cast<const Cell*>(actor.endpoint)->number();
+  if (number >= entries_.size()) return nullptr;  // of another System
+  Entry& entry = entries_[number];
   return entry.type != nullptr && entry.address == actor ? &entry : nullptr;
 }
 
@@ -462,7 +499,7 @@ bool System::still_observed() noexcept {
 Load& System::measure(const Cell& cell, std::size_t kinds) {
   const ThreadLockGuard guard(lock_);
   Entry& entry = entries_[cell.number()];
-  ASPEN_ASSERT(entry.cell.get() == &cell);
+  ASPEN_ASSERT(entry.cell == &cell);
   ASPEN_ASSERT(entry.type != nullptr);
   entry.load = std::make_unique<Load>(kinds);
   return *entry.load;
@@ -498,6 +535,8 @@ Result<void> System::end_and_wait(const AnyRef& actor, Leaving how, Duration tim
   if (actor.remote()) {
     return fail(Code::unsupported, "cannot stop or wait for a remote actor; do so on its own node");
   }
+  const Result<void> may_block = check_blocking(actor.address());
+  if (!may_block) return may_block;
   const auto gate = std::make_shared<ThreadGate>();
   const auto watcher = spawn<EndWatcher>({.restart = Restart::temporary}, actor.address(), gate);
   if (!watcher) return tl::unexpected<Error>(watcher.error());

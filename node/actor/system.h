@@ -2,7 +2,7 @@
 // forms run the same actors: ThreadSystem on worker threads, SimSystem in one thread with a seeded
 // order and virtual time.
 //
-// Owner: the assembly; destroyed after everything that holds refs into it has stopped using them.
+// Owner: the assembly. Refs may outlive it, but no other thread may send while it is destroyed.
 #pragma once
 
 #include <array>
@@ -100,8 +100,9 @@ class System {
     return ref_of<A>(spawn_at_root(make_blueprint<A>(std::move(options), std::move(factory))));
   }
 
-  // Asks, and waits for the answer: for threads that belong to no actor, such as main's. Possible
-  // errors: those of Ref::tell, timed_out, and what the actor answers.
+  // Asks, and waits for the answer: for threads that belong to no actor, such as main's, and for
+  // actors with `own_thread` in a ThreadSystem. Possible errors: those of Ref::tell, timed_out,
+  // unsupported (the caller must not block; nothing was sent), and what the actor answers.
   template <class P, AcceptedBy<P> M>
   [[nodiscard]] Result<typename M::Reply> ask(const Ref<P>& target, M message,
                                               Duration timeout = std::chrono::seconds(5));
@@ -113,9 +114,9 @@ class System {
   }
 
   // Ends an actor for good, whatever its restart option says, and waits until it has ended: for
-  // threads that belong to no actor. The second has it drain first (Context::drain).
-  // Possible errors: timed_out (it is told nevertheless), unsupported (it is on another node), and
-  // those of spawn().
+  // the same callers as ask(). The second has it drain first (Context::drain).
+  // Possible errors: timed_out (it is told nevertheless), unsupported (it is on another node, or
+  // the caller must not block), and those of spawn().
   template <class P>
   Result<void> stop_and_wait(const Ref<P>& actor, Duration timeout = std::chrono::seconds(5)) {
     return end_and_wait(actor.any(), Leaving::now, timeout);
@@ -224,14 +225,11 @@ class System {
  private:
   // Cells begin at a cache line: each on the heap by itself would waste most of another one.
   static constexpr std::size_t cells_of_a_room = 16;
-  struct CellRoom {
-    alignas(Cell) std::array<std::byte, cells_of_a_room * sizeof(Cell)> bytes;
-  };
-  struct EndCell {
-    void operator()(Cell* cell) const noexcept { std::destroy_at(cell); }
-  };
+  using CellRoom = std::array<Cell, cells_of_a_room>;
+  // The cells of destroyed Systems, kept for later ones: refs may still point to them.
+  struct SpareCells;
   struct Entry {
-    std::unique_ptr<Cell, EndCell> cell;
+    Cell* cell = nullptr;
     const ActorClass* type = nullptr;  // null: free
     Address address = {};
     std::string name;
@@ -251,6 +249,8 @@ class System {
     return Ref<ProtocolOf<A>>(*address);
   }
   [[nodiscard]] Result<Address> spawn_at_root(std::unique_ptr<Blueprint> blueprint);
+  // Whether the calling thread may wait for that actor. Possible errors: unsupported.
+  [[nodiscard]] static Result<void> check_blocking(const Address& awaited) noexcept;
   Result<void> end_and_wait(const AnyRef& actor, Leaving how, Duration timeout);
   [[nodiscard]] Result<Entry*> take_entry(const Blueprint& blueprint, const Worker& home,
                                           std::size_t parent);
@@ -272,7 +272,6 @@ class System {
   Prng prng_;
   Address root_;
   mutable ThreadLock lock_;  // of all below
-  // Of the entries' cells, which go first.
   std::vector<std::unique_ptr<CellRoom>> rooms_;
   std::deque<Entry> entries_;
   struct Homes {
@@ -294,6 +293,8 @@ template <class P, AcceptedBy<P> M>
 Result<typename M::Reply> System::ask(const Ref<P>& target, M message, Duration timeout) {
   using Answered = Result<typename M::Reply>;
   ASPEN_ASSERT(timeout >= Duration::zero());
+  const Result<void> may_block = check_blocking(target.address());
+  if (!may_block) return tl::unexpected<Error>(may_block.error());
   struct Waiting {
     ThreadGate gate;
     std::optional<Answered> answer;

@@ -105,6 +105,7 @@ ThreadSystem::ThreadSystem(ThreadOptions options, const Clock& clock)
 }
 
 ThreadSystem::~ThreadSystem() {
+  ASPEN_ASSERT(Worker::current() == nullptr);
   static_cast<void>(stop(stop_deadline_default));
 }
 
@@ -137,6 +138,7 @@ void ThreadSystem::start() {
 void ThreadSystem::on_worker_made(Worker& made) {
   ASPEN_ASSERT(made.number() > 0);
   const std::lock_guard<std::mutex> lock(signals_->mutex);
+  made.allow_blocking();
   add_lane(made, nullptr, "own-" + std::to_string(made.number()));
   if (!signals_->started || signals_->exit.load()) return;
   try {
@@ -156,12 +158,14 @@ Instant ThreadSystem::first_firing(Instant at, Duration period) const noexcept {
 }
 
 bool ThreadSystem::wait(ThreadGate& gate, Duration timeout) {
-  ASPEN_ASSERT(Worker::current() == nullptr);  // an actor that waits would keep others from running
+  ASPEN_ASSERT(Worker::current() == nullptr || Worker::current()->may_block());
   return gate.wait_for(timeout);
 }
 
 Result<void> ThreadSystem::stop(Duration deadline) {
-  ASPEN_ASSERT(Worker::current() == nullptr);
+  if (Worker::current() != nullptr) {
+    return fail(Code::unsupported, "a handler cannot stop a system: call stop() outside of actors");
+  }
   bool in_time = true;
   {
     std::unique_lock<std::mutex> lock(signals_->mutex);

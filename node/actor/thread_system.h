@@ -60,7 +60,7 @@ class ThreadSystem final : public System {
 
   // Starts the threads. Once.
   void start();
-  // Stops the tree in order, then the threads. From a thread that is no worker. Possible errors:
+  // Stops the tree in order, then the threads. Possible errors: unsupported (called in a handler),
   // timed_out (something did not end in time; the threads are joined nevertheless, which waits for
   // handlers that do not return: see ThreadOptions::on_stuck).
   Result<void> stop(Duration deadline);

@@ -8,12 +8,25 @@
 
 namespace aspen::actor {
 
-Cell::Cell(System& system, Worker& home_worker, std::size_t number) noexcept
-    : Endpoint(home_worker), system_(system), number_(static_cast<std::uint32_t>(number)) {}
+void Cell::attach(System& system, Worker& home_worker, std::size_t number) noexcept {
+  ASPEN_ASSERT(system_ == nullptr);
+  system_ = &system;
+  number_ = static_cast<std::uint32_t>(number);
+  set_home(home_worker);
+  // Replies to an actor of an earlier System may have arrived.
+  while (!mailbox_.try_rest()) drop_all();
+  dropped_.set(0);
+}
 
-Cell::~Cell() {
+void Cell::detach() noexcept {
   ASPEN_ASSERT(instance_ == nullptr);
+  set_address(generation(), false);
+  leave_home();
   drop_all();
+  reset();
+  scheduled_ = false;
+  load_ = nullptr;
+  system_ = nullptr;
 }
 
 // ---- turns
@@ -29,11 +42,11 @@ bool Cell::rest() noexcept {
 }
 
 void Cell::begin_measured_turn(Instant at) noexcept {
-  ASPEN_ASSERT(Worker::current() == &home_);
+  ASPEN_ASSERT(at_home());
   if (load_ == nullptr && blueprint_ != nullptr) {
-    load_ = &system_.measure(*this, blueprint_->type.handler_count);
+    load_ = &system_->measure(*this, blueprint_->type.handler_count);
   }
-  if (load_ != nullptr) load_->begin_turn(at, system_.observed_since());
+  if (load_ != nullptr) load_->begin_turn(at, system_->observed_since());
 }
 
 void Cell::end_measured_turn(Instant at) noexcept {
@@ -47,7 +60,7 @@ void Cell::note_rest() noexcept {
 }
 
 void Cell::on(control::Inspect&& look) noexcept {
-  ASPEN_ASSERT(Worker::current() == &home_);
+  ASPEN_ASSERT(at_home());
   Inspection seen;
   if (blueprint_ != nullptr) {
     const ActorClass& type = blueprint_->type;
@@ -62,7 +75,7 @@ void Cell::on(control::Inspect&& look) noexcept {
   seen.bounds.push_back({"timers", timers_, limits::actor_timers_max});
   const std::size_t open = cold_ == nullptr ? 0 : cold_->asks.pending();
   seen.bounds.push_back({"requests", open, limits::asks_pending_max});
-  if (open > 0) seen.waits_for = system_.ids_of(cold_->asks.asked());
+  if (open > 0) seen.waits_for = system_->ids_of(cold_->asks.asked());
   look.take(std::move(seen));
 }
 
@@ -117,7 +130,7 @@ void Cell::run(Letter& letter) noexcept {
   if (letter.generation != generation()) {
     // Sent to an earlier actor of this cell, in the moment of its end.
     if (letter.counted != 0 && !letter.type->told.empty()) {
-      system_.note_unhandled(nullptr, {{letter.type->told, 1}});
+      system_->note_unhandled(nullptr, {{letter.type->told, 1}});
     }
     drop_letter(letter, Code::shutting_down);
     return;
@@ -148,7 +161,7 @@ void Cell::end_batch() noexcept {
 }
 
 void Cell::on(control::AwaitRoom&& waits) noexcept {
-  ASPEN_ASSERT(Worker::current() == &home_);
+  ASPEN_ASSERT(at_home());
   std::vector<Responder<void>>& senders = cold().senders;
   if (senders.size() >= senders_waiting_max) {
     return waits.sender.fail(
@@ -167,11 +180,11 @@ void Cell::let_senders_go_on() noexcept {
 // ---- what the context offers
 
 Instant Cell::now() noexcept {
-  return home_.now();
+  return home().now();
 }
 
 TimerQueue& Cell::timers() noexcept {
-  return home_.timers();
+  return home().timers();
 }
 
 Cell::Cold& Cell::cold() {
@@ -181,7 +194,7 @@ Cell::Cold& Cell::cold() {
 
 Prng& Cell::prng() {
   std::optional<Prng>& own = cold().prng;
-  if (!own.has_value()) own = system_.split_prng(*this);
+  if (!own.has_value()) own = system_->split_prng(*this);
   return *own;
 }
 
@@ -191,7 +204,7 @@ void Cell::fail(Error error) noexcept {
 }
 
 void Cell::fail(const std::exception& thrown) noexcept {
-  system_.note_exception(*this, thrown.what());
+  system_->note_exception(*this, thrown.what());
   fail(Error{Code::failed_precondition, "the actor threw an exception"});
 }
 
@@ -201,13 +214,13 @@ void Cell::interrupt(Error error) noexcept {
 }
 
 Result<TimerId> Cell::arm(Instant at, Duration period, std::unique_ptr<TimerSource> source) {
-  ASPEN_ASSERT(Worker::current() == &home_);
+  ASPEN_ASSERT(at_home());
   const std::size_t own = cold_ == nullptr ? 0 : cold_->children.size() + 1;
   if (timers_ >= limits::actor_timers_max + own) {
-    return aspen::fail(Code::overloaded, "too many timers", timers_);
+    return aspen::fail(Code::overloaded, "too many timers (limit 256 per actor)", timers_);
   }
   ++timers_;
-  return timers().arm({*this, system_.first_firing(at, period), period}, std::move(source));
+  return timers().arm({*this, system_->first_firing(at, period), period}, std::move(source));
 }
 
 void Cell::timer_released() noexcept {
@@ -216,7 +229,7 @@ void Cell::timer_released() noexcept {
 }
 
 Result<AskTable::Key> Cell::open_ask(Letter& continuation, const Address& asked, Duration timeout) {
-  ASPEN_ASSERT(Worker::current() == &home_);
+  ASPEN_ASSERT(at_home());
   ASPEN_ASSERT(timeout >= Duration::zero());
   Cold& own = cold();
   if (own.asks.full())
@@ -292,7 +305,7 @@ void Cell::on(control::Start&& start) noexcept {
 
 void Cell::leave(Leaving how) noexcept {
   ASPEN_ASSERT(how != Leaving::no);
-  ASPEN_ASSERT(Worker::current() == &home_);
+  ASPEN_ASSERT(at_home());
   leaving_ = std::max(leaving_, how);
   stop_requested_ = stop_requested_ || ends_for_good();
   // One that was not started yet keeps what was sent to it until then.
@@ -329,7 +342,7 @@ void Cell::finish_end() noexcept {
   destroy_instance();
   enter(Phase::ended);
   if (supervisor_.endpoint == nullptr) {
-    system_.root_ended(failure_);
+    system_->root_ended(failure_);
   } else if (retire_when_ended_) {
     retire();
   } else {
@@ -347,7 +360,7 @@ void Cell::destroy_instance() noexcept {
     cold_->asks_timer_at = Instant::never();
     cold_->together = Together::one;
   }
-  if (std::exchange(watches_, false)) system_.forget_watches(address());
+  if (std::exchange(watches_, false)) system_->forget_watches(address());
   if (void* instance = std::exchange(instance_, nullptr)) blueprint_->type.destroy(instance);
   if (timers_ > 0) timers().cancel_all(*this);
   ASPEN_ASSERT(timers_ == 0);
@@ -359,7 +372,14 @@ void Cell::retire() noexcept {
   set_address(generation() == UINT32_MAX ? 1 : generation() + 1, false);
   Counts told;
   drop_all(&told);
-  if (!told.empty()) system_.note_unhandled(this, told);
+  if (!told.empty()) system_->note_unhandled(this, told);
+  reset();
+  system_->release(*this);
+}
+
+void Cell::reset() noexcept {
+  ASPEN_ASSERT(instance_ == nullptr);
+  ASPEN_ASSERT(timers_ == 0);
   blueprint_.reset();
   cold_.reset();
   senders_wait_ = false;
@@ -375,7 +395,6 @@ void Cell::retire() noexcept {
   late_answers_.set(0);
   restarts_.set(0);
   enter(Phase::unborn);
-  system_.release(*this);
 }
 
 std::size_t Cell::drop_all(Counts* told) noexcept {

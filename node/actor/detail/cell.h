@@ -2,8 +2,8 @@
 // children and its open requests, and carries out starts, failures, restarts and stops. Users see
 // it through Context and Ref only.
 //
-// Owner: the System; used again after an actor is gone. Thread: the home worker, except for what
-// Endpoint allows to all.
+// Owner: the System that it is attached to; used again after an actor is gone. Thread: the home
+// worker, except for what Endpoint allows to all.
 //
 //            start                fail, stop             children gone, post_stop
 //   unborn ────────► running ───────────────► ending ───────────────────────────► ended
@@ -167,8 +167,10 @@ struct Quit {
 
 class Cell final : public Endpoint {
  public:
-  Cell(System& system, Worker& home_worker, std::size_t number) noexcept;
-  ~Cell();
+  // A cell outlives its System, because refs may. While it is detached it admits no message.
+  void attach(System& system, Worker& home_worker, std::size_t number) noexcept;
+  // Precondition: there is no instance, and no worker of the System runs.
+  void detach() noexcept;
 
   // -- the worker's
   // Handles up to `limit` letters and calls batch_end once if there were messages among them. True
@@ -203,7 +205,7 @@ class Cell final : public Endpoint {
   // -- the Context's
   [[nodiscard]] Address address() noexcept { return {this, generation()}; }
   [[nodiscard]] void* instance() noexcept { return instance_; }
-  [[nodiscard]] System& system() noexcept { return system_; }
+  [[nodiscard]] System& system() noexcept { return *system_; }
   [[nodiscard]] Instant now() noexcept;
   [[nodiscard]] Prng& prng();
   void request_stop() noexcept { stop_requested_ = true; }
@@ -310,6 +312,8 @@ class Cell final : public Endpoint {
   void finish_end() noexcept;
   void destroy_instance() noexcept;
   void retire() noexcept;
+  // Forgets the last actor.
+  void reset() noexcept;
   void restart_child(Child& child, control::Ended&& ended) noexcept;
   void gather_others(const Address& child) noexcept;
   void hold(Child& child, control::Ended&& ended) noexcept;
@@ -319,13 +323,13 @@ class Cell final : public Endpoint {
   void part_with(const Address& child, Parting parting, std::optional<Error> error) noexcept;
   [[nodiscard]] Child* find_child(const Address& address) noexcept;
 
-  System& system_;
+  System* system_ = nullptr;
   std::unique_ptr<Blueprint> blueprint_;
   void* instance_ = nullptr;
   std::unique_ptr<Cold> cold_;
   Address supervisor_;
   std::optional<Error> failure_;
-  std::uint32_t number_;
+  std::uint32_t number_ = 0;
   Phase phase_ = Phase::unborn;
   Ending ending_ = Ending::ordinary;
   Leaving leaving_ = Leaving::no;

@@ -62,17 +62,26 @@ template <class P, class M>
   return letter;
 }
 
+template <class M>
+void set_end_reason([[maybe_unused]] M& message, [[maybe_unused]] EndReason reason) noexcept {
+  if constexpr (requires { requires std::is_same_v<decltype(M::reason), EndReason>; }) {
+    message.reason = reason;
+  }
+}
+
 template <class A>
 template <class P, AcceptedBy<ProtocolOf<A>> M>
 Result<void> Context<A>::watch(const Ref<P>& other, M message) const {
   if (RemoteTarget* const remote = other.remote_actor()) {
     return await_remote(
         *remote, &RemoteTarget::await_end, Duration::max(),
-        [message = std::move(message)](A&, Result<void>&&, Context<A>& own) mutable noexcept {
+        [message = std::move(message)](A&, Result<void>&& ended, Context<A>& own) mutable noexcept {
+          set_end_reason(message, ended ? EndReason::terminated : EndReason::unreachable);
           const Address self = own.self().address();
           self.endpoint->push(make_notice<ProtocolOf<A>>(self, std::move(message)));
         });
   }
+  set_end_reason(message, EndReason::terminated);
   return cell_.watch(other.address(),
                      make_notice<ProtocolOf<A>>(cell_.address(), std::move(message)));
 }
@@ -82,8 +91,12 @@ template <class P>
 Result<void> Context<A>::link(const Ref<P>& other) const {
   constexpr Error why{Code::unavailable, "a linked actor has terminated"};
   if (RemoteTarget* const remote = other.remote_actor()) {
-    return await_remote(*remote, &RemoteTarget::await_end, Duration::max(),
-                        [why](A&, Result<void>&&, Context<A>& own) noexcept { own.fail(why); });
+    return await_remote(
+        *remote, &RemoteTarget::await_end, Duration::max(),
+        [why](A&, Result<void>&& ended, Context<A>& own) noexcept {
+          constexpr Error lost{Code::unavailable, "the node of a linked actor is unreachable"};
+          own.fail(ended ? why : lost);
+        });
   }
   Letter& letter = make_letter(Control<control::Fail>::type, control::Fail{why});
   letter.generation = cell_.address().generation;

@@ -6,7 +6,7 @@
 namespace aspen::actor {
 
 Admission Endpoint::admit(std::uint32_t generation) noexcept {
-  if (Worker::current() == &home_) {
+  if (at_home()) {
     if (!open(generation)) return Admission::closed;
     return mailbox_.admit_local() ? Admission::granted : Admission::full;
   }
@@ -22,17 +22,17 @@ Admission Endpoint::admit(std::uint32_t generation) noexcept {
 void Endpoint::push(Letter& letter) noexcept {
   ASPEN_ASSERT(letter.type != nullptr);
   ASPEN_ASSERT(letter.generation != 0);
-  if (Worker::current() == &home_) {
+  if (at_home()) {
     mailbox_.push_local(letter);
     if (mailbox_.overfull()) turn_away_surplus();
-    if (!std::exchange(scheduled_, true)) home_.enqueue(static_cast<Cell&>(*this));
+    if (!std::exchange(scheduled_, true)) home().enqueue(static_cast<Cell&>(*this));
   } else if (mailbox_.push_remote(letter)) {
-    home_.submit(static_cast<Cell&>(*this));
+    home().submit(static_cast<Cell&>(*this));
   }
 }
 
 void Endpoint::turn_away_surplus() noexcept {
-  ASPEN_ASSERT(Worker::current() == &home_);
+  ASPEN_ASSERT(at_home());
   while (mailbox_.overfull()) {
     Letter* const oldest = mailbox_.pop_oldest_of_lowest();
     if (oldest == nullptr) return;

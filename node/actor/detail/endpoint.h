@@ -1,16 +1,15 @@
 // The part of a local actor that its senders touch: its address, its mailbox, its home worker. An
-// endpoint lives as long as its System and is used again by a later actor under another generation,
-// so that a ref never dangles while the System lives.
+// endpoint is never freed: a later actor, of this System or of another, reuses it under a higher
+// generation, so a ref never dangles.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
 
 #include "node/actor/detail/mailbox.h"
+#include "node/actor/detail/worker.h"
 
 namespace aspen::actor {
-
-class Worker;
 
 // Whether a message may be sent.
 enum class Admission : std::uint8_t {
@@ -22,7 +21,7 @@ enum class Admission : std::uint8_t {
 // The first cache line is what senders on other threads touch.
 class alignas(cache_line_bytes) Endpoint {
  public:
-  explicit Endpoint(Worker& home) noexcept : home_(home) {}
+  Endpoint() noexcept { leave_home(); }
   Endpoint(const Endpoint&) = delete;
   Endpoint& operator=(const Endpoint&) = delete;
 
@@ -37,6 +36,10 @@ class alignas(cache_line_bytes) Endpoint {
   void push(Letter& letter) noexcept;
   // Any thread.
   void count_refused() noexcept { refused_.add_shared(); }
+  // Any thread. Whether the caller runs on the actor's worker.
+  [[nodiscard]] bool at_home() const noexcept {
+    return Worker::current() == home_.load(std::memory_order_relaxed);
+  }
 
   // The link of the home worker's inbox.
   std::atomic<Cell*> next{nullptr};
@@ -44,7 +47,15 @@ class alignas(cache_line_bytes) Endpoint {
  protected:
   // On the home worker.
   void turn_away_surplus() noexcept;
-  [[nodiscard]] Worker& home() const noexcept { return home_; }
+  [[nodiscard]] Worker& home() const noexcept {
+    return *static_cast<Worker*>(home_.load(std::memory_order_relaxed));
+  }
+  void set_home(Worker& worker) noexcept { home_.store(&worker, std::memory_order_relaxed); }
+  // Without a worker it points to itself, which equals no thread's Worker::current().
+  void leave_home() noexcept {
+    home_.store(this, std::memory_order_relaxed);
+    mailbox_.detach();
+  }
   [[nodiscard]] std::uint32_t generation() const noexcept {
     return static_cast<std::uint32_t>(address_.load(std::memory_order_relaxed) >> 1);
   }
@@ -53,7 +64,7 @@ class alignas(cache_line_bytes) Endpoint {
                    std::memory_order_release);
   }
 
-  Worker& home_;
+  std::atomic<void*> home_;
   // Nobody is admitted any more. Who was shows in the mailbox's depth, and will push: both this and
   // admit() write one of the two and then read the other, in one total order.
   void close() noexcept { address_.fetch_and(~std::uint64_t{1}); }

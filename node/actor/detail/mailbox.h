@@ -95,7 +95,7 @@ template <class Payload>
 [[nodiscard]] Letter& make_letter(const MessageType& type, Payload&& value) noexcept {
   using Value = std::remove_cvref_t<Payload>;
   static_assert(sizeof(Value) <= limits::message_bytes_max,
-                "message type is too large: put its contents in a unique_ptr");
+                "message is larger than the limit of 488 bytes: put its contents in a unique_ptr");
   static_assert(alignof(Value) <= alignof(Letter));
   constexpr std::uint8_t size_class = size_class_of(sizeof(Letter) + sizeof(Value));
   Letter* letter = std::construct_at(static_cast<Letter*>(allocate_block(size_class)));
@@ -198,6 +198,11 @@ class ArrivalList {
     return head_.compare_exchange_strong(expected, rest(), std::memory_order_acq_rel,
                                          std::memory_order_relaxed);
   }
+  // Undoes try_rest(), if nothing has arrived since.
+  void end_rest() noexcept {
+    T* expected = rest();
+    head_.compare_exchange_strong(expected, nullptr);
+  }
 
  private:
   // A producer is a few instructions away from linking its item, unless it lost its processor.
@@ -247,6 +252,11 @@ class Mailbox {
   void set_submitted() noexcept { submitted_ = true; }
   // From now on a remote push asks its caller to hand the actor over. False if something arrived.
   [[nodiscard]] bool try_rest() noexcept;
+  // There is no worker: until try_rest() succeeds, no push asks its caller to hand the actor over.
+  void detach() noexcept {
+    arrivals_.end_rest();
+    submitted_ = true;
+  }
 
   // More messages than its capacity: those of other threads were admitted beyond it.
   [[nodiscard]] bool overfull() const noexcept {

@@ -21,15 +21,16 @@ Cell::Child* Cell::find_child(const Address& address) noexcept {
 
 Result<Address> Cell::spawn(std::unique_ptr<Blueprint> blueprint) {
   ASPEN_ASSERT(blueprint != nullptr);
-  ASPEN_ASSERT(Worker::current() == &home_);
+  ASPEN_ASSERT(at_home());
   if (phase_ != Phase::running) {
     return aspen::fail(Code::shutting_down, "a stopping actor cannot spawn children");
   }
   std::vector<Child>& children = cold().children;
   if (children.size() >= limits::children_max) {
-    return aspen::fail(Code::overloaded, "too many children", children.size());
+    return aspen::fail(Code::overloaded, "too many children (limit 65536 per actor)",
+                       children.size());
   }
-  const Result<Address> child = system_.create(*blueprint, home_, number_);
+  const Result<Address> child = system_->create(*blueprint, home(), number_);
   if (!child) return child;
   children.push_back({*child, blueprint->options, {}});
   send_control(*child, control::Start{std::move(blueprint), address()});
@@ -81,7 +82,7 @@ void Cell::restart_child(Child& child, control::Ended&& ended) noexcept {
     if (abandoned) ending_ = Ending::abandoned;
     const Error why =
         ended.error.value_or(Error{Code::failed_precondition, "a permanent actor keeps stopping"});
-    system_.note_failure(child.address, {{}, {}, why, Remedy::escalate, {}});
+    system_->note_failure(child.address, {{}, {}, why, Remedy::escalate, {}});
     ended.blueprint.reset();
     fail(why);
     part_with(child.address, Parting::retire, ended.error);
@@ -90,7 +91,7 @@ void Cell::restart_child(Child& child, control::Ended&& ended) noexcept {
   Prng jitter = prng().split("backoff", ++cold_->backoffs);
   const Duration delay = backoff(options, window.recent(), jitter);
   const Error why = ended.error.value_or(Error{});
-  system_.note_failure(child.address, {{}, {}, why, Remedy::restart, delay});
+  system_->note_failure(child.address, {{}, {}, why, Remedy::restart, delay});
   child.state = ChildState::backing_off;
   child.blueprint = std::move(ended.blueprint);
   child.timer = arm_control(now() + delay, control::RestartDue{child.address});
@@ -170,7 +171,7 @@ void Cell::part_with(const Address& address, Parting parting, std::optional<Erro
   timers().cancel(record->timer);
   // Who has ended holds nothing, not even its name, however late its worker comes to clear it away.
   const bool named = parting == Parting::retire && !record->options->name.empty();
-  if (named) system_.registry().release(record->options->name, child);
+  if (named) system_->registry().release(record->options->name, child);
   cold_->children.erase(cold_->children.begin() + (record - cold_->children.data()));
   if (parting == Parting::retire) {
     send_control(child, control::Retire{});
@@ -193,6 +194,9 @@ void Cell::send_stop(Child& child) noexcept {
     return;
   }
   static_cast<Cell*>(child.address.endpoint)->want_stop();
+  if (phase_ == Phase::ending && child.options->drain_on_stop) {
+    return send_control(child.address, control::Leave{Leaving::drains});
+  }
   send_control(child.address, control::Stop{});
 }
 

@@ -9,5 +9,8 @@ namespace aspen::actor {
 
 using ThreadLock = std::mutex;
 using ThreadLockGuard = std::lock_guard<std::mutex>;
+// Held around a callback, which may cancel itself.
+using CallbackLock = std::recursive_mutex;
+using CallbackLockGuard = std::lock_guard<std::recursive_mutex>;
 
 }  // namespace aspen::actor

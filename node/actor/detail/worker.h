@@ -88,6 +88,9 @@ class Worker {
   [[nodiscard]] std::optional<Instant> hangs_since() const noexcept;
   // Who is to be woken when something is submitted to a sleeping worker.
   void set_poller(Poller* poller) noexcept { poller_ = poller; }
+  // It is the real thread of an actor with `own_thread`, whose handlers may block.
+  void allow_blocking() noexcept { may_block_ = true; }
+  [[nodiscard]] bool may_block() const noexcept { return may_block_; }
 
  private:
   static inline constinit thread_local Worker* current_ = nullptr;
@@ -97,6 +100,7 @@ class Worker {
   TimerQueue timers_;
   Instant now_;
   bool now_known_ = false;
+  bool may_block_ = false;
   Tally turns_;  // begun and ended: odd during a turn
   Tally cell_;   // of the last turn
   Tally noted_turn_;
