@@ -42,6 +42,7 @@ foreach(folder
     node/platform/posix node/platform/prometheus node/platform/log
     node/storage/wal node/storage/rocksdb node/storage/data_directory
     node/net/tcp node/net/tls node/net/quic node/net/http node/net/tcp_node
+    node/net/tls_node node/net/quic_node node/net/ractor_node
     node/api/pipeline node/api/security node/api/json node/api/rpc node/api/services node/api
     node/client node/backup/s3 node/backup/age node/backup node/cli
     node/server/config node/server examples/remote examples/replicated)

@@ -1,6 +1,7 @@
 # Actors on several nodes as a library for programs outside the checkout, aspen::remote: what
 # node/net/tcp_node holds, and the simulated nodes of node/remote, on top of aspen::actor
 # (ActorLibrary.cmake, which comes first). It needs OpenSSL, and is left out without it.
+# aspen::tls, aspen::quic and aspen::ractor are its optional components.
 
 find_package(OpenSSL QUIET)
 if(NOT OPENSSL_FOUND)
@@ -30,11 +31,13 @@ foreach(module crypto cluster remote net/tcp net/tcp_node)
   endif()
 endforeach()
 foreach(file sim/sim_transport wire/cluster_codec wire/frame platform/posix/entropy
-             platform/posix/written_file net/tls/hmac_authenticator
+             platform/posix/written_file base/base64
              base/bytes base/ids base/membership base/written_text)
   list(APPEND sources ${PROJECT_SOURCE_DIR}/node/${file}.cc)
   list(APPEND together ${PROJECT_SOURCE_DIR}/node/${file}.cc)
 endforeach()
+# An object of its own, because aspen::tls may contain it too.
+list(APPEND sources ${PROJECT_SOURCE_DIR}/node/net/tls/hmac_authenticator.cc)
 list(FILTER together EXCLUDE REGEX /node/crypto/)  # sets a macro before OpenSSL's headers
 set_source_files_properties(${together} PROPERTIES UNITY_GROUP remote)
 add_library(aspen_remote_library STATIC ${sources})
@@ -46,6 +49,64 @@ target_include_directories(aspen_remote_library PUBLIC
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/node/net/tcp_node/include>
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/node/remote/include>
   $<BUILD_INTERFACE:${ASPEN_OLD_INCLUDES}/remote>)
+
+# ---- the optional components of a node
+
+# All targets that must be built before the package can be installed.
+list(APPEND ASPEN_LIBRARIES aspen_actor_library aspen_remote_library)
+
+# aspen::NAME, with the header <aspen/NAME.h>, from node/MODULE and node/net/NAME_node. REQUIRES
+# is what its pkg-config file requires; ARGN is what it links.
+function(aspen_node_component name module requires)
+  set(target aspen_${name}_library)
+  set(sources "")
+  foreach(folder ${module} net/${name}_node)
+    get_filename_component(part ${folder} NAME)
+    if(TARGET aspen_${part})
+      list(APPEND sources $<TARGET_OBJECTS:aspen_${part}>)
+    else()
+      file(GLOB files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/node/${folder}/*.cc)
+      list(FILTER files EXCLUDE REGEX /hmac_authenticator.cc$)
+      set_source_files_properties(${files} PROPERTIES UNITY_GROUP ${part})
+      list(APPEND sources ${files})
+    endif()
+  endforeach()
+  add_library(${target} STATIC ${sources})
+  add_library(aspen::${name} ALIAS ${target})
+  set(ASPEN_LIBRARIES ${ASPEN_LIBRARIES} ${target} PARENT_SCOPE)
+  set_target_properties(${target} PROPERTIES OUTPUT_NAME aspen-${name} EXPORT_NAME ${name}
+                        UNITY_BUILD ON UNITY_BUILD_MODE GROUP LINKER_LANGUAGE CXX)
+  target_link_libraries(${target} PUBLIC ${ARGN})
+  set(own ${PROJECT_SOURCE_DIR}/node/net/${name}_node)
+  target_include_directories(${target} PUBLIC $<BUILD_INTERFACE:${own}/include>)
+  if(NOT PROJECT_IS_TOP_LEVEL)
+    set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
+    return()
+  endif()
+  install(TARGETS ${target} EXPORT aspen-${name} COMPONENT actor-dev)
+  install(EXPORT aspen-${name} NAMESPACE aspen:: FILE aspen-${name}-targets.cmake
+          DESTINATION ${package} COMPONENT actor-dev)
+  configure_file(${PROJECT_SOURCE_DIR}/cmake/package/aspen-component.pc.in
+                 ${PROJECT_BINARY_DIR}/aspen-${name}.pc @ONLY)
+  install(FILES ${PROJECT_BINARY_DIR}/aspen-${name}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig
+          COMPONENT actor-dev)
+  install(FILES ${own}/include/aspen/${name}.h DESTINATION ${headers} COMPONENT actor-dev)
+  install(FILES ${own}/${name}_node.h DESTINATION ${headers}/node/net/${name}_node
+          COMPONENT actor-dev)
+endfunction()
+
+aspen_node_component(tls net/tls "aspen-remote libssl" aspen_remote_library OpenSSL::SSL)
+aspen_node_component(ractor ractor aspen-remote aspen_remote_library)
+if(NOT DEFINED ASPEN_QUIC OR ASPEN_QUIC)
+  include(${PROJECT_SOURCE_DIR}/cmake/package/aspen-quic-dependencies.cmake)
+  if(ASPEN_QUIC_LIBRARIES_FOUND)
+    aspen_node_component(quic net/quic "aspen-tls libngtcp2_crypto_gnutls libngtcp2 gnutls"
+                         aspen_tls_library PkgConfig::ASPEN_QUIC_LIBRARIES)
+  else()
+    message(STATUS "aspen::quic is left out: it needs ${aspen_quic_needs}")
+  endif()
+endif()
+
 if(NOT PROJECT_IS_TOP_LEVEL)
   set_target_properties(aspen_remote_library PROPERTIES EXCLUDE_FROM_ALL ON)
   return()
@@ -64,11 +125,14 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/node/net/tcp_node/include/aspen/
                   ${PROJECT_SOURCE_DIR}/node/remote/include/aspen/
         DESTINATION ${headers} COMPONENT actor-dev)
 install(DIRECTORY ${ASPEN_OLD_INCLUDES}/remote/ DESTINATION ${headers} COMPONENT actor-dev)
-foreach(folder base port sim cluster remote net/tcp net/tcp_node)
+install(FILES ${PROJECT_SOURCE_DIR}/cmake/package/aspen-quic-dependencies.cmake
+        DESTINATION ${package} COMPONENT actor-dev)
+foreach(folder base port sim cluster remote ractor net/tcp net/tcp_node)
   install(DIRECTORY ${PROJECT_SOURCE_DIR}/node/${folder}/ DESTINATION ${headers}/node/${folder}
           COMPONENT actor-dev FILES_MATCHING PATTERN *.h PATTERN include EXCLUDE)
 endforeach()
-foreach(header wire/cluster_codec wire/frame platform/posix/entropy net/tls/hmac_authenticator)
+foreach(header crypto/sha256 wire/cluster_codec wire/frame platform/posix/entropy
+               net/tls/hmac_authenticator)
   get_filename_component(folder ${header} DIRECTORY)
   install(FILES ${PROJECT_SOURCE_DIR}/node/${header}.h DESTINATION ${headers}/node/${folder}
           COMPONENT actor-dev)

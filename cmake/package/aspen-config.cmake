@@ -1,4 +1,5 @@
-# find_package(aspen) gives the targets aspen::actor and, where OpenSSL is installed, aspen::remote.
+# find_package(aspen) gives the targets aspen::actor and, where OpenSSL is installed, aspen::remote,
+# aspen::tls and aspen::ractor; with ngtcp2 and GnuTLS also aspen::quic. Each is a component.
 include(CMakeFindDependencyMacro)
 find_dependency(Threads)
 find_path(ASPEN_EXPECTED_INCLUDE_DIR tl/expected.hpp)
@@ -11,4 +12,25 @@ include(${CMAKE_CURRENT_LIST_DIR}/aspen-targets.cmake)
 find_package(OpenSSL QUIET)
 if(OPENSSL_FOUND)
   include(${CMAKE_CURRENT_LIST_DIR}/aspen-remote-targets.cmake OPTIONAL)
+  include(${CMAKE_CURRENT_LIST_DIR}/aspen-tls-targets.cmake OPTIONAL)
+  include(${CMAKE_CURRENT_LIST_DIR}/aspen-ractor-targets.cmake OPTIONAL)
 endif()
+if(TARGET aspen::tls)
+  include(${CMAKE_CURRENT_LIST_DIR}/aspen-quic-dependencies.cmake)
+  if(ASPEN_QUIC_LIBRARIES_FOUND)
+    include(${CMAKE_CURRENT_LIST_DIR}/aspen-quic-targets.cmake OPTIONAL)
+  endif()
+endif()
+
+foreach(aspen_component IN LISTS aspen_FIND_COMPONENTS)
+  if(TARGET aspen::${aspen_component})
+    set(aspen_${aspen_component}_FOUND TRUE)
+  elseif(aspen_FIND_REQUIRED_${aspen_component})
+    set(aspen_FOUND FALSE)
+    string(CONCAT aspen_NOT_FOUND_MESSAGE "aspen::${aspen_component} is not installed, or lacks "
+           "a library: all components but actor need OpenSSL (on Debian, libssl-dev)")
+    if(aspen_component STREQUAL "quic" AND aspen_quic_needs)
+      set(aspen_NOT_FOUND_MESSAGE "aspen::quic is not installed, or lacks ${aspen_quic_needs}")
+    endif()
+  endif()
+endforeach()

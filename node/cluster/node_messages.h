@@ -66,6 +66,7 @@ struct NodeEvent {
   // refused: what a peer that proved itself doubts of this node, or this node of it
   Refusal::About about = Refusal::About::peer;
   std::uint8_t format = 0;  // ready: the newest that both ends understand
+  Code code = Code::ok;     // refused: unauthenticated for a wrong secret or certificate
 };
 using NodeSubscriber = std::function<void(const NodeEvent& event)>;
 

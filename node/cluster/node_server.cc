@@ -361,7 +361,8 @@ void NodeServer::report(const Refusal& refusal, NodeId member) {
                   .address = {},
                   .error = refusal.error,
                   .text = refusal.text,
-                  .about = refusal.about};
+                  .about = refusal.about,
+                  .code = refusal.reason.code};
   emit(std::move(event));
   Peer* peer = member.value == 0 ? nullptr : peers_.find(member);
   if (peer != nullptr) {

@@ -27,16 +27,16 @@ Node::Node(NodeDeps deps, NodeOptions options) : deps_(deps), options_(std::move
 
 // ---- life
 
-Result<void> Node::check_options() const {
-  if (!is_name(options_.name) || !is_name(options_.host)) {
+Result<void> check_options(const NodeOptions& options) {
+  if (!is_name(options.name) || !is_name(options.host)) {
     return fail(Code::invalid_argument, "a ractor node needs a name and a host");
   }
-  if (options_.cookie.empty()) {
+  if (options.cookie.empty()) {
     return fail(Code::invalid_argument,
                 "a ractor node needs the same non-empty cookie as its peers");
   }
-  if (options_.peers.size() > peers_max) {
-    return fail(Code::invalid_argument, "too many ractor peers (limit 64)", options_.peers.size());
+  if (options.peers.size() > peers_max) {
+    return fail(Code::invalid_argument, "too many ractor peers (limit 64)", options.peers.size());
   }
   return {};
 }
@@ -64,7 +64,7 @@ Result<void> Node::pre_start(Ctx& context) noexcept {
   self_ = context.self();
   // Ids of actors that were found before a restart must find nobody.
   last_session_ = deps_.entropy.u64() / 2;
-  Result<void> done = check_options();
+  Result<void> done = check_options(options_);
   if (done) done = listen();
   for (const Exposed& exposed : options_.exposed) {
     if (done) done = expose(exposed, context);

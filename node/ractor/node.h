@@ -59,6 +59,9 @@ struct NodeOptions {
   BackoffOptions backoff = {std::chrono::milliseconds(100), std::chrono::seconds(5)};
 };
 
+// Possible errors: invalid_argument.
+[[nodiscard]] Result<void> check_options(const NodeOptions& options);
+
 // All outlive the actor.
 struct NodeDeps {
   Transport& transport;
@@ -101,7 +104,6 @@ class Node final : public actor::Actor<Node, NodeProtocol>,
   };
 
   // node.cc: life, exposed actors, time
-  [[nodiscard]] Result<void> check_options() const;
   [[nodiscard]] Result<void> listen();
   void tell_self();
   [[nodiscard]] Result<void> expose(const Exposed& exposed, Ctx& context);

@@ -134,7 +134,9 @@ const Acquaintance& Acquaintances::account_of(NodeId id) const {
 
 void Acquaintances::start_anew(Known& known, const Incarnation& incarnation) {
   ASPEN_ASSERT(known.node.incarnation != incarnation);
-  gone_.push_back({known.peer(), Gone::Why::started_anew, known.given_up});
+  gone_.push_back({known.peer(), Gone::Why::started_anew, known.given_up || known.unreachable});
+  known.unreachable = false;
+  known.missed_since.reset();
   known.node.incarnation = incarnation;
   known.node.doubted = false;
   known.given_up = false;
@@ -188,6 +190,8 @@ void Acquaintances::set_linked(NodeId id, bool linked, Instant now) noexcept {
     return;
   }
   known.parting = false;
+  known.unreachable = false;
+  known.missed_since.reset();
   if (std::exchange(known.given_up, false)) change();
   for (Contact& each : contacts_) {
     if (each.id == id) each.failures = 0;
@@ -219,10 +223,21 @@ Duration Acquaintances::review_interval() const noexcept {
 void Acquaintances::give_up(Known& known) {
   ASPEN_ASSERT(!known.given_up);
   const auto why = known.parting ? Gone::Why::stopped : Gone::Why::silent;
-  gone_.push_back({known.peer(), why, false});
+  gone_.push_back({known.peer(), why, known.unreachable});
+  known.missed_since.reset();
   known.given_up = true;
   known.list = 0;
   change();
+}
+
+// While a node is doubted, the verdict of the cluster is awaited.
+void Acquaintances::check_reach(Known& known, Instant now, Duration silence_max) {
+  ASPEN_ASSERT(!known.linked && !known.given_up);
+  if (!wanted(known, now)) return known.missed_since.reset();
+  if (!known.missed_since) known.missed_since = now;
+  if (known.unreachable || known.node.doubted || now - *known.missed_since <= silence_max) return;
+  known.unreachable = true;
+  gone_.push_back({known.peer(), Gone::Why::unreachable, false});
 }
 
 bool Acquaintances::missed(const Known& known, Instant now, Duration silence_max) const noexcept {
@@ -243,6 +258,7 @@ std::vector<Acquaintance> Acquaintances::review(Instant now, Duration silence_ma
       known.doubted_since = now;
       if (!alone) doubted.push_back(node);
     }
+    check_reach(known, now, silence_max);
     const Duration answered_after = alone ? Duration::zero() : silence_max / 4;
     if (node.doubted && now - known.doubted_since >= answered_after) give_up(known);
   }
@@ -304,6 +320,7 @@ void Acquaintances::draw_circle(Instant now) {
 }
 
 bool Acquaintances::wanted(const Known& known, Instant now) const noexcept {
+  if (known.unreachable && !known.given_up) return true;
   return mesh() || known.near || known.node.address.empty() || now < known.needed_until;
 }
 
@@ -349,7 +366,32 @@ std::string Acquaintances::name_of(NodeId id) const {
 bool Acquaintances::present(const PeerId& peer) const noexcept {
   const auto known = known_.find(peer.id);
   if (known == known_.end() || known->second.peer() != peer) return false;
-  return !known->second.given_up && !known->second.node.doubted;
+  return !known->second.given_up && !known->second.unreachable && !known->second.node.doubted;
+}
+
+std::vector<NodeInfo> Acquaintances::list(Instant now) const {
+  using State = NodeInfo::State;
+  std::vector<NodeInfo> nodes{{self_.name, self_.address, State::connected, true}};
+  for (const auto& [id, known] : known_) {
+    State state = wanted(known, now) ? State::connecting : State::idle;
+    if (known.unreachable) state = State::unreachable;
+    if (known.given_up) state = State::down;
+    if (known.linked) state = State::connected;
+    nodes.push_back({known.node.name, known.node.address, state});
+  }
+  std::ranges::stable_sort(nodes.begin() + 1, nodes.end(), {}, &NodeInfo::name);
+  return nodes;
+}
+
+std::optional<Error> Acquaintances::isolation() const {
+  std::optional<Error> why;
+  for (const Contact& each : contacts_) {
+    if (each.self) continue;
+    if (each.error.code == Code::ok) return std::nullopt;
+    if (!why || why->code == Code::unauthenticated) why = each.error;
+  }
+  const auto linked = [](const auto& entry) { return entry.second.linked; };
+  return std::ranges::any_of(known_, linked) ? std::nullopt : why;
 }
 
 std::uint64_t* Acquaintances::list_of(const PeerId& peer) noexcept {

@@ -12,7 +12,8 @@
 //   distances 1, 6, 36, 216, ...      1000 nodes: 8 links each, at most 12 steps
 //
 // A node that a near one misses for long is doubted. It says that it lives, through others if need
-// be, or all give it up.
+// be, or all give it up. A node that lives but cannot be linked with for as long is unreachable,
+// for this node alone, and is dialled until there is a link.
 //
 // Contacts are the addresses that a program was started with: the node there is asked who it is
 // until it is known, and again when it was given up.
@@ -22,6 +23,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -46,6 +48,20 @@ enum class Meeting : std::uint8_t {
   direct,      // this node is linked with its peers, and with those whose peer it is
 };
 
+struct NodeInfo {
+  enum class State : std::uint8_t {
+    connected,    // there is a link; also this node itself
+    connecting,   // there is none: messages wait for one
+    idle,         // in a cluster beyond mesh_max: it is alive, and no link is needed
+    unreachable,  // others reach it, but this node has not for silence_max
+    down,         // it has stopped, or no node has reached it for silence_max
+  };
+  std::string name;
+  std::string address;  // empty if it has none
+  State state = State::connecting;
+  bool self = false;
+};
+
 [[nodiscard]] NodeId node_id_of(const std::string& address) noexcept;
 
 class Acquaintances {
@@ -58,6 +74,7 @@ class Acquaintances {
     bool asked = false;
     bool self = false;
     std::string refusal = {};  // what was said about it last
+    Error error = {};          // of the last attempt to reach it
   };
 
   // Up to mesh_max nodes, this one included, are linked with each other.
@@ -89,7 +106,7 @@ class Acquaintances {
   // ---- as time passes
   struct Gone {
     PeerId peer;
-    enum class Why : std::uint8_t { silent, stopped, started_anew } why = Why::silent;
+    enum class Why : std::uint8_t { silent, stopped, started_anew, unreachable } why = Why::silent;
     bool told = false;  // it had been given up before
   };
   [[nodiscard]] std::vector<Gone> take_gone() { return std::exchange(gone_, {}); }
@@ -111,6 +128,11 @@ class Acquaintances {
   [[nodiscard]] std::string name_of(NodeId id) const;
   // That incarnation is there, as far as anybody knows.
   [[nodiscard]] bool present(const PeerId& peer) const noexcept;
+  // This node first.
+  [[nodiscard]] std::vector<NodeInfo> list(Instant now) const;
+  // Why this node is linked with no other, by what its contacts last answered; nothing if it is
+  // linked, or if a contact has not failed. unauthenticated only if every contact refused it.
+  [[nodiscard]] std::optional<Error> isolation() const;
   [[nodiscard]] std::size_t size() const noexcept { return known_.size() + 1; }
 
   // ---- lists of actors
@@ -143,7 +165,9 @@ class Acquaintances {
     bool parting = false;
     bool near = false;
     bool given_up = false;
-    Instant seen = {};  // linked, or heard of anew
+    bool unreachable = false;
+    std::optional<Instant> missed_since = {};  // wanted and not linked
+    Instant seen = {};                         // linked, or heard of anew
     Instant doubted_since = {};
     Instant needed_until = {};
     std::uint64_t list = 0;
@@ -156,6 +180,7 @@ class Acquaintances {
   [[nodiscard]] bool make_room();
   void start_anew(Known& known, const Incarnation& incarnation);
   void give_up(Known& known);
+  void check_reach(Known& known, Instant now, Duration silence_max);
   [[nodiscard]] bool missed(const Known& known, Instant now, Duration silence_max) const noexcept;
   [[nodiscard]] bool wanted(const Known& known, Instant now) const noexcept;
   void change() noexcept;

@@ -4,10 +4,17 @@
 // (remote_ref.h), and structs of these, also such that contain themselves. For a type of another
 // library a program specialises Codec.
 //
+// A struct has two encodings:
+//   positional  its fields in the order of their declaration
+//   named       its required fields, sorted by tag (fields.h); then the number of std::optional
+//               fields that have a value, and of each its tag, shape, length and value. So fields
+//               can be reordered, and optional ones added and removed
+//
 // Foreign bytes are hostile: a Decoder never reads beyond them, takes no more memory for a list
 // than its bytes can fill, and goes depth_max structs deep.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <chrono>
@@ -37,10 +44,14 @@ inline constexpr std::size_t printed_bytes_max = 200;
 
 class RefPort;  // remote_ref.h
 
+enum class Format : std::uint8_t { positional = 1, named = 2 };
+
 class Encoder {
  public:
   // Appends to `out`. Without a port no ref travels.
-  explicit Encoder(std::string& out, RefPort* port = nullptr) noexcept : out_(out), port_(port) {}
+  explicit Encoder(std::string& out, RefPort* port = nullptr,
+                   Format format = Format::positional) noexcept
+      : out_(out), port_(port), format_(format) {}
 
   template <class T>
   void number(T v) {
@@ -58,6 +69,16 @@ class Encoder {
     length(v.size());
     out_.append(v);
   }
+  // Puts the length in front of what `write()` appends, as text() does.
+  template <class W>
+  void with_length(const W& write) {
+    const std::size_t from = out_.size();
+    write();
+    std::string prefix;
+    Encoder(prefix).length(out_.size() - from);
+    out_.insert(from, prefix);
+  }
+  [[nodiscard]] Format format() const noexcept { return format_; }
   // What was written is worth nothing. The first reason counts.
   void refuse(const Error& why) noexcept {
     if (refusal_.code == Code::ok) refusal_ = why;
@@ -75,6 +96,7 @@ class Encoder {
  private:
   std::string& out_;
   RefPort* port_;
+  Format format_;
   Error refusal_;
   int depth_ = 0;
 };
@@ -82,8 +104,9 @@ class Encoder {
 // After a failure all reads give zero or nothing; the caller checks once, at the end.
 class Decoder {
  public:
-  explicit Decoder(std::string_view bytes, RefPort* port = nullptr) noexcept
-      : in_(bytes), port_(port) {}
+  explicit Decoder(std::string_view bytes, RefPort* port = nullptr,
+                   Format format = Format::positional) noexcept
+      : in_(bytes), port_(port), format_(format) {}
 
   template <class T>
   [[nodiscard]] T number() noexcept {
@@ -100,6 +123,13 @@ class Decoder {
     return 0;
   }
   [[nodiscard]] std::string_view text() noexcept { return in_.bytes(); }
+  // Of what Encoder::with_length() wrote.
+  [[nodiscard]] Decoder nested() noexcept {
+    Decoder inner(text(), port_, format_);
+    inner.depth_ = depth_;
+    return inner;
+  }
+  [[nodiscard]] Format format() const noexcept { return format_; }
   void fail() noexcept { in_.fail(); }
   [[nodiscard]] bool ok() const noexcept { return in_.ok(); }
   [[nodiscard]] bool done() const noexcept { return in_.done(); }
@@ -114,6 +144,7 @@ class Decoder {
  private:
   Reader in_;
   RefPort* port_;
+  Format format_;
   int depth_ = 0;
 };
 
@@ -137,6 +168,10 @@ template <std::same_as<Shape>... S>
   ((shape = mix(shape, parts)), ...);
   return mix(shape, sizeof...(parts));
 }
+
+// As the last argument of Codec::shape(): the shape in the named format. Whether a type travels is
+// decided by its positional shape.
+struct Named {};
 
 // The type's own name, without namespaces: they may differ between programs.
 template <class T>
@@ -179,6 +214,116 @@ void print_list(std::string& out, const T&... values) {
 template <class T>
 inline constexpr bool travels = Codec<T>::template shape<>() != 0;
 
+template <class T>
+inline constexpr bool is_optional = false;
+template <class T>
+inline constexpr bool is_optional<std::optional<T>> = true;
+
+// A struct in the named format.
+template <class T, class Fields = FieldTypes<T>>
+class NamedCodec;
+template <class T, class... F>
+class NamedCodec<T, Types<F...>> {
+ public:
+  template <class... Above>
+  [[nodiscard]] static constexpr Shape shape() noexcept {
+    const std::array<Shape, count> shapes{required_shape<F, T, Above...>()...};
+    Shape shape = shape_of_parts('{');
+    for (const std::size_t i : order) {
+      if (shapes[i] != 0) shape = mix(mix(shape, tags[i]), shapes[i]);
+    }
+    return shape;
+  }
+  static void write(Encoder& out, const F&... fields) {
+    write(out, std::tie(fields...), std::index_sequence_for<F...>());
+  }
+  static void read(Decoder& in, F&... fields) {
+    read(in, std::tie(fields...), std::index_sequence_for<F...>());
+  }
+
+ private:
+  static constexpr std::size_t count = sizeof...(F);
+  static constexpr auto tags = field_tags<T>(std::index_sequence_for<F...>());
+  static constexpr auto order = [] {
+    std::array<std::size_t, count> sorted{};
+    std::size_t next = 0;
+    for (std::size_t& each : sorted) each = next++;
+    std::sort(sorted.begin(), sorted.end(),
+              [](std::size_t a, std::size_t b) { return tags[a] < tags[b]; });
+    return sorted;
+  }();
+
+  template <class Field, class... Above>
+  [[nodiscard]] static constexpr Shape required_shape() noexcept {
+    if constexpr (is_optional<Field>) {
+      return 0;
+    } else {
+      return Codec<Field>::template shape<Above...>();
+    }
+  }
+  template <class Field>
+  static constexpr Shape value_shape = Codec<typename Field::value_type>::template shape<Named>();
+
+  template <std::size_t... I>
+  static void write(Encoder& out, [[maybe_unused]] const std::tuple<const F&...>& fields,
+                    std::index_sequence<I...>) {
+    (write_required(out, std::get<order[I]>(fields)), ...);
+    out.length((std::size_t{0} + ... + present(std::get<I>(fields))));
+    (write_optional(out, tags[order[I]], std::get<order[I]>(fields)), ...);
+  }
+  template <std::size_t... I>
+  static void read(Decoder& in, [[maybe_unused]] const std::tuple<F&...>& fields,
+                   std::index_sequence<I...>) {
+    (read_required(in, std::get<order[I]>(fields)), ...);
+    for (std::size_t left = in.length(); left > 0 && in.ok(); --left) {
+      [[maybe_unused]] const auto tag = in.number<std::uint32_t>();
+      [[maybe_unused]] const auto shape = in.number<Shape>();
+      [[maybe_unused]] const Decoder value = in.nested();
+      // A field that this program does not have is skipped.
+      if (!((tag != tags[I] || read_optional(value, shape, std::get<I>(fields))) && ...)) in.fail();
+    }
+  }
+
+  template <class Field>
+  [[nodiscard]] static std::size_t present([[maybe_unused]] const Field& field) noexcept {
+    if constexpr (is_optional<Field>) return field.has_value() ? 1 : 0;
+    return 0;
+  }
+  template <class Field>
+  static void write_required([[maybe_unused]] Encoder& out, [[maybe_unused]] const Field& field) {
+    if constexpr (!is_optional<Field>) remote::write(out, field);
+  }
+  template <class Field>
+  static void write_optional(Encoder&, std::uint32_t, const Field&) {}
+  template <class V>
+  static void write_optional(Encoder& out, std::uint32_t tag, const std::optional<V>& field) {
+    if (!field) return;
+    out.number(tag);
+    out.number(value_shape<std::optional<V>>);
+    out.with_length([&] { remote::write(out, *field); });
+  }
+  // The sender has no value, whatever the default of the field is here.
+  template <class Field>
+  static void read_required([[maybe_unused]] Decoder& in, Field& field) {
+    if constexpr (is_optional<Field>) {
+      field.reset();
+    } else {
+      remote::read(in, field);
+    }
+  }
+  // False if the sender declares the field with another type.
+  template <class Field>
+  [[nodiscard]] static bool read_optional(const Decoder&, Shape, Field&) {
+    return false;
+  }
+  template <class V>
+  [[nodiscard]] static bool read_optional(Decoder in, Shape shape, std::optional<V>& field) {
+    if (shape != value_shape<std::optional<V>>) return false;
+    remote::read(in, field.emplace());
+    return in.done();
+  }
+};
+
 // A struct. An empty one takes a byte, so that a list is never longer than its bytes.
 template <class T>
 struct Codec {
@@ -190,6 +335,8 @@ struct Codec {
       std::uint64_t levels = 0;
       static_cast<void>(((std::same_as<T, Above> || (++levels, false)) || ...));
       return mix('^', levels);
+    } else if constexpr ((std::same_as<Named, Above> || ...)) {
+      return NamedCodec<T>::template shape<Above...>();
     } else {
       return of<Above...>(FieldTypes<T>());
     }
@@ -197,6 +344,7 @@ struct Codec {
   static void write(Encoder& out, const T& value) {
     if (!out.enter()) return;
     with_fields(value, [&out](const auto&... each) {
+      if (out.format() == Format::named) return NamedCodec<T>::write(out, each...);
       if constexpr (sizeof...(each) == 0) out.number(std::uint8_t{0});
       (remote::write(out, each), ...);
     });
@@ -205,6 +353,7 @@ struct Codec {
   static void read(Decoder& in, T& value) {
     if (!in.enter()) return;
     with_fields(value, [&in](auto&... each) {
+      if (in.format() == Format::named) return NamedCodec<T>::read(in, each...);
       if constexpr (sizeof...(each) == 0) {
         if (in.number<std::uint8_t>() != 0) in.fail();
       }
@@ -488,16 +637,18 @@ struct Codec<std::variant<T...>> {
 // ---- whole messages
 
 template <class T>
-[[nodiscard]] std::string encoded(const T& value, RefPort* port = nullptr) {
+[[nodiscard]] std::string encoded(const T& value, RefPort* port = nullptr,
+                                  Format format = Format::positional) {
   std::string bytes;
-  Encoder out(bytes, port);
+  Encoder out(bytes, port, format);
   write(out, value);
   return bytes;
 }
 // Possible errors: invalid_argument.
 template <class T>
-[[nodiscard]] Result<T> decoded(std::string_view bytes, RefPort* port = nullptr) {
-  Decoder in(bytes, port);
+[[nodiscard]] Result<T> decoded(std::string_view bytes, RefPort* port = nullptr,
+                                Format format = Format::positional) {
+  Decoder in(bytes, port, format);
   auto value = T();
   read(in, value);
   if (!in.done())
@@ -514,13 +665,13 @@ template <class T>
 // For a fuzzer: reads any bytes as a message, and aborts if what is accepted does not come back.
 // True if it was accepted.
 template <class T>
-bool try_bytes(std::string_view bytes) {
-  const Result<T> first = decoded<T>(bytes);
+bool try_bytes(std::string_view bytes, Format format = Format::positional) {
+  const Result<T> first = decoded<T>(bytes, nullptr, format);
   if (!first) return false;
-  const std::string again = encoded(*first);
-  const Result<T> second = decoded<T>(again);
+  const std::string again = encoded(*first, nullptr, format);
+  const Result<T> second = decoded<T>(again, nullptr, format);
   ASPEN_ASSERT(second.has_value());
-  ASPEN_ASSERT(encoded(*second) == again);
+  ASPEN_ASSERT(encoded(*second, nullptr, format) == again);
   static_cast<void>(printed(*second));
   return true;
 }

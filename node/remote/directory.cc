@@ -22,11 +22,13 @@ Result<void> Directory::expose(const std::string& name, const actor::AnyRef& act
   }
   if (actor.target == nullptr) return fail(Code::not_found, "no such actor");
   if (actor.remote()) return fail(Code::unsupported, "only a local actor can be exposed");
+  if (const Result<void> travels = speaks.check_serializable(); !travels) return travels;
   const Result<ActorAddress> address = book_.address_of(actor, speaks);
   if (!address) return tl::unexpected<Error>(address.error());
   const ThreadLockGuard guard(lock_);
   if (names_.size() >= limits::actor_names_max) {
-    return fail(Code::overloaded, "too many actors are exposed", names_.size());
+    return fail(Code::overloaded, "too many actors are exposed (limit 4096 per node)",
+                names_.size());
   }
   if (!names_.emplace(name, address->actor).second) {
     return fail(Code::already_exists, "an actor with this name is already exposed");
@@ -39,6 +41,7 @@ Result<void> Directory::share(const std::string& group, const Speaker& speaks) {
   if (group.empty() || group.size() > actor::group_name_bytes_max) {
     return fail(Code::invalid_argument, "group name must be 1 to 64 bytes long");
   }
+  if (const Result<void> travels = speaks.check_serializable(); !travels) return travels;
   const ThreadLockGuard guard(lock_);
   const auto [share, made] = shares_.try_emplace(group);
   if (made) share->second.speaks = &speaks;
@@ -144,7 +147,8 @@ void Directory::join(Session& session, const Member& member,
                      const std::vector<std::uint64_t>& keys) {
   ASPEN_ASSERT(system_ != nullptr);
   const Speaker* const speaks = speaker_for(member.first);
-  if (speaks == nullptr || !speaks->understands(keys)) return;
+  if (speaks == nullptr || !session.living() || !speaks->understands(keys, session.format()))
+    return;
   const actor::AnyRef actor = at(session, member.second, *speaks);
   if (actor.target == nullptr) return;
   // A group that is full here lacks it.
@@ -203,10 +207,14 @@ Listed Directory::everything_of(const PeerId& peer) const {
 }
 
 void Directory::forget(Session& session) {
+  suspend(session);
+  views_.erase(session.peer());
+}
+
+void Directory::suspend(Session& session) {
   const auto view = views_.find(session.peer());
   if (view == views_.end()) return;
   for (const auto& [member, keys] : view->second.members) leave(session, member);
-  views_.erase(view);
 }
 
 void Directory::restore(Session& session) {
@@ -232,19 +240,22 @@ Result<actor::AnyRef> Directory::find(std::string_view name, const Speaker& spea
       mark == std::string_view::npos ? std::string_view() : name.substr(mark + 1);
   Result<actor::AnyRef> found = find_own(name, speaks);
   if (found || found.error().code != Code::not_found) return found;
+  const Result<void> travels = speaks.check_serializable();
+  if (!travels) return tl::unexpected<Error>(travels.error());
   View* best = nullptr;
   for (auto& [peer, view] : views_) {
     if (view.session == nullptr || !view.named.contains(name.substr(0, mark))) continue;
-    if (!node.empty() && view.node != node) continue;
+    if (!view.session->living() || (!node.empty() && view.node != node)) continue;
     if (best == nullptr || view.node < best->node) best = &view;
   }
   if (best == nullptr) return found;
   const Card& card = best->named.find(name.substr(0, mark))->second;
-  if (!speaks.understands(card.keys)) {
+  if (!speaks.understands(card.keys, best->session->format())) {
     return fail(Code::failed_precondition, "the actor with this name has a different protocol");
   }
   const actor::AnyRef actor = at(*best->session, card.actor, speaks);
-  if (actor.target == nullptr) return fail(Code::overloaded, "too many remote actors");
+  if (actor.target == nullptr)
+    return fail(Code::overloaded, "too many refs to actors of one node (limit 1048576)");
   return actor;
 }
 

@@ -31,10 +31,10 @@ class Directory {
   void set_system(actor::System& system) noexcept { system_ = &system; }
 
   // Possible errors: already_exists, invalid_argument (the name), unsupported (an actor of another
-  // node), overloaded.
+  // node, or no message is serializable), overloaded.
   Result<void> expose(const std::string& name, const actor::AnyRef& actor, const Speaker& speaks);
   // Again changes nothing. Possible errors: already_exists (with another protocol),
-  // invalid_argument (the name).
+  // invalid_argument (the name), unsupported (no message is serializable).
   Result<void> share(const std::string& group, const Speaker& speaks);
 
   // ---- what others are told
@@ -57,7 +57,8 @@ class Directory {
   // As it was told.
   [[nodiscard]] Listed everything_of(const PeerId& peer) const;
   void forget(Session& session);
-  // While the node could not be reached its actors had ended as far as anybody here could tell.
+  // The node is unreachable from here: its actors leave their groups until restore().
+  void suspend(Session& session);
   void restore(Session& session);
 
   // Of a name `actor@node` the node's, otherwise one of this node, or else of the node whose name

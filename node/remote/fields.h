@@ -4,7 +4,11 @@
 //   auto fields() { return std::tie(key, value); }
 #pragma once
 
+#include <array>
 #include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string_view>
 #include <tuple>
 #include <type_traits>
 #include <utility>
@@ -42,7 +46,7 @@ template <class T>
 concept HasFields = NamesFields<T> || std::is_aggregate_v<std::remove_const_t<T>>;
 
 template <std::size_t count, class T, class F>
-decltype(auto) with_many_members(T& value, F& use) {
+constexpr decltype(auto) with_many_members(T& value, F& use) {
   if constexpr (count == 9) {
     auto& [a, b, c, d, e, f, g, h, i] = value;
     return use(a, b, c, d, e, f, g, h, i);
@@ -72,7 +76,7 @@ decltype(auto) with_many_members(T& value, F& use) {
 
 // Calls `use(field...)` with references to the members of an aggregate.
 template <class T, class F>
-decltype(auto) with_members(T& value, F&& use) {
+constexpr decltype(auto) with_members(T& value, F&& use) {
   constexpr std::size_t count = count_fields<std::remove_const_t<T>>();
   static_assert(count <= fields_max, "more than 16 fields: define fields() or nest a struct");
   if constexpr (count == 0) {
@@ -126,5 +130,60 @@ struct TypesOf {
 };
 template <class T>
 using FieldTypes = decltype(with_fields(std::declval<T&>(), TypesOf()));
+
+// ---- the names of fields
+
+[[nodiscard]] constexpr std::uint32_t mark_of(std::string_view name) noexcept {
+  std::uint32_t mark = 2'166'136'261U;
+  for (const char letter : name) {
+    mark = (mark ^ static_cast<std::uint8_t>(letter)) * 16'777'619U;
+  }
+  return mark;
+}
+
+// Storage for a T that is never constructed: only the addresses of its members are used.
+template <class T>
+union Unconstructed {
+  constexpr Unconstructed() noexcept : none() {}
+  constexpr ~Unconstructed() {}  // NOLINT(modernize-use-equals-default): that would be deleted
+  char none;
+  T value;
+};
+template <class T>
+inline constinit Unconstructed<T> unconstructed;
+
+// Clang 14 accepts a member's address as a template argument only inside a class.
+template <class F>
+struct MemberAddress {
+  const F* pointer;
+};
+template <class T, std::size_t I>
+[[nodiscard]] consteval auto member_address() noexcept {
+  return with_members(unconstructed<T>.value, [](auto&... each) {
+    const auto* const pointer = std::get<I>(std::make_tuple(std::addressof(each)...));
+    return MemberAddress<std::remove_cvref_t<decltype(*pointer)>>{pointer};
+  });
+}
+// The compiler prints the argument as a path that ends in the member's name:
+// "...value.Move::from))}]" (GCC) or "...value.from}]" (Clang).
+template <auto address>
+[[nodiscard]] consteval std::uint32_t member_name_mark() noexcept {
+  std::string_view text = __PRETTY_FUNCTION__;
+  text = text.substr(0, text.rfind('}'));
+  text = text.substr(0, text.find_last_not_of(')') + 1);
+  return mark_of(text.substr(text.find_last_of(".:") + 1));
+}
+
+// Identifies each field: by the hash of its name, or by its position if the class lists its fields
+// itself.
+template <class T, std::size_t... I>
+[[nodiscard]] consteval std::array<std::uint32_t, sizeof...(I)> field_tags(
+    std::index_sequence<I...>) noexcept {
+  if constexpr (NamesFields<T> || requires { std::tuple_size<T>::value; }) {
+    return {I...};
+  } else {
+    return {member_name_mark<member_address<T, I>()>()...};
+  }
+}
 
 }  // namespace aspen::remote

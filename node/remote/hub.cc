@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -39,7 +40,8 @@ void Hub::pre_start(Ctx& context) noexcept {
   server_ = context.spawn_from<cluster::NodeServer>({.name = "remote-links",
                                                      .mailbox_capacity = 65'536,
                                                      .restarts_max = limits::restarts_in_window_max,
-                                                     .backoff_min = std::chrono::milliseconds(200)},
+                                                     .backoff_min = std::chrono::milliseconds(200),
+                                                     .drain_on_stop = true},
                                                     [this] {
                                                       board_.on_links_lost();
                                                       return std::make_unique<cluster::NodeServer>(
@@ -67,6 +69,8 @@ void Hub::batch_end(Ctx& context) noexcept {
   if (board_.acquaintances().take_moved()) {
     ASPEN_MAYBE(server_.tell(cluster::MembersChanged{}));
   }
+  // Draining alone would also wait for the probes of contacts that do not answer.
+  if (context.stop_wanted() && !unfinished()) context.stop();
 }
 
 void Hub::on(HubTick&&, Ctx& context) noexcept {
@@ -111,6 +115,7 @@ void Hub::on(Look&&, Ctx& context) noexcept {
     if (!watched) return context.fail(watched.error());
   }
   board_.publish();
+  board_.admit_subscribers();
   search_again(context.now());
 }
 
@@ -144,9 +149,14 @@ void Hub::on(Search&& search, actor::Responder<actor::AnyRef>&& responder, Ctx& 
   Waiting waiting{std::move(search), deadline, std::move(responder)};
   if (try_to_answer(waiting)) return;
   if (searches_.size() >= searches_max) {
-    return waiting.responder.fail({Code::overloaded, "too many pending actor lookups"});
+    return waiting.responder.fail(
+        {Code::overloaded, "too many pending actor lookups (limit 65536)"});
   }
   searches_.push_back(std::move(waiting));
+}
+
+std::vector<NodeInfo> Hub::on(ListNodes&&, Ctx& context) noexcept {
+  return board_.acquaintances().list(context.now());
 }
 
 bool Hub::try_to_answer(Waiting& waiting) {
@@ -158,25 +168,32 @@ bool Hub::try_to_answer(Waiting& waiting) {
 }
 
 void Hub::search_again(Instant now) {
-  std::erase_if(searches_, [this, now](Waiting& waiting) {
+  if (searches_.empty()) return;
+  const std::optional<Error> isolation = board_.acquaintances().isolation();
+  const bool refused = isolation && isolation->code == Code::unauthenticated;
+  std::erase_if(searches_, [&](Waiting& waiting) {
     if (try_to_answer(waiting)) return true;
-    if (now < waiting.deadline) return false;
-    waiting.responder.fail({Code::not_found, "no node exposes an actor with this name"});
+    if (!refused && now < waiting.deadline) return false;
+    Error error{Code::not_found, "no node exposes an actor with this name"};
+    if (isolation) error.what = "no actor was found: this node cannot connect to any of its peers";
+    waiting.responder.fail(refused ? *isolation : error);
     return true;
   });
 }
 
 // ---- meeting other nodes
 
-void Hub::postpone(Contact& contact, const std::string& why, Ctx& context) {
+void Hub::postpone(Contact& contact, const Error& why, Ctx& context) {
+  const std::string text = with_option_names(why.what);
+  contact.error = {why.code, kept_words(text), why.detail};
   contact.asked = false;
   Backoff backoff(contact_backoff);
   Duration wait = backoff.next(context.prng());
   for (std::uint32_t i = 0; i < contact.failures; ++i) wait = backoff.next(context.prng());
   if (contact.failures < 6) ++contact.failures;
   contact.next = context.now() + wait;
-  if (std::exchange(contact.refusal, why) == why || why.empty()) return;
-  board_.emit({NodeEvent::Kind::refused, {}, contact.address, why});
+  if (std::exchange(contact.refusal, text) == text || text.empty()) return;
+  board_.emit({NodeEvent::Kind::refused, {}, contact.address, text});
 }
 
 void Hub::meet_contacts(Ctx& context) {
@@ -185,7 +202,7 @@ void Hub::meet_contacts(Ctx& context) {
     const Result<void> asked = context.ask(
         server_, cluster::Probe{contact->address, question_timeout}, 2 * question_timeout,
         [contact](Hub& self, Result<wire::ProbeReply>&& who, Ctx& own) noexcept {
-          if (!who) return self.postpone(*contact, who.error().what, own);
+          if (!who) return self.postpone(*contact, who.error(), own);
           self.get_acquainted(*contact, *who, own);
         });
     if (!asked) postpone(*contact, {}, context);
@@ -199,7 +216,9 @@ void Hub::get_acquainted(Contact& contact, const wire::ProbeReply& who, Ctx& con
     return;
   }
   if (who.cluster != own.cluster) {
-    return postpone(contact, "the node at this address is not a remote actor node", context);
+    return postpone(contact,
+                    {Code::wrong_cluster, "the node at this address is not a remote actor node"},
+                    context);
   }
   contact.id = who.self.id;
   const Acquaintance there{who.self.id.value, who.name, contact.address};

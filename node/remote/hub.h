@@ -4,6 +4,7 @@
 //
 // Owner: a Node spawns it, on the worker whose poller serves the transport; permanent. When it
 // restarts, links are lost as in a short partition, and searches end with their askers' deadlines.
+// When the System stops, it drains until the other nodes have acknowledged what was sent.
 // Bounds: searches_max, and those of the Switchboard.
 #pragma once
 
@@ -39,12 +40,16 @@ struct ActorEnded {
   std::size_t witness = 0;
 };
 // Answers when there is an actor of this name on some node. Possible errors: not_found (there was
-// none until the timeout), failed_precondition (it speaks another protocol), overloaded.
+// none until the timeout), failed_precondition (it speaks another protocol), unauthenticated (all
+// peers refuse this node), unsupported (no message is serializable), overloaded.
 struct Search {
   using Reply = actor::AnyRef;
   std::string name;
   const Speaker* speaks = nullptr;
   Duration timeout{};
+};
+struct ListNodes {
+  using Reply = std::vector<NodeInfo>;
 };
 // For the NodeServer.
 struct Bring {
@@ -53,7 +58,8 @@ struct Bring {
 struct HubTick {
   static constexpr actor::Priority priority = actor::Priority::urgent;
 };
-using HubProtocol = actor::Protocol<Collect, RoomFor, Look, ActorEnded, Search, Bring, HubTick>;
+using HubProtocol =
+    actor::Protocol<Collect, RoomFor, Look, ActorEnded, Search, ListNodes, Bring, HubTick>;
 using HubRef = actor::Ref<HubProtocol>;
 
 // Any thread. The hub gets it even if its mailbox is full.
@@ -82,6 +88,7 @@ class Witness final : public actor::Actor<Witness, Watch, ActorEnded> {
 struct HubOptions {
   cluster::NodeServerOptions links;
   Duration silence_max = std::chrono::seconds(10);
+  Duration linger{};
 };
 
 // All outlive the actor.
@@ -99,6 +106,7 @@ class Hub final : public actor::Actor<Hub, HubProtocol> {
   void pre_start(Ctx& context) noexcept;
   void post_stop(Ctx& context) noexcept;
   void batch_end(Ctx& context) noexcept;
+  [[nodiscard]] bool unfinished() const noexcept { return !board_.flush(options_.linger); }
   void describe(actor::Description& of) const;
 
   void on(Collect&& collect, Ctx& context) noexcept;
@@ -106,6 +114,7 @@ class Hub final : public actor::Actor<Hub, HubProtocol> {
   void on(Look&&, Ctx& context) noexcept;
   void on(ActorEnded&& ended, Ctx& context) noexcept;
   void on(Search&& search, actor::Responder<actor::AnyRef>&& responder, Ctx& context) noexcept;
+  [[nodiscard]] std::vector<NodeInfo> on(ListNodes&&, Ctx& context) noexcept;
   void on(Bring&& bring, Ctx& context) noexcept;
   void on(HubTick&&, Ctx& context) noexcept;
 
@@ -127,7 +136,7 @@ class Hub final : public actor::Actor<Hub, HubProtocol> {
   [[nodiscard]] bool try_to_answer(Waiting& waiting);
   void meet_contacts(Ctx& context);
   void get_acquainted(Contact& contact, const wire::ProbeReply& who, Ctx& context);
-  void postpone(Contact& contact, const std::string& why, Ctx& context);
+  void postpone(Contact& contact, const Error& why, Ctx& context);
 
   HubDeps deps_;
   HubOptions options_;

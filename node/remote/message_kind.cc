@@ -2,6 +2,14 @@
 
 namespace aspen::remote {
 
+Error not_serializable(const MessageKind& kind) {
+  ASPEN_ASSERT(kind.shape == 0);
+  return {Code::unsupported,
+          kept_words(std::string(kind.name) +
+                     " is not serializable: a field of the message or of its reply has an "
+                     "unsupported type (see Serialization in docs/actors/remoting.md)")};
+}
+
 void write_error(Encoder& out, const Error& error) {
   ASPEN_ASSERT(error.code != Code::ok);
   out.number(static_cast<std::uint8_t>(error.code));

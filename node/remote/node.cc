@@ -14,7 +14,8 @@ cluster::NodeMemory memory_of(const NodeOptions& options, Entropy& entropy) {
   memory.identity.cluster = cluster_of_actors;
   memory.identity.self.id =
       options.address.empty() ? NodeId(entropy.u64() | 1U) : node_id_of(options.address);
-  memory.identity.self.incarnation = {entropy.u64(), entropy.u64() | 1U};  // not empty
+  memory.identity.self.incarnation =
+      with_format({entropy.u64(), entropy.u64() | 1U}, options.format);  // not empty
   memory.identity.name = options.name;
   memory.client_address = options.address;
   return memory;
@@ -65,6 +66,7 @@ Result<void> Node::start(actor::System& system, std::size_t worker) {
   }
   HubOptions hub;
   hub.silence_max = options_.silence_max;
+  hub.linger = options_.linger;
   hub.links.timing = options_.timing;
   hub.links.listen_address =
       options_.listen_address.empty() ? options_.address : options_.listen_address;
@@ -73,12 +75,28 @@ Result<void> Node::start(actor::System& system, std::size_t worker) {
       system,
       {deps_.transport, deps_.authenticator, deps_.entropy, deps_.log, deps_.telemetry, memory_}};
   const Result<HubRef> started =
-      system.spawn_from<Hub>({.name = "remote", .mailbox_capacity = 65'536, .worker = worker},
+      system.spawn_from<Hub>({.name = "remote",
+                              .mailbox_capacity = 65'536,
+                              .worker = worker,
+                              .stop_deadline = options_.linger + grace,
+                              .drain_on_stop = true},
                              [deps, hub] { return std::make_unique<Hub>(deps, hub); });
   if (!started) return tl::unexpected<Error>(started.error());
   system_ = &system;
   hub_ = *started;
   return {};
+}
+
+Result<std::vector<NodeInfo>> Node::nodes() {
+  ASPEN_ASSERT(system_ != nullptr);
+  return system_->ask(hub_, ListNodes{}, list_timeout);
+}
+
+Subscription Node::subscribe(std::function<void(const NodeEvent&)> callback) {
+  ASPEN_ASSERT(callback != nullptr);
+  auto subscriber = std::make_shared<Subscriber>(std::move(callback));
+  board_.subscribe(subscriber);
+  return Subscription(std::move(subscriber));
 }
 
 Result<void> Node::bring(cluster::UseStream stream) {

@@ -53,6 +53,12 @@ struct NodeOptions {
   std::function<void(const NodeEvent&)> on_event = {};
   std::function<void(const UndeliveredNote&)> on_undelivered = {};
   cluster::LinkTiming timing = {};
+  // When its System stops, the node waits up to this long for other nodes to acknowledge what was
+  // sent to them. What is left then is reported to on_undelivered.
+  Duration linger = std::chrono::seconds(5);
+  // The newest encoding of messages that this node uses (codec.h). Two nodes use the older of
+  // their two.
+  Format format = Format::named;
 };
 
 struct NodeDeps {
@@ -76,8 +82,9 @@ class Node {
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
-  // Once. `worker` is the one whose poller serves the transport. Possible errors: invalid_argument
-  // (a name or an address), those of System::spawn.
+  // Once, before the actors that use it are spawned: they stop first then, and what they send is
+  // still delivered. `worker` is the one whose poller serves the transport.
+  // Possible errors: invalid_argument (a name or an address), those of System::spawn.
   Result<void> start(actor::System& system, std::size_t worker = 0);
 
   // A stream that the program brings, such as a pipe to a child process, becomes the link to the
@@ -94,22 +101,24 @@ class Node {
   }
 
   // Others find the actor by this name until it has ended. Possible errors: already_exists,
-  // invalid_argument (the name), not_found (an empty ref), unsupported (it is on another node).
+  // invalid_argument (the name), not_found (an empty ref), unsupported (it is on another node, or
+  // none of its messages is serializable).
   template <class P>
   Result<void> expose(const std::string& name, const actor::Ref<P>& actor) {
     return look(board_.directory().expose(name, actor.any(), speaker_of<P>));
   }
   // From now on a process group has the same members that speak P on all nodes that share it. A
   // name with a scope, such as "eu/kv", is a group of its own. Possible errors: invalid_argument
-  // (the name), already_exists (it is shared with another protocol).
+  // (the name), already_exists (it is shared with another protocol), unsupported (as expose()).
   template <class P>
   Result<void> share(const std::string& group) {
     return look(board_.directory().share(group, speaker_of<P>));
   }
 
   // An actor that is exposed by this name on any node, or on that one of `name@node`; waits until
-  // there is one. For threads that belong to no actor. Possible errors: not_found (there was none
-  // in that time), failed_precondition (it speaks another protocol).
+  // there is one, as System::ask() does. Possible errors: not_found (there was none in that time),
+  // failed_precondition (it speaks another protocol), unauthenticated (all peers refuse this node's
+  // secret or certificate), unsupported (no message of P is serializable).
   template <class P>
   [[nodiscard]] Result<actor::Ref<P>> find(std::string name,
                                            Duration timeout = std::chrono::seconds(5)) {
@@ -154,7 +163,37 @@ class Node {
   };
   [[nodiscard]] Internals internals() noexcept { return {system_, deps_, hosting_}; }
 
+  // This node, then all others that it knows, sorted by name. Waits as System::ask() does, and has
+  // its errors. Precondition: started.
+  [[nodiscard]] Result<std::vector<NodeInfo>> nodes();
+  // The same for an actor: `continuation(A& self, Result<std::vector<NodeInfo>>&&, Context<A>&)`
+  // runs once. Possible errors: as Context::ask().
+  template <class A, class F>
+  Result<void> nodes(const actor::Context<A>& context, F continuation) {
+    return context.ask(hub_, ListNodes{}, list_timeout, std::move(continuation));
+  }
+
+  // At any time. `callback` gets `ready` for each node that is connected already, then every event.
+  // It is called on the thread of the transport, and must not block.
+  Subscription subscribe(std::function<void(const NodeEvent&)> callback);
+  // The same as messages to a local actor, until it has ended; they do not count against its
+  // mailbox_capacity. Subscribing again, as after a restart, replaces the former subscription.
+  // Possible errors: invalid_argument (the ref is empty or remote).
+  template <class P>
+  requires actor::AcceptedBy<NodeEvent, P> Result<void> subscribe(const actor::Ref<P>& subscriber) {
+    const actor::Address to = subscriber.address();
+    if (to.endpoint == nullptr) {
+      return fail(Code::invalid_argument, "only a local actor can subscribe to node events");
+    }
+    const auto tell = [to](const NodeEvent& event) {
+      to.endpoint->push(actor::make_notice<P>(to, NodeEvent(event)));
+    };
+    board_.subscribe(std::make_shared<Subscriber>(tell, to));
+    return {};
+  }
+
  private:
+  static constexpr Duration list_timeout = std::chrono::seconds(5);
   // The hub's own answer comes first.
   static constexpr Duration grace = std::chrono::seconds(1);
 

@@ -61,6 +61,16 @@ class Outbox {
     return next_ < parcels_.size() || !text_.empty() || !large_.empty();
   }
 
+  // The number of the parcel that will carry the last of the present entries; nothing while a large
+  // entry is still being cut.
+  [[nodiscard]] std::optional<std::uint64_t> last_parcel() const noexcept {
+    if (!large_.empty()) return std::nullopt;
+    return last_number_ + (text_.empty() ? 0 : 1);
+  }
+  [[nodiscard]] bool acknowledged(std::uint64_t number) const noexcept {
+    return number <= last_number_ && (parcels_.empty() || parcels_.front().number > number);
+  }
+
   // Each entry that is not known to have arrived, in their order but for large ones; `sent`: it may
   // have.
   struct Left {

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <memory>
+#include <string>
 #include <type_traits>
 #include <utility>
 
@@ -16,41 +17,40 @@ namespace aspen::remote {
 
 // ---- to an actor of another node
 
-inline constexpr const char* does_not_travel =
-    "a field of this message is not serializable: see node/remote/codec.h for supported types";
+inline constexpr Error node_destroyed{Code::not_found, "the ref has outlived its node"};
 
 // Adds the sending of one message after the other to a RemoteActor.
-template <class Base, class... M>
-class Sending : public Base {
+template <class P, class... M>
+class Sending : public actor::RemoteActor<P> {
+ public:
+  Sending(Session& its_session, Distant& actor) noexcept : session(&its_session), actor_(actor) {}
+  Session* session;  // null once the node is destroyed
+
  protected:
-  Sending(Session& session, Distant& actor) noexcept : session_(session), actor_(actor) {}
-  Session& session_;
   Distant& actor_;
 };
-template <class Base, class M, class... More>
-class Sending<Base, M, More...> : public Sending<Base, More...> {
+template <class P, class M, class... More>
+class Sending<P, M, More...> : public Sending<P, More...> {
  public:
-  using Sending<Base, More...>::Sending;
-  using Sending<Base, More...>::send;
+  using Sending<P, More...>::Sending;
+  using Sending<P, More...>::send;
   Result<void> send(M&& message) noexcept override {
-    if constexpr (kind_of<M>.shape == 0) {
-      return aspen::fail(Code::unsupported, does_not_travel);
-    } else {
-      return this->session_.tell(this->actor_, kind_of<M>, &message);
-    }
+    if (this->session == nullptr) return tl::unexpected<Error>(node_destroyed);
+    return this->session->tell(this->actor_, kind_in<P, M>, &message);
   }
 };
-template <class Base, actor::Request M, class... More>
-class Sending<Base, M, More...> : public Sending<Base, More...> {
+template <class P, actor::Request M, class... More>
+class Sending<P, M, More...> : public Sending<P, More...> {
  public:
   using Reply = typename M::Reply;
-  using Sending<Base, More...>::Sending;
-  using Sending<Base, More...>::send;
+  using Sending<P, More...>::Sending;
+  using Sending<P, More...>::send;
   Result<void> send(M&& message, actor::Responder<Reply>&& responder) noexcept override {
-    if constexpr (kind_of<M>.shape == 0) {
-      return aspen::fail(Code::unsupported, does_not_travel);
+    if constexpr (!serializable<M>) {
+      return tl::unexpected<Error>(not_serializable(kind_of<M>));
     } else {
-      return this->session_.ask(this->actor_, kind_of<M>, &message, Awaited::Source(responder));
+      if (this->session == nullptr) return tl::unexpected<Error>(node_destroyed);
+      return this->session->ask(this->actor_, kind_in<P, M>, &message, Awaited::Source(responder));
     }
   }
 };
@@ -58,17 +58,19 @@ class Sending<Base, M, More...> : public Sending<Base, More...> {
 template <class P>
 class Representative;
 template <class... M>
-class Representative<actor::Protocol<M...>> final
-    : public Sending<actor::RemoteActor<actor::Protocol<M...>>, M...> {
-  using Base = Sending<actor::RemoteActor<actor::Protocol<M...>>, M...>;
-
+class Representative<actor::Protocol<M...>> final : public Sending<actor::Protocol<M...>, M...> {
  public:
-  Representative(Session& session, Distant& actor) noexcept : Base(session, actor) {}
+  using Sending<actor::Protocol<M...>, M...>::Sending;
+  [[nodiscard]] std::string node_name() const override {
+    return this->session == nullptr ? std::string() : this->session->name();
+  }
   Result<void> await_end(actor::Responder<void>&& responder) noexcept override {
-    return this->session_.await_end(this->actor_, std::move(responder));
+    if (this->session == nullptr) return tl::unexpected<Error>(node_destroyed);
+    return this->session->await_end(this->actor_, std::move(responder));
   }
   Result<void> await_room(actor::Responder<void>&& responder) noexcept override {
-    return this->session_.await_room(this->actor_, std::move(responder));
+    if (this->session == nullptr) return tl::unexpected<Error>(node_destroyed);
+    return this->session->await_room(this->actor_, std::move(responder));
   }
 };
 
@@ -76,12 +78,15 @@ class Representative<actor::Protocol<M...>> final
 
 template <class P, class M>
 Result<void> deliver(const actor::AnyRef& to, Decoder& in, const Caller& caller) noexcept {
-  if constexpr (kind_of<M>.shape == 0) {
-    return aspen::fail(Code::unsupported, does_not_travel);
+  if constexpr (!serializable<M>) {
+    return tl::unexpected<Error>(not_serializable(kind_of<M>));
   } else {
     auto message = M();
     read(in, message);
-    if (!in.done()) return aspen::fail(Code::invalid_argument, "the message is malformed");
+    if (!in.done()) {
+      return aspen::fail(Code::invalid_argument,
+                         "the message is malformed, or an optional field has another type");
+    }
     const actor::Ref<P> ref(to);
     if constexpr (actor::Request<M>) {
       using Reply = typename M::Reply;
@@ -108,10 +113,11 @@ struct SpeakerOf<actor::Protocol<M...>> {
   [[nodiscard]] static Represented represent(Session& session, Distant& actor) {
     auto made = std::make_unique<Representative<P>>(session, actor);
     actor::RemoteActor<P>* const target = made.get();
-    return {std::move(made), target};
+    Session** const pointer = &made->session;
+    return {std::move(made), target, pointer};
   }
   static constexpr std::array<Speaker::Message, sizeof...(M)> messages{
-      Speaker::Message{&kind_of<M>, &deliver<P, M>}...};
+      Speaker::Message{&kind_in<P, M>, &deliver<P, M>}...};
 };
 template <class P>
 inline constexpr Speaker speaker_of{&actor::protocol_tag<P>, SpeakerOf<P>::messages,

@@ -3,6 +3,7 @@
 #include "node/remote/session.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -12,8 +13,42 @@ namespace aspen::remote {
 
 using actor::ThreadLockGuard;
 
-Session::Session(SessionOwner& owner, const PeerId& peer, SessionLimits limits)
-    : owner_(owner), peer_(peer), limits_(limits), unlinked_since_(owner.now()) {
+namespace {
+
+constexpr Error watched_node_unreachable{Code::unavailable, "the actor's node is unreachable"};
+
+// Refs may outlive their node, so what they point to is never destroyed.
+void keep_for_refs(Represented&& represented) {
+  struct Kept {
+    actor::ThreadLock lock;
+    std::vector<std::unique_ptr<actor::RemoteTarget>> targets;
+  };
+  static Kept& kept = *std::make_unique<Kept>().release();
+  *represented.session = nullptr;
+  const ThreadLockGuard guard(kept.lock);
+  kept.targets.push_back(std::move(represented.owner));
+}
+
+// "`what` (`option` is `limit`)"
+const char* with_limit(const char* what, const char* option, std::size_t limit) {
+  return kept_words(std::string(what) + " (" + option + " is " + std::to_string(limit) + ")");
+}
+
+void write_message(Encoder& out, const MessageKind& kind, const void* message) {
+  if (out.format() == Format::named) out.number(kind.qualifier());
+  kind.write(out, message);
+}
+
+}  // namespace
+
+Session::Session(SessionOwner& owner, const PeerId& peer, SessionLimits limits, Format format)
+    : owner_(owner),
+      peer_(peer),
+      limits_(limits),
+      format_(format),
+      buffer_full_(with_limit("the send buffer for the actor's node is full", "waiting_bytes_max",
+                              limits.waiting_bytes_max)),
+      unlinked_since_(owner.now()) {
   ASPEN_ASSERT(peer.id.value != 0);
   ASPEN_ASSERT(limits.waiting_bytes_max > 0);
 }
@@ -24,7 +59,18 @@ Session::~Session() {
   for (auto& [id, actor] : actors_) {
     for (actor::Responder<void>& each : actor.watchers) each.release();
     for (actor::Responder<void>& each : actor.waiting) each.release();
+    for (Distant::Face& face : actor.faces) keep_for_refs(std::move(face.represented));
   }
+}
+
+std::string Session::name() const {
+  const ThreadLockGuard guard(lock_);
+  return name_;
+}
+
+void Session::set_name(const std::string& name) {
+  const ThreadLockGuard guard(lock_);
+  name_ = name;
 }
 
 // ---- what actors send
@@ -34,9 +80,19 @@ Result<void> Session::admit(const Distant& to) const noexcept {
   if (to.ended) return fail(Code::not_found, "no such actor");
   if (to.full) return fail(Code::overloaded, "the actor's mailbox is full");
   if (outbox_.held_bytes() + parked_there_bytes_ >= limits_.waiting_bytes_max) {
-    return fail(Code::overloaded, "the send buffer for the actor's node is full");
+    return fail(Code::overloaded, buffer_full_);
   }
   return {};
+}
+
+Result<void> Session::admit(const Distant& to, const MessageKind& kind) const noexcept {
+  if (kind.shape == 0) return tl::unexpected<Error>(not_serializable(kind));
+  if (format_ == Format::positional && kind.shares_positional_key) {
+    return fail(Code::unsupported,
+                "the actor's node uses the positional format, which cannot tell this message from "
+                "another one with the same name and field types: upgrade that node");
+  }
+  return admit(to);
 }
 
 template <class W>
@@ -45,12 +101,14 @@ Result<std::size_t> Session::write_entry(const Written& head, const W& write) {
   const std::size_t from = text.size();
   const auto encoded_head = encode(EntryHead{0, head.kind, head.to, head.key});
   text.append(encoded_head.data(), encoded_head.size());
-  Encoder out(text, &owner_.refs());
+  Encoder out(text, &owner_.refs(), head.kind == EntryKind::notice ? Format::positional : format_);
   write(out);
   const std::size_t body_bytes = text.size() - from - entry_head_bytes;
   Error error = out.refusal();
   if (error.code == Code::ok && body_bytes > limits_.message_bytes_max) {
-    error = {Code::invalid_argument, "the message is too large", body_bytes};
+    error = {Code::invalid_argument,
+             with_limit("the message is too large", "message_bytes_max", limits_.message_bytes_max),
+             body_bytes};
   }
   if (error.code != Code::ok) {
     text.resize(from);
@@ -65,10 +123,10 @@ Result<void> Session::tell(Distant& to, const MessageKind& kind, const void* mes
   bool wake = false;
   {
     const ThreadLockGuard guard(lock_);
-    const Result<void> admitted = admit(to);
+    const Result<void> admitted = admit(to, kind);
     if (!admitted) return admitted;
-    const auto from = write_entry({EntryKind::tell, to.id, kind.key()},
-                                  [&](Encoder& out) { kind.write(out, message); });
+    const auto from = write_entry({EntryKind::tell, to.id, kind.key(format_)},
+                                  [&](Encoder& out) { write_message(out, kind, message); });
     if (!from) return tl::unexpected<Error>(from.error());
     outbox_.commit(*from, to.lane);
     wake = tell_owner();
@@ -83,14 +141,14 @@ Result<void> Session::ask(Distant& to, const MessageKind& kind, const void* mess
   Awaited expired;
   {
     const ThreadLockGuard guard(lock_);
-    const Result<void> admitted = admit(to);
+    const Result<void> admitted = admit(to, kind);
     if (!admitted) return admitted;
     if (!asks_.make_room(ticked_, expired)) {
-      return fail(Code::overloaded, "too many pending requests to the actor's node");
+      return fail(Code::overloaded, "too many pending requests to the actor's node (limit 262144)");
     }
-    const auto from = write_entry({EntryKind::ask, to.id, kind.key()}, [&](Encoder& out) {
+    const auto from = write_entry({EntryKind::ask, to.id, kind.key(format_)}, [&](Encoder& out) {
       out.number(std::uint64_t{0});
-      kind.write(out, message);
+      write_message(out, kind, message);
     });
     if (!from) return tl::unexpected<Error>(from.error());
     const std::uint64_t number = asks_.add(Awaited(responder), ticked_);
@@ -158,15 +216,19 @@ void Session::notify(const Notice& notice) {
 
 Result<void> Session::await_end(Distant& actor, actor::Responder<void>&& responder) noexcept {
   bool wake = false;
+  Result<void> ended;
   {
     const ThreadLockGuard guard(lock_);
+    if (refusal_.code == Code::unavailable && !actor.ended) {
+      ended = tl::unexpected<Error>(watched_node_unreachable);
+    }
     if (refusal_.code == Code::ok && !actor.ended) {
       if (actor.watchers.empty()) write_notice(Watched{actor.id});
       actor.watchers.push_back(std::move(responder));
       wake = tell_owner();
     }
   }
-  if (responder) responder.reply();  // NOLINT(bugprone-use-after-move): not taken
+  if (responder) responder.reply(ended);  // NOLINT(bugprone-use-after-move): not taken
   if (wake) owner_.wake(*this);
   return {};
 }
@@ -249,8 +311,7 @@ Session::LifeLeft Session::begin_life() {
     }
     const auto actor = actors_.find(head.to);
     if (head.kind != EntryKind::tell || actor == actors_.end()) return;
-    const auto message = actor->second.speaks->find(head.key);
-    ++left.tells[{message ? (*message)->kind->name : std::string_view(), one.sent}];
+    ++left.tells[{actor->second.speaks->name_of(head.key, format_), one.sent}];
   });
   std::ranges::sort(left.unsent_asks);
   left.asks = asks_.take_all();
@@ -264,6 +325,7 @@ Session::LifeLeft Session::begin_life() {
     actor.lane = {};
   }
   outbox_ = Outbox(++life_);
+  flushed_at_.reset();
   parked_there_bytes_ = 0;
   return left;
 }
@@ -285,10 +347,10 @@ void Session::end_life(End end, const char* why) {
   unreceipted_bytes_ = 0;
   gathered_.clear();
   if (std::exchange(opened_in_life_, false)) owner_.on_life_ended(*this);
-  report(std::move(left), why);
+  report(std::move(left), end, why);
 }
 
-void Session::report(LifeLeft&& left, const char* why) {
+void Session::report(LifeLeft&& left, End end, const char* why) {
   const Error unsent{Code::unavailable, "the actor's node could not be reached: nothing was sent"};
   const Error maybe{Code::connection_lost, why};
   for (auto& [number, awaited] : left.asks) {
@@ -298,7 +360,9 @@ void Session::report(LifeLeft&& left, const char* why) {
   for (const auto& [told, count] : left.tells) {
     owner_.on_undelivered(*this, {std::string(told.message), count, told.sent ? maybe : unsent});
   }
-  for (actor::Responder<void>& each : left.watchers) each.reply();
+  for (actor::Responder<void>& each : left.watchers) {
+    each.reply(end == End::gone ? Result<void>() : tl::unexpected<Error>(watched_node_unreachable));
+  }
   for (actor::Responder<void>& each : left.waiting) each.fail(unsent);
 }
 
@@ -348,6 +412,25 @@ void Session::on_unsent(std::string_view bytes) noexcept {
 bool Session::waits() noexcept {
   const ThreadLockGuard guard(lock_);
   return outbox_.held_bytes() > 0 || asks_.size() > 0 || !waiting_.empty();
+}
+
+bool Session::flush() {
+  if (open_ && (unreceipted_bytes_ > 0 || receipt_due_)) {
+    receipt_due_ = true;
+    wake_owner();
+    return false;
+  }
+  const ThreadLockGuard guard(lock_);
+  if (!flushed_at_) flushed_at_ = outbox_.last_parcel();
+  if (flushed_at_ && outbox_.acknowledged(*flushed_at_)) return true;
+  if (open_) return false;
+  if (parting_ || refusal_.code != Code::ok) return true;
+  // Only one-way messages are worth waiting for a new link.
+  bool told = false;
+  outbox_.for_each_left([&told](const Outbox::Left& left) {
+    told = told || left.entry.head.kind == EntryKind::tell;
+  });
+  return !told;
 }
 
 void Session::on_tick() {

@@ -15,6 +15,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -88,18 +89,26 @@ class SessionOwner {
 
 class Session {
  public:
-  Session(SessionOwner& owner, const PeerId& peer, SessionLimits limits);
-  // The System is gone, and with it all who wait for something.
+  // `format`: of messages and replies. Notices are always positional.
+  Session(SessionOwner& owner, const PeerId& peer, SessionLimits limits,
+          Format format = Format::positional);
+  // The System is gone, and with it all who wait for something. What refs point to is kept until
+  // the process ends.
   ~Session();
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
   [[nodiscard]] const PeerId& peer() const noexcept { return peer_; }
+  [[nodiscard]] Format format() const noexcept { return format_; }
 
   // ---- any thread
+  // Of the other node; empty until it is known.
+  [[nodiscard]] std::string name() const;
+  void set_name(const std::string& name);
   // Possible errors: overloaded (the actor's mailbox is full, or too much waits for its node),
   // not_found (the actor or its node has ended), unavailable (the node has been silent for too
-  // long), invalid_argument (the message is too large), those of RefPort::address_of.
+  // long), invalid_argument (the message is too large), unsupported (it is not serializable, or the
+  // other node cannot tell it from another message), those of RefPort::address_of.
   Result<void> tell(Distant& to, const MessageKind& kind, const void* message) noexcept;
   Result<void> ask(Distant& to, const MessageKind& kind, const void* message,
                    const Awaited::Source& responder) noexcept;
@@ -132,6 +141,9 @@ class Session {
   void on_tick();
   // Something is to be sent, or an answer is awaited.
   [[nodiscard]] bool waits() noexcept;
+  // For a node that stops, called until it is true: what was sent before the first call has been
+  // acknowledged or cannot be, and what has arrived is acknowledged.
+  [[nodiscard]] bool flush();
   // It was given up, and is known to be there: what is sent waits for a link again.
   void revive(Instant now) noexcept;
   // Nobody misses the link as yet.
@@ -169,6 +181,7 @@ class Session {
 
   // Under the lock.
   [[nodiscard]] Result<void> admit(const Distant& to) const noexcept;
+  [[nodiscard]] Result<void> admit(const Distant& to, const MessageKind& kind) const noexcept;
   struct Written {
     EntryKind kind;
     std::uint64_t to;
@@ -197,13 +210,17 @@ class Session {
   [[nodiscard]] Result<void> deliver(const Entry& entry);
   void park(const Entry& entry);
   void refuse(const Entry& entry, const Error& why);
-  void report(LifeLeft&& left, const char* why);
+  void report(LifeLeft&& left, End end, const char* why);
 
   SessionOwner& owner_;
   const PeerId peer_;
   const SessionLimits limits_;
+  const Format format_;
+  const char* const buffer_full_;  // the error text, with the limit
 
-  actor::ThreadLock lock_;  // of these
+  mutable actor::ThreadLock lock_;  // of these
+  std::string name_;
+  std::optional<std::uint64_t> flushed_at_;  // the parcel that flush() waits for
   std::uint32_t life_ = 1;
   Outbox outbox_{1};
   OpenAsks asks_;

@@ -32,6 +32,12 @@ void SimNode::crash() {
   node_.reset();
 }
 
+void SimNode::stop() {
+  system().stop();
+  while (!system_->stopped()) world_.run_for(std::chrono::milliseconds(1));
+  crash();
+}
+
 Node& SimNode::node() {
   ASPEN_ASSERT(running());
   return *node_;

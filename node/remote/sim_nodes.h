@@ -53,6 +53,8 @@ class SimNode {
   // Crashes what still runs. Possible errors: those of Node::start().
   [[nodiscard]] Result<void> start();
   void crash();
+  // An orderly stop; simulated time passes until it is complete. Precondition: running, not paused.
+  void stop();
   [[nodiscard]] bool running() const noexcept { return system_ != nullptr; }
 
   // Precondition of both: running. They are others after each start.

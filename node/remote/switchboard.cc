@@ -16,8 +16,23 @@ constexpr Duration sum_interval = std::chrono::seconds(3);
 // Among many nodes, how often it tells all that it knows: news spread faster than that by
 // themselves.
 constexpr Duration marks_interval = std::chrono::seconds(1);
+constexpr Duration refusal_log_interval = std::chrono::minutes(1);
+// The upper seven bytes of an incarnation whose eighth byte is a format: "aspenfm".
+constexpr std::uint64_t format_marker = 0x61737065'6e666d00;
 
 }  // namespace
+
+Incarnation with_format(Incarnation random, Format format) noexcept {
+  if (format != Format::positional) random.high = format_marker | static_cast<std::uint8_t>(format);
+  return random;
+}
+
+Format format_of(const Incarnation& incarnation) noexcept {
+  const bool marked = (incarnation.high & ~std::uint64_t{0xff}) == format_marker;
+  const bool named =
+      marked && (incarnation.high & 0xffU) >= static_cast<std::uint8_t>(Format::named);
+  return named ? Format::named : Format::positional;
+}
 
 Switchboard::Switchboard(const PeerId& self, Acquaintances acquaintances,
                          SwitchboardOptions options, LogSink& log)
@@ -42,6 +57,11 @@ void Switchboard::wake(Session& session) noexcept {
 // Before there is a hub this does nothing: the hub looks when it starts.
 void Switchboard::look_again() noexcept {
   tell_hub(hub(), Look{});
+}
+
+void Switchboard::subscribe(std::shared_ptr<Subscriber> subscriber) {
+  subscribers_.add(std::move(subscriber));
+  look_again();
 }
 
 Instant Switchboard::now() const noexcept {
@@ -83,7 +103,9 @@ Session* Switchboard::session_with(const PeerId& peer) {
   const auto known = sessions_.find(peer);
   if (known != sessions_.end()) return known->second.get();
   if (sessions_.size() >= sessions_max) return nullptr;
-  auto made = std::make_unique<Session>(*this, peer, options_.limits);
+  const Format format = std::min(format_of(self_.incarnation), format_of(peer.incarnation));
+  auto made = std::make_unique<Session>(*this, peer, options_.limits, format);
+  made->set_name(acquaintances_.name_of(peer.id));
   live_.push_back(made.get());
   return sessions_.emplace(peer, std::move(made)).first->second.get();
 }
@@ -92,6 +114,7 @@ void Switchboard::on_linked(const PeerId& peer) {
   part_with_gone();  // whoever was at this address before
   Session* const session = session_with(peer);
   if (session == nullptr) return;
+  session->set_name(acquaintances_.name_of(peer.id));
   session->on_linked();
   add_busy(*session);
   if (std::erase(parted_, session) > 0) directory_.restore(*session);
@@ -127,12 +150,15 @@ void Switchboard::part_with_gone() {
     const char* why = "the actor's node was unreachable for silence_max";
     if (anew) why = "the actor's node has restarted";
     if (gone.why == Why::stopped) why = "the actor's node was stopped";
+    const bool alive = gone.why == Why::unreachable;
+    // Its actors may still be gossiped, and must find the session given up.
+    if (alive) ASPEN_MAYBE(session_with(gone.peer) != nullptr);
     const auto known = sessions_.find(gone.peer);
     if (known != sessions_.end()) {
       Session& session = *known->second;
       session.on_unlinked();
       end_life(session, anew ? Session::End::gone : Session::End::silent, why);
-      directory_.forget(session);
+      alive ? directory_.suspend(session) : directory_.forget(session);
     }
     if (!gone.told) emit({NodeEvent::Kind::gone, acquaintances_.name_of(gone.peer.id), {}, why});
   }
@@ -166,14 +192,37 @@ void Switchboard::on_link_event(const cluster::NodeEvent& event) {
       emit({NodeEvent::Kind::cut, name, event.address, event.text});
       return on_unlinked(event);
     case Of::refused:
-      return emit({NodeEvent::Kind::refused, name, event.address, event.text});
+      return on_refused(event, name);
     case Of::down:
       return;  // a session outlives its links, and ends by its own timeout
   }
 }
 
-void Switchboard::emit(const NodeEvent& event) const {
+// A wrong secret or certificate does not go away by itself, so it is logged too.
+void Switchboard::on_refused(const cluster::NodeEvent& event, const std::string& name) {
+  const std::string text = with_option_names(event.text);
+  const bool lasting =
+      event.code == Code::unauthenticated && event.error != wire::LinkError::unknown_member;
+  if (lasting && now() >= next_refusal_logged_) {
+    next_refusal_logged_ = now() + refusal_log_interval;
+    log_.warn(component, "authentication failed", {{"why", text}});
+  }
+  emit({NodeEvent::Kind::refused, name, event.address, text});
+}
+
+void Switchboard::emit(const NodeEvent& event) {
   if (options_.on_event) options_.on_event(event);
+  subscribers_.publish(event);
+}
+
+void Switchboard::admit_subscribers() {
+  subscribers_.admit([this] {
+    std::vector<NodeEvent> events;
+    for (const Session* const session : busy_) {
+      if (session->open()) events.push_back({NodeEvent::Kind::ready, session->name(), {}, {}});
+    }
+    return events;
+  });
 }
 
 void Switchboard::on_cast(const PeerId& from, const Bytes& payload) {
@@ -184,6 +233,19 @@ void Switchboard::on_cast(const PeerId& from, const Bytes& payload) {
 void Switchboard::on_unsent(const cluster::Cast& cast) noexcept {
   const auto known = sessions_.find({cast.to, cast.incarnation});
   if (known != sessions_.end()) known->second->on_unsent(cast.payload.view());
+}
+
+bool Switchboard::flush(Duration linger) {
+  if (!flush_deadline_) {
+    flush_deadline_ = now() + linger;
+    // Every actor ends with the node; without this, watchers would see it as unreachable.
+    for (const auto& [id, peers] : std::exchange(watched_, {})) {
+      for (const PeerId& peer : peers) sessions_.at(peer)->notify(Ended{id});
+    }
+  }
+  bool flushed = true;
+  for (Session* const session : live_) flushed = session->flush() && flushed;
+  return flushed || now() >= *flush_deadline_;
 }
 
 void Switchboard::stop() {
@@ -334,6 +396,7 @@ void Switchboard::on_news(Session& session, News&& news) {
   if (its == nullptr) return;
   *list = news.list;
   const Acquaintance& node = acquaintances_.account_of(of.id);
+  its->set_name(node.name);
   // Nobody else reaches one without an address.
   if (!direct && !node.address.empty()) spread(news, &session);
   found_ = true;
@@ -424,7 +487,7 @@ Result<actor::AnyRef> Switchboard::actor_at(const ActorAddress& address,
     return fail(Code::overloaded, "too many remote nodes (limit 65536, counting restarts)");
   const Session::Seen seen = session->represent(address.actor, speaks);
   if (seen.target == nullptr)
-    return fail(Code::overloaded, "too many refs to actors of one remote node");
+    return fail(Code::overloaded, "too many refs to actors of one node (limit 1048576)");
   if (seen.made) book_.add_distant(seen.target, address);
   return actor::AnyRef(seen.target, 0);
 }

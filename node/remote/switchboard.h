@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -21,6 +22,7 @@
 #include "node/remote/acquaintances.h"
 #include "node/remote/address_book.h"
 #include "node/remote/directory.h"
+#include "node/remote/node_events.h"
 #include "node/remote/session.h"
 
 namespace aspen::remote {
@@ -28,20 +30,11 @@ namespace aspen::remote {
 // What one node tells another by casts of node/cluster.
 inline constexpr wire::CastType cast_actors = 16;
 
-struct NodeEvent {
-  enum class Kind : std::uint8_t {
-    opened,   // a stream to or from that address
-    proven,   // the other side knows the secret
-    ready,    // messages go both ways; after `cut` where they had stopped
-    cut,      // there is no link: messages wait for the next one
-    gone,     // what waited was given up; its actors have left their groups
-    refused,  // by either side; text says why
-  };
-  Kind kind = Kind::opened;
-  std::string node;  // its name; empty if it is not known yet
-  std::string address;
-  std::string text;
-};
+// A node's incarnation names the newest message format that it understands. Every ref and every
+// gossiped entry carries the incarnation, so a message can be encoded before there is a link. A
+// random incarnation, as release 0.2 has it, means the positional format.
+[[nodiscard]] Incarnation with_format(Incarnation random, Format format) noexcept;
+[[nodiscard]] Format format_of(const Incarnation& incarnation) noexcept;
 
 struct UndeliveredNote {
   std::string node;
@@ -63,6 +56,8 @@ class Switchboard final : public SessionOwner, public RefPort {
   [[nodiscard]] Acquaintances& acquaintances() noexcept { return acquaintances_; }
   // Any thread. The directory has changed here.
   void look_again() noexcept;
+  // Any thread.
+  void subscribe(std::shared_ptr<Subscriber> subscriber);
 
   // ---- the hub's
   void attach(actor::System& system, const actor::Address& its_hub) noexcept;
@@ -71,6 +66,10 @@ class Switchboard final : public SessionOwner, public RefPort {
   void on_link_event(const cluster::NodeEvent& event);
   void on_cast(const PeerId& from, const Bytes& payload);
   void on_unsent(const cluster::Cast& cast) noexcept;
+  void admit_subscribers();
+  // This node is about to stop; called until it is true: other nodes have acknowledged what was
+  // sent to them, or `linger` has passed since the first call.
+  [[nodiscard]] bool flush(Duration linger);
   // This node stops: whoever waits for others is told.
   void stop();
   // Time has passed; who was silent for longer than that is given up.
@@ -81,7 +80,7 @@ class Switchboard final : public SessionOwner, public RefPort {
   void publish();
   // True if there is more to be found than at the last call.
   [[nodiscard]] bool take_found() noexcept { return std::exchange(found_, false); }
-  void emit(const NodeEvent& event) const;
+  void emit(const NodeEvent& event);
   // The session has something to send, and may have no link.
   void need(Session& session);
   struct Figures {
@@ -116,6 +115,7 @@ class Switchboard final : public SessionOwner, public RefPort {
   [[nodiscard]] Session* session_with(const PeerId& peer);
   void on_linked(const PeerId& peer);
   void on_unlinked(const cluster::NodeEvent& event);
+  void on_refused(const cluster::NodeEvent& event, const std::string& name);
   void add_busy(Session& session);
   void end_life(Session& session, Session::End end, const char* why);
   void check_session(Session& session, Duration silence_max);
@@ -145,6 +145,9 @@ class Switchboard final : public SessionOwner, public RefPort {
   std::vector<Session*> busy_;    // of these: with a link, or something that waits for one
   std::vector<Session*> parted_;  // of these: given up
   std::map<std::uint64_t, std::set<PeerId>> watched_;  // actors of this node, and by whom
+  Subscribers subscribers_;
+  std::optional<Instant> flush_deadline_;
+  Instant next_refusal_logged_;
   bool found_ = false;
   Met heard_;  // since the last tick, among many nodes: to be passed on together
   Instant next_review_;

@@ -3,6 +3,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "node/actor/detail/thread_lock.h"
 
@@ -27,6 +28,17 @@ const char* kept_words(std::string_view text) {
   if (words.kept.size() >= words_max)
     return "remote error (text dropped: too many distinct error texts)";
   return words.kept.emplace(whole).first->c_str();
+}
+
+std::string with_option_names(std::string text) {
+  using Names = std::pair<std::string_view, std::string_view>;
+  for (const auto& [flag, option] : {Names{"--peer-secret-file", "secret"},
+                                     Names{"--peer-tls-", "tls."}, Names{"--name", "name"}}) {
+    for (std::size_t at = text.find(flag); at != std::string::npos; at = text.find(flag, at)) {
+      text.replace(at, flag.size(), option);
+    }
+  }
+  return text;
 }
 
 }  // namespace aspen::remote

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <string_view>
 
 namespace aspen::remote {
@@ -13,5 +14,9 @@ inline constexpr std::size_t words_max = 4096;
 inline constexpr std::size_t word_bytes_max = 256;
 
 [[nodiscard]] const char* kept_words(std::string_view text);
+
+// The links and transports name the flags of aspen-node in their errors. This gives the text with
+// the options of the library in their place.
+[[nodiscard]] std::string with_option_names(std::string text);
 
 }  // namespace aspen::remote

@@ -18,6 +18,10 @@ SOURCE = pathlib.Path(os.environ["ASPEN_SOURCE"])
 EXAMPLES = SOURCE / "examples"
 failures = []
 
+sys.path.insert(0, str(SOURCE / "tests" / "support"))
+import ports  # noqa: E402
+from certificates import Certificates  # noqa: E402
+
 
 def check(condition, what):
     if not condition:
@@ -46,14 +50,29 @@ def build(folder, *options, targets=()):
     run("nice", "cmake", "--build", folder, "--target", *(targets or ("all",)), env=environment)
 
 
-def check_program(folder, name):
+def check_program(folder, name, *arguments):
     text = (EXAMPLES / f"{name}.cc").read_text()
     expected = re.findall(r"^// prints: (.*)$", text, re.M)
     program = folder / name.replace("_", "-")
-    done = subprocess.run([str(program)], capture_output=True, text=True, timeout=60)
+    done = subprocess.run([program, *arguments], capture_output=True, text=True, timeout=60)
     printed = done.stdout.splitlines()
     check(done.returncode == 0, f"{name} ends with {done.returncode}: {done.stderr}")
     check(printed == expected, f"{name} prints {printed}, not {expected}")
+
+
+def has_quic():
+    return os.environ.get("ASPEN_QUIC", "ON") == "ON"
+
+
+def check_components(folder):
+    """Two nodes over each of TLS, QUIC and ractor's protocol."""
+    addresses = [f"127.0.0.1:{port}" for port in ports.free_ports(5)]
+    check_program(folder, "remote/ractor_nodes", addresses[4])
+    if has_quic():
+        files = Certificates(folder / "certificates")
+        check_program(folder, "remote/secure_nodes", "tls", *addresses[:2], files.cert, files.key,
+                      files.ca)
+        check_program(folder, "remote/secure_nodes", "quic", *addresses[2:4])
 
 
 def check_pkg_config(prefix, folder):
@@ -63,10 +82,13 @@ def check_pkg_config(prefix, folder):
     environment = dict(os.environ, PKG_CONFIG_PATH=str(found[0]))
     flags = run("pkg-config", "--cflags", "aspen-actor", env=environment).split()
     libraries = run("pkg-config", "--libs", "aspen-actor", env=environment).split()
-    run("c++", "-std=c++20", "-M", *flags, EXAMPLES / "counter.cc")
+    run("c++", "-fsyntax-only", *flags, EXAMPLES / "counter.cc")
     program = folder / "counter-by-hand"
     run("c++", "-o", program, *folder.rglob("counter.cc.o"), *libraries)
     check(run(program) == "42\n", "the counter counts without CMake")
+    for name, source in [("ractor", "ractor_nodes")] + has_quic() * [("quic", "secure_nodes")]:
+        libraries = run("pkg-config", "--libs", f"aspen-{name}", env=environment).split()
+        run("c++", "-o", folder / name, *folder.rglob(f"{source}.cc.o"), *libraries)
 
 
 def check_pages():
@@ -101,6 +123,7 @@ def main(arguments):
                 check_program(folder / "build", program.stem)
             for name in ("child_node", "partition"):
                 check_program(folder / "build", f"remote/{name}")
+            check_components(folder / "build")
             check_pkg_config(prefix, folder)
             check_pages()
         elif arguments[0] == "pages":
@@ -108,9 +131,11 @@ def main(arguments):
         else:
             build(folder / "build", "-DASPEN_GIT=unused",
                   f"-DFETCHCONTENT_SOURCE_DIR_ASPEN={SOURCE}",
-                  targets=("counter", "child-node", "partition"))
+                  targets=["counter", "child-node", "partition", "ractor-nodes"]
+                  + has_quic() * ["secure-nodes"])
             for name in ("counter", "remote/child_node", "remote/partition"):
                 check_program(folder / "build", name)
+            check_components(folder / "build")
     return 1 if failures else 0
 
 

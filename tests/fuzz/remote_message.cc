@@ -68,7 +68,10 @@ void hear(Reader& in) {
 void attempt(std::string_view text) {
   Reader in(text);
   const int choice = in.u8() % 3;
-  if (choice == a_message) return static_cast<void>(remote::try_bytes<Order>(in.rest()));
+  if (choice == a_message) {
+    static_cast<void>(remote::try_bytes<Order>(in.rest(), remote::Format::named));
+    return static_cast<void>(remote::try_bytes<Order>(in.rest()));
+  }
   if (choice == a_notice) return static_cast<void>(remote::try_bytes<remote::Notice>(in.rest()));
   hear(in);
 }
@@ -108,6 +111,7 @@ std::vector<std::string> seeds() {
   order.parts.emplace_back().customer = "another";
   const remote::Listed listed{{{"name", 1, {2, 3}}}, {"old"}, {{"group", 4, {}}}, {}};
   return {input_of({a_message}, remote::encoded(order)),
+          input_of({a_message}, remote::encoded(order, nullptr, remote::Format::named)),
           input_of({a_notice},
                    remote::encoded(remote::Notice(remote::News{1, {2, 3}, 1, true, listed}))),
           input_of({a_notice}, remote::encoded(remote::Notice(remote::Met{{{1, "n", "a:1"}}}))),

@@ -17,9 +17,9 @@ aspen_python_test(released_location_test LABEL interop EXTENDED NEEDS aspen-node
   SCRIPT location_test.py)
 if(NOT ASPEN_SANITIZE)
   aspen_python_test(released_headers_test LABEL unit EXTENDED
-    NEEDS aspen_actor_library aspen_remote_library
+    NEEDS ${ASPEN_LIBRARIES}
     SCRIPT library_test.py headers ${CMAKE_BINARY_DIR})
   aspen_python_test(released_examples_test LABEL unit EXTENDED
-    NEEDS aspen_actor_library aspen_remote_library aspen_assembly
+    NEEDS ${ASPEN_LIBRARIES} aspen_assembly
     SCRIPT library_test.py examples ${CMAKE_BINARY_DIR})
 endif()

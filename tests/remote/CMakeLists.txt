@@ -1,9 +1,12 @@
 aspen_test(remote_test LABEL unit
-           SOURCES codec_test.cc delivery_test.cc node_test.cc outbox_test.cc sim_nodes_test.cc
+           SOURCES codec_test.cc delivery_test.cc evolution_test.cc membership_test.cc node_test.cc
+                   outbox_test.cc sim_nodes_test.cc
            DEPS aspen_remote)
 aspen_test(remote_world_test LABEL sim SOURCES world_test.cc DEPS aspen_remote)
 aspen_test(remote_many_nodes_test LABEL sim EXTENDED SOURCES many_nodes_test.cc DEPS aspen_remote)
-aspen_test(remote_tcp_test LABEL contract SOURCES tcp_test.cc public_header_test.cc
-           DEPS aspen_tcp_node aspen_test_support)
+aspen_test(remote_tcp_test LABEL contract
+           SOURCES components_test.cc tcp_test.cc public_header_test.cc
+           DEPS aspen_tls_node aspen_quic aspen_quic_node aspen_ractor_node aspen_test_support
+                aspen_test_certificates)
 aspen_python_test(remote_example_test LABEL contract EXTENDED NEEDS two-nodes child-node partition
   SCRIPT example_test.py)

@@ -250,6 +250,8 @@ TEST_F(Delivery, ALargeMessageDelaysNeitherSmallOnesNorHeartbeats) {
   EXPECT_EQ(a.count(NodeEvent::Kind::cut), 0U);
   EXPECT_EQ(store->tell(Load{std::string(17 * 1024 * 1024, 'x')}).error().code,
             Code::invalid_argument);
+  EXPECT_STREQ(store->tell(Load{std::string(17 * 1024 * 1024, 'x')}).error().what,
+               "the message is too large (message_bytes_max is 16777216)");
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cerrno>
 #include <chrono>
 #include <memory>
 #include <numeric>
@@ -314,6 +315,39 @@ TEST_F(TcpNodes, ASharedGroupHasTheSameMembersOnAllNodes) {
   ASSERT_TRUE(b.own.tell(Quit{}));
   EXPECT_TRUE(a.sees({a.own}));
   EXPECT_TRUE(b.sees({*a_there}));
+}
+
+TEST_F(TcpNodes, ANodeThatEndsDeliversWhatItWasToldToSend) {
+  const auto sizes = std::make_shared<Store::Sizes>();
+  const auto store = there->system().spawn<Store>({}, sizes).value();
+  ASSERT_TRUE(there->expose("store", store));
+  const auto seen = here->find<actor::ProtocolOf<Store>>("store", 10s).value();
+  for (int i = 0; i < 100; ++i) ASSERT_TRUE(seen.tell(Load{std::string(100'000, 'x')}));
+  here.reset();
+  EXPECT_EQ(there->system().ask(store, Heard{}).value().size(), 100U);
+  EXPECT_EQ(lost.load(), 0U);
+  EXPECT_EQ(seen.tell(Load{}).error().code, Code::not_found);
+}
+
+TEST_F(TcpNodes, AWrongSecretIsReportedByFindAndOnStderr) {
+  testing::internal::CaptureStderr();
+  auto stranger = TcpNode::start({.name = "b", .secret = "0123456789abcdef\n", .peers = {address}});
+  const auto seen = stranger.value()->find<CounterProtocol>("counter", 1min);
+  stranger->reset();
+  const std::string log = testing::internal::GetCapturedStderr();
+  EXPECT_EQ(seen.error().code, Code::unauthenticated);
+  EXPECT_NE(log.find("give all nodes the same secret"), std::string::npos) << log;
+}
+
+TEST(TcpNodeStart, AnAddressIsInUseAsSoonAsStartHasReturned) {
+  const net::TcpNodeOptions options{
+      .name = "a", .address = free_address(), .secret = "0123456789abcdef"};
+  for (int i = 0; i < 20; ++i) {
+    const auto first = TcpNode::start(options);
+    const auto second = TcpNode::start(options);
+    ASSERT_TRUE(first && !second);
+    EXPECT_EQ(second.error().detail, static_cast<std::uint64_t>(EADDRINUSE));
+  }
 }
 
 TEST(TcpNodeStart, SaysWhatIsWrongWithItsOptions) {

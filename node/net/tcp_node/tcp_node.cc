@@ -1,11 +1,16 @@
 #include "node/net/tcp_node/tcp_node.h"
 
 #include <cstdio>
+#include <span>
 #include <utility>
+
+#include "node/base/assert.h"
 
 namespace aspen::net {
 
 namespace {
+
+constexpr Duration actors_stop_deadline = std::chrono::seconds(2);
 
 remote::NodeOptions options_of(TcpNodeOptions& options) {
   options.others.name = std::move(options.name);
@@ -21,20 +26,40 @@ actor::ThreadOptions threads_of(TcpNodeOptions& options, tcp::TcpTransport& tran
   return threads;
 }
 
-// Whether somebody can be listened for there, while nobody does yet.
-Result<void> try_address(const TcpNodeOptions& options, Transport& transport) {
-  struct Nobody final : ListenerSink {
-    void on_accept(std::unique_ptr<Stream>) override {}
-  } nobody;
-  const std::string& other = options.others.listen_address;
-  const std::string& address = other.empty() ? options.address : other;
-  if (address.empty()) return {};
-  const auto listener = transport.listen(address, nobody);
-  if (!listener) return tl::unexpected<Error>(listener.error());
-  return {};
+// A node that speaks only ractor's protocol needs no secret: it gets one that no other node has.
+Result<void> check_secret(TcpNodeOptions& options) {
+  const bool ractor_only = options.ractor.start && options.address.empty() &&
+                           options.peers.empty() && options.others.listen_address.empty();
+  if (options.secret.empty() && ractor_only) {
+    options.secret.resize(tls::secret_bytes_min);
+    platform::posix::PosixEntropy().fill(std::as_writable_bytes(std::span(options.secret)));
+  }
+  const bool optional = options.secret.empty() && options.transport.authenticates;
+  if (optional || options.secret.size() >= tls::secret_bytes_min) return {};
+  return fail(Code::invalid_argument, "the secret must be at least 16 bytes long");
 }
 
 }  // namespace
+
+Result<void> PreboundTransport::bind(const std::string& address) {
+  if (address.empty()) return {};
+  auto bound = std::make_unique<Bound>();
+  Result<std::unique_ptr<Listener>> listener = below_.listen(address, *bound);
+  if (!listener) {
+    StderrLog().error("remote", "cannot listen", {{"address", address}, {"why", listener.error()}});
+    return tl::unexpected<Error>(listener.error());
+  }
+  bound->listener = std::move(*listener);
+  bound_ = std::move(bound);
+  return {};
+}
+
+Result<std::unique_ptr<Listener>> PreboundTransport::listen(const std::string& address,
+                                                            ListenerSink& sink) {
+  if (bound_ == nullptr) return below_.listen(address, sink);
+  bound_->sink = &sink;
+  return std::unique_ptr<Listener>(std::move(bound_));
+}
 
 void StderrLog::write(LogLevel level, std::string_view component, std::string_view message,
                       std::initializer_list<LogField> fields) {
@@ -47,21 +72,43 @@ void StderrLog::write(LogLevel level, std::string_view component, std::string_vi
   std::fprintf(stderr, "%s\n", line.c_str());
 }
 
-TcpNode::TcpNode(std::unique_ptr<tcp::TcpTransport> its_transport, TcpNodeOptions&& options)
-    : TcpNodeParts{std::move(its_transport), tls::HmacAuthenticator(options.secret), {}, {}, {}},
-      Node({*transport, authenticator, entropy, log, telemetry}, options_of(options)),
+TcpNode::TcpNode(std::unique_ptr<tcp::TcpTransport> its_transport, TcpNodeOptions&& options,
+                 std::unique_ptr<Transport> its_secure)
+    : TcpNodeParts{std::move(its_transport),
+                   tls::HmacAuthenticator(options.secret),
+                   {},
+                   {},
+                   {},
+                   options.others.linger,
+                   std::move(its_secure)},
+      Node({links, authenticator, entropy, log, telemetry}, options_of(options)),
       system_(threads_of(options, *transport)) {}
 
+TcpNode::~TcpNode() {
+  stop_hosting();
+  ASPEN_MAYBE(system_.stop(actors_stop_deadline + linger));
+}
+
 Result<std::unique_ptr<TcpNode>> TcpNode::start(TcpNodeOptions options) {
-  if (options.secret.size() < tls::secret_bytes_min) {
-    return fail(Code::invalid_argument, "the secret must be at least 16 bytes long");
-  }
+  const Result<void> secret = check_secret(options);
+  if (!secret) return tl::unexpected<Error>(secret.error());
   Result<std::unique_ptr<tcp::TcpTransport>> transport = tcp::TcpTransport::create();
   if (!transport) return tl::unexpected<Error>(transport.error());
-  const Result<void> free = try_address(options, **transport);
-  if (!free) return tl::unexpected<Error>(free.error());
-  auto node = std::make_unique<TcpNode>(std::move(*transport), std::move(options));
-  const Result<void> started = node->Node::start(node->system_);
+  Result<std::unique_ptr<Transport>> secure = nullptr;
+  if (options.transport.open) secure = options.transport.open(**transport, options);
+  if (!secure) return tl::unexpected<Error>(secure.error());
+  const std::string& other = options.others.listen_address;
+  const std::string address = other.empty() ? options.address : other;
+  const RactorOption ractor = options.ractor;
+  auto node =
+      std::make_unique<TcpNode>(std::move(*transport), std::move(options), std::move(*secure));
+  Result<void> started = node->Node::start(node->system_);
+  if (started) started = node->links.bind(address);
+  if (started) started = node->ractor_links.bind(ractor.listen_address);
+  if (started && ractor.start) {
+    started = ractor.start(node->system_, {node->ractor_links, node->authenticator, node->entropy,
+                                           node->log, node->telemetry});
+  }
   if (!started) return tl::unexpected<Error>(started.error());
   node->system_.start();
   return node;

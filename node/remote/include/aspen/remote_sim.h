@@ -9,9 +9,12 @@ namespace aspen {
 
 using remote::Meeting;
 using remote::NodeEvent;
+using remote::NodeInfo;
+using remote::serializable;
 using remote::SimNode;
 using remote::SimNodeOptions;
 using remote::SimNodes;
+using remote::Subscription;
 using remote::UndeliveredNote;
 
 }  // namespace aspen

@@ -13,6 +13,9 @@ using net::TcpNodeOptions;
 using net::tcp::take_standard_streams;
 using remote::Meeting;
 using remote::NodeEvent;
+using remote::NodeInfo;
+using remote::serializable;
+using remote::Subscription;
 using remote::UndeliveredNote;
 
 }  // namespace aspen
