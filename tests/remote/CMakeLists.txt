@@ -8,5 +8,10 @@ aspen_test(remote_tcp_test LABEL contract
            SOURCES components_test.cc tcp_test.cc public_header_test.cc
            DEPS aspen_tls_node aspen_quic aspen_quic_node aspen_ractor_node aspen_test_support
                 aspen_test_certificates)
+if(TARGET remote_tcp_test)
+  # The public headers of the components include each other as programs do.
+  target_include_directories(remote_tcp_test PRIVATE ${CMAKE_SOURCE_DIR}/node/net/tcp_node/include
+                             ${CMAKE_SOURCE_DIR}/node/net/tls_node/include)
+endif()
 aspen_python_test(remote_example_test LABEL contract EXTENDED NEEDS two-nodes child-node partition
   SCRIPT example_test.py)
