@@ -21,7 +21,7 @@ enum class Admission : std::uint8_t {
 // The first cache line is what senders on other threads touch.
 class alignas(cache_line_bytes) Endpoint {
  public:
-  Endpoint() noexcept { leave_home(); }
+  Endpoint() noexcept : home_(this) {}
   Endpoint(const Endpoint&) = delete;
   Endpoint& operator=(const Endpoint&) = delete;
 
