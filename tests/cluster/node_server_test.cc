@@ -264,7 +264,7 @@ TEST(NodeServer, FullQueueRefusesCastsAndCountsThem) {
   cluster.start();
   cluster.world.run_for(seconds(1));
   cluster.network.block("host1", "host2");
-  for (int i = 0; i < 40; ++i) {
+  for (std::size_t i = 0; i < limits::link_queue_bytes_max / (1024 * 1024) + 24; ++i) {
     cluster.node(1).cast(2, std::string(1024 * 1024, 'q'));
     cluster.world.run_until_idle();
   }

@@ -103,6 +103,13 @@ TEST(ClusterCodec, RoundTrip) {
     ASSERT_EQ(decode_assign(encode(assign)).value(), assign);
     const ProbeReply reply{hello.cluster, hello.self, hello.name, "host:2379"};
     ASSERT_EQ(decode_probe_reply(encode(reply)).value(), reply);
+    for (const char* address : {"", "host:2379"}) {
+      const Candidacy candidacy{prng.next() | 1U, {Term(prng.next()), Index(prng.next())}};
+      const ProbeReply candidate{{}, hello.self, hello.name, address, candidacy};
+      const std::string text = encode(candidate);
+      ASSERT_EQ(decode_probe_reply(text).value(), candidate);
+      ASSERT_FALSE(decode_probe_reply(text.substr(0, text.size() - 1)).has_value());
+    }
     const Proof proof{hello.nonce};
     ASSERT_EQ(decode_proof(encode(proof)).value().digest, proof.digest);
     const std::uint64_t number = prng.next();

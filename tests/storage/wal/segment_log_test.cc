@@ -168,11 +168,15 @@ TEST(SegmentLog, TheLargestEntryFits) {
   ASSERT_TRUE(log.has_value());
   const Bytes payload(std::string(limits::entry_bytes_max, 'x'));
   std::vector<Entry> entries;
-  for (std::uint64_t i = 1; i <= 20; ++i) {
-    entries.push_back({{Term(1), Index(i)}, EntryKind::command, payload});
+  for (std::uint64_t i = 1; i <= 7; ++i) {
+    entries.push_back({{Term(1), Index(i)}, EntryKind::command, i % 2 == 0 ? payload : Bytes("s")});
   }
   ASSERT_TRUE((*log)->append({{}, {}, entries}).has_value());
-  EXPECT_EQ((*log)->read(Index(1), Index(20), UINT64_MAX).value(), entries);
+  EXPECT_TRUE((*log)->read(Index(1), Index(7), UINT64_MAX).value() == entries);
+  log->reset();
+  log = SegmentLog::open(files, options);
+  ASSERT_TRUE(log.has_value()) << "recovery reads records above the ordinary size";
+  EXPECT_TRUE((*log)->read(Index(1), Index(7), UINT64_MAX).value() == entries);
 }
 
 }  // namespace

@@ -110,6 +110,10 @@ class Headers:
         arguments = stub_arguments(shlex.split(command), stub)
         # The one with the most flags may not look everywhere where the others do.
         arguments += sorted({folder for other, _ in commands for folder in folders(other)})
+        # The public headers include each other as programs do: <aspen/remote.h>.
+        if any("/include/aspen/" in path for path in chain):
+            arguments += sorted({f"-I{self.root}/{path.split('/aspen/')[0]}" for path in self.files
+                                 if "/include/aspen/" in path})
         arguments += compile_commands.standard_headers(self.build)
         result = subprocess.run(self.launcher + arguments, cwd=directory, capture_output=True,
                                 text=True)

@@ -33,9 +33,9 @@ DECLARES = {
     "limits": "numeric_limits",
     "list": "list",
     "map": "erase_if less map multimap",
-    "memory": "construct_at destroy_at enable_shared_from_this make_shared make_unique "
+    "memory": "addressof construct_at destroy_at enable_shared_from_this make_shared make_unique "
               "make_unique_for_overwrite shared_ptr unique_ptr weak_ptr",
-    "mutex": "lock_guard mutex scoped_lock unique_lock",
+    "mutex": "lock_guard mutex recursive_mutex scoped_lock unique_lock",
     "new": "launder",
     "optional": "nullopt optional",
     "ostream": "ostream",
@@ -46,7 +46,7 @@ DECLARES = {
     "string_view": "string_view",
     "system_error": "error_code generic_category",
     "thread": "jthread this_thread thread",
-    "tuple": "apply get tie tuple",
+    "tuple": "apply get make_tuple tie tuple tuple_size",
     "type_traits": "conditional_t decay_t invoke_result_t is_aggregate_v is_constructible_v "
                    "is_default_constructible_v is_empty_v is_enum_v is_lvalue_reference_v "
                    "is_nothrow_move_constructible_v is_same_v is_trivially_copyable_v is_void_v "
