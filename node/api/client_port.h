@@ -1,6 +1,6 @@
 // The client port: the HTTP server with the client services behind it, plaintext or TLS.
 //
-// Owner: the assembly. Thread: start and stop on one thread. Bounds: limits::grpc_message_bytes_max
+// Owner: the assembly. Thread: start and stop on one thread. Bounds: the pipeline's request limit
 // per message, limits::grpc_streams_per_connection_max calls per connection, and those of the
 // options.
 #pragma once

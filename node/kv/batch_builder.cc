@@ -17,8 +17,8 @@ namespace {
 constexpr std::size_t change_overhead_bytes = 384;
 // The batch's text, which grows by doubling, and the state store's copy of it.
 constexpr std::size_t text_copies = 3;
-// Of a command's superseded puts. The values that a request carries always fit; only copies of
-// stored values (ignore_value) can be larger.
+// Of a command's superseded puts. The values of a request within the default limit always fit;
+// copies of stored values (ignore_value) can be larger.
 constexpr std::size_t superseded_bytes_max = 2 * limits::request_bytes_max;
 
 }  // namespace

@@ -41,6 +41,9 @@ struct Command {
 inline constexpr std::uint8_t command_format_first = 1;
 inline constexpr std::uint8_t command_format_leases = 2;  // also large deletes and alarms
 inline constexpr std::uint8_t command_format_auth = 4;    // also any command with a caller
+// Any command above limits::ordinary_entry_bytes_max, and a transaction with a list of more than
+// limits::txn_operations_max.
+inline constexpr std::uint8_t command_format_large = 5;
 inline constexpr std::size_t command_header_bytes = 1 + 8 + 8 + 8;
 
 // What admission needs to know about a request, so that it never looks into the encoding.
@@ -51,6 +54,8 @@ struct CommandTraits {
   bool changes_alarms = false;                 // admitted although this member is corrupt
 };
 [[nodiscard]] CommandTraits traits_of(const Request& request);
+// Unlike traits_of(), it counts the caller and the size. Precondition: the text is not empty.
+[[nodiscard]] std::uint8_t command_format_of(std::string_view encoded_request) noexcept;
 
 // A caller stands in front of the request, so any request can be given one.
 [[nodiscard]] std::string encode_caller(const auth::Caller& caller);

@@ -21,6 +21,8 @@ namespace aspen::kv {
 namespace {
 
 constexpr std::uint8_t tag_none = 0;  // an operation that names nothing
+// Replaces the tag of an outermost transaction that is_wide().
+constexpr std::uint8_t wide_txn_tag = 14;
 
 // ---- the fields that follow the tag; `io` is a FieldWriter or a FieldReader
 
@@ -66,9 +68,9 @@ void operation_fields(FieldReader& io, RequestOp& operation);
 // Depth: validate() bounds what is written, and the FieldReader what is read.
 constexpr auto txn_fields = [](auto& io, auto& m) {
   const auto operation = [](auto& same, auto& each) { operation_fields(same, each); };
-  io.list(m.compare, limits::txn_operations_max, compare_fields);
-  io.list(m.success, limits::txn_operations_max, operation);
-  io.list(m.failure, limits::txn_operations_max, operation);
+  io.list(m.compare, io.operations_max, compare_fields);
+  io.list(m.success, io.operations_max, operation);
+  io.list(m.failure, io.operations_max, operation);
 };
 
 constexpr auto compact_fields = [](auto& io, auto& m) {
@@ -140,6 +142,13 @@ bool any_operation(const TxnRequest& request, bool (*matches)(const R&)) {
     return nested != nullptr && any_operation(*nested, matches);
   };
   return std::ranges::any_of(request.success, found) || std::ranges::any_of(request.failure, found);
+}
+
+// A list at any depth is longer than the first formats allow. Depth: limits::txn_depth_max.
+bool is_wide(const TxnRequest& request) {
+  const std::size_t longest =
+      std::max({request.compare.size(), request.success.size(), request.failure.size()});
+  return longest > limits::txn_operations_max || any_operation(request, is_wide);
 }
 
 constexpr auto always = [](const auto&) { return true; };
@@ -291,6 +300,12 @@ void write_tagged(FieldWriter& io, std::monostate /*operation*/) {
   io.byte(tag_none);
 }
 
+void read_wide_txn(FieldReader& io, Request& to) {
+  io.operations_max = limits::txn_operations_ceiling;
+  read_as<TxnRequest>(io, to);
+  io.require(is_wide(std::get<TxnRequest>(to)));
+}
+
 // What is known of a command before it is decoded.
 struct TagEntry {
   std::uint8_t format = 0;  // 0: no command has the tag
@@ -304,6 +319,7 @@ constexpr auto entries_by_tag = [] {
   constexpr std::uint8_t announced_format_max = 3;
   constexpr std::uint8_t announced_tag_max = 11;
   std::array<TagEntry, UINT8_MAX + 1> entries{};
+  entries[wide_txn_tag] = {command_format_large, read_wide_txn};
   const auto add = [&entries]<class R>(const Row<R>& row) {
     ASPEN_ASSERT(row.tag != tag_none && row.tag != caller_tag && entries[row.tag].format == 0);
     static_assert(row_of<R>.tag <= announced_tag_max || row_of<R>.format > announced_format_max,
@@ -360,7 +376,12 @@ std::string encode_request(const Request& request, const auth::Caller* caller) {
   }
   out.raw(front);
   FieldWriter io{out};
-  std::visit([&io](const auto& one) { write_tagged(io, one); }, request);
+  if (const auto* txn = std::get_if<TxnRequest>(&request); txn != nullptr && is_wide(*txn)) {
+    io.byte(wide_txn_tag);
+    txn_fields(io, *txn);
+  } else {
+    std::visit([&io](const auto& one) { write_tagged(io, one); }, request);
+  }
   ASPEN_ASSERT(out.size() > 0);
   return out.take();
 }
@@ -378,8 +399,12 @@ Result<Request> decode_request(std::string_view text) {
 
 std::uint8_t command_format_of(std::string_view encoded_request) noexcept {
   ASPEN_ASSERT(!encoded_request.empty());
+  const bool large =
+      command_header_bytes + encoded_request.size() > limits::ordinary_entry_bytes_max;
   Reader in(encoded_request);
   const std::uint8_t tag = in.u8();
+  static_assert(command_format_large == newest_command_format, "else take the higher of the two");
+  if (large) return command_format_large;
   if (tag != caller_tag) return entries_by_tag[tag].format;
   static_cast<void>(in.bytes());
   return std::max(command_format_auth, entries_by_tag[in.u8()].format);

@@ -20,7 +20,6 @@ class BatchBuilder;
 inline constexpr std::uint8_t caller_tag = 13;
 
 // By the tag alone, to spare a decode. Precondition: encoded_request is not empty.
-[[nodiscard]] std::uint8_t command_format_of(std::string_view encoded_request) noexcept;
 [[nodiscard]] bool is_erase(std::string_view encoded_request) noexcept;
 
 // Whether it reads rows that only the state store can show, not a batch that is being built.

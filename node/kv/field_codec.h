@@ -18,6 +18,7 @@ namespace aspen::kv {
 
 struct FieldWriter {
   Writer& out;
+  static constexpr std::size_t operations_max = limits::txn_operations_ceiling;
 
   void text(const std::string& v) { out.bytes(v); }
   void id(NodeId v) { out.varint(v.value); }
@@ -45,6 +46,7 @@ struct FieldWriter {
 struct FieldReader {
   Reader& in;
   std::size_t depth = 0;  // of lists within lists
+  std::size_t operations_max = limits::txn_operations_max;
 
   void text(std::string& v) { v = in.bytes(); }
   void id(NodeId& v) { v = NodeId(in.varint()); }

@@ -25,35 +25,38 @@ bool known(SortTarget target) {
   return target >= SortTarget::key && target <= SortTarget::value;
 }
 
-Result<void> check_txn(const TxnRequest& request, std::size_t operations_max);
+Result<void> check_txn(const TxnRequest& request, std::size_t operations_max, std::size_t depth);
 
-Result<void> check_operation(const RequestOp& operation, std::size_t operations_max) {
-  ASPEN_ASSERT(operations_max <= limits::txn_operations_max);
+Result<void> check_operation(const RequestOp& operation, std::size_t operations_max,
+                             std::size_t depth) {
+  ASPEN_ASSERT(operations_max <= limits::txn_operations_ceiling);
   if (const auto* range = std::get_if<RangeRequest>(&operation.request)) return validate(*range);
   if (const auto* put = std::get_if<PutRequest>(&operation.request)) return validate(*put);
   if (const auto* erase = std::get_if<DeleteRangeRequest>(&operation.request)) {
     return validate(*erase);
   }
   if (const auto* nested = std::get_if<TxnRequest>(&operation.request)) {
-    return check_txn(*nested, operations_max);
+    return check_txn(*nested, operations_max, depth + 1);
   }
   return tl::unexpected(errors::key_not_found);
 }
 
-Result<void> check_txn(const TxnRequest& request, std::size_t operations_max) {
+Result<void> check_txn(const TxnRequest& request, std::size_t operations_max, std::size_t depth) {
   const std::size_t operations =
       std::max({request.compare.size(), request.success.size(), request.failure.size()});
-  if (operations > operations_max) return tl::unexpected(errors::too_many_operations);
+  if (operations > operations_max || depth >= limits::txn_depth_max) {
+    return tl::unexpected(errors::too_many_operations);
+  }
   for (const Compare& compare : request.compare) {
     if (compare.key.empty()) return tl::unexpected(errors::empty_key);
   }
-  // A nested transaction may use what its parents have left: this bounds the depth.
+  // A nested transaction may use what its parents have left.
   const std::size_t left = operations_max - operations;
   ASPEN_ASSERT(request.success.empty() || left < operations_max);
   ASPEN_ASSERT(request.failure.empty() || left < operations_max);
   for (const auto* branch : {&request.success, &request.failure}) {
     for (const RequestOp& operation : *branch) {
-      if (const auto sound = check_operation(operation, left); !sound) return sound;
+      if (const auto sound = check_operation(operation, left, depth); !sound) return sound;
     }
   }
   return {};
@@ -157,7 +160,7 @@ Result<Writes> check_intervals(const std::vector<RequestOp>& operations) {
       return tl::unexpected(errors::duplicate_key);
     }
   }
-  ASPEN_ASSERT(operations.size() <= limits::txn_operations_max);
+  ASPEN_ASSERT(operations.size() <= limits::txn_operations_ceiling);
   return writes;
 }
 
@@ -199,7 +202,11 @@ Result<void> validate(const DeleteRangeRequest& request) {
 }
 
 Result<void> validate(const TxnRequest& request) {
-  if (const auto sound = check_txn(request, limits::txn_operations_max); !sound) return sound;
+  return validate(request, RequestLimits());
+}
+
+Result<void> validate(const TxnRequest& request, const RequestLimits& within) {
+  if (const auto sound = check_txn(request, within.txn_operations, 0); !sound) return sound;
   for (const auto* branch : {&request.success, &request.failure}) {
     const auto writes = check_intervals(*branch);
     if (!writes) return tl::unexpected(writes.error());
@@ -207,8 +214,8 @@ Result<void> validate(const TxnRequest& request) {
   return {};
 }
 
-Result<void> validate_size(const Request& request) {
-  if (etcd_size_bytes(request) + limits::etcd_envelope_bytes > limits::request_bytes_max) {
+Result<void> validate_size(const Request& request, const RequestLimits& within) {
+  if (etcd_size_bytes(request) + limits::etcd_envelope_bytes > within.request_bytes) {
     return tl::unexpected(errors::request_too_large);
   }
   return {};

@@ -6,6 +6,7 @@
 #include <cstddef>
 
 #include "node/base/error.h"
+#include "node/base/request_limits.h"
 #include "node/kv/request.h"
 
 namespace aspen::kv {
@@ -19,6 +20,8 @@ namespace aspen::kv {
 [[nodiscard]] Result<void> validate(const DeleteRangeRequest& request);
 [[nodiscard]] Result<void> validate(const TxnRequest& request);
 [[nodiscard]] Result<void> validate(const Request& request);
+// The others apply limits::txn_operations_max.
+[[nodiscard]] Result<void> validate(const TxnRequest& request, const RequestLimits& within);
 
 // The size of a request in etcd's encoding; 0 for the commands that are small by their own bounds.
 [[nodiscard]] std::size_t etcd_size_bytes(const RangeRequest& m);
@@ -28,9 +31,9 @@ namespace aspen::kv {
 [[nodiscard]] std::size_t etcd_size_bytes(const CompactRequest& m);
 [[nodiscard]] std::size_t etcd_size_bytes(const EraseRequest& m);
 [[nodiscard]] std::size_t etcd_size_bytes(const Request& request);
-// That size and etcd's envelope against limits::request_bytes_max, of requests that are proposed;
+// That size and etcd's envelope against the limit, of requests that are proposed;
 // reads have no such limit. etcd looks at it last. Possible errors: request_too_large.
-[[nodiscard]] Result<void> validate_size(const Request& request);
+[[nodiscard]] Result<void> validate_size(const Request& request, const RequestLimits& within = {});
 
 // Holds ranges only (no nested transaction, as in etcd): it is served as a read, not proposed.
 [[nodiscard]] bool is_read_only(const TxnRequest& request) noexcept;

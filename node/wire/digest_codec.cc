@@ -33,7 +33,7 @@ struct PutDigestMessage {
 // A key, or what follows one.
 std::string get_key(Reader& in) {
   const std::string_view key = in.bytes();
-  if (key.size() > limits::request_bytes_max) in.fail();
+  if (key.size() > limits::request_bytes_ceiling) in.fail();
   return std::string(key);
 }
 

@@ -149,10 +149,44 @@ TEST(Command, TooDeepNestingIsRefused) {
 // nothing takes one byte there, and some hundred in memory.
 TEST(Command, MoreOperationsThanATransactionMayHaveAreRefused) {
   TxnRequest txn;
-  txn.success.resize(limits::txn_operations_max);
+  txn.success.resize(limits::txn_operations_ceiling);
   EXPECT_TRUE(decode_request(encode_request(txn)).has_value());
   txn.success.emplace_back();
   EXPECT_EQ(decode_request(encode_request(txn)).error().code, Code::corrupt);
+}
+
+std::uint8_t format_after_round_trip(const Request& request, const auth::Caller* caller = nullptr) {
+  const std::string text = encode_request(request, caller);
+  const Bytes entry = encode_command({}, text);
+  EXPECT_TRUE(decode_command(entry).value().request == request);
+  EXPECT_EQ(decode_traits(text).value().format, entry.view()[0]);
+  return static_cast<std::uint8_t>(entry.view()[0]);
+}
+
+TEST(Command, OnlyWhatOlderReleasesRefuseHasTheLargeFormat) {
+  const auth::Caller caller{.trusted = true};
+  TxnRequest txn;
+  txn.failure.resize(limits::txn_operations_max);
+  EXPECT_EQ(format_after_round_trip(txn), command_format_first);
+  std::string narrow = encode_request(txn);
+  txn.failure.emplace_back();
+  EXPECT_EQ(format_after_round_trip(txn), command_format_large);
+  EXPECT_EQ(format_after_round_trip(txn, &caller), command_format_large);
+  TxnRequest outer;
+  outer.success.push_back({txn});
+  EXPECT_EQ(format_after_round_trip(outer), command_format_large);
+
+  std::string wide = encode_request(txn);
+  std::swap(narrow[0], wide[0]);
+  EXPECT_FALSE(decode_request(narrow).has_value());
+  EXPECT_FALSE(decode_request(wide).has_value());
+
+  PutRequest large = put("k", std::string(limits::request_bytes_max, 'v'));
+  large.value.append(
+      limits::ordinary_entry_bytes_max - command_header_bytes - encode_request(large).size(), 'v');
+  EXPECT_EQ(format_after_round_trip(large), command_format_first);
+  large.value.push_back('v');
+  EXPECT_EQ(format_after_round_trip(large), command_format_large);
 }
 
 TEST(Command, ACutCommandIsDamage) {

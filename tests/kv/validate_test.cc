@@ -86,6 +86,22 @@ TEST(Validate, EachListOfATransactionIsLimitedAndNestingUsesItUp) {
   EXPECT_EQ(error_of(success({{success(full)}})), errors::too_many_operations);
 }
 
+TEST(Validate, TheLimitsAreTheMembersOwn) {
+  const RequestLimits within{.request_bytes = 100, .txn_operations = 1000};
+  EXPECT_EQ(validate_size(put("k", std::string(100, 'v')), within).error(),
+            errors::request_too_large);
+  std::vector<RequestOp> operations(within.txn_operations, RequestOp{get("a")});
+  EXPECT_TRUE(validate(success(operations), within).has_value());
+  operations.push_back({get("a")});
+  EXPECT_EQ(validate(success(operations), within).error(), errors::too_many_operations);
+
+  // No limit admits a depth that the log's decoder refuses.
+  TxnRequest txn;
+  for (std::size_t depth = 1; depth < limits::txn_depth_max; ++depth) txn = success({{txn}});
+  EXPECT_TRUE(validate(txn, within).has_value());
+  EXPECT_EQ(validate(success({{txn}}), within).error(), errors::too_many_operations);
+}
+
 TEST(Validate, OperationsAreCheckedInOrder) {
   TxnRequest txn = success({{put("", "1")}, {RequestOp{}}});
   EXPECT_EQ(error_of(txn), errors::empty_key);

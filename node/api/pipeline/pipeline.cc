@@ -21,6 +21,7 @@ RequestRef request_of(const PendingRequest& pending) {
 }  // namespace
 
 Result<void> Pipeline::check(const RequestRef& request, RequestContext& context) const {
+  context.request_limits = request_limits_;
   const bool enabled = security_.policy != nullptr && security_.policy->enabled();
   context.policy = enabled ? security_.policy->current() : nullptr;
   if (enabled && !context.policy->enabled()) context.policy = nullptr;

@@ -35,8 +35,14 @@ class Pipeline {
   // The backend outlives the pipeline.
   explicit Pipeline(Backend& backend, std::vector<Stage> stages = standard_stages())
       : backend_(backend), stages_(std::move(stages)) {}
-  Pipeline(Backend& backend, const Security& security)
-      : backend_(backend), security_(security), stages_(standard_stages(security)) {}
+  Pipeline(Backend& backend, const Security& security, const RequestLimits& request_limits = {})
+      : backend_(backend),
+        security_(security),
+        request_limits_(request_limits),
+        stages_(standard_stages(security)) {
+    ASPEN_ASSERT(request_limits.request_bytes <= limits::request_bytes_ceiling);
+    ASPEN_ASSERT(request_limits.txn_operations <= limits::txn_operations_ceiling);
+  }
 
   // `done` is a Done<R::Response>.
   template <class R, class Callback>
@@ -71,6 +77,7 @@ class Pipeline {
 
   [[nodiscard]] Instant latest_deadline() const { return backend_.latest_deadline(); }
   [[nodiscard]] Health health() const { return backend_.health(); }
+  [[nodiscard]] const RequestLimits& request_limits() const noexcept { return request_limits_; }
 
  private:
   [[nodiscard]] Result<void> check(const RequestRef& request, RequestContext& context) const;
@@ -82,6 +89,7 @@ class Pipeline {
 
   Backend& backend_;
   const Security security_{};
+  const RequestLimits request_limits_{};
   const std::vector<Stage> stages_;
 };
 

@@ -152,12 +152,24 @@ void ReplicaBackend::propose(const kv::Request& request, const RequestContext& c
   const auth::Caller* caller = nullptr;
   if (context.policy != nullptr) {
     caller = context.principal.caller != nullptr ? context.principal.caller.get() : &node;
-    traits.format = std::max(traits.format, kv::command_format_auth);
   }
   const std::string encoded = kv::encode_request(request, caller);
   // Very many tiny operations take more space in a log entry than in etcd's encoding.
-  if (encoded.size() + kv::command_header_bytes > limits::entry_bytes_max) {
+  const std::size_t bytes_max =
+      context.request_limits.request_bytes + limits::entry_header_bytes_max;
+  if (encoded.size() + kv::command_header_bytes > bytes_max) {
     return done(tl::unexpected<Error>(kv::errors::request_too_large));
+  }
+  traits.format = kv::command_format_of(encoded);
+  if (traits.format == kv::command_format_large) {
+    done = [done = std::move(done)](Result<Reply<kv::Response>>&& reply) {
+      if (!reply && reply.error() == kv::errors::not_capable) {
+        reply = fail(Code::failed_precondition,
+                     "etcdserver: a member of an older release accepts at most 1.5 MiB and 128 "
+                     "operations in a request: upgrade all members first");
+      }
+      done(std::move(reply));
+    };
   }
   const auto* compact = std::get_if<kv::CompactRequest>(&request);
   const bool physical = compact != nullptr && compact->physical;

@@ -12,6 +12,7 @@
 
 #include "node/auth/policy.h"
 #include "node/base/error.h"
+#include "node/base/request_limits.h"
 #include "node/base/time.h"
 #include "node/port/client_info.h"
 
@@ -64,6 +65,7 @@ struct RequestContext {
   Principal principal{};
 
   // Set by the pipeline.
+  RequestLimits request_limits{};
   auth::PolicyPtr policy{};                       // null while auth is disabled
   ConnectionLogin* connection = nullptr;          // during Pipeline::start_call()
   bool refreshed = false;                         // see Pipeline::refresh()

@@ -14,13 +14,14 @@
 namespace aspen::pipeline {
 namespace {
 
-Result<void> validate_command(const kv::Request& request) {
-  if (auto valid = kv::validate(request); !valid) return valid;
-  // As in etcd, only what enters the log has a size limit.
+Result<void> validate_command(const kv::Request& request, const RequestLimits& within) {
   const auto* txn = std::get_if<kv::TxnRequest>(&request);
+  Result<void> valid = txn != nullptr ? kv::validate(*txn, within) : kv::validate(request);
+  if (!valid) return valid;
+  // As in etcd, only what enters the log has a size limit.
   const bool read = std::holds_alternative<kv::RangeRequest>(request) ||
                     (txn != nullptr && kv::is_read_only(*txn));
-  return read ? Result<void>() : kv::validate_size(request);
+  return read ? Result<void>() : kv::validate_size(request, within);
 }
 
 Result<void> validate_change(const membership::Change& change) {
@@ -82,8 +83,10 @@ Result<void> admit_client(const RequestRef& request, const RequestContext& conte
 
 }  // namespace
 
-Result<void> validate(const RequestRef& request, RequestContext&) {
-  if (const auto* command = request_as<kv::Request>(request)) return validate_command(*command);
+Result<void> validate(const RequestRef& request, RequestContext& context) {
+  if (const auto* command = request_as<kv::Request>(request)) {
+    return validate_command(*command, context.request_limits);
+  }
   if (const auto* whole = request_as<EncodedRange>(request)) return kv::validate(whole->range);
   if (const auto* part = request_as<RangePart>(request)) return validate_streamed(part->range);
   if (const auto* change = request_as<ChangeMembers>(request)) {

@@ -32,6 +32,10 @@ class CallHandler : public net::http::RequestHandler, protected CallTransport {
   [[nodiscard]] bool bidirectional() const noexcept {
     return route_ != nullptr && route_->operation.shape == pipeline::Shape::bidi;
   }
+  [[nodiscard]] std::size_t message_bytes_max() const noexcept {
+    if (route_ == nullptr) return limits::grpc_message_bytes_max;
+    return route_->shared.pipeline.request_limits().request_bytes + limits::grpc_overhead_bytes;
+  }
   // Sets the deadline. False if grpc-timeout is malformed.
   [[nodiscard]] bool read_timeout();
   void start_call(std::string_view request);

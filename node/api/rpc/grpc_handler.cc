@@ -46,9 +46,9 @@ std::optional<Status> GrpcHandler::check_headers() {
   }
   if (route_ == nullptr) return Status{StatusCode::unimplemented, ""};
   const std::string_view encoding = headers_.find("grpc-encoding").value_or("identity");
-  if (encoding == "gzip") {
-    reader_ = MessageReader(Encoding::gzip);
-  } else if (encoding != "identity") {
+  const bool gzip = encoding == "gzip";
+  reader_ = MessageReader(gzip ? Encoding::gzip : Encoding::identity, message_bytes_max());
+  if (!gzip && encoding != "identity") {
     return Status{StatusCode::unimplemented,
                   "grpc-encoding " + std::string(encoding) + " is not supported",
                   {{"grpc-accept-encoding", "identity,gzip"}}};

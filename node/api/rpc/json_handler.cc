@@ -48,7 +48,7 @@ void JsonHandler::on_body(std::string_view bytes) {
   if (parsed_bytes_ > input_.size() / 2) input_.erase(0, std::exchange(parsed_bytes_, 0));
   input_.append(bytes);
   count_held();
-  if (input_.size() > json_request_bytes_max) {
+  if (input_.size() > json_request_bytes_max(message_bytes_max())) {
     return reject_early({StatusCode::resource_exhausted, "etcdserver: request is too large"});
   }
   if (held_.over_budget()) return reject_early(out_of_memory());
@@ -58,7 +58,9 @@ void JsonHandler::on_body(std::string_view bytes) {
 // The response waits for the rest of a rejected request, up to the size of a valid one.
 void JsonHandler::discard(std::size_t bytes) {
   discarded_bytes_ += bytes;
-  if (discarded_bytes_ > json_request_bytes_max && !std::exchange(respond_early_, true)) notify_();
+  if (discarded_bytes_ > json_request_bytes_max(message_bytes_max()) &&
+      !std::exchange(respond_early_, true))
+    notify_();
 }
 
 void JsonHandler::on_request_end() {

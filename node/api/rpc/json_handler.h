@@ -19,8 +19,9 @@
 namespace aspen::rpc {
 
 // The largest message in base64, and its field names.
-inline constexpr std::size_t json_request_bytes_max =
-    limits::grpc_message_bytes_max / 3 * 4 + std::size_t{64} * 1024;
+constexpr std::size_t json_request_bytes_max(std::size_t message_bytes_max) {
+  return message_bytes_max / 3 * 4 + std::size_t{64} * 1024;
+}
 
 class JsonHandler final : public CallHandler {
  public:

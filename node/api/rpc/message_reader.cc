@@ -5,15 +5,14 @@
 #include <algorithm>
 
 #include "node/base/assert.h"
-#include "node/base/limits.h"
 
 namespace aspen::rpc {
 namespace {
 
-Status too_large(std::size_t bytes) {
+Status too_large(std::size_t bytes, std::size_t bytes_max) {
   return {StatusCode::resource_exhausted, "Received message larger than max (" +
                                               std::to_string(bytes) + " vs. " +
-                                              std::to_string(limits::grpc_message_bytes_max) + ")"};
+                                              std::to_string(bytes_max) + ")"};
 }
 
 }  // namespace
@@ -40,7 +39,7 @@ std::optional<Status> MessageReader::refusal() const {
   if (flag == 1 && encoding_ == Encoding::identity) {
     return Status{StatusCode::internal, "compressed message without grpc-encoding"};
   }
-  if (length() > limits::grpc_message_bytes_max) return too_large(length());
+  if (length() > bytes_max_) return too_large(length(), bytes_max_);
   return std::nullopt;
 }
 
@@ -71,7 +70,7 @@ bool MessageReader::unpack(std::string_view packed) {
   stream.avail_in = static_cast<uInt>(packed.size());
   int result = Z_OK;
   unpacked_.clear();
-  while (result == Z_OK && unpacked_.size() <= limits::grpc_message_bytes_max) {
+  while (result == Z_OK && unpacked_.size() <= bytes_max_) {
     const std::size_t before = unpacked_.size();
     unpacked_.resize(std::max(first_bytes, 2 * before));
     stream.next_out = reinterpret_cast<Bytef*>(unpacked_.data() + before);
@@ -80,8 +79,8 @@ bool MessageReader::unpack(std::string_view packed) {
     unpacked_.erase(unpacked_.size() - stream.avail_out);
   }
   ::inflateEnd(&stream);
-  if (unpacked_.size() > limits::grpc_message_bytes_max) {
-    damaged_ = too_large(unpacked_.size());
+  if (unpacked_.size() > bytes_max_) {
+    damaged_ = too_large(unpacked_.size(), bytes_max_);
   } else if (result != Z_STREAM_END) {
     damaged_ = {StatusCode::internal, "the compressed message is corrupt"};
   }

@@ -1,8 +1,8 @@
 // Splits the body of a gRPC request into its messages: each follows a flag and its length, and may
 // be compressed.
 //
-// Thread: one at a time. Bound: limits::grpc_message_bytes_max for a message, also unpacked; of
-// what follows it, what its owner appends.
+// Thread: one at a time. Bound: `bytes_max` for a message, also unpacked; of what follows it,
+// what its owner appends.
 #pragma once
 
 #include <cstddef>
@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "node/api/rpc/status.h"
+#include "node/base/limits.h"
 
 namespace aspen::rpc {
 
@@ -21,7 +22,9 @@ enum class Encoding : std::uint8_t { identity, gzip };
 
 class MessageReader {
  public:
-  explicit MessageReader(Encoding encoding = Encoding::identity) : encoding_(encoding) {}
+  explicit MessageReader(Encoding encoding = Encoding::identity,
+                         std::size_t bytes_max = limits::grpc_message_bytes_max)
+      : encoding_(encoding), bytes_max_(bytes_max) {}
 
   void append(std::string_view bytes);
   // Why the bytes cannot become a message; told as soon as its length is known.
@@ -36,6 +39,7 @@ class MessageReader {
   [[nodiscard]] bool unpack(std::string_view packed);
 
   Encoding encoding_;
+  std::size_t bytes_max_;
   std::string bytes_;
   std::size_t read_bytes_ = 0;  // of them
   std::string unpacked_;

@@ -21,6 +21,13 @@ Result<void> Admission::admit(const kv::CommandTraits& traits, std::uint64_t siz
   return {};
 }
 
+bool Admission::too_large_for_a_member(const kv::CommandTraits& traits) const noexcept {
+  ASPEN_ASSERT(parts_.consensus.core.has_value());
+  return traits.format == kv::command_format_large &&
+         parts_.formats.support(parts_.consensus.core->config(), parts_.place.identity.self.id,
+                                traits.format) == PeerFormats::Support::missing;
+}
+
 std::optional<Code> Admission::leader_refusal(const kv::CommandTraits& traits) const noexcept {
   ASPEN_ASSERT(parts_.consensus.leads());
   if (traits.uses_lease_clock && !parts_.leases.rules()) return Code::unavailable;
@@ -31,6 +38,12 @@ std::optional<Code> Admission::leader_refusal(const kv::CommandTraits& traits) c
       parts_.leases.in_use() ? kv::command_format_leases : kv::command_format_first;
   if (parts_.policy.in_use()) proven = kv::command_format_auth;
   if (traits.format <= proven) return std::nullopt;
+  // Large requests must not depend on every member being up. An operator has raised the limit for
+  // them, and an older member that returns cannot diverge: it stays behind that entry until it is
+  // upgraded.
+  if (traits.format == kv::command_format_large) {
+    return too_large_for_a_member(traits) ? std::optional(Code::unsupported) : std::nullopt;
+  }
   const PeerFormats::Support support = parts_.formats.support(
       parts_.consensus.core->config(), parts_.place.identity.self.id, traits.format);
   if (support == PeerFormats::Support::all) return std::nullopt;

@@ -45,6 +45,8 @@ class Admission {
   // On the leader, before each attempt to propose: the members may have changed since admit().
   // `unavailable`: try again later; `unsupported`: a member lacks the command's format.
   [[nodiscard]] std::optional<Code> leader_refusal(const kv::CommandTraits& traits) const noexcept;
+  // The command is beyond the default limits, and a member is known to be of an older release.
+  [[nodiscard]] bool too_large_for_a_member(const kv::CommandTraits& traits) const noexcept;
   [[nodiscard]] bool auth_enabled() const noexcept { return parts_.policy.enabled(); }
 
  private:

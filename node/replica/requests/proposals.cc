@@ -94,6 +94,9 @@ void Proposals::route(std::uint64_t sequence) noexcept {
     request->given = soft.term;
     propose(request_id(RequestKind::own, sequence), {consensus.boot, sequence},
             request->what.request, request->what.traits);
+  } else if (parts_.admission.too_large_for_a_member(request->what.traits)) {
+    // An older leader would close the link instead of refusing it.
+    fail(std::move(*own_.take(sequence)), kv::errors::not_capable);
   } else if (soft.leader.value != 0) {
     request->given = soft.term;
     consensus.cast(

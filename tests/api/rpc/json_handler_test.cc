@@ -245,7 +245,7 @@ TEST_F(JsonOverHttp1, ALargeRequestIsTakenAndOneBeyondTheLimitIsNot) {
   ASSERT_TRUE(support::eventually([&] { return (heard += this->heard()).size() > go_on.size(); }));
   EXPECT_EQ(heard, go_on + answer("200 OK", range_answer()));
   heard = ask("POST /v3/kv/range HTTP/1.1\r\nContent-Length: 99000000\r\n\r\n" +
-              std::string(rpc::json_request_bytes_max + 1, ' '));
+              std::string(rpc::json_request_bytes_max(limits::grpc_message_bytes_max) + 1, ' '));
   EXPECT_TRUE(heard.starts_with("HTTP/1.1 429 Too Many Requests\r\n")) << heard;
   EXPECT_TRUE(session->over());
 }

@@ -293,6 +293,22 @@ TEST_F(ProposalsTest, AFollowerReportsTheLeadersRefusalOfAFutureFormatAsNotCapab
   }
 }
 
+TEST_F(AdmissionTest, ALargeCommandIsRefusedOnlyForAMemberKnownToBeOlder) {
+  traits_ = kv::CommandTraits{.format = kv::command_format_large};
+  expect_both(Code::ok);
+  formats_.linked(NodeId(3), kv::command_format_auth);
+  EXPECT_EQ(put().error(), kv::errors::not_capable.what);
+  EXPECT_EQ(remote(), Code::unsupported);
+}
+
+TEST_F(ProposalsTest, ALargeCommandIsNotSentToAnOlderLeader) {
+  traits_ = kv::CommandTraits{.format = kv::command_format_large};
+  pieces_.follow(2, 5);
+  formats_.linked(NodeId(2), kv::command_format_auth);
+  EXPECT_EQ(put().error(), kv::errors::not_capable.what);
+  EXPECT_TRUE(pieces_.take_casts().empty());
+}
+
 TEST_F(AdmissionTest, ACommandNeedsOnlyItsOwnFormat) {
   use(kv::EraseRequest{"k", ""});
   for (const std::uint64_t n : {2U, 3U}) formats_.linked(NodeId(n), 2);
