@@ -7,6 +7,7 @@
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/net/tls/pem.h"
+#include "node/net/tls/policy.h"
 #include "node/net/tls/tls_context.h"
 
 namespace aspen::net::http {
@@ -41,14 +42,12 @@ Result<tls::SslContextPtr> make_context(const Certificates& certificates, bool m
   SSL_CTX* context = made.get();
   if (!tls::use_own_certificate(context, certificates) ||
       (mutual && !ask_clients(context, certificates.ca)) ||
-      // HTTP/2 forbids the others of TLS 1.2.
-      ::SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1) {
+      !tls::restrict_peers(context, certificates) ||
+      !tls::restrict_protocol(context, certificates.policy)) {
     const unsigned long why = ::ERR_peek_error();
     ::ERR_clear_error();
     return fail(Code::invalid_argument, "tls: certificate, key or CA cannot be used", why);
   }
-  const long lowest = SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
-  ASPEN_ASSERT(lowest == 1);
   SSL_CTX_set_max_cert_list(context, limits::tls_chain_bytes_max);
   ::SSL_CTX_set_options(
       context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE);
@@ -110,17 +109,21 @@ std::string explain_handshake_failure() {
   switch (reason) {
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
       return "a client was refused: its certificate is not signed by a CA in --client-tls-ca, has "
-             "expired, or lacks the clientAuth extended key usage: issue a new client certificate";
+             "expired, is revoked, has no allowed name, or lacks the clientAuth extended key "
+             "usage: issue a new client certificate";
+    case SSL_R_NO_SHARED_CIPHER:
+      return "a client was refused: it offers none of the allowed cipher suites";
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
       return "a client was refused: it sent no certificate, but --client-tls-ca requires one";
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_HTTP_REQUEST:
     case SSL_R_HTTPS_PROXY_REQUEST:
-    case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_UNKNOWN_PROTOCOL:
     case SSL_R_BAD_RECORD_TYPE:
     case SSL_R_PACKET_LENGTH_TOO_LONG:
       return "a client was refused: it does not use TLS 1.2 or newer: connect with https://";
+    case SSL_R_UNSUPPORTED_PROTOCOL:
+      return "a client was refused: it does not use TLS 1.2 or newer, or not an allowed version";
     case SSL_R_NO_APPLICATION_PROTOCOL:
       return "a client was refused: it supports neither HTTP/2 nor HTTP/1.1";
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:

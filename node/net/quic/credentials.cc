@@ -79,6 +79,10 @@ std::shared_ptr<const Credentials> Credentials::of_key(const NodeKey& key) {
 
 Result<std::shared_ptr<const Credentials>> Credentials::of_certificates(
     const Certificates& certificates) {
+  if (certificates.policy.unverified) {
+    return fail(Code::invalid_argument,
+                "quic: certificates must be verified: use node keys instead");
+  }
   Result<std::unique_ptr<tls::ChainCheck>> check = tls::ChainCheck::create(certificates);
   if (!check) return tl::unexpected(check.error());
   const std::shared_ptr<Credentials> credentials(new Credentials());

@@ -184,6 +184,8 @@ Checked<AcceptedCertificates> check(const Certificates& files, const Certificate
     certificates.ca = pem_of(*trusted);
     certificates.ca_file = checksum64(files.ca);
   }
+  // The rest of the policy concerns the other side.
+  certificates.policy.unverified = files.policy.unverified;
   const std::string wrong = use == CertificateUse::peer ? try_as_nodes(certificates, now)
                                                         : try_as_server(certificates, now);
   if (!wrong.empty()) return fault(Code::invalid_argument, cert_file.name, wrong);

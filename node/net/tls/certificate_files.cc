@@ -6,6 +6,8 @@
 
 #include "node/base/assert.h"
 #include "node/crypto/sha256.h"
+#include "node/net/tls/pem.h"
+#include "node/net/tls/policy.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::net::tls {
@@ -26,7 +28,8 @@ std::shared_ptr<Certificates> keep(Certificates certificates) {
 
 Digest digest_of(const Certificates& certificates) {
   std::string parts;
-  for (const std::string* part : {&certificates.chain, &certificates.key, &certificates.ca}) {
+  for (const std::string* part :
+       {&certificates.chain, &certificates.key, &certificates.ca, &certificates.crl}) {
     parts += crypto::view(crypto::sha256(*part));
   }
   return crypto::sha256(parts);
@@ -40,6 +43,22 @@ std::string listed(const std::vector<std::string>& names) {
 
 std::vector<std::pair<std::string, std::string>> labels(CertificateUse use) {
   return {{"use", std::string(name_of(use))}};
+}
+
+// Null if the options can be enforced. None of them may be silently without effect.
+const char* unenforceable(const FileCertificates::Options& options) {
+  const TlsPolicy& policy = options.policy;
+  const bool restricts = !options.crl_file.empty() || !policy.allowed_common_names.empty() ||
+                         !policy.allowed_hostnames.empty();
+  if (restricts && (options.paths.ca.empty() || policy.unverified)) {
+    return "a revocation list, allowed common names and allowed host names need a trusted CA";
+  }
+  if (options.use == CertificateUse::peer) return nullptr;
+  if (policy.unverified) return "client certificates are always verified";
+  const SslContextPtr context(::SSL_CTX_new(::TLS_server_method()));
+  ASPEN_ASSERT(context != nullptr);
+  if (restrict_protocol(context.get(), policy)) return nullptr;
+  return "no TLS version is left: allow TLS 1.3, or TLS 1.2 with one of its cipher suites";
 }
 
 }  // namespace
@@ -64,11 +83,13 @@ FileCertificates::~FileCertificates() {
 }
 
 Checked<std::unique_ptr<FileCertificates>> FileCertificates::load(Options options, Ports ports) {
+  if (const char* wrong = unenforceable(options)) {
+    return fault(Code::invalid_argument, std::string(name_of(options.use)) + " TLS", wrong);
+  }
   std::unique_ptr<FileCertificates> files(new FileCertificates(std::move(options), ports));
   Read read = files->read();
   if (!read.certificates) return tl::unexpected(read.certificates.error());
-  Checked<AcceptedCertificates> accepted =
-      check(**read.certificates, files->options_.paths, files->options_.use, ports.clock.wall());
+  Checked<AcceptedCertificates> accepted = files->accept(**read.certificates);
   if (!accepted) return tl::unexpected(accepted.error());
   files->judged_ = files->seen_ = read.digest;
   files->adopt(std::move(*accepted));
@@ -96,6 +117,7 @@ void FileCertificates::run(const std::stop_token& stop) {
 
 FileCertificates::Read FileCertificates::read() const {
   const std::shared_ptr<Certificates> certificates = keep({});
+  certificates->policy = options_.policy;
   struct Part {
     std::string_view flag;
     const std::string& path;
@@ -103,7 +125,8 @@ FileCertificates::Read FileCertificates::read() const {
   };
   for (const Part& part : {Part{"cert", options_.paths.cert, certificates->chain},
                            Part{"key", options_.paths.key, certificates->key},
-                           Part{"ca", options_.paths.ca, certificates->ca}}) {
+                           Part{"ca", options_.paths.ca, certificates->ca},
+                           Part{"crl", options_.crl_file, certificates->crl}}) {
     if (part.path.empty()) continue;
     Checked<std::string> text = read_certificate_file(flag_of(options_.use, part.flag), part.path);
     if (!text) {
@@ -153,9 +176,21 @@ void FileCertificates::poll() {
   if (listener_) listener_();
 }
 
+Checked<AcceptedCertificates> FileCertificates::accept(const Certificates& read) const {
+  if (!options_.crl_file.empty() && parse_crls(read.crl).empty()) {
+    return fault(Code::invalid_argument, flag_of(options_.use, "crl") + " " + options_.crl_file,
+                 "expected certificate revocation lists in PEM or DER");
+  }
+  auto accepted = check(read, options_.paths, options_.use, ports_.clock.wall());
+  if (!accepted) return accepted;
+  accepted->certificates.crl = read.crl;
+  accepted->certificates.policy = read.policy;
+  return accepted;
+}
+
 // As at the start, and that it goes on naming this node.
 Checked<AcceptedCertificates> FileCertificates::judge(const Certificates& read) const {
-  auto accepted = check(read, options_.paths, options_.use, ports_.clock.wall());
+  auto accepted = accept(read);
   if (!accepted || names_one_of(accepted->certificates, options_.names)) return accepted;
   if (!names_one_of(*current(), options_.names)) return accepted;
   return fault(Code::invalid_argument, flag_of(options_.use, "cert") + " " + options_.paths.cert,

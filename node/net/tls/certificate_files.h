@@ -37,6 +37,8 @@ class FileCertificates final : public CertificateSource {
     // Others look for one of these in the certificate. None in it: a warning at the start; a
     // renewal that gives up the last one is refused. Empty: nothing is known.
     std::vector<std::string> names{};
+    std::string crl_file{};  // read again like the others; empty: none
+    TlsPolicy policy{};
   };
   // All outlive the object.
   struct Ports {
@@ -45,8 +47,8 @@ class FileCertificates final : public CertificateSource {
     Telemetry& telemetry;
   };
 
-  // Blocks on the files. Possible errors: those of read_certificate_file() and
-  // check().
+  // Blocks on the files. Possible errors: those of read_certificate_file() and check(),
+  // invalid_argument (no list in crl_file, a policy that cannot be enforced).
   [[nodiscard]] static Checked<std::unique_ptr<FileCertificates>> load(Options options,
                                                                        Ports ports);
   ~FileCertificates() override;
@@ -69,6 +71,7 @@ class FileCertificates final : public CertificateSource {
   [[nodiscard]] Read read() const;
   void adopt(AcceptedCertificates accepted);
   void warn_of_expiry();
+  [[nodiscard]] Checked<AcceptedCertificates> accept(const Certificates& read) const;
   [[nodiscard]] Checked<AcceptedCertificates> judge(const Certificates& read) const;
   void run(const std::stop_token& stop);
 

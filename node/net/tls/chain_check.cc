@@ -67,6 +67,8 @@ std::uint8_t alert_for(long verify_result) noexcept {
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
       return SSL_AD_UNKNOWN_CA;
+    case X509_V_ERR_CERT_REVOKED:
+      return SSL_AD_CERTIFICATE_REVOKED;
     default:
       return SSL_AD_BAD_CERTIFICATE;
   }

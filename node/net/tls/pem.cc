@@ -225,4 +225,25 @@ KeyPtr parse_key(std::string_view content) {
   return parsed.keys.empty() ? nullptr : std::move(parsed.keys.front());
 }
 
+std::vector<CrlPtr> parse_crls(std::string_view content) {
+  std::vector<CrlPtr> lists;
+  if (is_der(content)) {
+    const auto* rest = reinterpret_cast<const unsigned char*>(content.data());
+    const auto* const end = rest + content.size();
+    do {
+      lists.emplace_back(::d2i_X509_CRL(nullptr, &rest, end - rest));
+    } while (lists.back() != nullptr && rest < end && *rest == '\x30');
+    ::ERR_clear_error();
+  } else {
+    const std::string decoded = decode_written_text(content).value_or("");
+    std::string_view text = decoded;
+    for (Block block = take_block(text); !block.label.empty(); block = take_block(text)) {
+      if (block.label != PEM_STRING_X509_CRL) continue;
+      lists.push_back(decode_der<CrlPtr, &::d2i_X509_CRL>(der_of(block)));
+    }
+  }
+  if (std::ranges::any_of(lists, [](const CrlPtr& list) { return list == nullptr; })) lists.clear();
+  return lists;
+}
+
 }  // namespace aspen::net::tls

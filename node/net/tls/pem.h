@@ -5,6 +5,7 @@
 // Any thread; nothing blocks.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,8 @@
 #include "node/net/tls/openssl.h"
 
 namespace aspen::net::tls {
+
+using CrlPtr = std::unique_ptr<X509_CRL, FreedBy<&::X509_CRL_free>>;
 
 struct PemContent {
   Chain certificates;  // in the file's order; empty if one of them is damaged
@@ -32,5 +35,7 @@ struct PemContent {
 [[nodiscard]] Chain parse_chain(std::string_view content);
 // The first key in it. Null if there is none. An encrypted key is none.
 [[nodiscard]] KeyPtr parse_key(std::string_view content);
+// The certificate revocation lists in it; empty if there is none or one is damaged.
+[[nodiscard]] std::vector<CrlPtr> parse_crls(std::string_view content);
 
 }  // namespace aspen::net::tls

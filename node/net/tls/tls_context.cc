@@ -9,6 +9,7 @@
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/net/tls/pem.h"
+#include "node/net/tls/policy.h"
 
 namespace aspen::net::tls {
 
@@ -28,7 +29,8 @@ bool use_authorities(SSL_CTX* context, const Certificates& certificates) {
   for (const CertificatePtr& authority : authorities) {
     if (::X509_STORE_add_cert(store, authority.get()) != 1) return false;
   }
-  return !authorities.empty();
+  return (!authorities.empty() || certificates.policy.unverified) &&
+         restrict_peers(context, certificates);
 }
 
 Error unauthenticated(const char* what, long detail) {
@@ -43,6 +45,8 @@ const char* refusal_of(int reason) {
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
       return "tls: the peer rejected this node's certificate: add the issuing CA to the peer's "
              "--peer-tls-ca";
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
+      return "tls: the peer rejected this node's certificate as revoked: replace it";
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
@@ -101,6 +105,11 @@ Error chain_error(long result) {
           "tls: the peer's certificate is signed by an unknown authority: its CA is not in "
           "--peer-tls-ca",
           result);
+    case X509_V_ERR_CERT_REVOKED:
+      return unauthenticated("tls: the peer's certificate, or its CA, is revoked", result);
+    case X509_V_ERR_CERT_REJECTED:
+      return unauthenticated("tls: the peer's certificate has no allowed common name or host name",
+                             result);
     case X509_V_ERR_INVALID_PURPOSE:
       return unauthenticated(
           "tls: the peer's certificate has the wrong extended key usage: it must allow both "

@@ -9,6 +9,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/net/tls/policy.h"
 #include "node/net/tls/tls_context.h"
 #include "node/net/tls/tls_transport.h"
 
@@ -68,24 +69,14 @@ std::string text_of(const GENERAL_NAME* name) {
 
 }  // namespace
 
-CertifiedIdentity::CertifiedIdentity(CertificatePtr certificate, std::string binding)
-    : certificate_(std::move(certificate)), binding_(std::move(binding)) {
+CertifiedIdentity::CertifiedIdentity(CertificatePtr certificate, std::string binding, bool verified)
+    : certificate_(std::move(certificate)), binding_(std::move(binding)), verified_(verified) {
   ASPEN_ASSERT(certificate_ != nullptr);
   ASPEN_ASSERT(binding_.size() == binding_bytes);
 }
 
 bool CertifiedIdentity::names(std::string_view name) const {
-  if (name.ends_with('.')) name.remove_suffix(1);
-  // A leading dot would ask for any name of that domain.
-  if (name.empty() || name.starts_with('.') || name.find('\0') != std::string_view::npos) {
-    return false;
-  }
-  const std::string text(name);
-  if (::X509_check_ip_asc(certificate_.get(), text.c_str(), 0) == 1) return true;
-  constexpr unsigned int flags = X509_CHECK_FLAG_NEVER_CHECK_SUBJECT |
-                                 X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS |
-                                 X509_CHECK_FLAG_SINGLE_LABEL_SUBDOMAINS;
-  return ::X509_check_host(certificate_.get(), text.data(), text.size(), flags, nullptr) == 1;
+  return !verified_ || is_for_host(certificate_.get(), name);
 }
 
 std::string CertifiedIdentity::describe() const {
@@ -238,7 +229,8 @@ void TlsStream::on_shaken() {
   ASPEN_ASSERT(certificate != nullptr);
   ASPEN_ASSERT(::SSL_get_verify_result(ssl_.get()) == X509_V_OK);
   ASPEN_ASSERT(bound == 1);
-  identity_.emplace(std::move(certificate), std::move(binding));
+  identity_.emplace(std::move(certificate), std::move(binding),
+                    verifies_peers(::SSL_get_SSL_CTX(ssl_.get())));
   state_ = State::open;
 }
 

@@ -31,15 +31,16 @@ inline constexpr std::size_t binding_bytes = 32;
 // The other side's certificate, and what binds a proof to this stream (RFC 9266, binding_bytes).
 class CertifiedIdentity final : public StreamIdentity {
  public:
-  CertifiedIdentity(CertificatePtr certificate, std::string binding);
+  CertifiedIdentity(CertificatePtr certificate, std::string binding, bool verified = true);
   [[nodiscard]] const std::string& binding() const override { return binding_; }
-  // By subject alternative names alone; a wildcard stands for one label.
+  // As is_for_host(). A certificate that was not verified contradicts no name.
   [[nodiscard]] bool names(std::string_view name) const override;
   [[nodiscard]] std::string describe() const override;
 
  private:
   CertificatePtr certificate_;
   std::string binding_;
+  bool verified_;
 };
 
 class TlsStream final : public Stream, public StreamSink {

@@ -1,0 +1,174 @@
+#include "node/net/tls/policy.h"
+
+#include <openssl/err.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "node/base/assert.h"
+#include "node/net/tls/pem.h"
+
+namespace aspen::net::tls {
+namespace {
+
+// Go's crypto/tls names and OpenSSL's. Those that HTTP/2 allows come first.
+constexpr std::pair<std::string_view, std::string_view> cipher_suites[] = {
+    {"TLS_AES_128_GCM_SHA256", "TLS_AES_128_GCM_SHA256"},
+    {"TLS_AES_256_GCM_SHA384", "TLS_AES_256_GCM_SHA384"},
+    {"TLS_CHACHA20_POLY1305_SHA256", "TLS_CHACHA20_POLY1305_SHA256"},
+    {"TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256", "ECDHE-ECDSA-AES128-GCM-SHA256"},
+    {"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "ECDHE-RSA-AES128-GCM-SHA256"},
+    {"TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384", "ECDHE-ECDSA-AES256-GCM-SHA384"},
+    {"TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384", "ECDHE-RSA-AES256-GCM-SHA384"},
+    {"TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256", "ECDHE-ECDSA-CHACHA20-POLY1305"},
+    {"TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305", "ECDHE-ECDSA-CHACHA20-POLY1305"},
+    {"TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256", "ECDHE-RSA-CHACHA20-POLY1305"},
+    {"TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305", "ECDHE-RSA-CHACHA20-POLY1305"},
+    {"TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256", "ECDHE-ECDSA-AES128-SHA256"},
+    {"TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256", "ECDHE-RSA-AES128-SHA256"},
+    {"TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA", "ECDHE-ECDSA-AES128-SHA"},
+    {"TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA", "ECDHE-RSA-AES128-SHA"},
+    {"TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA", "ECDHE-ECDSA-AES256-SHA"},
+    {"TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA", "ECDHE-RSA-AES256-SHA"},
+    {"TLS_RSA_WITH_AES_128_GCM_SHA256", "AES128-GCM-SHA256"},
+    {"TLS_RSA_WITH_AES_256_GCM_SHA384", "AES256-GCM-SHA384"},
+    {"TLS_RSA_WITH_AES_128_CBC_SHA256", "AES128-SHA256"},
+    {"TLS_RSA_WITH_AES_128_CBC_SHA", "AES128-SHA"},
+    {"TLS_RSA_WITH_AES_256_CBC_SHA", "AES256-SHA"},
+    // OpenSSL is usually built without these, and then skips their names.
+    {"TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA", "ECDHE-RSA-DES-CBC3-SHA"},
+    {"TLS_RSA_WITH_3DES_EDE_CBC_SHA", "DES-CBC3-SHA"},
+    {"TLS_ECDHE_ECDSA_WITH_RC4_128_SHA", "ECDHE-ECDSA-RC4-SHA"},
+    {"TLS_ECDHE_RSA_WITH_RC4_128_SHA", "ECDHE-RSA-RC4-SHA"},
+    {"TLS_RSA_WITH_RC4_128_SHA", "RC4-SHA"},
+};
+// HTTP/2 forbids the others of TLS 1.2.
+constexpr const char* default_cipher_list = "ECDHE+AESGCM:ECDHE+CHACHA20";
+
+// Owned by the context's certificate store, which connections keep alive across a renewal.
+struct PeerRules {
+  TlsPolicy policy;
+  std::vector<CrlPtr> lists;
+};
+
+int rules_index() {
+  const auto release = [](void*, void* rules, CRYPTO_EX_DATA*, int, long, void*) {
+    std::default_delete<PeerRules>()(static_cast<PeerRules*>(rules));
+  };
+  static const int index = X509_STORE_get_ex_new_index(0, nullptr, nullptr, nullptr, release);
+  return index;
+}
+
+const PeerRules* rules_of(const X509_STORE* store) {
+  return static_cast<const PeerRules*>(::X509_STORE_get_ex_data(store, rules_index()));
+}
+
+// The last one, as Go takes it.
+std::string common_name_of(const X509* certificate) {
+  const X509_NAME* subject = ::X509_get_subject_name(certificate);
+  for (int i = ::X509_NAME_entry_count(subject) - 1; i >= 0; --i) {
+    const X509_NAME_ENTRY* entry = ::X509_NAME_get_entry(subject, i);
+    if (::OBJ_obj2nid(::X509_NAME_ENTRY_get_object(entry)) != NID_commonName) continue;
+    unsigned char* text = nullptr;
+    const int size_bytes = ::ASN1_STRING_to_UTF8(&text, ::X509_NAME_ENTRY_get_data(entry));
+    if (size_bytes < 0) return {};
+    std::string name(reinterpret_cast<const char*>(text), static_cast<std::size_t>(size_bytes));
+    OPENSSL_free(text);
+    return name;
+  }
+  return {};
+}
+
+bool has_allowed_name(X509* certificate, const TlsPolicy& policy) {
+  const auto& names = policy.allowed_common_names;
+  if (!names.empty() && std::ranges::count(names, common_name_of(certificate)) == 0) return false;
+  const auto matches = [certificate](const auto& host) { return is_for_host(certificate, host); };
+  return policy.allowed_hostnames.empty() || std::ranges::any_of(policy.allowed_hostnames, matches);
+}
+
+// OpenSSL calls it for each fault that it finds, and for each certificate that it has verified.
+int judge_certificate(int good, X509_STORE_CTX* context) {
+  const PeerRules* rules = rules_of(::X509_STORE_CTX_get0_store(context));
+  ASPEN_ASSERT(rules != nullptr);
+  const auto verdict = [context](int result) {
+    ::X509_STORE_CTX_set_error(context, result);
+    return result == X509_V_OK ? 1 : 0;
+  };
+  if (rules->policy.unverified) return verdict(X509_V_OK);
+  if (good == 0) return 0;
+  X509* certificate = ::X509_STORE_CTX_get_current_cert(context);
+  for (const CrlPtr& list : rules->lists) {
+    if (::X509_CRL_get0_by_cert(list.get(), nullptr, certificate) == 1) {
+      return verdict(X509_V_ERR_CERT_REVOKED);
+    }
+  }
+  const bool own = ::X509_STORE_CTX_get_error_depth(context) == 0;
+  return own && !has_allowed_name(certificate, rules->policy) ? verdict(X509_V_ERR_CERT_REJECTED)
+                                                              : 1;
+}
+
+}  // namespace
+
+Result<std::string> openssl_cipher_list(const std::vector<std::string>& go_names) {
+  for (std::size_t i = 0; i < go_names.size(); ++i) {
+    const auto named = [&name = go_names[i]](const auto& suite) { return suite.first == name; };
+    if (std::ranges::any_of(cipher_suites, named)) continue;
+    return fail(
+        Code::invalid_argument,
+        "unknown cipher suite: expected names such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", i);
+  }
+  std::string list;
+  for (const auto& [go_name, name] : cipher_suites) {
+    if (std::ranges::count(go_names, go_name) > 0)
+      list.append(list.empty() ? "" : ":").append(name);
+  }
+  return list;
+}
+
+bool restrict_protocol(SSL_CTX* context, const TlsPolicy& policy) {
+  const char* list = policy.cipher_list.empty() ? default_cipher_list : policy.cipher_list.c_str();
+  // A list without a suite of TLS 1.2 turns that version off.
+  const bool tls12 = policy.allows_tls12 && ::SSL_CTX_set_cipher_list(context, list) == 1;
+  ::ERR_clear_error();
+  if (!tls12 && !policy.allows_tls13) return false;
+  const long lowest =
+      SSL_CTX_set_min_proto_version(context, tls12 ? TLS1_2_VERSION : TLS1_3_VERSION);
+  const long highest =
+      SSL_CTX_set_max_proto_version(context, policy.allows_tls13 ? TLS1_3_VERSION : TLS1_2_VERSION);
+  ASPEN_ASSERT(lowest == 1 && highest == 1);
+  return true;
+}
+
+bool restrict_peers(SSL_CTX* context, const Certificates& certificates) {
+  auto rules =
+      std::make_unique<PeerRules>(PeerRules{certificates.policy, parse_crls(certificates.crl)});
+  if (rules->lists.empty() != certificates.crl.empty()) return false;
+  X509_STORE* store = ::SSL_CTX_get_cert_store(context);
+  ASPEN_ASSERT(rules_of(store) == nullptr);
+  const int kept = ::X509_STORE_set_ex_data(store, rules_index(), rules.release());
+  ASPEN_ASSERT(kept == 1);
+  ::X509_STORE_set_verify_cb(store, judge_certificate);
+  return true;
+}
+
+bool verifies_peers(const SSL_CTX* context) {
+  const PeerRules* rules = rules_of(::SSL_CTX_get_cert_store(context));
+  return rules == nullptr || !rules->policy.unverified;
+}
+
+bool is_for_host(X509* certificate, std::string_view name) {
+  if (name.ends_with('.')) name.remove_suffix(1);
+  // A leading dot would ask for any name of that domain.
+  if (name.empty() || name.starts_with('.') || name.find('\0') != std::string_view::npos) {
+    return false;
+  }
+  const std::string text(name);
+  if (::X509_check_ip_asc(certificate, text.c_str(), 0) == 1) return true;
+  constexpr unsigned int flags = X509_CHECK_FLAG_NEVER_CHECK_SUBJECT |
+                                 X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS |
+                                 X509_CHECK_FLAG_SINGLE_LABEL_SUBDOMAINS;
+  return ::X509_check_host(certificate, text.data(), text.size(), flags, nullptr) == 1;
+}
+
+}  // namespace aspen::net::tls

@@ -1,0 +1,36 @@
+// Makes OpenSSL enforce a TlsPolicy and certificate revocation lists, for the client port and for
+// links between nodes.
+//
+// Any thread; nothing blocks.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/base/error.h"
+#include "node/net/tls/openssl.h"
+#include "node/port/certificates.h"
+
+namespace aspen::net::tls {
+
+// For TlsPolicy::cipher_list, from the names that etcd's --cipher-suites takes. As in Go, their
+// order means nothing, and the suites of TLS 1.3 cannot be turned off.
+// Possible errors: invalid_argument (detail: the index of the unknown name).
+[[nodiscard]] Result<std::string> openssl_cipher_list(const std::vector<std::string>& go_names);
+
+// Sets the client port's versions and cipher suites. False if no version is left.
+[[nodiscard]] bool restrict_protocol(SSL_CTX* context, const TlsPolicy& policy);
+
+// The context's verification also refuses a revoked certificate (X509_V_ERR_CERT_REVOKED) and one
+// without an allowed name (X509_V_ERR_CERT_REJECTED). As in etcd, a list is trusted like the CA
+// bundle: its signature and its dates are not checked. False if the lists are malformed.
+[[nodiscard]] bool restrict_peers(SSL_CTX* context, const Certificates& certificates);
+
+// False if the context accepts any certificate, whose names then prove nothing.
+[[nodiscard]] bool verifies_peers(const SSL_CTX* context);
+
+// By subject alternative names alone; a wildcard stands for one label.
+[[nodiscard]] bool is_for_host(X509* certificate, std::string_view name);
+
+}  // namespace aspen::net::tls
