@@ -30,6 +30,17 @@ auth::CallerPtr by_certificate(const Security& security, const ClientInfo& clien
   return known.by_certificate;
 }
 
+// etcd refuses a JWT from before any change to users or roles. Here, as with the cluster's own
+// tokens, only a new password or the user's deletion withdraws it.
+Result<Login> bind_to_user(const Login& login, const auth::Policy& policy) {
+  const auth::User* user = policy.user(login.caller->name);
+  if (user == nullptr || user->password_revision > login.auth_revision) {
+    return fail(Code::unauthenticated, "the token's user is unknown, or has a newer password");
+  }
+  const auth::Caller caller{false, user->name, user->password_revision};
+  return Login{std::make_shared<auth::Caller>(caller), login.expires, login.auth_revision};
+}
+
 // A null caller: auth is disabled, so the token is ignored, as in etcd.
 Result<Login> verify_token(const Security& security, std::string_view token,
                            const RequestContext& context) {
@@ -50,7 +61,8 @@ Result<Login> verify_token(const Security& security, std::string_view token,
     return fail(Code::unauthenticated, "the token is malformed, or of an unknown issuer");
   }
   if (context.bearer == nullptr) return tl::unexpected(needs_refresh);
-  return *context.bearer;
+  const Result<Login>& login = *context.bearer;
+  return login && login->auth_revision != 0 ? bind_to_user(*login, *context.policy) : login;
 }
 
 Result<auth::CallerPtr> by_token(const Security& security, const RequestContext& context,
@@ -67,11 +79,13 @@ Result<auth::CallerPtr> by_token(const Security& security, const RequestContext&
     known.token = token;
     known.token_key = context.policy->settings().token_key;
     known.login = std::move(*login);
-    if (context.bearer != nullptr) known.unaudited = "oidc";
+    if (context.bearer != nullptr)
+      known.unaudited = known.login.auth_revision == 0 ? "oidc" : "jwt";
   }
   if (known.login.expires.ns <= now.ns) return fail(Code::unauthenticated, "the token has expired");
   // Like etcd's simple tokens, it stays valid while it is in use: some clients never log in again.
-  if (known.login.caller->password_revision != 0) known.login.expires = now + security.token_ttl;
+  const bool own = known.login.caller->password_revision != 0 && known.login.auth_revision == 0;
+  if (own) known.login.expires = now + security.token_ttl;
   return known.login.caller;
 }
 
@@ -111,7 +125,11 @@ std::string_view without_bearer(std::string_view token) noexcept {
 }
 
 Stage authenticate(const Security& security) {
-  return [security](const RequestRef&, RequestContext& context) -> Result<void> {
+  return [security](const RequestRef& request, RequestContext& context) -> Result<void> {
+    if (!security.password_logins && context.policy != nullptr &&
+        request_as<LogIn>(request) != nullptr) {
+      return fail(Code::failed_precondition, "auth: token signing attempted with verify-only key");
+    }
     Principal::Kind& kind = context.principal.kind;
     if (kind != Principal::Kind::unauthenticated) return {};  // at the start of its call
     if (context.client != nullptr && !context.client->over_control_socket) {

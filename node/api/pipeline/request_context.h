@@ -24,6 +24,7 @@ struct Operation;
 struct Login {
   auth::CallerPtr caller{};
   WallTime expires{};
+  std::uint64_t auth_revision = 0;  // that a JWT in etcd's format was issued at; 0 for other logins
 };
 
 // What a connection has proved before, so that its later calls cost no cryptography. Thread: the

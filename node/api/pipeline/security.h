@@ -79,6 +79,7 @@ struct Security {
   AuditLevel audit_level = AuditLevel::admin;
   Duration token_ttl = std::chrono::hours(1);
   std::string root_common_name{};  // a client certificate with it has all rights
+  bool password_logins = true;
 };
 
 }  // namespace aspen::pipeline
