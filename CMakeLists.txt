@@ -40,7 +40,7 @@ foreach(folder
     node/storage/snapshot node/membership node/wire node/actor node/cluster node/remote
     node/ractor node/replica
     node/platform/posix node/platform/prometheus node/platform/log
-    node/storage/wal node/storage/rocksdb node/storage/data_directory
+    node/storage/wal node/storage/rocksdb node/storage/data_directory node/storage/etcd_files
     node/net/tcp node/net/tls node/net/quic node/net/http node/net/tcp_node
     node/net/tls_node node/net/quic_node node/net/ractor_node
     node/api/pipeline node/api/security node/api/json node/api/rpc node/api/services node/api

@@ -38,10 +38,12 @@ Result<void> must_be_empty(FileSystem& files, const std::string& directory) {
   return fail(Code::already_exists, "the data directory is not empty");
 }
 
-// A failed attempt leaves the directory as it was, so that the next one may begin.
+// A failed attempt leaves the directory as it was, so that the next one may begin. The mark goes
+// last: without it, what a kill leaves would not be cleared.
 void make_empty(FileSystem& files, const std::string& directory) {
   const auto names = files.list(directory).value_or(std::vector<std::string>());
   for (const std::string& name : names) {
+    if (name == restoring_file) continue;
     ASPEN_MAYBE(files.remove(directory + "/" + name).has_value());
   }
   const auto folders = files.list_directories(directory).value_or(std::vector<std::string>());
@@ -50,6 +52,7 @@ void make_empty(FileSystem& files, const std::string& directory) {
     clear_folder(files, directory + "/" + name);
     ASPEN_MAYBE(files.remove_directory(directory + "/" + name).has_value());
   }
+  ASPEN_MAYBE(files.remove(directory + "/" + restoring_file).has_value());
 }
 
 // What an attempt left that was killed: it has no identity yet, so no node ever ran on it.
@@ -203,6 +206,13 @@ Result<void> fill(FileSystem& files, const RestoreRequest& request, Source& sour
     if (Result<void> taken = take_on(files, request, **store, source); !taken) return taken;
   }
   if (Result<void> kept = restore_policy(files, request, **store, source); !kept) return kept;
+  if (request.in_place) {
+    const Result<void> caught_up =
+        request.in_place->catch_up(**store)
+            .and_then([&store] { return kv::StateCopy::behind(**store); })
+            .and_then([&config](kv::StateCopy&& copy) { return copy.finish(config); });
+    if (!caught_up) return caught_up;
+  }
   const Result<kv::Store> state = kv::Store::open(**store);
   if (!state) return tl::unexpected<Error>(state.error());
   if (Result<void> replaced = kv::replace_config(**store, config); !replaced) {
@@ -227,7 +237,8 @@ Result<Restored> restore_to_empty(FileSystem& files, Entropy& entropy,
   }
   Result<snapshot::Manifest> manifest;
   if (source.etcd) {
-    manifest->id = {Term(1), Index(1)};  // as behind the first configuration
+    // Otherwise as behind the first configuration.
+    manifest->id = request.in_place ? request.in_place->id : LogId{Term(1), Index(1)};
   } else {
     source.checkpoint = snapshots + "/restored";
     manifest = snapshot::unpack_container(files, request.file, source.checkpoint);
@@ -235,7 +246,15 @@ Result<Restored> restore_to_empty(FileSystem& files, Entropy& entropy,
   if (!manifest) return tl::unexpected<Error>(manifest.error());
   source.cluster = manifest->cluster;
   source.reached = manifest->revision;
-  const Identity identity = found_cluster(entropy, request.member);
+  Identity identity = found_cluster(entropy, request.member);
+  if (request.in_place) {
+    identity.cluster = request.in_place->cluster;
+    identity.self.id = request.in_place->member;
+    std::vector<Member>& members = identity.bootstrap.members;
+    members.front().peer = identity.self;
+    members.insert(members.end(), request.in_place->others.begin(), request.in_place->others.end());
+    std::ranges::sort(members, {}, [](const Member& member) { return member.peer.id; });
+  }
   source.successor = identity.cluster;
   source.token_key.resize(auth::token_key_bytes);
   entropy.fill(std::as_writable_bytes(std::span(source.token_key)));
@@ -279,6 +298,9 @@ Result<void> check(const RestoreRequest& request) {
     return fail(Code::invalid_argument,
                 "a member needs a name of up to 255 bytes, a peer address HOST:PORT, and 1 to 16 "
                 "client addresses HOST:PORT");
+  }
+  if (request.in_place && request.in_place->others.size() >= limits::members_max) {
+    return fail(Code::invalid_argument, "the cluster has too many members: remove some first");
   }
   if (request.revision_bump < 0 || request.revision_bump > revision_bump_max) {
     return fail(Code::invalid_argument, "the revision bump must be 0 to 1000000000000000");

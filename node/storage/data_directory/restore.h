@@ -12,7 +12,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <limits>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,6 +23,7 @@
 #include "node/base/membership.h"
 #include "node/port/entropy.h"
 #include "node/port/file_system.h"
+#include "node/port/state_store.h"
 
 namespace aspen::data_directory {
 
@@ -28,6 +31,16 @@ namespace aspen::data_directory {
 // restores in a row stay below 2^53, up to which JSON's readers are exact.
 inline constexpr std::int64_t revision_bump_default = 10'000'000'000'000;
 inline constexpr std::int64_t revision_bump_max = 1'000'000'000'000'000;
+
+// The new cluster takes the place of an etcd. It keeps the ids and the log position, because
+// clients take a lower term of the same cluster for a stale member.
+struct InPlace {
+  ClusterId cluster;
+  NodeId member;
+  LogId id;
+  std::vector<Member> others;  // not bound to a data directory; the leader sends them the state
+  std::function<Result<void>(StateStore&)> catch_up;  // applies the commands that the file lacks
+};
 
 struct RestoreRequest {
   std::string file;
@@ -42,6 +55,7 @@ struct RestoreRequest {
   // last restored revision; they count up to `until_ms`. Empty: none do.
   std::string last_log{};
   std::int64_t until_ms = std::numeric_limits<std::int64_t>::max();
+  std::optional<InPlace> in_place{};  // only with a database of etcd
 };
 
 struct Restored {

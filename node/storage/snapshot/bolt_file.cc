@@ -26,13 +26,13 @@ tl::unexpected<Error> damaged(std::uint64_t offset) noexcept {
   return fail(Code::corrupt, "the etcd snapshot is damaged", offset);
 }
 
-std::uint64_t fnv1a(std::string_view text) noexcept {
+}  // namespace
+
+std::uint64_t bolt_checksum(std::string_view text) noexcept {
   std::uint64_t hash = 0xcbf29ce484222325ULL;
   for (const char c : text) hash = (hash ^ static_cast<std::uint8_t>(c)) * 0x100000001b3ULL;
   return hash;
 }
-
-}  // namespace
 
 std::optional<BoltFile::Meta> BoltFile::meta_at(const File& file, std::uint64_t offset) {
   std::string space(page_head_bytes + meta_bytes, '\0');
@@ -48,7 +48,7 @@ std::optional<BoltFile::Meta> BoltFile::meta_at(const File& file, std::uint64_t 
   // The sequence of the root, the list of free pages, the number of pages.
   ASPEN_MAYBE(in.raw(24).empty());
   meta.transaction = in.u64();
-  const bool whole = in.u64() == fnv1a(text.substr(0, meta_bytes - sizeof(std::uint64_t)));
+  const bool whole = in.u64() == bolt_checksum(text.substr(0, meta_bytes - sizeof(std::uint64_t)));
   const bool sized = std::has_single_bit(meta.page_bytes) && meta.page_bytes >= page_bytes_min &&
                      meta.page_bytes <= page_bytes_max;
   if (!known || !whole || !sized) return std::nullopt;

@@ -19,6 +19,8 @@ namespace aspen::snapshot {
 // Of the first page: where a database has it, and in etcd's byte order.
 inline constexpr std::size_t bolt_magic_at = 16;
 inline constexpr std::uint32_t bolt_magic = 0xED0CDAED;
+// Of a meta page: FNV-1a.
+[[nodiscard]] std::uint64_t bolt_checksum(std::string_view text) noexcept;
 
 class BoltFile {
  public:

@@ -49,6 +49,8 @@ class EtcdBackup {
   [[nodiscard]] Result<void> walk(const std::function<Result<void>(const Change&)>& see) const;
   // Users and roles, without a token key. Possible errors: corrupt, io_error.
   [[nodiscard]] Result<auth::Update> policy() const;
+  // For the other buckets.
+  [[nodiscard]] const BoltFile& database() const noexcept { return database_; }
 
  private:
   EtcdBackup(std::unique_ptr<File> file, BoltFile database)

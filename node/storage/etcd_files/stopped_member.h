@@ -1,0 +1,41 @@
+// The files of a stopped etcd member. While this value exists it holds etcd's lock, so an etcd that
+// starts meanwhile waits.
+//
+// Owner: the caller. Thread: one; calls block.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "node/base/error.h"
+#include "node/base/ids.h"
+#include "node/port/file_system.h"
+#include "node/storage/etcd_files/etcd_directory.h"
+#include "node/storage/etcd_files/wal_reader.h"
+#include "node/storage/snapshot/etcd_backup.h"
+
+namespace aspen::etcd_files {
+
+struct Backend {
+  std::string path;
+  snapshot::EtcdBackup content;
+  Index applied{};                // etcd's consistent index
+  Term term{};                    // of that entry; 0 in etcd 3.4
+  std::string storage_version{};  // empty before etcd 3.6
+};
+
+struct StoppedMember {
+  std::unique_ptr<FileLock> lock;
+  std::string snap_directory;
+  WalReader wal;
+  Backend backend;  // the WAL has every entry after `backend.applied`
+  EtcdDirectory summary{};
+};
+
+// Possible errors: as inspect().
+[[nodiscard]] Result<StoppedMember> open_member(FileSystem& files, const EtcdPaths& paths);
+
+// Gives damage that the backend's reader found the text that says what to do.
+[[nodiscard]] Error backend_error(const Error& error) noexcept;
+
+}  // namespace aspen::etcd_files
