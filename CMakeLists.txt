@@ -45,7 +45,8 @@ foreach(folder
     node/net/tls_node node/net/quic_node node/net/ractor_node
     node/api/pipeline node/api/security node/api/json node/api/rpc node/api/services node/api
     node/client node/backup/s3 node/backup/age node/backup node/cli
-    node/server/config node/server examples/remote examples/replicated)
+    node/server/config node/server node/server/etcd
+    examples/remote examples/replicated)
   add_subdirectory(${folder})
 endforeach()
 if(ASPEN_OPERATOR)

@@ -69,7 +69,7 @@ if(ASPEN_FUZZ)
 endif()
 
 set(ASPEN_INSTALLED aspen-node aspenctl aspen-operator)
-set(ASPEN_JEMALLOC aspen-node aspen-bench aspen-sim aspen-sim-node)
+set(ASPEN_JEMALLOC aspen-node aspen-etcd aspen-bench aspen-sim aspen-sim-node)
 
 set(ASPEN_WARNINGS -Wall -Wextra -Wconversion -Wshadow -Wold-style-cast -Wswitch-enum
     -Wnon-virtual-dtor -Woverloaded-virtual)

@@ -6,7 +6,7 @@
 # All that is missing is reported at once, each with the option that avoids it.
 
 option(ASPEN_QUIC "build the QUIC peer transport (needs ngtcp2 and GnuTLS)" ON)
-option(ASPEN_OPERATOR "build aspen-operator (needs cpprestsdk, yaml-cpp and Abseil)" ON)
+option(ASPEN_OPERATOR "build aspen-operator (needs cpprestsdk and Abseil)" ON)
 
 if(POLICY CMP0167)
   cmake_policy(SET CMP0167 NEW)  # cpprestsdk finds Boost by its own configuration file
@@ -52,6 +52,7 @@ aspen_need(MODULE ZLIB 1.2.13 zlib1g-dev)
 aspen_need(CONFIG Boost 1.74 libboost-dev)
 aspen_need(CONFIG nlohmann_json 3.11 nlohmann-json3-dev)
 aspen_need(CONFIG CLI11 2.1 libcli11-dev)
+aspen_need(CONFIG yaml-cpp 0.7 libyaml-cpp-dev)
 aspen_need(CONFIG spdlog 1.10 libspdlog-dev)
 aspen_need(CONFIG fmt 9.1 libfmt-dev)
 aspen_need(CONFIG pugixml 1.13 libpugixml-dev)
@@ -78,7 +79,6 @@ if(ASPEN_OPERATOR)
   set(aspen_avoid "; -DASPEN_OPERATOR=OFF builds without it")
   aspen_need(CONFIG cpprestsdk 2.10.18 libcpprest-dev)
   aspen_need(CONFIG Boost 1.74 libboost-system-dev COMPONENTS system)
-  aspen_need(CONFIG yaml-cpp 0.7 libyaml-cpp-dev)
   aspen_need(CONFIG absl 20220623 libabsl-dev)
 endif()
 

@@ -2,16 +2,17 @@ configure_file(version.h.in ${CMAKE_BINARY_DIR}/generated/node/version.h @ONLY)
 add_library(aspen_version INTERFACE)
 target_include_directories(aspen_version INTERFACE ${CMAKE_BINARY_DIR}/generated)
 
-add_library(aspen_node_peers STATIC cluster_peers.cc)
+add_library(aspen_node_peers STATIC cluster_peers.cc bootstrap_plan.cc)
 target_compile_options(aspen_node_peers PRIVATE ${ASPEN_WARNINGS})
-target_link_libraries(aspen_node_peers PUBLIC aspen_cluster aspen_replica)
+target_link_libraries(aspen_node_peers PUBLIC aspen_cluster aspen_crypto aspen_replica)
 
 add_library(aspen_node_health STATIC health_board.cc disk_gauge.cc)
 target_compile_options(aspen_node_health PRIVATE ${ASPEN_WARNINGS})
 target_link_libraries(aspen_node_health PUBLIC aspen_base aspen_port)
 
 # A whole node, also for programs that have actors of their own on it (examples/replicated).
-add_library(aspen_assembly STATIC assembly.cc actors_json.cc security_parts.cc)
+add_library(aspen_assembly STATIC assembly.cc assembly_network.cc actors_json.cc bootstrap.cc
+            lifecycle.cc security_parts.cc)
 target_compile_options(aspen_assembly PRIVATE ${ASPEN_WARNINGS})
 target_link_libraries(aspen_assembly PUBLIC
   aspen_config aspen_data_directory aspen_node_health aspen_node_peers aspen_pipeline aspen_replica

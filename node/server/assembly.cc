@@ -11,42 +11,16 @@
 #include <optional>
 #include <utility>
 
-#include "node/actor/thread_system.h"
-#include "node/net/http/probe_server.h"
-#include "node/platform/posix/clock.h"
-#include "node/platform/posix/entropy.h"
-#include "node/platform/posix/file_system.h"
-#include "node/platform/posix/open_files.h"
-#include "node/platform/posix/process_fatal.h"
-#include "node/platform/posix/resource_limits.h"
-#include "node/platform/prometheus/prometheus_telemetry.h"
-#include "node/server/actors_json.h"
-#ifndef ASPEN_WITHOUT_QUIC
-#include "node/net/quic/dual_transport.h"
-#include "node/net/quic/node_key.h"
-#include "node/net/quic/quic_transport.h"
-#endif
-#include "node/api/client_port.h"
-#include "node/api/pipeline/replica_backend.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
-#include "node/base/written_address.h"
 #include "node/cluster/node_server.h"
 #include "node/kv/auth_state.h"
-#include "node/net/tcp/admission.h"
-#include "node/net/tcp/tcp_transport.h"
-#include "node/net/tls/certificate_files.h"
-#include "node/net/tls/hmac_authenticator.h"
-#include "node/net/tls/tls_transport.h"
+#include "node/platform/posix/resource_limits.h"
 #include "node/replica/driver/raft_actor.h"
-#include "node/replica/members/node_actor.h"
-#include "node/server/cluster_peers.h"
-#include "node/server/disk_gauge.h"
-#include "node/server/health_board.h"
-#include "node/server/security_parts.h"
+#include "node/server/actors_json.h"
+#include "node/server/assembly_parts.h"
+#include "node/server/bootstrap_plan.h"
 #include "node/server/sizing.h"
-#include "node/storage/data_directory/data_directory.h"
-#include "node/storage/rocksdb/rocksdb_state_store.h"
 #include "node/storage/wal/segment_log.h"
 #include "node/version.h"
 
@@ -68,25 +42,17 @@ std::vector<std::string> all_worker_names(std::size_t readers) {
   return names;
 }
 
+std::string joined(const std::vector<std::string>& addresses) {
+  std::string text;
+  for (const std::string& address : addresses) text += (text.empty() ? "" : ",") + address;
+  return text;
+}
+
 // For the log.
 std::string tls_mode(const config::TlsFiles& files) {
   if (!files.on()) return "off";
   return files.ca.empty() ? "server" : "mutual";
 }
-
-// What others look for in a certificate, as far as this node knows.
-std::vector<std::string> certified_names(const std::string& advertised, const std::string& name) {
-  const Result<WrittenAddress> address = parse_written_address(advertised);
-  if (!address || address->everywhere()) return {};
-  std::vector<std::string> names{address->host};
-  if (!name.empty()) names.push_back(name);
-  return names;
-}
-
-class NoConnections final : public ListenerSink {
- public:
-  void on_accept(std::unique_ptr<Stream>) override {}
-};
 
 actor::ChildOptions permanent(const char* name) {
   actor::ChildOptions options;
@@ -97,76 +63,6 @@ actor::ChildOptions permanent(const char* name) {
 }
 
 }  // namespace
-
-struct Assembly::Parts {
-  Parts(const config::NodeConfig& node_config, LogSink& log_sink)
-      : config(node_config),
-        log(log_sink),
-        directory({files, entropy, log_sink}, node_config.data_dir),
-        disk(node_config.data_dir),
-        fatal(log_sink) {}
-
-  [[nodiscard]] std::unique_ptr<StartFailure> share_files();
-  [[nodiscard]] std::unique_ptr<StartFailure> open_directory() { return directory.open(); }
-  [[nodiscard]] std::unique_ptr<StartFailure> load_identity() {
-    return directory.load_identity(config.name);
-  }
-  [[nodiscard]] std::unique_ptr<StartFailure> load_certificates();
-  [[nodiscard]] std::unique_ptr<StartFailure> load_secret();
-  [[nodiscard]] std::unique_ptr<StartFailure> open_state();
-  [[nodiscard]] std::unique_ptr<StartFailure> start_security();
-  [[nodiscard]] std::unique_ptr<StartFailure> open_transport();
-  [[nodiscard]] std::unique_ptr<StartFailure> open_quic();
-  [[nodiscard]] std::unique_ptr<StartFailure> spawn_actors();
-  [[nodiscard]] std::unique_ptr<StartFailure> serve();
-  [[nodiscard]] Result<std::shared_ptr<LogStore>> open_log(const Identity& identity);
-  [[nodiscard]] std::uint64_t memory_limit() const;
-  [[nodiscard]] std::string metrics();
-  [[nodiscard]] std::string control_socket() const;
-  [[nodiscard]] replica::ReplicaPorts replica_ports();
-  [[nodiscard]] replica::ReplicaOptions replica_options() const;
-
-  const config::NodeConfig config;
-  LogSink& log;
-  const std::size_t cpus = platform::posix::cpu_limit("/");
-  platform::posix::PosixClock clock;
-  platform::posix::PosixEntropy entropy;
-  platform::posix::PosixFileSystem files;
-  data_directory::DataDirectory directory;
-  DiskGauge disk;
-  platform::PrometheusTelemetry telemetry;
-  LockedHealthBoard health;
-  const std::shared_ptr<auth::PolicyBoard> policy = std::make_shared<auth::PolicyBoard>();
-  platform::posix::ProcessFatal fatal;
-  platform::posix::OpenFiles open_files;
-  std::unique_ptr<net::tcp::Admission> client_admission;
-  std::unique_ptr<net::tcp::Admission> peer_admission;
-  std::unique_ptr<net::tcp::Admission> http_admission;
-  std::unique_ptr<net::tls::FileCertificates> client_certificates;  // null: plaintext
-  std::unique_ptr<net::tls::FileCertificates> peer_certificates;    // likewise
-  std::unique_ptr<net::tls::HmacAuthenticator> authenticator;
-  std::unique_ptr<storage::rocksdb::RocksdbStateStore> state;
-  std::unique_ptr<net::tcp::TcpTransport> transport;
-  std::unique_ptr<net::tls::TlsTransport> tls_transport;  // over the other; null: plaintext
-#ifndef ASPEN_WITHOUT_QUIC
-  std::optional<net::quic::NodeKey> node_key;
-  std::unique_ptr<net::quic::QuicTransport> quic_transport;
-  std::unique_ptr<net::quic::DualTransport> dual_transport;
-#endif
-  Transport* links = nullptr;  // the one of these that carries them
-  cluster::NodeMemory memory;
-  std::unique_ptr<ClusterPeers> peers;
-  std::unique_ptr<actor::ThreadSystem> system;
-  actor::Ref<replica::RaftProtocol> raft;
-  actor::Ref<replica::NodeProtocol> node;
-  std::unique_ptr<pipeline::ReplicaBackend> backend;
-  std::unique_ptr<pipeline::Pipeline> requests;
-  std::unique_ptr<SecurityParts> security;
-  std::unique_ptr<services::SystemActors> actors;
-  net::http::PageSources pages;
-  std::unique_ptr<api::ClientPort> client_port;
-  std::unique_ptr<net::http::ProbeServer> http;
-};
 
 std::unique_ptr<StartFailure> Assembly::Parts::share_files() {
   using platform::posix::open_files_min;
@@ -193,51 +89,6 @@ std::unique_ptr<StartFailure> Assembly::Parts::share_files() {
   client_admission = admission("client", static_cast<int>(std::min(clients_end, by_memory)));
   peer_admission = admission("peer", open_files.links_end);
   http_admission = admission("http", open_files.links_end);
-  return nullptr;
-}
-
-std::unique_ptr<StartFailure> Assembly::Parts::load_certificates() {
-  using net::tls::CertificateUse;
-  struct Wanted {
-    CertificateUse use;
-    const config::TlsFiles& files;
-    std::unique_ptr<net::tls::FileCertificates>& loaded;
-    std::vector<std::string> names;
-  };
-  for (const Wanted& wanted :
-       {Wanted{CertificateUse::client_port, config.client_tls, client_certificates,
-               certified_names(config.advertise_client, "")},
-        Wanted{CertificateUse::peer, config.peer_tls, peer_certificates,
-               certified_names(config.advertise_peer, config.name)}}) {
-    if (!wanted.files.on()) continue;
-    auto loaded = net::tls::FileCertificates::load(
-        {.paths = {wanted.files.cert, wanted.files.key, wanted.files.ca},
-         .use = wanted.use,
-         .names = wanted.names},
-        {clock, log, telemetry});
-    if (!loaded) {
-      return std::make_unique<StartFailure>(StartFailure{exit_usage, loaded.error().text});
-    }
-    wanted.loaded = std::move(*loaded);
-  }
-  return nullptr;
-}
-
-std::unique_ptr<StartFailure> Assembly::Parts::load_secret() {
-  if (config.peer_secret_file.empty()) {
-    authenticator = std::make_unique<net::tls::HmacAuthenticator>("");
-    if (peer_certificates != nullptr) return nullptr;  // they are the proof
-    log.warn("node", "no --peer-secret-file: any process that can reach the peer port can join");
-    return nullptr;
-  }
-  Result<net::tls::HmacAuthenticator::Loaded> loaded =
-      net::tls::HmacAuthenticator::load(config.peer_secret_file);
-  if (!loaded) {
-    return std::make_unique<StartFailure>(StartFailure{
-        exit_usage, "--peer-secret-file " + config.peer_secret_file + ": " + loaded.error().what});
-  }
-  for (const std::string& warning : loaded->warnings) log.warn("node", warning);
-  authenticator = std::move(loaded->authenticator);
   return nullptr;
 }
 
@@ -273,76 +124,6 @@ std::unique_ptr<StartFailure> Assembly::Parts::start_security() {
   security = std::make_unique<SecurityParts>(
       config, SecurityParts::Ports{*policy, clock, entropy, log, telemetry}, cpus);
   return security->start();
-}
-
-std::unique_ptr<StartFailure> Assembly::Parts::open_transport() {
-  Result<std::unique_ptr<net::tcp::TcpTransport>> created =
-      net::tcp::TcpTransport::create(peer_admission.get());
-  if (!created) return failure("network", created.error());
-  transport = std::move(*created);
-  if (peer_certificates != nullptr) {
-    auto tls = net::tls::TlsTransport::create(*transport, *peer_certificates);
-    if (!tls) return failure("--peer-tls-cert " + config.peer_tls.cert, tls.error());
-    tls_transport = std::move(*tls);
-  }
-  links = tls_transport != nullptr ? tls_transport.get() : static_cast<Transport*>(transport.get());
-  if (config.peer_transport == config::PeerTransport::quic) {
-    if (auto failed = open_quic()) return failed;
-  }
-  // Said here, where it is a matter of configuration and the cause is known; those who listen for
-  // good come later, and two of them cannot tell what is wrong.
-  NoConnections nobody;
-  // All at once, so that two flags with one port are found as well.
-  std::vector<std::unique_ptr<Listener>> listeners;
-  const std::pair<const char*, const std::string*> ports[] = {
-      {"--listen-peer", &config.listen_peer},
-      {"--listen-client", &config.listen_client},
-      {"--listen-http", &config.listen_http}};
-  for (const auto& [flag, address] : ports) {
-    Transport& by = address == &config.listen_peer ? *links : *transport;
-    Result<std::unique_ptr<Listener>> tried = by.listen(*address, nobody);
-    if (!tried) {
-      const auto has_it = [name = std::string_view(flag), at = address](const auto& other) {
-        return other.first != name && *other.second == *at;
-      };
-      const bool twice = std::ranges::any_of(ports, has_it);
-      const char* why = twice ? "another --listen flag uses the same port" : tried.error().what;
-      return std::make_unique<StartFailure>(
-          StartFailure{exit_usage, std::string(flag) + " " + *address + ": " + why});
-    }
-    listeners.push_back(std::move(*tried));
-  }
-  return nullptr;
-}
-
-std::unique_ptr<StartFailure> Assembly::Parts::open_quic() {
-#ifdef ASPEN_WITHOUT_QUIC
-  return std::make_unique<StartFailure>(
-      StartFailure{exit_usage,
-                   "--peer-transport quic: this aspen-node was built without QUIC; use "
-                   "--peer-transport tcp, or rebuild with -DASPEN_QUIC=ON"});
-#else
-  using net::quic::NodeKey;
-  NodeKey::Seed seed;
-  entropy.fill(seed);
-  const std::string where = "--data-dir " + config.data_dir + ": file node-key";
-  const Result<std::string> kept = directory.node_key(NodeKey(seed).pem());
-  if (!kept) return failure(where, kept.error());
-  const Result<NodeKey> key = NodeKey::parse(*kept);
-  if (!key) {
-    return std::make_unique<StartFailure>(StartFailure{
-        exit_usage, where + ": " + key.error().what + "; delete the file to generate a new key"});
-  }
-  node_key.emplace(*key);
-  auto quic =
-      net::quic::QuicTransport::create({transport->events(), *node_key, peer_certificates.get()});
-  if (!quic) return failure("--peer-tls-cert " + config.peer_tls.cert, quic.error());
-  quic_transport = std::move(*quic);
-  dual_transport =
-      std::make_unique<net::quic::DualTransport>(transport->events(), *quic_transport, *links);
-  links = dual_transport.get();
-  return nullptr;
-#endif
 }
 
 Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) {
@@ -409,7 +190,7 @@ replica::ReplicaOptions Assembly::Parts::replica_options() const {
   return options;
 }
 
-std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
+actor::ThreadOptions Assembly::Parts::thread_options() {
   actor::ThreadOptions options;
   options.names = all_worker_names(replica_options().readers);
   options.system.workers = options.names.size();
@@ -441,36 +222,42 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
     ::_exit(exit_supervision);
   };
   options.pollers = {transport.get()};
-  system = std::make_unique<actor::ThreadSystem>(std::move(options), clock);
+  return options;
+}
+
+std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
+  system = std::make_unique<actor::ThreadSystem>(thread_options(), clock);
   const Identity& identity = directory.identity();
   ASPEN_ASSERT(!identity.removed);
   memory.identity = {identity.cluster, identity.self, identity.name};
   memory.client_address = config.advertise_client;
   memory.members = identity.bootstrap;
+  if (listed_at) memory.candidacy = candidacy_of(config.initial_cluster);
   cluster::NodeServerOptions server_options;
   server_options.format = replica::announced_format;
-  server_options.listen_address = config.listen_peer;
-  const auto server = system->spawn<cluster::NodeServer>(
+  server_options.listen_address = listeners.peer.front();
+  const auto spawned_links = system->spawn<cluster::NodeServer>(
       permanent("links"),
       cluster::NodeServerDeps{*links, *authenticator, entropy, log, telemetry, memory},
       server_options);
-  if (!server) return failure("links", server.error());
-  peers = std::make_unique<ClusterPeers>(*server, config.name);
+  if (!spawned_links) return failure("links", spawned_links.error());
+  server = *spawned_links;
+  peers = std::make_unique<ClusterPeers>(server, config.name);
   const auto replica =
       system->spawn<replica::RaftActor>(permanent("raft"), replica_ports(), replica_options());
   if (!replica) return failure("replica", replica.error());
   raft = *replica;
   peers->set_raft(raft);
   const auto spawned = system->spawn<replica::NodeActor>(
-      permanent("node"),
-      replica::NodeActor::Parts{clock,
-                                entropy,
-                                directory.identity_store(),
-                                *peers,
-                                log,
-                                fatal,
-                                raft,
-                                {config.advertise_peer, config.advertise_client}});
+      permanent("node"), replica::NodeActor::Parts{clock,
+                                                   entropy,
+                                                   directory.identity_store(),
+                                                   *peers,
+                                                   log,
+                                                   fatal,
+                                                   raft,
+                                                   {config.advertise_peer, config.advertise_client,
+                                                    config.advertise_more_clients}});
   if (!spawned) return failure("node", spawned.error());
   node = *spawned;
   connect_handlers(memory, ClusterTargets{raft, node, log});
@@ -495,9 +282,11 @@ std::string Assembly::Parts::metrics() {
   return telemetry.serialize();
 }
 
-// Empty if the path is too long for the address of a socket.
+// Empty if none is wanted, or if the path is too long for the address of a socket.
 std::string Assembly::Parts::control_socket() const {
-  std::string path = config.data_dir + "/" + data_directory::control_socket;
+  const std::string folder = config.control_dir.value_or(config.data_dir);
+  if (folder.empty()) return {};
+  std::string path = folder + "/" + data_directory::control_socket;
   if (path.size() < sizeof(sockaddr_un::sun_path)) return path;
   log.warn("node", "cannot create the control socket: the data directory path is too long",
            {{"data_dir", config.data_dir}});
@@ -509,13 +298,15 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
   backend = std::make_unique<ReplicaBackend>(
       ReplicaBackend::Parts{clock, health, raft, node, entropy, policy, &security->passwords()},
       ReplicaBackend::Options{config.election_timeout, large_answers_memory(memory_limit()),
-                              config.auth.token_ttl});
-  requests = std::make_unique<pipeline::Pipeline>(*backend, security->for_pipeline());
+                              security->token_ttl()});
+  requests = std::make_unique<pipeline::Pipeline>(
+      *backend, security->for_pipeline(),
+      RequestLimits{config.request_bytes_max, config.txn_operations_max});
   actors = std::make_unique<services::SystemActors>(*system);
   pages = {[this] { return metrics(); }, [this] { return backend->health(); }, version};
   pages.actors = [this] { return actors_json(*actors, clock.now()); };
   api::ClientPort::Options options;
-  options.listen = {config.listen_client};
+  options.listen = listeners.client;
   options.reflection =
       config.grpc_reflection ? services::Reflection::on : services::Reflection::off;
   options.version = version;
@@ -529,24 +320,62 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
                 peer_certificates.get(), client_admission.get(), &pages,
                 [this] { return disk.measure(clock.now()); }});
   if (!served) {
-    const bool control = served.error().detail == options.listen.size();
-    return failure(
-        control ? "--data-dir " + config.data_dir : "--listen-client " + config.listen_client,
-        Error{served.error().code, served.error().what});
+    const std::uint64_t at = served.error().detail;
+    const char* control = config.control_dir ? "--control-dir " : "--data-dir ";
+    return failure(at < options.listen.size()
+                       ? "--listen-client " + options.listen[at]
+                       : control + config.control_dir.value_or(config.data_dir),
+                   Error{served.error().code, served.error().what});
   }
   client_port = std::move(*served);
-  Result<std::unique_ptr<net::http::ProbeServer>> shown =
-      net::http::ProbeServer::start({config.listen_http}, pages, clock, http_admission.get());
-  if (!shown) return failure("--listen-http " + config.listen_http, shown.error());
-  http = std::move(*shown);
+  if (!listeners.http.empty()) {
+    Result<std::unique_ptr<net::http::ProbeServer>> shown = net::http::ProbeServer::start(
+        listeners.http, pages, clock, {http_admission.get(), http_certificates.get()});
+    if (!shown) return failure("--listen-http " + joined(listeners.http), shown.error());
+    http = std::move(*shown);
+  }
   log.info("node", "serving",
-           {{"client", config.listen_client},
-            {"peer", config.listen_peer},
-            {"http", config.listen_http},
+           {{"client", joined(listeners.client)},
+            {"peer", joined(listeners.peer)},
+            {"http", joined(listeners.http)},
             {"client_tls", tls_mode(config.client_tls)},
             {"peer_tls", tls_mode(config.peer_tls)},
             {"initialised",
              directory.identity().initialised() ? std::string("yes") : std::string("no")}});
+  return nullptr;
+}
+
+// A node that was removed from a cluster never forms one: its list is that of the old cluster.
+std::unique_ptr<StartFailure> Assembly::Parts::plan_bootstrap() {
+  const config::InitialCluster& initial = config.initial_cluster;
+  if (directory.identity().initialised() || candidacy_of(initial).group == 0 ||
+      data_directory::was_removed(files, config.data_dir)) {
+    return nullptr;
+  }
+  const auto own = std::ranges::find(initial.members, config.name, &config::InitialMember::name);
+  if (own == initial.members.end()) {
+    return std::make_unique<StartFailure>(
+        StartFailure{exit_usage, "--initial-cluster has no member named '" + config.name +
+                                     "': add this member to the list, or correct --name"});
+  }
+  if (!initial.etcd && initial.members.size() > limits::voters_max) {
+    return std::make_unique<StartFailure>(
+        StartFailure{exit_usage, "--initial-cluster: a new cluster has at most seven members"});
+  }
+  listed_at = static_cast<std::size_t>(own - initial.members.begin());
+  return nullptr;
+}
+
+std::unique_ptr<StartFailure> Assembly::Parts::start_bootstrap() {
+  if (listed_at) {
+    bootstrap = std::make_unique<Bootstrap>(
+        Bootstrap::Parts{config, *system, server, node, clock, log}, *listed_at);
+  } else if (!directory.identity().initialised()) {
+    const bool listed = !config.initial_cluster.members.empty();
+    log.info("init", listed ? "waiting for the cluster to add this member (member add)"
+                            : "waiting for `aspenctl cluster init`, or for `aspenctl member add` "
+                              "on a running cluster; --initial-cluster needs neither");
+  }
   return nullptr;
 }
 
@@ -560,12 +389,25 @@ Assembly::Actors Assembly::actors() const {
   return {*parts_->system, parts_->raft, parts_->node};
 }
 
+bool Assembly::ready() const {
+  return parts_->health.current(parts_->clock.now()).ready;
+}
+
+bool Assembly::removed() const {
+  const Result<replica::NodeState> state = parts_->system->ask(parts_->node, replica::GetNode{});
+  return state && state->phase == replica::NodePhase::removed;
+}
+
+bool Assembly::chosen_to_convert() const {
+  return parts_->bootstrap != nullptr && parts_->bootstrap->chosen_to_convert();
+}
+
 std::unique_ptr<StartFailure> Assembly::start() {
   Parts& parts = *parts_;
-  for (const auto step :
-       {&Parts::share_files, &Parts::load_certificates, &Parts::open_directory,
-        &Parts::load_identity, &Parts::load_secret, &Parts::open_transport, &Parts::open_state,
-        &Parts::start_security, &Parts::spawn_actors, &Parts::serve}) {
+  for (const auto step : {&Parts::share_files, &Parts::load_certificates, &Parts::open_directory,
+                          &Parts::load_identity, &Parts::plan_bootstrap, &Parts::load_secret,
+                          &Parts::open_transport, &Parts::open_state, &Parts::start_security,
+                          &Parts::spawn_actors, &Parts::serve, &Parts::start_bootstrap}) {
     if (auto failed = (parts.*step)()) return failed;
   }
   return nullptr;
@@ -592,6 +434,7 @@ void Assembly::stop() {
   Parts& parts = *parts_;
   // First, so that nobody is sent here while clients are drained.
   parts.health.stop();
+  parts.bootstrap.reset();
   hand_over();
   if (parts.node && !parts.node.tell(replica::Stopping{})) {
     parts.log.warn("node", "cannot notify the node actor of the shutdown");

@@ -36,6 +36,11 @@ class Assembly {
   };
   [[nodiscard]] Actors actors() const;
 
+  // With the same precondition. ready(): what /readyz says. removed() blocks on an actor.
+  [[nodiscard]] bool ready() const;
+  [[nodiscard]] bool removed() const;
+  [[nodiscard]] bool chosen_to_convert() const;  // see bootstrap.h
+
  private:
   void hand_over();
 

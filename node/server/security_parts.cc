@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/base/written_address.h"
+#include "node/net/http/listen_address.h"
 
 namespace aspen {
 
@@ -36,19 +37,33 @@ std::unique_ptr<StartFailure> SecurityParts::start() {
         security::OidcProvider::Options{std::move(rules), auth.oidc.jwks, auth.oidc.ca},
         ports_.clock, ports_.log);
   }
+  if (!auth.etcd_jwt.empty()) {
+    auto key = security::parse_etcd_jwt(auth.etcd_jwt);
+    if (!key) {
+      return std::make_unique<StartFailure>(
+          StartFailure{exit_usage, "--auth-token: " + key.error()});
+    }
+    etcd_jwt_ =
+        std::make_unique<security::EtcdJwtProvider>(std::move(*key), ports_.clock, oidc_.get());
+  }
   warn_if_open();
   return nullptr;
 }
 
 void SecurityParts::warn_if_open() const {
-  if (ports_.policy.enabled() || !config_.client_tls.ca.empty()) return;
-  const Result<WrittenAddress> address = parse_written_address(config_.listen_client);
-  const std::string host = address ? address->host : std::string();
-  if (host.starts_with("127.") || host == "localhost" || host == "::1" || host == "[::1]") return;
-  ports_.log.warn("auth",
-                  "any client that can reach the client port can read and change everything: "
-                  "enable authentication, or set --client-tls-ca (docs/security.md)",
-                  {{"client", config_.listen_client}});
+  if (ports_.policy.enabled()) return;
+  const std::vector<std::string> one{config_.listen_client};
+  for (const std::string& written : config_.listeners ? config_.listeners->client : one) {
+    const net::http::ListenAddress listener = net::http::listen_address_of(written);
+    if (listener.unix_socket || (!listener.plaintext && !config_.client_tls.ca.empty())) continue;
+    const Result<WrittenAddress> address = parse_written_address(listener.place);
+    const std::string host = address ? address->host : std::string();
+    if (host.starts_with("127.") || host == "localhost" || host == "::1") continue;
+    ports_.log.warn("auth",
+                    "any client that can reach the client port can read and change everything: "
+                    "enable authentication, or set --client-tls-ca (docs/security.md)",
+                    {{"client", written}});
+  }
 }
 
 pipeline::Security SecurityParts::for_pipeline() {
@@ -56,8 +71,18 @@ pipeline::Security SecurityParts::for_pipeline() {
   pipeline::AuditLevel level = pipeline::AuditLevel::admin;
   if (auth.audit_level == "writes") level = pipeline::AuditLevel::writes;
   if (auth.audit_level == "reads") level = pipeline::AuditLevel::reads;
-  return {&ports_.policy, &ports_.clock, oidc_.get(),    &rates_,
-          audit_.get(),   level,         auth.token_ttl, auth.root_common_name};
+  pipeline::Security made{&ports_.policy, &ports_.clock, oidc_.get(), &rates_,
+                          audit_.get(),   level,         token_ttl(), auth.root_common_name};
+  made.certificate_logins = auth.certificate_logins;
+  if (etcd_jwt_ != nullptr) {
+    made.identity_provider = etcd_jwt_.get();
+    made.password_logins = !etcd_jwt_->key().verify_only;
+  }
+  return made;
+}
+
+Duration SecurityParts::token_ttl() const {
+  return etcd_jwt_ != nullptr ? etcd_jwt_->key().ttl : config_.auth.token_ttl;
 }
 
 }  // namespace aspen

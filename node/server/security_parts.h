@@ -9,6 +9,7 @@
 
 #include "node/api/security/audit_log.h"
 #include "node/api/security/bcrypt_hasher.h"
+#include "node/api/security/etcd_jwt.h"
 #include "node/api/security/oidc_provider.h"
 #include "node/api/security/token_buckets.h"
 #include "node/base/start_failure.h"
@@ -32,6 +33,7 @@ class SecurityParts {
   [[nodiscard]] std::unique_ptr<StartFailure> start();
   [[nodiscard]] pipeline::PasswordHasher& passwords() noexcept { return passwords_; }
   [[nodiscard]] pipeline::Security for_pipeline();
+  [[nodiscard]] Duration token_ttl() const;
 
  private:
   void warn_if_open() const;
@@ -42,6 +44,7 @@ class SecurityParts {
   std::unique_ptr<security::AuditLog> audit_;  // before the threads that record
   security::BcryptHasher passwords_;
   std::unique_ptr<security::OidcProvider> oidc_;
+  std::unique_ptr<security::EtcdJwtProvider> etcd_jwt_;
 };
 
 }  // namespace aspen

@@ -20,6 +20,7 @@ auth::CallerPtr anonymous() {
 
 auth::CallerPtr by_certificate(const Security& security, const ClientInfo& client,
                                ConnectionLogin& known) {
+  if (!security.certificate_logins) return anonymous();
   if (!client.certificate || client.certificate->common_name.empty()) return anonymous();
   if (known.by_certificate == nullptr) {
     const std::string& name = client.certificate->common_name;

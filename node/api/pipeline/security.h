@@ -80,6 +80,7 @@ struct Security {
   Duration token_ttl = std::chrono::hours(1);
   std::string root_common_name{};  // a client certificate with it has all rights
   bool password_logins = true;
+  bool certificate_logins = true;  // the CN of a client certificate is a user
 };
 
 }  // namespace aspen::pipeline

@@ -38,9 +38,7 @@ bool is_port(std::string_view text) {
 
 Result<std::string> decode_peer_url(const google::protobuf::RepeatedPtrField<std::string>& urls) {
   if (urls.empty()) return fail(Code::invalid_argument, wrong_urls);
-  if (urls.size() > 1) {
-    return fail(Code::unsupported, "aspen: a member must have exactly one peer URL");
-  }
+  // A member has one peer address. Talos lists all of a machine's; any of them reaches it.
   std::string_view address(urls.Get(0));
   for (const std::string_view scheme : {"http://", "https://"}) {
     if (!address.starts_with(scheme)) continue;

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <openssl/x509v3.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 
 #include <string>
 #include <utility>
@@ -62,15 +63,25 @@ std::optional<CertificateNames> names_of(const tls::CertificatePtr& certificate)
   return names;
 }
 
+bool accepted_at(int socket, std::string_view path) {
+  sockaddr_un own{};
+  socklen_t size_bytes = sizeof(own) - 1;  // the path keeps its terminator
+  return !path.empty() &&
+         ::getsockname(socket, reinterpret_cast<sockaddr*>(&own), &size_bytes) == 0 &&
+         path == static_cast<const char*>(own.sun_path);
+}
+
 }  // namespace
 
-ClientInfo client_info(int socket, const SSL* ssl) {
+ClientInfo client_info(int socket, const SSL* ssl, std::string_view control_socket) {
   tcp::SocketAddress address;
   address.size_bytes = sizeof(address.storage);
   const bool known = ::getpeername(socket, address.get(), &address.size_bytes) == 0;
-  const bool control = known && address.family() == AF_UNIX;
-  std::string text = control ? "control socket" : "unknown";
-  if (known && !control) text = to_text(address);
+  const bool local = known && address.family() == AF_UNIX;
+  const bool control = local && accepted_at(socket, control_socket);
+  std::string text = "unknown";
+  if (local) text = control ? "control socket" : "unix socket";
+  if (known && !local) text = to_text(address);
   const tls::CertificatePtr certificate(ssl == nullptr ? nullptr
                                                        : ::SSL_get1_peer_certificate(ssl));
   const bool asked = ssl != nullptr && (::SSL_get_verify_mode(ssl) & SSL_VERIFY_PEER) != 0;

@@ -85,8 +85,10 @@ void Connection::acknowledge() {
 
 std::unique_ptr<Session> Connection::make_session(Instant now) {
   const SSL* ssl = tls_ == nullptr ? nullptr : tls_->ssl();
-  ConnectionState state{shared_.server, std::make_shared<ClientInfo>(client_info(file_.get(), ssl)),
-                        [this] { request_flush(); }};
+  ConnectionState state{
+      shared_.server,
+      std::make_shared<ClientInfo>(client_info(file_.get(), ssl, shared_.control_socket)),
+      [this] { request_flush(); }};
   last_change_ = now;
   if (shared_.server.mode == Mode::api && first_bytes_.starts_with(preface)) {
     return std::make_unique<Http2Session>(std::move(state), now);
@@ -104,7 +106,7 @@ void Connection::decrypt(std::string_view ciphertext, Instant now) {
   }
   const std::string why = explain_handshake_failure();
   if (!shaken && shared_.log != nullptr) {
-    shared_.log->write(why, client_info(file_.get(), nullptr).address);
+    shared_.log->write(why, client_info(file_.get(), nullptr, {}).address);
   }
   // The client should be able to read the alert.
   if (!answer.empty()) send(std::exchange(answer, {}));

@@ -32,6 +32,7 @@ class Connection {
     std::vector<Connection*> to_flush{};  // they have output
     std::string plaintext{};              // buffers for the connection that is being flushed
     std::string ciphertext{};
+    std::string control_socket{};  // its path; empty: none
   };
 
   // `ssl`: null for plaintext.

@@ -1,4 +1,4 @@
-// The plain HTTP port of a node and of the operator, for Prometheus and health probes: no TLS, no
+// The HTTP port of a node and of the operator, for Prometheus and health probes: no
 // files, nothing that changes anything. It is a Server in Mode::probes that serves only pages.
 //
 // Owner: the assembly. Thread: start and stop on one thread.
@@ -16,12 +16,18 @@
 
 namespace aspen::net::http {
 
+// As in Server::Ports.
+struct ProbeGuards {
+  tcp::Admission* admission = nullptr;
+  CertificateSource* certificates = nullptr;
+};
+
 class ProbeServer final : public Router {
  public:
   // Possible errors: those of Server::open().
   [[nodiscard]] static Result<std::unique_ptr<ProbeServer>> start(
       const std::vector<std::string>& listen, PageSources sources, const Clock& clock,
-      tcp::Admission* admission = nullptr);
+      const ProbeGuards& guards = {});
 
   [[nodiscard]] const std::vector<std::uint16_t>& listening_ports() const {
     return server_->listening_ports();

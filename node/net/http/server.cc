@@ -15,6 +15,7 @@
 
 #include "node/base/assert.h"
 #include "node/net/http/connection.h"
+#include "node/net/http/listen_address.h"
 #include "node/net/http/tls_acceptor.h"
 #include "node/net/tcp/acceptor.h"
 #include "node/net/tcp/event_loop.h"
@@ -29,6 +30,21 @@ constexpr int accepts_per_turn_max = 64;
 constexpr Duration cancel_time = std::chrono::milliseconds(250);
 constexpr Duration timer_interval_min = std::chrono::milliseconds(10);
 constexpr Duration sleep_max = std::chrono::hours(1);
+
+Result<std::vector<tcp::Acceptor>> acceptors_at(const ListenAddress& address,
+                                                tcp::Admission* admission) {
+  if (!address.unix_socket) {
+    return tcp::split_address(address.place).and_then([admission](const tcp::HostPort& at) {
+      return tcp::listen_at(at, admission);
+    });
+  }
+  Result<tcp::Acceptor> acceptor =
+      tcp::listen_at_path(address.place, admission, tcp::SocketUsers::by_umask);
+  if (!acceptor) return tl::unexpected(acceptor.error());
+  std::vector<tcp::Acceptor> one;
+  one.push_back(std::move(*acceptor));
+  return one;
+}
 
 }  // namespace
 
@@ -49,6 +65,7 @@ class Server::Loop final : public Executor {
         control_socket_(options.control_socket),
         state_{ports.router, *this, options.mode, options.held_bytes_max} {
     if (common.log) shared_.log = &*common.log;
+    shared_.control_socket = control_socket_;
     if (!common.loops.empty()) state_.held_bytes = common.loops.front()->state_.held_bytes;
   }
 
@@ -332,13 +349,13 @@ Result<std::unique_ptr<Server>> Server::open(const Options& options, const Ports
     common.tls = std::move(*tls);
   }
   for (std::size_t i = 0; i < options.listen.size(); ++i) {
-    auto acceptors = tcp::split_address(options.listen[i]).and_then([&](const tcp::HostPort& at) {
-      return tcp::listen_at(at, ports.admission);
-    });
+    const ListenAddress address = listen_address_of(options.listen[i]);
+    auto acceptors = acceptors_at(address, ports.admission);
     if (!acceptors) return fail(Code::unavailable, acceptors.error().what, i);
-    server->ports_.push_back(acceptors->front().port());
+    server->ports_.push_back(address.unix_socket ? 0 : acceptors->front().port());
     for (tcp::Acceptor& acceptor : *acceptors) {
-      if (loop.listen(std::move(acceptor), common.tls.get())) continue;
+      if (loop.listen(std::move(acceptor), address.plaintext ? nullptr : common.tls.get()))
+        continue;
       return fail(Code::unavailable, "listen: cannot poll the socket", i);
     }
   }

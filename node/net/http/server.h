@@ -29,6 +29,7 @@ class Server {
  public:
   struct Options {
     // host:port; "[::]:2379" and ":2379" listen on IPv4 and IPv6, port 0 on any free port.
+    // See listen_address.h for unix sockets, and for plaintext beside TLS.
     std::vector<std::string> listen;
     Mode mode = Mode::api;
     std::string control_socket{};           // a unix socket with mode 0600, never TLS; empty: none

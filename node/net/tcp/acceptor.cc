@@ -78,7 +78,7 @@ Result<std::vector<Acceptor>> listen_at(const HostPort& address, Admission* admi
   return acceptors;
 }
 
-Result<Acceptor> listen_at_path(const std::string& path, Admission* admission) {
+Result<Acceptor> listen_at_path(const std::string& path, Admission* admission, SocketUsers users) {
   const auto failed = [] {
     return fail(Code::unavailable, "listen: cannot create the socket",
                 static_cast<std::uint64_t>(errno));
@@ -92,7 +92,8 @@ Result<Acceptor> listen_at_path(const std::string& path, Admission* admission) {
   if (::lstat(path.c_str(), &left) == 0 && S_ISSOCK(left.st_mode)) ::unlink(path.c_str());
   File file(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   // The mode of the socket becomes that of the file, so that nobody slips in before a chmod.
-  if (!file.open() || ::fchmod(file.get(), S_IRUSR | S_IWUSR) != 0 ||
+  if (!file.open() ||
+      (users == SocketUsers::owner && ::fchmod(file.get(), S_IRUSR | S_IWUSR) != 0) ||
       ::bind(file.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0 ||
       ::listen(file.get(), listen_backlog) != 0) {
     return failed();

@@ -48,8 +48,10 @@ class Acceptor {
 // As bind_at().
 [[nodiscard]] Result<std::vector<Acceptor>> listen_at(const HostPort& address,
                                                       Admission* admission);
-// A unix socket that only its owner may use; one that a process before left there is replaced.
+enum class SocketUsers : std::uint8_t { owner, by_umask };
+// A unix socket; one that an earlier process left there is replaced.
 // Possible errors: unavailable (detail: errno).
-[[nodiscard]] Result<Acceptor> listen_at_path(const std::string& path, Admission* admission);
+[[nodiscard]] Result<Acceptor> listen_at_path(const std::string& path, Admission* admission,
+                                              SocketUsers users = SocketUsers::owner);
 
 }  // namespace aspen::net::tcp

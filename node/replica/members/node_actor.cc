@@ -274,7 +274,7 @@ Result<void> NodeActor::take_place(const Identity& place) noexcept {
   return {};
 }
 
-void NodeActor::on(PlaceAssigned&& message, Context&) noexcept {
+void NodeActor::on(PlaceAssigned&& message, Context& context) noexcept {
   const wire::Assign& assign = message.assign;
   if (identity_.initialised()) {
     // Binding twice to the same place succeeds.
@@ -306,6 +306,10 @@ void NodeActor::on(PlaceAssigned&& message, Context&) noexcept {
     return message.done(tl::unexpected<Error>(taken.error()));
   }
   ASPEN_MAYBE(parts_.raft.tell(Initialised{false}).has_value());
+  // The cluster has learned only the first address from this node's probe reply.
+  if (!parts_.advertised.more_client_addresses.empty()) {
+    entry_check_ = context.every(entry_check_interval, CheckOwnEntry{});
+  }
   parts_.log.info("init", "this node joined a cluster",
                   {{"cluster", to_hex(identity_.cluster.value)}, {"node", identity_.self.id}});
   message.done(identity_.self);

@@ -31,6 +31,7 @@ namespace aspen::replica {
 struct Advertised {
   std::string peer_address;
   std::string client_address;
+  std::vector<std::string> more_client_addresses{};
 };
 
 class NodeActor final : public actor::Actor<NodeActor, NodeProtocol> {

@@ -56,11 +56,13 @@ void NodeActor::update_own_entry(const ReplicaView& view, Context& context) noex
   const Member* own = view.config.find(identity_.self.id);
   // Its log may end before it was added; a leader brings the rest.
   if (view.raft.soft.leader.value == 0 || own == nullptr) return;
-  if (reached_at(*own, advertised)) {
+  std::vector<std::string> all = parts_.advertised.more_client_addresses;
+  all.insert(all.begin(), advertised);
+  if (std::ranges::all_of(all, [own](const std::string& at) { return reached_at(*own, at); })) {
     entry_check_ = {};
     return;
   }
-  const membership::UpdateMember update{identity_.self.id, {}, {advertised}};
+  const membership::UpdateMember update{identity_.self.id, {}, std::move(all)};
   const Instant deadline = parts_.clock.now() + update_timeout;
   const Result<void> asked = context.ask(
       parts_.raft, Control{membership::Change{update, std::nullopt}, deadline}, 2 * update_timeout,

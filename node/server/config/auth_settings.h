@@ -31,6 +31,8 @@ struct AuthSettings {
   unsigned bcrypt_cost = 10;
   std::string root_common_name;
   bool certificate_optional = false;
+  bool certificate_logins = true;  // the CN of a client certificate is a user
+  std::string etcd_jwt;            // the value of etcd's --auth-token=jwt,...; empty: none
   OidcSettings oidc;
   std::string audit_log;              // empty: none
   std::string audit_level = "admin";  // or writes, reads

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/base/membership.h"
 #include "node/base/quantity.h"
@@ -76,7 +77,8 @@ std::vector<std::string> doubtful_addresses(const Settings& settings) {
 }
 
 TlsFiles tls_files(const Settings& settings, const std::string& use) {
-  return {settings[use + "-tls-cert"], settings[use + "-tls-key"], settings[use + "-tls-ca"]};
+  return {settings[use + "-tls-cert"], settings[use + "-tls-key"], settings[use + "-tls-ca"],
+          settings[use + "-tls-crl"]};
 }
 
 // Half a configuration is never plaintext by accident.
@@ -93,6 +95,10 @@ Wrong check_tls(const Settings& settings, NodeConfig& config) {
   if (any && (peer.cert.empty() || peer.key.empty() || peer.ca.empty())) {
     return "--peer-tls-cert, --peer-tls-key and --peer-tls-ca must be set together: peers use "
            "mutual TLS";
+  }
+  for (const auto& [key, files] : {std::pair("client-tls-crl", &client), {"peer-tls-crl", &peer}}) {
+    if (files->crl.empty() || !files->ca.empty()) continue;
+    return settings.refuse(key, "a revocation list needs the CA that certificates are checked by");
   }
   return std::nullopt;
 }
@@ -183,6 +189,61 @@ Wrong check_sizes(const Settings& settings, NodeConfig& config) {
   return check_size(settings, "memory-limit", memory, config.memory_limit_bytes);
 }
 
+Wrong check_request_limits(const Settings& settings, NodeConfig& config) {
+  std::uint64_t bytes = config.request_bytes_max;
+  std::uint64_t operations = config.txn_operations_max;
+  const SizeRange size{1, limits::request_bytes_ceiling, "expected a size of at most 10MiB"};
+  if (auto wrong = check_size(settings, "max-request-bytes", size, bytes)) return wrong;
+  const SizeRange count{1, limits::txn_operations_ceiling, "expected a number from 1 to 65536"};
+  if (auto wrong = check_size(settings, "max-txn-ops", count, operations)) return wrong;
+  config.request_bytes_max = bytes;
+  config.txn_operations_max = operations;
+  return std::nullopt;
+}
+
+// Precondition: the addresses are checked.
+Wrong check_initial_cluster(const Settings& settings, NodeConfig& config) {
+  InitialCluster& initial = config.initial_cluster;
+  const std::string& state = settings["initial-cluster-state"];
+  if (state != "new" && state != "existing") {
+    return settings.refuse("initial-cluster-state", "expected new or existing");
+  }
+  initial.existing = state == "existing";
+  initial.token = settings["initial-cluster-token"];
+  if (settings["initial-cluster"].empty()) return std::nullopt;
+  Result<std::vector<InitialMember>> members = parse_initial_cluster(settings["initial-cluster"]);
+  if (!members) return settings.refuse("initial-cluster", members.error().what);
+  initial.members = std::move(*members);
+  const auto own = std::ranges::find(initial.members, config.name, &InitialMember::name);
+  if (own == initial.members.end() || !config.advertise_client.empty()) return std::nullopt;
+  Result<WrittenAddress> client = parse_written_address(config.listen_client);
+  const Result<WrittenAddress> peer = parse_written_address(own->peer_address);
+  ASPEN_ASSERT(client.has_value() && peer.has_value());
+  if (client->everywhere()) client->host = peer->host;
+  config.advertise_client = client->text();
+  return std::nullopt;
+}
+
+// Without a name and a data directory the node is a cluster of one, on loopback.
+bool offer_standalone(Settings& settings) {
+  if (!settings["name"].empty() || !settings["data-dir"].empty()) return false;
+  if (!settings["initial-cluster"].empty()) return false;
+  for (const auto& [key, value] : {std::pair("name", "default"),
+                                   {"data-dir", "default.aspen"},
+                                   {"listen-client", "127.0.0.1:2379"},
+                                   {"listen-peer", "127.0.0.1:2380"},
+                                   {"listen-http", "127.0.0.1:2381"}}) {
+    settings.offer(key, {value, std::string("--") + key});
+  }
+  Result<WrittenAddress> peer = parse_written_address(settings["listen-peer"]);
+  if (!peer) return false;
+  if (peer->everywhere()) peer->host = "127.0.0.1";
+  const std::string& advertised = settings["advertise-peer"];
+  settings.offer("initial-cluster",
+                 {"default=" + (advertised.empty() ? peer->text() : advertised), "--listen-peer"});
+  return true;
+}
+
 // A bare number counts revisions; anything else is an age.
 Wrong check_history(const Settings& settings, NodeConfig& config) {
   constexpr const char* key = "auto-compaction";
@@ -235,6 +296,7 @@ Wrong check(const Settings& settings, NodeConfig& config) {
   config.name = settings["name"];
   config.data_dir = settings["data-dir"];
   config.peer_secret_file = settings["peer-secret-file"];
+  if (!settings["control-dir"].empty()) config.control_dir = settings["control-dir"];
   if (config.name.empty()) return "--name: expected the name of this member, such as n1";
   if (!valid_name(config.name)) {
     return "--name: expected at most 255 bytes of UTF-8 without control characters";
@@ -249,6 +311,8 @@ Wrong check(const Settings& settings, NodeConfig& config) {
   if (auto wrong = read_auth_settings(settings, config.auth)) return wrong;
   if (auto wrong = check_peer_transport(settings, config)) return wrong;
   if (auto wrong = check_addresses(settings, config)) return wrong;
+  if (auto wrong = check_initial_cluster(settings, config)) return wrong;
+  if (auto wrong = check_request_limits(settings, config)) return wrong;
   if (auto wrong = check_times(settings, config)) return wrong;
   if (auto wrong = check_sizes(settings, config)) return wrong;
   if (auto wrong = check_history(settings, config)) return wrong;
@@ -260,6 +324,12 @@ CommandLine refused(const std::string& text) {
 }
 
 }  // namespace
+
+tl::expected<NodeConfig, std::string> config_of(const Settings& settings) {
+  NodeConfig config;
+  if (auto wrong = check(settings, config)) return tl::unexpected(*wrong);
+  return config;
+}
 
 CommandLine parse_command_line(const std::vector<std::string>& arguments,
                                const std::vector<std::string>& environment) {
@@ -275,6 +345,8 @@ CommandLine parse_command_line(const std::vector<std::string>& arguments,
   }
   NodeConfig config;
   const std::vector<std::string> ignored = etcd_variable_warnings(environment);
+  // Somebody who configures it like etcd does not want a node with the defaults.
+  if (ignored.empty()) config.initial_cluster.implied = offer_standalone(settings);
   if (auto wrong = check(settings, config)) {
     // A user who has set ETCD_NAME needs to learn why the name is missing.
     for (const std::string& warning : ignored) wrong->append("\n").append(warning);

@@ -5,10 +5,14 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <tl/expected.hpp>
 #include <vector>
 
+#include "node/base/limits.h"
 #include "node/base/time.h"
+#include "node/port/certificates.h"
 #include "node/server/config/auth_settings.h"
+#include "node/server/config/initial_cluster.h"
 
 namespace aspen::config {
 
@@ -21,8 +25,17 @@ struct TlsFiles {
   std::string cert;
   std::string key;
   std::string ca;  // of the client port it may be left out: then clients need no certificate
+  std::string crl{};
+  TlsPolicy policy{};
 
   [[nodiscard]] bool on() const noexcept { return !cert.empty(); }
+};
+
+// For a node with several addresses for a port.
+struct Listeners {
+  std::vector<std::string> client;  // as in node/net/http/listen_address.h
+  std::vector<std::string> peer;    // host:port
+  std::vector<std::string> http;    // like `client`; may be empty
 };
 
 struct NodeConfig {
@@ -31,11 +44,16 @@ struct NodeConfig {
   std::string listen_client = ":2379";
   std::string listen_peer = ":2380";
   std::string listen_http = ":2381";
+  std::optional<Listeners> listeners{};  // replaces the three above
   // How this node believes to be reached. Compared with its entry of the membership at Init, and a
   // difference is warned of; at a later start the client address goes into that entry. Empty:
   // nothing is compared.
   std::string advertise_client;
   std::string advertise_peer;
+  std::vector<std::string> advertise_more_clients{};
+  InitialCluster initial_cluster{};  // ignored once the node has a cluster
+  // Where the control socket is. Absent: in the data directory; empty: there is none.
+  std::optional<std::string> control_dir{};
   PeerTransport peer_transport = PeerTransport::tcp;
   std::string peer_secret_file;
   TlsFiles client_tls;
@@ -58,6 +76,9 @@ struct NodeConfig {
   LogFormat log_format = LogFormat::text;
   std::string log_level = "info";
   bool grpc_reflection = false;
+  std::size_t request_bytes_max = limits::request_bytes_max;
+  std::size_t txn_operations_max = limits::txn_operations_max;
+  bool etcd_snapshots = false;  // Maintenance.Snapshot answers in etcd's format
 };
 
 // What the command line asks for.
@@ -67,6 +88,9 @@ struct CommandLine {
   std::vector<std::string> warnings;  // beside a configuration: what is probably not meant
   int exit_status = 0;
 };
+
+// The error says what is wrong and what is accepted.
+[[nodiscard]] tl::expected<NodeConfig, std::string> config_of(const Settings& settings);
 
 // `environment` holds NAME=value, as environ does.
 [[nodiscard]] CommandLine parse_command_line(const std::vector<std::string>& arguments,

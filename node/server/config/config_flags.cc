@@ -25,23 +25,31 @@ struct Flag {
 };
 
 constexpr Flag flags[] = {
-    {"name", "NAME", "Name of this member in the cluster (required)", ""},
-    {"data-dir", "DIR", "Path to the data directory (required)", ""},
+    {"name", "NAME", "Name of this member in the cluster", ""},
+    {"data-dir", "DIR", "Path to the data directory", ""},
     {"listen-client", "HOST:PORT", "Address to listen on for client traffic", ":2379"},
     {"listen-peer", "HOST:PORT", "Address to listen on for peer traffic", ":2380"},
     {"listen-http", "HOST:PORT", "Address to listen on for metrics and health checks", ":2381"},
     {"advertise-client", "HOST:PORT", "Client address to publish in the member list", ""},
     {"advertise-peer", "HOST:PORT", "Peer address; the node warns if the member list differs", ""},
+    {"initial-cluster", "NAME=HOST:PORT,...", "Form a cluster of these members and peer addresses",
+     ""},
+    {"initial-cluster-state", "new|existing",
+     "existing never forms a cluster: it waits to be added", "new"},
+    {"initial-cluster-token", "TEXT", "Only members with the same token form a cluster", ""},
+    {"control-dir", "DIR", "Directory of the control socket (default: --data-dir)", ""},
     {"peer-transport", "tcp|quic", "Protocol for peer traffic; quic falls back to TCP", "tcp"},
     {"peer-secret-file", "FILE", "Shared secret that authenticates peers", ""},
     {"client-tls-cert", "FILE", "Server certificate for the client port", ""},
     {"client-tls-key", "FILE", "Unencrypted private key for --client-tls-cert", ""},
     {"client-tls-ca", "FILE", "CA bundle; if set, clients must present a certificate", ""},
+    {"client-tls-crl", "FILE", "Revocation list for client certificates", ""},
     {"client-certificate", "required|optional",
      "optional also admits clients that log in without one", "required"},
     {"peer-tls-cert", "FILE", "Peer certificate; a SAN must match the peer host or --name", ""},
     {"peer-tls-key", "FILE", "Unencrypted private key for --peer-tls-cert", ""},
     {"peer-tls-ca", "FILE", "CA bundle that verifies peer certificates", ""},
+    {"peer-tls-crl", "FILE", "Revocation list for peer certificates", ""},
     {"root-common-name", "NAME", "Client certificate CN that always has the root role", ""},
     {"auth-token-ttl", "TIME", "How long an unused token from a password login stays valid", "1h"},
     {"bcrypt-cost", "NUMBER", "Cost of new password hashes", "10"},
@@ -59,6 +67,8 @@ constexpr Flag flags[] = {
     {"hang-after", "TIME", "Exit with status 5 if disk I/O or a handler blocks this long", "1m"},
     {"memory-limit", "SIZE", "Memory limit (default: the cgroup limit, or half of the RAM)", ""},
     {"quota-bytes", "SIZE", "Storage quota (default: limited only by the disk)", ""},
+    {"max-request-bytes", "SIZE", "Largest request, up to 10MiB", "1536KiB"},
+    {"max-txn-ops", "NUMBER", "Most operations in a transaction, up to 65536", "128"},
     {"auto-compaction", "TIME|COUNT",
      "History to retain, such as 1h or 10000 revisions (default: all)", ""},
     {"watch-progress-interval", "TIME", "Interval of progress notifications on idle watches",
@@ -209,6 +219,8 @@ tl::expected<std::optional<Told>, std::string> read_command_line(
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
   app.set_version_flag("--version", std::string("aspen-node ") + version);
   app.footer(
+      "Without --name and --data-dir, the node is a cluster of one on 127.0.0.1, with its data in\n"
+      "./default.aspen. To use etcd's flags, run aspen-etcd.\n\n"
       "Defaults are in brackets. TIME is a duration, such as 500ms or 2s. SIZE is a size, such as\n"
       "64MiB. Omit HOST to listen on all addresses. TLS files are reloaded without a restart.\n\n"
       "You can also set a flag in the environment (ASPEN_LOG_LEVEL=warn) or in the --config file\n"

@@ -39,9 +39,13 @@ constexpr Pair counterparts[] = {
     {"watch-progress-notify-interval", "--watch-progress-interval"},
     {"experimental-watch-progress-notify-interval", "--watch-progress-interval"},
     {"logger", "--log-format json"},
-    {"initial-cluster", "'aspenctl cluster init', which bootstraps the cluster"},
-    {"initial-cluster-state", "'aspenctl cluster init', or 'aspenctl member add' for a new member"},
-    {"initial-cluster-token", "'aspenctl cluster init', which assigns the cluster ID"},
+    {"initial-cluster", "--initial-cluster"},
+    {"initial-cluster-state", "--initial-cluster-state"},
+    {"initial-cluster-token", "--initial-cluster-token"},
+    {"client-crl-file", "--client-tls-crl"},
+    {"peer-crl-file", "--peer-tls-crl"},
+    {"max-request-bytes", "--max-request-bytes"},
+    {"max-txn-ops", "--max-txn-ops"},
     {"force-new-cluster", "'aspenctl recover', which keeps the data of this member"},
 };
 
@@ -50,16 +54,12 @@ constexpr Pair consequences[] = {
     {"auto-tls", "the client port serves plaintext unless --client-tls-cert is set"},
     {"peer-auto-tls",
      "peer traffic is plaintext unless --peer-tls-cert or --peer-transport quic is set"},
-    {"client-crl-file", "Aspen accepts revoked client certificates"},
-    {"peer-crl-file", "Aspen accepts revoked peer certificates"},
     {"client-cert-allowed-hostname",
      "Aspen accepts every client certificate issued by a CA in --client-tls-ca"},
     {"peer-cert-allowed-cn",
      "a SAN of each peer certificate must match the peer's host or member name"},
     {"peer-cert-allowed-hostname",
      "a SAN of each peer certificate must match the peer's host or member name"},
-    {"max-request-bytes", "the limit is always 1.5MiB"},
-    {"max-txn-ops", "the limit is always 128"},
     {"wal-dir", "mount the log's volume at log/ in --data-dir"},
 };
 

@@ -53,6 +53,13 @@ std::string advice_for(const Error& error) {
 
 }  // namespace
 
+bool was_removed(FileSystem& files, const std::string& path) {
+  const Result<Identity> identity = FileIdentityStore(files, path).load();
+  if (identity && identity->removed) return true;
+  return std::ranges::any_of(files.list_directories(path).value_or(std::vector<std::string>()),
+                             [](const std::string& name) { return name.starts_with("removed-"); });
+}
+
 std::unique_ptr<StartFailure> DataDirectory::refuse(int exit_status, const std::string& why) const {
   return std::make_unique<StartFailure>(StartFailure{exit_status, "--data-dir " + path_ + why});
 }

@@ -23,6 +23,9 @@
 
 namespace aspen::data_directory {
 
+// Whether the directory holds, or held, a member that its cluster removed.
+[[nodiscard]] bool was_removed(FileSystem& files, const std::string& path);
+
 class DataDirectory {
  public:
   struct Parts {

@@ -32,7 +32,6 @@ TEST(ForeignFlags, AHintKeepsTheMeaningOfTheValue) {
       {{"--client-cert-auth=false"}, "remove the setting"},
       {{"--client-cert-auth"}, "--client-tls-ca"},
       {{"--auto-tls"}, "plaintext"},
-      {{"--max-request-bytes=10485760"}, "always 1.5MiB"},
       {{"--force-new-cluster"}, "aspenctl recover"},
       {{"--feature-gates=a=true"}, "no equivalent"}};
   for (const auto& [flags, hint] : hints) {

@@ -1,0 +1,89 @@
+#include "node/server/bootstrap.h"
+
+#include <utility>
+
+#include "node/server/bootstrap_plan.h"
+
+namespace aspen {
+
+namespace {
+
+constexpr Duration bootstrap_interval = std::chrono::milliseconds(50);
+constexpr Duration bootstrap_probe_time = std::chrono::seconds(2);
+constexpr Duration bootstrap_init_time = std::chrono::seconds(5);
+// A list that names only this node says nothing about members added since. If the node lost its
+// disk, they dial its address within this time, and refuse its new identity.
+constexpr Duration former_members_time = std::chrono::milliseconds(2500);
+
+constexpr const char* cluster_exists =
+    "the cluster exists already, so this node does not form another. If it lost its data, remove "
+    "the member and add it again (docs/operating.md)";
+
+}  // namespace
+
+Bootstrap::Bootstrap(const Parts& parts, std::size_t self)
+    : parts_(parts), self_(self), thread_([this](const std::stop_token& stop) { run(stop); }) {}
+
+bool Bootstrap::pause(const std::stop_token& stop, Duration time) {
+  std::unique_lock lock(mutex_);
+  return !wake_.wait_for(lock, stop, time, [&stop] { return stop.stop_requested(); });
+}
+
+void Bootstrap::run(const std::stop_token& stop) {
+  const config::InitialCluster& initial = parts_.config.initial_cluster;
+  if (initial.members.size() == 1 && !initial.implied && !pause(stop, former_members_time)) return;
+  do {
+    const Result<replica::NodeState> state = parts_.system.ask(parts_.node, replica::GetNode{});
+    if (!state) continue;
+    if (state->identity.initialised()) return;
+    if (state->phase == replica::NodePhase::identity_lost) return report(cluster_exists);
+    const Replies replies = probe_members(stop);
+    const BootstrapStep step = next_bootstrap_step(initial, self_, replies);
+    if (step.kind == BootstrapStep::Kind::wait) report(step.reason);
+    if (step.kind == BootstrapStep::Kind::found) found(replies);
+    chosen_ = step.kind == BootstrapStep::Kind::convert;
+  } while (!chosen_ && pause(stop, bootstrap_interval));
+}
+
+Bootstrap::Replies Bootstrap::probe_members(const std::stop_token& stop) {
+  const config::NodeConfig& config = parts_.config;
+  Replies replies(config.initial_cluster.members.size());
+  const std::string& own_name = config.initial_cluster.members[self_].name;
+  replies[self_] = {
+      {}, {}, own_name, config.advertise_client, candidacy_of(config.initial_cluster)};
+  for (std::size_t i = 0; i < replies.size() && !stop.stop_requested(); ++i) {
+    if (i == self_) continue;
+    const std::string& address = config.initial_cluster.members[i].peer_address;
+    Result<wire::ProbeReply> reply = parts_.system.ask(
+        parts_.links, cluster::Probe{address, bootstrap_probe_time}, 2 * bootstrap_probe_time);
+    if (reply) {
+      replies[i] = std::move(*reply);
+    } else if (reply.error().code == Code::unauthenticated) {
+      parts_.log.warn("init", "cannot authenticate with a member",
+                      {{"address", address}, {"error", reply.error()}});
+    }
+  }
+  return replies;
+}
+
+void Bootstrap::found(const Replies& replies) {
+  replica::InitCluster init;
+  init.deadline = parts_.clock.now() + bootstrap_init_time;
+  for (std::size_t i = 0; i < replies.size(); ++i) {
+    const config::InitialMember& member = parts_.config.initial_cluster.members[i];
+    init.members.push_back({member.name, member.peer_address, {replies[i]->client_address}});
+  }
+  std::vector<std::string>& own = init.members[self_].client_addresses;
+  const std::vector<std::string>& more = parts_.config.advertise_more_clients;
+  own.insert(own.end(), more.begin(), more.end());
+  const Result<Identity> done =
+      parts_.system.ask(parts_.node, std::move(init), 2 * bootstrap_init_time);
+  if (done) return;
+  report(done.error().code == Code::already_initialised ? cluster_exists : done.error().what);
+}
+
+void Bootstrap::report(const std::string& reason) {
+  if (std::exchange(reported_, reason) != reason) parts_.log.info("init", reason);
+}
+
+}  // namespace aspen

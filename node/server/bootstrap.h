@@ -1,0 +1,60 @@
+// Forms a cluster from an initial cluster list, on a thread of its own: it probes the listed
+// members and does what bootstrap_plan.h says, until the node has a cluster.
+//
+// Owner: the assembly, which destroys it before the actors stop.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <cstddef>
+#include <mutex>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "node/actor/system.h"
+#include "node/cluster/node_messages.h"
+#include "node/port/log.h"
+#include "node/replica/members/node_protocol.h"
+#include "node/server/config/config.h"
+
+namespace aspen {
+
+class Bootstrap {
+ public:
+  // All outlive this.
+  struct Parts {
+    const config::NodeConfig& config;
+    actor::System& system;
+    cluster::NodeRef links;
+    actor::Ref<replica::NodeProtocol> node;
+    const Clock& clock;
+    LogSink& log;
+  };
+  // `self`: the node's position in the list.
+  Bootstrap(const Parts& parts, std::size_t self);
+
+  // This node has the newest etcd log. Its program stops it, converts the data and starts it again.
+  [[nodiscard]] bool chosen_to_convert() const noexcept { return chosen_; }
+
+ private:
+  using Replies = std::vector<std::optional<wire::ProbeReply>>;
+  void run(const std::stop_token& stop);
+  // False if it was stopped meanwhile.
+  [[nodiscard]] bool pause(const std::stop_token& stop, Duration time);
+  [[nodiscard]] Replies probe_members(const std::stop_token& stop);
+  void found(const Replies& replies);
+  void report(const std::string& reason);
+
+  const Parts parts_;
+  const std::size_t self_;
+  std::atomic<bool> chosen_ = false;
+  std::string reported_;
+  std::mutex mutex_;
+  std::condition_variable_any wake_;
+  std::jthread thread_;  // last: it ends first
+};
+
+}  // namespace aspen

@@ -1,0 +1,119 @@
+#include "node/server/bootstrap_plan.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "node/base/assert.h"
+#include "node/crypto/sha256.h"
+
+namespace aspen {
+
+namespace {
+
+using Replies = std::vector<std::optional<wire::ProbeReply>>;
+
+BootstrapStep wait_because(std::string reason) {
+  return {BootstrapStep::Kind::wait, std::move(reason)};
+}
+
+std::string described(const config::InitialMember& member) {
+  return "member " + member.name + " at " + member.peer_address;
+}
+
+BootstrapStep step_of_new_cluster(const config::InitialCluster& initial, std::size_t self,
+                                  const Replies& replies) {
+  const std::uint64_t group = candidacy_of(initial).group;
+  for (std::size_t i = 0; i < replies.size(); ++i) {
+    const wire::ProbeReply& reply = *replies[i];
+    if (reply.name != initial.members[i].name) {
+      return wait_because(described(initial.members[i]) + " calls itself " + reply.name +
+                          ": correct --initial-cluster or its --name");
+    }
+    if (reply.cluster.value == 0 && reply.candidacy.group != group) {
+      return wait_because(described(initial.members[i]) +
+                          " has etcd's data, or another --initial-cluster, --initial-cluster-token "
+                          "or --initial-cluster-state");
+    }
+  }
+  const auto& first = *std::ranges::min_element(initial.members, {}, &config::InitialMember::name);
+  if (&first == &initial.members[self]) return {BootstrapStep::Kind::found};
+  return wait_because("waiting for " + described(first) + " to form the cluster");
+}
+
+BootstrapStep step_of_conversion(const config::InitialCluster& initial, std::size_t self,
+                                 const Replies& replies) {
+  const std::uint64_t group = candidacy_of(initial).group;
+  const auto rank = [&](std::size_t i) {
+    const LogId& last = replies[i]->candidacy.last;
+    return std::tie(last.term.value, last.index.value, initial.members[i].peer_address);
+  };
+  std::size_t voters = 0;
+  std::size_t with_data = 0;
+  std::optional<std::size_t> newest;
+  for (std::size_t i = 0; i < replies.size(); ++i) {
+    const std::optional<wire::ProbeReply>& reply = replies[i];
+    if (reply && reply->cluster.value != 0) {
+      return wait_because(described(initial.members[i]) +
+                          " has converted etcd's data; waiting to be joined to it. If this node "
+                          "was an Aspen member before and lost its data, replace it");
+    }
+    if (initial.members[i].learner) continue;
+    ++voters;
+    if (!reply || reply->candidacy.group != group) continue;
+    ++with_data;
+    if (!newest || rank(i) > rank(*newest)) newest = i;
+  }
+  if (!newest || with_data <= voters / 2) {
+    return wait_because(
+        "fewer than a majority of the members have the data of this etcd cluster, so acknowledged "
+        "writes may be missing: mount their data directories, or accept the loss with "
+        "--force-new-cluster");
+  }
+  if (newest == self) return {BootstrapStep::Kind::convert};
+  return wait_because("waiting for " + described(initial.members[*newest]) +
+                      ", which has the newest etcd log, to convert it");
+}
+
+}  // namespace
+
+wire::Candidacy candidacy_of(const config::InitialCluster& initial) {
+  if (!initial.etcd && (initial.members.empty() || initial.existing)) return {};
+  std::vector<std::string> lines;
+  if (initial.etcd) {
+    lines.push_back("etcd " + to_hex(initial.etcd->cluster.value));
+  } else {
+    lines.push_back("token " + initial.token);
+    for (const auto& member : initial.members) {
+      lines.push_back(member.name + "=" + member.peer_address);
+    }
+  }
+  std::ranges::sort(lines);
+  crypto::Sha256 hash;
+  for (const std::string& line : lines) hash.update(line + "\n");
+  const crypto::Digest digest = hash.finish();
+  std::uint64_t group = 0;
+  for (const char byte : crypto::view(digest).substr(0, sizeof(group))) {
+    group = group << 8U | static_cast<unsigned char>(byte);
+  }
+  return {group | 1U, initial.etcd ? initial.etcd->last : LogId{}};
+}
+
+BootstrapStep next_bootstrap_step(const config::InitialCluster& initial, std::size_t self,
+                                  const Replies& replies) {
+  ASPEN_ASSERT(replies.size() == initial.members.size());
+  ASPEN_ASSERT(self < replies.size() && replies[self].has_value());
+  std::string missing;
+  for (std::size_t i = 0; i < replies.size(); ++i) {
+    if (replies[i] || initial.members[i].name.empty()) continue;
+    missing += (missing.empty() ? "" : ", ") + described(initial.members[i]);
+  }
+  if (!missing.empty()) {
+    return wait_because("waiting for " + missing +
+                        (initial.etcd ? ": start aspen-etcd on every member of the etcd cluster"
+                                      : ": every listed member must run to form the cluster"));
+  }
+  return initial.etcd ? step_of_conversion(initial, self, replies)
+                      : step_of_new_cluster(initial, self, replies);
+}
+
+}  // namespace aspen

@@ -1,0 +1,35 @@
+// What a node without a cluster does next, given its initial cluster and the others' probe replies.
+//
+// Safety: a cluster is formed only when every listed member answers and none belongs to a cluster.
+// So a member that lost its disk cannot found a second cluster: the others either answer with their
+// cluster or do not answer. One member founds: the first by name, or the one with the newest etcd
+// log. That log has every committed entry if a majority of etcd's voters was compared.
+//
+// Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/server/config/initial_cluster.h"
+#include "node/wire/cluster_codec.h"
+
+namespace aspen {
+
+[[nodiscard]] wire::Candidacy candidacy_of(const config::InitialCluster& initial);
+
+struct BootstrapStep {
+  enum class Kind : std::uint8_t { wait, found, convert };
+  Kind kind = Kind::wait;
+  std::string reason{};  // for waiting, for the log
+};
+
+// `replies` are in the order of the members, with the node's own at `self`; absent: no answer.
+// `found` is also returned while others have a cluster: Init resumes its own plan, or refuses.
+[[nodiscard]] BootstrapStep next_bootstrap_step(
+    const config::InitialCluster& initial, std::size_t self,
+    const std::vector<std::optional<wire::ProbeReply>>& replies);
+
+}  // namespace aspen

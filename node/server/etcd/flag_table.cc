@@ -1,0 +1,248 @@
+#include "node/server/etcd/flag_table.h"
+
+#include <algorithm>
+
+namespace aspen::etcd {
+
+namespace {
+
+using enum FlagType;
+using enum Treatment;
+
+constexpr std::string_view no_bbolt = "Aspen stores its data in RocksDB, not bbolt";
+constexpr std::string_view log_by_size = "Aspen keeps its Raft log by size (ASPEN_LOG_KEEP_BYTES)";
+constexpr std::string_view own_compaction = "Aspen paces compaction itself";
+constexpr std::string_view own_checks = "Aspen compares the members' data on its own schedule";
+constexpr std::string_view lease_time = "Aspen always replicates the remaining time of leases";
+constexpr std::string_view own_elections = "Aspen always uses pre-vote and times elections itself";
+constexpr std::string_view own_timeouts = "Aspen has its own timeouts and limits for connections";
+constexpr std::string_view socket_options = "Aspen always sets SO_REUSEADDR and never SO_REUSEPORT";
+constexpr std::string_view no_gateway_tls =
+    "Aspen's JSON gateway makes no TLS connection of its own";
+constexpr std::string_view one_metrics = "Aspen has one set of metrics and no pprof endpoint";
+constexpr std::string_view one_logger = "Aspen has one logger and does not rotate files";
+constexpr std::string_view slow_requests = "Aspen reports slow requests in its latency histograms";
+constexpr std::string_view no_traces = "Aspen exports no traces";
+constexpr std::string_view of_discovery = "It only applies to discovery";
+constexpr std::string_view of_proxy = "It only applies to the v2 proxy";
+constexpr std::string_view no_discovery =
+    "Aspen has no discovery: list the members in --initial-cluster";
+
+constexpr Flag flag_table[] = {
+    {"name", text, "default", honoured, "Name of this member"},
+    {"data-dir", text, "", honoured,
+     "Data directory, by default NAME.etcd; Aspen's files are in aspen/ below it"},
+    {"wal-dir", text, "", honoured,
+     "Where etcd's WAL is read for the conversion; Aspen's log is in the data directory"},
+    {"config-file", text, "", honoured,
+     "YAML file; with it, other flags and ETCD_* variables are ignored"},
+    {"listen-client-urls", text, "http://localhost:2379", honoured,
+     "http, https, unix and unixs URLs"},
+    {"listen-client-http-urls", text, "", honoured,
+     "Further client URLs; each serves both gRPC and HTTP"},
+    {"listen-peer-urls", text, "http://localhost:2380", honoured,
+     "All http or all https; no unix sockets"},
+    {"listen-metrics-urls", text, "", honoured,
+     "Metrics and health checks; https uses the client port's certificates"},
+    {"advertise-client-urls", text, "http://localhost:2379", honoured,
+     "Published in the member list, except for socket paths"},
+    {"initial-advertise-peer-urls", text, "http://localhost:2380", honoured,
+     "The first URL is the member's peer URL"},
+    {"initial-cluster", text, "", honoured,
+     "By default this member alone; all listed members must run to form the cluster"},
+    {"initial-cluster-state", text, "new", honoured, "new, or existing after a member add"},
+    {"initial-cluster-token", text, "etcd-cluster", honoured,
+     "Only members with the same token form a cluster"},
+    {"force-new-cluster", boolean, "false", honoured, "Makes this member a cluster of one"},
+    {"heartbeat-interval", number, "100", honoured,
+     "Milliseconds, from 10 to a third of the election timeout"},
+    {"election-timeout", number, "1000", honoured, "Milliseconds, from 100 to 50000"},
+    {"quota-backend-bytes", number, "0", honoured, "0 is 2 GiB; a negative value is no quota"},
+    {"max-request-bytes", number, "1572864", honoured, "Up to 10 MiB"},
+    {"max-txn-ops", number, "128", honoured, "Up to 65536"},
+    {"auto-compaction-mode", text, "periodic", honoured, "periodic or revision"},
+    {"auto-compaction-retention", text, "0", honoured,
+     "Hours or a duration, or a number of revisions"},
+    {"watch-progress-notify-interval", duration, "10m", honoured, "From 100ms to 24h"},
+    {"cert-file", text, "", honoured, "Certificate of the client port; reloaded when it changes"},
+    {"key-file", text, "", honoured, "Its private key"},
+    {"trusted-ca-file", text, "", honoured, "Clients need a certificate from this CA"},
+    {"client-cert-auth", boolean, "false", honoured,
+     "The CN of a client certificate is its user; needs --trusted-ca-file"},
+    {"client-crl-file", text, "", honoured, "Revoked client certificates"},
+    {"client-cert-allowed-hostname", text, "", honoured,
+     "A client certificate needs one of these SANs"},
+    {"auto-tls", boolean, "false", honoured, "Self-signed certificate for the client port"},
+    {"peer-cert-file", text, "", honoured, "Certificate for peer traffic, in both directions"},
+    {"peer-key-file", text, "", honoured, "Its private key"},
+    {"peer-client-cert-file", text, "", honoured, "Only the same file as --peer-cert-file"},
+    {"peer-client-key-file", text, "", honoured, "Only the same file as --peer-key-file"},
+    {"peer-trusted-ca-file", text, "", honoured, "Required with --peer-cert-file"},
+    {"peer-client-cert-auth", boolean, "false", honoured, "Peer TLS is always mutual"},
+    {"peer-crl-file", text, "", honoured, "Revoked peer certificates"},
+    {"peer-cert-allowed-cn", text, "", honoured, "A peer certificate needs one of these CNs"},
+    {"peer-cert-allowed-hostname", text, "", honoured,
+     "A peer certificate needs one of these SANs"},
+    {"peer-auto-tls", boolean, "false", honoured,
+     "Self-signed peer certificate: encryption without authentication"},
+    {"self-signed-cert-validity", number, "1", honoured, "Years"},
+    {"cipher-suites", text, "", honoured, "For TLS 1.2 on the client port; peers use TLS 1.3"},
+    {"tls-min-version", text, "TLS1.2", honoured, "TLS1.2 or TLS1.3"},
+    {"tls-max-version", text, "", honoured, "TLS1.2 or TLS1.3, for the client port"},
+    {"auth-token", text, "simple", honoured,
+     "simple or jwt; Aspen's tokens are valid on every member with either"},
+    {"auth-token-ttl", number, "300", honoured, "Seconds"},
+    {"bcrypt-cost", number, "10", honoured, "From 4 to 31"},
+    {"log-level", text, "info", honoured, "debug, info, warn, error, panic or fatal"},
+    {"debug", boolean, "false", honoured, "Like --log-level=debug"},
+    {"log-format", text, "json", honoured, "json or console"},
+    {"log-outputs", text, "default", honoured,
+     "stderr, stdout or a file; only the first target is used"},
+
+    {"backend-batch-interval", duration, "", ignored, no_bbolt},
+    {"backend-batch-limit", number, "", ignored, no_bbolt},
+    {"backend-bbolt-freelist-type", text, "", ignored, no_bbolt},
+    {"bootstrap-defrag-threshold-megabytes", number, "", ignored, no_bbolt},
+    {"memory-mlock", boolean, "", ignored, no_bbolt},
+    {"stop-grpc-service-on-defrag", boolean, "", ignored, no_bbolt},
+    {"txn-mode-write-with-shared-buffer", boolean, "", ignored, no_bbolt},
+    {"snapshot-count", number, "", ignored, log_by_size},
+    {"snapshot-catchup-entries", number, "", ignored, log_by_size},
+    {"max-snapshots", number, "", ignored, log_by_size},
+    {"max-wals", number, "", ignored, log_by_size},
+    {"compaction-batch-limit", number, "", ignored, own_compaction},
+    {"compaction-sleep-interval", duration, "", ignored, own_compaction},
+    {"initial-corrupt-check", boolean, "", ignored, own_checks},
+    {"corrupt-check-time", duration, "", ignored, own_checks},
+    {"compact-hash-check-enabled", boolean, "", ignored, own_checks},
+    {"compact-hash-check-time", duration, "", ignored, own_checks},
+    {"enable-lease-checkpoint", boolean, "", ignored, lease_time},
+    {"enable-lease-checkpoint-persist", boolean, "", ignored, lease_time},
+    {"pre-vote", boolean, "", ignored, own_elections},
+    {"initial-election-tick-advance", boolean, "", ignored, own_elections},
+    {"strict-reconfig-check", boolean, "", ignored,
+     "Aspen always refuses membership changes that would lose the quorum"},
+    {"max-learners", number, "", ignored, "Aspen allows up to 64 members, learners included"},
+    {"grpc-keepalive-min-time", duration, "", ignored, own_timeouts},
+    {"grpc-keepalive-interval", duration, "", ignored, own_timeouts},
+    {"grpc-keepalive-timeout", duration, "", ignored, own_timeouts},
+    {"max-concurrent-streams", number, "", ignored, own_timeouts},
+    {"raft-read-timeout", duration, "", ignored, own_timeouts},
+    {"raft-write-timeout", duration, "", ignored, own_timeouts},
+    {"wait-cluster-ready-timeout", duration, "", ignored, own_timeouts},
+    {"socket-reuse-address", boolean, "", ignored, socket_options},
+    {"socket-reuse-port", boolean, "", ignored, socket_options},
+    {"client-cert-file", text, "", ignored, no_gateway_tls},
+    {"client-key-file", text, "", ignored, no_gateway_tls},
+    {"feature-gates", text, "", ignored, "Aspen has no feature gates"},
+    {"unsafe-no-fsync", boolean, "", ignored, "Aspen always syncs its log"},
+    {"v2-deprecation", text, "", ignored, "Aspen has no v2 store"},
+    {"downgrade-check-time", duration, "", ignored, "Aspen has no downgrade protocol"},
+    {"metrics", text, "", ignored, one_metrics},
+    {"enable-pprof", boolean, "", ignored, one_metrics},
+    {"logger", text, "", ignored, one_logger},
+    {"log-package-levels", text, "", ignored, one_logger},
+    {"enable-log-rotation", boolean, "", ignored, one_logger},
+    {"log-rotation-config-json", text, "", ignored, one_logger},
+    {"warning-apply-duration", duration, "", ignored, slow_requests},
+    {"warning-unary-request-duration", duration, "", ignored, slow_requests},
+    {"enable-distributed-tracing", boolean, "", ignored, no_traces},
+    {"distributed-tracing-address", text, "", ignored, no_traces},
+    {"distributed-tracing-service-name", text, "", ignored, no_traces},
+    {"distributed-tracing-instance-id", text, "", ignored, no_traces},
+    {"distributed-tracing-sampling-rate", number, "", ignored, no_traces},
+    {"discovery-fallback", text, "", ignored, of_discovery},
+    {"discovery-proxy", text, "", ignored, of_discovery},
+    {"discovery-srv-name", text, "", ignored, of_discovery},
+    {"discovery-dial-timeout", duration, "", ignored, of_discovery},
+    {"discovery-request-timeout", duration, "", ignored, of_discovery},
+    {"discovery-keepalive-time", duration, "", ignored, of_discovery},
+    {"discovery-keepalive-timeout", duration, "", ignored, of_discovery},
+    {"discovery-insecure-transport", boolean, "", ignored, of_discovery},
+    {"discovery-insecure-skip-tls-verify", boolean, "", ignored, of_discovery},
+    {"discovery-cert", text, "", ignored, of_discovery},
+    {"discovery-key", text, "", ignored, of_discovery},
+    {"discovery-cacert", text, "", ignored, of_discovery},
+    {"discovery-user", text, "", ignored, of_discovery},
+    {"discovery-password", text, "", ignored, of_discovery},
+    {"proxy-failure-wait", number, "", ignored, of_proxy},
+    {"proxy-refresh-interval", number, "", ignored, of_proxy},
+    {"proxy-dial-timeout", number, "", ignored, of_proxy},
+    {"proxy-write-timeout", number, "", ignored, of_proxy},
+    {"proxy-read-timeout", number, "", ignored, of_proxy},
+
+    {"discovery", text, "", refused, no_discovery},
+    {"discovery-srv", text, "", refused, no_discovery},
+    {"discovery-token", text, "", refused, no_discovery},
+    {"discovery-endpoints", text, "", refused, no_discovery},
+    {"enable-v2", boolean, "false", refused, "Aspen serves only the v3 API"},
+    {"enable-v2v3", text, "", refused, "Aspen serves only the v3 API"},
+    {"proxy", text, "off", refused, "Aspen has no v2 proxy"},
+    {"enable-grpc-gateway", boolean, "true", refused,
+     "The JSON gateway cannot be turned off; it has the same authentication as gRPC"},
+    {"cors", text, "*", refused, "Aspen has no list of allowed origins"},
+    {"host-whitelist", text, "*", refused, "Aspen does not check the Host header: use TLS"},
+    {"peer-skip-client-san-verification", boolean, "false", refused,
+     "A peer certificate must name the peer's host or member name"},
+};
+
+struct HelpSection {
+  Treatment treatment;
+  const char* title;
+  const char* explanation;
+};
+constexpr HelpSection help_sections[] = {
+    {honoured, "Honoured", "These work as in etcd, within the stated limits."},
+    {ignored, "Ignored", "These are accepted with one log line, as they mean nothing to Aspen."},
+    {refused, "Refused", "Any value but the default stops the start with exit status 2."}};
+
+}  // namespace
+
+std::span<const Flag> all_flags() {
+  return flag_table;
+}
+
+const Flag* find_flag(std::string_view name) {
+  constexpr std::string_view prefix = "experimental-";
+  if (name.starts_with(prefix)) name.remove_prefix(prefix.size());
+  const auto* found = std::ranges::find(flag_table, name, &Flag::name);
+  return found == std::end(flag_table) ? nullptr : found;
+}
+
+std::string help_text() {
+  std::string page =
+      "Usage: aspen-etcd [FLAG...] | --config-file FILE | --version\n\n"
+      "Runs an Aspen node with etcd's flags, ETCD_* variables or configuration file, also on "
+      "etcd's\n"
+      "data directory. ASPEN_* variables set what only Aspen has (see aspen-node --help).\n";
+  for (const HelpSection& section : help_sections) {
+    page.append("\n").append(section.title).append(". ").append(section.explanation).append("\n");
+    for (const Flag& flag : flag_table) {
+      if (flag.treatment != section.treatment) continue;
+      page.append("  --").append(flag.name).append(" '").append(flag.fallback).append("'\n    ");
+      page.append(flag.note).append("\n");
+    }
+  }
+  return page;
+}
+
+std::string help_markdown() {
+  std::string page =
+      "# etcd flags\n\n"
+      "What [`aspen-etcd`](etcd.md) does with each flag of etcd 3.4 to 3.7. A flag may have the "
+      "prefix\n"
+      "`experimental-`. `aspen-etcd --help-markdown` generates this page.\n";
+  for (const HelpSection& section : help_sections) {
+    page.append("\n## ").append(section.title).append("\n\n").append(section.explanation);
+    page.append("\n\n| Flag | Default | Notes |\n|---|---|---|\n");
+    for (const Flag& flag : flag_table) {
+      if (flag.treatment != section.treatment) continue;
+      page.append("| `--").append(flag.name).append("` | ");
+      if (!flag.fallback.empty()) page.append("`").append(flag.fallback).append("` ");
+      page.append("| ").append(flag.note).append(" |\n");
+    }
+  }
+  return page;
+}
+
+}  // namespace aspen::etcd

@@ -1,0 +1,35 @@
+// Every flag of etcd 3.4 to 3.7, and what aspen-etcd does with it. Pure.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace aspen::etcd {
+
+enum class FlagType : std::uint8_t { text, boolean, number, duration };
+
+enum class Treatment : std::uint8_t {
+  honoured,
+  ignored,  // it means nothing here: accepted with one log line
+  refused,  // unless it has its default value
+};
+
+struct Flag {
+  std::string_view name;
+  FlagType type;
+  std::string_view fallback;  // etcd's default
+  Treatment treatment;
+  std::string_view note;  // what it does, or why it is ignored or refused
+};
+
+[[nodiscard]] std::span<const Flag> all_flags();
+// Null if etcd has no such flag. The prefix "experimental-" is optional, as etcd dropped it.
+[[nodiscard]] const Flag* find_flag(std::string_view name);
+
+[[nodiscard]] std::string help_text();
+// docs/etcd-flags.md.
+[[nodiscard]] std::string help_markdown();
+
+}  // namespace aspen::etcd

@@ -1,0 +1,129 @@
+#include "node/server/etcd/generations.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <charconv>
+#include <string_view>
+#include <vector>
+
+#include "node/base/assert.h"
+#include "node/net/tcp/file.h"
+#include "node/storage/data_directory/layout.h"
+#include "node/storage/data_directory/small_file.h"
+
+namespace aspen::etcd {
+
+namespace {
+
+// The marker's modification time: any write changes it. An even second suits every file system.
+constexpr timespec marker_time{1'000'000'000, 0};
+
+// 0 if it is no number.
+std::uint64_t generation_of(std::string_view text) {
+  std::uint64_t number = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  return error == std::errc() && end == text.end() ? number : 0;
+}
+
+std::string marker_line(std::uint64_t generation, const struct stat& file) {
+  return std::to_string(generation) + " " + std::to_string(file.st_ino) + "\n";
+}
+
+}  // namespace
+
+std::string Generations::directory() const {
+  return generation_ == 0 ? data_dir_ : root_ + "/" + std::to_string(generation_);
+}
+
+std::unique_ptr<StartFailure> Generations::open() {
+  const std::string flag = "--data-dir " + data_dir_;
+  const auto names = files_.list(data_dir_).value_or(std::vector<std::string>());
+  if (std::ranges::count(names, data_directory::identity_file) > 0) return nullptr;
+  if (const Result<void> made = files_.create_directory(root_); !made) {
+    return std::make_unique<StartFailure>(StartFailure{
+        exit_usage,
+        flag + ": expected a directory that this user can write: " + text_of(made.error())});
+  }
+  Result<std::unique_ptr<FileLock>> locked = files_.lock(root_ + "/" + data_directory::lock_file);
+  if (!locked && locked.error().code == Code::unavailable) {
+    return std::make_unique<StartFailure>(
+        StartFailure{exit_usage, flag + " is in use by another process: stop that process"});
+  }
+  if (!locked) return failure(flag, locked.error());
+  lock_ = std::move(*locked);
+  const Result<std::vector<std::string>> folders = files_.list_directories(root_);
+  if (!folders) return failure(flag, folders.error());
+  for (const std::string& name : *folders) generation_ = std::max(generation_, generation_of(name));
+  if (is_live_copy()) {
+    return std::make_unique<StartFailure>(StartFailure{
+        exit_identity,
+        flag +
+            " is a copy of a running member's directory, so it may be inconsistent and lack "
+            "acknowledged writes: put the original back, replace this member, or restore a "
+            "snapshot. If the member was not running when it was copied, delete " +
+            marker()});
+  }
+  for (const std::string& name : *folders) {
+    if (generation_of(name) == 0 || generation_of(name) == generation_) continue;
+    log_.warn("node", "ignoring an older copy of this member's data; it can be deleted",
+              {{"directory", root_ + "/" + name}});
+  }
+  const Result<void> begun = advance().and_then([this] { return write_marker(); });
+  return begun ? nullptr : failure(flag, begun.error());
+}
+
+bool Generations::is_live_copy() const {
+  struct stat file {};
+  if (::stat(marker().c_str(), &file) != 0) return false;
+  const std::string text = data_directory::read_small_file(files_, marker()).value_or("");
+  const std::uint64_t marked = generation_of(std::string_view(text).substr(0, text.find(' ')));
+  if (marked != 0 && marked < generation_) return false;
+  return text != marker_line(generation_, file) || file.st_mtim.tv_sec != marker_time.tv_sec;
+}
+
+Result<void> Generations::advance() {
+  const std::string from = directory();
+  const std::string to = root_ + "/" + std::to_string(generation_ + 1);
+  if (Result<void> done = generation_ == 0 ? files_.create_directory(to) : files_.rename(from, to);
+      !done) {
+    return done;
+  }
+  ++generation_;
+  return files_.sync_directory(root_);
+}
+
+// A crash leaves the old marker or the whole new one. A rename keeps inode and time.
+Result<void> Generations::write_marker() {
+  const std::string fresh = marker() + ".new";
+  ASPEN_MAYBE(files_.remove(fresh).has_value());
+  const Result<std::unique_ptr<File>> file = files_.open(fresh, OpenMode::create_new);
+  if (!file) return tl::unexpected(file.error());
+  const auto failed = [] {
+    return fail(Code::io_error, "cannot write the marker file", static_cast<std::uint64_t>(errno));
+  };
+  struct stat made {};
+  if (::stat(fresh.c_str(), &made) != 0) return failed();
+  const std::string line = marker_line(generation_, made);
+  if (Result<void> written = (*file)->write(0, std::array{std::string_view(line)}); !written) {
+    return written;
+  }
+  const std::array times{marker_time, marker_time};
+  if (::utimensat(AT_FDCWD, fresh.c_str(), times.data(), 0) != 0) return failed();
+  // File::sync() would leave the time out.
+  const net::tcp::File whole(::open(fresh.c_str(), O_RDONLY | O_CLOEXEC));
+  if (::fsync(whole.get()) != 0) return failed();
+  return files_.rename(fresh, marker()).and_then([this] { return files_.sync_directory(root_); });
+}
+
+void Generations::close() {
+  if (generation_ == 0) return;
+  const Result<void> closed = advance().and_then([this] { return files_.remove(marker()); });
+  if (!closed) log_.warn("node", "cannot mark the data as closed", {{"error", closed.error()}});
+}
+
+}  // namespace aspen::etcd

@@ -1,0 +1,120 @@
+#include "node/server/etcd/settings.h"
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <fstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/server/etcd/flag_table.h"
+#include "tests/support/temporary_folder.h"
+
+namespace aspen::etcd {
+namespace {
+
+using Words = std::vector<std::string>;
+using std::chrono::milliseconds;
+
+tl::expected<EtcdSettings, std::string> read(const Words& arguments, const Words& variables = {}) {
+  return read_flags(arguments, variables).and_then([&variables](const Flags& flags) {
+    return settings_of(flags, variables);
+  });
+}
+
+std::string error_of(const Words& arguments, const Words& variables = {}) {
+  const auto settings = read(arguments, variables);
+  return settings ? "accepted" : settings.error();
+}
+
+TEST(EtcdSettings, TheDefaultsAreThoseOfEtcd) {
+  const auto settings = read({});
+  ASSERT_TRUE(settings) << settings.error();
+  const config::NodeConfig& node = settings->node;
+  EXPECT_EQ(node.name, "default");
+  EXPECT_EQ(node.data_dir, "default.etcd");
+  EXPECT_EQ(node.listeners.value_or(config::Listeners{}).client, Words{"http://localhost:2379"});
+  EXPECT_EQ(node.quota_bytes, std::uint64_t{2} << 30U);
+  EXPECT_EQ(node.auth.token_ttl, std::chrono::minutes(5));
+  EXPECT_TRUE(node.initial_cluster.implied);
+  EXPECT_EQ(settings->notes, Words{});
+}
+
+TEST(EtcdSettings, FlagsAndVariablesHaveTheSyntaxAndUnitsOfEtcd) {
+  const auto settings =
+      read({"-name", "a", "-election-timeout=2000", "--force-new-cluster", "--name=b",
+            "--quota-backend-bytes", "-1", "--experimental-watch-progress-notify-interval=5s"},
+           {"ETCD_HEARTBEAT_INTERVAL=250", "ETCD_MAX_TXN_OPS=0x400", "ETCD_DATA_DIR="});
+  ASSERT_TRUE(settings) << settings.error();
+  EXPECT_EQ(settings->node.data_dir, "b.etcd");
+  EXPECT_EQ(settings->node.election_timeout, milliseconds(2000));
+  EXPECT_EQ(settings->node.heartbeat_interval, milliseconds(250));
+  EXPECT_EQ(settings->node.txn_operations_max, 1024U);
+  EXPECT_EQ(settings->node.quota_bytes, 0U);
+  EXPECT_TRUE(settings->force_new_cluster);
+}
+
+TEST(EtcdSettings, AVariableMustNotBeShadowedByAFlag) {
+  EXPECT_TRUE(error_of({"--name=a"}, {"ETCD_NAME=b"}).starts_with("conflicting environment"));
+}
+
+TEST(EtcdSettings, TheFileReplacesFlagsAndVariables) {
+  const support::TemporaryFolder folder;
+  const std::string path = folder.path() + "/etcd.yml";
+  std::ofstream(path) << "name: 'filed'\nwal-dir:\nenable-v2: no\n"
+                         "listen-client-urls: https://127.0.0.1:1\n"
+                         "advertise-client-urls: https://127.0.0.1:1\n"
+                         "client-transport-security:\n"
+                         "  cert-file: c\n  key-file: k\n  trusted-ca-file: ca\n"
+                         "  allowed-hostname: [x, y]\n";
+  const auto settings = read({"--name=flag", "--config-file", path}, {"ETCD_DATA_DIR=variable"});
+  ASSERT_TRUE(settings) << settings.error();
+  EXPECT_EQ(settings->node.data_dir, "filed.etcd");
+  EXPECT_EQ(settings->node.client_tls.ca, "ca");
+  EXPECT_EQ(settings->node.client_tls.policy.allowed_hostnames, (Words{"x", "y"}));
+
+  for (const char* text : {"name: [", "- a", "client-transport-security:\n  client-auth: true"}) {
+    std::ofstream(path) << text;
+    EXPECT_TRUE(error_of({"--config-file", path}).starts_with("--config-file")) << text;
+  }
+}
+
+TEST(EtcdSettings, ABadValueIsRefusedWithItsFlag) {
+  const std::pair<Words, const char*> cases[] = {
+      {{"--nmae=a"}, "did you mean name"},
+      {{"--name"}, "needs an argument"},
+      {{"--auto-tls", "false"}, "--NAME=false"},
+      {{"--auto-tls=maybe"}, "true or false"},
+      {{"--listen-client-urls=localhost:2379"}, "--listen-client-urls"},
+      {{"--listen-client-urls=https://localhost:2379"}, "--cert-file"},
+      {{"--listen-client-urls=https://localhost:2379", "--client-cert-auth"}, "--trusted-ca-file"},
+      {{"--max-request-bytes=99999999"}, "at most 10MiB"},
+      {{"--auto-compaction-mode=daily"}, "periodic or revision"},
+      {{"--cipher-suites=ROT13"}, "--cipher-suites"},
+      {{"--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"}, "below"},
+      {{"--auth-token=opaque"}, "simple"},
+      {{"--initial-cluster=default"}, "--initial-cluster"},
+      {{"--initial-cluster-state=old"}, "new or existing"}};
+  for (const auto& [arguments, part] : cases) {
+    const std::string error = error_of(arguments);
+    EXPECT_NE(error.find(part), std::string::npos) << arguments.back() << ": " << error;
+  }
+}
+
+TEST(EtcdSettings, EachFlagThatIsNotHonouredIsLoggedOrRefused) {
+  for (const Flag& flag : all_flags()) {
+    if (flag.treatment == Treatment::honoured) continue;
+    const std::string name = "--" + std::string(flag.name);
+    const char* value = flag.type == FlagType::duration ? "=1s" : "=1";
+    const auto settings = read({name + (flag.fallback == "true" ? "=0" : value)});
+    ASSERT_EQ(settings.has_value(), flag.treatment == Treatment::ignored) << name;
+    const Words said = settings ? settings->notes : Words{settings.error()};
+    ASSERT_EQ(said.size(), 1U) << name;
+    EXPECT_NE(said.front().find(name), std::string::npos);
+    EXPECT_TRUE(said.front().ends_with(flag.note));
+  }
+}
+
+}  // namespace
+}  // namespace aspen::etcd
