@@ -96,8 +96,10 @@ Outcome<CreatedBackup> create_backup(const client::Options& cluster, const Backu
   if (const auto read = location->read(); !read) return tl::unexpected(read.error());
   const std::string name = free_name(location->stored().backups);
   const auto admit = [&location](const SourceCluster& source) { return location->admit(source); };
-  const auto saved = save_snapshot(
-      cluster, {.file = location->store().path_of(name), .stop = options.stop, .admit = admit});
+  const auto saved = save_snapshot(cluster, {.file = location->store().path_of(name),
+                                             .stop = options.stop,
+                                             .admit = admit,
+                                             .meter = options.meter});
   if (!saved) return tl::unexpected(saved.error());
   return finish_backup(*location, name, *saved, options.retention);
 }
@@ -118,7 +120,7 @@ Outcome<BackupList> list_backups(const std::string& where) {
 
 Outcome<RestoredBackup> restore_backup(const std::string& where,
                                        data_directory::RestoreRequest request,
-                                       const RestorePoint& point) {
+                                       const RestorePoint& point, const Meter& meter) {
   const auto opened = open_store(where);
   if (!opened) return tl::unexpected(opened.error());
   Listing stored;
@@ -137,7 +139,7 @@ Outcome<RestoredBackup> restore_backup(const std::string& where,
   for (auto each = stored.backups.rbegin(); each != stored.backups.rend(); ++each) {
     const auto leads = plan_restore(planner, *each, point, request);
     if (leads && !*leads) continue;
-    const auto restored = leads ? restore_snapshot(request) : tl::unexpected(leads.error());
+    const auto restored = leads ? restore_snapshot(request, meter) : tl::unexpected(leads.error());
     if (restored) return RestoredBackup{*restored, request.file, std::move(damaged)};
     last = restored.error();
     if (last.code != Code::corrupt) break;

@@ -25,6 +25,7 @@ struct BackupOptions {
   std::string location;
   RetentionPolicy retention{};
   std::stop_token stop{};  // as in SaveOptions
+  Meter meter{};
 };
 struct CreatedBackup {
   SavedSnapshot snapshot;
@@ -58,6 +59,7 @@ struct RestoredBackup {
 // backup that precedes the point, and replays change logs up to the point.
 [[nodiscard]] Outcome<RestoredBackup> restore_backup(const std::string& where,
                                                      data_directory::RestoreRequest request,
-                                                     const RestorePoint& point);
+                                                     const RestorePoint& point,
+                                                     const Meter& meter = {});
 
 }  // namespace aspen::backup

@@ -1,8 +1,11 @@
 #include "node/backup/snapshot.h"
 
 #include <algorithm>
+#include <atomic>
+#include <utility>
 
 #include "node/backup/failure.h"
+#include "node/backup/file_system_decorator.h"
 #include "node/backup/scratch.h"
 #include "node/platform/posix/entropy.h"
 #include "node/storage/snapshot/container.h"
@@ -10,6 +13,57 @@
 
 namespace aspen::backup {
 namespace {
+
+// A restore reads its file twice: first for the checksum, then for the content.
+class MeteredFile final : public File {
+ public:
+  MeteredFile(std::unique_ptr<File> file, const Meter& meter,
+              std::atomic<std::uint64_t>& read_bytes)
+      : file_(std::move(file)),
+        meter_(meter),
+        read_bytes_(read_bytes),
+        size_bytes_(file_->size_bytes().value_or(0)) {}
+
+  Result<std::size_t> read(std::uint64_t offset, std::span<char> space) const override {
+    Result<std::size_t> got = file_->read(offset, space);
+    const std::uint64_t sum = read_bytes_ += got.value_or(0);
+    meter_(sum < size_bytes_ ? Measure{"verifying", sum, size_bytes_}
+                             : Measure{"restoring", sum - size_bytes_, size_bytes_});
+    return got;
+  }
+  Result<void> write(std::uint64_t offset, std::span<const std::string_view> parts) override {
+    return file_->write(offset, parts);
+  }
+  Result<void> sync() override { return file_->sync(); }
+  Result<void> allocate_zeroed(std::uint64_t bytes) override {
+    return file_->allocate_zeroed(bytes);
+  }
+  Result<std::uint64_t> size_bytes() const override { return file_->size_bytes(); }
+
+ private:
+  const std::unique_ptr<File> file_;
+  const Meter& meter_;
+  std::atomic<std::uint64_t>& read_bytes_;
+  const std::uint64_t size_bytes_;
+};
+
+// Measures the reads of one file.
+class MeteredFiles final : public FileSystemDecorator {
+ public:
+  MeteredFiles(FileSystem& files, std::string path, const Meter& meter)
+      : FileSystemDecorator(files), path_(std::move(path)), meter_(meter) {}
+
+  Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override {
+    auto file = FileSystemDecorator::open(path, mode);
+    if (!file || !meter_ || path != path_) return file;
+    return std::make_unique<MeteredFile>(std::move(*file), meter_, read_bytes_);
+  }
+
+ private:
+  const std::string path_;
+  const Meter& meter_;
+  std::atomic<std::uint64_t> read_bytes_ = 0;
+};
 
 // Of the directory that a snapshot is restored to.
 Failure directory_failure(const std::string& directory, const Error& error) {
@@ -109,12 +163,14 @@ Outcome<VerifiedSnapshot> verify_snapshot(const std::string& file, const std::st
   return *manifest;
 }
 
-Outcome<RestoredSnapshot> restore_snapshot(const data_directory::RestoreRequest& request) {
+Outcome<RestoredSnapshot> restore_snapshot(const data_directory::RestoreRequest& request,
+                                           const Meter& meter) {
   const auto opened = open_store(request.file);
   if (!opened) return tl::unexpected(opened.error());
   BackupStore& store = **opened;
   platform::posix::PosixEntropy entropy;
-  const auto restored = data_directory::restore(store.files(), entropy, request);
+  MeteredFiles files(store.files(), request.file, meter);
+  const auto restored = data_directory::restore(files, entropy, request);
   if (!restored) {
     const auto& [path, error, reached] = restored.error();
     if (reached > 0) return tl::unexpected(changes_failure(store, restored.error()));

@@ -12,6 +12,7 @@
 #include <variant>
 
 #include "node/backup/failure.h"
+#include "node/backup/meter.h"
 #include "node/backup/store.h"
 #include "node/storage/data_directory/restore.h"
 #include "node/storage/snapshot/manifest.h"
@@ -34,6 +35,7 @@ struct SaveOptions {
   std::stop_token stop{};
   // If set, it is called before a current member's data is written; its failure ends the save.
   std::function<Outcome<void>(const SourceCluster&)> admit{};
+  Meter meter{};
 };
 struct SavedSnapshot {
   std::string file;
@@ -70,6 +72,6 @@ struct RestoredSnapshot {
 };
 // Creates the data directory of a new single-member cluster.
 [[nodiscard]] Outcome<RestoredSnapshot> restore_snapshot(
-    const data_directory::RestoreRequest& request);
+    const data_directory::RestoreRequest& request, const Meter& meter = {});
 
 }  // namespace aspen::backup

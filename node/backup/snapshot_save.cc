@@ -70,11 +70,15 @@ Attempt<void> learn_revision(Source& source) {
 
 // Receives the snapshot into the file, and unpacks it unless the member has checked its content.
 Attempt<void> download(const Source& source, SnapshotWriter& file, UnpackedSnapshot& unpacked,
-                       const std::stop_token& stop) {
+                       const SaveOptions& save) {
+  const std::stop_token& stop = save.stop;
+  std::uint64_t bytes = 0;
   Result<void> written;
   Outcome<void> taken;
-  const auto received = source.client->snapshot(0, [&](std::string_view piece) {
+  const auto received = source.client->snapshot(0, [&](std::string_view piece, std::uint64_t left) {
     written = file.append(piece);
+    bytes += piece.size();
+    if (save.meter) save.meter({"saving", bytes, bytes + left});
     if (!source.state.checks_snapshots()) taken = unpacked.accept(piece);
     // The file's own check reports these two.
     if (!taken &&
@@ -97,7 +101,7 @@ Attempt<SavedSnapshot> save_from(const Source& source, BackupStore& store,
   if (!writer) return of_file(writer.error());
   SnapshotWriter& file = **writer;
   UnpackedSnapshot unpacked(store, path, save.stop);
-  if (const auto got = download(source, file, unpacked, save.stop); !got) {
+  if (const auto got = download(source, file, unpacked, save); !got) {
     return tl::unexpected(got.error());
   }
   auto checking = std::async(std::launch::async, [&] {
@@ -216,7 +220,7 @@ Outcome<std::unique_ptr<UnpackedSnapshot>> fetch_snapshot(const SourceCluster& c
     if (!source || source->state.cluster_id() != cluster.cluster.value) continue;
     auto unpacked = std::make_unique<UnpackedSnapshot>(store, backup, stop);
     bool taken = true;
-    const auto received = source->client->snapshot(0, [&](std::string_view piece) {
+    const auto received = source->client->snapshot(0, [&](std::string_view piece, std::uint64_t) {
       taken = unpacked->accept(piece).has_value();
       return taken && !stop.stop_requested();
     });

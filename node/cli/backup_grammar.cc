@@ -149,8 +149,10 @@ void add_snapshot_commands(CLI::App& app, Parsed& parsed) {
   save->callback([&parsed] {
     parsed.command = [&parsed] {
       const CleanupOnSignal cleanup;
-      return backup::save_snapshot(parsed.options,
-                                   {parsed.file, parsed.allow_stale, cleanup.token()})
+      return backup::save_snapshot(parsed.options, {.file = parsed.file,
+                                                    .allow_stale = parsed.allow_stale,
+                                                    .stop = cleanup.token(),
+                                                    .meter = parsed.meter})
           .map(save_report);
     };
   });
@@ -167,8 +169,8 @@ void add_snapshot_commands(CLI::App& app, Parsed& parsed) {
     parsed.asks = Asks::this_machine;
     parsed.command = [&parsed] {
       const auto request = restore_request(parsed);
-      return backup::restore_snapshot(request).map(
-          std::bind_front(restore_report, request.member.name));
+      return backup::restore_snapshot(request, parsed.meter)
+          .map(std::bind_front(restore_report, request.member.name));
     };
   });
 }
@@ -202,6 +204,7 @@ void add_backup_commands(CLI::App& app, Parsed& parsed) {
     parsed.command = reported(parsed, [&parsed] {
       const CleanupOnSignal cleanup;
       parsed.backup.stop = cleanup.token();
+      parsed.backup.meter = parsed.meter;
       return backup::create_backup(parsed.options, parsed.backup)
           .map(std::bind_front(create_report, parsed.backup.retention));
     });
@@ -218,7 +221,8 @@ void add_backup_commands(CLI::App& app, Parsed& parsed) {
     parsed.asks = Asks::this_machine;
     parsed.command = reported(parsed, [&parsed] {
       const auto request = restore_request(parsed);
-      return backup::restore_backup(parsed.backup.location, request, parsed.restore_point)
+      return backup::restore_backup(parsed.backup.location, request, parsed.restore_point,
+                                    parsed.meter)
           .map(std::bind_front(backup_restore_report, request.member.name));
     });
   });

@@ -1,6 +1,7 @@
 #include "node/cli/command_line.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
 #include <exception>
 #include <optional>
@@ -8,10 +9,12 @@
 
 #include "node/auth/errors.h"
 #include "node/base/assert.h"
+#include "node/cli/completion.h"
 #include "node/cli/empty_values.h"
 #include "node/cli/grammar.h"
 #include "node/cli/manual.h"
 #include "node/cli/password.h"
+#include "node/cli/progress_bar.h"
 #include "node/cli/usage_error.h"
 #include "node/net/tls/client_certificates.h"
 #include "node/platform/posix/clock.h"
@@ -127,6 +130,23 @@ tl::expected<client::Credentials, std::string> with_login(client::Credentials cr
   return credentials;
 }
 
+client::Outcome<Report> run_with_progress(Parsed& parsed, const Environment& environment,
+                                          Format format) {
+  ProgressBar bar(environment.err, environment.err_columns);
+  parsed.progress = [&environment, &bar, format](const std::string& line) {
+    bar.clear();
+    if (format == Format::table) environment.err << line << std::endl;
+  };
+  if (environment.err_columns && format == Format::table) {
+    parsed.meter = [&bar](const backup::Measure& measure) {
+      bar.show(measure, std::chrono::steady_clock::now().time_since_epoch());
+    };
+  }
+  parsed.feed.emplace(environment.out, format);
+  parsed.output = environment.out_descriptor;
+  return parsed.command();
+}
+
 // Exit status of what was parsed and is ready to run.
 int run_command(Parsed& parsed, const Environment& environment) {
   ASPEN_ASSERT(parsed.command);
@@ -160,13 +180,14 @@ int run_command(Parsed& parsed, const Environment& environment) {
     }
     each.options.credentials = std::move(*credentials);
   }
+  parsed.input = environment.in;
+  parsed.input_is_terminal = environment.in_is_terminal;
+  if (const std::string error = parsed.read_input(); !error.empty()) {
+    environment.err << "aspenctl: " << error << "\n";
+    return exit_usage;
+  }
   const Format format = parsed.flags.format == "json" ? Format::json : Format::table;
-  parsed.progress = [&environment, format](const std::string& line) {
-    if (format == Format::table) environment.err << line << std::endl;
-  };
-  parsed.feed.emplace(environment.out, format);
-  parsed.output = environment.out_descriptor;
-  const auto report = parsed.command();
+  const auto report = run_with_progress(parsed, environment, format);
   if (!report) {
     const int status = report_failure(report.error(), environment.err);
     const bool met = report.error().conclusion != client::Conclusion::unreachable;
@@ -175,13 +196,18 @@ int run_command(Parsed& parsed, const Environment& environment) {
     }
     return status;
   }
-  environment.out << render(*report, format);
+  const std::string text = render(*report, format);
+  // A value that was cut short by a full disk must not pass for the whole value.
+  if (!(environment.out << text << std::flush) && !report->verbatim.empty()) {
+    environment.err << "aspenctl: cannot write to stdout\n";
+    return exit_refused;
+  }
   return parsed.exit_status;
 }
 
 }  // namespace
 
-int run(std::vector<std::string> arguments, Environment environment) {
+int run(std::vector<std::string> arguments, const Environment& environment) {
   CLI::App app("Command-line client for Aspen clusters", "aspenctl");
   Parsed parsed;
   parsed.flags.endpoints = environment.endpoints;
@@ -190,7 +216,10 @@ int run(std::vector<std::string> arguments, Environment environment) {
   app.set_version_flag("--version", std::string("aspenctl ") + version);
   add_grammar(app, parsed);
   add_manual(app);
-  app.footer(manual());  // CLI11 would hand it down to the commands
+  if (!arguments.empty() && arguments.front() == "__complete") {
+    environment.out << complete(app, std::span(arguments).subspan(1));
+    return 0;
+  }
   put_help_last(arguments);
   if (auto program = take_program(arguments)) {
     if (program->empty()) {

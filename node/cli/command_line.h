@@ -1,6 +1,8 @@
 // aspenctl's flags and exit status around its commands.
 #pragma once
 
+#include <cstddef>
+#include <functional>
 #include <iosfwd>
 #include <string>
 #include <vector>
@@ -11,11 +13,15 @@ struct Environment {
   std::string endpoints;  // ASPEN_ENDPOINTS; empty if not set
   std::ostream& out;
   std::ostream& err;
-  int out_descriptor = -1;  // behind `out`; -1: none whose reader could go away
+  int out_descriptor = -1;     // behind `out`; -1: none whose reader could go away
+  std::istream* in = nullptr;  // null: empty
+  bool in_is_terminal = false;
+  // The width of the terminal behind `err`. Empty: no terminal, so no progress bar.
+  std::function<std::size_t()> err_columns{};
 };
 
 // Exit status: 0 done, 1 refused, 2 usage, 3 outcome unknown. `arguments` are without the program's
 // name.
-[[nodiscard]] int run(std::vector<std::string> arguments, Environment environment);
+[[nodiscard]] int run(std::vector<std::string> arguments, const Environment& environment);
 
 }  // namespace aspen::cli

@@ -34,7 +34,8 @@ struct InitArguments {
 [[nodiscard]] client::Outcome<Report> member_list(client::Client& client);
 
 enum class Extent { one_key, prefix };
-enum class Values { with, keys_only };
+// `lines` prints only the values, each with a newline. `raw` prints one value, which must exist.
+enum class Values { with, keys_only, lines, raw };
 enum class Reading { linearizable, serializable };
 
 struct GetArguments {
@@ -47,10 +48,18 @@ struct GetArguments {
 };
 [[nodiscard]] client::Outcome<Report> get(client::Client& client, const GetArguments& arguments);
 
+// Lease 0 is no lease.
 [[nodiscard]] client::Outcome<Report> put(client::Client& client, const std::string& key,
-                                          const std::string& value);
+                                          const std::string& value, std::int64_t lease);
 
 [[nodiscard]] client::Outcome<Report> del(client::Client& client, const std::string& key,
                                           Extent extent);
+
+// A failed comparison is a result, not a failure.
+[[nodiscard]] client::Outcome<Report> txn(client::Client& client,
+                                          const etcdserverpb::TxnRequest& request);
+
+[[nodiscard]] client::Outcome<Report> compact(client::Client& client,
+                                              const etcdserverpb::CompactionRequest& request);
 
 }  // namespace aspen::cli

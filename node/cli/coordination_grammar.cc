@@ -56,11 +56,7 @@ void add_watch_command(CLI::App& app, Parsed& parsed) {
 void add_lease_id(CLI::App& command, Parsed& parsed) {
   command.add_option("lease", parsed.lease, "lease ID, as printed by `lease grant`")
       ->required()
-      ->check([](const std::string& text) {
-        return parse_lease(text)
-                   ? std::string()
-                   : "'" + text + "' is not a lease ID: expected a hexadecimal number";
-      });
+      ->check(what_is_wrong_with_lease);
 }
 
 void add_lease_commands(CLI::App& app, Parsed& parsed) {
@@ -172,6 +168,10 @@ void add_alarm_commands(CLI::App& app, Parsed& parsed) {
 }
 
 }  // namespace
+
+std::string what_is_wrong_with_lease(const std::string& text) {
+  return parse_lease(text) ? "" : "'" + text + "' is not a lease ID: expected a hexadecimal number";
+}
 
 void add_coordination_commands(CLI::App& app, Parsed& parsed) {
   add_watch_command(app, parsed);

@@ -3,13 +3,15 @@
 #include <chrono>
 
 #include "node/base/flag_words.h"
+#include "node/cli/completion.h"
 #include "node/cli/control_socket.h"
+#include "node/cli/join_meter.h"
 
 namespace aspen::cli {
 namespace {
 
-Duration wait_of(const Parsed& parsed) {
-  return duration_of(parsed.wait_seconds);
+CatchUp catch_up_of(const Parsed& parsed) {
+  return {duration_of(parsed.wait_seconds), join_meter(parsed.options, parsed.meter)};
 }
 
 void add_global_flags(CLI::App& app, Flags& flags) {
@@ -103,8 +105,8 @@ void add_member_commands(CLI::App& app, Parsed& parsed) {
   add->callback([&parsed] {
     parsed.add.member = *parse_member(parsed.member_texts.front());
     parsed.add.joining = parsed.stays_learner ? Joining::learner : Joining::voter;
-    parsed.add.wait = wait_of(parsed);
     parsed.command = with_client(parsed, [&parsed](client::Client& client) {
+      parsed.add.catch_up = catch_up_of(parsed);
       return member_add(client, parsed.add, parsed.progress);
     });
   });
@@ -114,7 +116,7 @@ void add_member_commands(CLI::App& app, Parsed& parsed) {
   add_wait_flag(*promote, parsed);
   promote->callback([&parsed] {
     parsed.command = with_client(parsed, [&parsed](client::Client& client) {
-      return member_promote(client, parsed.who, wait_of(parsed), parsed.progress);
+      return member_promote(client, parsed.who, catch_up_of(parsed), parsed.progress);
     });
   });
   auto* remove = member->add_subcommand("remove", "remove a member, whether or not it is running");
@@ -184,40 +186,18 @@ void add_actor_commands(CLI::App& app, Parsed& parsed) {
   });
 }
 
-void add_kv_commands(CLI::App& app, Parsed& parsed) {
-  const auto extent = [&parsed] { return parsed.prefix ? Extent::prefix : Extent::one_key; };
-  auto* get_command = app.add_subcommand("get", "read a key, or all keys with a prefix");
-  get_command->add_option("key", parsed.get.key, "key to read")->required();
-  get_command->add_flag("--prefix", parsed.prefix, "read all keys with this prefix");
-  get_command->add_flag("--keys-only", parsed.keys_only, "omit the values");
-  get_command->add_flag("--serializable", parsed.serializable,
-                        "read from the endpoint's local state, which may be stale");
-  get_command->add_option("--limit", parsed.get.limit, "maximum number of keys to return")
-      ->check(CLI::NonNegativeNumber);
-  get_command->add_option("--rev", parsed.get.revision, "read at this revision")
-      ->check(CLI::NonNegativeNumber);
-  get_command->callback([&parsed, extent] {
-    parsed.get.extent = extent();
-    parsed.get.values = parsed.keys_only ? Values::keys_only : Values::with;
-    parsed.get.reading = parsed.serializable ? Reading::serializable : Reading::linearizable;
-    parsed.command =
-        with_client(parsed, [&parsed](client::Client& client) { return get(client, parsed.get); });
-  });
-  auto* put_command = app.add_subcommand("put", "write a key");
-  put_command->add_option("key", parsed.key, "key to write")->required();
-  put_command->add_option("value", parsed.value, "value to write")->required();
-  put_command->callback([&parsed] {
-    parsed.command = with_client(parsed, [&parsed](client::Client& client) {
-      return put(client, parsed.key, parsed.value);
-    });
-  });
-  auto* del_command = app.add_subcommand("del", "delete a key, or all keys with a prefix");
-  del_command->add_option("key", parsed.key, "key to delete")->required();
-  del_command->add_flag("--prefix", parsed.prefix, "delete all keys with this prefix");
-  del_command->callback([&parsed, extent] {
-    parsed.command = with_client(parsed, [&parsed, extent](client::Client& client) {
-      return del(client, parsed.key, extent());
-    });
+void add_completion_command(CLI::App& app, Parsed& parsed) {
+  auto* completion = app.add_subcommand("completion", "print a shell completion script");
+  completion->add_option("shell", parsed.value, "the shell")
+      ->required()
+      ->check(CLI::IsMember({"bash", "zsh"}));
+  completion->callback([&parsed] {
+    parsed.asks = Asks::this_machine;
+    parsed.command = [&parsed] {
+      Report report;
+      report.verbatim = completion_script(parsed.value);
+      return report;
+    };
   });
 }
 
@@ -282,6 +262,7 @@ void add_grammar(CLI::App& app, Parsed& parsed) {
   add_coordination_commands(app, parsed);
   add_auth_commands(app, parsed);
   add_import_command(app, parsed);
+  add_completion_command(app, parsed);
 }
 
 }  // namespace aspen::cli

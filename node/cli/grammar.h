@@ -3,6 +3,7 @@
 
 #include <CLI/CLI.hpp>
 #include <functional>
+#include <iosfwd>
 #include <optional>
 #include <string>
 #include <vector>
@@ -48,6 +49,8 @@ struct Parsed {
   GetArguments get;
   std::string key;
   std::string value;
+  etcdserverpb::TxnRequest txn;
+  std::int64_t compact_revision = 0;
   bool prefix = false;
   bool keys_only = false;
   bool serializable = false;
@@ -90,6 +93,11 @@ struct Parsed {
   std::string equal_file;
   std::string copied_file;
   Progress progress;
+  backup::Meter meter;  // empty unless a progress bar is shown
+  std::istream* input = nullptr;
+  bool input_is_terminal = false;
+  // Runs before `command`, and after a password was read from stdin. Returns a usage error, or "".
+  std::function<std::string()> read_input = [] { return std::string(); };
   std::optional<Feed> feed;  // there when the command runs, as `progress` is
   int output = -1;           // descriptor behind the feed, if its reader counts
   int exit_status = 0;       // of a command that succeeds
@@ -112,6 +120,7 @@ struct Parsed {
 void add_grammar(CLI::App& app, Parsed& parsed);
 // The part of it that makes clients wait for each other: watch, lease, lock, elect, alarm.
 void add_coordination_commands(CLI::App& app, Parsed& parsed);
+void add_kv_commands(CLI::App& app, Parsed& parsed);
 void add_auth_commands(CLI::App& app, Parsed& parsed);
 void add_import_command(CLI::App& app, Parsed& parsed);
 void add_snapshot_commands(CLI::App& app, Parsed& parsed);
@@ -119,6 +128,7 @@ void add_backup_commands(CLI::App& app, Parsed& parsed);
 void add_recover_command(CLI::App& app, Parsed& parsed);
 // Writes what `verb` says to the file of --report, too, if there is one.
 [[nodiscard]] Command reported(Parsed& parsed, std::function<client::Outcome<Report>()> verb);
+[[nodiscard]] std::string what_is_wrong_with_lease(const std::string& text);
 // The validator of --member.
 [[nodiscard]] std::string what_is_wrong_with_member(const std::string& text);
 

@@ -17,6 +17,7 @@ client::Outcome<Report> run_import(Parsed& parsed) {
   FileMark equal(parsed.equal_file);
   FileNumber copied(parsed.copied_file);
   parsed.import.copied_revision = copied.read();
+  parsed.import.meter = parsed.meter;
   backup::ImportControl control{parsed.progress};
   control.cutover = interruption.token();
   if (!parsed.until_file.empty()) {
@@ -37,6 +38,7 @@ client::Outcome<Report> run_mirror(Parsed& parsed) {
   if (!from) return tl::unexpected(from.error());
   const auto to = client::Client::create(parsed.other_options);
   if (!to) return tl::unexpected(to.error());
+  parsed.import.meter = parsed.meter;
   backup::ImportControl control{parsed.progress};
   control.cutover = interruption.token();
   return backup::import_keys(**from, **to, parsed.import, control).map(import_report);

@@ -1,15 +1,37 @@
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <cstdlib>
 #include <iostream>
+#include <string_view>
 
 #include "node/cli/command_line.h"
+
+namespace {
+
+std::size_t stderr_columns() {
+  constexpr std::size_t usual = 80;
+  winsize size{};
+  return ::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : usual;
+}
+
+bool stderr_can_redraw() {
+  const char* const term = std::getenv("TERM");
+  return ::isatty(STDERR_FILENO) != 0 && (term == nullptr || std::string_view(term) != "dumb");
+}
+
+}  // namespace
 
 int main(int argc, char** argv) {
   // What gRPC itself would print is in the errors, in words for people.
   ::setenv("GRPC_VERBOSITY", "NONE", 0);
   const char* endpoints = std::getenv("ASPEN_ENDPOINTS");
-  return aspen::cli::run(
-      std::vector<std::string>(argv + 1, argv + argc),
-      {endpoints != nullptr ? endpoints : "", std::cout, std::cerr, STDOUT_FILENO});
+  aspen::cli::Environment environment{endpoints != nullptr ? endpoints : "",
+                                      std::cout,
+                                      std::cerr,
+                                      STDOUT_FILENO,
+                                      &std::cin,
+                                      ::isatty(STDIN_FILENO) != 0};
+  if (stderr_can_redraw()) environment.err_columns = stderr_columns;
+  return aspen::cli::run(std::vector<std::string>(argv + 1, argv + argc), environment);
 }

@@ -1,5 +1,6 @@
 #include "node/cli/manual.h"
 
+#include <algorithm>
 #include <array>
 #include <string_view>
 
@@ -12,7 +13,7 @@ struct Page {
   std::string_view keys;
 };
 
-constexpr std::array<Page, 54> pages{{
+constexpr auto pages = std::to_array<Page>({
     {"cluster init",
      "aspenctl cluster init --member name=n1,peer=10.0.0.1:2380,client=10.0.0.1:2379 \\\n"
      "      --member name=n2,peer=10.0.0.2:2380,client=10.0.0.2:2379 --member ...",
@@ -87,14 +88,26 @@ constexpr std::array<Page, 54> pages{{
      "details[]: name, value"},
     {"actors kill", "aspenctl actors kill raft --data-dir /var/lib/aspen",
      "id, name, kind, restarts (before this kill)"},
-    {"get", "aspenctl get config/ --prefix",
+    {"get", "aspenctl get config/ --prefix\n  aspenctl get tls/cert --raw > cert.pem",
      "revision, count, more, kvs[]: key, value, version, create_revision, mod_revision;\n"
      "a key or value that is not UTF-8 is in key_base64 or value_base64 instead"},
     {"put",
      "aspenctl put greeting 'hello world'\n"
+     "  aspenctl put tls/cert < cert.pem\n"
      "  aspenctl put -- -key -value      # arguments after -- are never read as flags",
      "revision"},
     {"del", "aspenctl del config/ --prefix", "revision, deleted"},
+    {"txn",
+     "aspenctl txn <<'END'\nvalue(\"color\") = \"blue\"\n\nput color green\n\nget color\nEND\n\n"
+     "Empty lines separate the comparisons, the success requests and the failure requests.\n"
+     "Compare value, version, create, mod or lease with =, !=, < or >. Request get, put or del.",
+     "revision, succeeded, responses[]: type (get, put, del); for get: count, more, kvs[] as in\n"
+     "get; for del: deleted; for put and del: prev_kvs[] (--prev-kv)"},
+    {"compact", "aspenctl compact 1200", "revision, compacted_revision"},
+    {"completion",
+     "source <(aspenctl completion bash)   # in ~/.bashrc\n"
+     "  source <(aspenctl completion zsh)    # in ~/.zshrc, after compinit",
+     "none: the output is a script"},
     {"watch", "aspenctl watch config/ --prefix --rev 120",
      "one line per event: revision, type (put, delete), key, value, previous_value\n"
      "(--prev), version, create_revision; a delete has no value, version or create_revision"},
@@ -149,7 +162,7 @@ constexpr std::array<Page, 54> pages{{
      "keys, revision (source revision that the copy matches), written, deleted, leases"},
     {"mirror", "aspenctl mirror --to https://10.0.2.1:2379 --to-cacert ca.crt",
      "keys, revision (source revision that the copy matches), written, deleted, leases"},
-}};
+});
 
 std::string indented(std::string_view text, std::string_view indent) {
   std::string out(indent);
@@ -165,7 +178,7 @@ std::string below(const Page& page) {
          "\n\nJSON keys with -o json (IDs are 16 hex digits):\n" + indented(page.keys, "  ") +
          "\n\nGlobal flags: --endpoints, --cacert, --cert, --key, --user, --password-file,\n"
          "--token-file, --output, --timeout. "
-         "See `aspenctl --help`.";
+         "See `aspenctl --help-all`.";
 }
 
 void add_below(CLI::App& app, const std::string& above) {
@@ -179,7 +192,52 @@ void add_below(CLI::App& app, const std::string& above) {
   }
 }
 
-}  // namespace
+struct Topic {
+  std::string_view title;
+  std::string_view commands;  // each between spaces
+};
+
+constexpr auto topics = std::to_array<Topic>({
+    {"Keys", " get put del txn watch compact "},
+    {"Coordination", " lease lock elect "},
+    {"Cluster", " cluster member node alarm "},
+    {"Backup", " snapshot backup recover "},
+    {"Migration", " import mirror "},
+    {"Access", " user role auth "},
+    {"Diagnosis", " top actors "},
+    {"Other", ""},  // every command that is not listed above
+});
+
+std::string_view topic_of(const std::string& command) {
+  const auto lists = [&command](const Topic& topic) {
+    return topic.commands.find(" " + command + " ") != std::string_view::npos;
+  };
+  return std::find_if(topics.begin(), topics.end() - 1, lists)->title;
+}
+
+// At most 24 lines of 80 columns.
+std::string overview(const CLI::App& app) {
+  constexpr std::size_t title_columns = 14;
+  std::string text = app.get_description() + "\nUsage: aspenctl [FLAGS] COMMAND [ARGUMENTS]\n\n";
+  for (const Topic& topic : topics) {
+    text.append("  ").append(topic.title).append(title_columns - topic.title.size(), ' ');
+    for (const CLI::App* command : app.get_subcommands({})) {
+      if (topic_of(command->get_name()) == topic.title) text += " " + command->get_name();
+    }
+    text += "\n";
+  }
+  return text + R"(
+  --endpoints HOST:PORT,...    default: $ASPEN_ENDPOINTS, or 127.0.0.1:2379
+  --cacert, --cert, --key      TLS files
+  --user, --password-file      log in with a password; --token-file for OIDC
+  -o, --output table|json      output format
+  --timeout DURATION           for each request (default: 5s)
+
+Exit codes: 0 success, 1 request failed, 2 usage error, 3 outcome unknown.
+`aspenctl COMMAND --help` shows a command's options, an example and JSON keys.
+`aspenctl --help-all` describes every flag and command.
+)";
+}
 
 std::string manual() {
   std::string text = "JSON keys with -o json (IDs are 16 hex digits):";
@@ -192,8 +250,16 @@ std::string manual() {
          "may have taken effect, or may still take effect).";
 }
 
+}  // namespace
+
 void add_manual(CLI::App& app) {
   add_below(app, "");
+  app.footer(manual());
+  app.set_help_all_flag("--help-all", "describe every flag and command");
+  app.formatter_fn([](const CLI::App* top, const std::string& name, CLI::AppFormatMode mode) {
+    if (mode != CLI::AppFormatMode::All) return overview(*top);
+    return CLI::Formatter().make_help(top, name, CLI::AppFormatMode::Normal);
+  });
 }
 
 }  // namespace aspen::cli

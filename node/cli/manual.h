@@ -2,14 +2,11 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
-#include <string>
 
 namespace aspen::cli {
 
-// Below the help of the program: the JSON keys of every command, and the exit statuses.
-[[nodiscard]] std::string manual();
-
-// Gives each command below `app` its example and its keys.
+// Gives each command below `app` its example and its keys, and `app` a help that fits a screen.
+// Call it last: commands that are added later would inherit that help.
 void add_manual(CLI::App& app);
 
 }  // namespace aspen::cli

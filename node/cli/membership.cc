@@ -10,8 +10,6 @@
 namespace aspen::cli {
 namespace {
 
-using SteadyTime = std::chrono::steady_clock::time_point;
-
 // What passes by itself is tried again so often, and after so long.
 constexpr int attempts_max = 20;
 constexpr Duration pause = std::chrono::milliseconds(500);
@@ -83,8 +81,9 @@ client::Outcome<Response> on_newest_state(client::Client& client, const Progress
 // A learner that lags is waited for.
 client::Outcome<etcdserverpb::MemberPromoteResponse> promote(client::Client& client,
                                                              const aspen::v1::Member& member,
-                                                             SteadyTime until,
+                                                             const CatchUp& catch_up,
                                                              const Progress& progress) {
+  const auto until = std::chrono::steady_clock::now() + catch_up.wait;
   std::string told;
   for (;;) {
     auto outcome = client.promote(member.node_id());
@@ -101,6 +100,7 @@ client::Outcome<etcdserverpb::MemberPromoteResponse> promote(client::Client& cli
                                    : "waiting: " + outcome.error().message;
     if (line != told) progress(line);
     told = line;
+    catch_up.observe(client, member);
     std::this_thread::sleep_for(pause);
   }
 }
@@ -165,7 +165,7 @@ client::Outcome<Report> finish_replacing(client::Client& client, const aspen::v1
     if (!removed) return removed;
     return report_of(fresh.node_id(), fresh.name(), "learner");
   }
-  const auto until = std::chrono::steady_clock::now() + arguments.wait;
+  const auto until = std::chrono::steady_clock::now() + arguments.catch_up.wait;
   for (bool told = false;; told = true) {
     auto exchanged = exchange(client, *lost, fresh, progress);
     if (exchanged) break;
@@ -176,6 +176,7 @@ client::Outcome<Report> finish_replacing(client::Client& client, const aspen::v1
       return tl::unexpected(exchanged.error());
     }
     if (!told) progress("waiting for " + called(fresh) + " to catch up");
+    arguments.catch_up.observe(client, fresh);
     std::this_thread::sleep_for(pause);
   }
   progress(called(fresh) + " replaced " + to_hex(lost->node_id()) + " as a voter");
@@ -228,20 +229,19 @@ client::Outcome<Report> member_add(client::Client& client, const AddArguments& a
     return report_of(member.node_id(), member.name(), "learner");
   }
   if (!arguments.replaces.empty()) return finish_replacing(client, member, arguments, progress);
-  const auto until = std::chrono::steady_clock::now() + arguments.wait;
-  const auto promoted = promote(client, member, until, progress);
+  const auto promoted = promote(client, member, arguments.catch_up, progress);
   if (!promoted) return tl::unexpected(promoted.error());
   progress(called(member) + " is a voter");
   return report_of(member.node_id(), member.name(), "voter");
 }
 
 client::Outcome<Report> member_promote(client::Client& client, const std::string& who,
-                                       Duration wait, const Progress& progress) {
+                                       const CatchUp& catch_up, const Progress& progress) {
   const auto state = known_state(client);
   if (!state) return tl::unexpected(state.error());
   const auto member = find(*state, who);
   if (!member) return tl::unexpected(member.error());
-  const auto promoted = promote(client, *member, std::chrono::steady_clock::now() + wait, progress);
+  const auto promoted = promote(client, *member, catch_up, progress);
   if (!promoted) return tl::unexpected(promoted.error());
   progress(called(*member) + " is a voter");
   return report_of(member->node_id(), member->name(), "voter");

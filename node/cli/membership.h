@@ -4,6 +4,7 @@
 // Thread: one; calls block until the verb is done or has failed.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "node/base/time.h"
@@ -16,10 +17,18 @@ namespace aspen::cli {
 // How a new member ends: it votes once it has caught up, or it goes on as a learner.
 enum class Joining { voter, learner };
 
+// Called about twice a second while a learner lags.
+using LearnerObserver = std::function<void(client::Client& cluster, const aspen::v1::Member&)>;
+
+struct CatchUp {
+  Duration wait{};  // how long catching up may take
+  LearnerObserver observe;
+};
+
 struct AddArguments {
   Member member;
   Joining joining = Joining::voter;
-  Duration wait{};       // how long catching up may take
+  CatchUp catch_up;
   std::string replaces;  // name or id of the member at this address whose disk is lost
 };
 // With `replaces` the new member takes the other's place: it votes from the same moment on at which
@@ -30,7 +39,8 @@ struct AddArguments {
 
 // `who` of the following is a member's name or its id in 16 hex digits.
 [[nodiscard]] client::Outcome<Report> member_promote(client::Client& client, const std::string& who,
-                                                     Duration wait, const Progress& progress);
+                                                     const CatchUp& catch_up,
+                                                     const Progress& progress);
 [[nodiscard]] client::Outcome<Report> member_remove(client::Client& client, const std::string& who,
                                                     const Progress& progress);
 

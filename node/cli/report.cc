@@ -143,7 +143,7 @@ std::string render_line(const Facts& facts) {
 }
 
 std::string render(const Report& report, Format format) {
-  if (report.facts.empty() && report.list.empty()) return "";
+  if (report.facts.empty() && report.list.empty()) return report.verbatim;
   for (const auto& row : report.rows) ASPEN_ASSERT(row.size() == report.columns.size());
   return format == Format::json ? render_json(report) : render_table(report);
 }

@@ -30,6 +30,7 @@ struct Report {
   std::string note;               // for people: stands above the table, not in JSON
   std::string others;             // the JSON key of `reports`; empty: there never are any
   std::vector<Report> reports{};  // the same about others, in tables of their own
+  std::string verbatim{};         // the whole output of a report without facts and rows
 };
 
 // Receives lines about what a command is doing.

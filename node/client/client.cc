@@ -179,6 +179,14 @@ Outcome<etcdserverpb::TxnResponse> Client::txn(const etcdserverpb::TxnRequest& r
       });
 }
 
+Outcome<etcdserverpb::CompactionResponse> Client::compact(
+    const etcdserverpb::CompactionRequest& request) {
+  return state_->anywhere<etcdserverpb::CompactionResponse>(
+      Repeat::if_not_applied, [&request](Server& endpoint, auto& context, auto& response) {
+        return endpoint.kv->Compact(&context, request, &response);
+      });
+}
+
 Outcome<etcdserverpb::LeaseGrantResponse> Client::grant_lease(
     const etcdserverpb::LeaseGrantRequest& request, Repeat repeat) {
   return state_->anywhere<etcdserverpb::LeaseGrantResponse>(
@@ -455,7 +463,7 @@ Outcome<etcdserverpb::SnapshotResponse> Client::snapshot(std::size_t endpoint,
         context.set_deadline(std::chrono::system_clock::now() + patience);
         const auto pieces = to.maintenance->Snapshot(&context, {});
         while (pieces->Read(&response)) {
-          if (!take(response.blob())) context.TryCancel();
+          if (!take(response.blob(), response.remaining_bytes())) context.TryCancel();
         }
         return pieces->Finish();
       });

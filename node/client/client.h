@@ -109,6 +109,8 @@ class Client {
       const etcdserverpb::DeleteRangeRequest& request);
   [[nodiscard]] Outcome<etcdserverpb::TxnResponse> txn(const etcdserverpb::TxnRequest& request,
                                                        Repeat repeat);
+  [[nodiscard]] Outcome<etcdserverpb::CompactionResponse> compact(
+      const etcdserverpb::CompactionRequest& request);
   [[nodiscard]] Outcome<etcdserverpb::MemberListResponse> member_list();
 
   // Repeated freely, a grant may leave a lease behind that nobody knows: it ends by itself.
@@ -171,7 +173,7 @@ class Client {
   [[nodiscard]] Outcome<aspen::v1::UsageResponse> usage(std::size_t endpoint);
 
   // The endpoint's snapshot file, piece by piece, until `take` gives false; there is no deadline.
-  using TakePiece = std::function<bool(std::string_view piece)>;
+  using TakePiece = std::function<bool(std::string_view piece, std::uint64_t remaining_bytes)>;
   [[nodiscard]] Outcome<etcdserverpb::SnapshotResponse> snapshot(std::size_t endpoint,
                                                                  const TakePiece& take);
 

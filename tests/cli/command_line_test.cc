@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <sstream>
 
 #include "node/cli/commands.h"
@@ -246,7 +247,11 @@ TEST(CommandLine, HelpAndVersionAreDone) {
   EXPECT_EQ(run_with({"--version"}).status, 0);
   const Ran help = run_with({"--help"});
   EXPECT_EQ(help.status, 0);
-  EXPECT_NE(help.out.find("applied_index"), std::string::npos);
+  EXPECT_LE(std::ranges::count(help.out, '\n'), 23);
+  std::istringstream lines(help.out);
+  for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 80U) << line;
+  EXPECT_NE(help.out.find(" txn "), std::string::npos);
+  EXPECT_NE(run_with({"--help-all"}).out.find("applied_index"), std::string::npos);
 }
 
 TEST(CommandLine, AnEndpointThatIsDownIsARefusal) {

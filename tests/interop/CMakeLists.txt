@@ -5,6 +5,7 @@ aspen_program(etcd-diff
 target_compile_options(etcd-diff PRIVATE -Og)  # it waits for the servers most of its time
 
 aspen_python_test(aspenctl_test LABEL interop TIMEOUT 600 NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_daily_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_members_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_backup_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_recover_test LABEL interop NEEDS aspen-node aspenctl)

@@ -51,6 +51,7 @@ class Importer {
         to_(to),
         begin_(client::prefix_start(options.prefix)),
         end_(client::prefix_end(options.prefix)),
+        meter_(options.meter),
         writes_(to),
         leases_(from, to),
         revision_(options.copied_revision) {}
@@ -78,6 +79,8 @@ class Importer {
   // Returns the source's revision. Once a side has answered, its transient failures are retried.
   [[nodiscard]] Outcome<std::int64_t> compare(const Visitor& visit,
                                               const std::stop_token& stop = {});
+  // Wraps `visit`, so that the meter counts the source's keys.
+  [[nodiscard]] Visitor metered(std::string_view stage, Visitor visit);
   [[nodiscard]] Outcome<void> check_age(std::int64_t revision_there) const;
   [[nodiscard]] Outcome<void> copy_differences(const std::stop_token& stop);
   [[nodiscard]] Outcome<void> copy(const mvccpb::KeyValue* there, const mvccpb::KeyValue* here);
@@ -88,6 +91,7 @@ class Importer {
   client::Client& to_;
   const std::string begin_;
   const std::string end_;
+  const Meter meter_;
   WriteBatcher writes_;
   LeaseReplicator leases_;
   std::stop_token lapse_;            // of a lease, since the last pass began
@@ -132,13 +136,30 @@ Outcome<std::int64_t> Importer::compare(const Visitor& visit, const std::stop_to
   return there.revision();
 }
 
+Importer::Visitor Importer::metered(std::string_view stage, Visitor visit) {
+  if (!meter_) return visit;
+  etcdserverpb::RangeRequest request;
+  request.set_key(begin_);
+  request.set_range_end(end_);
+  request.set_count_only(true);
+  const auto counted = from_.range(request);
+  Measure measure{stage, 0, counted ? static_cast<std::uint64_t>(counted->count()) : 0,
+                  Measure::Unit::keys};
+  return [this, measure, visit = std::move(visit)](const auto* there, const auto* here) mutable {
+    if (there != nullptr) ++measure.done;
+    meter_(measure);
+    return visit(there, here);
+  };
+}
+
 Outcome<void> Importer::refuse_extra_keys() {
   std::uint64_t own = 0;
   std::string first;
-  const auto compared = compare([&](const auto* there, const auto* here) -> Outcome<void> {
+  const auto visit = [&](const auto* there, const auto* here) -> Outcome<void> {
     if (there == nullptr && own++ == 0) first = here->key();
     return {};
-  });
+  };
+  const auto compared = compare(metered("comparing", visit));
   if (!compared) return tl::unexpected(compared.error());
   if (own == 0) return {};
   return tl::unexpected(refusal("the destination has " + std::to_string(own) +
@@ -215,7 +236,7 @@ Outcome<void> Importer::copy_differences(const std::stop_token& stop) {
     if (!stop.stop_requested()) return copy(there, here);
     return tl::unexpected(interrupted());
   };
-  const auto compared = compare(visit, stop);
+  const auto compared = compare(metered("copying", visit), stop);
   auto flushed = writes_.flush();
   if (!compared) return tl::unexpected(compared.error());
   if (!flushed) return flushed;

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "node/backup/failure.h"
+#include "node/backup/meter.h"
 
 namespace aspen::backup {
 
@@ -25,6 +26,7 @@ struct ImportOptions {
   // The source's revision that an earlier import reached. A source below it was rolled back, and is
   // refused.
   std::int64_t copied_revision = 0;
+  Meter meter{};
 };
 
 // Callbacks run on the importing thread.
