@@ -89,7 +89,8 @@ class Member:
 
     def members(self):
         """By name."""
-        return {each.get("name"): each for each in self.call("cluster/member/list")["members"]}
+        listed = wait_until(lambda: self.call("cluster/member/list"), "member list")
+        return {each.get("name"): each for each in listed["members"]}
 
 
 def initial_cluster(members):
