@@ -38,15 +38,16 @@ enable_testing()
 foreach(folder
     proto node/base node/crypto node/port node/sim node/raft node/auth node/kv
     node/storage/snapshot node/membership node/wire node/actor node/cluster node/remote
-    node/ractor node/replica
+    node/ractor node/store node/durable node/replica
     node/platform/posix node/platform/prometheus node/platform/log
     node/storage/wal node/storage/rocksdb node/storage/data_directory node/storage/etcd_files
     node/net/tcp node/net/tls node/net/quic node/net/http node/net/tcp_node
     node/net/tls_node node/net/quic_node node/net/ractor_node
+    node/net/store_client node/storage/embedded
     node/api/pipeline node/api/security node/api/json node/api/rpc node/api/services node/api
     node/client node/backup/s3 node/backup/age node/backup node/cli
     node/server/config node/server node/server/etcd
-    examples/remote examples/replicated)
+    examples/remote examples/durable examples/replicated)
   add_subdirectory(${folder})
 endforeach()
 if(ASPEN_OPERATOR)

@@ -15,12 +15,14 @@ set(CPACK_DEBIAN_ACTOR-DEV_PACKAGE_NAME libaspen-actor-dev)
 set(CPACK_DEBIAN_ACTOR-DEV_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_ACTOR-DEV_PACKAGE_DEPENDS libexpected-dev)
 set(CPACK_DEBIAN_ACTOR-DEV_PACKAGE_RECOMMENDS
-    "libssl-dev, pkgconf, libgnutls28-dev, libngtcp2-dev, libngtcp2-crypto-gnutls-dev")
+    "libssl-dev, pkgconf, libgnutls28-dev, libngtcp2-dev, libngtcp2-crypto-gnutls-dev, \
+libnghttp2-dev")
 set(CPACK_COMPONENT_ACTOR-DEV_DESCRIPTION "actors for C++20 programs
 Isolated actors with typed messages, supervision with restarts, timers, pools of
 workers and process groups, on threads or in a simulator that replays from a seed.
 Actors on different nodes communicate over TCP, mutual TLS, QUIC or a custom
-transport, and with Rust actors over ractor's protocol.")
+transport, and with Rust actors over ractor's protocol. Durable actors keep their
+state in an Aspen cluster or an embedded store, and outlive their node.")
 
 set(about_aspen-node "strongly consistent key-value store with etcd's API
 The server. A cluster stays available and keeps every acknowledged write as long

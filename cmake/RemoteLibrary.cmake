@@ -1,7 +1,8 @@
 # Actors on several nodes as a library for programs outside the checkout, aspen::remote: what
 # node/net/tcp_node holds, and the simulated nodes of node/remote, on top of aspen::actor
 # (ActorLibrary.cmake, which comes first). It needs OpenSSL, and is left out without it.
-# aspen::tls, aspen::quic and aspen::ractor are its optional components.
+# aspen::tls, aspen::quic, aspen::ractor, aspen::durable and aspen::store_client are its optional
+# components.
 
 find_package(OpenSSL QUIET)
 if(NOT OPENSSL_FOUND)
@@ -55,12 +56,18 @@ target_include_directories(aspen_remote_library PUBLIC
 # All targets that must be built before the package can be installed.
 list(APPEND ASPEN_LIBRARIES aspen_actor_library aspen_remote_library)
 
-# aspen::NAME, with the header <aspen/NAME.h>, from node/MODULE and node/net/NAME_node. REQUIRES
-# is what its pkg-config file requires; ARGN is what it links.
-function(aspen_node_component name module requires)
+# aspen::NAME, from the FOLDERS of node/, whose include/ folders hold its public headers. HEADERS
+# are those that these include in turn. REQUIRES is for its pkg-config file.
+function(aspen_node_component name)
+  cmake_parse_arguments(ARG "" "REQUIRES" "FOLDERS;HEADERS;LINKS" ${ARGN})
+  set(requires ${ARG_REQUIRES})
   set(target aspen_${name}_library)
   set(sources "")
-  foreach(folder ${module} net/${name}_node)
+  set(public "")
+  foreach(folder ${ARG_FOLDERS})
+    if(EXISTS ${PROJECT_SOURCE_DIR}/node/${folder}/include)
+      list(APPEND public ${PROJECT_SOURCE_DIR}/node/${folder}/include)
+    endif()
     get_filename_component(part ${folder} NAME)
     if(TARGET aspen_${part})
       list(APPEND sources $<TARGET_OBJECTS:aspen_${part}>)
@@ -76,9 +83,8 @@ function(aspen_node_component name module requires)
   set(ASPEN_LIBRARIES ${ASPEN_LIBRARIES} ${target} PARENT_SCOPE)
   set_target_properties(${target} PROPERTIES OUTPUT_NAME aspen-${name} EXPORT_NAME ${name}
                         UNITY_BUILD ON UNITY_BUILD_MODE GROUP LINKER_LANGUAGE CXX)
-  target_link_libraries(${target} PUBLIC ${ARGN})
-  set(own ${PROJECT_SOURCE_DIR}/node/net/${name}_node)
-  target_include_directories(${target} PUBLIC $<BUILD_INTERFACE:${own}/include>)
+  target_link_libraries(${target} PUBLIC ${ARG_LINKS})
+  target_include_directories(${target} PUBLIC "$<BUILD_INTERFACE:${public}>")
   if(NOT PROJECT_IS_TOP_LEVEL)
     set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
     return()
@@ -90,21 +96,49 @@ function(aspen_node_component name module requires)
                  ${PROJECT_BINARY_DIR}/aspen-${name}.pc @ONLY)
   install(FILES ${PROJECT_BINARY_DIR}/aspen-${name}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig
           COMPONENT actor-dev)
-  install(FILES ${own}/include/aspen/${name}.h DESTINATION ${headers} COMPONENT actor-dev)
-  install(FILES ${own}/${name}_node.h DESTINATION ${headers}/node/net/${name}_node
-          COMPONENT actor-dev)
+  foreach(folder ${public})
+    install(DIRECTORY ${folder}/aspen/ DESTINATION ${headers} COMPONENT actor-dev)
+  endforeach()
+  foreach(header ${ARG_HEADERS})
+    get_filename_component(folder ${header} DIRECTORY)
+    install(FILES ${PROJECT_SOURCE_DIR}/node/${header}.h DESTINATION ${headers}/node/${folder}
+            COMPONENT actor-dev)
+  endforeach()
 endfunction()
 
-aspen_node_component(tls net/tls "aspen-remote libssl" aspen_remote_library OpenSSL::SSL)
-aspen_node_component(ractor ractor aspen-remote aspen_remote_library)
+aspen_node_component(tls FOLDERS net/tls net/tls_node HEADERS net/tls_node/tls_node
+                     REQUIRES "aspen-remote libssl" LINKS aspen_remote_library OpenSSL::SSL)
+aspen_node_component(ractor FOLDERS ractor net/ractor_node HEADERS net/ractor_node/ractor_node
+                     REQUIRES aspen-remote LINKS aspen_remote_library)
 if(NOT DEFINED ASPEN_QUIC OR ASPEN_QUIC)
   include(${PROJECT_SOURCE_DIR}/cmake/package/aspen-quic-dependencies.cmake)
   if(ASPEN_QUIC_LIBRARIES_FOUND)
-    aspen_node_component(quic net/quic "aspen-tls libngtcp2_crypto_gnutls libngtcp2 gnutls"
-                         aspen_tls_library PkgConfig::ASPEN_QUIC_LIBRARIES)
+    aspen_node_component(quic FOLDERS net/quic net/quic_node HEADERS net/quic_node/quic_node
+                         REQUIRES "aspen-tls libngtcp2_crypto_gnutls libngtcp2 gnutls"
+                         LINKS aspen_tls_library PkgConfig::ASPEN_QUIC_LIBRARIES)
   else()
     message(STATUS "aspen::quic is left out: it needs ${aspen_quic_needs}")
   endif()
+endif()
+
+aspen_node_component(durable FOLDERS store durable storage/embedded
+  HEADERS store/store store/backend store/memory_store store/sim_store durable/durable
+          durable/handlers durable/options durable/runtime durable/sim durable/state_codec
+          storage/embedded/embedded_store
+  REQUIRES aspen-remote LINKS aspen_remote_library)
+target_sources(aspen_durable_library PRIVATE
+               ${PROJECT_SOURCE_DIR}/node/platform/posix/file_system.cc)
+find_package(PkgConfig QUIET)
+if(PKG_CONFIG_FOUND)
+  pkg_check_modules(ASPEN_NGHTTP2 QUIET IMPORTED_TARGET libnghttp2)
+endif()
+if(ASPEN_NGHTTP2_FOUND)
+  aspen_node_component(store_client FOLDERS net/store_client HEADERS net/store_client/store_client
+                       REQUIRES "aspen-durable aspen-tls libnghttp2"
+                       LINKS aspen_durable_library aspen_tls_library PkgConfig::ASPEN_NGHTTP2)
+else()
+  message(STATUS "aspen::store_client is left out: it needs pkg-config and nghttp2 (on Debian, "
+                 "pkgconf and libnghttp2-dev)")
 endif()
 
 if(NOT PROJECT_IS_TOP_LEVEL)

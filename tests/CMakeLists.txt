@@ -1,6 +1,6 @@
 set(folders
     support released base crypto raft auth kv storage/snapshot membership wire actor cluster
-    remote ractor replica platform/posix platform/prometheus platform/log
+    remote ractor durable replica platform/posix platform/prometheus platform/log
     storage/wal storage/rocksdb storage/data_directory
     net/tcp net/tls net/quic net/http
     api/pipeline api/security api/rpc api/services api/json api/grpc api/grpc_interop

@@ -1,5 +1,6 @@
 # find_package(aspen) gives the targets aspen::actor and, where OpenSSL is installed, aspen::remote,
-# aspen::tls and aspen::ractor; with ngtcp2 and GnuTLS also aspen::quic. Each is a component.
+# aspen::tls, aspen::ractor and aspen::durable; with ngtcp2 and GnuTLS also aspen::quic, and with
+# nghttp2 aspen::store_client. Each is a component.
 include(CMakeFindDependencyMacro)
 find_dependency(Threads)
 find_path(ASPEN_EXPECTED_INCLUDE_DIR tl/expected.hpp)
@@ -14,11 +15,18 @@ if(OPENSSL_FOUND)
   include(${CMAKE_CURRENT_LIST_DIR}/aspen-remote-targets.cmake OPTIONAL)
   include(${CMAKE_CURRENT_LIST_DIR}/aspen-tls-targets.cmake OPTIONAL)
   include(${CMAKE_CURRENT_LIST_DIR}/aspen-ractor-targets.cmake OPTIONAL)
+  include(${CMAKE_CURRENT_LIST_DIR}/aspen-durable-targets.cmake OPTIONAL)
 endif()
 if(TARGET aspen::tls)
   include(${CMAKE_CURRENT_LIST_DIR}/aspen-quic-dependencies.cmake)
   if(ASPEN_QUIC_LIBRARIES_FOUND)
     include(${CMAKE_CURRENT_LIST_DIR}/aspen-quic-targets.cmake OPTIONAL)
+  endif()
+  if(PKG_CONFIG_FOUND)
+    pkg_check_modules(ASPEN_NGHTTP2 QUIET IMPORTED_TARGET libnghttp2)
+  endif()
+  if(ASPEN_NGHTTP2_FOUND)
+    include(${CMAKE_CURRENT_LIST_DIR}/aspen-store_client-targets.cmake OPTIONAL)
   endif()
 endif()
 
@@ -31,6 +39,9 @@ foreach(aspen_component IN LISTS aspen_FIND_COMPONENTS)
            "a library: all components but actor need OpenSSL (on Debian, libssl-dev)")
     if(aspen_component STREQUAL "quic" AND aspen_quic_needs)
       set(aspen_NOT_FOUND_MESSAGE "aspen::quic is not installed, or lacks ${aspen_quic_needs}")
+    elseif(aspen_component STREQUAL "store_client" AND TARGET aspen::tls)
+      string(CONCAT aspen_NOT_FOUND_MESSAGE "aspen::store_client is not installed, or lacks "
+             "pkg-config and nghttp2 (on Debian, pkgconf and libnghttp2-dev)")
     endif()
   endif()
 endforeach()

@@ -33,6 +33,7 @@ void SimNode::crash() {
 }
 
 void SimNode::stop() {
+  node().stop_hosting();
   system().stop();
   while (!system_->stopped()) world_.run_for(std::chrono::milliseconds(1));
   crash();

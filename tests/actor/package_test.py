@@ -75,6 +75,12 @@ def check_components(folder):
         check_program(folder, "remote/secure_nodes", "quic", *addresses[2:4])
 
 
+def check_durable(folder):
+    """The account with an embedded store, and the booking service under the simulator."""
+    check_program(folder, "durable/account", folder / "accounts")
+    check_program(folder, "durable/booking_test")
+
+
 def check_pkg_config(prefix, folder):
     """For those who build without CMake. What is compiled already is linked anew."""
     found = list(prefix.rglob("pkgconfig"))
@@ -86,14 +92,16 @@ def check_pkg_config(prefix, folder):
     program = folder / "counter-by-hand"
     run("c++", "-o", program, *folder.rglob("counter.cc.o"), *libraries)
     check(run(program) == "42\n", "the counter counts without CMake")
-    for name, source in [("ractor", "ractor_nodes")] + has_quic() * [("quic", "secure_nodes")]:
+    components = [("ractor", "ractor_nodes"), ("durable", "account"), ("store_client", "booking")]
+    for name, source in components + has_quic() * [("quic", "secure_nodes")]:
         libraries = run("pkg-config", "--libs", f"aspen-{name}", env=environment).split()
-        run("c++", "-o", folder / name, *folder.rglob(f"{source}.cc.o"), *libraries)
+        run("c++", "-o", folder / f"{name}-by-hand", *folder.rglob(f"{source}.cc.o"), *libraries)
 
 
 def check_pages():
     # What needs a network stands with its test.
-    paths = [*sorted(EXAMPLES.rglob("*.cc")), SOURCE / "tests" / "ractor" / "echo_node.cc"]
+    paths = [*sorted(EXAMPLES.rglob("*.cc")), *sorted(EXAMPLES.rglob("*.h")),
+             SOURCE / "tests" / "ractor" / "echo_node.cc"]
     examples = "".join(path.read_text() for path in paths)
     pages = "".join(path.read_text() for path in sorted((SOURCE / "docs" / "actors").glob("*.md")))
     quoted = re.findall(r"^```cpp\n(.*?)^```$", pages, re.M | re.S)
@@ -106,7 +114,7 @@ def check_pages():
     laws = re.findall(r"`(\w+_test\.cc)`: (\w+)", pages)
     check(len(laws) > 5, "docs/actors/ names the tests of its guarantees")
     for path, law in laws:
-        folder = next(SOURCE / "tests" / module for module in ("actor", "remote")
+        folder = next(SOURCE / "tests" / module for module in ("actor", "remote", "durable")
                       if (SOURCE / "tests" / module / path).exists())
         tests = (folder / path).read_text()
         check(re.search(rf"TEST(_F)?\(\w+, {law}\)", tests), f"{path} has no test {law}")
@@ -124,6 +132,7 @@ def main(arguments):
             for name in ("child_node", "partition"):
                 check_program(folder / "build", f"remote/{name}")
             check_components(folder / "build")
+            check_durable(folder / "build")
             check_pkg_config(prefix, folder)
             check_pages()
         elif arguments[0] == "pages":
@@ -131,11 +140,12 @@ def main(arguments):
         else:
             build(folder / "build", "-DASPEN_GIT=unused",
                   f"-DFETCHCONTENT_SOURCE_DIR_ASPEN={SOURCE}",
-                  targets=["counter", "child-node", "partition", "ractor-nodes"]
-                  + has_quic() * ["secure-nodes"])
+                  targets=["counter", "child-node", "partition", "ractor-nodes", "account",
+                           "booking", "booking-test"] + has_quic() * ["secure-nodes"])
             for name in ("counter", "remote/child_node", "remote/partition"):
                 check_program(folder / "build", name)
             check_components(folder / "build")
+            check_durable(folder / "build")
     return 1 if failures else 0
 
 

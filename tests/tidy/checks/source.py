@@ -122,5 +122,6 @@ def in_adapter(module):
 PURE = {"node/base", "node/raft", "node/kv", "operator/api", "operator/plan"}
 DETERMINISTIC = PURE | {"node/actor", "node/wire", "node/replica", "node/cluster", "node/remote",
                         "node/sim", "node/ractor", "node/api/pipeline", "node/storage/snapshot",
-                        "node/crypto", "node/auth", "operator/control"}
+                        "node/crypto", "node/auth", "node/store", "node/durable",
+                        "operator/control"}
 DENSE = PURE | {"node/actor", "node/storage/snapshot"}   # where asserts are counted

@@ -1,0 +1,14 @@
+get_target_property(durable_mutants aspen_durable ASPEN_MUTANTS)
+aspen_test(durable_test LABEL sim SOURCES bank_test.cc entity_test.cc ${durable_mutants}
+           DEPS aspen_durable)
+if(TARGET durable_test)
+  target_compile_definitions(durable_test PRIVATE ASPEN_MUTANTS=1)
+endif()
+aspen_test(store_test LABEL contract SOURCES store_test.cc
+           DEPS aspen_embedded aspen_store_client aspen_test_support)
+
+aspen_program(durable-bank SOURCES bank_node.cc
+              DEPS aspen_durable aspen_embedded aspen_store_client aspen_tcp_node)
+target_compile_options(durable-bank PRIVATE -O1 -g0)
+aspen_python_test(durable_processes_test LABEL interop EXTENDED SCRIPT processes_test.py
+                  NEEDS aspen-node aspenctl durable-bank store_test booking store-client)

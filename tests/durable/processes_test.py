@@ -1,0 +1,212 @@
+#!/usr/bin/env python3
+"""Durable actors and the store client in real processes, against a real cluster."""
+import collections
+import contextlib
+import itertools
+import json
+import os
+import random
+import subprocess
+import tempfile
+import threading
+import unittest
+import urllib.request
+
+from bank_process import Bank, Cluster, addresses, program, wait_until
+
+ACCOUNTS = [f"account-{i}" for i in range(10)]
+
+
+class Tellers:
+    """One thread for each proxy makes deposits and transfers, and notes their outcomes."""
+
+    def __init__(self, proxies):
+        self.orders = {}
+        self.ids = itertools.count(1)
+        self.stopping = False
+        self.threads = [threading.Thread(target=self.work, args=(proxy, seed), daemon=True)
+                        for seed, proxy in enumerate(proxies)]
+        for thread in self.threads:
+            thread.start()
+
+    def work(self, proxy, seed):
+        dice = random.Random(seed)
+        while not self.stopping:
+            number, account, cents = next(self.ids), dice.choice(ACCOUNTS), dice.randrange(100)
+            to = dice.choice(ACCOUNTS) if dice.random() < 0.6 else ""
+            code, _ = proxy.ask("transfer" if to else "deposit", account, number, cents, to)
+            self.orders[number] = (account, to, cents, code)
+
+    def make(self, count):
+        goal = len(self.orders) + count
+        wait_until(lambda: len(self.orders) >= goal, "the tellers make progress")
+
+    def stop(self):
+        self.stopping = True
+        for thread in self.threads:
+            thread.join()
+
+
+class ProcessesTest(unittest.TestCase):
+    def setUp(self):
+        self.stack = contextlib.ExitStack()
+        self.addCleanup(self.stack.close)
+
+    def cluster(self, nodes, **options):
+        cluster = self.stack.enter_context(Cluster(nodes, **options))
+        cluster.bootstrap()
+        return cluster
+
+    def bank(self, **options):
+        return self.stack.enter_context(Bank(**options))
+
+    def audit(self, bank, orders):
+        def books():
+            rows = [bank.must("audit", account).split() for account in ACCOUNTS]
+            counts = collections.Counter(word for row in rows for word in row[2:])
+            settled = all(counts[f"c{n}"] >= counts[f"r{n}"] for n in orders if orders[n][1])
+            return settled and (rows, counts)
+        rows, counts = wait_until(books, "every transfer has arrived")
+        deposited = 0
+        for number, (_, to, cents, code) in orders.items():
+            times = counts[f"r{number}"]
+            allowed = {"ok": [1], "timed_out": [0, 1]}.get(code, [0])
+            self.assertIn(times, allowed, (number, code))
+            self.assertEqual(counts[f"c{number}"], times if to else 0, number)
+            deposited += 0 if to else times * cents
+        self.assertGreater(deposited, 0)
+        self.assertEqual(sum(int(row[0]) for row in rows), deposited)
+        self.assertEqual({row[1] for row in rows}, {"0"}, "posts keep their order")
+
+    def test_the_bank_survives_kills_of_hosts_and_of_the_leader(self):
+        cluster = self.cluster(3)
+        places = addresses(6)
+        common = {"store": cluster.client, "peer": places[:3], "lease": 3}
+        hosts = [self.bank(address=place, **common) for place in places[:3]]
+        proxies = [self.bank(address=place, role="proxy", **common) for place in places[3:]]
+        tellers = Tellers(proxies)
+        for turn in range(int(os.environ.get("ASPEN_BANK_ROUNDS", "2"))):
+            tellers.make(60)
+            hosts[turn % 3].kill()
+            if turn % 2 == 0:
+                tellers.make(60)
+            leader = cluster.wait_leader()
+            cluster.kill(leader)
+            tellers.make(60)
+            cluster.start(leader)
+            hosts[turn % 3].start()
+            cluster.wait_ready()
+        hosts[2].stop()
+        tellers.make(60)
+        tellers.stop()
+        self.audit(proxies[0], tellers.orders)
+
+    def test_the_embedded_store_survives_kills(self):
+        bank = self.bank(directory=self.stack.enter_context(tempfile.TemporaryDirectory()))
+        orders = {}
+        for number in range(0, 15, 3):
+            first, second, third = ACCOUNTS[number % 7:][:3]
+            bank.must("deposit", first, number, 50)
+            bank.must("transfer", first, number + 1, 20, second)
+            print("transfer", first, number + 2, 10, third, file=bank.process.stdin, flush=True)
+            orders.update({number: (first, "", 50, "ok"), number + 1: (first, second, 20, "ok"),
+                           number + 2: (first, third, 10, "timed_out")})
+            bank.kill()
+            bank.start()
+        self.audit(bank, orders)
+
+    def test_a_cluster_keeps_the_contract_of_a_store(self):
+        environment = dict(os.environ, ASPEN_STORE=self.cluster(1).client[0])
+        subprocess.run([program("store_test"), "--gtest_filter=StoreTest.*", "--gtest_brief=1"],
+                       env=environment, check=True)
+
+    def test_a_full_cluster_refuses_and_loses_nothing(self):
+        cluster = self.cluster(1)
+        bank = self.bank(store=cluster.client, lease=60)
+        self.assertEqual(bank.must("add", "k"), "1")
+        member = cluster.raft_status(0)["header"]["member_id"]
+        for action, expected in (("ACTIVATE", "no_space"), ("DEACTIVATE", "ok")):
+            alarm = {"action": action, "memberID": member, "alarm": "NOSPACE"}
+            post(cluster, "maintenance/alarm", alarm)
+            self.assertEqual(bank.ask("add", "k")[0], expected)
+            bank.must("where", "k")
+        self.assertEqual(bank.must("add", "k"), "3")
+
+    def enable_auth(self, cluster, user):
+        secret = os.path.join(cluster.dir, "password")
+        with open(secret, "w") as file:
+            file.write("sesame")
+        for words in (["user", "add", "root", "--new-password-file", secret],
+                      ["user", "add", user, "--new-password-file", secret], ["role", "add", "app"],
+                      ["role", "grant-permission", "app", "readwrite", "/durable/", "--prefix"],
+                      ["user", "grant-role", user, "app"], ["auth", "enable"]):
+            done = cluster.aspenctl(*words)
+            self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_passwords_and_tokens(self):
+        cluster = self.cluster(1)
+        early = self.bank(store=cluster.client, role="proxy", user="app", password="sesame")
+        early.must("put", "elsewhere")
+        self.enable_auth(cluster, "app")
+        self.assertEqual(early.ask("put", "elsewhere")[0], "permission_denied")
+        early.must("put", "/durable/x")
+        for login in ({}, {"user": "app", "password": "wrong"}):
+            with Bank(store=cluster.client, **login) as stranger:
+                self.assertEqual(stranger.ask("add", "k")[0], "unauthenticated")
+        path = os.path.join(cluster.dir, "token")
+        with open(path, "w") as file:
+            print("stale", file=file)
+        bank = self.bank(store=cluster.client, token=path, role="proxy")
+        self.assertEqual(bank.ask("put", "/durable/x")[0], "unauthenticated")
+        with open(path, "w") as file:
+            login = post(cluster, "auth/authenticate", {"name": "app", "password": "sesame"})
+            print(login["token"], file=file)
+        bank.must("put", "/durable/x")
+
+    def test_certificates(self):
+        cluster = self.cluster(1, tls=True)
+        self.enable_auth(cluster, "a test")
+        files = cluster.certificates
+        shown = {"ca": files.ca, "cert": files.cert, "key": files.key}
+        self.assertEqual(self.bank(store=cluster.client, **shown).must("add", "k"), "1")
+        by_name = cluster.client[0].replace("127.0.0.1", "localhost")
+        for options in ({"store": by_name, **shown}, {"store": "https://" + cluster.client[0]}):
+            with Bank(role="proxy", **options) as stranger:
+                code, text = stranger.ask("put", "/durable/x")
+                self.assertEqual(code, "unauthenticated", text)
+                self.assertIn("TLS", text)
+
+    def test_the_booking_example(self):
+        cluster = self.cluster(1)
+        places = addresses(3)
+        environment = dict(os.environ, BOOKING_STORE=cluster.client[0],
+                           BOOKING_PEERS=",".join(places), BOOKING_SECRET="sixteen or more bytes")
+        hosts = [subprocess.Popen([program("booking"), "serve", place], env=environment)
+                 for place in places]
+        for host in hosts:
+            self.addCleanup(host.wait)
+            self.addCleanup(host.kill)
+
+        def booking(*words):
+            return subprocess.check_output([program("booking"), *words], env=environment,
+                                           text=True).strip()
+        self.assertEqual(booking("add", "hamlet", "3"), "3")
+        for order, status in (("ann", "held"), ("bob", "sold out")):
+            booking("book", order, "hamlet", "2")
+            wait_until(lambda: booking("status", order) == status, f"{order} is {status}")
+        hosts[0].terminate()
+        self.assertEqual(hosts[0].wait(), 0)
+        booking("pay", "ann")
+        self.assertEqual((booking("status", "ann"), booking("free", "hamlet")), ("paid", "1"))
+        printed = subprocess.check_output([program("store-client"), cluster.client[0]], text=True)
+        self.assertEqual(printed, "/config/color = blue\n")
+
+
+def post(cluster, path, body):
+    url = f"http://{cluster.client[0]}/v3/{path}"
+    with urllib.request.urlopen(url, json.dumps(body).encode(), 60) as answer:
+        return json.load(answer)
+
+
+if __name__ == "__main__":
+    unittest.main()
