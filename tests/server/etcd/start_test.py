@@ -115,10 +115,12 @@ class Cluster(MembersTest):
         a, _, c = members = self.new_members("a", "b", "c")
         start_cluster(members)
         wait_until(lambda: c.call("cluster/member/remove", ID=c.members()["a"]["ID"]), "remove")
+        self.assertEqual(a.wait_exit(), 0)
+        self.assertIn("the member has been permanently removed from the cluster", a.log())
         for _ in range(2):
-            self.assertEqual(a.wait_exit(), 0)
-            self.assertIn("the member has been permanently removed from the cluster", a.log())
             a.start(initial_cluster([a]))
+            a.wait_log("waiting for the cluster to add this member")
+            a.kill()
         c.put("k", "v")
 
     def test_force_new_cluster_keeps_the_data_of_one_member(self):
