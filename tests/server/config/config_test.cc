@@ -253,9 +253,9 @@ TEST(Config, AnAddressThatNobodyCanConnectToIsWarnedOf) {
 
 TEST(Config, FlagsOfEtcdGetTheirCounterpart) {
   const std::pair<const char*, const char*> cases[] = {
-      {"--initial-cluster=n1=http://a:1", "aspenctl cluster init"},
+      {"--client-crl-file=a", "use --client-tls-crl"},
       {"--listen-client-urls=http://a:1", "use --listen-client"},
-      {"--max-txn-ops=1", "remove the setting"},
+      {"--wal-dir=a", "remove the setting"},
       {"--experimental-anything", "remove the setting"},
   };
   for (const auto& [flag, says] : cases) {
