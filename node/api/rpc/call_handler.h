@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "node/api/pipeline/pipeline.h"
 #include "node/api/rpc/call.h"
 #include "node/api/rpc/route.h"
 #include "node/net/http/request_handler.h"
