@@ -136,6 +136,10 @@ void ReplicaBackend::dispatch(kv::Request&& request, const RequestContext& conte
   if (std::holds_alternative<kv::DeleteRangeRequest>(request)) {
     return delete_range(request, context, std::move(done));
   }
+  const auto* alarm = std::get_if<kv::AlarmRequest>(&request);
+  if (alarm != nullptr && !alarm->raise && alarm->alarm.kind == kv::AlarmKind::no_space) {
+    return disarm_no_space(*alarm, context, std::move(done));
+  }
   if (auto* grant = std::get_if<kv::LeaseGrantRequest>(&request)) {
     if (grant->id == 0) grant->id = static_cast<kv::LeaseId>(parts_.entropy.u64() >> 1U) | 1;
     // The holder must have time to renew it across an election.
@@ -175,7 +179,30 @@ void ReplicaBackend::propose(const kv::Request& request, const RequestContext& c
   const bool physical = compact != nullptr && compact->physical;
   parts_.raft.ask_from_outside(
       replica::Propose{Bytes(encoded), context.deadline, physical, traits, true},
-      replying(std::move(done), [](auto& reply) { return std::move(reply.response); }));
+      [this, finish = replying(std::move(done), [](auto& reply) {
+               return std::move(reply.response);
+             })](auto&& reply) {
+        if (!reply && reply.error().code == Code::no_space) own_alarm_disarmed_ = false;
+        finish(reply);
+      });
+}
+
+void ReplicaBackend::disarm_no_space(const kv::AlarmRequest& request, const RequestContext& context,
+                                     Done<kv::Response> done) {
+  auto disarm = [this, request, context,
+                 done = std::move(done)](Result<Reply<kv::AlarmsResponse>>&& listed) {
+    const kv::Alarm own{request.alarm.member, kv::AlarmKind::no_space, true};
+    const bool is_own = listed && listed->header.member == own.member &&
+                        std::ranges::count(listed->body.alarms, own) > 0;
+    propose(request, context, [this, own, is_own, done](Result<Reply<kv::Response>>&& reply) {
+      if (reply && is_own) {
+        own_alarm_disarmed_ = true;
+        std::get<kv::AlarmsResponse>(reply->body).alarms = {own};
+      }
+      done(std::move(reply));
+    });
+  };
+  dispatch(ListAlarms{}, context, std::move(disarm));
 }
 
 // A delete that is too large for one step is proposed again as an EraseRequest, which has no size
@@ -332,8 +359,16 @@ void ReplicaBackend::dispatch(Drain, const RequestContext&, Done<DrainResult> do
 
 void ReplicaBackend::dispatch(ListAlarms, const RequestContext& context,
                               Done<kv::AlarmsResponse> done) {
+  Done<kv::AlarmsResponse> finish =
+      [this, done = std::move(done)](Result<Reply<kv::AlarmsResponse>>&& listed) {
+        if (listed && own_alarm_disarmed_) {
+          const kv::Alarm own{listed->header.member, kv::AlarmKind::no_space, true};
+          if (std::erase(listed->body.alarms, own) == 0) own_alarm_disarmed_ = false;
+        }
+        done(std::move(listed));
+      };
   read<kv::AlarmsResponse>(replica::AlarmsRead{}, Consistency::linearizable, context,
-                           std::move(done));
+                           std::move(finish));
 }
 
 // A follower may not have applied the compaction that its client has just seen: a linearizable read

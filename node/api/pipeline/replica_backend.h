@@ -1,9 +1,10 @@
 // The pipeline's last step on a real node: it turns each typed request into a message to the
 // replica's actors. Writes are encoded here, on the caller's thread, to spare the consensus thread.
 //
-// Owner: the assembly. Thread: any; it keeps no state but a memory budget.
+// Owner: the assembly. Thread: any; it keeps no state but a memory budget and a flag.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <memory>
 
@@ -76,6 +77,8 @@ class ReplicaBackend final : public Backend {
   void propose(const kv::Request& request, const RequestContext& context, Done<kv::Response> done);
   void delete_range(const kv::Request& request, const RequestContext& context,
                     Done<kv::Response> done);
+  void disarm_no_space(const kv::AlarmRequest& request, const RequestContext& context,
+                       Done<kv::Response> done);
   void read_whole(const kv::RangeRequest& request, WholeRange::Pairs pairs,
                   const RequestContext& context, Done<EncodedRangeResponse> done);
   // The replica answers with a T, which `done` takes as its Body.
@@ -88,6 +91,9 @@ class ReplicaBackend final : public Backend {
   Parts parts_;
   Options options_;
   AnswerRoom large_answers_;
+  // The NOSPACE alarm of a full member is not stored. As in etcd, a client can disarm it, and the
+  // next write that is refused raises it again.
+  std::atomic<bool> own_alarm_disarmed_{false};
 };
 
 }  // namespace aspen::pipeline
