@@ -1,6 +1,7 @@
 // What a client or an issuer sends to log in, and stored users. The first byte chooses the decoder.
 // The laws: no forged token is accepted, and a policy that decodes can be used and comes back.
 #include "node/api/pipeline/token.h"
+#include "node/api/security/etcd_jwt.h"
 #include "node/api/security/jwt.h"
 #include "node/auth/codec.h"
 #include "node/auth/rights.h"
@@ -14,7 +15,8 @@ namespace {
 constexpr std::string_view jwks = R"({"keys":[{"kty":"EC","crv":"P-256","kid":"1",)"
                                   R"("x":"f83OJ3D2xF1Bg8vub9tLe1gHMzV76e8Tus9uPHvRVEU",)"
                                   R"("y":"x_FEzRu9m36HLN_tue659LNpXW6pCyStikYjKIWI5a0"}]})";
-constexpr std::string_view claims = R"({"iss":"i","aud":["a"],"sub":"s","exp":99,"nbf":0})";
+constexpr std::string_view claims =
+    R"({"iss":"i","aud":["a"],"sub":"s","exp":99,"nbf":0,"username":"u","revision":2})";
 
 std::string url_base64(std::string_view bytes) {
   std::string text = encode_base64(bytes);
@@ -28,6 +30,10 @@ void check_jwt(std::string_view token) {
   static const auto keys = security::parse_jwks(jwks).value();
   ASPEN_MAYBE(pipeline::is_jwt(token));
   ASPEN_ASSERT(!security::verify_jwt(token, keys, {"i", "a"}, {}).has_value());
+  // Every signature passes, so that the input reaches the claims.
+  static const security::EtcdJwt key{"ES256", [](auto, auto) { return true; }};
+  const Result<pipeline::Login> login = security::verify_etcd_jwt(token, key, {});
+  ASPEN_ASSERT(!login || (login->auth_revision > 0 && !login->caller->trusted));
 }
 
 // Header, claims and signature are separated by line ends, so that mutations reach the JSON.

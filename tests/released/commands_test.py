@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """The commands of format 2 (alarms, large deletes, leases) in a cluster with one released member,
 whichever release leads: they work if that member understands them. Otherwise they are refused, and
-the member goes on. Users are refused with either release. Exit status 77: etcdctl or the released
-programs are missing."""
+the member goes on. Users and large requests are refused with either release. Exit status 77:
+etcdctl or the released programs are missing."""
+import os
 import sys
 import tempfile
 import urllib.error
@@ -101,9 +102,20 @@ def check_auth_refused(cluster):
         check(User(cluster.client[via]).error("auth/enable"), "auth is not enabled without root")
 
 
+def check_large_refused(cluster):
+    puts = [{"request_put": {"key": coded(f"wide/{n}")}} for n in range(129)]
+    for via in (NEW, FOLLOWER):
+        user = User(cluster.client[via])
+        for answer in (user.put("big", "x" * 3_000_000), user.error("kv/txn", success=puts)):
+            check("upgrade all members" in (answer or ""),
+                  f"{cluster.name(via)} refuses a large request and says why: {answer}")
+
+
 def run(binary, programs, leader, check_commands):
     with clusters.Cluster(NODES, flags=["--memory-limit", "300MiB"]) as cluster:
         cluster.programs[OLD] = programs
+        # Unlike flags, variables that a release does not know leave it running.
+        os.environ.update(ASPEN_MAX_REQUEST_BYTES="4MiB", ASPEN_MAX_TXN_OPS="200")
         cluster.start_all()
         cluster.init()
         cluster.wait_ready()
@@ -111,6 +123,7 @@ def run(binary, programs, leader, check_commands):
         check_lead(cluster, leader)
         check_commands(binary, cluster)
         check_auth_refused(cluster)
+        check_large_refused(cluster)
         client(cluster, NEW).call("kv/put", key=coded("after"))
         check(counts(binary, cluster, "after") == [1] * NODES, "every member applies a later put")
         cluster.must_live(OLD)
