@@ -68,7 +68,7 @@ if(ASPEN_FUZZ)
                       -fsanitize-coverage-ignorelist=${CMAKE_SOURCE_DIR}/tests/fuzz/libraries.txt)
 endif()
 
-set(ASPEN_INSTALLED aspen-node aspenctl aspen-operator)
+set(ASPEN_INSTALLED aspen-node aspen-etcd aspenctl aspen-operator)
 set(ASPEN_JEMALLOC aspen-node aspen-etcd aspen-bench aspen-sim aspen-sim-node)
 
 set(ASPEN_WARNINGS -Wall -Wextra -Wconversion -Wshadow -Wold-style-cast -Wswitch-enum

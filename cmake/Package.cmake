@@ -1,4 +1,4 @@
-# Debian packages, by cpack in the build folder: aspen-node with its service, aspenctl,
+# Debian packages, by cpack in the build folder: aspen-node with its service, aspen-etcd, aspenctl,
 # aspen-operator, and libaspen-actor-dev. Of what is not built there is no package.
 
 set(CPACK_GENERATOR DEB)
@@ -27,6 +27,9 @@ state in an Aspen cluster or an embedded store, and outlive their node.")
 set(about_aspen-node "strongly consistent key-value store with etcd's API
 The server. A cluster stays available and keeps every acknowledged write as long
 as a majority of its members is up.")
+set(about_aspen-etcd "Aspen server that takes etcd's configuration
+The same server as aspen-node, started with etcd's flags, variables or YAML file.
+It is also installed as /usr/libexec/aspen/etcd, and does not replace etcd.")
 set(about_aspenctl "command-line client for Aspen clusters
 Reads and writes keys, manages members, takes and restores backups, and runs
 commands under a distributed lock.")
@@ -52,6 +55,17 @@ if(TARGET aspen-node)
   set(CPACK_DEBIAN_ASPEN-NODE_PACKAGE_RECOMMENDS aspenctl)
   set(CPACK_DEBIAN_ASPEN-NODE_PACKAGE_CONTROL_EXTRA
       "${folder}/postinst;${folder}/prerm;${folder}/postrm")
+endif()
+
+# The name `etcd` stays out of bin, where Debian's etcd-server has it.
+if(TARGET aspen-etcd)
+  file(RELATIVE_PATH etcd_target ${CMAKE_INSTALL_FULL_LIBEXECDIR}/aspen
+       ${CMAKE_INSTALL_FULL_BINDIR}/aspen-etcd)
+  file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/libexec/aspen)
+  file(CREATE_LINK ${etcd_target} ${PROJECT_BINARY_DIR}/libexec/aspen/etcd SYMBOLIC)
+  install(FILES ${PROJECT_BINARY_DIR}/libexec/aspen/etcd
+          DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/aspen COMPONENT aspen-etcd)
+  set(CPACK_DEBIAN_ASPEN-ETCD_PACKAGE_RECOMMENDS aspenctl)
 endif()
 
 set(CPACK_DEBIAN_ASPEN-OPERATOR_PACKAGE_RECOMMENDS tzdata)

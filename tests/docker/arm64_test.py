@@ -26,8 +26,8 @@ def main():
         with tempfile.TemporaryDirectory() as home:
             root = pathlib.Path(home) / "root"
             root.mkdir()
-            config, _ = image_test.unpack(archive, root)
-            name = config["Entrypoint"][0].rsplit("-", 1)[1]
+            _, manifest = image_test.unpack(archive, root)
+            name = manifest["RepoTags"][0].rsplit("/", 1)[1].split(":")[0]
             image_test.check_tree(name, root)
             shutil.copy(emulator, root / image_test.EMULATOR)
             image_test.check_programs(name, root)

@@ -131,7 +131,7 @@ class Build(Case):
                               capture_output=True, text=True, check=False)
 
     def test_wrong_usage_is_refused(self):
-        for words, said in ((["--only", "both"], "node or operator"),
+        for words, said in ((["--only", "both"], "node, etcd or operator"),
                             (["--with", "kaniko"], "docker, buildah or none"),
                             (["--tag", "a b"], "not a valid image tag"),
                             (["--frob"], "unknown argument"),

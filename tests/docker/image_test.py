@@ -25,6 +25,7 @@ USER = 65532
 EMULATOR = "emulator"  # in the root of an image whose programs do not run here: see arm64_test.py
 IMAGES = {
     "node": (["aspen-node", "aspenctl"], {"2379/tcp", "2380/tcp", "2381/tcp"}),
+    "etcd": (["aspenctl"], {"2379/tcp", "2380/tcp", "2381/tcp"}),
     "operator": (["aspen-operator"], {"8080/tcp"}),
 }
 
@@ -94,6 +95,11 @@ def check_programs(name, root):
                               capture_output=True, text=True, check=False)
         check(done.returncode == 0 and done.stdout.startswith(program),
               f"{name}: {program} --version: {done.stdout}{done.stderr}")
+    for program, flag in (("etcd", "--version"), ("etcdctl", "version")) if name == "etcd" else ():
+        done = subprocess.run(inside(root, f"/usr/local/bin/{program}", flag),
+                              capture_output=True, text=True, check=False)
+        check(f"{program} version: 3." in done.stdout.lower(),
+              f"{program} {flag}: {done.stdout}{done.stderr}")
 
 
 def get(path):
@@ -161,8 +167,10 @@ def main():
             config, manifest = unpack(archive, root)
             lowest.add(manifest["Layers"][0])
             check(manifest["RepoTags"][0].startswith(f"aspen/{name}:"), f"{name}: the tag")
-            check(config["User"] == f"{USER}:{USER}", f"{name}: the user in the configuration")
-            check(config["Entrypoint"] == [f"/usr/local/bin/aspen-{name}"], f"{name}: entrypoint")
+            start = (config["User"], config.get("Entrypoint"), config.get("Cmd"))
+            check(start == (("0:0", None, ["/usr/local/bin/etcd"]) if name == "etcd" else
+                            (f"{USER}:{USER}", [f"/usr/local/bin/aspen-{name}"], None)),
+                  f"{name}: user, entrypoint and command are {start}")
             check(set(config["ExposedPorts"]) == IMAGES[name][1], f"{name}: ports")
             check_tree(name, root)
             check_programs(name, root)

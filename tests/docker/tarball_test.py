@@ -151,6 +151,9 @@ def main():
                                 (root, [f"{TREE}/bin/aspenctl"])):
             done = subprocess.run([*command, "--version"], cwd=folder, capture_output=True)
             check(done.stdout.startswith(b"aspenctl "), f"{command}: {done.stderr}")
+        done = subprocess.run([root / TREE / "libexec/aspen/etcd", "--version"],
+                              capture_output=True)
+        check(done.stdout.startswith(b"etcd Version: 3."), f"etcd --version: {done}")
         lives = subprocess.run(["unshare", "--mount", "--net", sys.executable, __file__, root])
         check(lives.returncode == 0, "a node on a bare system")
     return status()

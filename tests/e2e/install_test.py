@@ -104,6 +104,11 @@ def main():
         output_of("cmake", "--install", sys.argv[1], "--prefix", prefix)
         for name, programs in IMAGES:
             check_image(name, [os.path.join(prefix, "bin", each) for each in programs])
+        version = output_of(os.path.join(prefix, "libexec/aspen/etcd"), "--version")
+        check(version.startswith("etcd Version: 3."), f"etcd --version: {version!r}")
+        allowed = with_dependencies(listed_packages("run"))
+        for library, package in packages_of(os.path.join(prefix, "bin/aspen-etcd")).items():
+            check(package in allowed, f"{library} is of {package}, which the list run lacks")
     finally:
         shutil.rmtree(prefix, ignore_errors=True)
     return 1 if failures else 0

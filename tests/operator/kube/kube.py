@@ -98,7 +98,7 @@ def load_images():
         return
     with tempfile.TemporaryDirectory() as folder:
         run([os.path.join(SOURCE, "docker/build"), "--binaries", BINARIES, "--out", folder,
-             "--tag", VERSION], timeout=900)
+             "--only", "node,operator", "--tag", VERSION], timeout=900)
         archives = [os.path.join(folder, f"aspen-{name}.tar") for name in ("node", "operator")]
         for path in archives:
             say(f"{os.path.basename(path)}: {os.path.getsize(path) / 2**20:.1f} MiB")
