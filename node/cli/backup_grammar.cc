@@ -1,5 +1,6 @@
 #include <fstream>
 #include <functional>
+#include <memory>
 #include <utility>
 
 #include "node/backup/continuous_backup.h"
@@ -131,15 +132,36 @@ data_directory::RestoreRequest restore_request(const Parsed& parsed) {
           parsed.revision_bump};
 }
 
+void add_export_command(CLI::App& snapshot, Parsed& parsed) {
+  auto* command = snapshot.add_subcommand("export", "write a snapshot that etcd can restore");
+  const auto request = std::make_shared<backup::ExportOptions>();
+  command->add_option("file", parsed.file, "the file to create")->required();
+  command->add_option("--format", "the file's format")->required()->check(CLI::IsMember({"etcd"}));
+  command->add_option("--from", request->from,
+                      "a snapshot or backup file, or s3://BUCKET/NAME, to export instead of the "
+                      "running cluster")
+      ->check([](const std::string& value) { return value.empty() ? "expected a file" : ""; });
+  command->callback([&parsed, request] {
+    if (!request->from.empty()) parsed.asks = Asks::this_machine;
+    parsed.command = [&parsed, request] {
+      const CleanupOnSignal cleanup;
+      return backup::export_for_etcd(parsed.options,
+                                     {parsed.file, request->from, cleanup.token(), parsed.meter})
+          .map(export_report);
+    };
+  });
+}
+
 }  // namespace
 
 void add_snapshot_commands(CLI::App& app, Parsed& parsed) {
-  auto* snapshot = app.add_subcommand("snapshot", "save, verify or restore a snapshot file");
+  auto* snapshot = app.add_subcommand("snapshot", "save, verify, restore or export a snapshot");
   snapshot->require_subcommand(1);
   auto* save = snapshot->add_subcommand("save", "save a snapshot from an up-to-date member");
   auto* verify = snapshot->add_subcommand("verify", "verify the integrity of a snapshot file");
   auto* restore =
       snapshot->add_subcommand("restore", "restore a snapshot as a new single-member cluster");
+  add_export_command(*snapshot, parsed);
   for (CLI::App* each : {save, verify, restore}) {
     each->add_option("file", parsed.file, "the snapshot file, or s3://BUCKET/NAME")->required();
   }

@@ -58,6 +58,11 @@ Report save_report(const backup::SavedSnapshot& saved) {
   return report;
 }
 
+Report export_report(const backup::ExportedSnapshot& exported) {
+  return report_with(
+      {{"file", exported.file}, {"revision", exported.revision}, {"bytes", exported.size_bytes}});
+}
+
 Report verify_report(const std::string& file, const backup::VerifiedSnapshot& found) {
   const auto* etcd = std::get_if<backup::EtcdSnapshot>(&found);
   if (etcd == nullptr) return manifest_report(file, std::get<snapshot::Manifest>(found));

@@ -6,12 +6,14 @@
 
 #include "node/backup/backups.h"
 #include "node/backup/continuous_backup.h"
+#include "node/backup/etcd_export.h"
 #include "node/backup/migration/importer.h"
 #include "node/cli/report.h"
 
 namespace aspen::cli {
 
 [[nodiscard]] Report save_report(const backup::SavedSnapshot& saved);
+[[nodiscard]] Report export_report(const backup::ExportedSnapshot& exported);
 [[nodiscard]] Report verify_report(const std::string& file, const backup::VerifiedSnapshot& found);
 [[nodiscard]] Report restore_report(const std::string& member,
                                     const backup::RestoredSnapshot& restored);

@@ -40,6 +40,7 @@ constexpr auto pages = std::to_array<Page>({
     {"snapshot verify", "aspenctl snapshot verify backup.db",
      "file, cluster_id, revision, term, index, state_bytes; for an etcd snapshot: file, from,\n"
      "revision, compacted_revision, changes, leases, warning (if the file may lack writes)"},
+    {"snapshot export", "aspenctl snapshot export --format etcd etcd.db", "file, revision, bytes"},
     {"snapshot restore",
      "aspenctl snapshot restore backup.db --data-dir /var/lib/aspen \\\n"
      "      --member name=n1,peer=10.0.0.1:2380,client=10.0.0.1:2379",

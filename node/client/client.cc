@@ -5,6 +5,7 @@
 #include "node/base/assert.h"
 #include "node/client/auth_calls.h"
 #include "node/client/server.h"
+#include "node/wire/snapshot_request.h"
 
 namespace aspen::client {
 namespace {
@@ -461,7 +462,10 @@ Outcome<etcdserverpb::SnapshotResponse> Client::snapshot(std::size_t endpoint,
       endpoint, Repeat::freely, [&take](Server& to, auto& context, auto& response) {
         constexpr auto patience = std::chrono::hours(24);
         context.set_deadline(std::chrono::system_clock::now() + patience);
-        const auto pieces = to.maintenance->Snapshot(&context, {});
+        etcdserverpb::SnapshotRequest request;
+        const bool parsed = request.ParseFromString(std::string(wire::aspen_snapshot_request));
+        ASPEN_ASSERT(parsed);
+        const auto pieces = to.maintenance->Snapshot(&context, request);
         while (pieces->Read(&response)) {
           if (!take(response.blob(), response.remaining_bytes())) context.TryCancel();
         }

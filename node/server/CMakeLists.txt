@@ -17,7 +17,7 @@ target_compile_options(aspen_assembly PRIVATE ${ASPEN_WARNINGS})
 target_link_libraries(aspen_assembly PUBLIC
   aspen_config aspen_data_directory aspen_node_health aspen_node_peers aspen_pipeline aspen_replica
   aspen_cluster aspen_client_port aspen_http aspen_prometheus aspen_log aspen_posix aspen_wal
-  aspen_rocksdb aspen_tcp aspen_tls aspen_quic aspen_security)
+  aspen_rocksdb aspen_tcp aspen_tls aspen_quic aspen_security aspen_etcd_files)
 aspen_old_include(assembly assembly server/assembly)
 aspen_old_include(assembly adapter/log/log_sink platform/log/log_sink)
 target_include_directories(aspen_assembly INTERFACE ${ASPEN_OLD_INCLUDES}/assembly)

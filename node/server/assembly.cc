@@ -20,6 +20,7 @@
 #include "node/server/actors_json.h"
 #include "node/server/assembly_parts.h"
 #include "node/server/bootstrap_plan.h"
+#include "node/server/etcd_snapshot_reader.h"
 #include "node/server/sizing.h"
 #include "node/storage/wal/segment_log.h"
 #include "node/version.h"
@@ -295,10 +296,16 @@ std::string Assembly::Parts::control_socket() const {
 
 std::unique_ptr<StartFailure> Assembly::Parts::serve() {
   using pipeline::ReplicaBackend;
+  ReplicaBackend::MakeReader etcd_reader;
+  if (config.etcd_snapshots) {
+    etcd_reader = [this](std::shared_ptr<const replica::Checkpoint> checkpoint) {
+      return std::make_shared<EtcdSnapshotReader>(*state, std::move(checkpoint));
+    };
+  }
   backend = std::make_unique<ReplicaBackend>(
       ReplicaBackend::Parts{clock, health, raft, node, entropy, policy, &security->passwords()},
       ReplicaBackend::Options{config.election_timeout, large_answers_memory(memory_limit()),
-                              security->token_ttl()});
+                              security->token_ttl(), etcd_reader});
   requests = std::make_unique<pipeline::Pipeline>(
       *backend, security->for_pipeline(),
       RequestLimits{config.request_bytes_max, config.txn_operations_max});

@@ -21,16 +21,22 @@ constexpr Duration erase_timeout = std::chrono::minutes(10);
 
 class CheckpointReader final : public SnapshotReader {
  public:
-  explicit CheckpointReader(std::shared_ptr<const replica::Checkpoint> checkpoint)
+  CheckpointReader(std::shared_ptr<const replica::Checkpoint> checkpoint,
+                   ReplicaBackend::MakeReader etcd_reader)
       : checkpoint_(std::move(checkpoint)),
+        etcd_reader_(std::move(etcd_reader)),
         size_bytes_(snapshot::container_bytes(checkpoint_->manifest())),
         source_(checkpoint_->files(), checkpoint_->directory(), checkpoint_->manifest()) {}
 
   [[nodiscard]] std::uint64_t size_bytes() const override { return size_bytes_; }
   [[nodiscard]] Result<std::string> next() override { return source_.next(); }
+  [[nodiscard]] std::shared_ptr<SnapshotReader> for_etcd() const override {
+    return etcd_reader_ ? etcd_reader_(checkpoint_) : nullptr;
+  }
 
  private:
   const std::shared_ptr<const replica::Checkpoint> checkpoint_;
+  const ReplicaBackend::MakeReader etcd_reader_;
   const std::uint64_t size_bytes_;
   snapshot::ContainerSource source_;
 };
@@ -385,11 +391,11 @@ void ReplicaBackend::dispatch(Defragment, const RequestContext& context,
 }
 
 void ReplicaBackend::dispatch(TakeSnapshot, const RequestContext&, Done<SnapshotResult> done) {
-  const auto result_of = [](replica::SnapshotTaken& taken) {
+  const auto result_of = [etcd_reader = options_.etcd_reader](replica::SnapshotTaken& taken) {
     ASPEN_ASSERT(taken.checkpoint != nullptr);
     const snapshot::Manifest& manifest = taken.checkpoint->manifest();
     return SnapshotResult{manifest.id, manifest.size_bytes(),
-                          std::make_shared<CheckpointReader>(taken.checkpoint)};
+                          std::make_shared<CheckpointReader>(taken.checkpoint, etcd_reader)};
   };
   parts_.raft.ask_from_outside(replica::TakeSnapshot{}, replying(std::move(done), result_of));
 }

@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <functional>
 #include <memory>
 
 #include "node/actor/actor.h"
@@ -17,6 +18,7 @@
 #include "node/port/health.h"
 #include "node/replica/members/node_protocol.h"
 #include "node/replica/protocols.h"
+#include "node/replica/snapshots/checkpoint.h"
 
 namespace aspen::pipeline {
 
@@ -31,11 +33,14 @@ class ReplicaBackend final : public Backend {
     std::shared_ptr<const auth::PolicyBoard> policy;  // the replica's
     PasswordHasher* passwords = nullptr;
   };
+  using MakeReader =
+      std::function<std::shared_ptr<SnapshotReader>(std::shared_ptr<const replica::Checkpoint>)>;
   struct Options {
     Duration election_timeout = std::chrono::seconds(1);
     // For all range responses that are being assembled from parts.
     std::size_t large_answers_bytes = limits::response_bytes_max;
     Duration token_ttl = Security().token_ttl;
+    MakeReader etcd_reader{};  // empty: snapshots have only Aspen's format
   };
   ReplicaBackend(const Parts& parts, const Options& options)
       : parts_(parts), options_(options), large_answers_(options.large_answers_bytes) {}

@@ -208,6 +208,10 @@ class SnapshotReader {
   [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
   // The next bytes, empty at the end. Possible errors: io_error, not_found, corrupt.
   [[nodiscard]] virtual Result<std::string> next() = 0;
+  // Precedes both: call it until it returns true. Possible errors: as next().
+  [[nodiscard]] virtual Result<bool> prepare() { return true; }
+  // The same state in etcd's format; null unless the node serves that format.
+  [[nodiscard]] virtual std::shared_ptr<SnapshotReader> for_etcd() const { return nullptr; }
 };
 struct SnapshotResult {
   LogId through;

@@ -165,11 +165,11 @@ void add_maintenance_service(rpc::Router& router, Environment& environment) {
   routes.add("HashKV", on<pb::HashKVRequest>(hash_kv));
   routes.add("MoveLeader", on<pb::MoveLeaderRequest>(move_leader), etcd_transfer_status);
   const auto limit = std::make_shared<StreamLimit>(limits::snapshot_clients_max);
-  routes.add("Snapshot", [&environment, limit](const CallPtr& call, std::string_view) {
+  routes.add("Snapshot", [&environment, limit](const CallPtr& call, std::string_view request) {
     if (!limit->take()) {
       return call->end({Code::overloaded, "too many concurrent snapshot downloads"});
     }
-    call->attach(std::make_shared<SnapshotStream>(call, environment.background, *limit));
+    call->attach(std::make_shared<SnapshotStream>(call, request, environment.background, *limit));
   });
 }
 

@@ -22,8 +22,20 @@ void SnapshotStream::on_opened(pipeline::Reply<pipeline::SnapshotResult>& opened
   header_ = opened.header;
   reader_ = std::move(opened.body.reader);
   ASPEN_ASSERT(reader_ != nullptr);
-  left_bytes_ = reader_->size_bytes();
-  background_.run([self = shared_from_this()] { self->send_next(); });
+  if (auto other = wants_aspen_format_ ? nullptr : reader_->for_etcd()) reader_ = std::move(other);
+  background_.run([self = shared_from_this()] { self->prepare(); });
+}
+
+// In steps, because the background thread also serves other calls.
+void SnapshotStream::prepare() {
+  const Result<bool> prepared = reader_->prepare();
+  if (!prepared) return call_->end(prepared.error());
+  if (*prepared) {
+    left_bytes_ = reader_->size_bytes();
+    return send_next();
+  }
+  const std::lock_guard lock(mutex_);
+  if (!closed_) background_.run([self = shared_from_this()] { self->prepare(); });
 }
 
 void SnapshotStream::on_sent() {

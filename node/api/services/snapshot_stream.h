@@ -11,10 +11,12 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "node/api/services/handler.h"
 #include "node/platform/posix/background_thread.h"
+#include "node/wire/snapshot_request.h"
 
 namespace aspen::services {
 
@@ -22,8 +24,12 @@ class SnapshotStream final : public rpc::StreamHandler,
                              public std::enable_shared_from_this<SnapshotStream> {
  public:
   // It gives its share of `limit` back when it closes.
-  SnapshotStream(CallPtr call, platform::posix::BackgroundThread& background, StreamLimit& limit)
-      : call_(std::move(call)), background_(background), limit_(limit) {}
+  SnapshotStream(CallPtr call, std::string_view request,
+                 platform::posix::BackgroundThread& background, StreamLimit& limit)
+      : call_(std::move(call)),
+        wants_aspen_format_(request == wire::aspen_snapshot_request),
+        background_(background),
+        limit_(limit) {}
 
   void on_open() override;
   void on_sent() override;
@@ -31,11 +37,13 @@ class SnapshotStream final : public rpc::StreamHandler,
 
  private:
   void on_opened(pipeline::Reply<pipeline::SnapshotResult>& opened);
+  void prepare();
   void send_next();
   // The next piece, as a message; empty behind the last.
   [[nodiscard]] Result<Bytes> next_message();
 
   const CallPtr call_;
+  const bool wants_aspen_format_;
   platform::posix::BackgroundThread& background_;
   StreamLimit& limit_;
 

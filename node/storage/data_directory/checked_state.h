@@ -30,6 +30,7 @@ class CheckedState {
                                                  const std::string& work,
                                                  const snapshot::Manifest& manifest);
 
+  [[nodiscard]] const StateView& view() const noexcept { return *view_; }
   // See node/kv/lineage.h for both.
   [[nodiscard]] const std::vector<ClusterId>& lineage() const noexcept { return lineage_; }
   [[nodiscard]] Result<Descent> descent_from(const CheckedState& older) const;

@@ -334,19 +334,4 @@ Result<std::string> EtcdExport::next() {
   return piece;
 }
 
-Result<void> export_etcd(const StateView& view, File& file) {
-  EtcdExport source(view);
-  Result<bool> measured = false;
-  while (measured && !*measured) measured = source.measure();
-  if (!measured) return tl::unexpected(measured.error());
-  for (std::uint64_t offset = 0; offset < source.size_bytes();) {
-    const auto piece = source.next();
-    if (!piece) return tl::unexpected(piece.error());
-    const std::string_view part = *piece;
-    if (const auto written = file.write(offset, {&part, 1}); !written) return written;
-    offset += part.size();
-  }
-  return file.sync();
-}
-
 }  // namespace aspen::etcd_files

@@ -14,7 +14,6 @@
 
 #include "node/base/error.h"
 #include "node/crypto/sha256.h"
-#include "node/port/file_system.h"
 #include "node/port/state_store.h"
 
 namespace aspen::etcd_files {
@@ -47,8 +46,5 @@ class EtcdExport {
   std::uint64_t given_bytes_ = 0;
   crypto::Sha256 sum_;
 };
-
-// Writes the snapshot to an empty file and syncs it. Possible errors: also no_space.
-[[nodiscard]] Result<void> export_etcd(const StateView& view, File& file);
 
 }  // namespace aspen::etcd_files
