@@ -137,9 +137,10 @@ void add_export_command(CLI::App& snapshot, Parsed& parsed) {
   const auto request = std::make_shared<backup::ExportOptions>();
   command->add_option("file", parsed.file, "the file to create")->required();
   command->add_option("--format", "the file's format")->required()->check(CLI::IsMember({"etcd"}));
-  command->add_option("--from", request->from,
-                      "a snapshot or backup file, or s3://BUCKET/NAME, to export instead of the "
-                      "running cluster")
+  command
+      ->add_option("--from", request->from,
+                   "a snapshot or backup file, or s3://BUCKET/NAME, to export instead of the "
+                   "running cluster")
       ->check([](const std::string& value) { return value.empty() ? "expected a file" : ""; });
   command->callback([&parsed, request] {
     if (!request->from.empty()) parsed.asks = Asks::this_machine;

@@ -157,8 +157,8 @@ class Scenario:
             for pod in PODS:
                 node.write(f"{PATCHES['directory']}/{pod}.json", json.dumps(
                     {"spec": {"containers": [{"name": pod, "imagePullPolicy": "Never"}]}}))
-        public = {**yaml.safe_load(self.kubeconfig), "users": [], "contexts": [],
-                  "current-context": ""}
+        cluster = yaml.safe_load(self.kubeconfig)["clusters"][0]
+        public = {"apiVersion": "v1", "kind": "Config", "clusters": [{**cluster, "name": ""}]}
         run("kubectl", "-n", "kube-public", "create", "configmap", "cluster-info",
             f"--from-literal=kubeconfig={yaml.safe_dump(public)}", must=False)
 

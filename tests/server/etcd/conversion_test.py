@@ -28,7 +28,8 @@ def fill(member):
         member.call("kv/put", key=coded(f"leased/{lease}"), lease=lease)
     member.call("lease/revoke", ID=8)
     for version in (0, 5):
-        member.call("kv/txn", compare=[{"key": coded("t"), "target": "VERSION", "version": version}],
+        member.call("kv/txn",
+                    compare=[{"key": coded("t"), "target": "VERSION", "version": version}],
                     success=[{"request_put": {"key": coded(key)}} for key in "tu"],
                     failure=[{"request_delete_range": {"key": coded("u")}}])
     member.call("auth/role/add", name="reader")
@@ -213,7 +214,8 @@ class Conversion(MembersTest):
         self.assertEqual(glob.glob(f"{self.folder}/*.part"), [])
         for file in (live, stored, served):
             with self.subTest(file):
-                self.assertIn(f", {before['revision']}, ", run(RESTORER, "snapshot", "status", file))
+                status = run(RESTORER, "snapshot", "status", file)
+                self.assertIn(f", {before['revision']}, ", status)
                 restore_etcd(members, file)
                 start_etcd(members)
                 self.assertEqual(seen_by_clients(member), before)

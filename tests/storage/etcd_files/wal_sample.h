@@ -27,8 +27,8 @@ class WalSample {
   // Of member 7 in cluster 9.
   WalSample& begin_file() { return record(4, "").record(1, "\x08\x07\x10\x09"); }
   WalSample& entry(std::uint64_t term, std::uint64_t index, std::string_view data = "") {
-    return record(2,
-                  Writer().u8(0x10).varint(term).u8(0x18).varint(index).u8(0x22).bytes(data).view());
+    return record(
+        2, Writer().u8(0x10).varint(term).u8(0x18).varint(index).u8(0x22).bytes(data).view());
   }
   WalSample& commit(std::uint64_t index) {
     return record(3, Writer().u8(0x18).varint(index).view());
