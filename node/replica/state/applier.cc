@@ -15,6 +15,14 @@ namespace aspen::replica {
 
 namespace {
 
+// A member that catches up learns the read index before it has the entries, so the configuration
+// that came with a linearizable read may be older than that index, or empty.
+Result<Config> members_for(const ExecuteReads& asked, const kv::Store& store) {
+  const std::optional<kv::AppliedConfig>& applied = store.config();
+  if (asked.index != Index() && applied) return decode_config(applied->payload.view());
+  return asked.config == nullptr ? Config{} : *asked.config;
+}
+
 constexpr Duration applier_tick_interval = std::chrono::milliseconds(100);
 constexpr Duration report_interval = std::chrono::milliseconds(10);
 constexpr std::uint64_t ticks_per_measurement = 10;
@@ -314,8 +322,9 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
     return read.responder.reply(ReadReply{header(asked.term), std::move(state)});
   }
   if (std::holds_alternative<MembersRead>(read.operation)) {
-    const Config config = asked.config == nullptr ? Config{} : *asked.config;
-    return read.responder.reply(ReadReply{header(asked.term), config});
+    Result<Config> config = members_for(asked, *store_);
+    if (!config) return read.responder.fail(config.error());
+    return read.responder.reply(ReadReply{header(asked.term), std::move(*config)});
   }
   const auto* range = std::get_if<kv::RangeRequest>(&read.operation);
   if (range == nullptr || !range->range_end.empty()) return delegate(std::move(read), asked.term);

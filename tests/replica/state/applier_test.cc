@@ -91,6 +91,22 @@ struct ApplierLaw : testing::Test {
   actor::Ref<ApplierProtocol> applier;
 };
 
+TEST_F(ApplierLaw, ALinearizableMemberListIsAsNewAsItsReadIndex) {
+  Config listed;
+  auto responder = ReadResponder::calling(
+      [&listed](Result<ReadReply>&& reply) { listed = std::get<Config>(reply.value().result); });
+  execute(Index(1),
+          list(PendingRead{MembersRead{}, std::move(responder), world.now() + seconds(5)}));
+  Config config;
+  config.members.push_back({{NodeId(1), {}}, Role::voter, "a", "a:1", {}});
+  LogBatch batch;
+  batch.entries.push_back({LogId{Term(1), Index(1)}, EntryKind::config, Bytes(encode(config))});
+  told(log->append(batch));
+  told(applier.tell(ApplyCommitted{{Index(), Index(1), {}}, {}, Term(1)}));
+  world.run_until_idle();
+  EXPECT_EQ(listed, config);
+}
+
 // Goal: a store without room keeps nobody beyond his deadline, and what waits is worked off later.
 TEST_F(ApplierLaw, WhoWaitsForAStoreWithoutRoomIsAnsweredAtHisDeadline) {
   state.set_write_error(Error{Code::no_space, "full"});
