@@ -191,9 +191,10 @@ class Scenario:
             newer = "etcd-join" in node.kubeadm("join phase --help").stdout
             done = node.kubeadm("join -v=1 phase " +
                                 ("etcd-join" if newer else "control-plane-join etcd"), config)
-            check("promoted" in done.stdout + done.stderr, f"{node.name} joined as a learner")
+            check("was promoted" in done.stderr, f"{node.name} joined as a learner")
             wait_for(f"{node.name} has joined", lambda: node.runs(TAGS[0]))
-        check(self.voters() == [node.name for node in self.nodes], "three voters")
+        voters = self.voters()
+        check(voters == [node.name for node in self.nodes], f"three voters: {voters}")
         self.write_objects()
         self.check_objects(self.nodes)
 

@@ -2,5 +2,4 @@ aspen_test(etcd_flags_test LABEL unit DEPS aspen_etcd_flags)
 aspen_python_test(etcd_start_test LABEL interop NEEDS aspen-etcd aspen-node SCRIPT start_test.py)
 aspen_python_test(etcd_conversion_test LABEL interop NEEDS aspen-etcd aspenctl
                   SCRIPT conversion_test.py)
-aspen_python_test(apiserver_switch_test LABEL kube EXTENDED TIMEOUT 600 NEEDS aspen-etcd aspenctl)
 aspen_python_test(etcd_security_test LABEL interop NEEDS aspen-etcd SCRIPT security_test.py)

@@ -23,7 +23,7 @@ def run(*command):
 
 
 def can_restore():
-    return RESTORER and " restore " in run(RESTORER, "snapshot", "--help")
+    return RESTORER and "restore" in run(RESTORER, "snapshot", "--help").split()
 
 
 def start_etcd(members, *flags):
