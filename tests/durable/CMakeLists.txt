@@ -1,8 +1,12 @@
 get_target_property(durable_mutants aspen_durable ASPEN_MUTANTS)
-aspen_test(durable_test LABEL sim SOURCES bank_test.cc entity_test.cc ${durable_mutants}
-           DEPS aspen_durable)
+aspen_test(durable_test LABEL sim DEPS aspen_durable
+           SOURCES bank_test.cc entity_test.cc public_header_test.cc ${durable_mutants})
 if(TARGET durable_test)
   target_compile_definitions(durable_test PRIVATE ASPEN_MUTANTS=1)
+  # The public headers include each other as programs do.
+  foreach(folder durable remote storage/embedded)
+    target_include_directories(durable_test PRIVATE ${CMAKE_SOURCE_DIR}/node/${folder}/include)
+  endforeach()
 endif()
 aspen_test(store_test LABEL contract SOURCES store_test.cc
            DEPS aspen_embedded aspen_store_client aspen_test_support)
