@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 SOURCE = pathlib.Path(os.environ.get("ASPEN_SOURCE", pathlib.Path(__file__).parents[2]))
-HIDDEN = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("cpprestsdk", "yaml-cpp")]
+HIDDEN = ["-DCMAKE_DISABLE_FIND_PACKAGE_cpprestsdk=ON"]
 
 WARNING_PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(warns C)

@@ -378,6 +378,20 @@ TEST_F(TlsOverBadNetwork, CutAnywhereGivesAPrefixAndTheEnd) {
   }
 }
 
+// Whether byte `at` of a stream is in the version of a plaintext record, which a receiver ignores
+// (RFC 8446, 5.1).
+bool is_legacy_record_version(std::string_view stream, std::size_t at) {
+  constexpr char application_data = 23;
+  const auto octet = [&](std::size_t i) {
+    return std::size_t{static_cast<unsigned char>(stream[i])};
+  };
+  for (std::size_t start = 0; start + 5 <= stream.size();
+       start += 5 + octet(start + 3) * 256 + octet(start + 4)) {
+    if (at == start + 1 || at == start + 2) return stream[start] != application_data;
+  }
+  return false;
+}
+
 TEST_F(TlsOverBadNetwork, EveryDamagedByteIsFoundBeforeItIsGiven) {
   const std::string text = long_text();
   const std::uint64_t seed =
@@ -387,14 +401,15 @@ TEST_F(TlsOverBadNetwork, EveryDamagedByteIsFoundBeforeItIsGiven) {
   for (int i = 0; i < 40; ++i) {
     const std::size_t at = i < 20 ? prng.below(1500) : prng.below(50'000);
     const auto bit = static_cast<char>(1 << prng.below(8));
-    std::size_t seen = 0;
+    std::string sent;
     bool damaged = false;
     const auto damage = [&](std::string& bytes) {
-      if (!damaged && at < seen + bytes.size()) {
+      const std::size_t seen = sent.size();
+      sent += bytes;
+      if (at >= seen && at < sent.size() && !is_legacy_record_version(sent, at)) {
         bytes[at - seen] = static_cast<char>(bytes[at - seen] ^ bit);
         damaged = true;
       }
-      seen += bytes.size();
       return true;
     };
     const bool upwards = prng.below(2) == 0;
