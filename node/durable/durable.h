@@ -58,9 +58,9 @@ class EntityRef {
   [[nodiscard]] const std::string& key() const noexcept { return key_; }
   // For a request that the caller repeats, from any node: within the deduplication window, the
   // entity handles it once and answers each repetition with the first reply.
-  [[nodiscard]] EntityRef with_request_id(std::string id) const {
+  [[nodiscard]] EntityRef with_request_id(const std::string& id) const {
     EntityRef named = *this;
-    named.id_ = std::move(id);
+    named.id_ = id;
     return named;
   }
 

@@ -23,6 +23,7 @@
 #endif
 #include "node/api/client_port.h"
 #include "node/api/pipeline/replica_backend.h"
+#include "node/api/services/actors.h"
 #include "node/net/tcp/admission.h"
 #include "node/net/tcp/tcp_transport.h"
 #include "node/net/tls/certificate_files.h"

@@ -16,6 +16,7 @@
 
 #include "node/actor/system.h"
 #include "node/cluster/node_messages.h"
+#include "node/port/clock.h"
 #include "node/port/log.h"
 #include "node/replica/members/node_protocol.h"
 #include "node/server/config/config.h"

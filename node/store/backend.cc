@@ -85,7 +85,7 @@ class StoreActor final : public actor::Actor<StoreActor, StoreProtocol> {
   }
 
   template <class T, class F>
-  void submit(Request request, actor::Responder<T>&& responder, F convert) {
+  void submit(Request&& request, actor::Responder<T>&& responder, F convert) {
     auto answer = [to = std::move(responder), convert](Result<Response>&& response) mutable {
       if (!response) return to.fail(response.error());
       to.reply(convert(*response));

@@ -1,6 +1,7 @@
 // One address of a Server: host:port, or a URL that says whether the listener uses TLS. Pure.
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 

@@ -29,7 +29,7 @@ DECLARES = {
     "functional": "equal_to function hash less ref",
     "future": "future promise",
     "initializer_list": "initializer_list",
-    "iosfwd": "ostream",
+    "iosfwd": "istream ostream",
     "limits": "numeric_limits",
     "list": "list",
     "map": "erase_if less map multimap",
