@@ -115,7 +115,7 @@ void Connection::decrypt(std::string_view ciphertext, Instant now) {
 
 void Connection::request_flush() {
   if (std::exchange(flush_requested_, true)) return;
-  shared_.to_flush.push_back(this);
+  bulk_ ? shared_.bulk.push_back(this) : shared_.to_flush.push_back(this);
 }
 
 void Connection::flush(Instant now) {
@@ -130,7 +130,7 @@ bool Connection::write(Instant now) {
   if (lingering_) last_change_ = now;
   if (!unsent_.empty() || over_ || !session_) return false;
   shared_.plaintext.clear();
-  const bool more = session_->produce(shared_.plaintext, write_bytes_max);
+  bulk_ = session_->produce(shared_.plaintext, write_bytes_max);
   std::string* output = &shared_.plaintext;
   if (tls_ != nullptr) {
     output = &shared_.ciphertext;
@@ -138,7 +138,7 @@ bool Connection::write(Instant now) {
     over_ = !tls_->seal(shared_.plaintext, *output);
   }
   if (!output->empty()) send(*output);
-  if (!session_->over()) return more && unsent_.empty();
+  if (!session_->over()) return bulk_ && unsent_.empty();
   linger(now);
   return false;
 }

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <span>
 #include <string>
@@ -30,6 +31,7 @@ class Connection {
     ServerState& server;
     RejectionLog* log = nullptr;          // may be null
     std::vector<Connection*> to_flush{};  // they have output
+    std::deque<Connection*> bulk{};       // they have more output than one write takes
     std::string plaintext{};              // buffers for the connection that is being flushed
     std::string ciphertext{};
     std::string control_socket{};  // its path; empty: none
@@ -41,9 +43,9 @@ class Connection {
   Connection& operator=(const Connection&) = delete;
 
   void on_readable(std::span<char> buffer, Instant now);
-  // Joins Shared::to_flush: there is output, or the socket is writable again.
+  // Joins Shared::to_flush or Shared::bulk: there is output, or the socket is writable again.
   void request_flush();
-  // Precondition: it has just been taken from Shared::to_flush.
+  // Precondition: it has just been taken from one of them.
   void flush(Instant now);
   [[nodiscard]] bool has_session() const noexcept { return session_ != nullptr; }
   void go_away();
@@ -75,6 +77,7 @@ class Connection {
   Instant last_change_;               // of the state
   std::string unsent_;                // the socket's buffer was full
   bool flush_requested_ = false;
+  bool bulk_ = false;  // the last write left output in the session
   bool lingering_ = false;
   bool over_ = false;
 };

@@ -131,6 +131,7 @@ class Server::Loop final : public Executor {
   void serve(Client& client, std::uint32_t ready);
   void run_tasks();
   void flush();
+  void flush_bulk();
   void run_timers();
   void update(Client& client);
   void set_timer(Client& client, Instant at);
@@ -187,6 +188,7 @@ void Server::Loop::run() {
     wake_up();
     run_tasks();
     flush();
+    flush_bulk();
     run_timers();
   }
 }
@@ -194,7 +196,7 @@ void Server::Loop::run() {
 // How long to sleep at most.
 Duration Server::Loop::prepare_to_sleep() {
   awake_ = false;
-  if (!shared_.to_flush.empty()) return Duration::zero();
+  if (!shared_.to_flush.empty() || !shared_.bulk.empty()) return Duration::zero();
   Instant first = std::min({now_ + sleep_max, drain_at_, cancel_at_, close_at_});
   if (!timers_.empty()) first = std::min(first, timers_.begin()->first);
   const std::lock_guard lock(mutex_);
@@ -269,6 +271,21 @@ void Server::Loop::flush() {
   flushing_.clear();
 }
 
+// Round robin, for as long as the rest of the turn took: a small request waits for one large write,
+// not for one of each connection, and large responses keep half of a busy thread.
+void Server::Loop::flush_bulk() {
+  if (shared_.bulk.empty()) return;
+  const Instant begun = clock_.now();
+  const Instant until = begun + (begun - now_);
+  for (std::size_t left = shared_.bulk.size(); left > 0; --left) {
+    Connection* const connection = shared_.bulk.front();
+    shared_.bulk.pop_front();
+    connection->flush(now_);
+    update(static_cast<Client&>(*connection));
+    if (clock_.now() >= until) return;
+  }
+}
+
 // Follows what the connection waits for, and until when.
 void Server::Loop::update(Client& client) {
   // It is closed by run_timers(), where nothing on the stack refers to it.
@@ -292,6 +309,7 @@ void Server::Loop::set_timer(Client& client, Instant at) {
 void Server::Loop::close(Client& client) {
   set_timer(client, Instant::never());
   std::erase(shared_.to_flush, &client);
+  std::erase(shared_.bulk, &client);
   clients_.erase(client.position);
   --connections_;
 }

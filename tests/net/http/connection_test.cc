@@ -29,7 +29,7 @@ class PageRequests : public ::testing::Test, protected Router {
     return support::eventually([this] { return executor.run() && executor.holds() == 0; });
   }
 
-  const PageSources sources{[] { return std::string(100'000, '#'); }, [] { return Health(); }, "1"};
+  PageSources sources{[] { return std::string(100'000, '#'); }, [] { return Health(); }, "1"};
   ManualExecutor executor;
   ServerState server{*this, executor, Mode::probes};
 };
@@ -58,6 +58,25 @@ TEST_F(PageRequests, ASlowClientGetsTheEndOfItsResponse) {
     received += static_cast<std::size_t>(bytes);
     connection.on_time(now);
   }
+}
+
+TEST_F(PageRequests, TheRestOfALargeResponseWaitsBehindSmallOnes) {
+  sources.metrics = [] { return std::string(1'000'000, '#'); };
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()), 0);
+  const tcp::File client(ends[1]);
+  Connection::Shared shared{server};
+  Connection connection(tcp::File(ends[0]), nullptr, shared, Instant{1});
+  constexpr std::string_view request = "GET /metrics HTTP/1.0\r\n\r\n";
+  ASSERT_EQ(::send(client.get(), request.data(), request.size(), 0), std::ssize(request));
+  std::vector<char> buffer(1000);
+  connection.on_readable(buffer, Instant{1});
+  ASSERT_TRUE(rendered());
+  EXPECT_EQ(std::exchange(shared.to_flush, {}).size(), 1U);
+  connection.flush(Instant{1});
+  connection.request_flush();
+  EXPECT_TRUE(shared.to_flush.empty());
+  EXPECT_EQ(shared.bulk.size(), 1U);
 }
 
 // As the streams of one HTTP/2 connection do whose client reads nothing.
