@@ -79,6 +79,7 @@ View Layout::view_of(const store::Range& control) const {
   View view;
   view.revision = control.revision;
   for (const store::KeyValue& item : control.items) {
+    if (!item.key.starts_with(root_)) continue;
     std::string_view key = std::string_view(item.key).substr(root_.size());
     std::string_view value = item.value;
     const HostId host = take_hex(value, "").value_or(0);
