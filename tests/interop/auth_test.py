@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Users, roles, limits and the audit log on a cluster of three. The cases that name an advisory
 repeat a vulnerability that etcd had."""
+import io
 import json
 import os
 import subprocess
@@ -209,6 +210,25 @@ def the_audit_log_has_refusals_and_no_secrets(cluster, root):
         assert secret not in text, secret
 
 
+def a_stalled_audit_log_blocks_no_request():
+    """The log is a pipe that is not read until the queue has overflowed."""
+    with tempfile.TemporaryDirectory() as folder:
+        os.mkfifo(path := folder + "/audit")
+        with open(path, "r+b", buffering=0) as pipe, Cluster(1, flags=[
+                "--audit-log", path, "--audit-level", "reads"]) as cluster:
+            cluster.bootstrap()
+            user = User(cluster.endpoints())
+            reads = [{"request_range": {"key": coded(f"{i}" * 500)}} for i in range(64)]
+
+            def dropped():
+                for _ in range(100):
+                    user.must("kv/txn", success=reads)
+                metrics = http_get(cluster.http[0], "/metrics")[1]
+                return "\naspen_audit_dropped_total 0\n" not in metrics
+            wait_until(dropped, "records are dropped", 120)
+            assert any(json.loads(line).get("dropped") for line in io.BufferedReader(pipe))
+
+
 def expiry_ends_no_watch():
     with Cluster(1, flags=["--bcrypt-cost", "4", "--auth-token-ttl", "1s"]) as cluster:
         cluster.bootstrap()
@@ -249,6 +269,7 @@ def main():
                      aspenctl_manages_users, the_audit_log_has_refusals_and_no_secrets):
             case(cluster, root)
             print(f"ok {case.__name__}", flush=True)
+    a_stalled_audit_log_blocks_no_request()
     expiry_ends_no_watch()
     certificates_are_users()
     return 0

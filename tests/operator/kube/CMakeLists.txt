@@ -12,7 +12,7 @@ aspen_python_test(kube_takeover_test LABEL kube TIMEOUT 600
 aspen_python_test(kube_volumes_test LABEL kube TIMEOUT 900
   NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT volumes_test.py)
 aspen_python_test(kube_auth_test LABEL kube TIMEOUT 600
-  NEEDS aspen-node aspenctl aspen-operator SCRIPT auth_test.py)
+  NEEDS aspen-node aspenctl aspen-operator booking SCRIPT auth_test.py)
 # There is one definition of AspenCluster in a Kubernetes: one test at a time installs it. Those
 # tests take the longest and begin first.
 if(TEST kube_life_test)

@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
 """spec.auth is turned on in a running cluster. A pod of another namespace gets in with its service
 account alone, is refused outside its prefix, and is out within 5 s of its AspenClient's deletion.
+The booking example runs from its manifest with a certificate, and survives the loss of its pods.
 """
 import json
+import os
 import subprocess
 import sys
+import tempfile
 
 import kube
 from kube import kubectl, run, wait
@@ -75,6 +78,33 @@ def live(cluster):
     check(cluster.ready(1), "the operator still reaches the cluster")
 
 
+def run_booking():
+    with tempfile.TemporaryDirectory() as folder:
+        image = kube.load_program(folder, os.path.join(kube.BINARIES, "booking"))
+    with open(os.path.join(kube.SOURCE, "examples/durable/booking.yaml")) as file:
+        manifest = file.read()
+    for old, new in (("booking:1", image), ("cluster: demo", "cluster: c"),
+                     ("demo-client.default", f"c-client.{NAMESPACE}"),
+                     ("/apps/default/", f"/{NAMESPACE}/")):
+        manifest = manifest.replace(old, new)
+    kubectl("-n", NAMESPACE, "create", "secret", "generic", "booking-peers",
+            f"--from-literal=secret={os.urandom(16).hex()}")
+    kubectl("-n", NAMESPACE, "apply", "-f", "-", stdin=manifest)
+
+    def booking(*words):
+        return kubectl("-n", NAMESPACE, "exec", "booking-2", "--", "booking", *words).strip()
+    kubectl("-n", NAMESPACE, "rollout", "status", "statefulset/booking", "--timeout=100s")
+    say("the booking pods are ready")
+    check(booking("add", "hamlet", "100") == "100", "the show has its seats")
+    booking("book", "first", "hamlet", "3")
+    say("an order is booked")
+    kubectl("-n", NAMESPACE, "delete", "pod", "booking-0", "booking-1", "--grace-period=1")
+    wait("the seats are held", lambda: booking("free", "hamlet") == "97", 60)
+    say("the order has survived two of three pods")
+    kubectl("-n", NAMESPACE, "delete", "-f", "-", "--cascade=foreground", stdin=manifest)
+    say("the booking pods are gone")
+
+
 def main():
     if lacks := kube.missing():
         print(f"skipped: this test needs {lacks}")
@@ -89,6 +119,7 @@ def main():
                  "namespace": NAMESPACE, "name": "c", "clients": [{"namespaceSelector": {}}]}]),
              "--wait", "--timeout", "120s"], timeout=180)
         live(cluster)
+        run_booking()
     except (kube.Timeout, RuntimeError, subprocess.SubprocessError) as error:
         print(cluster.describe(), flush=True)
         check(False, str(error))

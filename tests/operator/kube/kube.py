@@ -107,11 +107,16 @@ def load_images():
             "data": {"parts": made_of}}])
 
 
-def load_program(folder, name):
-    """An image with nothing but a program of this machine that needs no libraries."""
+def load_program(folder, program):
+    """An image with nothing but a program of this machine and its libraries."""
+    name, path = os.path.basename(program), shutil.which(program)
     tree = os.path.join(folder, name)
     os.makedirs(os.path.join(tree, "bin"))
-    shutil.copy(os.path.realpath(shutil.which(name)), os.path.join(tree, "bin", name))
+    shutil.copy(path, os.path.join(tree, "bin", name))
+    for library in run(["ldd", path], check=False).stdout.split():
+        if library.startswith("/"):
+            os.makedirs(tree + os.path.dirname(library), exist_ok=True)
+            shutil.copy(library, tree + library)
     tool = os.path.join(SOURCE, "docker/image-archive")
     layer, archive = os.path.join(folder, f"{name}.layer"), os.path.join(folder, f"{name}.tar")
     run([tool, "layer", "--tree", tree, "--out", layer])

@@ -64,5 +64,17 @@ TEST_F(TakeoverTest, ThePodFindsItsWordWhereItLooks) {
   }
 }
 
+TEST_F(TakeoverTest, TheLoginComesFromItsSecret) {
+  const auto job = [this] { return takeover_job(facts_.cluster, {"aspen/node", "1.0.0"}).dump(); };
+  EXPECT_EQ(job().find("ASPEN_FROM_"), std::string::npos);
+  facts_.cluster.spec.etcd->login_secret = "login";
+  for (
+      const char* const part :
+      {R"("ASPEN_FROM_USER","valueFrom":{"secretKeyRef":{"key":"username","name":"login"}})",
+       R"("ASPEN_FROM_PASSWORD","valueFrom":{"secretKeyRef":{"key":"password","name":"login"}})"}) {
+    EXPECT_NE(job().find(part), std::string::npos) << part << " in " << job();
+  }
+}
+
 }  // namespace
 }  // namespace aspen::plan
