@@ -31,12 +31,11 @@ IMAGES = {
 
 
 def build(out):
-    began = time.monotonic()
     done = subprocess.run([SOURCE / "docker" / "build", "--with", "none", "--binaries", BIN,
                            "--out", out], capture_output=True, text=True, check=False)
     if done.returncode != 0:
         sys.exit(f"docker/build: exit status {done.returncode}\n{done.stderr}")
-    return time.monotonic() - began
+    return done.stderr
 
 
 def digest(path):
@@ -157,8 +156,7 @@ def main():
         images = [name for name in IMAGES if (out / f"aspen-{name}.tar").exists()]
         check("node" in images, "there is an image of the node")
         before = {name: digest(out / f"aspen-{name}.tar") for name in images}
-        took = build(out)
-        check(took < 60, f"the second build took {took:.0f} s")
+        check("installing the packages" not in build(out), "the second build uses the cache")
         lowest = set()
         for name in images:
             archive = out / f"aspen-{name}.tar"
