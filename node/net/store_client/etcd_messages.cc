@@ -253,7 +253,8 @@ Error error_of_status(int status, std::string_view text) {
       ByStatus{9, Code::failed_precondition}, ByStatus{11, Code::invalid_argument},
       ByStatus{12, Code::unsupported},        ByStatus{16, Code::unauthenticated}};
   const std::string plain = percent_decoded(text);
-  const char* const what = remote::kept_words(plain.empty() ? "the store ended the call" : plain);
+  const bool no_text = plain.empty() || plain.front() == '\0';
+  const char* const what = remote::kept_words(no_text ? "the store ended the call" : plain);
   for (const auto& [part, code] : by_text) {
     if (plain.find(part) != std::string::npos) return {code, what};
   }
