@@ -157,7 +157,7 @@ spec:
                   type: string
                   minLength: 5
                   maxLength: 64
-                  default: 0.3.0
+                  default: 0.4.0
                   description: >-
                     The Aspen version that the members run, used as the image tag. Changing it starts a
                     rolling upgrade, with the leader last. The default is the version of the installed CRD.
@@ -167,15 +167,15 @@ spec:
                     - rule: >-
                         self.matches('^(0|[1-9][0-9]*)[.](0|[1-9][0-9]*)[.](0|[1-9][0-9]*)(-[0-9A-Za-z]+([.-][0-9A-Za-z]+)*)?$')
                       message: >-
-                        must be a semantic version without a leading v or build metadata, such as 0.3.0 or
-                        0.3.0-rc.1
+                        must be a semantic version without a leading v or build metadata, such as 0.4.0 or
+                        0.4.0-rc.1
                 image:
                   type: string
                   minLength: 1
                   maxLength: 512
                   description: >-
                     Full image reference for the members, with a tag or digest, such as
-                    registry.example/aspen/node:0.3.0. Overrides version. Defaults to the chart's
+                    registry.example/aspen/node:0.4.0. Overrides version. Defaults to the chart's
                     nodeImage.repository with version as the tag. Changing it starts a rolling upgrade.
                   x-kubernetes-validations:
                     - rule: >-
@@ -183,7 +183,7 @@ spec:
                         && (self.contains('@') || self.matches(':[^/]+$'))
                       message: >-
                         must be an image reference with a tag or a sha256 digest, such as
-                        registry.example/aspen/node:0.3.0
+                        registry.example/aspen/node:0.4.0
                 storage:
                   type: object
                   default: {}
