@@ -137,7 +137,21 @@ def a_list_without_its_end_is_none(cluster, server):
     server.token = None
 
 
+def paths_are_signed_as_sent(cluster, paths):
+    """Each path is in the URL of uploads, reads and deletes, and in the query of lists."""
+    for path in paths:
+        place = f"s3://{BUCKET}/{path}"
+        for _ in range(2):
+            answer(cluster, "backup", "create", place, "--keep", "1")
+        listed = answer(cluster, "backup", "list", place)["backups"]
+        check(len(listed) == 1, f"one backup stays in {place}: {listed}")
+        told(cluster.aspenctl("snapshot", "verify", f"{place}/{listed[0]['name']}"), 0)
+
+
 def all_cases(cluster, damage):
+    with Cluster(1) as empty:
+        empty.bootstrap()
+        paths_are_signed_as_sent(empty, ["a b/c+d=e/v1.2/..f/größe/日本", "%2B&?#*~(x):@,;"])
     a_row_of_backups(cluster)
     what_is_wrong_is_said(cluster)
     a_cluster_from_the_newest_whole_one(cluster, damage)
@@ -153,6 +167,11 @@ def on_our_server(cluster):
             content = bytearray(server.objects[key])
             content[len(content) // 2] ^= 1
             server.objects[key] = bytes(content)
+        # S3 takes these segments literally. A store on a file system rejects them.
+        paths_are_signed_as_sent(cluster, ["dots/./a/../b"])
+        check(all(key.startswith("dots/./a/../b/") for key in server.objects),
+              f"the path is not normalized: {list(server.objects)}")
+        server.objects.clear()
         all_cases(cluster, damage)
         check(max(server.part_sizes) == 32 << 20, f"full parts have 32 MiB: {server.part_sizes}")
         busy_servers_are_waited_for(cluster, server)

@@ -12,10 +12,10 @@
 #include <utility>
 
 #include "node/backup/s3/credentials.h"
+#include "node/backup/s3/signature.h"
 #include "node/base/assert.h"
 #include "node/base/backoff.h"
 #include "node/base/written_text.h"
-#include "node/crypto/sha256.h"
 
 namespace aspen::backup::s3 {
 namespace {
@@ -38,12 +38,6 @@ void add(HeaderList& list, const std::string& header) {
   ASPEN_ASSERT(longer != nullptr);  // out of memory
   static_cast<void>(list.release());
   list.reset(longer);
-}
-
-// HOST[:PORT] of a URL. libcurl would sign the host without its port.
-std::string host_of(std::string_view url) {
-  const std::size_t begin = url.find("://") + 3;
-  return std::string(url.substr(begin, url.find('/', begin) - begin));
 }
 
 struct Download {
@@ -248,13 +242,10 @@ Answer Exchange::send_once(const Request& request, const Credentials* credential
   t.reset(access_);
   HeaderList headers;
   if (credentials != nullptr) {
-    add(headers, "Host: " + host_of(request.url));
-    add(headers, "x-amz-content-sha256: " + crypto::to_hex(crypto::sha256(request.body)));
-    if (!credentials->session_token.empty()) {
-      add(headers, "x-amz-security-token: " + credentials->session_token);
+    const UnixSeconds now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
+    for (const auto& header : signature_headers(request, *credentials, access_.region, now)) {
+      add(headers, header);
     }
-    t.set(CURLOPT_AWS_SIGV4, ("aws:amz:" + access_.region + ":s3").c_str());
-    t.set(CURLOPT_USERPWD, (credentials->key_id + ":" + credentials->secret).c_str());
   }
   for (const std::string& header : request.headers) add(headers, header);
   const std::string url = request.query.empty() ? request.url : request.url + "?" + request.query;

@@ -1,5 +1,5 @@
-// HTTP requests to S3 and to credential endpoints. libcurl signs (AWS Signature Version 4) and
-// sends them. Transient errors are retried with exponential backoff and jitter, as the AWS SDKs do.
+// HTTP requests to S3 and to credential endpoints, sent with libcurl. Transient errors are retried
+// with exponential backoff and jitter, as the AWS SDKs do.
 //
 // Thread: one; calls block.
 #pragma once
