@@ -1,6 +1,6 @@
-aspen_python_test(released_data_test LABEL interop NEEDS aspen-node aspenctl
+aspen_python_test(released_data_test LABEL interop NEEDS aspen-node aspen-etcd aspenctl
   SCRIPT released_test.py data)
-aspen_python_test(released_roll_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
+aspen_python_test(released_roll_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl
   SCRIPT released_test.py roll)
 aspen_python_test(released_jobs_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT jobs_test.py)
@@ -9,8 +9,8 @@ aspen_python_test(released_builds_test LABEL interop EXTENDED TIMEOUT 600 NEEDS 
 # The members' addresses are part of the data.
 set_tests_properties(released_data_test released_roll_test released_jobs_test released_builds_test
                      PROPERTIES RESOURCE_LOCK released_ports)
-aspen_python_test(released_commands_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
-  SCRIPT commands_test.py)
+aspen_python_test(released_commands_test LABEL interop EXTENDED TIMEOUT 600
+  NEEDS aspen-node aspenctl SCRIPT commands_test.py)
 aspen_python_test(released_large_values_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT large_values_test.py)
 aspen_python_test(released_location_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
@@ -19,7 +19,7 @@ if(NOT ASPEN_SANITIZE)
   aspen_python_test(released_headers_test LABEL unit EXTENDED
     NEEDS ${ASPEN_LIBRARIES}
     SCRIPT library_test.py headers ${CMAKE_BINARY_DIR})
-  aspen_python_test(released_examples_test LABEL unit EXTENDED
+  aspen_python_test(released_examples_test LABEL unit EXTENDED TIMEOUT 900
     NEEDS ${ASPEN_LIBRARIES} aspen_assembly
     SCRIPT library_test.py examples ${CMAKE_BINARY_DIR})
 endif()

@@ -93,7 +93,7 @@ def check_refused(binary, cluster):
     check(counts(binary, cluster, "large/") == [LARGE_KEYS] * NODES, "no key is deleted")
 
 
-def check_auth_refused(cluster):
+def check_auth_refused(binary, cluster):
     for via in (NEW, FOLLOWER):
         for path, body in (("auth/user/add", {"name": "root", "options": {"no_password": True}}),
                            ("auth/role/add", {"name": "r"})):
@@ -102,7 +102,7 @@ def check_auth_refused(cluster):
         check(User(cluster.client[via]).error("auth/enable"), "auth is not enabled without root")
 
 
-def check_large_refused(cluster):
+def check_large_refused(binary, cluster):
     puts = [{"request_put": {"key": coded(f"wide/{n}")}} for n in range(129)]
     for via in (NEW, FOLLOWER):
         user = User(cluster.client[via])
@@ -111,7 +111,15 @@ def check_large_refused(cluster):
                   f"{cluster.name(via)} refuses a large request and says why: {answer}")
 
 
-def run(binary, programs, leader, check_commands):
+def check_users_and_large_requests(binary, cluster):
+    user = User(cluster.client[FOLLOWER])
+    check(user.put("big", "x" * 3_000_000) is None, "a large request is accepted")
+    check(user.error("auth/role/add", name="r") is None, "a role is accepted")
+    check(User(cluster.client[OLD]).error("auth/role/get", role="r") is None,
+          "the released member has the role")
+
+
+def run(binary, programs, leader, checks):
     with clusters.Cluster(NODES, flags=["--memory-limit", "300MiB"]) as cluster:
         cluster.programs[OLD] = programs
         # Unlike flags, variables that a release does not know leave it running.
@@ -121,9 +129,8 @@ def run(binary, programs, leader, check_commands):
         cluster.wait_ready()
         put_large_keys(cluster)
         check_lead(cluster, leader)
-        check_commands(binary, cluster)
-        check_auth_refused(cluster)
-        check_large_refused(cluster)
+        for each in checks:
+            each(binary, cluster)
         client(cluster, NEW).call("kv/put", key=coded("after"))
         check(counts(binary, cluster, "after") == [1] * NODES, "every member applies a later put")
         cluster.must_live(OLD)
@@ -134,14 +141,16 @@ def main():
     if not found:
         print("etcdctl is missing: Debian package etcd-client")
         return etcdctl.EXIT_SKIPPED
-    for release, check_commands in (("a351925", check_understood), ("794bb6d", check_refused)):
+    for release, *checks in (("09a013e", check_understood, check_users_and_large_requests),
+                             ("a351925", check_understood, check_auth_refused, check_large_refused),
+                             ("794bb6d", check_refused, check_auth_refused, check_large_refused)):
         with tempfile.TemporaryDirectory(prefix="aspen-released-") as folder:
             if unpack(release, folder) is None:
                 print(f"the programs are missing: ASPEN_RELEASED/{release}/aspen-node.xz")
                 return status() or etcdctl.EXIT_SKIPPED
             for leader, who in ((NEW, "today's program"), (OLD, release)):
                 say(f"one member of {release}; {who} leads")
-                run(found[-1][1], folder, leader, check_commands)
+                run(found[-1][1], folder, leader, checks)
     return status()
 
 

@@ -67,7 +67,7 @@ def main():
     if not etcdctl.find():
         print("etcdctl is missing: Debian package etcd-client")
         return etcdctl.EXIT_SKIPPED
-    for release in ("794bb6d", "a351925"):
+    for release in ("794bb6d", "a351925", "09a013e"):
         with tempfile.TemporaryDirectory(prefix="aspen-released-") as folder:
             if unpack(release, folder) is None:
                 print(f"the programs are missing: ASPEN_RELEASED/{release}/aspen-node.xz")

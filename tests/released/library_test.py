@@ -15,7 +15,7 @@ import sys
 import tempfile
 
 SOURCE = pathlib.Path(os.environ["ASPEN_SOURCE"])
-RELEASE = "a351925"
+RELEASES = ("a351925", "09a013e")
 
 
 def run(*command, **options):
@@ -42,7 +42,8 @@ def compiler_for(build, name):
 
 
 def check_headers(folder, prefix):
-    listed = (SOURCE / "tests/released" / f"{RELEASE}-library.txt").read_text().splitlines()
+    listed = [line for release in RELEASES for line in
+              (SOURCE / "tests/released" / f"{release}-library.txt").read_text().splitlines()]
     program = folder / "everything.cc"
     program.write_text("".join(f"using {line};\n" if "::" in line else f"#include <{line}>\n"
                                for line in listed if not line.startswith("#")))
@@ -74,17 +75,19 @@ def check_examples(folder, prefix, archive, aspen_build):
 
 
 def main(mode, build):
-    archive = pathlib.Path(os.environ.get("ASPEN_RELEASED", "/nonexistent"), RELEASE,
-                           "examples-and-charts.tar.xz")
-    if mode == "examples" and not archive.is_file():
-        print(f"the examples of {RELEASE} are missing: ASPEN_RELEASED/{RELEASE}/{archive.name}")
+    released = pathlib.Path(os.environ.get("ASPEN_RELEASED", "/nonexistent"))
+    archives = [released / release / "examples-and-charts.tar.xz" for release in RELEASES]
+    if mode == "examples" and not all(archive.is_file() for archive in archives):
+        print("released examples are missing: ASPEN_RELEASED/<commit>/examples-and-charts.tar.xz")
         return 77
     with tempfile.TemporaryDirectory(prefix="aspen-library-") as name:
         folder = pathlib.Path(name)
         prefix = folder / "prefix"
         run("cmake", "--install", build, "--component", "actor-dev", "--prefix", prefix)
         if mode == "examples":
-            check_examples(folder, prefix, archive, pathlib.Path(build))
+            for release, archive in zip(RELEASES, archives):
+                (folder / release).mkdir()
+                check_examples(folder / release, prefix, archive, pathlib.Path(build))
         else:
             check_headers(folder, prefix)
     return 0

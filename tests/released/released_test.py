@@ -21,6 +21,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(HERE.parent / "interop"))
 import cluster as clusters  # noqa: E402
 import etcdctl  # noqa: E402
+import processes  # noqa: E402
 from verdict import check, say, status  # noqa: E402
 
 NODES = 3
@@ -121,8 +122,35 @@ def check_snapshot(binary, cluster):
     say("the snapshot is whole")
 
 
+def check_etcd_directory(binary, cluster):
+    """Archives from 09a013e on hold a directory of aspen-etcd, with a user and a quota."""
+    folder = os.path.join(cluster.dir, "as-etcd")
+    if not os.path.isdir(folder):
+        return
+    client, peer = f"http://{cluster.client[0]}", f"http://{cluster.peer[0]}"
+    member = processes.start(
+        [os.path.join(cluster.binaries, "aspen-etcd"), "--data-dir", folder,
+         "--listen-client-urls", client, "--advertise-client-urls", client,
+         "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer], folder + ".log")
+
+    def shop(*arguments):
+        done = etcdctl.run(binary, client, ["--user", "shop:shop-password", "--dial-timeout", "30s",
+                                            "--command-timeout", "30s", *arguments])
+        return done.stdout + done.stderr
+
+    try:
+        clusters.wait_until(lambda: "shop/one\n1\n" in shop("get", "shop/one"), "the user reads")
+        check("OK" in shop("put", "shop/two", "2"), "the user writes within its quota")
+        check("limit exceeded" in shop("put", "shop/three", "3"), "the quota holds")
+        check("permission denied" in shop("put", "other", "1"), "the permission holds")
+    finally:
+        member.kill()
+        member.wait()
+    say("the directory of aspen-etcd is whole")
+
+
 def check_archive(binary, cluster):
-    for part in (check_data, check_snapshot, check_backup):
+    for part in (check_data, check_snapshot, check_backup, check_etcd_directory):
         part(binary, cluster)
         cluster.stop_all()
 
