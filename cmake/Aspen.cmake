@@ -73,7 +73,7 @@ set(ASPEN_JEMALLOC aspen-node aspen-etcd aspen-bench aspen-sim aspen-sim-node)
 
 set(ASPEN_WARNINGS -Wall -Wextra -Wconversion -Wshadow -Wold-style-cast -Wswitch-enum
     -Wnon-virtual-dtor -Woverloaded-virtual)
-# The presets turn it on. Warnings about another architecture's code stop no release.
+# CI turns it on. Warnings about another architecture's code stop no release.
 option(ASPEN_WERROR "treat compiler warnings as errors" OFF)
 if(ASPEN_WERROR AND NOT CMAKE_CROSSCOMPILING)
   list(APPEND ASPEN_WARNINGS -Werror)

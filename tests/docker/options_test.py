@@ -15,6 +15,9 @@ project(warns C)
 add_compile_options(-Wall $<$<BOOL:${ASPEN_WERROR}>:-Werror>)
 add_executable(aspen-node main.c)
 add_executable(aspenctl main.c)
+enable_testing()
+add_test(NAME main_test COMMAND aspenctl)
+file(WRITE ${CMAKE_BINARY_DIR}/tests.txt "main_test unit quick . aspenctl")
 """
 
 
@@ -44,20 +47,30 @@ class Options(unittest.TestCase):
         for absent in ("ngtcp2", "cpprest", "bin/aspen-operator", " -Werror"):
             self.assertFalse(absent in rules, absent)
 
-    def test_the_quickstart_builds_despite_a_warning(self):
-        for folder in ("node", "docker"):
-            (self.home / folder).mkdir()
-        shutil.copy(SOURCE / "node/quickstart", self.home / "node")
-        shutil.copy(SOURCE / "CMakePresets.json", self.home)
-        (self.home / "docker/install-packages").symlink_to("/bin/true")
+    def run_on_a_warning(self, script, *arguments, **variables):
+        for folder in ("node", "docker", "tests"):
+            (self.home / folder).mkdir(exist_ok=True)
+        for file in (script, "CMakePresets.json", "tests/select.awk", "tests/summary"):
+            shutil.copy(SOURCE / file, self.home / file)
+        shutil.copy("/bin/true", self.home / "docker/install-packages")
         (self.home / "CMakeLists.txt").write_text(WARNING_PROJECT)
         (self.home / "main.c").write_text("int main(void) { int unused; return 0; }\n")
-        environment = {name: value for name, value in os.environ.items() if name != "ASPEN_BIN"}
+        inherited = {name: value for name, value in os.environ.items()
+                     if not name.startswith("ASPEN_")}
+        return subprocess.run([self.home / script, *arguments], capture_output=True, text=True,
+                              env={**inherited, **variables})
+
+    def test_the_quickstart_builds_despite_a_warning(self):
         # It stops after the build, at the directory that cannot be made.
-        done = subprocess.run([self.home / "node/quickstart", "--dir", self.home / "main.c/nodes"],
-                              capture_output=True, text=True, env=environment)
-        self.assertIn("without -Werror", done.stdout, done.stderr)
+        done = self.run_on_a_warning("node/quickstart", "--dir", self.home / "main.c/nodes")
         self.assertIn("up to date", done.stdout, done.stderr)
+
+    def test_a_warning_fails_the_tests_only_in_ci(self):
+        done = self.run_on_a_warning("tests/run", ASPEN_WERROR="ON")
+        self.assertEqual(done.returncode, 3, done)
+        done = self.run_on_a_warning("tests/run")
+        self.assertEqual(done.returncode, 0, done)
+        self.assertIn("-Wunused-variable", done.stdout)
 
 
 if __name__ == "__main__":

@@ -41,7 +41,8 @@ void PlayedCall::take(rpc::MessageView message) {
   std::string bytes;
   for (const Bytes& part : message) bytes.append(part.view());
   const pipeline::Operation& row = route_.operation;
-  const auto& method = declared({std::string(row.service), std::string(row.method)});
+  const MethodName name{std::string(row.service), std::string(row.method)};
+  const auto& method = declared(name);
   ASPEN_ASSERT(message_of(*method.output_type())->ParseFromString(bytes));
   ++answers_;
 }

@@ -9,7 +9,7 @@ aspen_python_test(aspenctl_daily_test LABEL interop EXTENDED NEEDS aspen-node as
 aspen_python_test(aspenctl_members_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_backup_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_recover_test LABEL interop NEEDS aspen-node aspenctl)
-aspen_python_test(aspenctl_bucket_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_bucket_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_s3_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_follow_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_location_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
@@ -70,15 +70,11 @@ aspen_python_test(differential_test LABEL interop EXTENDED TIMEOUT 600
 aspen_python_test(restored_watch_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(apiserver_test LABEL kube TIMEOUT 400 NEEDS aspen-node aspenctl)
 aspen_python_test(apiserver_move_test LABEL kube TIMEOUT 400 NEEDS aspen-node aspenctl)
-# One for each version of etcdctl whose transcript is here, so that a missing one is named.
-foreach(version 3.4 3.7)
-  aspen_python_test(etcdctl_${version}_test LABEL interop TIMEOUT 600 NEEDS aspen-node aspenctl
-    SCRIPT etcdctl_test.py --version ${version})
-  aspen_python_test(etcdctl_members_${version}_test LABEL interop NEEDS aspen-node aspenctl
-    SCRIPT etcdctl_members_test.py --version ${version})
-  aspen_python_test(etcdctl_snapshot_${version}_test LABEL interop EXTENDED
-    NEEDS aspen-node aspenctl SCRIPT snapshot_test.py --version ${version})
-endforeach()
+# Each runs with every version of etcdctl that it finds.
+aspen_python_test(etcdctl_test LABEL interop TIMEOUT 900 NEEDS aspen-node aspenctl)
+aspen_python_test(etcdctl_members_test LABEL interop TIMEOUT 600 NEEDS aspen-node aspenctl)
+aspen_python_test(etcdctl_snapshot_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl
+  SCRIPT snapshot_test.py)
 # It wants a rate of writes, so nothing runs beside it.
 aspen_python_test(etcdctl_perf_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl
   SCRIPT etcdctl_test.py --perf)

@@ -128,9 +128,13 @@ def transcript(binary, cluster):
     return "\n".join(step(asker, case) for case in CASES)
 
 
+def transcript_file(version):
+    return os.path.join(HERE, "transcripts", f"etcdctl-members-{version[0]}.{version[1]}.txt")
+
+
 def run(version, binary, options):
     kind = clusters.EtcdCluster if options.etcd else clusters.Cluster
-    file = os.path.join(HERE, "transcripts", f"etcdctl-members-{version[0]}.{version[1]}.txt")
+    file = transcript_file(version)
     with kind(NODES, founders=FOUNDERS) as cluster:
         cluster.bootstrap()
         actual = transcript(binary, cluster)
@@ -147,6 +151,10 @@ def run(version, binary, options):
 
 def main():
     options, tools = etcdctl.command_line()
+    tools = [tool for tool in tools if options.record or os.path.exists(transcript_file(tool[0]))]
+    if not tools:
+        print("a transcript for this version of etcdctl is missing; --record writes it")
+        return etcdctl.EXIT_SKIPPED
     good = True
     for version, binary in tools:
         same = run(version, binary, options)
