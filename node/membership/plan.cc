@@ -156,8 +156,9 @@ struct Planner {
     if (!member->peer.incarnation.empty() && member->peer.incarnation != bind.incarnation) {
       return tl::unexpected<ControlRefusal>({raft::Refusal::incarnation_changed, Objection::none});
     }
+    const bool renames = !member->peer.incarnation.empty() && !bind.name.empty();
     member->peer.incarnation = bind.incarnation;
-    if (member->name.empty()) member->name = bind.name;
+    if (member->name.empty() || renames) member->name = bind.name;
     const bool reached = valid_address(bind.client_address);
     if (member->client_addresses.empty() && reached)
       member->client_addresses = {bind.client_address};

@@ -230,7 +230,12 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
   system = std::make_unique<actor::ThreadSystem>(thread_options(), clock);
   const Identity& identity = directory.identity();
   ASPEN_ASSERT(!identity.removed);
-  memory.identity = {identity.cluster, identity.self, identity.name};
+  // Peers refuse a name that differs from their member list, which may be older or newer than this
+  // node's. They accept no name, so a renamed member is known by its ID and incarnation alone.
+  const bool renamed = directory.was_renamed();
+  const std::string link_name = renamed ? "" : identity.name;
+  memory.identity = {identity.cluster, identity.self,
+                     identity.initialised() ? link_name : identity.name};
   memory.client_address = config.advertise_client;
   memory.members = identity.bootstrap;
   if (listed_at) memory.candidacy = candidacy_of(config.initial_cluster);
@@ -243,7 +248,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
       server_options);
   if (!spawned_links) return failure("links", spawned_links.error());
   server = *spawned_links;
-  peers = std::make_unique<ClusterPeers>(server, config.name);
+  peers = std::make_unique<ClusterPeers>(server, link_name);
   const auto replica =
       system->spawn<replica::RaftActor>(permanent("raft"), replica_ports(), replica_options());
   if (!replica) return failure("replica", replica.error());
@@ -258,7 +263,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
                                                    fatal,
                                                    raft,
                                                    {config.advertise_peer, config.advertise_client,
-                                                    config.advertise_more_clients}});
+                                                    config.advertise_more_clients, renamed}});
   if (!spawned) return failure("node", spawned.error());
   node = *spawned;
   connect_handlers(memory, ClusterTargets{raft, node, log});

@@ -55,6 +55,7 @@ struct Assembly::Parts {
   [[nodiscard]] std::unique_ptr<StartFailure> share_files();
   [[nodiscard]] std::unique_ptr<StartFailure> open_directory() { return directory.open(); }
   [[nodiscard]] std::unique_ptr<StartFailure> load_identity() {
+    if (auto failed = config.may_rename ? directory.rename(config.name) : nullptr) return failed;
     return directory.load_identity(config.name);
   }
   [[nodiscard]] std::unique_ptr<StartFailure> load_certificates();

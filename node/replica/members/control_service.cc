@@ -46,8 +46,12 @@ auto ControlService::serve(const Asker& asker, const wire::Control& asked) noexc
     -> std::optional<Outcome> {
   if (!consensus_.leads()) return objection(Objection::not_leader);
   const auto* change = std::get_if<membership::Change>(&asked.what);
-  if (change != nullptr && std::holds_alternative<membership::BindMember>(change->what)) {
-    return objection(Objection::bad_member);  // the leader's alone
+  const auto* bind = change ? std::get_if<membership::BindMember>(&change->what) : nullptr;
+  if (bind != nullptr) {
+    // Only the leader binds a member. A bound member repeats its own binding to change its name.
+    const Member* member = consensus_.core->config().find(asker.from);
+    const bool own = member != nullptr && member->peer == PeerId{bind->id, bind->incarnation};
+    if (!own || !valid_name(bind->name)) return objection(Objection::bad_member);
   }
   return serve(asker, asked.what);
 }

@@ -38,7 +38,9 @@ Result<void> NodeActor::pre_start(Context& context) noexcept {
   }
   identity_ = std::move(*identity);
   const bool may_have_moved = identity_.initialised() && !parts_.advertised.client_address.empty();
-  if (may_have_moved) entry_check_ = context.every(entry_check_interval, CheckOwnEntry{});
+  if (may_have_moved || parts_.advertised.renamed) {
+    entry_check_ = context.every(entry_check_interval, CheckOwnEntry{});
+  }
   return {};
 }
 

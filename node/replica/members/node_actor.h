@@ -32,6 +32,7 @@ struct Advertised {
   std::string peer_address;
   std::string client_address;
   std::vector<std::string> more_client_addresses{};
+  bool renamed = false;  // the name of its identity goes into that entry too
 };
 
 class NodeActor final : public actor::Actor<NodeActor, NodeProtocol> {
@@ -88,6 +89,7 @@ class NodeActor final : public actor::Actor<NodeActor, NodeProtocol> {
   // ---- node_actor_address.cc
   void compare_addresses() noexcept;
   void update_own_entry(const ReplicaView& view, Context& context) noexcept;
+  void publish_name(Context& context) noexcept;
 
   const Parts parts_;
   Identity identity_;
@@ -100,6 +102,7 @@ class NodeActor final : public actor::Actor<NodeActor, NodeProtocol> {
   actor::TimerHandle entry_check_;  // until the members know this node's client address
   bool updates_entry_ = false;      // a request for that is under way
   bool entry_refused_ = false;      // at least once, as the log says
+  bool name_refused_ = false;       // likewise
   std::set<NodeId> linked_;         // members that accept this node: at most limits::members_max
   std::string doubt_;  // why the members refuse this node's identity; empty: they do not
 };

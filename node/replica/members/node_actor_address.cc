@@ -1,5 +1,5 @@
 // What the members know of this node's addresses, beside what it was told itself: --advertise-peer
-// and --advertise-client.
+// and --advertise-client. Also its name, after a rename.
 #include <algorithm>
 #include <utility>
 
@@ -51,15 +51,20 @@ void NodeActor::on(CheckOwnEntry&&, Context& context) noexcept {
 
 void NodeActor::update_own_entry(const ReplicaView& view, Context& context) noexcept {
   const std::string& advertised = parts_.advertised.client_address;
-  ASPEN_ASSERT(!advertised.empty());
+  ASPEN_ASSERT(!advertised.empty() || parts_.advertised.renamed);
   ASPEN_ASSERT(!updates_entry_);
   const Member* own = view.config.find(identity_.self.id);
   // Its log may end before it was added; a leader brings the rest.
   if (view.raft.soft.leader.value == 0 || own == nullptr) return;
   std::vector<std::string> all = parts_.advertised.more_client_addresses;
-  all.insert(all.begin(), advertised);
+  if (!advertised.empty()) all.insert(all.begin(), advertised);
   if (std::ranges::all_of(all, [own](const std::string& at) { return reached_at(*own, at); })) {
-    entry_check_ = {};
+    // A renamed member keeps checking: entries that it still lacks may hold another of its names.
+    if (!parts_.advertised.renamed) {
+      entry_check_ = {};
+    } else if (own->name != identity_.name) {
+      publish_name(context);
+    }
     return;
   }
   const membership::UpdateMember update{identity_.self.id, {}, std::move(all)};
@@ -75,6 +80,29 @@ void NodeActor::update_own_entry(const ReplicaView& view, Context& context) noex
         } else if (!std::exchange(self.entry_refused_, true)) {
           self.parts_.log.warn("node", "cannot update this member's client address yet",
                                {{"address", address}, {"error", answer.error()}});
+        }
+      });
+  updates_entry_ = asked.has_value();
+}
+
+// A leader of 0.3.0 or older refuses the request, and the member keeps its published name
+// meanwhile.
+void NodeActor::publish_name(Context& context) noexcept {
+  ASPEN_ASSERT(identity_.initialised());
+  ASPEN_ASSERT(!updates_entry_);
+  const membership::BindMember bind{
+      identity_.self.id, identity_.self.incarnation, identity_.name, {}};
+  const Instant deadline = parts_.clock.now() + update_timeout;
+  const Result<void> asked = context.ask(
+      parts_.raft, Control{membership::Change{bind, std::nullopt}, deadline}, 2 * update_timeout,
+      [](NodeActor& self, Result<ControlAnswer>&& answer, Context&) noexcept {
+        self.updates_entry_ = false;
+        if (answer) {
+          self.parts_.log.info("node", "published this member's new name");
+        } else if (!std::exchange(self.name_refused_, true)) {
+          self.parts_.log.warn("node",
+                               "cannot publish this member's new name yet: that needs a quorum and "
+                               "a leader of 0.4.0 or newer");
         }
       });
   updates_entry_ = asked.has_value();

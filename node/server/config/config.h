@@ -40,6 +40,7 @@ struct Listeners {
 
 struct NodeConfig {
   std::string name;
+  bool may_rename = false;  // otherwise a data directory with another name is refused
   std::string data_dir;
   std::string listen_client = ":2379";
   std::string listen_peer = ":2380";

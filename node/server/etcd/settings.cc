@@ -279,6 +279,7 @@ class Translation {
     if (quota < 0) node.quota_bytes = 0;
     node.auth.certificate_logins = flags_.on("client-cert-auth");
     node.etcd_snapshots = true;
+    node.may_rename = true;
     out_.wal_dir = flags_["wal-dir"];
     out_.force_new_cluster = flags_.on("force-new-cluster");
   }

@@ -74,6 +74,23 @@ std::unique_ptr<StartFailure> DataDirectory::open() {
   return nullptr;
 }
 
+std::unique_ptr<StartFailure> DataDirectory::rename(const std::string& name) {
+  ASPEN_ASSERT(lock_ != nullptr);
+  Result<Identity> loaded = store_.load();
+  if (!loaded || loaded->name == name) return nullptr;  // load_identity() reports errors
+  const std::string former = std::exchange(loaded->name, name);
+  // The marker comes first: without it, peers that know the former name refuse this member.
+  Result<void> saved = write_small_file(parts_.files, under(renamed_file), former + "\n");
+  if (saved) saved = store_.save(*loaded);
+  if (!saved) return failure("--data-dir " + path_ + ": cannot rename the member", saved.error());
+  parts_.log.warn("node", "renaming this member", {{"from", former}, {"to", name}});
+  return nullptr;
+}
+
+bool DataDirectory::was_renamed() const {
+  return read_small_file(parts_.files, under(renamed_file)).has_value();
+}
+
 std::unique_ptr<StartFailure> DataDirectory::load_identity(const std::string& name) {
   ASPEN_ASSERT(lock_ != nullptr);
   Result<Identity> loaded = store_.load();
@@ -160,7 +177,7 @@ Result<void> DataDirectory::set_aside(const Identity& removed) {
   const Result<std::vector<std::string>> names = files.list(path_);
   if (!names) return tl::unexpected<Error>(names.error());
   ASPEN_ASSERT(contains(*names, identity_file));
-  for (const char* name : {plan_file, key_file, identity_file}) {
+  for (const char* name : {plan_file, key_file, renamed_file, identity_file}) {
     for (const std::string& directory : {aside, path_}) {
       if (Result<void> durable = files.sync_directory(directory); !durable) return durable;
     }

@@ -38,6 +38,10 @@ class DataDirectory {
 
   // Makes and locks it.
   [[nodiscard]] std::unique_ptr<StartFailure> open();
+  // Gives an existing identity this name. Precondition: open, and the identity is not loaded yet.
+  [[nodiscard]] std::unique_ptr<StartFailure> rename(const std::string& name);
+  // Whether the member has ever had another name.
+  [[nodiscard]] bool was_renamed() const;
   // Precondition: open. `name`: of the node, which its identity has to bear.
   [[nodiscard]] std::unique_ptr<StartFailure> load_identity(const std::string& name);
   // The state store cannot be opened on a full disk. Spare files of the log hold nothing: they give

@@ -107,6 +107,7 @@ Result<Member> own_member(const Identity& identity, const Config& members) {
     return fail(Code::failed_precondition, "this member was removed from the cluster");
   }
   Member member = *own;
+  if (!identity.name.empty()) member.name = identity.name;  // a new name may be unpublished
   member.role = Role::voter;
   member.outgoing = false;
   return member;
