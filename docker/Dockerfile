@@ -40,9 +40,10 @@ ENTRYPOINT ["/usr/local/bin/aspen-node"]
 # Like etcd's image, this one has no entrypoint, because compose files start their command with
 # `etcd`. It also runs as root by default, because only root can read kubeadm's keys.
 FROM ${BASE} AS etcd
-COPY docker/prepare-root docker/install-packages /aspen-build/
+COPY docker/prepare-root docker/install-packages docker/install-etcdutl /aspen-build/
 COPY --from=build /out/packages-etcd.txt /aspen-build/
-RUN ASPEN_IMAGE_ROOT=1 /aspen-build/prepare-root etcd && rm -rf /aspen-build && \
+RUN /aspen-build/install-etcdutl / && \
+    ASPEN_IMAGE_ROOT=1 /aspen-build/prepare-root etcd && rm -rf /aspen-build && \
     ln -s aspen-etcd /usr/local/bin/etcd && ln -s /usr/bin/etcdctl /usr/local/bin/etcdctl
 COPY LICENSE NOTICE /usr/share/doc/aspen/
 COPY --from=build /out/aspen-etcd /out/aspenctl /usr/local/bin/

@@ -94,7 +94,8 @@ def check_programs(name, root):
                               capture_output=True, text=True, check=False)
         check(done.returncode == 0 and done.stdout.startswith(program),
               f"{name}: {program} --version: {done.stdout}{done.stderr}")
-    for program, flag in (("etcd", "--version"), ("etcdctl", "version")) if name == "etcd" else ():
+    tools = (("etcd", "--version"), ("etcdctl", "version"), ("etcdutl", "version"))
+    for program, flag in tools if name == "etcd" else ():
         done = subprocess.run(inside(root, f"/usr/local/bin/{program}", flag),
                               capture_output=True, text=True, check=False)
         check(f"{program} version: 3." in done.stdout.lower(),
@@ -173,6 +174,11 @@ def main():
             check_tree(name, root)
             check_programs(name, root)
             print(f"{name}: {archive.stat().st_size / 1e6:.0f} MB")
+        if "etcd" in images:
+            back = subprocess.run([sys.executable, SOURCE / "tests/server/etcd/way_back.py",
+                                   pathlib.Path(home) / "etcd/usr/local/bin"],
+                                  env={**os.environ, "ASPEN_BIN": str(BIN)}, check=False)
+            check(back.returncode in (0, 77), "the image's programs lead back to etcd")
         check(len(lowest) == 1, "the images share Debian's layer")
         lives = subprocess.run(["unshare", "--mount", "--net", sys.executable, __file__,
                                 pathlib.Path(home) / "node"], check=False)
