@@ -20,6 +20,7 @@ ClientPort::ClientPort(const Options& options, const Parts& parts)
 
 Result<std::unique_ptr<ClientPort>> ClientPort::start(const Options& options, const Parts& parts) {
   auto port = std::make_unique<ClientPort>(options, parts);
+  port->services_.router().restrict_http(options.http_access);
   auto server = net::http::Server::open(
       {options.listen, net::http::Mode::api, options.control_socket, options.memory_bytes,
        options.threads, options.certificate_optional},

@@ -29,6 +29,7 @@ class ClientPort {
     std::string control_socket = {};                                      // empty: none
     std::size_t threads = 1;                                              // that serve connections
     bool certificate_optional = false;
+    rpc::HttpAccess http_access{};
   };
   // All outlive the port. What is null or empty is described in services::Ports and
   // net::http::Server::Ports.

@@ -62,11 +62,14 @@ std::unique_ptr<net::http::RequestHandler> Router::route(const net::http::Header
       headers.find(":method") == "POST") {
     return std::make_unique<GrpcHandler>(find(target), connection, std::move(notify));
   }
+  if (!connection.over_tls && !http_access_.allows_host(headers)) {
+    return reject_host(connection, std::move(notify));
+  }
   std::string path = net::http::path_of(target);
   if (path.starts_with(old_json_prefix)) path.replace(0, old_json_prefix.size(), json_prefix);
   if (path.starts_with(json_prefix) || headers.too_large()) {
-    return std::make_unique<JsonHandler>(find_in(json_routes_, path), connection,
-                                         std::move(notify));
+    Route* found = http_access_.json_gateway ? find_in(json_routes_, path) : nullptr;
+    return std::make_unique<JsonHandler>(found, connection, std::move(notify));
   }
   return std::make_unique<net::http::PageHandler>(ports_.pages, connection, std::move(notify));
 }

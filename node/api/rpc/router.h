@@ -13,6 +13,7 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "node/api/rpc/http_access.h"
 #include "node/api/rpc/route.h"
 #include "node/net/http/pages.h"
 #include "node/net/http/request_handler.h"
@@ -36,6 +37,8 @@ class Router final : public net::http::Router {
 
   // The row outlives the router.
   void add(const pipeline::Operation& operation, Handler handler, StatusOf status_of);
+  // Before the server starts.
+  void restrict_http(const HttpAccess& access) { http_access_ = access; }
   // By gRPC path, "/service/method". Null if there is none.
   [[nodiscard]] Route* find(std::string_view path) const { return find_in(grpc_routes_, path); }
 
@@ -57,6 +60,7 @@ class Router final : public net::http::Router {
 
   const Ports ports_;
   const std::unique_ptr<OpenStreams> streams_;
+  HttpAccess http_access_;
   FairQueue queue_;
   Route::Shared shared_;
   std::deque<Route> routes_;

@@ -28,6 +28,7 @@ constexpr std::size_t write_bytes_max = 128 * 1024;
 
 // The start of HTTP/2's connection preface; no method of HTTP/1.1 begins like this.
 constexpr std::string_view preface = "PRI";
+constexpr char tls_handshake_record = 0x16;
 
 }  // namespace
 
@@ -60,6 +61,7 @@ void Connection::on_readable(std::span<char> buffer, Instant now) {
   }
   const std::string_view bytes(buffer.data(), static_cast<std::size_t>(read));
   if (lingering_) return;
+  if (std::exchange(detects_tls_, false) && bytes.front() != tls_handshake_record) tls_.reset();
   if (tls_ != nullptr) return decrypt(bytes, now);
   receive(bytes, now);
 }
@@ -89,6 +91,7 @@ std::unique_ptr<Session> Connection::make_session(Instant now) {
       shared_.server,
       std::make_shared<ClientInfo>(client_info(file_.get(), ssl, shared_.control_socket)),
       [this] { request_flush(); }};
+  state.over_tls = ssl != nullptr;
   last_change_ = now;
   if (shared_.server.mode == Mode::api && first_bytes_.starts_with(preface)) {
     return std::make_unique<Http2Session>(std::move(state), now);

@@ -42,6 +42,8 @@ class Connection {
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
+  // Before the first read: a client that starts no TLS handshake is served in plaintext.
+  void allow_plaintext() noexcept { detects_tls_ = true; }
   void on_readable(std::span<char> buffer, Instant now);
   // Joins Shared::to_flush or Shared::bulk: there is output, or the socket is writable again.
   void request_flush();
@@ -76,6 +78,7 @@ class Connection {
   std::unique_ptr<Session> session_;  // from then on
   Instant last_change_;               // of the state
   std::string unsent_;                // the socket's buffer was full
+  bool detects_tls_ = false;
   bool flush_requested_ = false;
   bool bulk_ = false;  // the last write left output in the session
   bool lingering_ = false;

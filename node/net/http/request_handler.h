@@ -53,6 +53,7 @@ struct ConnectionState {
   std::size_t held_bytes = 0;         // its share of ServerState::held_bytes
   bool closing = false;               // set by a handler: the client should reconnect elsewhere
   std::shared_ptr<void> of_router{};  // whatever the router's handlers keep between requests
+  bool over_tls = false;
 };
 
 // A share of the server's memory budget.

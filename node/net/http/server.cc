@@ -46,6 +46,11 @@ Result<std::vector<tcp::Acceptor>> acceptors_at(const ListenAddress& address,
   return one;
 }
 
+struct ListenerTls {
+  TlsAcceptor* acceptor = nullptr;  // null: plaintext
+  bool optional = false;
+};
+
 }  // namespace
 
 // Constant once the threads run.
@@ -70,7 +75,7 @@ class Server::Loop final : public Executor {
   }
 
   // Before start().
-  [[nodiscard]] bool listen(tcp::Acceptor acceptor, TlsAcceptor* with_tls) {
+  [[nodiscard]] bool listen(tcp::Acceptor acceptor, ListenerTls with_tls) {
     acceptor.detect_dead_clients();
     const Listener& listener = listeners_.emplace_back(*this, std::move(acceptor), with_tls);
     return events_->watch(listener.acceptor.file(), EPOLLIN, listener.key);
@@ -108,11 +113,11 @@ class Server::Loop final : public Executor {
     const std::uint64_t key;
   };
   struct Listener final : Source {
-    Listener(Loop& owner, tcp::Acceptor socket, TlsAcceptor* with_tls)
+    Listener(Loop& owner, tcp::Acceptor socket, ListenerTls with_tls)
         : Source(owner), acceptor(std::move(socket)), tls(with_tls) {}
     void on_events(std::uint32_t) override { loop.accept(*this); }
     tcp::Acceptor acceptor;
-    TlsAcceptor* const tls;  // null: plaintext
+    const ListenerTls tls;
   };
   struct Client final : Source, Connection {
     Client(Loop& owner, tcp::File socket, tls::SslPtr ssl)
@@ -127,7 +132,7 @@ class Server::Loop final : public Executor {
   [[nodiscard]] Duration prepare_to_sleep();
   void wake_up();
   void accept(Listener& listener);
-  void adopt(tcp::File socket, TlsAcceptor* tls);
+  void adopt(tcp::File socket, ListenerTls tls);
   void serve(Client& client, std::uint32_t ready);
   void run_tasks();
   void flush();
@@ -229,11 +234,13 @@ void Server::Loop::accept(Listener& listener) {
   }
 }
 
-void Server::Loop::adopt(tcp::File socket, TlsAcceptor* tls) {
+void Server::Loop::adopt(tcp::File socket, ListenerTls tls) {
   const bool probes = state_.mode == Mode::probes;
   // A real probe is answered within milliseconds, so the oldest connection is an idle one.
   if (probes && clients_.size() >= probe_connections_max) close(clients_.front());
-  Client& client = clients_.emplace_back(*this, std::move(socket), tls ? tls->accept() : nullptr);
+  Client& client = clients_.emplace_back(*this, std::move(socket),
+                                         tls.acceptor ? tls.acceptor->accept() : nullptr);
+  if (tls.optional) client.allow_plaintext();
   client.position = std::prev(clients_.end());
   if (!events_->watch(client.file(), client.watched, client.key)) {
     close(client);  // the kernel is out of memory
@@ -371,15 +378,16 @@ Result<std::unique_ptr<Server>> Server::open(const Options& options, const Ports
     auto acceptors = acceptors_at(address, ports.admission);
     if (!acceptors) return fail(Code::unavailable, acceptors.error().what, i);
     server->ports_.push_back(address.unix_socket ? 0 : acceptors->front().port());
+    const bool tls = !address.plaintext || address.also_tls;
     for (tcp::Acceptor& acceptor : *acceptors) {
-      if (loop.listen(std::move(acceptor), address.plaintext ? nullptr : common.tls.get()))
+      if (loop.listen(std::move(acceptor), {tls ? common.tls.get() : nullptr, address.also_tls}))
         continue;
       return fail(Code::unavailable, "listen: cannot poll the socket", i);
     }
   }
   if (!options.control_socket.empty()) {
     Result<tcp::Acceptor> control = tcp::listen_at_path(options.control_socket, nullptr);
-    if (!control || !loop.listen(std::move(*control), nullptr)) {
+    if (!control || !loop.listen(std::move(*control), {})) {
       return fail(Code::unavailable, "cannot create the control socket", options.listen.size());
     }
   }
