@@ -73,24 +73,15 @@ int verify(const Chain& chain, const Chain& authorities, WallTime now) {
   return ::X509_STORE_CTX_get_error(context.get());
 }
 
-bool names_a_host(X509* certificate) {
-  using NamesPtr = std::unique_ptr<GENERAL_NAMES, FreedBy<&::GENERAL_NAMES_free>>;
-  const NamesPtr names(static_cast<GENERAL_NAMES*>(
-      ::X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
-  const int count = names == nullptr ? 0 : sk_GENERAL_NAME_num(names.get());
-  for (int i = 0; i < count; ++i) {
-    const int kind = sk_GENERAL_NAME_value(names.get(), i)->type;
-    if (kind == GEN_DNS || kind == GEN_IPADD) return true;
-  }
-  return false;
-}
-
 // What is wrong with the own certificate for this use; null: nothing.
 const char* unfit_for(X509* certificate, CertificateUse use) {
   const bool peer = use == CertificateUse::peer;
   const std::uint32_t extended = ::X509_get_extended_key_usage(certificate);
   const bool serves = (extended & XKU_SSL_SERVER) != 0;
   const bool asks = (extended & XKU_SSL_CLIENT) != 0;
+  if (use == CertificateUse::peer_client) {
+    return asks ? nullptr : "the certificate's extended key usage must allow clientAuth";
+  }
   if (peer && !(serves && asks)) {
     return "the certificate's extended key usage must allow both serverAuth and clientAuth";
   }
@@ -105,10 +96,7 @@ const char* unfit_for(X509* certificate, CertificateUse use) {
                 "that clients connect to; the common name is ignored";
 }
 
-Checked<Chain> check_authorities(const Chain& own, const NamedContent& bundle,
-                                 const std::string& cert_file,
-                                 std::pair<CertificateUse, WallTime> at) {
-  const auto [use, now] = at;
+Checked<Chain> check_authorities(const NamedContent& bundle, WallTime now) {
   PemContent found = parse_pem(bundle.content);
   if (found.certificates.empty()) {
     return fault(Code::invalid_argument, bundle.name, found.no_certificates);
@@ -117,24 +105,76 @@ Checked<Chain> check_authorities(const Chain& own, const NamedContent& bundle,
     return fault(Code::failed_precondition, bundle.name,
                  "all CA certificates in the file have expired");
   }
+  return std::move(found.certificates);
+}
+
+// Everything but a trial by OpenSSL, and what only the other side minds.
+Checked<AcceptedCertificates> parse_files(const Certificates& files, const CertificatePaths& paths,
+                                          CertificateUse use, WallTime now) {
+  const NamedContent cert_file{flag_of(use, "cert") + " " + paths.cert, files.chain};
+  const NamedContent key_file{flag_of(use, "key") + " " + paths.key, files.key};
+  const Checked<OwnChain> own = pick_own_chain(cert_file, key_file, now);
+  if (!own) return tl::unexpected(own.error());
+  const Checked<Expiry> expiry = check_times(own->chain, cert_file.name, now);
+  if (!expiry) return tl::unexpected(expiry.error());
+  AcceptedCertificates accepted;
+  accepted.expiry = *expiry;
+  Certificates& certificates = accepted.certificates;
+  certificates.chain = pem_of(own->chain);
+  certificates.key = pem_of(own->key.get());
+  certificates.chain_file = checksum64(files.chain);
+  if (!paths.ca.empty()) {
+    const NamedContent bundle{flag_of(use, "ca") + " " + paths.ca, files.ca};
+    const Checked<Chain> trusted = check_authorities(bundle, now);
+    if (!trusted) return tl::unexpected(trusted.error());
+    certificates.ca = pem_of(*trusted);
+    certificates.ca_file = checksum64(files.ca);
+  }
+  // The rest of the policy concerns the other side.
+  certificates.policy.unverified = files.policy.unverified;
+  return accepted;
+}
+
+// Why the other side would reject the own certificate; empty if it would not.
+std::string rejection_of(const Certificates& certificates, const CertificatePaths& paths,
+                         CertificateUse use, WallTime now) {
+  const Chain own = parse_chain(certificates.chain);
+  ASPEN_ASSERT(!own.empty());
+  if (const char* wrong = unfit_for(own[0].get(), use)) return wrong;
   // The client port's own issuer may be another one.
-  const int verified =
-      use == CertificateUse::client_port ? X509_V_OK : verify(own, found.certificates, now);
-  if (verified == X509_V_OK) return std::move(found.certificates);
-  return fault(Code::invalid_argument, cert_file,
-               "not issued by a CA in " + bundle.name + " (" +
-                   ::X509_verify_cert_error_string(verified) +
-                   "): the bundle must contain the CA of every node's certificate");
+  const bool any_issuer = use == CertificateUse::client_port || paths.ca.empty();
+  const int verified = any_issuer ? X509_V_OK : verify(own, parse_chain(certificates.ca), now);
+  if (verified != X509_V_OK) {
+    return "not issued by a CA in " + flag_of(use, "ca") + " " + paths.ca + " (" +
+           ::X509_verify_cert_error_string(verified) +
+           "): the bundle must contain the CA of every node's certificate";
+  }
+  if (use == CertificateUse::peer_client) return try_to_load(certificates);
+  return use == CertificateUse::peer ? try_as_nodes(certificates, now)
+                                     : try_as_server(certificates, now);
 }
 
 }  // namespace
 
 std::string_view name_of(CertificateUse use) {
-  return use == CertificateUse::peer ? "peer" : "client";
+  if (use == CertificateUse::peer_client) return "peer-client";
+  return use == CertificateUse::client_port ? "client" : "peer";
 }
 
 std::string flag_of(CertificateUse use, std::string_view part) {
   return "--" + std::string(name_of(use)) + "-tls-" + std::string(part);
+}
+
+bool names_a_host(X509* certificate) {
+  using NamesPtr = std::unique_ptr<GENERAL_NAMES, FreedBy<&::GENERAL_NAMES_free>>;
+  const NamesPtr names(static_cast<GENERAL_NAMES*>(
+      ::X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
+  const int count = names == nullptr ? 0 : sk_GENERAL_NAME_num(names.get());
+  for (int i = 0; i < count; ++i) {
+    const int kind = sk_GENERAL_NAME_value(names.get(), i)->type;
+    if (kind == GEN_DNS || kind == GEN_IPADD) return true;
+  }
+  return false;
 }
 
 bool names_one_of(const Certificates& certificates, const std::vector<std::string>& names) {
@@ -161,35 +201,19 @@ Checked<std::string> read_certificate_file(const std::string& name, const std::s
 
 Checked<AcceptedCertificates> check(const Certificates& files, const CertificatePaths& paths,
                                     CertificateUse use, WallTime now) {
-  const NamedContent cert_file{flag_of(use, "cert") + " " + paths.cert, files.chain};
-  const NamedContent key_file{flag_of(use, "key") + " " + paths.key, files.key};
-  const Checked<OwnChain> own = pick_own_chain(cert_file, key_file, now);
-  if (!own) return tl::unexpected(own.error());
-  const Checked<Expiry> expiry = check_times(own->chain, cert_file.name, now);
-  if (!expiry) return tl::unexpected(expiry.error());
-  if (const char* wrong = unfit_for(own->chain[0].get(), use)) {
-    return fault(Code::invalid_argument, cert_file.name, wrong);
-  }
-  AcceptedCertificates accepted;
-  accepted.expiry = *expiry;
-  Certificates& certificates = accepted.certificates;
-  certificates.chain = pem_of(own->chain);
-  certificates.key = pem_of(own->key.get());
-  certificates.chain_file = checksum64(files.chain);
-  if (!paths.ca.empty()) {
-    const NamedContent bundle{flag_of(use, "ca") + " " + paths.ca, files.ca};
-    const Checked<Chain> trusted =
-        check_authorities(own->chain, bundle, cert_file.name, std::pair(use, now));
-    if (!trusted) return tl::unexpected(trusted.error());
-    certificates.ca = pem_of(*trusted);
-    certificates.ca_file = checksum64(files.ca);
-  }
-  // The rest of the policy concerns the other side.
-  certificates.policy.unverified = files.policy.unverified;
-  const std::string wrong = use == CertificateUse::peer ? try_as_nodes(certificates, now)
-                                                        : try_as_server(certificates, now);
-  if (!wrong.empty()) return fault(Code::invalid_argument, cert_file.name, wrong);
-  return accepted;
+  Checked<AcceptedCertificates> parsed = parse_files(files, paths, use, now);
+  const std::string wrong = parsed ? rejection_of(parsed->certificates, paths, use, now) : "";
+  if (wrong.empty()) return parsed;
+  return fault(Code::invalid_argument, flag_of(use, "cert") + " " + paths.cert, wrong);
+}
+
+Checked<AcceptedCertificates> check_loadable(const Certificates& files,
+                                             const CertificatePaths& paths, CertificateUse use,
+                                             WallTime now) {
+  Checked<AcceptedCertificates> parsed = parse_files(files, paths, use, now);
+  const std::string wrong = parsed ? try_to_load(parsed->certificates) : "";
+  if (wrong.empty()) return parsed;
+  return fault(Code::invalid_argument, flag_of(use, "cert") + " " + paths.cert, wrong);
 }
 
 }  // namespace aspen::net::tls

@@ -17,7 +17,8 @@ namespace aspen::net::tls {
 
 // client_port: a server's certificate; the CA bundle may be left out, and then clients need none.
 // peer: both ends show certificates of the bundle's CAs, as server and as client.
-enum class CertificateUse : std::uint8_t { client_port, peer };
+// peer_server, peer_client: of a node that has one certificate for each of these roles.
+enum class CertificateUse : std::uint8_t { client_port, peer, peer_server, peer_client };
 
 struct CertificatePaths {
   std::string cert;
@@ -25,7 +26,7 @@ struct CertificatePaths {
   std::string ca;  // empty: none
 };
 
-// "client" or "peer".
+// "client", "peer" or "peer-client".
 [[nodiscard]] std::string_view name_of(CertificateUse use);
 // Such as "--peer-tls-cert".
 [[nodiscard]] std::string flag_of(CertificateUse use, std::string_view part);
@@ -47,6 +48,14 @@ struct AcceptedCertificates {
 [[nodiscard]] Checked<AcceptedCertificates> check(const Certificates& files,
                                                   const CertificatePaths& paths, CertificateUse use,
                                                   WallTime now);
+
+// Like check(), but accepts any names, key usage and issuer: the other side judges those.
+[[nodiscard]] Checked<AcceptedCertificates> check_loadable(const Certificates& files,
+                                                           const CertificatePaths& paths,
+                                                           CertificateUse use, WallTime now);
+
+// Whether it has a DNS or IP subject alternative name.
+[[nodiscard]] bool names_a_host(X509* certificate);
 
 // Whether the own certificate is for one of `names`, hosts or names of nodes. None given: true.
 [[nodiscard]] bool names_one_of(const Certificates& certificates,

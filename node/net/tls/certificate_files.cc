@@ -53,7 +53,7 @@ const char* unenforceable(const FileCertificates::Options& options) {
   if (restricts && (options.paths.ca.empty() || policy.unverified)) {
     return "a revocation list, allowed common names and allowed host names need a trusted CA";
   }
-  if (options.use == CertificateUse::peer) return nullptr;
+  if (options.use != CertificateUse::client_port) return nullptr;
   if (policy.unverified) return "client certificates are always verified";
   const SslContextPtr context(::SSL_CTX_new(::TLS_server_method()));
   ASPEN_ASSERT(context != nullptr);
@@ -90,6 +90,14 @@ Checked<std::unique_ptr<FileCertificates>> FileCertificates::load(Options option
   Read read = files->read();
   if (!read.certificates) return tl::unexpected(read.certificates.error());
   Checked<AcceptedCertificates> accepted = files->accept(**read.certificates);
+  if (!accepted && files->options_.tolerant) {
+    const std::string why = accepted.error().text;
+    files->tolerates_ = true;
+    accepted = files->accept(**read.certificates);
+    if (accepted) {
+      ports.log.warn(component, "clients or peers may reject the certificate", {{"why", why}});
+    }
+  }
   if (!accepted) return tl::unexpected(accepted.error());
   files->judged_ = files->seen_ = read.digest;
   files->adopt(std::move(*accepted));
@@ -181,7 +189,8 @@ Checked<AcceptedCertificates> FileCertificates::accept(const Certificates& read)
     return fault(Code::invalid_argument, flag_of(options_.use, "crl") + " " + options_.crl_file,
                  "expected certificate revocation lists in PEM or DER");
   }
-  auto accepted = check(read, options_.paths, options_.use, ports_.clock.wall());
+  auto accepted = (tolerates_ ? check_loadable : check)(read, options_.paths, options_.use,
+                                                        ports_.clock.wall());
   if (!accepted) return accepted;
   accepted->certificates.crl = read.crl;
   accepted->certificates.policy = read.policy;

@@ -39,6 +39,9 @@ class FileCertificates final : public CertificateSource {
     std::vector<std::string> names{};
     std::string crl_file{};  // read again like the others; empty: none
     TlsPolicy policy{};
+    // At the start, a certificate that passes only check_loadable() is used with a warning. So are
+    // its renewals.
+    bool tolerant = false;
   };
   // All outlive the object.
   struct Ports {
@@ -79,6 +82,7 @@ class FileCertificates final : public CertificateSource {
   Ports ports_;
   Gauge& expiry_seconds_;
   Counter& reload_failures_;
+  bool tolerates_ = false;  // constant after load()
 
   std::mutex poll_mutex_;  // one poll at a time; guards the four below
   Digest judged_{};        // what is current, or was found to be bad

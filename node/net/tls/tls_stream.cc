@@ -9,6 +9,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/net/tls/certificate_check.h"
 #include "node/net/tls/policy.h"
 #include "node/net/tls/tls_context.h"
 #include "node/net/tls/tls_transport.h"
@@ -229,8 +230,11 @@ void TlsStream::on_shaken() {
   ASPEN_ASSERT(certificate != nullptr);
   ASPEN_ASSERT(::SSL_get_verify_result(ssl_.get()) == X509_V_OK);
   ASPEN_ASSERT(bound == 1);
+  const DiallerNames names = transport_.options_.dialler_names;
+  const bool checks_names = ::SSL_is_server(ssl_.get()) == 0 || names == DiallerNames::required ||
+                            (names == DiallerNames::if_present && names_a_host(certificate.get()));
   identity_.emplace(std::move(certificate), std::move(binding),
-                    verifies_peers(::SSL_get_SSL_CTX(ssl_.get())));
+                    checks_names && verifies_peers(::SSL_get_SSL_CTX(ssl_.get())));
   state_ = State::open;
 }
 

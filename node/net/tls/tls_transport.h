@@ -27,9 +27,13 @@
 
 namespace aspen::net::tls {
 
+// Whether the certificate of a node that dials must name that node. Its CA is always checked.
+enum class DiallerNames : std::uint8_t { required, if_present, unchecked };
+
 struct TlsOptions {
   // Written with one key; 64 GiB in full records.
   std::uint64_t records_per_key = 1U << 22U;
+  DiallerNames dialler_names = DiallerNames::required;
 };
 
 class TlsTransport final : public Transport {
