@@ -241,7 +241,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
   if (listed_at) memory.candidacy = candidacy_of(config.initial_cluster);
   cluster::NodeServerOptions server_options;
   server_options.format = replica::announced_format;
-  server_options.listen_address = listeners.peer.front();
+  server_options.listen_address = listeners.peer.empty() ? "" : listeners.peer.front();
   const auto spawned_links = system->spawn<cluster::NodeServer>(
       permanent("links"),
       cluster::NodeServerDeps{*links, *authenticator, entropy, log, telemetry, memory},
@@ -322,6 +322,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
   options.reflection =
       config.grpc_reflection ? services::Reflection::on : services::Reflection::off;
   options.version = version;
+  options.http_access = {config.json_gateway, config.http_hosts};
   options.memory_bytes = client_memory(memory_limit());
   options.answers_bytes_max = answers_memory(memory_limit());
   options.control_socket = control_socket();
@@ -360,10 +361,13 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
 // A node that was removed from a cluster never forms one: its list is that of the old cluster.
 std::unique_ptr<StartFailure> Assembly::Parts::plan_bootstrap() {
   const config::InitialCluster& initial = config.initial_cluster;
-  if (directory.identity().initialised() || candidacy_of(initial).group == 0 ||
-      data_directory::was_removed(files, config.data_dir)) {
+  if (directory.identity().initialised() || data_directory::was_removed(files, config.data_dir)) {
     return nullptr;
   }
+  if (!initial.error.empty()) {
+    return std::make_unique<StartFailure>(StartFailure{exit_usage, initial.error});
+  }
+  if (candidacy_of(initial).group == 0) return nullptr;
   const auto own = std::ranges::find(initial.members, config.name, &config::InitialMember::name);
   if (own == initial.members.end()) {
     return std::make_unique<StartFailure>(
@@ -383,7 +387,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::start_bootstrap() {
     bootstrap = std::make_unique<Bootstrap>(
         Bootstrap::Parts{config, *system, server, node, clock, log}, *listed_at);
   } else if (!directory.identity().initialised()) {
-    const bool listed = !config.initial_cluster.members.empty();
+    const bool listed = config.initial_cluster.existing || !config.initial_cluster.members.empty();
     log.info("init", listed ? "waiting for the cluster to add this member (member add)"
                             : "waiting for `aspenctl cluster init`, or for `aspenctl member add` "
                               "on a running cluster; --initial-cluster needs neither");

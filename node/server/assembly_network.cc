@@ -46,7 +46,9 @@ std::unique_ptr<StartFailure> Assembly::Parts::load_certificates() {
                http_tls ? config.client_tls : none,
                http_certificates,
                {}},
-        Wanted{CertificateUse::peer, config.peer_tls, peer_certificates,
+        Wanted{CertificateUse::peer_client, config.peer_client_tls, dial_certificates, {}},
+        Wanted{config.peer_client_tls.on() ? CertificateUse::peer_server : CertificateUse::peer,
+               config.peer_tls, peer_certificates,
                certified_names(config.advertise_peer, config.name)}}) {
     if (!wanted.files.on()) continue;
     auto loaded = net::tls::FileCertificates::load(
@@ -54,7 +56,8 @@ std::unique_ptr<StartFailure> Assembly::Parts::load_certificates() {
          .use = wanted.use,
          .names = wanted.names,
          .crl_file = wanted.files.crl,
-         .policy = wanted.files.policy},
+         .policy = wanted.files.policy,
+         .tolerant = wanted.files.tolerant},
         {clock, log, telemetry});
     if (!loaded) {
       return std::make_unique<StartFailure>(StartFailure{exit_usage, loaded.error().text});
@@ -88,18 +91,28 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_transport() {
   if (!created) return failure("network", created.error());
   transport = std::move(*created);
   if (peer_certificates != nullptr) {
-    auto tls = net::tls::TlsTransport::create(*transport, *peer_certificates);
+    using net::tls::DiallerNames;
+    net::tls::TlsOptions options;
+    if (dial_certificates != nullptr) options.dialler_names = DiallerNames::if_present;
+    if (config.skips_peer_client_names) options.dialler_names = DiallerNames::unchecked;
+    auto tls = net::tls::TlsTransport::create(*transport, *peer_certificates, options);
     if (!tls) return failure("--peer-tls-cert " + config.peer_tls.cert, tls.error());
     tls_transport = std::move(*tls);
+  }
+  if (dial_certificates != nullptr) {
+    auto tls = net::tls::TlsTransport::create(*transport, *dial_certificates);
+    if (!tls) return failure("--peer-client-cert-file " + config.peer_client_tls.cert, tls.error());
+    dial_transport = std::move(*tls);
   }
   links = tls_transport != nullptr ? tls_transport.get() : static_cast<Transport*>(transport.get());
   if (config.peer_transport == config::PeerTransport::quic) {
     if (auto failed = open_quic()) return failed;
   }
   if (auto failed = try_listeners()) return failed;
-  if (listeners.peer.size() > 1) {
+  if (listeners.peer.size() > 1 || (dial_transport != nullptr && !listeners.peer.empty())) {
     multi_transport = std::make_unique<MultiListenTransport>(
-        *links, std::vector(listeners.peer.begin() + 1, listeners.peer.end()));
+        *links, dial_transport != nullptr ? *dial_transport : *links,
+        std::vector(listeners.peer.begin() + 1, listeners.peer.end()));
     links = multi_transport.get();
   }
   return nullptr;

@@ -97,10 +97,12 @@ struct Assembly::Parts {
   std::unique_ptr<net::tls::FileCertificates> client_certificates;  // null: plaintext
   std::unique_ptr<net::tls::FileCertificates> peer_certificates;    // likewise
   std::unique_ptr<net::tls::FileCertificates> http_certificates;    // the client port's again
+  std::unique_ptr<net::tls::FileCertificates> dial_certificates;    // null: the peer's
   std::unique_ptr<net::tls::HmacAuthenticator> authenticator;
   std::unique_ptr<storage::rocksdb::RocksdbStateStore> state;
   std::unique_ptr<net::tcp::TcpTransport> transport;
-  std::unique_ptr<net::tls::TlsTransport> tls_transport;  // over the other; null: plaintext
+  std::unique_ptr<net::tls::TlsTransport> tls_transport;   // over the other; null: plaintext
+  std::unique_ptr<net::tls::TlsTransport> dial_transport;  // with dial_certificates
 #ifndef ASPEN_WITHOUT_QUIC
   std::optional<net::quic::NodeKey> node_key;
   std::unique_ptr<net::quic::QuicTransport> quic_transport;

@@ -1,4 +1,4 @@
-// A Transport whose listener also accepts at further addresses.
+// A Transport whose listener also accepts at further addresses, and that may dial through another.
 //
 // Owner: the assembly. Thread: as Transport.
 #pragma once
@@ -14,9 +14,9 @@ namespace aspen {
 
 class MultiListenTransport final : public Transport {
  public:
-  // `inner` outlives this.
-  MultiListenTransport(Transport& inner, std::vector<std::string> further)
-      : inner_(inner), further_(std::move(further)) {}
+  // Both transports outlive this.
+  MultiListenTransport(Transport& inner, Transport& dialler, std::vector<std::string> further)
+      : inner_(inner), dialler_(dialler), further_(std::move(further)) {}
 
   [[nodiscard]] Result<std::unique_ptr<Listener>> listen(const std::string& address,
                                                          ListenerSink& sink) override {
@@ -30,7 +30,7 @@ class MultiListenTransport final : public Transport {
     return all;
   }
   [[nodiscard]] Result<std::unique_ptr<Stream>> connect(const std::string& address) override {
-    return inner_.connect(address);
+    return dialler_.connect(address);
   }
 
  private:
@@ -40,6 +40,7 @@ class MultiListenTransport final : public Transport {
   };
 
   Transport& inner_;
+  Transport& dialler_;
   const std::vector<std::string> further_;
 };
 

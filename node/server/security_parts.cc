@@ -74,6 +74,7 @@ pipeline::Security SecurityParts::for_pipeline() {
   pipeline::Security made{&ports_.policy, &ports_.clock, oidc_.get(), &rates_,
                           audit_.get(),   level,         token_ttl(), auth.root_common_name};
   made.certificate_logins = auth.certificate_logins;
+  made.password_logins = auth.password_logins;
   if (etcd_jwt_ != nullptr) {
     made.identity_provider = etcd_jwt_.get();
     made.password_logins = !etcd_jwt_->key().verify_only;

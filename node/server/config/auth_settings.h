@@ -30,6 +30,7 @@ struct AuthSettings {
   Duration token_ttl = std::chrono::hours(1);
   unsigned bcrypt_cost = 10;
   std::string root_common_name;
+  bool password_logins = true;
   bool certificate_optional = false;
   bool certificate_logins = true;  // the CN of a client certificate is a user
   std::string etcd_jwt;            // the value of etcd's --auth-token=jwt,...; empty: none

@@ -27,6 +27,7 @@ struct TlsFiles {
   std::string ca;  // of the client port it may be left out: then clients need no certificate
   std::string crl{};
   TlsPolicy policy{};
+  bool tolerant = false;  // wrong names, key usage or issuer of `cert` are only a warning
 
   [[nodiscard]] bool on() const noexcept { return !cert.empty(); }
 };
@@ -34,7 +35,7 @@ struct TlsFiles {
 // For a node with several addresses for a port.
 struct Listeners {
   std::vector<std::string> client;  // as in node/net/http/listen_address.h
-  std::vector<std::string> peer;    // host:port
+  std::vector<std::string> peer;    // host:port; may be empty
   std::vector<std::string> http;    // like `client`; may be empty
 };
 
@@ -59,6 +60,8 @@ struct NodeConfig {
   std::string peer_secret_file;
   TlsFiles client_tls;
   TlsFiles peer_tls;
+  TlsFiles peer_client_tls{};            // for dialling; off: peer_tls
+  bool skips_peer_client_names = false;  // a peer that dials needs no matching SAN
   AuthSettings auth;
   Duration election_timeout = std::chrono::seconds(1);
   Duration hang_after = std::chrono::minutes(1);
@@ -77,6 +80,8 @@ struct NodeConfig {
   LogFormat log_format = LogFormat::text;
   std::string log_level = "info";
   bool grpc_reflection = false;
+  bool json_gateway = true;
+  std::vector<std::string> http_hosts{};  // allowed in the Host header without TLS; empty: any
   std::size_t request_bytes_max = limits::request_bytes_max;
   std::size_t txn_operations_max = limits::txn_operations_max;
   bool etcd_snapshots = false;  // Maintenance.Snapshot answers in etcd's format

@@ -29,6 +29,7 @@ struct InitialCluster {
   bool existing = false;                 // the cluster runs, and this node has been added to it
   bool implied = false;                  // nobody gave the list: it has this node alone
   std::optional<EtcdLog> etcd{};
+  std::string error{};  // why there is no list: it stops only a node that would form a cluster
 };
 
 // NAME=ADDRESS,... with host:port or URLs. A name that is repeated keeps its first address.

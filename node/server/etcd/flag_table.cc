@@ -26,10 +26,11 @@ constexpr std::string_view no_traces = "Aspen exports no traces";
 constexpr std::string_view of_discovery = "It only applies to discovery";
 constexpr std::string_view of_proxy = "It only applies to the v2 proxy";
 constexpr std::string_view no_discovery =
-    "Aspen has no discovery: list the members in --initial-cluster";
+    "Aspen has no discovery: to form a new cluster, list its members in --initial-cluster";
+constexpr std::string_view obsolete = "etcd ignores it too";
 
 constexpr Flag flag_table[] = {
-    {"name", text, "default", honoured, "Name of this member"},
+    {"name", text, "default", honoured, "Name of this member; it may change at a restart"},
     {"data-dir", text, "", honoured,
      "Data directory, by default NAME.etcd; Aspen's files are in aspen/ below it"},
     {"wal-dir", text, "", honoured,
@@ -37,17 +38,17 @@ constexpr Flag flag_table[] = {
     {"config-file", text, "", honoured,
      "YAML file; with it, other flags and ETCD_* variables are ignored"},
     {"listen-client-urls", text, "http://localhost:2379", honoured,
-     "http, https, unix and unixs URLs"},
+     "http, https, unix and unixs URLs; one address may have both http and https"},
     {"listen-client-http-urls", text, "", honoured,
      "Further client URLs; each serves both gRPC and HTTP"},
     {"listen-peer-urls", text, "http://localhost:2380", honoured,
-     "All http or all https; no unix sockets"},
+     "With an advertised https URL, all of them use TLS; unix sockets are left out"},
     {"listen-metrics-urls", text, "", honoured,
      "Metrics and health checks; https uses the client port's certificates"},
     {"advertise-client-urls", text, "http://localhost:2379", honoured,
      "Published in the member list, except for socket paths"},
     {"initial-advertise-peer-urls", text, "http://localhost:2380", honoured,
-     "The first URL is the member's peer URL"},
+     "The first http or https URL is the member's peer URL"},
     {"initial-cluster", text, "", honoured,
      "By default this member alone; all listed members must run to form the cluster"},
     {"initial-cluster-state", text, "new", honoured, "new, or existing after a member add"},
@@ -62,42 +63,50 @@ constexpr Flag flag_table[] = {
     {"max-txn-ops", number, "128", honoured, "Up to 65536"},
     {"auto-compaction-mode", text, "periodic", honoured, "periodic or revision"},
     {"auto-compaction-retention", text, "0", honoured,
-     "Hours or a duration, or a number of revisions"},
+     "Hours or a duration, or a number of revisions; more than 10000h keeps all history"},
     {"watch-progress-notify-interval", duration, "10m", honoured, "From 100ms to 24h"},
     {"cert-file", text, "", honoured, "Certificate of the client port; reloaded when it changes"},
     {"key-file", text, "", honoured, "Its private key"},
     {"trusted-ca-file", text, "", honoured, "Clients need a certificate from this CA"},
     {"client-cert-auth", boolean, "false", honoured,
-     "The CN of a client certificate is its user; needs --trusted-ca-file"},
+     "The CN of a client certificate is its user; without --trusted-ca-file, the system's CAs are "
+     "trusted"},
     {"client-crl-file", text, "", honoured, "Revoked client certificates"},
     {"client-cert-allowed-hostname", text, "", honoured,
      "A client certificate needs one of these SANs"},
     {"auto-tls", boolean, "false", honoured, "Self-signed certificate for the client port"},
-    {"peer-cert-file", text, "", honoured, "Certificate for peer traffic, in both directions"},
+    {"peer-cert-file", text, "", honoured, "Certificate for peer traffic"},
     {"peer-key-file", text, "", honoured, "Its private key"},
-    {"peer-client-cert-file", text, "", honoured, "Only the same file as --peer-cert-file"},
-    {"peer-client-key-file", text, "", honoured, "Only the same file as --peer-key-file"},
-    {"peer-trusted-ca-file", text, "", honoured, "Required with --peer-cert-file"},
+    {"peer-client-cert-file", text, "", honoured,
+     "Certificate for dialling peers, by default --peer-cert-file"},
+    {"peer-client-key-file", text, "", honoured, "Its private key"},
+    {"peer-trusted-ca-file", text, "", honoured, "By default the system's CAs"},
     {"peer-client-cert-auth", boolean, "false", honoured, "Peer TLS is always mutual"},
     {"peer-crl-file", text, "", honoured, "Revoked peer certificates"},
     {"peer-cert-allowed-cn", text, "", honoured, "A peer certificate needs one of these CNs"},
     {"peer-cert-allowed-hostname", text, "", honoured,
      "A peer certificate needs one of these SANs"},
+    {"peer-skip-client-san-verification", boolean, "false", honoured,
+     "The certificate of a peer that dials needs no matching SAN"},
     {"peer-auto-tls", boolean, "false", honoured,
      "Self-signed peer certificate: encryption without authentication"},
     {"self-signed-cert-validity", number, "1", honoured, "Years"},
     {"cipher-suites", text, "", honoured, "For TLS 1.2 on the client port; peers use TLS 1.3"},
     {"tls-min-version", text, "TLS1.2", honoured, "TLS1.2 or TLS1.3"},
     {"tls-max-version", text, "", honoured, "TLS1.2 or TLS1.3, for the client port"},
+    {"enable-grpc-gateway", boolean, "true", honoured, "The JSON gateway at /v3/"},
+    {"host-whitelist", text, "*", honoured,
+     "An HTTP request without TLS that names another host gets status 421"},
     {"auth-token", text, "simple", honoured,
      "simple or jwt; Aspen's tokens are valid on every member with either"},
-    {"auth-token-ttl", number, "300", honoured, "Seconds"},
-    {"bcrypt-cost", number, "10", honoured, "From 4 to 31"},
+    {"auth-token-ttl", number, "300", honoured, "Seconds, up to a year; 0 is 300"},
+    {"bcrypt-cost", number, "10", honoured, "From 4 to 31, otherwise 10"},
     {"log-level", text, "info", honoured, "debug, info, warn, error, panic or fatal"},
     {"debug", boolean, "false", honoured, "Like --log-level=debug"},
     {"log-format", text, "json", honoured, "json or console"},
     {"log-outputs", text, "default", honoured,
      "stderr, stdout or a file; only the first target is used"},
+    {"log-output", text, "", honoured, "The former name of --log-outputs"},
 
     {"backend-batch-interval", duration, "", ignored, no_bbolt},
     {"backend-batch-limit", number, "", ignored, no_bbolt},
@@ -170,20 +179,31 @@ constexpr Flag flag_table[] = {
     {"proxy-dial-timeout", number, "", ignored, of_proxy},
     {"proxy-write-timeout", number, "", ignored, of_proxy},
     {"proxy-read-timeout", number, "", ignored, of_proxy},
+    {"enable-v2", boolean, "", ignored, "Aspen serves only the v3 API"},
+    {"enable-v2v3", text, "", ignored, "Aspen serves only the v3 API"},
+    {"cors", text, "", ignored, "Aspen's JSON gateway rejects browser requests from every origin"},
+    {"next-cluster-version-compatible", boolean, "", ignored, "Aspen has no downgrade protocol"},
+    {"cluster-active-size", boolean, "", ignored, obsolete},
+    {"cluster-remove-delay", boolean, "", ignored, obsolete},
+    {"cluster-sync-interval", boolean, "", ignored, obsolete},
+    {"config", boolean, "", ignored, obsolete},
+    {"force", boolean, "", ignored, obsolete},
+    {"max-result-buffer", boolean, "", ignored, obsolete},
+    {"max-retry-attempts", boolean, "", ignored, obsolete},
+    {"peer-heartbeat-interval", boolean, "", ignored, obsolete},
+    {"peer-election-timeout", boolean, "", ignored, obsolete},
+    {"retry-interval", boolean, "", ignored, obsolete},
+    {"snapshot", boolean, "", ignored, obsolete},
+    {"v", boolean, "", ignored, obsolete},
+    {"vv", boolean, "", ignored, obsolete},
+    {"test.coverprofile", boolean, "", ignored, obsolete},
+    {"test.outputdir", boolean, "", ignored, obsolete},
 
     {"discovery", text, "", refused, no_discovery},
     {"discovery-srv", text, "", refused, no_discovery},
     {"discovery-token", text, "", refused, no_discovery},
     {"discovery-endpoints", text, "", refused, no_discovery},
-    {"enable-v2", boolean, "false", refused, "Aspen serves only the v3 API"},
-    {"enable-v2v3", text, "", refused, "Aspen serves only the v3 API"},
     {"proxy", text, "off", refused, "Aspen has no v2 proxy"},
-    {"enable-grpc-gateway", boolean, "true", refused,
-     "The JSON gateway cannot be turned off; it has the same authentication as gRPC"},
-    {"cors", text, "*", refused, "Aspen has no list of allowed origins"},
-    {"host-whitelist", text, "*", refused, "Aspen does not check the Host header: use TLS"},
-    {"peer-skip-client-san-verification", boolean, "false", refused,
-     "A peer certificate must name the peer's host or member name"},
 };
 
 struct HelpSection {
@@ -192,9 +212,14 @@ struct HelpSection {
   const char* explanation;
 };
 constexpr HelpSection help_sections[] = {
-    {honoured, "Honoured", "These work as in etcd, within the stated limits."},
+    {honoured, "Honoured",
+     "These work as in etcd. A value that only etcd allows becomes the nearest limit, with a "
+     "warning."},
     {ignored, "Ignored", "These are accepted with one log line, as they mean nothing to Aspen."},
-    {refused, "Refused", "Any value but the default stops the start with exit status 2."}};
+    {refused, "Refused",
+     "Discovery stops only a member that would form a new cluster, with exit status 2.\n"
+     "A member that has data, or that joins a running cluster, logs a warning. As in etcd 3.7,\n"
+     "--discovery and --proxy are ignored in variables and in the YAML file."}};
 
 }  // namespace
 

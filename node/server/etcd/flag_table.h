@@ -13,7 +13,7 @@ enum class FlagType : std::uint8_t { text, boolean, number, duration };
 enum class Treatment : std::uint8_t {
   honoured,
   ignored,  // it means nothing here: accepted with one log line
-  refused,  // unless it has its default value
+  refused,  // where ignoring it would form a wrong cluster: see its note
 };
 
 struct Flag {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
 #include <optional>
 #include <utility>
 
@@ -23,15 +24,40 @@ using Problem = std::optional<std::string>;
 
 constexpr std::size_t yaml_bytes_max = std::size_t{1024} * 1024;
 
-// As Go's flag package reads one: decimal, or with the prefix 0x.
-std::optional<std::int64_t> integer_of(std::string_view text) {
-  if (text.starts_with('+')) text.remove_prefix(1);
-  const bool hex = text.starts_with("0x");
-  if (hex) text.remove_prefix(2);
-  std::int64_t value = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), value, hex ? 16 : 10);
-  if (error != std::errc() || end != text.end()) return std::nullopt;
-  return value;
+constexpr int yaml_merges_max = 256;  // aliases can form a cycle
+
+// As Go's flag package reads one: with underscores, and the prefixes 0x, 0o, 0b and 0. Unsigned
+// values beyond the range saturate.
+std::optional<std::int64_t> integer_of(std::string text) {
+  text = lower_case(std::move(text));
+  std::erase(text, '_');
+  std::string_view digits = text;
+  const bool negative = digits.starts_with('-');
+  if (negative || digits.starts_with('+')) digits.remove_prefix(1);
+  int base = digits.starts_with('0') && digits.find_first_of("89") == std::string::npos ? 8 : 10;
+  for (const auto& [prefix, its_base] : {std::pair("0x", 16), {"0o", 8}, {"0b", 2}}) {
+    if (!digits.starts_with(prefix)) continue;
+    digits.remove_prefix(2);
+    base = its_base;
+    break;
+  }
+  std::uint64_t value = 0;
+  const auto [end, error] = std::from_chars(digits.begin(), digits.end(), value, base);
+  if (error != std::errc() || end != digits.end()) return std::nullopt;
+  const auto magnitude = static_cast<std::int64_t>(std::min<std::uint64_t>(value, INT64_MAX));
+  return negative ? -magnitude : magnitude;
+}
+
+// Also a float without a fraction: Helm renders large numbers as 8.589934592e+09.
+std::optional<std::int64_t> yaml_integer_of(std::string text) {
+  if (const std::optional<std::int64_t> plain = integer_of(text)) return plain;
+  std::erase(text, '_');
+  const std::string_view digits = std::string_view(text).substr(text.starts_with('+') ? 1 : 0);
+  double value = 0;
+  const auto [end, error] = std::from_chars(digits.begin(), digits.end(), value);
+  if (error != std::errc() || end != digits.end() || !std::isfinite(value)) return std::nullopt;
+  if (std::floor(value) < value) return std::nullopt;
+  return static_cast<std::int64_t>(std::clamp(value, -9e18, 9e18));
 }
 
 Problem normalise(FlagType type, std::string& value) {
@@ -46,18 +72,40 @@ Problem normalise(FlagType type, std::string& value) {
     const std::optional<std::int64_t> number = integer_of(value);
     if (!number) return "expected a whole number";
     value = std::to_string(*number);
-  } else if (type == FlagType::duration && value != "0" && !parse_duration(value)) {
-    return "expected a duration, such as 5s or 10m";
+  } else if (type == FlagType::duration) {
+    const std::optional<Duration> duration = duration_of(value);
+    if (!duration) return "expected a duration, such as 5s or 10m";
+    if (!parse_duration(value)) value = std::to_string(duration->count()) + "ns";
   }
   return std::nullopt;
 }
 
+// The value of an ignored flag is not checked.
 Problem give(Flags& flags, const Flag& flag, config::Setting setting) {
-  if (const Problem wrong = normalise(flag.type, setting.value)) {
+  const FlagType type = flag.treatment == Treatment::ignored ? FlagType::text : flag.type;
+  if (const Problem wrong = normalise(type, setting.value)) {
     return setting.source + " '" + setting.value + "': " + *wrong;
   }
   flags.given[std::string(flag.name)] = std::move(setting);
   return std::nullopt;
+}
+
+// etcd 3.7 does not read a variable or a YAML key of an older release. So here it neither stops
+// the start nor overrides the current spelling.
+bool is_outdated(std::string_view name) {
+  return name.starts_with("experimental-") || name == "debug" || name == "log-output" ||
+         name == "proxy" || name == "discovery";
+}
+
+void give_outdated(Flags& flags, const Flag& flag, const config::Setting& setting) {
+  const std::string ignoring = "ignoring " + setting.source + ": ";
+  if (flags.given.contains(flag.name)) {
+    flags.notes.push_back(ignoring + flags.setting(flag.name).source + " is set");
+  } else if (flag.treatment == Treatment::refused) {
+    if (setting.value != flag.fallback) flags.notes.push_back(ignoring + std::string(flag.note));
+  } else if (const Problem wrong = give(flags, flag, setting)) {
+    flags.notes.push_back("ignoring " + *wrong);
+  }
 }
 
 std::string suggestion_for(const std::string& name) {
@@ -85,6 +133,7 @@ Problem read_arguments(const std::vector<std::string>& arguments, Flags& flags) 
     const std::size_t begin = word[1] == '-' ? 2 : 1;
     const std::size_t equals = word.find('=');
     const std::string name = word.substr(begin, equals - std::min(equals, begin));
+    if (word.substr(begin) == "version=false") continue;
     flags.answer = answer_to(name);
     if (!flags.answer.empty()) break;
     const Flag* flag = find_flag(name);
@@ -104,11 +153,8 @@ Problem read_arguments(const std::vector<std::string>& arguments, Flags& flags) 
 constexpr std::string_view variable_prefix = "ETCD_";
 
 std::string flag_name_of(const std::string& variable) {
-  std::string name = variable.substr(variable_prefix.size());
-  for (char& c : name) {
-    if (c == '_') c = '-';
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
+  std::string name = lower_case(variable.substr(variable_prefix.size()));
+  std::ranges::replace(name, '_', '-');
   return name;
 }
 
@@ -121,6 +167,8 @@ Problem read_variables(const std::vector<std::string>& environment, Flags& flags
     const Flag* flag = find_flag(flag_name_of(variable));
     if (flag == nullptr) {
       flags.notes.push_back("unrecognized environment variable " + variable);
+    } else if (is_outdated(flag_name_of(variable))) {
+      give_outdated(flags, *flag, {entry.substr(equals + 1), variable});
     } else if (by_flag.contains(flag->name)) {
       return "conflicting environment variable " + variable + " is shadowed by the flag --" +
              std::string(flag->name) + ": unset one of them";
@@ -131,8 +179,31 @@ Problem read_variables(const std::vector<std::string>& environment, Flags& flags
   return std::nullopt;
 }
 
-// The flag that a key of client-transport-security or peer-transport-security stands for.
-std::string security_flag(bool peer, const std::string& key) {
+using YamlEntries = std::map<std::string, YAML::Node>;
+
+// As etcd reads a mapping: keys have no case, and the last of a name counts, merged or not.
+Problem collect_entries(const YAML::Node& mapping, YamlEntries& into, int& merges) {
+  if (!mapping.IsMap() && !mapping.IsNull()) return "expected a YAML mapping of names to values";
+  for (const auto& entry : mapping) {
+    if (entry.first.Scalar() != "<<") {
+      into[lower_case(entry.first.Scalar())].reset(entry.second);
+      continue;
+    }
+    const YAML::Node& merged = entry.second;
+    for (std::size_t i = merged.IsSequence() ? merged.size() : 1; i-- > 0;) {
+      if (++merges > yaml_merges_max) return "expected at most 256 merges (<<), without a cycle";
+      Problem wrong = collect_entries(merged.IsSequence() ? merged[i] : merged, into, merges);
+      if (wrong) return wrong;
+    }
+  }
+  return std::nullopt;
+}
+
+// The flag that a key stands for. `section` is empty at the top level.
+std::string flag_of_key(const std::string& section, const std::string& key) {
+  if (section.empty()) return key;
+  if (section == "discovery-config") return "discovery-" + key;
+  const bool peer = section == "peer-transport-security";
   if (key == "allowed-cn" || key == "allowed-hostname") {
     return (peer ? "peer-cert-" : "client-cert-") + key;
   }
@@ -144,7 +215,9 @@ Problem give_yaml(Flags& flags, const Flag& flag, const YAML::Node& node,
                   const std::string& source) {
   std::string value;
   if (node.IsScalar()) value = node.Scalar();
-  if (node.IsMap()) return source + ": expected a value or a list";
+  if (node.IsMap() && flag.treatment == Treatment::honoured && !is_outdated(source)) {
+    return source + ": expected a value or a list";
+  }
   if (node.IsSequence()) {
     for (const YAML::Node& item : node) value += (value.empty() ? "" : ",") + item.Scalar();
   }
@@ -153,33 +226,39 @@ Problem give_yaml(Flags& flags, const Flag& flag, const YAML::Node& node,
   if (flag.type == FlagType::boolean && YAML::convert<bool>::decode(node, truth)) {
     value = truth ? "true" : "false";
   }
-  // etcd's file has durations in nanoseconds.
-  const std::optional<std::int64_t> nanoseconds = integer_of(value);
-  if (flag.type == FlagType::duration && nanoseconds) {
-    value = std::to_string(*nanoseconds / 1'000'000) + "ms";
-  }
-  return give(flags, flag, {value, source});
+  const std::optional<std::int64_t> number = yaml_integer_of(value);
+  if (number && flag.type == FlagType::number) value = std::to_string(*number);
+  if (number && flag.type == FlagType::duration) value = std::to_string(*number) + "ns";
+  if (!is_outdated(source)) return give(flags, flag, {value, source});
+  give_outdated(flags, flag, {value, source});
+  return std::nullopt;
 }
 
-Problem read_yaml_entry(const std::string& key, const YAML::Node& value, Flags& flags) {
-  const bool peer = key == "peer-transport-security";
-  if (peer || key == "client-transport-security") {
-    if (!value.IsMap() && !value.IsNull()) return key + ": expected a mapping";
-    for (const auto& entry : value) {
-      const std::string source = key + "." + entry.first.Scalar();
-      const Flag* flag = find_flag(security_flag(peer, entry.first.Scalar()));
-      if (flag == nullptr &&
-          (entry.second.IsNull() || (entry.second.IsSequence() && entry.second.size() == 0)))
-        continue;
-      if (flag == nullptr) return source + ": unknown security setting (see --help)";
-      if (Problem wrong = give_yaml(flags, *flag, entry.second, source)) return wrong;
-    }
-    return std::nullopt;
+Problem read_yaml_mapping(const std::string& section, const YAML::Node& mapping, Flags& flags) {
+  YamlEntries entries;
+  int merges = 0;
+  if (const Problem wrong = collect_entries(mapping, entries, merges)) {
+    return section.empty() ? *wrong : section + ": " + *wrong;
   }
-  const Flag* flag = find_flag(key);
-  if (flag != nullptr) return give_yaml(flags, *flag, value, key);
-  flags.notes.push_back("unknown key '" + key + "' in the configuration file" +
-                        suggestion_for(key));
+  const std::string prefix = section.empty() ? "" : section + ".";
+  std::vector<std::string> sections;
+  for (const auto& [key, value] : entries) {
+    const std::string source = prefix + key;
+    if (source == "client-transport-security" || source == "peer-transport-security" ||
+        source == "discovery-config") {
+      sections.push_back(key);
+    } else if (const Flag* flag = find_flag(flag_of_key(section, key))) {
+      if (Problem wrong = give_yaml(flags, *flag, value, source)) return wrong;
+    } else if (section.empty() || value.IsScalar() || value.size() > 0) {
+      std::string& note = flags.notes.emplace_back("unknown key '");
+      note.append(source).append("' in the configuration file");
+      note.append(section.empty() ? suggestion_for(key) : "; it has no effect, as in etcd");
+    }
+  }
+  // Last, because etcd reads these settings only from their sections.
+  for (const std::string& key : sections) {
+    if (Problem wrong = read_yaml_mapping(key, entries[key], flags)) return wrong;
+  }
   return std::nullopt;
 }
 
@@ -187,15 +266,10 @@ Problem read_yaml(const std::string& path, Flags& flags) {
   const Result<std::string> text = platform::posix::read_written_text(path, yaml_bytes_max);
   if (!text) return text.error().what;
   try {
-    const YAML::Node root = YAML::Load(*text);
-    if (!root.IsMap() && !root.IsNull()) return "expected a YAML mapping of flag names to values";
-    for (const auto& entry : root) {
-      if (Problem wrong = read_yaml_entry(entry.first.Scalar(), entry.second, flags)) return wrong;
-    }
+    return read_yaml_mapping("", YAML::Load(*text), flags);
   } catch (const YAML::Exception& error) {
     return error.what();
   }
-  return std::nullopt;
 }
 
 std::string config_file_of(const Flags& flags, const std::vector<std::string>& environment) {
@@ -215,12 +289,28 @@ Problem apply_treatments(Flags& flags) {
       flags.notes.push_back("ignoring " + setting.source + ": " + note);
     }
     const bool differs = !setting.value.empty() && setting.value != flag.fallback;
-    if (flag.treatment == Treatment::refused && differs) return flags.refuse(name, note);
+    if (flag.treatment != Treatment::refused || !differs) continue;
+    if (name == "proxy") return flags.refuse(name, note);
+    flags.discovery_error = setting.source + ": " + note;  // the value may be a secret
   }
   return std::nullopt;
 }
 
 }  // namespace
+
+std::string lower_case(std::string text) {
+  for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  return text;
+}
+
+std::optional<Duration> duration_of(std::string_view text) {
+  const bool negative = text.starts_with('-');
+  if (negative || text.starts_with('+')) text.remove_prefix(1);
+  if (text == "0") return Duration::zero();
+  const Result<Duration> duration = parse_duration(text);
+  if (!duration) return std::nullopt;
+  return negative ? Duration::zero() : *duration;
+}
 
 config::Setting Flags::setting(std::string_view name) const {
   const auto found = given.find(name);

@@ -5,14 +5,20 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
 #include <vector>
 
+#include "node/base/time.h"
 #include "node/server/config/config_flags.h"
 
 namespace aspen::etcd {
+
+[[nodiscard]] std::string lower_case(std::string text);
+// In Go's syntax. A negative duration is 0.
+[[nodiscard]] std::optional<Duration> duration_of(std::string_view text);
 
 // Booleans are "true" or "false", and numbers decimal.
 class Flags {
@@ -26,6 +32,7 @@ class Flags {
   [[nodiscard]] std::string refuse(std::string_view name, const std::string& why) const;
 
   std::map<std::string, config::Setting, std::less<>> given;
+  std::string discovery_error;     // empty unless discovery is configured
   std::vector<std::string> notes;  // for the log: what is ignored
   std::string answer;              // to --help or --version; then nothing is to run
 };

@@ -1,4 +1,7 @@
-// Turns etcd's flags into a node's configuration. Touches no file.
+// Turns etcd's flags into a node's configuration. Opens no file.
+//
+// What starts etcd 3.7 starts Aspen, with a note where Aspen differs. Aspen then admits no client
+// or peer that etcd would reject.
 #pragma once
 
 #include <string>

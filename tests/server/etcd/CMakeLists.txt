@@ -1,4 +1,8 @@
 aspen_test(etcd_flags_test LABEL unit DEPS aspen_etcd_flags)
+aspen_python_test(etcd_configurations_test LABEL interop EXTENDED NEEDS aspen-etcd
+                  SCRIPT configurations_test.py)
+aspen_python_test(etcd_rename_test LABEL interop EXTENDED NEEDS aspen-etcd aspen-node
+                  SCRIPT rename_test.py)
 aspen_python_test(etcd_start_test LABEL interop NEEDS aspen-etcd aspen-node SCRIPT start_test.py)
 aspen_python_test(etcd_conversion_test LABEL interop NEEDS aspen-etcd aspenctl
                   SCRIPT conversion_test.py)

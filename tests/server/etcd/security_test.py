@@ -222,12 +222,11 @@ class Tls(SecurityTest):
         tokens = f"--auth-token=jwt,pub-key={path('a.crt')},sign-method="
         for flags, text in (
                 ([*mutual_tls(), "--client-crl-file", path("ca.crt")], "revocation lists"),
-                (["--client-cert-allowed-hostname=a"], "--trusted-ca-file"),
                 (["--cipher-suites=TLS_OTHER"], "cipher suite"),
                 ([tokens + "none"], "sign-method"),
                 ([tokens + "RS256"], "key for RS256"),
                 ([tokens + "ES256,priv-key=" + path("b.key")], "do not belong together"),
-                (["--max-request-bytes=10485761"], "max-request-bytes")):
+                (["--max-request-bytes=-1"], "max-request-bytes")):
             member, = self.start([*server_tls(), *flags], client="https", ready=False)
             self.assertNotEqual(member.wait_exit(), 0)
             self.assertIn(text, member.log())

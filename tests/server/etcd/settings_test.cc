@@ -74,10 +74,37 @@ TEST(EtcdSettings, TheFileReplacesFlagsAndVariables) {
   EXPECT_EQ(settings->node.client_tls.ca, "ca");
   EXPECT_EQ(settings->node.client_tls.policy.allowed_hostnames, (Words{"x", "y"}));
 
-  for (const char* text : {"name: [", "- a", "client-transport-security:\n  client-auth: true"}) {
+  for (const char* text : {"name: [", "- a", "client-transport-security: on",
+                           "a: &a {<<: *a}\n<<: *a", "max-txn-ops: 1.5"}) {
     std::ofstream(path) << text;
     EXPECT_TRUE(error_of({"--config-file", path}).starts_with("--config-file")) << text;
   }
+}
+
+TEST(EtcdSettings, NumbersHaveTheSpellingsOfGoAndYaml) {
+  const support::TemporaryFolder folder;
+  const std::string path = folder.path() + "/etcd.yml";
+  for (const char* text :
+       {"max-txn-ops: 1_024", "max-txn-ops: 02000", "max-txn-ops: 0o2000", "max-txn-ops: 0X400",
+        "max-txn-ops: 1.024e+03", "Max-Txn-Ops: 1024.0", "max-txn-ops: x\nmax-txn-ops: 1024",
+        "<<: [{max-txn-ops: 1024}, {max-txn-ops: 1}]", "<<: {max-txn-ops: 1}\nmax-txn-ops: 1024",
+        "max-txn-ops: 1024\nexperimental-max-txn-ops: 1"}) {
+    std::ofstream(path) << text;
+    const auto settings = read({"--config-file", path});
+    ASSERT_TRUE(settings) << settings.error();
+    EXPECT_EQ(settings->node.txn_operations_max, 1024U) << text;
+  }
+}
+
+TEST(EtcdSettings, AValueOutOfRangeIsReplacedWithAWarning) {
+  const auto settings = read({"--max-request-bytes=33554432", "--bcrypt-cost=1",
+                              "--auth-token-ttl=0", "--auto-compaction-retention=87600"});
+  ASSERT_TRUE(settings) << settings.error();
+  EXPECT_EQ(settings->notes.size(), 4U);
+  EXPECT_EQ(settings->node.request_bytes_max, limits::request_bytes_ceiling);
+  EXPECT_EQ(settings->node.auth.bcrypt_cost, 10U);
+  EXPECT_EQ(settings->node.auth.token_ttl, std::chrono::minutes(5));
+  EXPECT_EQ(settings->node.history_age, Duration::zero()) << "a shorter age would delete history";
 }
 
 TEST(EtcdSettings, ABadValueIsRefusedWithItsFlag) {
@@ -88,13 +115,11 @@ TEST(EtcdSettings, ABadValueIsRefusedWithItsFlag) {
       {{"--auto-tls=maybe"}, "true or false"},
       {{"--listen-client-urls=localhost:2379"}, "--listen-client-urls"},
       {{"--listen-client-urls=https://localhost:2379"}, "--cert-file"},
-      {{"--listen-client-urls=https://localhost:2379", "--client-cert-auth"}, "--trusted-ca-file"},
-      {{"--max-request-bytes=99999999"}, "at most 10MiB"},
+      {{"--max-request-bytes=-1"}, "--max-request-bytes"},
       {{"--auto-compaction-mode=daily"}, "periodic or revision"},
       {{"--cipher-suites=ROT13"}, "--cipher-suites"},
       {{"--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"}, "below"},
       {{"--auth-token=opaque"}, "simple"},
-      {{"--initial-cluster=default"}, "--initial-cluster"},
       {{"--initial-cluster-state=old"}, "new or existing"}};
   for (const auto& [arguments, part] : cases) {
     const std::string error = error_of(arguments);
@@ -107,8 +132,8 @@ TEST(EtcdSettings, EachFlagThatIsNotHonouredIsLoggedOrRefused) {
     if (flag.treatment == Treatment::honoured) continue;
     const std::string name = "--" + std::string(flag.name);
     const char* value = flag.type == FlagType::duration ? "=1s" : "=1";
-    const auto settings = read({name + (flag.fallback == "true" ? "=0" : value)});
-    ASSERT_EQ(settings.has_value(), flag.treatment == Treatment::ignored) << name;
+    const auto settings = read({name + value});
+    ASSERT_EQ(settings.has_value(), flag.name != "proxy") << name;
     const Words said = settings ? settings->notes : Words{settings.error()};
     ASSERT_EQ(said.size(), 1U) << name;
     EXPECT_NE(said.front().find(name), std::string::npos);
