@@ -33,6 +33,11 @@ client::Outcome<std::string> control_endpoint(const std::string& data_dir) {
   if (fs::is_socket(found)) return "unix:" + socket;
   if (failed == std::errc::permission_denied) return wrong(denied);
   if (found.type() != fs::file_type::not_found) return wrong("control.sock is not a socket");
+  if (fs::exists(data_dir + "/member", failed)) {
+    return wrong(
+        "aspen-etcd has no control socket in its data directory: start it with "
+        "ASPEN_CONTROL_DIR=DIR, and pass --data-dir DIR to this command");
+  }
   if (fs::exists(data_dir + "/" + data_directory::identity_file, failed)) {
     return wrong("the node is not running: control.sock does not exist");
   }

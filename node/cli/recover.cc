@@ -4,6 +4,7 @@
 #include "node/base/ids.h"
 #include "node/platform/posix/entropy.h"
 #include "node/platform/posix/file_system.h"
+#include "node/storage/data_directory/etcd_layout.h"
 #include "node/storage/data_directory/recover.h"
 
 namespace aspen::cli {
@@ -45,7 +46,7 @@ Report report_of(const data_directory::Recovered& recovered) {
 
 client::Outcome<Report> recover(const RecoverArguments& arguments) {
   platform::posix::PosixFileSystem files;
-  const std::string& directory = arguments.data_directory;
+  const std::string directory = data_directory::node_directory(files, arguments.data_directory);
   const auto failed = [&directory](const Error& error) {
     client::Failure failure = backup::file_failure("--data-dir " + directory, error);
     if (error.code == Code::unavailable) failure.message += ": stop the node that uses it";

@@ -12,6 +12,7 @@
 
 #include "node/base/assert.h"
 #include "node/storage/data_directory/aside.h"
+#include "node/storage/data_directory/etcd_layout.h"
 #include "node/storage/data_directory/small_file.h"
 #include "node/storage/wal/segment_pool.h"
 
@@ -131,6 +132,9 @@ std::unique_ptr<StartFailure> DataDirectory::be_born(const std::string& name) {
   if (contains(parts_.files.list(path_).value_or(std::vector<std::string>()), recovering_file)) {
     return refuse(exit_identity,
                   " holds an interrupted recovery: run `aspenctl recover` on it again");
+  }
+  if (newest_generation(parts_.files, path_ + etcd_root).value_or(0) != 0) {
+    return refuse(exit_identity, " is a data directory of aspen-etcd: start that program on it");
   }
   // With data but without its identity it must not answer as the old node (rule P14).
   for (const char* folder : {state_folder, log_folder}) {
