@@ -107,8 +107,10 @@ void NodeServer::on_request_frame(Link& link, const wire::Frame& frame) {
 wire::ProbeReply NodeServer::probe_reply() const {
   const LocalIdentity& own = deps_.memory.identity;
   ASPEN_ASSERT(!own.self.incarnation.empty());
+  // With a cluster, a log position is that of the etcd data which the cluster was converted from.
+  const wire::Candidacy& candidacy = deps_.memory.candidacy;
   return {own.cluster, own.self, own.name, deps_.memory.client_address,
-          own.cluster ? wire::Candidacy() : deps_.memory.candidacy};
+          own.cluster && !candidacy.last.index ? wire::Candidacy() : candidacy};
 }
 
 void NodeServer::on_probe(Link& link) {

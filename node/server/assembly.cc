@@ -128,6 +128,9 @@ std::unique_ptr<StartFailure> Assembly::Parts::start_security() {
 }
 
 Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) {
+  if (hooks != nullptr) {
+    if (const Result<void> fenced = hooks->fence(); !fenced) return tl::unexpected(fenced.error());
+  }
   storage::wal::SegmentLogOptions options;
   options.directory = directory.log_directory();
   options.cluster = of.cluster;
@@ -267,8 +270,24 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
   if (!spawned) return failure("node", spawned.error());
   node = *spawned;
   connect_handlers(memory, ClusterTargets{raft, node, log});
+  if (hooks != nullptr) guard_etcd_data();
   system->start();
   return nullptr;
+}
+
+// A member announces its cluster's origin. One with etcd's data first checks what it joins.
+void Assembly::Parts::guard_etcd_data() {
+  if (directory.identity().initialised()) memory.candidacy = origin_announcement(hooks->origin());
+  if (!listed_at || !config.initial_cluster.etcd) return;
+  memory.assign_handler = [this, accept = memory.assign_handler](
+                              const wire::Assign& assign,
+                              actor::Responder<wire::AssignReply> answer) {
+    if (!hooks->admits(assign)) {
+      return answer.reply(wire::AssignReply{wire::LinkError::overloaded, {}});
+    }
+    memory.candidacy = origin_announcement(hooks->origin());
+    accept(assign, std::move(answer));
+  };
 }
 
 // On a thread of the HTTP server. What a file system does not tell keeps its last value.
@@ -385,7 +404,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::plan_bootstrap() {
 std::unique_ptr<StartFailure> Assembly::Parts::start_bootstrap() {
   if (listed_at) {
     bootstrap = std::make_unique<Bootstrap>(
-        Bootstrap::Parts{config, *system, server, node, clock, log}, *listed_at);
+        Bootstrap::Parts{config, *system, server, node, clock, log, hooks}, *listed_at);
   } else if (!directory.identity().initialised()) {
     const bool listed = config.initial_cluster.existing || !config.initial_cluster.members.empty();
     log.info("init", listed ? "waiting for the cluster to add this member (member add)"
@@ -395,8 +414,10 @@ std::unique_ptr<StartFailure> Assembly::Parts::start_bootstrap() {
   return nullptr;
 }
 
-Assembly::Assembly(const config::NodeConfig& config, LogSink& log)
-    : parts_(std::make_unique<Parts>(config, log)) {}
+Assembly::Assembly(const config::NodeConfig& config, LogSink& log, SwitchHooks* hooks)
+    : parts_(std::make_unique<Parts>(config, log)) {
+  parts_->hooks = hooks;
+}
 
 Assembly::~Assembly() = default;
 
@@ -427,6 +448,18 @@ std::unique_ptr<StartFailure> Assembly::start() {
     if (auto failed = (parts.*step)()) return failed;
   }
   return nullptr;
+}
+
+std::unique_ptr<StartFailure> Assembly::check() {
+  Parts& parts = *parts_;
+  for (const auto step : {&Parts::share_files, &Parts::load_certificates, &Parts::plan_bootstrap,
+                          &Parts::load_secret}) {
+    if (auto failed = (parts.*step)()) return failed;
+  }
+  if (parts.config.auth.etcd_jwt.empty()) return nullptr;
+  const auto key = security::parse_etcd_jwt(parts.config.auth.etcd_jwt);
+  if (key) return nullptr;
+  return std::make_unique<StartFailure>(StartFailure{exit_usage, "--auth-token: " + key.error()});
 }
 
 // Before clients are drained, so that the others need no election. A node that is alone, or whose

@@ -14,15 +14,19 @@
 
 namespace aspen {
 
+class SwitchHooks;
+
 class Assembly {
  public:
-  Assembly(const config::NodeConfig& config, LogSink& log);
+  Assembly(const config::NodeConfig& config, LogSink& log, SwitchHooks* hooks = nullptr);
   ~Assembly();
   Assembly(const Assembly&) = delete;
   Assembly& operator=(const Assembly&) = delete;
 
   // Empty if the node runs. Blocks while it opens its stores.
   [[nodiscard]] std::unique_ptr<StartFailure> start();
+  // In place of start(): those of its steps that write no file and open no socket.
+  [[nodiscard]] std::unique_ptr<StartFailure> check();
   // Drains clients, stops the actors in order, closes the stores. Blocks, a few seconds at most.
   void stop();
 

@@ -69,6 +69,7 @@ struct Assembly::Parts {
   [[nodiscard]] std::unique_ptr<StartFailure> spawn_actors();
   [[nodiscard]] std::unique_ptr<StartFailure> serve();
   [[nodiscard]] std::unique_ptr<StartFailure> start_bootstrap();
+  void guard_etcd_data();
   [[nodiscard]] Result<std::shared_ptr<LogStore>> open_log(const Identity& identity);
   [[nodiscard]] std::uint64_t memory_limit() const;
   [[nodiscard]] std::string metrics();
@@ -123,6 +124,7 @@ struct Assembly::Parts {
   net::http::PageSources pages;
   std::unique_ptr<api::ClientPort> client_port;
   std::unique_ptr<net::http::ProbeServer> http;
+  SwitchHooks* hooks = nullptr;          // of aspen-etcd
   std::optional<std::size_t> listed_at;  // in the initial cluster, if this node is to form it
   std::unique_ptr<Bootstrap> bootstrap;
 };

@@ -1,5 +1,6 @@
 #include "node/server/bootstrap.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "node/server/bootstrap_plan.h"
@@ -18,6 +19,10 @@ constexpr Duration former_members_time = std::chrono::milliseconds(2500);
 constexpr const char* cluster_exists =
     "the cluster exists already, so this node does not form another. If it lost its data, remove "
     "the member and add it again (docs/operating.md)";
+constexpr const char* conversion_exists =
+    "members of a running cluster know this address, so etcd's data may be outdated and is not "
+    "converted. To rejoin them, move member/ away and replace this member. To leave them behind, "
+    "start it with --force-new-cluster";
 
 }  // namespace
 
@@ -31,17 +36,26 @@ bool Bootstrap::pause(const std::stop_token& stop, Duration time) {
 
 void Bootstrap::run(const std::stop_token& stop) {
   const config::InitialCluster& initial = parts_.config.initial_cluster;
-  if (initial.members.size() == 1 && !initial.implied && !pause(stop, former_members_time)) return;
+  const auto awaited = [](const config::InitialMember& member) { return !member.name.empty(); };
+  const bool alone = std::ranges::count_if(initial.members, awaited) == 1 && !initial.implied;
+  if (alone && !pause(stop, former_members_time)) return;
+  bool converted = false;
   do {
     const Result<replica::NodeState> state = parts_.system.ask(parts_.node, replica::GetNode{});
     if (!state) continue;
     if (state->identity.initialised()) return;
-    if (state->phase == replica::NodePhase::identity_lost) return report(cluster_exists);
+    // Members that are restored one at a time are refused by the rest, until it is their turn.
+    const bool refused = state->phase == replica::NodePhase::identity_lost;
+    if (refused && !initial.etcd) return report(cluster_exists);
     const Replies replies = probe_members(stop);
+    if (initial.etcd) parts_.hooks->probed(announced_origin(initial, replies));
+    if (refused && alone) return report(conversion_exists);
     const BootstrapStep step = next_bootstrap_step(initial, self_, replies);
     if (step.kind == BootstrapStep::Kind::wait) report(step.reason);
     if (step.kind == BootstrapStep::Kind::found) found(replies);
-    chosen_ = step.kind == BootstrapStep::Kind::convert;
+    if (step.kind != BootstrapStep::Kind::convert) continue;
+    // A conversion takes long. The next round shows whether the others have gone back to etcd.
+    chosen_ = std::exchange(converted, true) || !parts_.hooks->convert();
   } while (!chosen_ && pause(stop, bootstrap_interval));
 }
 

@@ -20,6 +20,7 @@
 #include "node/port/log.h"
 #include "node/replica/members/node_protocol.h"
 #include "node/server/config/config.h"
+#include "node/server/switch_hooks.h"
 
 namespace aspen {
 
@@ -33,11 +34,13 @@ class Bootstrap {
     actor::Ref<replica::NodeProtocol> node;
     const Clock& clock;
     LogSink& log;
+    SwitchHooks* hooks;  // not null if the node has etcd's data
   };
   // `self`: the node's position in the list.
   Bootstrap(const Parts& parts, std::size_t self);
 
-  // This node has the newest etcd log. Its program stops it, converts the data and starts it again.
+  // This node has converted etcd's data and still has the newest log, or the conversion failed. Its
+  // program stops it, installs the data and starts it again.
   [[nodiscard]] bool chosen_to_convert() const noexcept { return chosen_; }
 
  private:

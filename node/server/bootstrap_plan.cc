@@ -12,12 +12,24 @@ namespace {
 
 using Replies = std::vector<std::optional<wire::ProbeReply>>;
 
+constexpr const char* outdated_conversion =
+    "refusing to join: this member's etcd log is newer than the one that was converted, so "
+    "acknowledged writes could be lost. If the cluster has not served since the switch, stop "
+    "the members that do not log this, move their member/ away, and start them with "
+    "--initial-cluster-state existing. If it has, discard this member's data: move its "
+    "member/ away and replace it";
+
+bool is_newer(const LogId& log, const LogId& other) {
+  return std::tie(log.term, log.index) > std::tie(other.term, other.index);
+}
+
 BootstrapStep wait_because(std::string reason) {
   return {BootstrapStep::Kind::wait, std::move(reason)};
 }
 
 std::string described(const config::InitialMember& member) {
-  return "member " + member.name + " at " + member.peer_address;
+  return (member.name.empty() ? "the member" : "member " + member.name) + " at " +
+         member.peer_address;
 }
 
 BootstrapStep step_of_new_cluster(const config::InitialCluster& initial, std::size_t self,
@@ -43,6 +55,9 @@ BootstrapStep step_of_new_cluster(const config::InitialCluster& initial, std::si
 BootstrapStep step_of_conversion(const config::InitialCluster& initial, std::size_t self,
                                  const Replies& replies) {
   const std::uint64_t group = candidacy_of(initial).group;
+  const LogId origin = announced_origin(initial, replies);
+  if (origin.index && is_newer(initial.etcd->last, origin))
+    return wait_because(outdated_conversion);
   const auto rank = [&](std::size_t i) {
     const LogId& last = replies[i]->candidacy.last;
     return std::tie(last.term.value, last.index.value, initial.members[i].peer_address);
@@ -52,10 +67,16 @@ BootstrapStep step_of_conversion(const config::InitialCluster& initial, std::siz
   std::optional<std::size_t> newest;
   for (std::size_t i = 0; i < replies.size(); ++i) {
     const std::optional<wire::ProbeReply>& reply = replies[i];
-    if (reply && reply->cluster.value != 0) {
+    if (reply && reply->cluster == initial.etcd->cluster) {
       return wait_because(described(initial.members[i]) +
                           " has converted etcd's data; waiting to be joined to it. If this node "
-                          "was an Aspen member before and lost its data, replace it");
+                          "was an Aspen member before, move member/ away and replace it, or "
+                          "restore the snapshot on every member");
+    }
+    if (reply && reply->cluster.value != 0 && !initial.members[i].name.empty()) {
+      return wait_because(described(initial.members[i]) +
+                          " belongs to another cluster than this member's etcd data: restore the "
+                          "snapshot on every member, or move member/ away and replace this one");
     }
     if (initial.members[i].learner) continue;
     ++voters;
@@ -114,6 +135,33 @@ BootstrapStep next_bootstrap_step(const config::InitialCluster& initial, std::si
   }
   return initial.etcd ? step_of_conversion(initial, self, replies)
                       : step_of_new_cluster(initial, self, replies);
+}
+
+wire::Candidacy origin_announcement(LogId origin) {
+  constexpr std::uint64_t no_candidate = 2;  // the groups of candidates are odd
+  return origin.index ? wire::Candidacy{no_candidate, origin} : wire::Candidacy{};
+}
+
+LogId announced_origin(const config::InitialCluster& initial, const Replies& replies) {
+  ASPEN_ASSERT(initial.etcd.has_value());
+  for (const std::optional<wire::ProbeReply>& reply : replies) {
+    if (!reply || reply->cluster != initial.etcd->cluster) continue;
+    if (reply->candidacy.last.index) return reply->candidacy.last;
+  }
+  return {};
+}
+
+// Safety: release 0.3.0 announces no origin. But its configuration entry is the origin until it has
+// a leader, and for that it needs one of the majority that acknowledged a later write in etcd.
+std::string join_refusal(const config::InitialCluster& initial, const wire::Assign& assign,
+                         LogId origin) {
+  ASPEN_ASSERT(initial.etcd.has_value());
+  if (assign.cluster != initial.etcd->cluster) {
+    return "refusing to join: this member has etcd's data of another cluster. To discard it, move "
+           "member/ away, then remove this member and add it again";
+  }
+  return is_newer(initial.etcd->last, origin.index ? origin : assign.entry) ? outdated_conversion
+                                                                            : "";
 }
 
 }  // namespace aspen

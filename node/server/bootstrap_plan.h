@@ -32,4 +32,14 @@ struct BootstrapStep {
     const config::InitialCluster& initial, std::size_t self,
     const std::vector<std::optional<wire::ProbeReply>>& replies);
 
+// A converted cluster's origin is the end of the etcd log that it began with. Its members announce
+// it in their probe replies, in place of a candidacy. Zero: unknown.
+[[nodiscard]] wire::Candidacy origin_announcement(LogId origin);
+// Precondition of these two: `initial` has an etcd log.
+[[nodiscard]] LogId announced_origin(const config::InitialCluster& initial,
+                                     const std::vector<std::optional<wire::ProbeReply>>& replies);
+// Why the member must not join, and the way out. Empty if the cluster has all that it acknowledged.
+[[nodiscard]] std::string join_refusal(const config::InitialCluster& initial,
+                                       const wire::Assign& assign, LogId origin);
+
 }  // namespace aspen

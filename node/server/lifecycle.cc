@@ -40,7 +40,7 @@ void notify_systemd(std::string_view state) {
 }
 
 Ending watch_node(Assembly& assembly, LogSink& log, const sigset_t& stop_signals,
-                  WhenRemoved when_removed) {
+                  bool ends_when_removed) {
   for (bool announced = false;;) {
     const int signal_number =
         ::sigtimedwait(&stop_signals, nullptr, announced ? &running_poll : &starting_poll);
@@ -55,7 +55,7 @@ Ending watch_node(Assembly& assembly, LogSink& log, const sigset_t& stop_signals
       log.info("node", "ready to serve client requests");
       notify_systemd("READY=1");
     }
-    if (when_removed == WhenRemoved::exit && !assembly.ready() && assembly.removed()) {
+    if (ends_when_removed && !assembly.ready() && assembly.removed()) {
       log.warn("node", "the member has been permanently removed from the cluster");
       return {};
     }
@@ -77,18 +77,22 @@ std::unique_ptr<LogSink> log_sink_of(const config::NodeConfig& config) {
 }
 
 Ending run_node(const config::NodeConfig& config, LogSink& log, const sigset_t& stop_signals,
-                WhenRemoved when_removed) {
-  Assembly assembly(config, log);
+                SwitchHooks* hooks) {
+  Assembly assembly(config, log, hooks);
   if (const auto failure = assembly.start()) {
     log.error("node", failure->text);
     assembly.stop();
     return {failure->exit_status};
   }
   log.info("node", "running", {{"version", std::string(version)}, {"data_dir", config.data_dir}});
-  const Ending ending = watch_node(assembly, log, stop_signals, when_removed);
+  const Ending ending = watch_node(assembly, log, stop_signals, hooks != nullptr);
   assembly.stop();
   if (!ending.chosen_to_convert) log.info("node", "stopped");
   return ending;
+}
+
+std::unique_ptr<StartFailure> check_node(const config::NodeConfig& config, LogSink& log) {
+  return Assembly(config, log).check();
 }
 
 }  // namespace aspen

@@ -5,11 +5,11 @@
 
 #include <signal.h>
 
-#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "node/base/start_failure.h"
 #include "node/port/log.h"
 #include "node/server/config/config.h"
 
@@ -18,7 +18,7 @@ namespace aspen {
 [[nodiscard]] std::vector<std::string> environment_variables();
 [[nodiscard]] std::unique_ptr<LogSink> log_sink_of(const config::NodeConfig& config);
 
-enum class WhenRemoved : std::uint8_t { stay, exit };
+class SwitchHooks;
 
 struct Ending {
   int exit_status = 0;
@@ -26,8 +26,13 @@ struct Ending {
 };
 
 // Starts the node and stops it at one of the signals. When it first is ready, it logs "ready to
-// serve client requests" and notifies systemd.
+// serve client requests" and notifies systemd. With `hooks` it stands in for etcd, and like etcd it
+// ends when it is removed from its cluster.
 [[nodiscard]] Ending run_node(const config::NodeConfig& config, LogSink& log,
-                              const sigset_t& stop_signals, WhenRemoved when_removed);
+                              const sigset_t& stop_signals, SwitchHooks* hooks = nullptr);
+
+// See Assembly::check().
+[[nodiscard]] std::unique_ptr<StartFailure> check_node(const config::NodeConfig& config,
+                                                       LogSink& log);
 
 }  // namespace aspen

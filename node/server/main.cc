@@ -18,5 +18,5 @@ int main(int argc, char** argv) {
   }
   const std::unique_ptr<aspen::LogSink> log = aspen::log_sink_of(*line.config);
   for (const std::string& warning : line.warnings) log->warn("node", warning);
-  return aspen::run_node(*line.config, *log, signals, aspen::WhenRemoved::stay).exit_status;
+  return aspen::run_node(*line.config, *log, signals).exit_status;
 }

@@ -231,11 +231,11 @@ class Scenario:
         """Restores kubeadm's copy of the live directory: first alone, then over the newer data."""
         node = self.nodes[2]
         copy = f"cp -r {HOME}/tmp/kubeadm-backup-etcd-*/etcd/. {DATA}"
-        self.while_stopped(node, f"mv {DATA}/aspen {DATA}/original; {copy}")
+        self.while_stopped(node, f"mv {DATA}/member {DATA}/original; {copy}")
         wait_for("the member refuses the copy alone",
                  lambda: "is a copy of a running member" in node.log())
         self.write_objects()
-        self.while_stopped(node, f"rm -r {DATA}/aspen; mv {DATA}/original {DATA}/aspen; {copy}")
+        self.while_stopped(node, f"rm -r {DATA}/member; mv {DATA}/original {DATA}/member; {copy}")
         wait_for("the member runs on its newer data", lambda: node.runs(TAGS[1]))
         check("ignoring an older copy" in node.log(), "the log names the copy")
         self.check_objects(self.nodes)

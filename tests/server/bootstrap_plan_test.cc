@@ -78,5 +78,20 @@ TEST(BootstrapPlan, AConversionNeedsAMajorityOfLogsAndNoCluster) {
   EXPECT_EQ(all.acting(), "");
 }
 
+TEST(BootstrapPlan, AMemberJoinsOnlyAConversionThatHasItsLog) {
+  Candidates all;
+  all.answer_with_etcd_log(0, 3, 10);
+  const LogId older{Term(2), Index(99)};
+  wire::Assign assign{ClusterId(7), {}, {}, true, older};
+  EXPECT_NE(join_refusal(all.initial, assign, {}), "");
+  assign.entry = {Term(3), Index(10)};
+  EXPECT_EQ(join_refusal(all.initial, assign, {}), "");
+  // Entries that the converted cluster has logged itself prove nothing.
+  all.replies[1] = {ClusterId(7), {}, "a", {}, origin_announcement(older)};
+  EXPECT_NE(join_refusal(all.initial, assign, announced_origin(all.initial, all.replies)), "");
+  assign.cluster = ClusterId(8);
+  EXPECT_NE(join_refusal(all.initial, assign, {}), "");
+}
+
 }  // namespace
 }  // namespace aspen

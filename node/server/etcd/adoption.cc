@@ -1,10 +1,16 @@
 #include "node/server/etcd/adoption.h"
 
-#include <algorithm>
+#include <cerrno>
+#include <sstream>
 #include <utility>
+#include <vector>
 
-#include "node/base/written_address.h"
-#include "node/storage/data_directory/data_directory.h"
+#include "node/base/assert.h"
+#include "node/net/tls/self_signed.h"
+#include "node/server/bootstrap_plan.h"
+#include "node/server/etcd/fence.h"
+#include "node/storage/data_directory/etcd_layout.h"
+#include "node/storage/data_directory/file_identity_store.h"
 #include "node/storage/data_directory/founding.h"
 #include "node/storage/data_directory/recover.h"
 #include "node/storage/data_directory/small_file.h"
@@ -14,122 +20,167 @@ namespace aspen::etcd {
 
 namespace {
 
-std::string origin_of(const etcd_files::EtcdDirectory& etcd) {
-  return "cluster " + to_hex(etcd.cluster_id) + " term " + std::to_string(etcd.last.term.value) +
-         " index " + std::to_string(etcd.last.index.value) + "\n";
-}
+constexpr const char* origin_file = "/origin";  // "TERM INDEX"
 
-// Empty if it has none that Aspen can dial.
-std::string peer_address_of(const etcd_files::EtcdMember& member) {
-  for (const std::string& url : member.peer_urls) {
-    if (const Result<WrittenAddress> address = parse_written_address(url)) return address->text();
-  }
-  return {};
+bool crosses_volumes(const Result<void>& renamed) {
+  return !renamed && (renamed.error().detail == EXDEV || renamed.error().detail == EBUSY);
 }
 
 }  // namespace
 
-Adoption::Adoption(const Ports& ports, const EtcdSettings& settings, const std::string& directory)
+Adoption::Adoption(const Ports& ports, const EtcdSettings& settings)
     : ports_(ports),
       settings_(settings),
       paths_{settings.node.data_dir, settings.wal_dir},
-      config_(settings.node) {
-  config_.data_dir = directory;
+      config_(settings.node) {}
+
+std::unique_ptr<StartFailure> Adoption::failure_of(const Result<void>& result) const {
+  return result ? nullptr : failure("--data-dir " + paths_.data_directory, result.error());
 }
 
-std::string Adoption::origin_file() const {
-  return paths_.data_directory + "/aspen/converted-from";
-}
-
-std::unique_ptr<StartFailure> Adoption::refuse(const std::string& why) const {
-  return std::make_unique<StartFailure>(
-      StartFailure{exit_identity, "--data-dir " + paths_.data_directory + ": " + why});
-}
-
-std::unique_ptr<StartFailure> Adoption::prepare() {
-  FileSystem& files = ports_.files;
-  const Result<Identity> identity =
-      data_directory::FileIdentityStore(files, config_.data_dir).load();
-  // The node's own start reports a damaged identity.
-  if (!identity && identity.error().code != Code::not_found) return nullptr;
-  const bool member = identity && identity->initialised();
-  const auto names = files.list(config_.data_dir).value_or(std::vector<std::string>());
-  const auto has = [&names](const char* name) { return std::ranges::count(names, name) > 0; };
-  const bool used = member || has(data_directory::recovering_file) ||
-                    data_directory::was_removed(files, config_.data_dir);
-  const bool has_etcd = etcd_files::has_etcd_data(files, paths_);
-  if (!used) return has_etcd ? prepare_conversion() : nullptr;
-  if (has_etcd) {
-    if (auto failed = check_etcd_unchanged()) return failed;
+std::unique_ptr<StartFailure> Adoption::open() {
+  if (auto failed = arrange()) return failed;
+  if (found_.root != paths_.data_directory) {
+    Generations& generations = generations_.emplace(ports_.files, ports_.log, found_.root);
+    if (auto failed = generations.open(paths_.data_directory)) {
+      generations_.reset();
+      return failed;
+    }
+    config_.data_dir = generations.directory();
+    discard_staging();
+  }
+  config_.initial_cluster = found_.initial;
+  if (auto failed = create_self_signed()) return failed;
+  if (found_.etcd) {
+    const etcd_files::EtcdDirectory& etcd = *found_.etcd;
+    ports_.log.info("node", "found etcd's data",
+                    {{"members", std::uint64_t{etcd.members.size()}},
+                     {"term", etcd.last.term},
+                     {"index", etcd.last.index}});
+    return failure_of(
+        data_directory::write_small_file(ports_.files, found_.root + note_file, note_of(etcd)));
+  }
+  if (!found_.used) return nullptr;
+  std::istringstream stored(
+      data_directory::read_small_file(ports_.files, found_.root + origin_file).value_or(""));
+  if (LogId id; stored >> id.term.value >> id.index.value) origin_ = id;
+  if (found_.removed) {
+    ports_.log.warn("node", "the member has been permanently removed from the cluster");
   }
   return settings_.force_new_cluster ? force_new_cluster() : nullptr;
 }
 
-// Otherwise two histories lie side by side, and only a person knows which one counts.
-std::unique_ptr<StartFailure> Adoption::check_etcd_unchanged() {
-  const Result<etcd_files::EtcdDirectory> found = etcd_files::inspect(ports_.files, paths_);
-  const Result<std::string> origin = data_directory::read_small_file(ports_.files, origin_file());
-  if (!found && origin && found.error().code != Code::unavailable) {
-    ports_.log.warn("node", "etcd's files are unreadable; they were converted and are not needed",
-                    {{"error", found.error()}});
-    return nullptr;
+std::unique_ptr<StartFailure> Adoption::arrange() {
+  const std::string& directory = paths_.data_directory;
+  std::vector<std::unique_ptr<FileLock>> locks;
+  for (const char* root : {"", data_directory::legacy_etcd_root, data_directory::etcd_root}) {
+    const std::string path = (directory + root).append("/").append(data_directory::lock_file);
+    if (!path_exists(path)) continue;
+    Result<std::unique_ptr<FileLock>> locked = ports_.files.lock(path);
+    if (!locked) return lock_failure(directory, locked.error());
+    locks.push_back(std::move(*locked));
   }
-  if (!found) return failure("--data-dir " + paths_.data_directory, found.error());
-  if (origin && *origin == origin_of(*found)) return nullptr;
-  return refuse(
-      "etcd has run on this directory since Aspen did, so member/ and aspen/ have different "
-      "histories: on every member, move aspen/ away to convert etcd's data again, or move member/ "
-      "away to keep Aspen's");
+  if (!is_fenced(ports_.files, paths_) && path_exists(paths_.backend())) {
+    Result<std::unique_ptr<FileLock>> locked = etcd_files::lock_backend(ports_.files, paths_);
+    if (!locked) return failure("--data-dir " + directory + ": member/snap/db", locked.error());
+    etcd_lock_ = std::move(*locked);
+  }
+  auto surveyed = survey(ports_.files, paths_, settings_);
+  if (!surveyed) return std::make_unique<StartFailure>(surveyed.error());
+  found_ = std::move(*surveyed);
+  // Safety: the fence comes first. Release 0.3.0 would convert again if it missed its root.
+  const Result<void> fenced = found_.used ? fence() : Result<void>();
+  return failure_of(fenced ? move_roots() : fenced);
 }
 
-std::unique_ptr<StartFailure> Adoption::prepare_conversion() {
-  if (config_.data_dir == paths_.data_directory) {
-    return refuse("it has both etcd's member/ and the files of aspen-node: move one of them away");
-  }
-  Result<etcd_files::EtcdDirectory> found = etcd_files::inspect(ports_.files, paths_);
-  if (!found) return failure("--data-dir " + paths_.data_directory, found.error());
-  etcd_ = std::move(*found);
-  if (settings_.force_new_cluster) {
-    std::erase_if(etcd_.members, [this](const auto& other) { return other.id != etcd_.member_id; });
-  }
-  config::InitialCluster& initial = config_.initial_cluster;
-  initial = {.etcd = config::InitialCluster::EtcdLog{ClusterId(etcd_.cluster_id), etcd_.last}};
-  bool listed = false;
-  for (const etcd_files::EtcdMember& member : etcd_.members) {
-    const bool self = member.id == etcd_.member_id;
-    listed = listed || self;
-    if (peer_address_of(member).empty()) {
-      return refuse("etcd member " + to_hex(member.id) + " has no http or https peer URL");
+Result<void> Adoption::move_roots() {
+  FileSystem& files = ports_.files;
+  const std::string& directory = paths_.data_directory;
+  const std::string inner = directory + data_directory::etcd_root;
+  const auto move = [&](const std::string& from, const std::string& to) {
+    return files.create_directory(directory + "/member")
+        .and_then([&] { return files.rename(from, to); })
+        .and_then([&] { return files.sync_directory(directory + "/member"); })
+        .and_then([&] { return files.sync_directory(directory); });
+  };
+  for (const std::string& root : found_.superseded) {
+    std::string aside = unused_path(inner + "-superseded");
+    Result<void> moved = move(root, aside);
+    if (crosses_volumes(moved)) {
+      aside = unused_path(root + "-superseded");
+      moved = move(root, aside);
     }
-    // The node finds itself by name, which etcd does not keep unique.
-    const std::string other = member.name == config_.name ? to_hex(member.id) : member.name;
-    initial.members.push_back(
-        {self ? config_.name : other, peer_address_of(member), member.learner});
+    if (!moved) return moved;
+    ports_.log.warn("node", "ignoring an older copy of this member's data; it can be deleted",
+                    {{"directory", aside}});
   }
-  if (!listed) {
-    return refuse(
-        "this member was removed from its etcd cluster: move member/ away, and add it again");
+  if (found_.root == inner || found_.root == directory) return {};
+  const Result<void> moved = move(found_.root, inner);
+  if (crosses_volumes(moved)) {
+    ports_.log.warn("node", "Aspen's data stays outside member/, which is on another volume",
+                    {{"directory", found_.root}});
+    return {};
   }
-  const Result<void> noted =
-      data_directory::write_small_file(ports_.files, origin_file(), origin_of(etcd_));
-  if (!noted) return failure(origin_file(), noted.error());
-  ports_.log.info("node", "found etcd's data",
-                  {{"members", std::uint64_t{etcd_.members.size()}},
-                   {"term", etcd_.last.term},
-                   {"index", etcd_.last.index}});
-  return etcd_.members.size() == 1 ? convert() : nullptr;
+  if (!moved) return moved;
+  ports_.log.warn("node", "moved Aspen's data into member/; deleting member/ wipes this member",
+                  {{"directory", inner}});
+  found_.root = inner;
+  return {};
 }
 
-std::unique_ptr<StartFailure> Adoption::convert() {
-  etcd_files::ConvertRequest request{paths_, config_.data_dir, {}};
-  for (const etcd_files::EtcdMember& old : etcd_.members) {
+std::unique_ptr<StartFailure> Adoption::create_self_signed() {
+  // Clients may trust the certificate that release 0.3.0 made.
+  const std::string legacy = found_.root + "/self-signed/client";
+  for (const SelfSigned& pair : settings_.self_signed) {
+    const std::string folder = pair.cert_file.substr(0, pair.cert_file.rfind('/'));
+    const Result<void> made = ports_.files.create_directory(folder).and_then([&] {
+      if (folder.ends_with("/client")) {
+        ASPEN_MAYBE(ports_.files.rename(legacy + ".crt", pair.cert_file).has_value());
+        ASPEN_MAYBE(ports_.files.rename(legacy + ".key", pair.key_file).has_value());
+      }
+      return net::tls::ensure_self_signed(pair.cert_file, pair.key_file, pair.hosts,
+                                          settings_.self_signed_years);
+    });
+    if (!made) return failure(pair.cert_file, made.error());
+  }
+  return nullptr;
+}
+
+void Adoption::close() {
+  if (!generations_) return;
+  discard_staging();
+  generations_->close();
+}
+
+// Safety: no node runs on the staging folder, and etcd's files have all that is in it.
+void Adoption::discard_staging() {
+  data_directory::clear_folder(ports_.files, staging());
+  ASPEN_MAYBE(ports_.files.remove_directory(staging()).has_value());
+}
+
+bool Adoption::convert() {
+  std::unique_lock lock(mutex_);
+  if (admitted_) return true;
+  converting_ = true;
+  lock.unlock();
+  conversion_failure_ = stage();
+  lock.lock();
+  converting_ = false;
+  return conversion_failure_ == nullptr;
+}
+
+std::unique_ptr<StartFailure> Adoption::stage() {
+  ASPEN_ASSERT(found_.etcd.has_value());
+  const etcd_files::EtcdDirectory& etcd = *found_.etcd;
+  etcd_files::ConvertRequest request{paths_, staging(), {}};
+  for (const etcd_files::EtcdMember& old : etcd.members) {
     // Others are unbound: each gets its place and the data when it answers at its address.
     Member member{{NodeId(old.id), {}},
                   old.learner ? Role::learner : Role::voter,
                   {},
                   peer_address_of(old),
                   {}};
-    if (old.id != etcd_.member_id) {
+    if (old.id != etcd.member_id) {
       request.others.push_back(std::move(member));
       continue;
     }
@@ -138,31 +189,79 @@ std::unique_ptr<StartFailure> Adoption::convert() {
     member.client_addresses = {config_.advertise_client};
     request.member = std::move(member);
   }
-  // Safety: the node has no cluster, so it has no data. Without an identity, the directory is what
-  // an interrupted conversion left, or it is a damaged member's, which convert() refuses.
-  const Result<Identity> identity =
-      data_directory::FileIdentityStore(ports_.files, config_.data_dir).load();
-  if (identity && identity->initialised()) return nullptr;
-  if (identity) data_directory::clear_folder(ports_.files, config_.data_dir);
   ports_.log.info("node", "converting etcd's data; its files stay unchanged");
   if (const Result<void> done = etcd_files::convert(ports_.files, ports_.entropy, request); !done) {
     return failure("--data-dir " + paths_.data_directory + ": cannot convert etcd's data",
                    done.error());
   }
   ports_.log.info("node", "converted etcd's data");
-  return nullptr;
+  return settings_.force_new_cluster ? recover(staging(), ClusterId(etcd.cluster_id)) : nullptr;
+}
+
+std::unique_ptr<StartFailure> Adoption::install() {
+  ASPEN_ASSERT(found_.etcd.has_value() && generations_.has_value());
+  if (conversion_failure_) return std::move(conversion_failure_);
+  // Safety: a node without a cluster has no data, so its directory can be replaced.
+  const Result<Identity> identity =
+      data_directory::FileIdentityStore(ports_.files, config_.data_dir).load();
+  if (!identity) return failure(config_.data_dir + ": identity file", identity.error());
+  if (identity->initialised() || std::exchange(admitted_, false)) return nullptr;
+  if (auto failed = failure_of(generations_->replace_by(staging()))) return failed;
+  config_.data_dir = generations_->directory();
+  origin_ = found_.etcd->last;
+  return failure_of(fence());
+}
+
+void Adoption::probed(LogId announced) {
+  const std::lock_guard lock(mutex_);
+  if (!admitted_) origin_ = announced;
+}
+
+LogId Adoption::origin() const {
+  const std::lock_guard lock(mutex_);
+  return origin_.value_or(LogId{});
+}
+
+bool Adoption::admits(const wire::Assign& assign) {
+  const std::lock_guard lock(mutex_);
+  if (admitted_) return true;
+  if (!origin_ || converting_ || settings_.force_new_cluster) return false;
+  const std::string refusal = join_refusal(found_.initial, assign, *origin_);
+  admitted_ = refusal.empty();
+  if (!admitted_ && std::exchange(refusal_, refusal) != refusal) ports_.log.error("init", refusal);
+  return admitted_;
+}
+
+// Only once: a member/ that is swapped in under a running node is for the next start.
+Result<void> Adoption::fence() {
+  if (fenced_) return {};
+  Result<void> done = fence_directory(ports_.files, paths_, found_.root);
+  if (const LogId id = origin(); done && id.index) {
+    done = data_directory::write_small_file(
+        ports_.files, found_.root + origin_file,
+        std::to_string(id.term.value) + " " + std::to_string(id.index.value) + "\n");
+  }
+  if (!done) return done;
+  fenced_ = true;
+  if (generations_) discard_staging();
+  if (std::exchange(etcd_lock_, nullptr) != nullptr) {
+    ports_.log.info("node", "etcd cannot start on this directory; moved its files to before-aspen/",
+                    {{"snap", paths_.snap()}, {"wal", paths_.wal()}});
+  }
+  return {};
 }
 
 std::unique_ptr<StartFailure> Adoption::force_new_cluster() {
-  const std::string flag = "--force-new-cluster";
   const auto remains = data_directory::look_at_remains(ports_.files, config_.data_dir);
-  if (!remains) return failure(flag, remains.error());
-  const auto names = ports_.files.list(config_.data_dir).value_or(std::vector<std::string>());
-  const bool interrupted = std::ranges::count(names, data_directory::recovering_file) > 0;
+  if (!remains) return failure("--force-new-cluster", remains.error());
+  const bool interrupted = path_exists(config_.data_dir + "/" + data_directory::recovering_file);
   if (remains->members.members.size() == 1 && !interrupted) return nullptr;
-  const auto done = data_directory::recover(ports_.files, ports_.entropy,
-                                            {config_.data_dir, remains->cluster, {}});
-  if (!done) return failure(flag, done.error());
+  return recover(config_.data_dir, remains->cluster);
+}
+
+std::unique_ptr<StartFailure> Adoption::recover(const std::string& directory, ClusterId of) {
+  const auto done = data_directory::recover(ports_.files, ports_.entropy, {directory, of, {}});
+  if (!done) return failure("--force-new-cluster", done.error());
   ports_.log.warn(
       "node",
       "this member is a new cluster of one; remove --force-new-cluster before you add members",

@@ -32,7 +32,7 @@ constexpr std::string_view obsolete = "etcd ignores it too";
 constexpr Flag flag_table[] = {
     {"name", text, "default", honoured, "Name of this member; it may change at a restart"},
     {"data-dir", text, "", honoured,
-     "Data directory, by default NAME.etcd; Aspen's files are in aspen/ below it"},
+     "Data directory, by default NAME.etcd; Aspen's files are in member/aspen/ below it"},
     {"wal-dir", text, "", honoured,
      "Where etcd's WAL is read for the conversion; Aspen's log is in the data directory"},
     {"config-file", text, "", honoured,
@@ -236,10 +236,12 @@ const Flag* find_flag(std::string_view name) {
 
 std::string help_text() {
   std::string page =
-      "Usage: aspen-etcd [FLAG...] | --config-file FILE | --version\n\n"
+      "Usage: aspen-etcd [--check] [FLAG... | --config-file FILE] | --version\n\n"
       "Runs an Aspen node with etcd's flags, ETCD_* variables or configuration file, also on "
       "etcd's\n"
-      "data directory. ASPEN_* variables set what only Aspen has (see aspen-node --help).\n";
+      "data directory. ASPEN_* variables set what only Aspen has (see aspen-node --help).\n\n"
+      "--check tries the flags, certificates and data directory, also while etcd runs. It says\n"
+      "what a start would do, and changes nothing.\n";
   for (const HelpSection& section : help_sections) {
     page.append("\n").append(section.title).append(". ").append(section.explanation).append("\n");
     for (const Flag& flag : flag_table) {

@@ -7,13 +7,13 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <string_view>
 #include <vector>
 
 #include "node/base/assert.h"
 #include "node/net/tcp/file.h"
-#include "node/storage/data_directory/layout.h"
+#include "node/storage/data_directory/etcd_layout.h"
+#include "node/storage/data_directory/founding.h"
 #include "node/storage/data_directory/small_file.h"
 
 namespace aspen::etcd {
@@ -23,12 +23,7 @@ namespace {
 // The marker's modification time: any write changes it. An even second suits every file system.
 constexpr timespec marker_time{1'000'000'000, 0};
 
-// 0 if it is no number.
-std::uint64_t generation_of(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
-  return error == std::errc() && end == text.end() ? number : 0;
-}
+using data_directory::generation_of;
 
 std::string marker_line(std::uint64_t generation, const struct stat& file) {
   return std::to_string(generation) + " " + std::to_string(file.st_ino) + "\n";
@@ -36,58 +31,51 @@ std::string marker_line(std::uint64_t generation, const struct stat& file) {
 
 }  // namespace
 
-std::string Generations::directory() const {
-  return generation_ == 0 ? data_dir_ : root_ + "/" + std::to_string(generation_);
+std::unique_ptr<StartFailure> lock_failure(const std::string& data_dir, const Error& error) {
+  const std::string why =
+      error.code == Code::unavailable
+          ? " is in use by another process: stop that process"
+          : ": expected a directory that this user can write: " + text_of(error);
+  return std::make_unique<StartFailure>(StartFailure{exit_usage, "--data-dir " + data_dir + why});
 }
 
-std::unique_ptr<StartFailure> Generations::open() {
-  const std::string flag = "--data-dir " + data_dir_;
-  const auto names = files_.list(data_dir_).value_or(std::vector<std::string>());
-  if (std::ranges::count(names, data_directory::identity_file) > 0) return nullptr;
-  if (const Result<void> made = files_.create_directory(root_); !made) {
-    return std::make_unique<StartFailure>(StartFailure{
-        exit_usage,
-        flag + ": expected a directory that this user can write: " + text_of(made.error())});
-  }
-  Result<std::unique_ptr<FileLock>> locked = files_.lock(root_ + "/" + data_directory::lock_file);
-  if (!locked && locked.error().code == Code::unavailable) {
-    return std::make_unique<StartFailure>(
-        StartFailure{exit_usage, flag + " is in use by another process: stop that process"});
-  }
-  if (!locked) return failure(flag, locked.error());
+std::unique_ptr<StartFailure> Generations::open(const std::string& data_dir) {
+  const std::string flag = "--data-dir " + data_dir;
+  Result<std::unique_ptr<FileLock>> locked = files_.create_directory(root_).and_then(
+      [this] { return files_.lock(root_ + "/" + data_directory::lock_file); });
+  if (!locked) return lock_failure(data_dir, locked.error());
   lock_ = std::move(*locked);
   const Result<std::vector<std::string>> folders = files_.list_directories(root_);
   if (!folders) return failure(flag, folders.error());
   for (const std::string& name : *folders) generation_ = std::max(generation_, generation_of(name));
-  if (is_live_copy()) {
-    return std::make_unique<StartFailure>(StartFailure{
-        exit_identity,
-        flag +
-            " is a copy of a running member's directory, so it may be inconsistent and lack "
-            "acknowledged writes: put the original back, replace this member, or restore a "
-            "snapshot. If the member was not running when it was copied, delete " +
-            marker()});
-  }
   for (const std::string& name : *folders) {
     if (generation_of(name) == 0 || generation_of(name) == generation_) continue;
     log_.warn("node", "ignoring an older copy of this member's data; it can be deleted",
               {{"directory", root_ + "/" + name}});
   }
-  const Result<void> begun = advance().and_then([this] { return write_marker(); });
+  const Result<void> begun = advance(directory()).and_then([this] { return write_marker(); });
   return begun ? nullptr : failure(flag, begun.error());
 }
 
-bool Generations::is_live_copy() const {
+bool is_live_copy(FileSystem& files, const std::string& root, std::uint64_t generation) {
+  const std::string marker = root + marker_file;
   struct stat file {};
-  if (::stat(marker().c_str(), &file) != 0) return false;
-  const std::string text = data_directory::read_small_file(files_, marker()).value_or("");
+  if (::stat(marker.c_str(), &file) != 0) return false;
+  const std::string text = data_directory::read_small_file(files, marker).value_or("");
   const std::uint64_t marked = generation_of(std::string_view(text).substr(0, text.find(' ')));
-  if (marked != 0 && marked < generation_) return false;
-  return text != marker_line(generation_, file) || file.st_mtim.tv_sec != marker_time.tv_sec;
+  if (marked != 0 && marked < generation) return false;
+  return text != marker_line(generation, file) || file.st_mtim.tv_sec != marker_time.tv_sec;
 }
 
-Result<void> Generations::advance() {
-  const std::string from = directory();
+Result<void> Generations::replace_by(const std::string& folder) {
+  const std::string former = directory();
+  if (Result<void> done = advance(folder); !done) return done;
+  data_directory::clear_folder(files_, former);
+  ASPEN_MAYBE(files_.remove_directory(former).has_value());
+  return write_marker();
+}
+
+Result<void> Generations::advance(const std::string& from) {
   const std::string to = root_ + "/" + std::to_string(generation_ + 1);
   if (Result<void> done = generation_ == 0 ? files_.create_directory(to) : files_.rename(from, to);
       !done) {
@@ -121,8 +109,8 @@ Result<void> Generations::write_marker() {
 }
 
 void Generations::close() {
-  if (generation_ == 0) return;
-  const Result<void> closed = advance().and_then([this] { return files_.remove(marker()); });
+  const Result<void> closed =
+      advance(directory()).and_then([this] { return files_.remove(marker()); });
   if (!closed) log_.warn("node", "cannot mark the data as closed", {{"error", closed.error()}});
 }
 

@@ -1,4 +1,4 @@
-// Where aspen-etcd keeps a node's data: DATA-DIR/aspen/N, beside etcd's member/.
+// Where aspen-etcd keeps a node's data: DATA-DIR/member/aspen/N.
 //
 // kubeadm copies the data directory of a running member file by file, and copies it back over the
 // directory if an upgrade fails. Such a copy is inconsistent, and has forgotten votes and entries.
@@ -21,30 +21,37 @@
 
 namespace aspen::etcd {
 
+inline constexpr const char* marker_file = "/0-running";
+
+// `generation`: the highest one in `root`.
+[[nodiscard]] bool is_live_copy(FileSystem& files, const std::string& root,
+                                std::uint64_t generation);
+// Of a LOCK file below `data_dir` that cannot be created or locked.
+[[nodiscard]] std::unique_ptr<StartFailure> lock_failure(const std::string& data_dir,
+                                                         const Error& error);
+
 class Generations {
  public:
-  Generations(FileSystem& files, LogSink& log, std::string data_dir)
-      : files_(files), log_(log), data_dir_(std::move(data_dir)), root_(data_dir_ + "/aspen") {}
+  Generations(FileSystem& files, LogSink& log, std::string root)
+      : files_(files), log_(log), root_(std::move(root)) {}
 
-  // Locks the directory and begins a generation. A data directory of aspen-node is used as it is.
-  [[nodiscard]] std::unique_ptr<StartFailure> open();
+  // Locks the root and begins a generation; a precondition of the rest. `data_dir` is for errors.
+  [[nodiscard]] std::unique_ptr<StartFailure> open(const std::string& data_dir);
+  // Makes a folder in the root the next generation, and deletes the current one.
+  [[nodiscard]] Result<void> replace_by(const std::string& folder);
   // After the node has stopped.
   void close();
 
-  // The node's data directory. Precondition: open.
-  [[nodiscard]] std::string directory() const;
-  // For files that belong to no generation.
-  [[nodiscard]] const std::string& root() const noexcept { return root_; }
+  // The node's data directory.
+  [[nodiscard]] std::string directory() const { return root_ + "/" + std::to_string(generation_); }
 
  private:
-  [[nodiscard]] std::string marker() const { return root_ + "/0-running"; }
-  [[nodiscard]] bool is_live_copy() const;
-  [[nodiscard]] Result<void> advance();
+  [[nodiscard]] std::string marker() const { return root_ + marker_file; }
+  [[nodiscard]] Result<void> advance(const std::string& from);
   [[nodiscard]] Result<void> write_marker();
 
   FileSystem& files_;
   LogSink& log_;
-  const std::string data_dir_;
   const std::string root_;
   std::unique_ptr<FileLock> lock_;
   std::uint64_t generation_ = 0;  // 0: there are none

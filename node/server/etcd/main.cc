@@ -8,12 +8,11 @@
 #include <system_error>
 #include <vector>
 
-#include "node/net/tls/self_signed.h"
 #include "node/platform/posix/entropy.h"
 #include "node/platform/posix/file_system.h"
 #include "node/platform/posix/stop_signals.h"
 #include "node/server/etcd/adoption.h"
-#include "node/server/etcd/generations.h"
+#include "node/server/etcd/check.h"
 #include "node/server/lifecycle.h"
 
 namespace aspen::etcd {
@@ -33,38 +32,52 @@ bool redirect_log(const std::string& output) {
   return file >= 0 && ::dup2(file, STDERR_FILENO) >= 0;
 }
 
-std::unique_ptr<StartFailure> create_self_signed(FileSystem& files, const EtcdSettings& settings) {
-  for (const SelfSigned& pair : settings.self_signed) {
-    const Result<void> made =
-        files.create_directory(pair.cert_file.substr(0, pair.cert_file.rfind('/'))).and_then([&] {
-          return net::tls::ensure_self_signed(pair.cert_file, pair.key_file, pair.hosts,
-                                              settings.self_signed_years);
-        });
-    if (!made) return failure(pair.cert_file, made.error());
+// Adds the line of etcd that Bitnami's start script waits for.
+class EtcdLogLines final : public LogSink {
+ public:
+  explicit EtcdLogLines(LogSink& log) : log_(log) {}
+  void write(LogLevel level, std::string_view component, std::string_view message,
+             std::initializer_list<LogField> fields) override {
+    log_.write(level, component, message, fields);
+    if (message != "connected to a member") return;
+    log_.write(level, component, "established TCP streaming connection with remote peer", fields);
   }
-  return nullptr;
-}
 
-int run(const EtcdSettings& settings, LogSink& log, const sigset_t& signals) {
-  const auto report = [&log](const StartFailure& failed) {
-    log.error("node", failed.text);
-    return failed.exit_status;
-  };
+ private:
+  LogSink& log_;
+};
+
+int run(const EtcdSettings& settings, LogSink& sink, const sigset_t& signals) {
+  EtcdLogLines log(sink);
   platform::posix::PosixFileSystem files;
   platform::posix::PosixEntropy entropy;
-  Generations generations(files, log, settings.node.data_dir);
-  if (const auto failed = generations.open()) return report(*failed);
-  Adoption adoption({files, entropy, log}, settings, generations.directory());
-  std::unique_ptr<StartFailure> failed = create_self_signed(files, settings);
-  if (!failed) failed = adoption.prepare();
+  Adoption adoption({files, entropy, log}, settings);
+  std::unique_ptr<StartFailure> failed = adoption.open();
   Ending ending;
   while (!failed) {
-    ending = run_node(adoption.config(), log, signals, WhenRemoved::exit);
+    ending = run_node(adoption.config(), log, signals, &adoption);
     if (!ending.chosen_to_convert) break;
-    failed = adoption.convert();
+    failed = adoption.install();
   }
-  generations.close();
-  return failed ? report(*failed) : ending.exit_status;
+  adoption.close();
+  if (failed) log.error("node", failed->text);
+  return failed ? failed->exit_status : ending.exit_status;
+}
+
+int run_check(const EtcdSettings& settings, const sigset_t& signals) {
+  ::pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+  config::NodeConfig terminal;
+  terminal.name = settings.node.name;
+  terminal.log_level = "warn";
+  const std::unique_ptr<LogSink> log = log_sink_of(terminal);
+  for (const std::string& note : settings.notes) log->warn("config", note);
+  const auto report = check_start(settings, *log);
+  if (!report) {
+    std::fputs(("aspen-etcd: a start would fail: " + report.error().text + "\n").c_str(), stderr);
+    return report.error().exit_status;
+  }
+  const bool printed = std::fputs(report->c_str(), stdout) >= 0 && std::fflush(stdout) == 0;
+  return printed ? exit_clean : usage_error("cannot write to standard output");
 }
 
 }  // namespace
@@ -74,7 +87,10 @@ int main(int argc, char** argv) {
   namespace etcd = aspen::etcd;
   const sigset_t signals = aspen::platform::posix::block_stop_signals();
   const std::vector<std::string> environment = aspen::environment_variables();
-  const auto flags = etcd::read_flags({argv + 1, argv + argc}, environment);
+  std::vector<std::string> arguments(argv + 1, argv + argc);
+  // Not in the flag table: it also counts beside --config-file, and has no variable.
+  const bool check = std::erase(arguments, "--check") > 0 || std::erase(arguments, "-check") > 0;
+  const auto flags = etcd::read_flags(arguments, environment);
   if (!flags) return etcd::usage_error(flags.error());
   if (!flags->answer.empty()) {
     std::fputs(flags->answer.c_str(), stdout);
@@ -82,6 +98,7 @@ int main(int argc, char** argv) {
   }
   const auto settings = etcd::settings_of(*flags, environment);
   if (!settings) return etcd::usage_error(settings.error());
+  if (check) return etcd::run_check(*settings, signals);
   if (!etcd::redirect_log(settings->log_output)) {
     const std::string why = std::generic_category().message(errno);
     return etcd::usage_error("--log-outputs '" + settings->log_output + "': " + why);

@@ -167,8 +167,10 @@ class Translation {
 
   // Gives the certificate file.
   std::string offer_self_signed(const std::string& use, const Urls& urls) {
-    const std::string folder = settings_["data-dir"] + "/aspen/self-signed/";
-    const SelfSigned files{folder + use + ".crt", folder + use + ".key", hosts_of(urls)};
+    // Scripts read the client pair at etcd's path. etcd's peer certificate lacks clientAuth.
+    const std::string folder =
+        settings_["data-dir"] + (use == "client" ? "/fixtures/client" : "/fixtures/aspen-peer");
+    const SelfSigned files{folder + "/cert.pem", folder + "/key.pem", hosts_of(urls)};
     settings_.offer(use + "-tls-cert", {files.cert_file, "auto-tls"});
     settings_.offer(use + "-tls-key", {files.key_file, "auto-tls"});
     out_.self_signed.push_back(files);

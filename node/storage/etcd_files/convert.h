@@ -1,6 +1,6 @@
 // Makes an Aspen data directory of the one of a stopped etcd, with etcd's members, cluster id,
 // term and revisions. The whole WAL counts, committed or not, so the caller
-// picks the member with the newest log.
+// picks the member with the newest log, and holds lock_backend().
 //
 // Thread: any; it blocks. etcd's files are only read. An error leaves the target empty, and the
 // next attempt clears what a killed one left.

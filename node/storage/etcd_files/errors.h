@@ -10,10 +10,10 @@ inline constexpr Error running{
 inline constexpr Error no_backend{
     Code::corrupt,
     "etcd's data directory has no member/snap/db: repair this member with etcd, or restore a "
-    "snapshot"};
-inline constexpr Error no_wal{
-    Code::corrupt,
-    "etcd's data directory has no WAL: pass the --wal-dir that etcd had, or restore a snapshot"};
+    "snapshot. To wipe the member, delete both member/ and the --wal-dir"};
+inline constexpr Error no_wal{Code::corrupt,
+                              "etcd's data directory has no WAL: pass the --wal-dir that etcd had, "
+                              "restore a snapshot, or move member/ away and replace this member"};
 inline constexpr Error damaged_backend{
     Code::corrupt,
     "etcd's member/snap/db is damaged or not an etcd database: repair this member with etcd, or "

@@ -6,19 +6,13 @@
 #include <utility>
 #include <vector>
 
+#include "node/kv/request.h"
 #include "node/storage/etcd_files/errors.h"
+#include "node/storage/etcd_files/fields.h"
 #include "node/storage/etcd_files/member_list.h"
 
 namespace aspen::etcd_files {
 namespace {
-
-std::string snap_directory_of(const EtcdPaths& paths) {
-  return paths.data_directory + "/member/snap";
-}
-
-std::string wal_directory_of(const EtcdPaths& paths) {
-  return paths.wal_directory.empty() ? paths.data_directory + "/member/wal" : paths.wal_directory;
-}
 
 std::uint64_t from_big_endian(std::string_view text) {
   std::uint64_t value = 0;
@@ -57,22 +51,12 @@ Result<Backend> newest_backend(FileSystem& files, const std::string& folder, con
   return received;
 }
 
-// bbolt holds an flock on the backend for as long as etcd runs.
-Result<std::unique_ptr<FileLock>> lock_backend(FileSystem& files, const std::string& path) {
-  // lock() would create a missing file.
-  if (const auto file = files.open(path, OpenMode::existing); !file) {
-    return tl::unexpected(file.error().code == Code::not_found ? errors::no_backend : file.error());
-  }
-  auto lock = files.lock(path);
-  if (!lock && lock.error().code == Code::unavailable) return tl::unexpected(errors::running);
-  return lock;
-}
-
 bool has_file_ending(FileSystem& files, const std::string& folder, std::string_view ending) {
   const auto names = files.list(folder);
   if (!names) return names.error().code != Code::not_found;
-  return std::ranges::any_of(*names,
-                             [ending](const std::string& name) { return name.ends_with(ending); });
+  return std::ranges::any_of(*names, [ending](const std::string& name) {
+    return name.ends_with(ending) && name != wal_fence_file;
+  });
 }
 
 }  // namespace
@@ -81,38 +65,65 @@ Error backend_error(const Error& error) noexcept {
   return error.code == Code::corrupt ? errors::damaged_backend : error;
 }
 
+// bbolt holds an flock on the backend for as long as etcd runs.
+Result<std::unique_ptr<FileLock>> lock_backend(FileSystem& files, const EtcdPaths& paths) {
+  auto lock = files.lock(paths.backend());
+  if (!lock && lock.error().code == Code::unavailable) return tl::unexpected(errors::running);
+  return lock;
+}
+
 Result<StoppedMember> open_member(FileSystem& files, const EtcdPaths& paths) {
-  const std::string folder = snap_directory_of(paths);
-  auto lock = lock_backend(files, folder + "/db");
-  if (!lock) return tl::unexpected(lock.error());
-  auto wal = WalReader::open(files, wal_directory_of(paths));
+  const std::string folder = paths.snap();
+  if (const auto file = files.open(paths.backend(), OpenMode::existing); !file) {
+    return tl::unexpected(file.error().code == Code::not_found ? errors::no_backend : file.error());
+  }
+  auto wal = WalReader::open(files, paths.wal());
   if (!wal) return tl::unexpected(wal.error());
   auto backend = newest_backend(files, folder, *wal);
   if (!backend) return tl::unexpected(backend.error());
   // Before 3.6 the stored term may be stale.
   const bool other_term = !backend->storage_version.empty() && backend->term &&
                           wal->term_at(backend->applied).value_or(backend->term) != backend->term;
-  if (!wal->continues(backend->applied) || other_term) return tl::unexpected(errors::mismatch);
-  StoppedMember member{std::move(*lock), folder, std::move(*wal), std::move(*backend)};
+  const bool overtaken = paths.running && backend->applied > wal->last().index;
+  if (!overtaken && (!wal->continues(backend->applied) || other_term)) {
+    return tl::unexpected(errors::mismatch);
+  }
+  // A new cluster that has had no leader is in term 1 too, but it has no snapshot.
+  const bool restored = wal->last().term == Term(1) && !wal->snapshots().empty() &&
+                        wal->snapshots().back() == wal->last();
+  StoppedMember member{folder, std::move(*wal), std::move(*backend)};
   auto members = read_members(files, member);
   if (!members) return tl::unexpected(members.error());
   if (std::ranges::count(*members, member.wal.member_id(), &EtcdMember::id) == 0) {
     return tl::unexpected(errors::not_a_member);
   }
   member.summary = {member.wal.cluster_id(), member.wal.member_id(), member.wal.last(),
-                    std::move(*members)};
+                    std::move(*members), restored};
   return member;
 }
 
 bool has_etcd_data(FileSystem& files, const EtcdPaths& paths) {
-  return has_file_ending(files, wal_directory_of(paths), ".wal") ||
-         has_file_ending(files, snap_directory_of(paths), "db");
+  return has_file_ending(files, paths.wal(), ".wal") || has_file_ending(files, paths.snap(), "db");
 }
 
 Result<EtcdDirectory> inspect(FileSystem& files, const EtcdPaths& paths) {
   auto member = open_member(files, paths);
   if (!member) return tl::unexpected(member.error());
   return std::move(member->summary);
+}
+
+Result<void> verify_backend(FileSystem& files, const EtcdPaths& paths) {
+  const Result<Backend> backend = open_backend(files, paths.backend());
+  if (!backend) return tl::unexpected(backend.error());
+  const snapshot::EtcdBackup& content = backend->content;
+  Result<void> read = content.database().walk("alarm", [](std::string_view key, std::string_view) {
+    const auto alarm = Fields::parse(key);  // {1: member, 2: kind}
+    const bool corrupt = alarm && alarm->number(2) == static_cast<unsigned>(kv::AlarmKind::corrupt);
+    return corrupt ? tl::unexpected(errors::corrupt_alarm) : Result<void>();
+  });
+  if (read) read = content.policy().map([](const auto&) {});
+  if (read) read = content.walk([](const snapshot::Change&) { return Result<void>(); });
+  return read ? read : tl::unexpected(backend_error(read.error()));
 }
 
 }  // namespace aspen::etcd_files

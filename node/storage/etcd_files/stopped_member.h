@@ -1,10 +1,8 @@
-// The files of a stopped etcd member. While this value exists it holds etcd's lock, so an etcd that
-// starts meanwhile waits.
+// The files of a stopped etcd member. The caller keeps etcd away with lock_backend().
 //
 // Owner: the caller. Thread: one; calls block.
 #pragma once
 
-#include <memory>
 #include <string>
 
 #include "node/base/error.h"
@@ -25,7 +23,6 @@ struct Backend {
 };
 
 struct StoppedMember {
-  std::unique_ptr<FileLock> lock;
   std::string snap_directory;
   WalReader wal;
   Backend backend;  // the WAL has every entry after `backend.applied`

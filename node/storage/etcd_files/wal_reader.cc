@@ -7,6 +7,7 @@
 #include "node/base/assert.h"
 #include "node/base/bytes.h"
 #include "node/storage/etcd_files/errors.h"
+#include "node/storage/etcd_files/etcd_directory.h"
 #include "node/storage/etcd_files/fields.h"
 
 namespace aspen::etcd_files {
@@ -96,7 +97,9 @@ Result<WalReader> WalReader::open(FileSystem& files, const std::string& director
   if (!names && names.error().code == Code::not_found) return tl::unexpected(errors::no_wal);
   if (!names) return tl::unexpected(names.error());
   // Names begin with a sequence number of fixed width. A missing file breaks the CRC chain.
-  std::erase_if(*names, [](const std::string& name) { return !name.ends_with(".wal"); });
+  std::erase_if(*names, [](const std::string& name) {
+    return !name.ends_with(".wal") || name == wal_fence_file;
+  });
   if (names->empty()) return tl::unexpected(errors::no_wal);
   WalReader wal;
   const std::string folder = directory + "/";

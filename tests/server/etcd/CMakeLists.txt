@@ -6,6 +6,8 @@ aspen_python_test(etcd_rename_test LABEL interop EXTENDED NEEDS aspen-etcd aspen
 aspen_python_test(etcd_start_test LABEL interop NEEDS aspen-etcd aspen-node SCRIPT start_test.py)
 aspen_python_test(etcd_conversion_test LABEL interop NEEDS aspen-etcd aspenctl
                   SCRIPT conversion_test.py)
+aspen_python_test(etcd_directory_test LABEL interop EXTENDED NEEDS aspen-etcd aspenctl
+                  SCRIPT directory_test.py)
 aspen_script_test(etcd_conversion_debian_test LABEL interop EXTENDED NEEDS aspen-etcd aspenctl
                   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/with-debian-etcd ${Python3_EXECUTABLE}
                           ${CMAKE_CURRENT_SOURCE_DIR}/conversion_test.py)

@@ -43,11 +43,14 @@ def restore_etcd(members, file):
 
 
 def etcd_hashes(member):
+    """Of etcd's files, whether they are in their places or were moved aside."""
     hashes = {}
-    for folder, _, names in os.walk(os.path.join(member.data_dir, "member")):
-        for name in names:
+    for folder in (f"{member.data_dir}/member/snap", f"{member.data_dir}/member/wal"):
+        if os.path.exists(f"{folder}/before-aspen"):
+            folder += "/before-aspen"
+        for name in os.listdir(folder):
             with open(os.path.join(folder, name), "rb") as file:
-                hashes[os.path.join(folder, name)] = hashlib.sha256(file.read()).hexdigest()
+                hashes[name] = hashlib.sha256(file.read()).hexdigest()
     return hashes
 
 

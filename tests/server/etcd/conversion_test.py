@@ -157,9 +157,9 @@ class Conversion(MembersTest):
                 self.assertEqual(etcd_hashes(member), hashes)
                 os.replace(kept, path)
         hashes = etcd_hashes(member)
-        member.start(initial_cluster([member]))
+        member.start()
         # Without a pause, since the conversion takes milliseconds.
-        while not glob.glob(f"{member.data_dir}/aspen/*/state") and member.process.poll() is None:
+        while "converting etcd" not in member.log() and member.process.poll() is None:
             pass
         member.kill()
         start_cluster([member])

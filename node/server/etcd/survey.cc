@@ -1,0 +1,239 @@
+#include "node/server/etcd/survey.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "node/base/limits.h"
+#include "node/base/written_address.h"
+#include "node/server/etcd/fence.h"
+#include "node/server/etcd/generations.h"
+#include "node/server/etcd/legacy_restore.h"
+#include "node/storage/data_directory/data_directory.h"
+#include "node/storage/data_directory/etcd_layout.h"
+#include "node/storage/data_directory/small_file.h"
+
+namespace aspen::etcd {
+
+namespace {
+
+constexpr const char* replace_or_restore =
+    "replace this member (member remove, member add, --initial-cluster-state existing), or restore "
+    "a snapshot if it is the only one";
+
+struct Root {
+  std::string path;
+  bool used = false;
+  bool removed = false;
+  bool live_copy = false;
+  std::optional<Error> damage{};  // of the identity; such a root counts as used
+  std::string note{};
+};
+
+Root read_root(FileSystem& files, const std::string& path, const std::string& directory) {
+  const auto has = [&directory](const char* name) { return path_exists(directory + "/" + name); };
+  Root root{path};
+  root.note = data_directory::read_small_file(files, path + note_file).value_or("");
+  const Result<Identity> identity = data_directory::FileIdentityStore(files, directory).load();
+  const bool member = has(data_directory::recovering_file) ||
+                      (identity && identity->initialised() && !identity->removed);
+  const bool expected =
+      !member && has(data_directory::state_folder) && !has(data_directory::restoring_file);
+  if (!identity && (expected || identity.error().code != Code::not_found)) {
+    root.damage = identity.error();
+  }
+  root.removed = !member && data_directory::was_removed(files, directory);
+  root.used = member || root.removed || root.damage;
+  return root;
+}
+
+Result<Root> read_generations(FileSystem& files, const std::string& path) {
+  return data_directory::newest_generation(files, path).map([&](std::uint64_t generation) {
+    Root root = read_root(files, path, path + "/" + std::to_string(generation));
+    root.live_copy = is_live_copy(files, path, generation);
+    return root;
+  });
+}
+
+class Surveyor {
+ public:
+  Surveyor(FileSystem& files, const etcd_files::EtcdPaths& paths, const EtcdSettings& settings)
+      : files_(files), paths_(paths), settings_(settings), dir_(paths.data_directory) {}
+
+  tl::expected<Survey, StartFailure> run() {
+    out_.initial = settings_.node.initial_cluster;
+    for (const auto step : {&Surveyor::choose_root, &Surveyor::compare_with_etcd,
+                            &Surveyor::check_root, &Surveyor::list_members}) {
+      if (const auto failed = (this->*step)()) return tl::unexpected(*failed);
+    }
+    out_.root = root_.path;
+    out_.used = root_.used;
+    out_.removed = root_.removed;
+    return std::move(out_);
+  }
+
+ private:
+  using Failed = std::unique_ptr<StartFailure>;
+
+  [[nodiscard]] Failed refuse(const std::string& why, int status = exit_identity) const {
+    return std::make_unique<StartFailure>(StartFailure{status, "--data-dir " + dir_ + ": " + why});
+  }
+  // What to move away to be rid of a root.
+  [[nodiscard]] std::string files_of(const Root& root) const {
+    return root.path == dir_ ? "everything but member/ in " + dir_ : root.path;
+  }
+  // Likewise, of all data.
+  [[nodiscard]] std::string all_files() const {
+    const bool inside = root_.path == dir_ + data_directory::etcd_root;
+    return inside ? dir_ + "/member" : "everything in " + dir_;
+  }
+
+  Failed choose_root() {
+    const Result<Root> inner = read_generations(files_, dir_ + data_directory::etcd_root);
+    const Result<Root> legacy = read_generations(files_, dir_ + data_directory::legacy_etcd_root);
+    if (!inner || !legacy) {
+      return refuse("expected a directory that this user can read and write: " +
+                        text_of(inner ? legacy.error() : inner.error()),
+                    exit_usage);
+    }
+    const bool of_node = path_exists(dir_ + "/" + data_directory::identity_file) ||
+                         path_exists(dir_ + "/" + data_directory::recovering_file);
+    const Root flat = of_node ? read_root(files_, dir_, dir_) : Root{dir_};
+    const Root& outer = flat.used ? flat : *legacy;
+    if (inner->used && outer.used && !outer.live_copy) {
+      return refuse("it has two sets of Aspen's data. Move the one that you do not want away: " +
+                    files_of(*inner) + ", or " + files_of(outer));
+    }
+    root_ = outer.used && !inner->used ? outer : *inner;
+    if (flat.used) return nullptr;
+    // kubeadm has put its copy of a 0.3.0 member back, and etcd's old files with it.
+    if (inner->used && legacy->used) root_.note = legacy->note;
+    const std::string& other = root_.path == inner->path ? legacy->path : inner->path;
+    if (path_exists(other + "/" + data_directory::lock_file)) out_.superseded.push_back(other);
+    return nullptr;
+  }
+
+  Failed compare_with_etcd() {
+    if (is_fenced(files_, paths_)) {
+      if (root_.used) return nullptr;
+      return refuse("Aspen has used this directory, but its data in " + root_.path +
+                    " is gone. Put it back; otherwise move " + all_files() + " away, then " +
+                    replace_or_restore);
+    }
+    if (!etcd_files::has_etcd_data(files_, paths_)) {
+      if (!root_.used || root_.note != fenced_note) return nullptr;
+      return refuse(
+          "member/snap/db was deleted, but Aspen's data was not. To wipe this member, "
+          "move " +
+          all_files() + " away. To keep its data, delete " + root_.path + note_file);
+    }
+    Result<etcd_files::EtcdDirectory> found = etcd_files::inspect(files_, paths_);
+    const bool unreadable = !found && found.error().code == Code::permission_denied;
+    if (root_.used && !unreadable) {
+      const Succession succession = succession_of(found);
+      if (succession == Succession::converted) return nullptr;
+      if (succession == Succession::unknown) return refuse_two_histories();
+      out_.superseded.push_back(root_.path);
+      root_ = {dir_ + data_directory::etcd_root};
+    }
+    if (!found) return failure("--data-dir " + dir_, found.error());
+    out_.etcd = std::move(*found);
+    return nullptr;
+  }
+
+  [[nodiscard]] Succession succession_of(const Result<etcd_files::EtcdDirectory>& found) const {
+    // An interrupted fence leaves a part of the converted files.
+    const bool same = found ? root_.note == note_of(*found)
+                            : found.error().code == Code::corrupt && !root_.note.empty() &&
+                                  root_.note != fenced_note;
+    if (found && found->restored && root_.path == dir_ + data_directory::legacy_etcd_root) {
+      // 0.3.0 does not start beside files that differ from its note, so those came later.
+      return same ? succession_by_time(files_, paths_, root_.path) : Succession::restored;
+    }
+    return same ? Succession::converted : Succession::unknown;
+  }
+
+  [[nodiscard]] Failed refuse_two_histories() const {
+    const std::string note = root_.note == fenced_note ? root_.path + note_file + ", " : "";
+    return refuse(
+        "etcd has run here or its files were replaced, so etcd's data and Aspen's have different "
+        "histories. To keep Aspen's, move " +
+        note + paths_.snap() + " and " + paths_.wal() + " away. To convert etcd's instead, move " +
+        files_of(root_) + " away; every member then needs etcd's data");
+  }
+
+  Failed check_root() {
+    if (root_.used && root_.live_copy) {
+      return refuse(
+          "it is a copy of a running member's directory, so it may be inconsistent and lack "
+          "acknowledged writes. Put the original back; otherwise move " +
+          all_files() + " away, then " + replace_or_restore +
+          ". If the member was not running when it was copied, delete " + root_.path + marker_file);
+    }
+    if (!root_.damage) return nullptr;
+    const Error& error = *root_.damage;
+    Failed failed = failure("--data-dir " + dir_ + ": identity file", error);
+    if (error.code == Code::corrupt || error.code == Code::not_found) {
+      failed->text += ": move " + all_files() + " away, then " + replace_or_restore;
+    }
+    return failed;
+  }
+
+  Failed list_members() {
+    if (!out_.etcd) return nullptr;
+    etcd_files::EtcdDirectory& etcd = *out_.etcd;
+    const config::InitialCluster& given = settings_.node.initial_cluster;
+    const bool forced = settings_.force_new_cluster;
+    if (forced) {
+      std::erase_if(etcd.members, [&etcd](const auto& each) { return each.id != etcd.member_id; });
+    }
+    if (etcd.members.size() > limits::members_max) {
+      return refuse("the etcd cluster has too many members: remove some first", exit_usage);
+    }
+    // After a restore or with the flag, former members are left behind on purpose.
+    out_.initial = {.implied = forced || (!given.existing && (given.implied || etcd.restored)),
+                    .etcd = config::InitialCluster::EtcdLog{ClusterId(etcd.cluster_id), etcd.last}};
+    std::vector<config::InitialMember>& members = out_.initial.members;
+    const std::string& own = settings_.node.name;
+    for (const etcd_files::EtcdMember& member : etcd.members) {
+      if (peer_address_of(member).empty()) {
+        return refuse("etcd member " + to_hex(member.id) + " has no http or https peer URL");
+      }
+      // The node finds itself by name, which etcd does not keep unique. It does not wait for a
+      // member without one, and a restore by etcd 3.4 names nobody.
+      const bool by_id = member.name == own || (member.name.empty() && etcd.restored);
+      const std::string other = by_id ? to_hex(member.id) : member.name;
+      members.push_back({member.id == etcd.member_id ? own : other, peer_address_of(member),
+                         member.learner && !forced});
+    }
+    if (members.size() > 1 || forced) return nullptr;
+    // These may have joined an earlier conversion of the same files: ask them, but do not wait.
+    for (const config::InitialMember& member : given.members) {
+      if (member.name != own) members.push_back({"", member.peer_address, true});
+    }
+    return nullptr;
+  }
+
+  FileSystem& files_;
+  const etcd_files::EtcdPaths& paths_;
+  const EtcdSettings& settings_;
+  const std::string& dir_;
+  Root root_;
+  Survey out_;
+};
+
+}  // namespace
+
+tl::expected<Survey, StartFailure> survey(FileSystem& files, const etcd_files::EtcdPaths& paths,
+                                          const EtcdSettings& settings) {
+  return Surveyor(files, paths, settings).run();
+}
+
+std::string peer_address_of(const etcd_files::EtcdMember& member) {
+  for (const std::string& url : member.peer_urls) {
+    if (const Result<WrittenAddress> address = parse_written_address(url)) return address->text();
+  }
+  return {};
+}
+
+}  // namespace aspen::etcd

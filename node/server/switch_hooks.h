@@ -1,0 +1,28 @@
+// The points at which a node calls aspen-etcd, whose data directory may still be etcd's.
+//
+// Owner: the program; it outlives the assembly. Calls from different threads may overlap.
+#pragma once
+
+#include "node/base/error.h"
+#include "node/base/ids.h"
+#include "node/wire/cluster_codec.h"
+
+namespace aspen {
+
+class SwitchHooks {
+ public:
+  virtual ~SwitchHooks() = default;
+
+  // Bootstrap thread: this member has the newest etcd log. Blocks; false if the conversion failed.
+  [[nodiscard]] virtual bool convert() = 0;
+  // Bootstrap thread, after each round of probes, with announced_origin() of bootstrap_plan.h.
+  virtual void probed(LogId origin) = 0;
+  // The end of the etcd log that the cluster was converted from. Zero if it is unknown.
+  [[nodiscard]] virtual LogId origin() const = 0;
+  // Consensus worker: whether a member that started on etcd's data may accept this assignment.
+  [[nodiscard]] virtual bool admits(const wire::Assign& assign) = 0;
+  // Before the Raft log opens, so before the node votes or serves: locks etcd out. Blocks.
+  [[nodiscard]] virtual Result<void> fence() = 0;
+};
+
+}  // namespace aspen

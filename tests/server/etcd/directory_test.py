@@ -1,0 +1,314 @@
+#!/usr/bin/env python3
+"""What etcd and its tools do to member/ gives what it gives with etcd, or a refusal whose advice
+works. Exit 77: no etcd, or nothing that restores its snapshots."""
+import glob
+import lzma
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from conversion import ASPENCTL, ETCD, RESTORER, can_restore, run, start_etcd
+from members import (READY, MembersTest, initial_cluster, run_once, start_cluster, wait_until)
+
+EXISTING = "--initial-cluster-state=existing"
+FENCED = "etcd cannot start on this directory"
+FAST = ["--election-timeout=500", "--heartbeat-interval=50"]
+RELEASED = os.path.join(os.environ.get("ASPEN_RELEASED", ""), "09a013e", "aspen-etcd.xz")
+
+
+def tree(folder):
+    """Differs after any change below the folder."""
+    paths = glob.glob(f"{folder}/**", recursive=True)
+    return {path: (os.stat(path).st_size, os.stat(path).st_ctime_ns) for path in paths}
+
+
+def kill(members):
+    for member in members:
+        member.kill()
+
+
+class DirectoryTest(MembersTest):
+    def setUp(self):
+        super().setUp()
+        self.one, = self.new_members("one")
+        self.member = f"{self.one.data_dir}/member"
+        self.snapshot = f"{self.folder}/snapshot.db"
+
+    def serves(self, value, *flags, then=None, save=False, **options):
+        """One run of the member. It has `value`, and writes `then` before it saves a snapshot."""
+        self.one.start(*FAST, *flags, **options)
+        self.one.wait_ready()
+        self.assertEqual(self.one.get("k"), value)
+        if then:
+            self.one.put("k", then)
+        if save:
+            run("etcdctl", "--endpoints", self.one.client_url, "--dial-timeout=60s", "snapshot",
+                "save", self.snapshot)
+        self.one.stop()
+
+    def refuses(self, text, *flags, **options):
+        self.one.start(*flags, **options)
+        wait_until(lambda: self.one.process.poll() is not None or READY in self.one.log(), "an end")
+        self.assertNotIn(self.one.process.poll(), (None, 0))
+        self.assertIn(text, self.one.log())
+
+    def restored(self, member=None, members=None):
+        """A new member/ with the snapshot."""
+        member = member or self.one
+        target = tempfile.mkdtemp(dir=self.folder) + "/restored"
+        run(RESTORER, "snapshot", "restore", self.snapshot, "--name", member.name, "--data-dir",
+            target, "--initial-advertise-peer-urls", member.peer_url,
+            initial_cluster(members or [member]))
+        return f"{target}/member"
+
+    def swap_in(self, folder, member=None):
+        path = f"{(member or self.one).data_dir}/member"
+        shutil.rmtree(path, ignore_errors=True)
+        os.renames(folder, path)
+
+
+class OneMember(DirectoryTest):
+    def test_member_folder_is_all_the_data(self):
+        self.serves(None, then="saved", save=True)
+        self.assertEqual(os.listdir(self.one.data_dir), ["member"])
+        self.assertTrue(os.path.isfile(f"{self.member}/snap/db"))
+        self.assertTrue(glob.glob(f"{self.member}/wal/*.wal"))
+        self.refuses("member/snap/db", program=ETCD)
+        for _ in range(2):
+            self.swap_in(self.restored())
+            self.serves("saved", then="later")
+        os.rename(self.member, f"{self.folder}/aside")
+        self.serves(None)
+        self.swap_in(f"{self.folder}/aside")
+        self.serves("later")
+        self.assertIn("--give-up", subprocess.getoutput(
+            f"{ASPENCTL} recover --data-dir {self.one.data_dir}"))
+
+    def test_converted_files_are_never_used_again(self):
+        wal = f"--wal-dir={self.folder}/wal"
+        self.serves(None, wal, then="old", program=ETCD)
+        self.serves("old", wal, then="new")
+        self.refuses("member/snap/db", wal, program=ETCD)
+        self.assertRaises(AssertionError, run, RESTORER, "snapshot", "status",
+                          f"{self.member}/snap/db")
+        self.serves("new", wal)
+        [identity] = glob.glob(f"{self.member}/aspen/*/identity")
+        os.truncate(identity, 9)
+        self.refuses(f"move {self.member} away", wal)
+        shutil.rmtree(f"{self.member}/aspen")
+        self.refuses(f"move {self.member} away", wal)
+        shutil.rmtree(self.member)
+        self.serves(None, wal)
+
+    def test_a_restore_that_is_copied_over_the_data_is_refused(self):
+        self.serves(None, then="saved", save=True)
+        self.serves("saved", then="later")
+        restored = self.restored()
+        shutil.copytree(restored, self.member, dirs_exist_ok=True)
+        self.refuses("different histories")
+        for folder in ("snap", "wal"):
+            shutil.rmtree(f"{self.member}/{folder}")
+        self.refuses(f"To keep its data, delete {self.member}/aspen/converted-from")
+        os.remove(f"{self.member}/aspen/converted-from")
+        self.serves("later")
+        shutil.copytree(restored, self.member, dirs_exist_ok=True)
+        shutil.rmtree(f"{self.member}/aspen")
+        self.serves("saved")
+
+    def test_a_directory_that_aspenctl_restored_is_fenced(self):
+        self.serves(None, then="saved", save=True)
+        shutil.rmtree(self.member)
+        run(ASPENCTL, "snapshot", "restore", self.snapshot, "--data-dir", self.one.data_dir,
+            "--member", f"name=one,peer={self.one.peer_url[7:]},client={self.one.client_url[7:]}")
+        self.serves("saved", then="later")
+        self.refuses("member/snap/db", program=ETCD)
+        self.serves("later")
+        shutil.rmtree(self.member)
+        self.refuses("To wipe this member")
+
+    def test_force_new_cluster_on_etcd_data(self):
+        start_etcd([self.one], *FAST)
+        self.one.put("k", "v")
+        before = self.one.call("maintenance/status")["header"]
+        self.one.kill()
+        start_cluster([self.one], "--force-new-cluster")
+        self.assertEqual(self.one.get("k"), "v")
+        after = self.one.call("maintenance/status")["header"]
+        self.assertNotEqual(after["cluster_id"], before["cluster_id"])
+        self.assertGreater(int(after["revision"]), int(before["revision"]))
+        # Liveness probes are answered during the conversion.
+        self.assertLess(self.one.log().index('"serving"'), self.one.log().index("converting etcd"))
+
+    def test_auto_tls_files_are_where_etcd_has_them(self):
+        url = self.one.client_url.replace("http", "https")
+        self.one.start("--auto-tls", "--listen-client-urls", url, "--advertise-client-urls", url)
+        self.one.wait_ready()
+        self.assertCountEqual(os.listdir(f"{self.one.data_dir}/fixtures/client"),
+                              ["cert.pem", "key.pem"])
+
+
+class Check(DirectoryTest):
+    def check(self, status, text, *flags):
+        before = None if self.one.process and self.one.process.poll() is None else tree(self.folder)
+        done = run_once("--check", *self.one.flags(), *flags)
+        self.assertIn(text, done.stderr if status else done.stdout, done)
+        self.assertEqual(done.returncode, status)
+        if before is not None:
+            self.assertEqual(tree(self.folder), before)
+
+    def test_settings(self):
+        url = self.one.client_url.replace("http", "https")
+        https = ["--listen-client-urls", url, "--advertise-client-urls", url]
+        missing = f"{self.folder}/missing"
+        self.check(0, "form a new, empty cluster", *https, "--auto-tls", "--log-outputs", missing)
+        self.check(2, "--election-timeout", "--election-timeout=fast")
+        self.check(2, missing, *https, "--cert-file", missing, "--key-file", missing)
+        self.check(2, "--auth-token", f"--auth-token=jwt,priv-key={missing},sign-method=RS256")
+        self.check(2, "--log-outputs", f"--log-outputs={missing}/log")
+        self.check(2, "no member named", "--initial-cluster=other=http://127.0.0.1:1")
+
+    def test_data(self):
+        start_etcd([self.one], *FAST)
+        self.one.put("k", "v")
+        self.check(0, "etcd is running on it")
+        self.assertCountEqual(os.listdir(self.member), ["snap", "wal"])
+        self.one.stop()
+        self.check(0, "would convert")
+        self.check(4, "has no WAL", f"--wal-dir={self.folder}/missing")
+        self.serves("v")
+        self.check(0, "has Aspen's data")
+        shutil.rmtree(f"{self.member}/aspen")
+        self.check(3, "is gone")
+
+
+class Cluster(DirectoryTest):
+    def test_an_abandoned_switch_loses_no_write(self):
+        members = self.new_members("a", "b", "c")
+        start_etcd(members, *FAST)
+        members[0].put("k", "old")
+        self.assertEqual([member.get("k") for member in members], ["old"] * 3)
+        kill(members)
+        # The others are joined only when the converted member's election timeout ends.
+        for member in members:
+            member.start(initial_cluster(members), "--election-timeout=50000")
+        [chosen] = wait_until(lambda: [each for each in members if FENCED in each.log()], "a fence")
+        others = [member for member in members if member is not chosen]
+        kill([chosen, *others])
+        start_etcd(others, *FAST)
+        others[0].put("k", "new")
+        kill(others)
+        for member in members:
+            member.start(initial_cluster(members), *FAST)
+        for member in others:
+            # Once for the announced origin, and once for the assignment.
+            wait_until(lambda: member.log().count("etcd log is newer") > 1, "both refusals")
+        chosen.kill()
+        shutil.rmtree(f"{chosen.data_dir}/member")
+        chosen.start(initial_cluster(members), EXISTING, *FAST)
+        self.assertEqual([member.get("k") for member in members], ["new"] * 3)
+        chosen.wait_log("established TCP streaming connection with remote peer")
+
+    def test_members_are_restored_one_at_a_time(self):
+        self.serves(None, then="saved", save=True)
+        members = self.new_members("a", "b", "c")
+        start_cluster(members, *FAST)
+        members[0].put("k", "later")
+        # The member with the highest address converts, after the rest has refused it.
+        members.sort(key=lambda member: member.peer_url, reverse=True)
+        for member in members:
+            member.kill()
+            self.swap_in(self.restored(member, members), member)
+            member.start(initial_cluster(members), *FAST)
+            if member is members[0]:
+                member.wait_log('"level":"error"')
+        self.assertEqual([member.get("k") for member in members], ["saved"] * 3)
+        self.assertEqual(sum("converting etcd" in member.log() for member in members), 1)
+
+    def test_an_old_copy_of_the_first_member_founds_no_second_cluster(self):
+        self.serves(None, then="old", program=ETCD)
+        old = shutil.copytree(self.member, f"{self.folder}/old")
+        members = [self.one, *self.new_members("two")]
+        self.one.start(*FAST)
+        self.one.put("k", "new")
+        wait_until(lambda: self.one.call("cluster/member/add", peerURLs=[members[1].peer_url],
+                                         isLearner=True), "member add")
+        members[1].start(initial_cluster(members), EXISTING, *FAST)
+        members[1].wait_ready()
+        self.one.kill()
+        self.swap_in(old)
+        self.one.start(initial_cluster(members), EXISTING)
+        self.one.wait_log("move member/ away")
+        self.assertNotIn(FENCED, self.one.log())
+
+
+@unittest.skipUnless(os.path.exists(RELEASED), "no ASPEN_RELEASED/09a013e/aspen-etcd.xz")
+class Released(DirectoryTest):
+    @classmethod
+    def setUpClass(cls):
+        folder = tempfile.mkdtemp(prefix="aspen-released-")
+        cls.addClassCleanup(shutil.rmtree, folder)
+        cls.old = f"{folder}/aspen-etcd"
+        with lzma.open(RELEASED) as packed, open(cls.old, "wb") as program:
+            shutil.copyfileobj(packed, program)
+        os.chmod(cls.old, 0o755)
+        if subprocess.run([cls.old, "--version"], capture_output=True).returncode != 0:
+            raise unittest.SkipTest("the libraries of the released program are missing")
+
+    def convert_a_restore(self):
+        self.serves(None, then="saved", save=True)
+        self.swap_in(self.restored())
+        self.serves("saved", then="later", program=self.old)
+
+    def test_upgrade_and_rollback(self):
+        self.convert_a_restore()
+        self.serves("later", then="upgraded")
+        self.refuses("member/snap/db", program=ETCD)
+        self.refuses("", program=self.old)
+        self.serves("upgraded")
+        self.assertEqual(os.listdir(self.one.data_dir), ["member"])
+        os.rename(f"{self.member}/aspen", f"{self.one.data_dir}/aspen")
+        self.serves("upgraded", then="rolled back", program=self.old)
+        self.serves("rolled back")
+
+    def test_member_folder_was_deleted_to_reclaim_space(self):
+        self.convert_a_restore()
+        shutil.rmtree(self.member)
+        self.serves("later")
+
+    def test_an_interrupted_fence_is_finished(self):
+        self.convert_a_restore()
+        os.renames(f"{self.member}/snap/db", f"{self.member}/snap/before-aspen/db")
+        self.serves("later")
+        self.assertCountEqual(os.listdir(f"{self.member}/wal"), ["aspen.wal", "before-aspen"])
+
+    def test_the_same_snapshot_was_restored_again(self):
+        self.convert_a_restore()
+        self.swap_in(self.restored())
+        self.serves("saved")
+
+    def test_a_copy_without_times_is_no_restore(self):
+        self.convert_a_restore()
+        copy = tempfile.mkdtemp(dir=self.folder)
+        run("cp", "-r", f"{self.one.data_dir}/aspen", self.member, copy)
+        self.serves("later", "--data-dir", copy)
+
+    def test_kubeadm_puts_its_copy_back_after_the_upgrade(self):
+        self.convert_a_restore()
+        self.one.start(program=self.old)
+        self.one.wait_ready()
+        self.one.kill()
+        run("cp", "-r", self.one.data_dir, f"{self.folder}/copy")
+        self.serves("later", then="upgraded")
+        run("cp", "-r", f"{self.folder}/copy/.", self.one.data_dir)
+        self.refuses("is a copy of a running member", program=self.old)
+        self.serves("upgraded")
+
+
+if __name__ == "__main__":
+    if not ETCD or not shutil.which("etcdctl") or not can_restore():
+        print("etcd, etcdctl or etcdutl is missing")
+        sys.exit(77)
+    unittest.main()
