@@ -10,6 +10,7 @@
 
 #include "node/net/tcp/address.h"
 #include "node/net/tls/openssl.h"
+#include "node/net/tls/policy.h"
 
 namespace aspen::net::http {
 namespace {
@@ -48,11 +49,7 @@ std::string name_of(const GENERAL_NAME* name) {
 std::optional<CertificateNames> names_of(const tls::CertificatePtr& certificate) {
   if (certificate == nullptr) return std::nullopt;
   CertificateNames names;
-  const X509_NAME* subject = ::X509_get_subject_name(certificate.get());
-  const int at = ::X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-  if (at >= 0) {
-    names.common_name = text_of(::X509_NAME_ENTRY_get_data(::X509_NAME_get_entry(subject, at)));
-  }
+  names.common_name = tls::common_name_of(certificate.get());
   const NamesPtr others(static_cast<GENERAL_NAMES*>(
       ::X509_get_ext_d2i(certificate.get(), NID_subject_alt_name, nullptr, nullptr)));
   for (int i = 0; others != nullptr && i < sk_GENERAL_NAME_num(others.get()); ++i) {

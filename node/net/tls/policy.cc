@@ -64,22 +64,6 @@ const PeerRules* rules_of(const X509_STORE* store) {
   return static_cast<const PeerRules*>(::X509_STORE_get_ex_data(store, rules_index()));
 }
 
-// The last one, as Go takes it.
-std::string common_name_of(const X509* certificate) {
-  const X509_NAME* subject = ::X509_get_subject_name(certificate);
-  for (int i = ::X509_NAME_entry_count(subject) - 1; i >= 0; --i) {
-    const X509_NAME_ENTRY* entry = ::X509_NAME_get_entry(subject, i);
-    if (::OBJ_obj2nid(::X509_NAME_ENTRY_get_object(entry)) != NID_commonName) continue;
-    unsigned char* text = nullptr;
-    const int size_bytes = ::ASN1_STRING_to_UTF8(&text, ::X509_NAME_ENTRY_get_data(entry));
-    if (size_bytes < 0) return {};
-    std::string name(reinterpret_cast<const char*>(text), static_cast<std::size_t>(size_bytes));
-    OPENSSL_free(text);
-    return name;
-  }
-  return {};
-}
-
 bool has_allowed_name(X509* certificate, const TlsPolicy& policy) {
   const auto& names = policy.allowed_common_names;
   if (!names.empty() && std::ranges::count(names, common_name_of(certificate)) == 0) return false;
@@ -155,6 +139,25 @@ bool restrict_peers(SSL_CTX* context, const Certificates& certificates) {
 bool verifies_peers(const SSL_CTX* context) {
   const PeerRules* rules = rules_of(::SSL_CTX_get_cert_store(context));
   return rules == nullptr || !rules->policy.unverified;
+}
+
+std::string common_name_of(const X509* certificate) {
+  const X509_NAME* subject = ::X509_get_subject_name(certificate);
+  for (int i = ::X509_NAME_entry_count(subject) - 1; i >= 0; --i) {
+    const X509_NAME_ENTRY* entry = ::X509_NAME_get_entry(subject, i);
+    if (::OBJ_obj2nid(::X509_NAME_ENTRY_get_object(entry)) != NID_commonName) continue;
+    const ASN1_STRING* value = ::X509_NAME_ENTRY_get_data(entry);
+    const int type = ::ASN1_STRING_type(value);
+    if (type == V_ASN1_UNIVERSALSTRING) return {};  // Go rejects the certificate
+    unsigned char* text = nullptr;
+    const int size_bytes = ::ASN1_STRING_to_UTF8(&text, value);
+    if (size_bytes < 0) return {};
+    std::string name(reinterpret_cast<const char*>(text), static_cast<std::size_t>(size_bytes));
+    OPENSSL_free(text);
+    if (type == V_ASN1_BMPSTRING && name.ends_with('\0')) name.pop_back();  // a terminator
+    return name;
+  }
+  return {};
 }
 
 bool is_for_host(X509* certificate, std::string_view name) {

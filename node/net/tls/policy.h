@@ -30,6 +30,9 @@ namespace aspen::net::tls {
 // False if the context accepts any certificate, whose names then prove nothing.
 [[nodiscard]] bool verifies_peers(const SSL_CTX* context);
 
+// As Go, and so etcd, reads it: the subject's last common name, in UTF-8. Empty if there is none.
+[[nodiscard]] std::string common_name_of(const X509* certificate);
+
 // By subject alternative names alone; a wildcard stands for one label.
 [[nodiscard]] bool is_for_host(X509* certificate, std::string_view name);
 
