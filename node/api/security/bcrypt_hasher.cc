@@ -12,6 +12,7 @@
 
 #include "node/auth/errors.h"
 #include "node/base/assert.h"
+#include "node/base/bytes.h"
 #include "node/base/limits.h"
 #include "node/port/thread_name.h"
 
@@ -20,9 +21,9 @@ namespace {
 
 constexpr unsigned free_failures = 2;
 constexpr Duration first_delay = std::chrono::milliseconds(100);
-// Below a request's timeout, so that the right password still gets its answer.
-constexpr Duration delay_max = std::chrono::seconds(3);
-constexpr std::size_t remembered_max = 65'536;  // sources of failures, and matched passwords
+constexpr Duration delay_max = std::chrono::seconds(3);  // below a request's timeout
+constexpr Duration owed_max = 32 * delay_max;
+constexpr std::size_t remembered_max = 65'536;  // sources of failures, and checked passwords
 
 constexpr Error too_many_logins{Code::overloaded, "etcdserver: too many requests"};
 
@@ -73,29 +74,32 @@ void BcryptHasher::Job::refuse() const {
 
 void BcryptHasher::add(Job&& job) {
   std::unique_lock lock(mutex_);
-  const auto known = hosts_.find(job.attempt.host);
-  const std::size_t of_host = known == hosts_.end() ? 0 : known->second.jobs.size();
-  if (stopping_ || waiting_ >= limits::logins_waiting_max ||
-      of_host >= limits::host_logins_waiting_max) {
+  if (stopping_) {
     lock.unlock();
     return job.refuse();
   }
-  ++waiting_;
-  hosts_[job.attempt.host].jobs.push_back(std::move(job));
+  auto host = hosts_.try_emplace(job.attempt.host).first;
+  host->second.jobs.push_back(std::move(job));
   while (threads_.size() < options_.threads) threads_.emplace_back([this] { work(); });
   changed_.notify_one();
+  if (++waiting_ > limits::logins_waiting_max) {
+    // The longest queue gives way, so that a few hosts cannot take all places.
+    host = std::ranges::max_element(hosts_, {},
+                                    [](const auto& each) { return each.second.jobs.size(); });
+  } else if (host->second.jobs.size() <= limits::host_logins_waiting_max) {
+    return;
+  }
+  const Job last = std::move(host->second.jobs.back());
+  host->second.jobs.pop_back();
+  if (host->second.jobs.empty()) hosts_.erase(host);
+  --waiting_;
+  lock.unlock();
+  last.refuse();
 }
 
-std::optional<BcryptHasher::Job> BcryptHasher::take_next(Instant& wake) {
-  const Instant now = clock_.now();
-  const auto is_due = [&](const Job& job) {
-    if (job.hashed || job.attempt.deadline <= now) return true;
-    const Source source = job.source();
-    if (running_.contains(source)) return false;
-    const auto failed = failures_.find(source);
-    if (failed == failures_.end() || failed->second.next_attempt <= now) return true;
-    wake = std::min({wake, failed->second.next_attempt, job.attempt.deadline});
-    return false;
+std::optional<BcryptHasher::Job> BcryptHasher::take_next() {
+  const auto is_due = [this](const Job& job) {
+    return job.hashed || !running_.contains(job.source());
   };
   auto next = hosts_.end();
   std::deque<Job>::iterator due;
@@ -120,28 +124,65 @@ void BcryptHasher::work() {
   static_cast<void>(::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), 10));
   std::unique_lock lock(mutex_);
   while (!stopping_) {
-    Instant wake = clock_.now() + std::chrono::hours(1);
-    const std::optional<Job> job = take_next(wake);
-    if (!job) {
-      changed_.wait_for(lock, wake - clock_.now());
-      continue;
-    }
-    const bool verifies = !job->hashed && clock_.now() < job->attempt.deadline;
-    if (verifies) running_.insert(job->source());
-    lock.unlock();
-    if (verifies) {
-      const bool matched = matches(job->attempt);
-      lock.lock();
-      note(job->source(), matched);
+    const Instant now = clock_.now();
+    const Instant wake = delayed_.empty() ? now + std::chrono::hours(1) : delayed_.begin()->first;
+    if (wake <= now) {
+      auto answer = delayed_.extract(delayed_.begin());
       lock.unlock();
-      job->verified(matched ? Result<void>() : tl::unexpected(auth::errors::login_failed));
-    } else if (job->hashed) {
-      job->hashed(bcrypt(job->attempt.password, new_salt()));
+      std::exchange(answer.mapped(), nullptr)();
+      lock.lock();
+    } else if (const std::optional<Job> job = take_next()) {
+      run(*job, lock);
     } else {
-      job->refuse();
+      changed_.wait_for(lock, wake - now);
     }
-    lock.lock();
   }
+}
+
+void BcryptHasher::run(const Job& job, std::unique_lock<std::mutex>& lock) {
+  Verdict verdict = job.hashed ? Verdict{} : judge(job, lock);
+  if (verdict.due > job.attempt.deadline)
+    verdict = {tl::unexpected(too_many_logins), job.attempt.deadline};
+  changed_.notify_all();
+  if (verdict.due > clock_.now() && delayed_.size() < limits::logins_waiting_max) {
+    delayed_.emplace(verdict.due, [done = job.verified, error = verdict.result.error()] {
+      done(tl::unexpected(error));
+    });
+    return;
+  }
+  lock.unlock();
+  job.hashed ? job.hashed(bcrypt(job.attempt.password, new_salt()))
+             : job.verified(std::exchange(verdict.result, {}));
+  lock.lock();
+}
+
+BcryptHasher::Verdict BcryptHasher::judge(const Job& job, std::unique_lock<std::mutex>& lock) {
+  const Attempt& attempt = job.attempt;
+  const Source source = job.source();
+  const Instant now = clock_.now();
+  const auto failed = failures_.find(source);
+  if (attempt.deadline <= now ||
+      (failed != failures_.end() && failed->second.delayed_until > now + owed_max)) {
+    return {tl::unexpected(too_many_logins), now + delay_max};
+  }
+  Writer guess;
+  guess.bytes(attempt.host).bytes(attempt.user).bytes(attempt.hash).bytes(attempt.password);
+  const crypto::Digest digest = crypto::hmac_sha256(cache_key_, guess.view());
+  if (rejected_.contains(digest)) {
+    return {tl::unexpected(auth::errors::login_failed), note_failure(source, true)};
+  }
+  running_.insert(source);
+  lock.unlock();
+  const bool matched = matches(attempt);
+  lock.lock();
+  running_.erase(source);
+  if (matched) {
+    if (failures_.contains(source)) failures_[source].in_a_row = 0;
+    return {};
+  }
+  if (rejected_.size() >= remembered_max) rejected_.clear();
+  rejected_.insert(digest);
+  return {tl::unexpected(auth::errors::login_failed), note_failure(source, false)};
 }
 
 bool BcryptHasher::matches(const Attempt& attempt) {
@@ -159,21 +200,19 @@ bool BcryptHasher::matches(const Attempt& attempt) {
   return true;
 }
 
-void BcryptHasher::note(const Source& source, bool matched) {
-  running_.erase(source);
-  changed_.notify_all();
-  if (matched) {
-    failures_.erase(source);
-    return;
-  }
+// Returns when to answer.
+Instant BcryptHasher::note_failure(const Source& source, bool repeated) {
   const Instant now = clock_.now();
   if (failures_.size() >= remembered_max) {
-    std::erase_if(failures_, [now](const auto& each) { return each.second.next_attempt <= now; });
+    std::erase_if(failures_, [now](const auto& each) { return each.second.delayed_until <= now; });
   }
   Failures& failed = failures_[source];
-  if (++failed.in_a_row <= free_failures) return;
+  if (++failed.in_a_row <= free_failures) return now;
   const unsigned doublings = std::min(failed.in_a_row - free_failures - 1, 8U);
-  failed.next_attempt = now + std::min(first_delay * (1 << doublings), delay_max);
+  const Duration delay = std::min(first_delay * (1 << doublings), delay_max);
+  if (repeated) return now + delay;
+  failed.delayed_until = std::max(failed.delayed_until, now) + delay;
+  return failed.delayed_until;
 }
 
 }  // namespace aspen::security

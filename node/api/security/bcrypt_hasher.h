@@ -1,11 +1,15 @@
 // bcrypt on threads of its own, at a low priority, so that logins do not delay other requests.
 //
-// Hosts take turns. The attempts of one host at one user run one after the other, and from the
-// third failure in a row each waits longer. Another host, or another user, is not slowed down, so
-// nobody can lock a user out from elsewhere. A password that has matched its hash before matches
-// again without bcrypt, but it waits for its turn like any other.
+// Hosts take turns, and the attempts of one host at one user run one after the other. A password
+// that was checked before needs no bcrypt again.
 //
-// Bounds: limits::logins_waiting_max, limits::host_logins_waiting_max.
+// From the third failure in a row the answer is delayed. The right password is not, because many
+// clients may share a host. A guesser need not wait for answers, so the delays of different wrong
+// passwords add up, and a host that owes too much gets no password of that user checked. Repeating
+// a wrong password, as a client with an outdated one does, adds nothing.
+//
+// Bounds: limits::host_logins_waiting_max; limits::logins_waiting_max for the queued jobs, and
+// again for the delayed answers.
 #pragma once
 
 #include <condition_variable>
@@ -59,14 +63,20 @@ class BcryptHasher final : public pipeline::PasswordHasher {
   };
   struct Failures {
     unsigned in_a_row = 0;
-    Instant next_attempt{};
+    Instant delayed_until{};  // the sum of the delays of its guesses
+  };
+  struct Verdict {
+    Result<void> result;
+    Instant due{};
   };
 
   void add(Job&& job);
   void work();
-  // Precondition of these two: the lock is held. Lowers `wake` to when a delayed job is due.
-  [[nodiscard]] std::optional<Job> take_next(Instant& wake);
-  void note(const Source& source, bool matched);
+  // Precondition of these four: the lock is held. The first two release it meanwhile.
+  void run(const Job& job, std::unique_lock<std::mutex>& lock);
+  [[nodiscard]] Verdict judge(const Job& job, std::unique_lock<std::mutex>& lock);
+  [[nodiscard]] Instant note_failure(const Source& source, bool repeated);
+  [[nodiscard]] std::optional<Job> take_next();
   [[nodiscard]] bool matches(const Attempt& attempt);
   [[nodiscard]] std::string new_salt();
 
@@ -82,7 +92,9 @@ class BcryptHasher final : public pipeline::PasswordHasher {
   std::uint64_t turns_ = 0;
   std::set<Source> running_;
   std::map<Source, Failures> failures_;
-  std::set<crypto::Digest> matched_;  // keyed digests of hash and password
+  std::set<crypto::Digest> matched_;                       // keyed digests of hash and password
+  std::set<crypto::Digest> rejected_;                      // the same, with their source
+  std::multimap<Instant, std::function<void()>> delayed_;  // answers
   bool stopping_ = false;
   std::vector<std::thread> threads_;
 };

@@ -1,1 +1,1 @@
-aspen_test(security_test LABEL unit DEPS aspen_security)
+aspen_test(security_test LABEL unit DEPS aspen_security aspen_posix)
