@@ -31,11 +31,19 @@ std::unique_ptr<StartFailure> SecurityParts::start() {
   }
   if (!auth.oidc.issuer.empty()) {
     security::JwtRules rules{auth.oidc.issuer, auth.oidc.audience, auth.oidc.user_claim};
-    for (const auto& [claim, value, role] : auth.oidc.roles)
+    for (const auto& [claim, value, role, ambiguous] : auth.oidc.roles) {
       rules.roles.push_back({claim, value, role});
-    oidc_ = std::make_unique<security::OidcProvider>(
-        security::OidcProvider::Options{std::move(rules), auth.oidc.jwks, auth.oidc.ca},
-        ports_.clock, ports_.log);
+      if (!ambiguous) continue;
+      ports_.log.warn("auth",
+                      "a rule of --oidc-roles has several colons and is split at the last: put the "
+                      "role in double quotes to choose, as in groups=dev:\"team:shop\"",
+                      {{"claim", claim}, {"value", value}, {"role", role}});
+    }
+    security::OidcProvider::Options options{std::move(rules), auth.oidc.jwks, auth.oidc.ca};
+    if (const auto fault = options.fault()) {
+      return std::make_unique<StartFailure>(StartFailure{exit_usage, *fault});
+    }
+    oidc_ = std::make_unique<security::OidcProvider>(std::move(options), ports_.clock, ports_.log);
   }
   if (!auth.etcd_jwt.empty()) {
     auto key = security::parse_etcd_jwt(auth.etcd_jwt);

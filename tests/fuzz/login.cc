@@ -2,7 +2,7 @@
 // The laws: no forged token is accepted, and a policy that decodes can be used and comes back.
 #include "node/api/pipeline/token.h"
 #include "node/api/security/etcd_jwt.h"
-#include "node/api/security/jwt.h"
+#include "node/api/security/oidc_token.h"
 #include "node/auth/codec.h"
 #include "node/auth/rights.h"
 #include "node/base/base64.h"
@@ -28,12 +28,12 @@ std::string url_base64(std::string_view bytes) {
 
 void check_jwt(std::string_view token) {
   static const auto keys = security::parse_jwks(jwks).value();
+  static const security::JwtRules rules{
+      "i", "a", "sub", {{"/aud/0", "a*", "r"}, {"nbf", "0", "r"}}};
   ASPEN_MAYBE(pipeline::is_jwt(token));
-  ASPEN_ASSERT(!security::verify_jwt(token, keys, {"i", "a"}, {}).has_value());
-  // Every signature passes, so that the input reaches the claims.
-  static const security::EtcdJwt key{"ES256", [](auto, auto) { return true; }};
-  const Result<pipeline::Login> login = security::verify_etcd_jwt(token, key, {});
-  ASPEN_ASSERT(!login || (login->auth_revision > 0 && !login->caller->trusted));
+  ASPEN_ASSERT(!security::verify_oidc_token(token, keys, rules, {}).has_value());
+  ASPEN_ASSERT(!security::verify_etcd_jwt(token, {keys.front()}, {}).has_value());
+  ASPEN_ASSERT(!security::verify_etcd_jwt(token, {{.secret = "the key"}}, {}).has_value());
 }
 
 // Header, claims and signature are separated by line ends, so that mutations reach the JSON.

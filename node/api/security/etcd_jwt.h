@@ -13,12 +13,12 @@
 #include <utility>
 
 #include "node/api/pipeline/security.h"
+#include "node/api/security/jwt.h"
 
 namespace aspen::security {
 
 struct EtcdJwt {
-  std::string algorithm{};  // such as RS256
-  std::function<bool(std::string_view content, std::string_view signature)> is_signed{};
+  JwtKey key{};
   Duration ttl = std::chrono::minutes(5);  // of the tokens that logins with a password get
   bool verify_only = false;                // without a private key, etcd refuses such logins
 };

@@ -1,12 +1,18 @@
-// JSON Web Tokens of an OpenID Connect issuer (RFC 7519), and its key set (RFC 7517). The key
-// decides the algorithm's family, so `none` and HMAC with a public key are never accepted.
+// The verifier of JSON Web Tokens (RFC 7519), for OIDC and for etcd's --auth-token=jwt. A token's
+// algorithm must fit the key (RFC 8725, 3.1), so `none` and HMAC with a public key never pass.
 //
-// Pure. Both decoders take hostile input.
+// Pure. A token is hostile input.
 #pragma once
 
+#include <openssl/types.h>
+
+#include <functional>
+#include <memory>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "node/api/pipeline/request_context.h"
 #include "node/base/error.h"
@@ -14,35 +20,34 @@
 
 namespace aspen::security {
 
-// In front of the subject, so that an issuer cannot name a local user such as root.
-inline constexpr std::string_view oidc_user_prefix = "oidc:";
+struct JwtKey {
+  std::string algorithm{};  // empty: any that fits the key's type and curve
+  std::shared_ptr<EVP_PKEY> public_key{};
+  std::optional<std::string> id{};  // without one, a token's `kid` is ignored
+  std::string secret{};             // for HMAC, instead of a public key
 
-struct PublicKey {
-  std::string id;
-  std::string family;  // of the algorithm: RS or ES
-  std::string pem;
-};
-// Skips keys that are not for signatures, not RSA of at least 2048 bits, and not on a NIST curve.
-// Possible errors: invalid_argument (no key is left).
-[[nodiscard]] Result<std::vector<PublicKey>> parse_jwks(std::string_view text);
-
-struct RoleRule {
-  std::string claim;  // a name, or a JSON pointer if it begins with a slash
-  std::string value;  // a final * matches any rest
-  std::string role;
-};
-struct JwtRules {
-  std::string issuer;
-  std::string audience;
-  std::string user_claim = "sub";
-  std::vector<RoleRule> roles{};
+  [[nodiscard]] bool verifies(std::string_view algorithm_name) const;
 };
 
-inline constexpr Error unknown_key{Code::unauthenticated, "the issuer has no key for the token"};
+[[nodiscard]] bool is_jwt_algorithm(std::string_view name);
+
+inline constexpr Error unknown_key{Code::unauthenticated,
+                                   "the token was not signed with a known key"};
+
+struct JwtClaims {
+  WallTime now;
+  double clock_skew_s = 0;  // allowed for `nbf` only
+  // Checks the claims other than `exp` and `nbf`. It runs before the signature is verified.
+  std::function<Result<pipeline::Login>(const nlohmann::json&)> read;
+};
 
 // Possible errors: unauthenticated, among them unknown_key.
 [[nodiscard]] Result<pipeline::Login> verify_jwt(std::string_view token,
-                                                 const std::vector<PublicKey>& keys,
-                                                 const JwtRules& rules, WallTime now);
+                                                 std::span<const JwtKey> keys,
+                                                 const JwtClaims& expected);
+
+// Both are empty for a missing or malformed value.
+[[nodiscard]] std::string text_at(const nlohmann::json& object, const char* name);
+[[nodiscard]] std::string from_base64url(std::string_view text);
 
 }  // namespace aspen::security

@@ -11,12 +11,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
 
 #include "node/api/pipeline/security.h"
-#include "node/api/security/jwt.h"
+#include "node/api/security/oidc_token.h"
 #include "node/crypto/sha256.h"
 #include "node/platform/posix/background_thread.h"
 #include "node/port/log.h"
@@ -32,6 +33,9 @@ class OidcProvider final : public pipeline::IdentityProvider {
     JwtRules rules;
     std::string jwks{};     // a URL or a file; empty: from the issuer's discovery document
     std::string ca_file{};  // empty: the system's trust store
+
+    // Why the keys could never be fetched, with the flag and what is accepted. Reads the CA file.
+    [[nodiscard]] std::optional<std::string> fault() const;
   };
   OidcProvider(Options options, const Clock& clock, LogSink& log);
   ~OidcProvider() override;
@@ -47,7 +51,7 @@ class OidcProvider final : public pipeline::IdentityProvider {
   };
   struct IssuerKeys {
     std::string issuer;
-    std::vector<PublicKey> keys;
+    std::vector<JwtKey> keys;
   };
   using Fetched = tl::expected<IssuerKeys, std::string>;
   class Refresher;
@@ -66,7 +70,7 @@ class OidcProvider final : public pipeline::IdentityProvider {
 
   // The verifier's own.
   JwtRules rules_;
-  std::vector<PublicKey> keys_;
+  std::optional<std::vector<JwtKey>> keys_;             // once a fetch has succeeded
   std::map<crypto::Digest, pipeline::Login> verified_;  // with these keys
   std::vector<Waiting> parked_;                         // until the fetch ends
   bool fetching_ = false;

@@ -18,19 +18,23 @@ std::optional<std::string> read_rules(const Settings& settings, OidcSettings& ou
   for (std::size_t at = 0; at < text.size();) {
     const std::size_t end = std::min(text.find(',', at), text.size());
     const std::size_t begin = std::min(text.find_first_not_of(' ', at), end);
-    const std::string rule = text.substr(begin, end - begin);
+    std::string rule = text.substr(begin, end - begin);
+    const std::size_t quote = rule.rfind(":\"");
+    const bool quoted =
+        quote != std::string::npos && quote + 2 < rule.size() && rule.ends_with('"');
+    if (quoted) rule.erase(quote + 1, 1).pop_back();
     const std::size_t equals = rule.find('=');
-    const std::size_t colon = rule.rfind(':');
+    const std::size_t colon = quoted ? quote : rule.rfind(':');
     const bool sound = equals > 0 && equals != std::string::npos && colon != std::string::npos &&
                        equals + 1 < colon && colon + 1 < rule.size() &&
                        rule.size() - colon <= limits::auth_name_bytes_max;
     if (!sound || out.roles.size() == oidc_rules_max) {
       return settings.refuse("oidc-roles",
                              "expected up to 64 rules CLAIM=VALUE:ROLE, separated by commas, such "
-                             "as groups=platform:root");
+                             "as groups=platform:root or groups=dev:\"team:shop\"");
     }
     out.roles.push_back({rule.substr(0, equals), rule.substr(equals + 1, colon - equals - 1),
-                         rule.substr(colon + 1)});
+                         rule.substr(colon + 1), !quoted && rule.find(':', equals) != colon});
     at = end + 1;
   }
   return std::nullopt;

@@ -17,6 +17,7 @@ struct OidcSettings {
     std::string claim;
     std::string value;
     std::string role;
+    bool ambiguous = false;  // it could have been split at another colon
   };
   std::string issuer;  // empty: no OIDC
   std::string audience;
