@@ -9,6 +9,7 @@
 
 #include "node/auth/errors.h"
 #include "node/base/assert.h"
+#include "node/base/utf8.h"
 #include "node/cli/completion.h"
 #include "node/cli/empty_values.h"
 #include "node/cli/grammar.h"
@@ -126,6 +127,9 @@ tl::expected<client::Credentials, std::string> with_login(client::Credentials cr
                             "give a password file, or set " + stem + "_PASSWORD");
   }
   if (!password) return tl::unexpected(password.error());
+  if (!is_valid_utf8(credentials.user) || !is_valid_utf8(*password)) {
+    return tl::unexpected<std::string>(not_utf8);
+  }
   credentials.password = std::move(*password);
   return credentials;
 }

@@ -9,6 +9,9 @@ namespace aspen::cli {
 
 using Password = tl::expected<std::string, std::string>;
 
+inline constexpr const char* not_utf8 =
+    "names and passwords must be UTF-8: check the encoding of the file or the terminal";
+
 // The first line of the file; "-" is the standard input.
 [[nodiscard]] Password read_password(const std::string& path);
 // Without echo. `otherwise` says what to do if the standard input is not a terminal.

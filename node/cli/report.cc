@@ -6,24 +6,16 @@
 #include "node/base/assert.h"
 #include "node/base/base64.h"
 #include "node/base/printable.h"
+#include "node/base/utf8.h"
 
 namespace aspen::cli {
 namespace {
 
 using Json = nlohmann::ordered_json;
 
-bool is_utf8(const std::string& text) {
-  try {
-    static_cast<void>(Json(text).dump());
-    return true;
-  } catch (const Json::type_error&) {
-    return false;
-  }
-}
-
 void add(Json& object, const std::string& key, const Cell& cell) {
   if (const auto* bytes = std::get_if<Bytes>(&cell); bytes != nullptr) {
-    if (is_utf8(bytes->text)) {
+    if (is_valid_utf8(bytes->text)) {
       object[key] = bytes->text;
     } else {
       object[key + "_base64"] = encode_base64(bytes->text);

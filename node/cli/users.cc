@@ -5,7 +5,10 @@
 #include <map>
 #include <vector>
 
+#include "node/auth/codec.h"
 #include "node/auth/errors.h"
+#include "node/base/utf8.h"
+#include "node/cli/password.h"
 #include "node/client/wait.h"
 
 namespace aspen::cli {
@@ -97,9 +100,34 @@ Report client_table(const std::map<ClientName, ClientLoad>& loads) {
   return report;
 }
 
+// As in etcd, the server accepts a password for a user that cannot have one, and ignores it.
+client::Outcome<void> check_takes_password(client::Client& client, const std::string& name) {
+  if (const auto user = client.user(name); !user) return tl::unexpected(user.error());
+  const auto exported = client.export_auth(0);
+  if (!exported) return {};  // etcd does not tell
+  const auto policy = auth::decode<auth::Update>(exported->policy());
+  const auto ignores_it = [&name](const auth::User& user) {
+    return user.name == name && user.no_password;
+  };
+  if (!policy || std::ranges::none_of(policy->users, ignores_it)) return {};
+  return tl::unexpected(
+      client::Failure{client::Conclusion::refused,
+                      "the user " + name +
+                          " was created with --no-password and cannot have one: add another user "
+                          "with a password, and grant it the same roles",
+                      ""});
+}
+
 }  // namespace
 
 client::Outcome<Report> change_auth(client::Client& client, const auth::Change& change) {
+  if (!is_valid_utf8(change.user) || !is_valid_utf8(change.role) || !is_valid_utf8(change.secret)) {
+    return tl::unexpected(client::Failure{client::Conclusion::refused, not_utf8, ""});
+  }
+  if (change.kind == AuthKind::change_password) {
+    if (const auto takes = check_takes_password(client, change.user); !takes)
+      return tl::unexpected(takes.error());
+  }
   if (const auto changed = client.change_auth(change); !changed) {
     return tl::unexpected(changed.error());
   }

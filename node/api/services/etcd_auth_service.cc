@@ -1,3 +1,5 @@
+#include <google/protobuf/unknown_field_set.h>
+
 #include <optional>
 #include <string>
 #include <string_view>
@@ -6,6 +8,7 @@
 #include "node/api/services/services.h"
 #include "node/auth/errors.h"
 #include "node/base/base64.h"
+#include "node/base/utf8.h"
 
 namespace aspen::services {
 namespace {
@@ -27,6 +30,25 @@ rpc::Handler changing(Convert convert) {
     if (!change) return call->end(change.error());
     serve<Response>(call, std::move(*change), no_body);
   });
+}
+
+// For requests whose fields 1 and 2 are a name and a password. Protobuf rejects other encodings
+// too, but tells the reason only to the standard error.
+rpc::Handler in_utf8(rpc::Handler next) {
+  return [next = std::move(next)](const CallPtr& call, std::string_view encoded) {
+    constexpr std::size_t checked_bytes_max = 4096;  // more than any valid request
+    google::protobuf::UnknownFieldSet fields;
+    if (encoded.size() <= checked_bytes_max)
+      fields.ParseFromArray(encoded.data(), static_cast<int>(encoded.size()));
+    for (int i = 0; i < fields.field_count(); ++i) {
+      const google::protobuf::UnknownField& field = fields.field(i);
+      const bool text = field.number() <= 2 &&
+                        field.type() == google::protobuf::UnknownField::TYPE_LENGTH_DELIMITED;
+      if (!text || is_valid_utf8(field.length_delimited())) continue;
+      return call->end({Code::invalid_argument, "etcdserver: names and passwords must be UTF-8"});
+    }
+    next(call, encoded);
+  };
 }
 
 Result<ChangeAuth> with_hash(auth::Change change, const std::string& encoded) {
@@ -137,15 +159,15 @@ void list_roles(const CallPtr& call, std::string_view) {
 
 void add_user_routes(const ServiceRoutes& routes) {
   using namespace etcdserverpb;
-  routes.add("UserAdd", changing<AuthUserAddRequest, AuthUserAddResponse>(add_user));
+  routes.add("UserAdd", in_utf8(changing<AuthUserAddRequest, AuthUserAddResponse>(add_user)));
   routes.add("UserGet", on<AuthUserGetRequest>(get_user));
   routes.add("UserList", list_users);
   routes.add("UserDelete", changing<AuthUserDeleteRequest, AuthUserDeleteResponse>([](auto& m) {
                return ChangeAuth{{ChangeKind::delete_user, m.name()}};
              }));
-  routes.add(
-      "UserChangePassword",
-      changing<AuthUserChangePasswordRequest, AuthUserChangePasswordResponse>(change_password));
+  routes.add("UserChangePassword",
+             in_utf8(changing<AuthUserChangePasswordRequest, AuthUserChangePasswordResponse>(
+                 change_password)));
   routes.add("UserGrantRole",
              changing<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse>([](auto& m) {
                return ChangeAuth{{ChangeKind::grant_role, m.user(), m.role()}};
@@ -185,7 +207,7 @@ void add_auth_service(rpc::Router& router) {
     serve<auth_pb::AuthDisableResponse>(call, ChangeAuth{{ChangeKind::disable}}, no_body);
   });
   routes.add("AuthStatus", auth_status);
-  routes.add("Authenticate", on<auth_pb::AuthenticateRequest>(log_in));
+  routes.add("Authenticate", in_utf8(on<auth_pb::AuthenticateRequest>(log_in)));
   add_user_routes(routes);
   add_role_routes(routes);
 }
