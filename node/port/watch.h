@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -38,6 +39,8 @@ struct WatchSpec {
   bool deletes = true;
   std::shared_ptr<const auth::Caller> caller{};  // set by the pipeline; null: trusted
   Error refusal{};                               // the pipeline has refused it: it is only answered
+  // For the audit log: whether the caller's rights and limits allow it. Must not block.
+  std::function<void(const Error&)> on_verdict{};
 };
 
 // All events up to `revision` have been told by then, but for a watch that lags, where `revision`

@@ -3,6 +3,8 @@
 // Thread: pure functions.
 #pragma once
 
+#include <functional>
+
 #include "node/api/pipeline/requests.h"
 #include "node/api/pipeline/security.h"
 
@@ -12,8 +14,13 @@ namespace aspen::pipeline {
 [[nodiscard]] AuditRecord describe(const RequestRef& request, const RequestContext& context);
 
 // Whether the request is recorded even if it is not refused.
-[[nodiscard]] bool is_audited(const RequestRef& request, AuditLevel level);
+[[nodiscard]] bool is_audited(const RequestRef& request, const Operation* called, AuditLevel level);
 // Refusals are recorded at every level.
 [[nodiscard]] bool is_refusal(const Error& error) noexcept;
+
+// For a request that the replica may still refuse: call the result once, with the outcome.
+[[nodiscard]] std::function<void(const Error&)> audit_later(const RequestRef& request,
+                                                            const RequestContext& context,
+                                                            const Security& security);
 
 }  // namespace aspen::pipeline

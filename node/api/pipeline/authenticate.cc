@@ -8,6 +8,7 @@
 #include "node/api/pipeline/stages.h"
 #include "node/api/pipeline/token.h"
 #include "node/auth/errors.h"
+#include "node/base/limits.h"
 
 namespace aspen::pipeline {
 namespace {
@@ -58,6 +59,7 @@ Result<Login> verify_token(const Security& security, std::string_view token,
     return Login{std::make_shared<auth::Caller>(caller), claims.expires};
   }
   if (context.policy == nullptr) return Login{};
+  if (token.size() > limits::token_bytes_max) return tl::unexpected(token_too_large);
   if (security.identity_provider == nullptr || !is_jwt(token)) {
     return fail(Code::unauthenticated, "the token is malformed, or of an unknown issuer");
   }

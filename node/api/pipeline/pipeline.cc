@@ -5,8 +5,10 @@
 #include <memory>
 
 #include "node/api/pipeline/audit.h"
+#include "node/api/pipeline/rate_limit.h"
 #include "node/api/pipeline/token.h"
 #include "node/auth/errors.h"
+#include "node/auth/rights.h"
 
 namespace aspen::pipeline {
 namespace {
@@ -63,7 +65,8 @@ void Pipeline::audit(const RequestRef& request, const RequestContext& context,
                      const Result<void>& passed) const {
   if (!audits(context) || (!passed && is_provisional(passed.error(), context))) return;
   const Error outcome = passed ? Error{} : passed.error();
-  if (!is_refusal(outcome) && !is_audited(request, security_.audit_level)) return;
+  if (!is_refusal(outcome) && !is_audited(request, context.operation, security_.audit_level))
+    return;
   AuditRecord record = describe(request, context);
   record.outcome = outcome;
   security_.audit->record(std::move(record));
@@ -76,7 +79,8 @@ Result<void> Pipeline::start_call(RequestContext& context, ConnectionLogin* conn
   audit(&start, context, passed);
   const bool logged_in = passed && context.policy != nullptr && connection != nullptr &&
                          connection->unaudited != nullptr;
-  if (logged_in && audits(context)) {
+  if (logged_in && audits(context) &&
+      auth::Rights::of(*context.policy, context.principal.caller.get())) {
     const char* const method = std::exchange(connection->unaudited, nullptr);
     security_.audit->record({std::string(context.principal.name()),
                              context.client->address,
@@ -95,8 +99,11 @@ Result<void> Pipeline::create_watch(WatchSession& session, WatchSpec spec,
                                     RequestContext context) const {
   CreateWatch request{std::move(spec)};
   const Result<void> passed = check(&request, context);
-  audit(&request, context, passed);
-  if (!passed) return passed;
+  if (!passed) {
+    audit(&request, context, passed);
+    return passed;
+  }
+  if (audits(context)) request.spec.on_verdict = audit_later(&request, context, security_);
   request.spec.caller = context.principal.caller;
   session.stream_->create(std::move(request.spec));
   return {};
@@ -116,18 +123,12 @@ void Pipeline::run(PendingRequest&& pending, RequestContext& context) {
                       pending);
   }
   if (audits(context)) audit_when_done(pending, context);
-  backend_.execute(std::move(pending), context);
+  execute_within_rate(backend_, security_.rate_limiter, std::move(pending), context);
 }
 
 // The replica may still refuse it, and by then the request is gone.
 void Pipeline::audit_when_done(PendingRequest& pending, const RequestContext& context) const {
-  const RequestRef request = request_of(pending);
-  const std::function<void(const Error&)> finish =
-      [sink = security_.audit, always = is_audited(request, security_.audit_level),
-       record = describe(request, context)](const Error& outcome) mutable {
-        record.outcome = outcome;
-        if (always || is_refusal(outcome)) sink->record(std::move(record));
-      };
+  const auto finish = audit_later(request_of(pending), context, security_);
   const auto wrap = [&finish](auto& each) {
     each.done = [finish, done = std::move(each.done)](auto&& reply) {
       finish(reply ? Error{} : reply.error());

@@ -55,6 +55,7 @@ enum class Consistency : std::uint8_t { linearizable, serializable };
 struct RangePart {
   using Response = kv::RangeResponse;
   kv::RangeRequest range;
+  bool continues = false;  // the audit log has the first part
 };
 
 // Like kv::RangeRequest, for a service that sends the pairs on. They are encoded part by part as
@@ -248,6 +249,7 @@ struct ReadAuth {
   Scope scope = Scope::status;
   std::string name{};  // of the user or role
   bool with_usage = false;
+  bool with_hashes = false;  // the handler returns the password hashes, which is always audited
 };
 
 // Possible errors: those of auth::Policy::plan(); failed_precondition while a member's release has

@@ -51,6 +51,7 @@ struct AuditRecord {
   std::vector<std::pair<const char*, std::string>> details{};
   std::vector<std::pair<std::string, std::string>> keys{};  // each with its range_end
   Error outcome{};
+  bool truncated = false;  // it lacks keys, leases or the end of a text
 };
 
 // What is recorded besides logins, refusals, snapshots and changes of rights or members.
@@ -67,6 +68,9 @@ class RateLimiter {
   virtual ~RateLimiter() = default;
   // Takes one request from each role's budget, or from none.
   [[nodiscard]] virtual bool take(const std::vector<const auth::IndexedRole*>& roles) = 0;
+  // A second budget of the same size, for deletes that were exempt and then removed nothing.
+  [[nodiscard]] virtual bool has_reserve(const std::vector<const auth::IndexedRole*>& roles) = 0;
+  virtual void spend_reserve(const std::vector<const auth::IndexedRole*>& roles) = 0;
 };
 
 // What is null is not used.

@@ -7,6 +7,7 @@
 #include "node/api/pipeline/footprint.h"
 #include "node/api/pipeline/operations.h"
 #include "node/api/pipeline/range_parts.h"
+#include "node/api/pipeline/rate_limit.h"
 #include "node/auth/errors.h"
 #include "node/base/limits.h"
 #include "node/kv/validate.h"
@@ -70,7 +71,7 @@ Result<void> admit_client(const RequestRef& request, const RequestContext& conte
     const bool uncertified = context.client != nullptr && context.client->lacks_certificate;
     return uncertified ? tl::unexpected(certificate_required) : Result<void>();
   }
-  if (principal.rejected.code == Code::unauthenticated) {
+  if (principal.rejected.code == Code::unauthenticated && principal.rejected != token_too_large) {
     return tl::unexpected(auth::errors::invalid_token);
   }
   if (principal.rejected.code != Code::ok) return tl::unexpected(principal.rejected);
@@ -115,24 +116,6 @@ Result<void> admit(const RequestRef& request, RequestContext& context) {
   }
   if (kind != Principal::Kind::client) return tl::unexpected(auth::errors::permission_denied);
   return admit_client(request, context, needed);
-}
-
-// Deletes and lease renewals are never limited: a role must be able to shrink, and to stay alive.
-Stage limit_rate(RateLimiter& limiter) {
-  return [&limiter](const RequestRef& request, RequestContext& context) -> Result<void> {
-    if (context.policy == nullptr || !context.policy->has_rate_limits()) return {};
-    const auto* command = request_as<kv::Request>(request);
-    const Footprint footprint = footprint_of(request);
-    const auto* txn = command == nullptr ? nullptr : std::get_if<kv::TxnRequest>(command);
-    const bool frees = footprint.frees_space && (txn == nullptr || !footprint.writes.empty());
-    const bool counts = command != nullptr || !footprint.reads.empty() ||
-                        request_as<GetLease>(request) != nullptr ||
-                        request_as<ListLeases>(request) != nullptr;
-    if (frees || !counts) return {};
-    const auto rights = auth::Rights::of(*context.policy, context.principal.caller.get());
-    if (!rights || limiter.take(rights->roles())) return {};
-    return tl::unexpected(auth::errors::rate_exceeded);
-  };
 }
 
 std::vector<Stage> standard_stages(const Security& security) {

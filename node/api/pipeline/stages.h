@@ -27,6 +27,8 @@ inline constexpr Error needs_refresh{Code::unavailable, "the token is not verifi
 inline constexpr Error certificate_required{
     Code::unauthenticated,
     "etcdserver: a client certificate is required while authentication is not enabled"};
+inline constexpr Error token_too_large{
+    Code::unauthenticated, "etcdserver: invalid auth token: a token has at most 12 KiB"};
 
 [[nodiscard]] std::string_view without_bearer(std::string_view token) noexcept;
 
@@ -41,9 +43,6 @@ inline constexpr Error certificate_required{
 // request outside of a call is judged by the first row that lists it. Possible errors: unsupported
 // (no row lists it), certificate_required, those of auth::Rights.
 [[nodiscard]] Result<void> admit(const RequestRef& request, RequestContext& context);
-
-// The request rates of the caller's roles. Possible errors: auth::errors::rate_exceeded.
-[[nodiscard]] Stage limit_rate(RateLimiter& limiter);
 
 [[nodiscard]] std::vector<Stage> standard_stages(const Security& security = {});
 

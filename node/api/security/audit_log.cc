@@ -77,11 +77,14 @@ std::string audit_line(const pipeline::AuditRecord& record, WallTime time) {
     if (!end.empty()) put_key(range, "range_end", end);
     line["keys"].push_back(std::move(range));
   }
+  if (record.truncated) line["truncated"] = true;
   const Error& outcome = record.outcome;
-  line["outcome"] = outcome.code == Code::ok        ? "ok"
-                    : outcome_unknown(outcome.code) ? "unknown"
-                    : pipeline::is_refusal(outcome) ? "denied"
-                                                    : "error";
+  const bool throttled =
+      outcome.code == Code::overloaded && record.operation.ends_with("/Authenticate");
+  line["outcome"] = outcome.code == Code::ok                     ? "ok"
+                    : outcome_unknown(outcome.code)              ? "unknown"
+                    : throttled || pipeline::is_refusal(outcome) ? "denied"
+                                                                 : "error";
   if (outcome.code != Code::ok) line["error"] = outcome.what;
   return line.dump(-1, ' ', true, Line::error_handler_t::replace) + '\n';
 }

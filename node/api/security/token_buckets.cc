@@ -13,6 +13,11 @@ bool has_rate(const auth::IndexedRole* role) {
   return role->limits.requests_per_second > 0;
 }
 
+Duration cost_of_request(const auth::IndexedRole* role) {
+  const auto rate = std::min<std::uint64_t>(role->limits.requests_per_second, INT64_MAX);
+  return burst / static_cast<std::int64_t>(rate);
+}
+
 }  // namespace
 
 bool TokenBuckets::take(const std::vector<const auth::IndexedRole*>& roles) {
@@ -24,8 +29,7 @@ bool TokenBuckets::take(const std::vector<const auth::IndexedRole*>& roles) {
     next_sweep_ = now + std::chrono::minutes(1);
   }
   const auto after_request = [&](const auth::IndexedRole* role) {
-    const auto rate = std::min<std::uint64_t>(role->limits.requests_per_second, INT64_MAX);
-    return std::max(full_at_[role->id], now) + burst / static_cast<std::int64_t>(rate);
+    return std::max(full_at_[role->id], now) + cost_of_request(role);
   };
   for (const auth::IndexedRole* role : roles) {
     if (has_rate(role) && after_request(role) > now + burst) return false;
@@ -34,6 +38,26 @@ bool TokenBuckets::take(const std::vector<const auth::IndexedRole*>& roles) {
     if (has_rate(role)) full_at_[role->id] = after_request(role);
   }
   return true;
+}
+
+bool TokenBuckets::has_reserve(const std::vector<const auth::IndexedRole*>& roles) {
+  const Instant now = clock_.now();
+  const std::lock_guard lock(mutex_);
+  std::erase_if(reserve_full_at_, [now](const auto& each) { return each.second <= now; });
+  return std::ranges::none_of(roles, [&](const auth::IndexedRole* role) {
+    const auto found = reserve_full_at_.find(role->id);
+    return found != reserve_full_at_.end() && found->second > now + burst;
+  });
+}
+
+void TokenBuckets::spend_reserve(const std::vector<const auth::IndexedRole*>& roles) {
+  const Instant now = clock_.now();
+  const std::lock_guard lock(mutex_);
+  for (const auth::IndexedRole* role : roles) {
+    if (!has_rate(role)) continue;
+    Instant& full_at = reserve_full_at_[role->id];
+    full_at = std::max(full_at, now) + cost_of_request(role);
+  }
 }
 
 }  // namespace aspen::security

@@ -75,16 +75,28 @@ void get_usage(const rpc::FairQueue& queue, const CallPtr& call, const aspen::v1
       call, pipeline::ReadAuth{pipeline::ReadAuth::Scope::all, {}, true}, encode);
 }
 
-void export_policy(const CallPtr& call, const aspen::v1::ExportRequest& request) {
-  const auto encode = [known = request.known_version()](const pipeline::AuthView& view, auto& out) {
+void send_policy(const CallPtr& call) {
+  const auto encode = [](const pipeline::AuthView& view, auto& out) {
     out.set_version(view.policy->settings().version());
-    if (out.version() == known) return;
     auth::Update all = view.policy->dump();
     all.settings.token_key.clear();
     out.set_policy(auth::encode(all));
   };
-  serve<aspen::v1::ExportResponse>(call, pipeline::ReadAuth{pipeline::ReadAuth::Scope::all},
-                                   encode);
+  serve<aspen::v1::ExportResponse>(
+      call, pipeline::ReadAuth{.scope = pipeline::ReadAuth::Scope::all, .with_hashes = true},
+      encode);
+}
+
+// Continuous backup polls every second. A poll that returns nothing is audited as a plain read.
+void export_policy(const CallPtr& call, const aspen::v1::ExportRequest& request) {
+  if (request.known_version() == 0) return send_policy(call);
+  submit(call, pipeline::ReadAuth{pipeline::ReadAuth::Scope::all},
+         [call, known = request.known_version()](const auto& view) {
+           if (view.body.policy->settings().version() != known) return send_policy(call);
+           aspen::v1::ExportResponse unchanged;
+           unchanged.set_version(known);
+           respond(*call, unchanged);
+         });
 }
 
 }  // namespace

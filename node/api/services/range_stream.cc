@@ -23,12 +23,14 @@ void RangeStream::on_sent() {
 
 void RangeStream::read_next() {
   std::optional<kv::RangeRequest> request;
+  bool continues = false;
   {
     const std::lock_guard lock(mutex_);
     if (!next_ || untaken_ >= parts_ahead_max) return;
     request = std::exchange(next_, std::nullopt);
+    continues = header_.has_value();
   }
-  submit(call_, pipeline::RangePart{*request},
+  submit(call_, pipeline::RangePart{*request, continues},
          [self = shared_from_this(), asked = *request](auto& part) {
            self->on_part(asked, std::move(part));
          });

@@ -164,6 +164,7 @@ void Watches::create(StreamId id, WatchSpec&& spec, Instant now) {
   KeyRange range = range_of(spec);
   if (spec.start_revision < 0) return refuse(*stream, kv::errors::compacted.what);
   Result<std::vector<auth::RoleId>> roles = admit(spec);
+  if (spec.on_verdict) spec.on_verdict(roles ? Error{} : roles.error());
   if (!roles) return refuse(*stream, "", roles.error());
   if (range.end && *range.end <= range.begin) return refuse(*stream, range_is_empty);
   if (spec.id == 0) {
