@@ -1,7 +1,6 @@
 #include "node/api/json/json_reader.h"
 
 #include <charconv>
-#include <cmath>
 #include <cstdint>
 #include <limits>
 #include <nlohmann/json.hpp>
@@ -22,7 +21,7 @@ namespace {
 
 constexpr std::size_t depth_max = 100;  // as protobuf reads messages
 constexpr std::size_t shown_bytes_max = 64;
-constexpr double int64_end = 9223372036854775808.0;
+constexpr std::int64_t integer_digits_max = 20;
 
 enum class WireKind : std::uint8_t { varint = 0, length_delimited = 2 };
 
@@ -47,10 +46,7 @@ class MessageWriter {
   }
   bool number_integer(std::int64_t value) { return number(std::to_string(value)); }
   bool number_unsigned(std::uint64_t value) { return number(std::to_string(value)); }
-  bool number_float(double value, const std::string& text) {
-    const bool whole = std::abs(value) < int64_end && std::trunc(value) == value;
-    return number(whole ? std::to_string(static_cast<std::int64_t>(value)) : text);
-  }
+  bool number_float(double, const std::string& text) { return number(text); }
   bool string(std::string& value);
   bool binary(std::vector<std::uint8_t>&) { return false; }
   bool start_object(std::size_t);
@@ -131,10 +127,45 @@ std::optional<T> number_in(std::string_view text) {
   return value;
 }
 
+// A number such as 10.0 or 7.5e+18 in plain digits; empty if it is not an integer. It works on the
+// text, because a double would round above 2^53.
+std::string plain_integer(std::string_view text) {
+  const auto take = [&text](char c) {
+    const bool found = text.starts_with(c);
+    if (found) text.remove_prefix(1);
+    return found;
+  };
+  bool digits_missing = false;
+  const auto take_digits = [&text, &digits_missing] {
+    const std::string_view run = text.substr(0, text.find_first_not_of("0123456789"));
+    text.remove_prefix(run.size());
+    digits_missing = digits_missing || run.empty();
+    return run;
+  };
+  const std::string sign = take('-') ? "-" : "";
+  std::string digits(take_digits());
+  std::int64_t point = std::ssize(digits);  // the position of the decimal point in `digits`
+  if (take('.')) digits.append(take_digits());
+  if (take('e') || take('E')) {
+    const bool negative = !take('+') && take('-');
+    const std::int64_t exponent = number_in<std::int32_t>(take_digits()).value_or(INT32_MAX);
+    point += negative ? -exponent : exponent;
+  }
+  if (digits_missing || !text.empty()) return {};
+  const std::size_t first = digits.find_first_not_of('0');
+  if (first == std::string::npos) return "0";
+  digits = digits.substr(first, digits.find_last_not_of('0') + 1 - first);
+  point -= static_cast<std::int64_t>(first);
+  if (point < std::ssize(digits) || point > integer_digits_max) return {};
+  digits.resize(static_cast<std::size_t>(point), '0');
+  return sign + digits;
+}
+
 // Negative numbers take ten bytes on the wire, whatever their type.
 std::optional<std::uint64_t> wire_number(const FieldDescriptor& field, std::string_view text) {
   const auto of = [text]<class T>(T) -> std::optional<std::uint64_t> {
-    const std::optional<T> value = number_in<T>(text);
+    std::optional<T> value = number_in<T>(text);
+    if (!value) value = number_in<T>(plain_integer(text));
     if (!value) return std::nullopt;
     return static_cast<std::uint64_t>(*value);
   };
