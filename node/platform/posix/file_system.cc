@@ -244,6 +244,9 @@ Result<void> PosixFileSystem::sync_directory(const std::string& path) {
 Result<std::uint64_t> PosixFileSystem::free_bytes(const std::string& path) {
   struct statvfs status {};
   if (::statvfs(path.c_str(), &status) != 0) return failed("cannot stat a file system", errno);
+  // ramfs, tmpfs with size=0 and some FUSE file systems report no size. Only a write can tell.
+  constexpr std::uint64_t unlimited_bytes = std::uint64_t{1} << 60U;
+  if (status.f_blocks == 0) return unlimited_bytes;
   return std::uint64_t{status.f_bavail} * std::uint64_t{status.f_frsize};
 }
 

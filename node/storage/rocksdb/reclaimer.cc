@@ -1,6 +1,7 @@
 #include "node/storage/rocksdb/reclaimer.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 #include <vector>
 
@@ -106,6 +107,10 @@ void Reclaimer::look() {
 }
 
 std::uint64_t Reclaimer::free_bytes() const {
+  // A file system without a size, such as ramfs, reports no free space either.
+  constexpr std::uint64_t unlimited_bytes = std::uint64_t{1} << 60U;
+  std::error_code ignored;
+  if (std::filesystem::space(database_.GetName(), ignored).capacity == 0) return unlimited_bytes;
   std::uint64_t bytes = 0;
   return database_.GetEnv()->GetFreeSpace(database_.GetName(), &bytes).ok() ? bytes : 0;
 }
