@@ -13,6 +13,7 @@
 
 #include "node/platform/log/log_sink.h"
 #include "node/platform/posix/entropy.h"
+#include "node/platform/posix/standard_streams.h"
 #include "node/platform/posix/stop_signals.h"
 #include "node/version.h"
 #include "operator/adapter/kube/cpprest_transport.h"
@@ -64,6 +65,8 @@ int run(const aspen::OperatorOptions& options, aspen::KubeTransport& transport,
 }
 
 }  // namespace
+
+ASPEN_OPEN_STANDARD_STREAMS_AT_START;
 
 int main(int argc, char** argv) {
   const sigset_t signals = aspen::platform::posix::block_stop_signals();

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "node/cli/command_line.h"
+#include "node/platform/posix/standard_streams.h"
 
 namespace {
 
@@ -21,6 +22,8 @@ bool stderr_can_redraw() {
 }
 
 }  // namespace
+
+ASPEN_OPEN_STANDARD_STREAMS_AT_START;
 
 int main(int argc, char** argv) {
   // What gRPC itself would print is in the errors, in words for people.

@@ -3,9 +3,12 @@
 #include <string>
 #include <vector>
 
+#include "node/platform/posix/standard_streams.h"
 #include "node/platform/posix/stop_signals.h"
 #include "node/server/config/config.h"
 #include "node/server/lifecycle.h"
+
+ASPEN_OPEN_STANDARD_STREAMS_AT_START;
 
 int main(int argc, char** argv) {
   const sigset_t signals = aspen::platform::posix::block_stop_signals();

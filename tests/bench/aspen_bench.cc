@@ -8,6 +8,7 @@
 
 #include "node/base/flag_words.h"
 #include "node/client/client.h"
+#include "node/platform/posix/standard_streams.h"
 #include "node/version.h"
 #include "tests/bench/aspen_bench_compare.h"
 #include "tests/bench/aspen_bench_kubernetes.h"
@@ -266,6 +267,8 @@ std::string default_aspen() {
 }
 
 }  // namespace
+
+ASPEN_OPEN_STANDARD_STREAMS_AT_START;
 
 int main(int argc, char** argv) {
   // gRPC's client may overlook that a socket has something to read, whoever the server is. Its

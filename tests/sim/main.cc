@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include "node/platform/posix/standard_streams.h"
 #include "node/version.h"
 #include "tests/sim/command_line.h"
 #include "tests/sim/mutants.h"
@@ -77,6 +78,8 @@ int run(Arguments& a) {
 }
 
 }  // namespace
+
+ASPEN_OPEN_STANDARD_STREAMS_AT_START;
 
 int main(int argc, char** argv) {
   std::setvbuf(stdout, nullptr, _IOLBF, 0);

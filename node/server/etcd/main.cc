@@ -10,6 +10,7 @@
 
 #include "node/platform/posix/entropy.h"
 #include "node/platform/posix/file_system.h"
+#include "node/platform/posix/standard_streams.h"
 #include "node/platform/posix/stop_signals.h"
 #include "node/server/etcd/adoption.h"
 #include "node/server/etcd/check.h"
@@ -82,6 +83,8 @@ int run_check(const EtcdSettings& settings, const sigset_t& signals) {
 
 }  // namespace
 }  // namespace aspen::etcd
+
+ASPEN_OPEN_STANDARD_STREAMS_AT_START;
 
 int main(int argc, char** argv) {
   namespace etcd = aspen::etcd;
