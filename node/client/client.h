@@ -40,8 +40,7 @@ struct Credentials {
   std::string token_file{};  // a bearer token, instead of a user
 };
 
-// Whether connections use the HTTP proxy of grpc_proxy, https_proxy or http_proxy. Inside a pod,
-// connections to Kubernetes names that end in .svc are always direct.
+// Whether connections use the HTTP proxy that the environment selects: see http_proxy.h.
 enum class Proxy { from_environment, none };
 
 struct Options {

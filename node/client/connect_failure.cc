@@ -55,4 +55,15 @@ std::string why_unreachable(std::string_view said, Security security, Shown show
   return "the server may have rejected the --cert certificate: check the server's log";
 }
 
+std::string why_unreachable_by_proxy(std::string_view said, Security security, Shown shown) {
+  constexpr std::string_view refusal = "HTTP proxy returned response code ";
+  if (const std::size_t at = said.find(refusal); at != std::string_view::npos) {
+    return "the proxy returned status " + std::string(said.substr(at + refusal.size(), 3));
+  }
+  const std::string_view known = find(said, of_the_network);
+  if (known.empty()) return why_unreachable(said, security, shown);
+  // Without the advice, which is about a node.
+  return "the proxy is unreachable: " + std::string(known.substr(0, known.find(':')));
+}
+
 }  // namespace aspen::client

@@ -4,11 +4,11 @@
 #include <grpcpp/security/credentials.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <fstream>
 #include <iterator>
 
 #include "node/base/assert.h"
+#include "node/base/base64.h"
 #include "node/wire/etcd_names.h"
 
 namespace aspen::client {
@@ -122,7 +122,10 @@ std::string why_not_connected(Server& server) {
     aspen::v1::PingResponse response;
     said = server.cluster->Ping(&context, {}, &response).error_message();
   }
-  return why_unreachable(said, server.security, server.shown);
+  if (!server.proxy) return why_unreachable(said, server.security, server.shown);
+  return why_unreachable_by_proxy(said, server.security, server.shown) + "; " +
+         server.proxy->variable + " selects the proxy " + server.proxy->address +
+         ", which hosts in NO_PROXY bypass";
 }
 
 // A failed connection attempt ends the wait early: a refused port need not wait for its retry.
@@ -136,17 +139,20 @@ bool is_connected(Server& server, SystemTime by) {
   return true;
 }
 
-// Admission webhooks inject proxy variables into pods, and that proxy cannot reach a Service.
-Proxy proxy_for(const Endpoint& endpoint, const Options& options) {
-  const char* const api_server = std::getenv("KUBERNETES_SERVICE_HOST");
-  const bool in_pod = api_server != nullptr && *api_server != '\0';
-  const std::string_view host = std::string_view(endpoint.name).substr(0, endpoint.name.rfind(':'));
-  return in_pod && host.ends_with(".svc") ? Proxy::none : options.proxy;
+// The channel's target is the proxy. These are the arguments that gRPC's proxy mapper would set;
+// the mapper itself is off, because it applies no_proxy by other rules.
+void add_tunnel(const HttpProxy& proxy, ::grpc::ChannelArguments& arguments) {
+  arguments.SetString("grpc.http_connect_server", proxy.destination);
+  arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, proxy.destination);  // which TLS verifies
+  if (proxy.credentials.empty()) return;
+  arguments.SetString("grpc.http_connect_headers",
+                      "Proxy-Authorization:Basic " + encode_base64(proxy.credentials));
 }
 
-::grpc::ChannelArguments channel_arguments(Proxy proxy) {
+::grpc::ChannelArguments channel_arguments(const std::optional<HttpProxy>& proxy) {
   ::grpc::ChannelArguments arguments;
-  if (proxy == Proxy::none) arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  if (proxy) add_tunnel(*proxy, arguments);
   arguments.SetMaxReceiveMessageSize(-1);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, resolution_interval_ms);
@@ -191,9 +197,11 @@ Outcome<std::unique_ptr<Servers>> open_servers(const Options& options) {
     if (*security == Security::tls && has_certificate(options.credentials)) {
       server.shown = Shown::certificate;
     }
+    if (options.proxy == Proxy::from_environment) server.proxy = http_proxy_for(*parsed);
     server.channel = ::grpc::CreateCustomChannel(
-        parsed->target(), *security == Security::tls ? *tls : ::grpc::InsecureChannelCredentials(),
-        channel_arguments(proxy_for(*parsed, options)));
+        server.proxy ? "dns:///" + server.proxy->address : parsed->target(),
+        *security == Security::tls ? *tls : ::grpc::InsecureChannelCredentials(),
+        channel_arguments(server.proxy));
     add_stubs(server);
   }
   return servers;

@@ -21,6 +21,7 @@
 #include "etcd/rpc.grpc.pb.h"
 #include "node/client/client.h"
 #include "node/client/connect_failure.h"
+#include "node/client/http_proxy.h"
 #include "node/client/login.h"
 
 namespace aspen::client {
@@ -29,6 +30,7 @@ using SystemTime = std::chrono::system_clock::time_point;
 
 struct Server {
   std::string name;  // without its scheme
+  std::optional<HttpProxy> proxy;
   Security security = Security::plain;
   Shown shown = Shown::nothing;
   std::shared_ptr<::grpc::Channel> channel;

@@ -400,7 +400,9 @@ TEST_F(NodeControlTest, IgnoresTheProxyOfTheEnvironment) {
   node.state = leading_state();
   ::setenv("grpc_proxy", (std::string("http://") + nobody).c_str(), 1);
   ::setenv("no_grpc_proxy", "none.invalid", 1);
-  const auto reports = control.report({{node.address()}, {}}, seconds(5));
+  // This machine too, but not a loopback address, which would bypass the proxy anyway.
+  const std::string address = "0.0.0.0" + node.address().substr(node.address().rfind(':'));
+  const auto reports = control.report({{address}, {}}, seconds(5));
   ::unsetenv("grpc_proxy");
   ::unsetenv("no_grpc_proxy");
   EXPECT_EQ(reports.at(0).condition, NodeCondition::running) << reports.at(0).error;
