@@ -38,8 +38,9 @@ struct Waiting {
 
 struct Keeping {
   const Live& live;
+  const client::HeldLease& lease;
+  const client::Place& place;
   std::stop_token lost;
-  Duration grace{};  // to end in order, once lost
 };
 
 client::Failure not_locked(std::string message) {
@@ -96,29 +97,6 @@ client::Outcome<std::int64_t> wait_in_line(client::Client& client, const client:
   return turn;
 }
 
-// Runs until it ends by itself; it is ended when `lost` is requested.
-client::Outcome<int> run_program(const std::vector<std::string>& words,
-                                 const Program::Variables& variables, const Keeping& keeping) {
-  const auto started = Program::start(words, variables);
-  if (started.program == nullptr) {
-    return tl::unexpected(not_runnable(words.front(), started.error));
-  }
-  Program& program = *started.program;
-  Interruption& interruption = keeping.live.interruption;
-  interruption.pass_to([&program](Interruption::Signal signal) {
-    if (!signal.from_terminal || !program.shares_terminal()) program.signal(signal.number);
-  });
-  if (interruption.token().stop_requested()) program.signal(SIGTERM);
-  int status = 0;
-  {
-    const std::stop_callback on_loss(keeping.lost,
-                                     [&program, &keeping] { program.end_within(keeping.grace); });
-    status = program.wait();
-  }
-  interruption.pass_to({});
-  return status;
-}
-
 // A paused process may see the command end before its guard threads notice a loss. So the clock and
 // the cluster are asked directly; if the cluster does not answer, the clock decides.
 bool is_still_held(client::Client& client, const client::HeldLease& lease,
@@ -126,6 +104,34 @@ bool is_still_held(client::Client& client, const client::HeldLease& lease,
   if (lease.expired()) return false;
   const auto ahead = client::look_ahead(client, place);
   return ahead || ahead.error().code != Code::not_found;
+}
+
+// Gives the program's exit status. If the lock is lost, ends all its processes and fails.
+client::Outcome<int> run_program(client::Client& client, const std::vector<std::string>& words,
+                                 const Program::Variables& variables, const Keeping& keeping) {
+  const auto started = Program::start(words, variables, keeping.lease.grace());
+  if (started.program == nullptr) {
+    return tl::unexpected(not_runnable(words.front(), started.error));
+  }
+  Program& program = *started.program;
+  Interruption& interruption = keeping.live.interruption;
+  interruption.pass_to([&program](Interruption::Signal signal) { program.forward(signal); });
+  if (interruption.token().stop_requested()) program.forward({SIGTERM});
+  int status = 0;
+  bool held = false;
+  {
+    const std::stop_callback on_loss(keeping.lost, [&program] { program.end(); });
+    status = program.wait();
+    interruption.pass_to({});
+    held = !keeping.lost.stop_requested() && is_still_held(client, keeping.lease, keeping.place);
+  }
+  held = held && !keeping.lost.stop_requested();
+  if (!held) program.end();
+  const bool finished = program.finish();
+  if (held) return status;
+  client::Failure loss = loss_of(keeping.place, keeping.lease);
+  if (!finished) loss.message += "; some processes of the command could not be killed";
+  return tl::unexpected(std::move(loss));
 }
 
 client::Outcome<int> hold_with(client::Client& client, const client::HeldLease& lease,
@@ -136,23 +142,18 @@ client::Outcome<int> hold_with(client::Client& client, const client::HeldLease& 
   const auto turn = wait_in_line(client, lease, *place, {live, arguments.wait});
   if (!turn) return tl::unexpected(turn.error());
   const client::PlaceGuard guard(client, lease, *place);
-  client::Outcome<int> status = 0;
-  if (arguments.program.empty()) {
-    const AnyOf end(guard.lost(), live.interruption.token());
-    if (show(lease, *place, arguments.value, live.feed)) client::wait_until_stopped(end.token());
-  } else {
-    status = run_program(arguments.program,
-                         {{"ASPEN_LOCK_KEY", place->key},
-                          {"ASPEN_LOCK_FENCE", std::to_string(place->fence)},
-                          {"ETCD_LOCK_KEY", place->key},
-                          {"ETCD_LOCK_REV", std::to_string(*turn)}},
-                         {live, guard.lost(), lease.grace()});
+  if (!arguments.program.empty()) {
+    return run_program(client, arguments.program,
+                       {{"ASPEN_LOCK_KEY", place->key},
+                        {"ASPEN_LOCK_FENCE", std::to_string(place->fence)},
+                        {"ETCD_LOCK_KEY", place->key},
+                        {"ETCD_LOCK_REV", std::to_string(*turn)}},
+                       {live, lease, *place, guard.lost()});
   }
-  const bool ran = status && !arguments.program.empty();
-  if (guard.lost().stop_requested() || (ran && !is_still_held(client, lease, *place))) {
-    return tl::unexpected(loss_of(*place, lease));
-  }
-  return status;
+  const AnyOf end(guard.lost(), live.interruption.token());
+  if (show(lease, *place, arguments.value, live.feed)) client::wait_until_stopped(end.token());
+  if (guard.lost().stop_requested()) return tl::unexpected(loss_of(*place, lease));
+  return 0;
 }
 
 }  // namespace

@@ -123,7 +123,8 @@ constexpr auto pages = std::to_array<Page>({
      "aspenctl lock backup -- sh -c 'pg_dump shop > shop.$ASPEN_LOCK_FENCE'\n\n"
      "The command gets the lock key in ASPEN_LOCK_KEY and the fencing token in ASPEN_LOCK_FENCE.\n"
      "Each holder's token is larger than all earlier ones. aspenctl exits with the command's\n"
-     "exit code. If the lock is lost, aspenctl terminates the command and exits with code 3.",
+     "exit code. If the lock is lost, aspenctl terminates the command with all its child\n"
+     "processes and exits with code 3.",
      "without a command, once the lock is acquired: fence (the fencing token), lease, key"},
     {"elect", "aspenctl elect scheduler 10.0.0.7:8080\n  aspenctl elect scheduler --listen",
      "once elected: fence (the fencing token), lease, key, value;\n"

@@ -2,7 +2,7 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -12,11 +12,13 @@
 #include <cstdlib>
 
 #include "node/base/assert.h"
-#include "node/client/wait.h"
-#include "node/port/thread_name.h"
+#include "node/cli/reaper.h"
 
 namespace aspen::cli {
 namespace {
+
+// That get one signal. Any further ones get SIGKILL in a later round.
+constexpr std::size_t descendants_max = 32'768;
 
 // "NAME=value" of ours and of this process, each name once.
 std::vector<std::string> environment_with(const Program::Variables& variables) {
@@ -39,27 +41,23 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
   return pointers;
 }
 
-struct Prepared {
-  std::vector<char*> words;
-  std::vector<char*> environment;
-  int failure = -1;  // takes the errno of a start that fails
-  pid_t parent = 0;
-  bool has_group = false;
-};
+// Programs prompt on /dev/tty, whatever their standard streams are.
+bool has_terminal() {
+  const int terminal = ::open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+  if (terminal >= 0) ::close(terminal);
+  return terminal >= 0 || ::isatty(STDIN_FILENO) != 0;
+}
 
-// In the child: between fork and exec only calls that are safe there.
-[[noreturn]] void become(const Prepared& prepared) {
-  if (prepared.has_group) ::setpgid(0, 0);
-  ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-  if (::getppid() != prepared.parent) ::_exit(1);  // it ended before it could be told
-  sigset_t none;
-  sigemptyset(&none);
-  ::sigprocmask(SIG_SETMASK, &none, nullptr);
-  ::signal(SIGPIPE, SIG_DFL);
-  ::execvpe(prepared.words.front(), prepared.words.data(), prepared.environment.data());
-  const int error = errno;
-  static_cast<void>(!::write(prepared.failure, &error, sizeof error));
-  ::_exit(1);
+void send_order(int socket, ReaperOrder order) {
+  ::send(socket, &order, sizeof order, MSG_NOSIGNAL);
+}
+
+int receive_report(int socket, int if_reaper_is_gone) {
+  int value = if_reaper_is_gone;
+  // A reaper that exits with unread orders causes one ECONNRESET, ahead of its reports.
+  while (::recv(socket, &value, sizeof value, 0) < 0 && (errno == EINTR || errno == ECONNRESET)) {
+  }
+  return value;
 }
 
 }  // namespace
@@ -82,56 +80,60 @@ int Program::find(const std::string& word) {
   return error;
 }
 
-Program::Start Program::start(const std::vector<std::string>& words, const Variables& variables) {
+Program::Start Program::start(const std::vector<std::string>& words, const Variables& variables,
+                              Duration grace) {
   ASPEN_ASSERT(!words.empty());
-  std::array<int, 2> failure{};
-  if (::pipe2(failure.data(), O_CLOEXEC) != 0) return {nullptr, errno};
   std::vector<std::string> own_words = words;
   std::vector<std::string> environment = environment_with(variables);
-  const Prepared prepared{pointers_to(own_words), pointers_to(environment), failure[1], ::getpid(),
-                          ::isatty(STDIN_FILENO) == 0};
-  const pid_t process = ::fork();
-  if (process == 0) become(prepared);
-  int error = process < 0 ? errno : 0;
-  ::close(failure[1]);
-  if (process > 0 && ::read(failure[0], &error, sizeof error) > 0) {
-    ::waitpid(process, nullptr, 0);
+  const std::vector<char*> argv = pointers_to(own_words);
+  const std::vector<char*> envp = pointers_to(environment);
+  std::vector<Descendant> buffer(descendants_max);
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
+    return {nullptr, errno};
   }
-  ::close(failure[0]);
+  const pid_t reaper = ::fork();
+  if (reaper == 0) {
+    ::close(ends[0]);
+    run_reaper({argv.data(), envp.data(), !has_terminal(), grace, ends[1], buffer});
+  }
+  int error = reaper < 0 ? errno : 0;
+  ::close(ends[1]);
+  auto program = std::make_unique<Program>(reaper, ends[0]);
+  if (error == 0) error = receive_report(ends[0], ECHILD);
   if (error != 0) return {nullptr, error};
-  return {std::make_unique<Program>(process, prepared.has_group), 0};
+  return {std::move(program), 0};
 }
 
-void Program::signal_locked(int number) const {
-  if (!ended_) ::kill(has_group_ ? -process_ : process_, number);
+Program::~Program() {
+  ::close(socket_);
+  if (reaper_ > 0) ::waitpid(reaper_, nullptr, 0);
 }
 
-void Program::signal(int number) {
-  const std::lock_guard lock(mutex_);
-  signal_locked(number);
+void Program::forward(Interruption::Signal signal) const {
+  // A terminal that hangs up signals only the session leader.
+  const bool only_us = signal.number == SIGHUP && ::getsid(0) == ::getpid();
+  using Kind = ReaperOrder::Kind;
+  const Kind kind = signal.from_terminal && !only_us ? Kind::terminal_signal : Kind::signal;
+  send_order(socket_, {kind, signal.number});
 }
 
-void Program::end_within(Duration grace) {
-  const std::lock_guard lock(mutex_);
-  signal_locked(SIGTERM);
-  if (killer_.joinable()) return;
-  killer_ = std::jthread([this, grace](const std::stop_token& stop) {
-    name_this_thread("end-program");
-    if (client::wait(stop, grace)) signal(SIGKILL);
-  });
+void Program::end() const {
+  send_order(socket_, {ReaperOrder::Kind::end});
 }
 
-int Program::wait() {
-  siginfo_t end{};
-  // It stays a zombie, so that its id means nobody else until `ended_`.
-  while (::waitid(P_PID, static_cast<id_t>(process_), &end, WEXITED | WNOWAIT) != 0 &&
-         errno == EINTR) {
+int Program::wait() const {
+  return receive_report(socket_, 128 + SIGKILL);
+}
+
+bool Program::finish() {
+  ASPEN_ASSERT(reaper_ > 0);
+  send_order(socket_, {ReaperOrder::Kind::detach});
+  int status = 0;
+  while (::waitpid(reaper_, &status, 0) < 0 && errno == EINTR) {
   }
-  const std::lock_guard lock(mutex_);
-  if (killer_.joinable()) signal_locked(SIGKILL);  // what it has started and left behind
-  ended_ = true;
-  ::waitpid(process_, nullptr, 0);
-  return end.si_code == CLD_EXITED ? end.si_status : 128 + end.si_status;
+  reaper_ = 0;
+  return status == 0;
 }
 
 }  // namespace aspen::cli

@@ -1,8 +1,8 @@
-// A program that runs as long as a condition holds, such as a lock. It has our standard streams and
-// ends (SIGTERM) when this process is gone.
+// A program that runs as long as a condition holds, such as a lock. It has our standard streams. If
+// this process dies, the program's reaper ends it with all that it has started.
 //
-// Without a terminal as its input it gets a process group of its own, and signals reach all that it
-// has started; with one it stays in ours, so that the terminal goes on reaching it.
+// With a controlling terminal it stays in our process group, so that prompts, Ctrl-C and job
+// control work. Without one it gets its own group.
 //
 // Owner: the command. Thread: one waits, any may signal.
 #pragma once
@@ -10,13 +10,12 @@
 #include <sys/types.h>
 
 #include <memory>
-#include <mutex>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "node/base/time.h"
+#include "node/cli/interruption.h"
 
 namespace aspen::cli {
 
@@ -31,31 +30,29 @@ class Program {
   // Whether there is such a program, as shells look for it. Gives an errno, 0 if there is.
   [[nodiscard]] static int find(const std::string& word);
   // `words`: the program, and its arguments. `variables` come before those of
-  // this process. The thread that calls must live as long as the program.
+  // this process. `grace`: from SIGTERM to SIGKILL when it is ended.
   [[nodiscard]] static Start start(const std::vector<std::string>& words,
-                                   const Variables& variables);
+                                   const Variables& variables, Duration grace);
 
-  Program(pid_t process, bool has_group) noexcept : process_(process), has_group_(has_group) {}
+  Program(pid_t reaper, int socket) noexcept : reaper_(reaper), socket_(socket) {}
+  // Ends the program, unless finish() was called.
+  ~Program();
   Program(const Program&) = delete;
   Program& operator=(const Program&) = delete;
 
-  // Whether the terminal's own signals reach it.
-  [[nodiscard]] bool shares_terminal() const noexcept { return !has_group_; }
-  // Ignored when it has ended.
-  void signal(int number);
-  // SIGTERM, and SIGKILL for what is left after `grace`.
-  void end_within(Duration grace);
+  // Passes on a signal, unless the terminal has sent it to the program too.
+  void forward(Interruption::Signal signal) const;
+  // Starts to end the program and all its descendants. It also works after wait().
+  void end() const;
   // Blocks until it ends. Its exit status, or 128 and the number of the signal that ended it.
-  [[nodiscard]] int wait();
+  [[nodiscard]] int wait() const;
+  // After end(), blocks until all descendants are gone; otherwise they keep running. False if some
+  // could not be ended. Call it once.
+  [[nodiscard]] bool finish();
 
  private:
-  void signal_locked(int number) const;
-
-  const pid_t process_;
-  const bool has_group_;
-  std::mutex mutex_;
-  bool ended_ = false;
-  std::jthread killer_;  // last: it ends first
+  pid_t reaper_;  // 0 after finish()
+  const int socket_;
 };
 
 }  // namespace aspen::cli

@@ -10,7 +10,8 @@ namespace aspen::cli {
 namespace {
 
 std::unique_ptr<Program> shell(const std::string& script) {
-  auto started = Program::start({"sh", "-c", script}, {{"ASPEN_TEST", "a b"}});
+  auto started =
+      Program::start({"sh", "-c", script}, {{"ASPEN_TEST", "a b"}}, std::chrono::milliseconds(50));
   EXPECT_EQ(started.error, 0);
   return std::move(started.program);
 }
@@ -28,13 +29,14 @@ TEST(Program, IsEndedWithAllThatItHasStartedWhenItsTimeIsUp) {
   const auto before = ::signal(SIGTERM, SIG_IGN);  // programs begin with what is ignored
   const auto program = shell("sleep 1000; exit 0");
   ::signal(SIGTERM, before);
-  program->end_within(std::chrono::milliseconds(50));
+  program->end();
   EXPECT_EQ(program->wait(), 128 + SIGKILL);
+  EXPECT_TRUE(program->finish());
 }
 
 TEST(Program, SaysWhyItCannotBeStarted) {
-  EXPECT_EQ(Program::start({"/no/such/program"}, {}).error, ENOENT);
-  EXPECT_EQ(Program::start({"/dev/null"}, {}).error, EACCES);
+  EXPECT_EQ(Program::start({"/no/such/program"}, {}, {}).error, ENOENT);
+  EXPECT_EQ(Program::start({"/dev/null"}, {}, {}).error, EACCES);
   EXPECT_EQ(Program::find("/dev/null"), EACCES);
   EXPECT_EQ(Program::find("no-such-program"), ENOENT);
   EXPECT_EQ(Program::find("sh"), 0);
