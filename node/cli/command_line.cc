@@ -10,6 +10,7 @@
 #include "node/auth/errors.h"
 #include "node/base/assert.h"
 #include "node/base/utf8.h"
+#include "node/cli/checked_output.h"
 #include "node/cli/completion.h"
 #include "node/cli/empty_values.h"
 #include "node/cli/grammar.h"
@@ -74,6 +75,27 @@ std::optional<std::vector<std::string>> take_program(std::vector<std::string>& a
   std::vector<std::string> program(dashes + 1, arguments.end());
   arguments.erase(dashes, arguments.end());
   return program;
+}
+
+// CLI11 takes "++" for the end of a subcommand, and cannot be told otherwise. So it gets this word
+// instead, which no real argument can equal.
+constexpr std::string_view escaped_pluses{"++\0", 3};
+
+void unescape_pluses_in(CLI::App& command) {
+  for (CLI::Option* option : command.get_options()) {
+    option->transform([](const std::string& word) { return word == escaped_pluses ? "++" : word; });
+  }
+  for (CLI::App* below : command.get_subcommands({})) unescape_pluses_in(*below);
+}
+
+void parse_arguments(CLI::App& app, const std::vector<std::string>& arguments) {
+  // CLI11 takes the arguments from the back.
+  std::vector<std::string> reversed(arguments.rbegin(), arguments.rend());
+  if (std::ranges::find(reversed, "++") != reversed.end()) {
+    std::ranges::replace(reversed, std::string_view("++"), escaped_pluses);
+    unescape_pluses_in(app);
+  }
+  app.parse(reversed);
 }
 
 // What the flags say about reaching a cluster. Fails with a text for people.
@@ -146,13 +168,12 @@ client::Outcome<Report> run_with_progress(Parsed& parsed, const Environment& env
       bar.show(measure, std::chrono::steady_clock::now().time_since_epoch());
     };
   }
-  parsed.feed.emplace(environment.out, format);
   parsed.output = environment.out_descriptor;
   return parsed.command();
 }
 
 // Exit status of what was parsed and is ready to run.
-int run_command(Parsed& parsed, const Environment& environment) {
+int run_command(Parsed& parsed, const Environment& environment, CheckedOutput& out) {
   ASPEN_ASSERT(parsed.command);
   std::vector<std::string> doubts;
   struct Reached {
@@ -191,7 +212,10 @@ int run_command(Parsed& parsed, const Environment& environment) {
     return exit_usage;
   }
   const Format format = parsed.flags.format == "json" ? Format::json : Format::table;
+  parsed.feed.emplace(out.stream(), format);
+  out.allow_broken_pipe(true);
   const auto report = run_with_progress(parsed, environment, format);
+  out.allow_broken_pipe(false);
   if (!report) {
     const int status = report_failure(report.error(), environment.err);
     const bool met = report.error().conclusion != client::Conclusion::unreachable;
@@ -200,18 +224,12 @@ int run_command(Parsed& parsed, const Environment& environment) {
     }
     return status;
   }
-  const std::string text = render(*report, format);
-  // A value that was cut short by a full disk must not pass for the whole value.
-  if (!(environment.out << text << std::flush) && !report->verbatim.empty()) {
-    environment.err << "aspenctl: cannot write to stdout\n";
-    return exit_refused;
-  }
+  out.stream() << render(*report, format);
   return parsed.exit_status;
 }
 
-}  // namespace
-
-int run(std::vector<std::string> arguments, const Environment& environment) {
+int parse_and_run(std::vector<std::string> arguments, const Environment& environment,
+                  CheckedOutput& out) {
   CLI::App app("Command-line client for Aspen clusters", "aspenctl");
   Parsed parsed;
   parsed.flags.endpoints = environment.endpoints;
@@ -221,7 +239,7 @@ int run(std::vector<std::string> arguments, const Environment& environment) {
   add_grammar(app, parsed);
   add_manual(app);
   if (!arguments.empty() && arguments.front() == "__complete") {
-    environment.out << complete(app, std::span(arguments).subspan(1));
+    out.stream() << complete(app, std::span(arguments).subspan(1));
     return 0;
   }
   put_help_last(arguments);
@@ -232,12 +250,10 @@ int run(std::vector<std::string> arguments, const Environment& environment) {
     }
     parsed.hold.program = std::move(*program);
   }
-  // CLI11 takes the arguments from the back.
-  std::vector<std::string> reversed(arguments.rbegin(), arguments.rend());
   try {
-    app.parse(reversed);
+    parse_arguments(app, arguments);
   } catch (const CLI::ParseError& error) {
-    if (error.get_exit_code() == 0) return app.exit(error, environment.out, environment.err);
+    if (error.get_exit_code() == 0) return app.exit(error, out.stream(), environment.err);
     environment.err << usage_error(app, error, arguments);
     return exit_usage;
   }
@@ -246,12 +262,20 @@ int run(std::vector<std::string> arguments, const Environment& environment) {
     return exit_usage;
   }
   try {
-    return run_command(parsed, environment);
+    return run_command(parsed, environment, out);
   } catch (const std::exception& error) {
     // The machine refuses memory or threads, at any point of the command.
     environment.err << "aspenctl: " << error.what() << "\n";
     return exit_unknown;
   }
+}
+
+}  // namespace
+
+int run(std::vector<std::string> arguments, const Environment& environment) {
+  CheckedOutput out(environment.out, environment.err);
+  const int status = parse_and_run(std::move(arguments), environment, out);
+  return out.finish() || status != 0 ? status : exit_refused;
 }
 
 }  // namespace aspen::cli

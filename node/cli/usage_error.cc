@@ -55,7 +55,7 @@ bool takes_any_text(const Meant& meant) {
   return name == "put" || name == "get" || name == "del" || name == "watch" || name == "elect";
 }
 
-// Whether a key or value may have been taken for a flag, or for CLI11's sign "++".
+// Whether a key or value may have been taken for a flag.
 bool looks_like_flags(const std::vector<std::string>& arguments,
                       const std::vector<std::string>& unused) {
   if (std::ranges::find(arguments, "--") != arguments.end()) return false;
@@ -63,7 +63,7 @@ bool looks_like_flags(const std::vector<std::string>& arguments,
   return std::ranges::any_of(arguments, [&arguments](const std::string& word) {
     const bool is_output = word == "-o" && &word != &arguments.back();
     const bool is_short = word.size() > 1 && word[0] == '-' && word[1] != '-';
-    return word == "++" || (is_short && !is_output);
+    return is_short && !is_output;
   });
 }
 
@@ -104,6 +104,7 @@ std::string usage_error(const CLI::App& app, const CLI::Error& error,
     text +=
         "\nput -- before a key or value that looks like a flag, as in `" + meant.name + " -- -1`";
   }
+  std::erase(text, '\0');  // of an escaped "++"
   return "aspenctl: " + text + "\nsee `" + meant.name + " --help`\n";
 }
 
