@@ -23,7 +23,7 @@ Result<std::unique_ptr<ClientPort>> ClientPort::start(const Options& options, co
   port->services_.router().restrict_http(options.http_access);
   auto server = net::http::Server::open(
       {options.listen, net::http::Mode::api, options.control_socket, options.memory_bytes,
-       options.threads, options.certificate_optional},
+       options.threads, options.certificate_optional, options.keepalive},
       {port->services_.router(), parts.clock, parts.admission, parts.certificates, parts.log});
   if (!server) return tl::unexpected(server.error());
   port->server_ = std::move(*server);

@@ -30,6 +30,7 @@ class ClientPort {
     std::size_t threads = 1;                                              // that serve connections
     bool certificate_optional = false;
     rpc::HttpAccess http_access{};
+    net::http::Keepalive keepalive{};
   };
   // All outlive the port. What is null or empty is described in services::Ports and
   // net::http::Server::Ports.

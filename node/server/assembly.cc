@@ -345,6 +345,8 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
   options.memory_bytes = client_memory(memory_limit());
   options.answers_bytes_max = answers_memory(memory_limit());
   options.control_socket = control_socket();
+  options.keepalive = {config.keepalive_min_time, config.keepalive_interval,
+                       config.keepalive_timeout};
   options.threads = client_thread_count(cpus);
   options.certificate_optional = config.auth.certificate_optional;
   Result<std::unique_ptr<api::ClientPort>> served = api::ClientPort::start(

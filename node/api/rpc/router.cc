@@ -67,7 +67,8 @@ std::unique_ptr<net::http::RequestHandler> Router::route(const net::http::Header
   }
   std::string path = net::http::path_of(target);
   if (path.starts_with(old_json_prefix)) path.replace(0, old_json_prefix.size(), json_prefix);
-  if (path.starts_with(json_prefix) || headers.too_large()) {
+  const bool is_options = headers.find(":method") == "OPTIONS";
+  if ((path.starts_with(json_prefix) && !is_options) || headers.too_large()) {
     Route* found = http_access_.json_gateway ? find_in(json_routes_, path) : nullptr;
     return std::make_unique<JsonHandler>(found, connection, std::move(notify));
   }

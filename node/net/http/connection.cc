@@ -6,6 +6,7 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -35,6 +36,13 @@ constexpr char tls_handshake_record = 0x16;
 Connection::Connection(tcp::File file, tls::SslPtr ssl, Shared& shared, Instant now)
     : shared_(shared), file_(std::move(file)), last_change_(now) {
   if (ssl != nullptr) tls_ = std::make_unique<TlsFilter>(std::move(ssl));
+}
+
+// For the ends that do not pass through linger(), such as a timeout or the server's stop.
+Connection::~Connection() {
+  if (tls_ == nullptr || !unsent_.empty()) return;
+  tls_->close(unsent_);
+  if (!unsent_.empty()) ::send(file_.get(), unsent_.data(), unsent_.size(), MSG_NOSIGNAL);
 }
 
 std::uint32_t Connection::events() const noexcept {
@@ -94,7 +102,10 @@ std::unique_ptr<Session> Connection::make_session(Instant now) {
   state.over_tls = ssl != nullptr;
   last_change_ = now;
   if (shared_.server.mode == Mode::api && first_bytes_.starts_with(preface)) {
-    return std::make_unique<Http2Session>(std::move(state), now);
+    Keepalive keepalive = shared_.keepalive;
+    // etcd serves TLS through Go's HTTP server, which does not limit pings. Clients rely on that.
+    if (tls_ != nullptr) keepalive.min_time = Duration::zero();
+    return std::make_unique<Http2Session>(std::move(state), now, keepalive);
   }
   return std::make_unique<Http1Session>(std::move(state), now);
 }
@@ -111,9 +122,7 @@ void Connection::decrypt(std::string_view ciphertext, Instant now) {
   if (!shaken && shared_.log != nullptr) {
     shared_.log->write(why, client_info(file_.get(), nullptr, {}).address);
   }
-  // The client should be able to read the alert.
-  if (!answer.empty()) send(std::exchange(answer, {}));
-  linger(now);
+  linger(now);  // the client should be able to read the alert
 }
 
 void Connection::request_flush() {
@@ -129,7 +138,7 @@ void Connection::flush(Instant now) {
 
 // True if the socket is still writable and more output is pending.
 bool Connection::write(Instant now) {
-  if (!unsent_.empty()) send(std::exchange(unsent_, {}));
+  if (!unsent_.empty()) send(std::exchange(unsent_, {}), now);
   if (lingering_) last_change_ = now;
   if (!unsent_.empty() || over_ || !session_) return false;
   shared_.plaintext.clear();
@@ -140,7 +149,7 @@ bool Connection::write(Instant now) {
     output->clear();
     over_ = !tls_->seal(shared_.plaintext, *output);
   }
-  if (!output->empty()) send(*output);
+  if (!output->empty()) send(*output, now);
   if (!session_->over()) return bulk_ && unsent_.empty();
   linger(now);
   return false;
@@ -150,20 +159,23 @@ void Connection::linger(Instant now) {
   lingering_ = true;
   last_change_ = now;
   session_.reset();
+  if (tls_ != nullptr) tls_->close(unsent_);
+  if (!unsent_.empty()) send(std::exchange(unsent_, {}), now);
   if (!unsent_.empty()) return;
   int unread_bytes = 0;
   over_ = over_ || (::ioctl(file_.get(), FIONREAD, &unread_bytes) == 0 && unread_bytes == 0);
   if (!over_) ::shutdown(file_.get(), SHUT_WR);
 }
 
-void Connection::send(std::string_view bytes) {
+void Connection::send(std::string_view bytes, Instant now) {
   const ssize_t sent = ::send(file_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
   if (sent < 0 && errno != EAGAIN && errno != EINTR) {
     over_ = true;
     return;
   }
-  if (sent > 0) bytes.remove_prefix(static_cast<std::size_t>(sent));
-  unsent_.assign(bytes);
+  const std::size_t taken = sent > 0 ? static_cast<std::size_t>(sent) : 0;
+  monitor_.on_sent(taken, now);
+  unsent_.assign(bytes.substr(taken));
   if (unsent_.empty() && lingering_) ::shutdown(file_.get(), SHUT_WR);
 }
 
@@ -177,14 +189,32 @@ void Connection::cancel_requests() {
 }
 
 Instant Connection::due() const {
+  return std::min(state_due(), monitor_.due());
+}
+
+Instant Connection::state_due() const {
   if (session_) return session_->due();
   if (lingering_) return last_change_ + (unsent_.empty() ? linger_time : last_output_time);
   return last_change_ + (shared_.server.mode == Mode::api ? first_bytes_time : probe_request_time);
 }
 
+void Connection::check_delivery(Instant now) {
+  const SendMonitor::Peer peer = monitor_.check(send_queue_of(file_.get()), now);
+  if (peer == SendMonitor::Peer::dead) {
+    // Otherwise the kernel would keep the output after the close, and retransmit it.
+    constexpr ::linger reset{1, 0};
+    static_cast<void>(::setsockopt(file_.get(), SOL_SOCKET, SO_LINGER, &reset, sizeof(reset)));
+    over_ = true;
+  } else if (peer == SendMonitor::Peer::reading && !unsent_.empty()) {
+    if (lingering_) last_change_ = now;
+    if (session_) session_->on_slow_reader(now);
+  }
+}
+
 void Connection::on_time(Instant now) {
+  if (monitor_.due() != Instant::never()) check_delivery(now);
   if (!session_) {
-    over_ = over_ || now >= due();
+    over_ = over_ || now >= state_due();
     return;
   }
   session_->on_time(now);

@@ -16,8 +16,10 @@
 #include <string_view>
 #include <vector>
 
+#include "node/net/http/keepalive.h"
 #include "node/net/http/rejection_log.h"
 #include "node/net/http/request_handler.h"
+#include "node/net/http/send_monitor.h"
 #include "node/net/http/session.h"
 #include "node/net/http/tls_filter.h"
 #include "node/net/tcp/file.h"
@@ -35,10 +37,12 @@ class Connection {
     std::string plaintext{};              // buffers for the connection that is being flushed
     std::string ciphertext{};
     std::string control_socket{};  // its path; empty: none
+    Keepalive keepalive{};
   };
 
   // `ssl`: null for plaintext.
   Connection(tcp::File file, tls::SslPtr ssl, Shared& shared, Instant now);
+  ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
@@ -68,7 +72,9 @@ class Connection {
   [[nodiscard]] std::unique_ptr<Session> make_session(Instant now);
   void decrypt(std::string_view ciphertext, Instant now);
   [[nodiscard]] bool write(Instant now);
-  void send(std::string_view bytes);
+  void send(std::string_view bytes, Instant now);
+  void check_delivery(Instant now);
+  [[nodiscard]] Instant state_due() const;
   void linger(Instant now);
 
   Shared& shared_;
@@ -78,6 +84,7 @@ class Connection {
   std::unique_ptr<Session> session_;  // from then on
   Instant last_change_;               // of the state
   std::string unsent_;                // the socket's buffer was full
+  SendMonitor monitor_;
   bool detects_tls_ = false;
   bool flush_requested_ = false;
   bool bulk_ = false;  // the last write left output in the session

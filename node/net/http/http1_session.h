@@ -37,6 +37,7 @@ class Http1Session final : public Session {
   void cancel_requests() override;
   [[nodiscard]] Instant due() const override;
   void on_time(Instant now) override;
+  void on_slow_reader(Instant now) override { last_moved_ = now; }
 
  private:
   [[nodiscard]] bool probes() const noexcept { return connection_.server.mode == Mode::probes; }

@@ -9,13 +9,9 @@
 namespace aspen::net::http {
 namespace {
 
-// etcd's: clients that ping more often than every 5 s, or at all while they ask for nothing, are
-// sent away; a silent client is pinged after 2 h and given up 20 s later.
-constexpr Duration ping_interval_min = std::chrono::seconds(5);
+// gRPC-Go's limits for pings, beside Keepalive::min_time.
 constexpr Duration idle_ping_interval_min = std::chrono::hours(2);
 constexpr int ping_strikes_max = 2;
-constexpr Duration silence_max = std::chrono::hours(2);
-constexpr Duration ping_time = std::chrono::seconds(20);
 // A client that is awake answers the ping that follows GOAWAY at once.
 constexpr Duration goaway_time = std::chrono::seconds(1);
 // A client that has asked for nothing for so long gives its place back, and connects again by
@@ -154,8 +150,9 @@ struct Callbacks {
   }
 };
 
-Http2Session::Http2Session(ConnectionState connection, Instant now)
+Http2Session::Http2Session(ConnectionState connection, Instant now, const Keepalive& keepalive)
     : connection_(std::move(connection)),
+      keepalive_(keepalive),
       last_received_(now),
       last_call_(now),
       last_stall_check_(now),
@@ -277,15 +274,18 @@ void Http2Session::on_close(std::int32_t id) {
 void Http2Session::on_ping(const nghttp2_frame& frame) {
   if ((frame.hd.flags & NGHTTP2_FLAG_ACK) != 0) {
     const bool asked = std::exchange(pinged_, std::nullopt).has_value();
+    if (asked) ++idle_frames_left_;  // an answer is not part of a flood
     if (asked && going_away_) send_final_goaway();
     return;
   }
+  // nghttp2 still ends a flood of pings whose answers the client does not read.
+  if (keepalive_.min_time == Duration::zero()) return;
   const Duration since = connection_.now - std::exchange(last_ping_, connection_.now);
   if (std::exchange(answered_, false)) {
     ping_strikes_ = 0;
     return;
   }
-  if (since < (streams_.empty() ? idle_ping_interval_min : ping_interval_min)) ++ping_strikes_;
+  if (since < (streams_.empty() ? idle_ping_interval_min : keepalive_.min_time)) ++ping_strikes_;
   if (ping_strikes_ > ping_strikes_max) reject_client("too_many_pings");
 }
 
@@ -328,9 +328,14 @@ void Http2Session::ping() {
 
 // ---- time
 
+// Any frame shows that the client is alive; the ping may be queued behind much data.
+Instant Http2Session::ping_deadline() const {
+  return std::max(*pinged_, last_received_) + keepalive_.timeout;
+}
+
 Instant Http2Session::due() const {
-  Instant first = last_received_ + silence_max;
-  if (pinged_) first = *pinged_ + (going_away_ ? goaway_time : ping_time);
+  Instant first = last_received_ + keepalive_.interval;
+  if (pinged_) first = going_away_ ? *pinged_ + goaway_time : ping_deadline();
   if (streams_.empty() && !going_away_) first = std::min(first, last_call_ + idle_time_max);
   if (shared_.next_deadline != Instant::never()) {
     first = std::min(first, shared_.next_deadline + late_time);
@@ -350,10 +355,10 @@ void Http2Session::on_time(Instant now) {
     pinged_.reset();
     send_final_goaway();
   } else if (pinged_) {
-    broken_ = broken_ || now >= *pinged_ + ping_time;
+    broken_ = broken_ || now >= ping_deadline();
   } else if (streams_.empty() && !going_away_ && now >= last_call_ + idle_time_max) {
     go_away();
-  } else if (now >= last_received_ + silence_max) {
+  } else if (now >= last_received_ + keepalive_.interval) {
     ping();
     connection_.on_output();
   }

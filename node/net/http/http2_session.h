@@ -17,13 +17,14 @@
 #include "node/base/time.h"
 #include "node/net/http/header_rules.h"
 #include "node/net/http/http2_stream.h"
+#include "node/net/http/keepalive.h"
 #include "node/net/http/session.h"
 
 namespace aspen::net::http {
 
 class Http2Session final : public Session {
  public:
-  Http2Session(ConnectionState connection, Instant now);
+  Http2Session(ConnectionState connection, Instant now, const Keepalive& keepalive = {});
   ~Http2Session() override;
   Http2Session(const Http2Session&) = delete;
   Http2Session& operator=(const Http2Session&) = delete;
@@ -35,6 +36,7 @@ class Http2Session final : public Session {
   void cancel_requests() override;
   [[nodiscard]] Instant due() const override;
   void on_time(Instant now) override;
+  void on_slow_reader(Instant now) override { last_received_ = last_stall_check_ = now; }
 
  private:
   friend struct Callbacks;
@@ -52,12 +54,14 @@ class Http2Session final : public Session {
   void erase(std::int32_t id);
   void reject_client(std::string_view why);
   void ping();
+  [[nodiscard]] Instant ping_deadline() const;
   void send_final_goaway();
   void reset_expired_streams();
   void reset_stalled_streams();
   void reset(std::int32_t id, std::uint32_t why = NGHTTP2_CANCEL);
 
   ConnectionState connection_;
+  const Keepalive keepalive_;
   Http2Stream::Shared shared_{connection_};
   std::unordered_map<std::int32_t, Http2Stream> streams_;
   Http2Stream* current_ = nullptr;  // last found; each header and frame looks its stream up

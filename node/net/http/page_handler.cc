@@ -33,6 +33,10 @@ void PageHandler::on_body(std::string_view bytes) {
 
 void PageHandler::render() {
   if (std::exchange(rendered_, true)) return;
+  // HAProxy's default health check. etcd's client port answers it for every path, in any state.
+  if (method_ == "OPTIONS" && connection_.server.mode == Mode::api) {
+    return respond({200, "text/plain", ""});
+  }
   if (sources_ == nullptr) return respond({404, "text/plain", "not found\n"});
   const std::string path = path_of(target_);
   const std::size_t mark = target_.find('?');

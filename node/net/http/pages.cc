@@ -62,8 +62,9 @@ std::string path_of(std::string_view target) {
 
 HttpResponse page(const HttpRequest& request, const PageSources& sources) {
   if (!is_page(request.path, sources)) return nothing_there(sources);
-  if (request.method != "GET" && request.method != "HEAD") {
-    return {405, plain, "only GET and HEAD are allowed\n"};
+  // Load balancers check with OPTIONS by default.
+  if (request.method != "GET" && request.method != "HEAD" && request.method != "OPTIONS") {
+    return {405, plain, "only GET, HEAD and OPTIONS are allowed\n"};
   }
   if (request.path == metrics_path) {
     return {200, "text/plain; version=0.0.4; charset=utf-8", sources.metrics()};

@@ -44,8 +44,9 @@ struct HttpResponse {
 // address that ends in a slash gives two of them.
 [[nodiscard]] std::string path_of(std::string_view target);
 
-// GET and HEAD of /metrics, /livez, /readyz, /health and /version. health_pages.h describes the
-// three for health; /actors asks for /actors.json. Anything else is 404, another method 405.
+// GET, HEAD and OPTIONS of /metrics, /livez, /readyz, /health and /version. health_pages.h
+// describes the three for health; /actors asks for /actors.json. Anything else is 404, another
+// method 405.
 [[nodiscard]] HttpResponse page(const HttpRequest& request, const PageSources& sources);
 
 }  // namespace aspen::net::http

@@ -71,6 +71,7 @@ class Server::Loop final : public Executor {
         state_{ports.router, *this, options.mode, options.held_bytes_max} {
     if (common.log) shared_.log = &*common.log;
     shared_.control_socket = control_socket_;
+    shared_.keepalive = options.keepalive;
     if (!common.loops.empty()) state_.held_bytes = common.loops.front()->state_.held_bytes;
   }
 

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "node/base/error.h"
+#include "node/net/http/keepalive.h"
 #include "node/net/http/request_handler.h"
 #include "node/net/tcp/admission.h"
 #include "node/port/certificates.h"
@@ -37,6 +38,7 @@ class Server {
     // The first accepts, and gives each connection to the one that has the fewest.
     std::size_t threads = 1;
     bool certificate_optional = false;  // although there is a client CA
+    Keepalive keepalive{};
   };
   // All outlive the server.
   struct Ports {

@@ -35,6 +35,8 @@ class Session {
   // When to call on_time() at the latest.
   [[nodiscard]] virtual Instant due() const = 0;
   virtual void on_time(Instant now) = 0;
+  // The socket is full, so no bytes move here, but the client reads: it has not stalled.
+  virtual void on_slow_reader(Instant now) = 0;
 };
 
 }  // namespace aspen::net::http

@@ -92,4 +92,11 @@ bool TlsFilter::seal(std::string_view plaintext, std::string& output) {
   return result == 1 && bytes == plaintext.size();
 }
 
+void TlsFilter::close(std::string& output) {
+  if (!shaken() || (::SSL_get_shutdown(ssl_.get()) & SSL_SENT_SHUTDOWN) != 0) return;
+  output_ = &output;
+  static_cast<void>(::SSL_shutdown(ssl_.get()));
+  output_ = nullptr;
+}
+
 }  // namespace aspen::net::http

@@ -24,6 +24,8 @@ class TlsFilter {
   [[nodiscard]] bool open(std::string_view sealed, std::string& output, const Take& take);
   // Appends `plain` to `output` as the socket gets it. Precondition: shaken().
   [[nodiscard]] bool seal(std::string_view plain, std::string& output);
+  // Appends close_notify, once, unless the handshake is incomplete or TLS has failed.
+  void close(std::string& output);
   [[nodiscard]] bool shaken() const noexcept;
   [[nodiscard]] const SSL* ssl() const noexcept { return ssl_.get(); }
 

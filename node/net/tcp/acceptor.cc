@@ -49,12 +49,13 @@ std::optional<Connection> Acceptor::next() noexcept {
   return std::nullopt;
 }
 
-// Accepted sockets inherit the options. A unix socket ignores them.
+// Accepted sockets inherit the options. A unix socket ignores them. TCP_USER_TIMEOUT is not
+// among them, because it also drops a live client that reads slowly.
 void Acceptor::detect_dead_clients() noexcept {
   const int on = 1;
   static_cast<void>(::setsockopt(file(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on)));
   const std::pair<int, int> options[] = {
-      {TCP_KEEPIDLE, 60}, {TCP_KEEPINTVL, 10}, {TCP_USER_TIMEOUT, 20'000}, {TCP_NODELAY, on}};
+      {TCP_KEEPIDLE, 60}, {TCP_KEEPINTVL, 10}, {TCP_KEEPCNT, 2}, {TCP_NODELAY, on}};
   for (const auto& [option, value] : options) {
     static_cast<void>(::setsockopt(file(), IPPROTO_TCP, option, &value, sizeof(value)));
   }

@@ -270,6 +270,24 @@ std::string lower(std::string word) {
   return word;
 }
 
+Wrong check_keepalive(const Settings& settings, NodeConfig& config) {
+  constexpr Duration longest = std::chrono::hours(24 * 365);  // so that no deadline overflows
+  Duration interval{};
+  Duration timeout{};
+  for (const auto& [key, into] : {std::pair("grpc-keepalive-min-time", &config.keepalive_min_time),
+                                  {"grpc-keepalive-interval", &interval},
+                                  {"grpc-keepalive-timeout", &timeout}}) {
+    const Result<Duration> time = parse_duration(settings[key] == "0" ? "0s" : settings[key]);
+    if (!time) return settings.refuse(key, time.error().what);
+    *into = std::min(*time, longest);
+  }
+  // As in etcd, 0 for either leaves the defaults of both, and pings are at least a second apart.
+  if (interval == Duration::zero() || timeout == Duration::zero()) return std::nullopt;
+  config.keepalive_interval = std::max<Duration>(interval, std::chrono::seconds(1));
+  config.keepalive_timeout = timeout;
+  return std::nullopt;
+}
+
 Wrong check_log(const Settings& settings, NodeConfig& config) {
   const std::string format = lower(settings["log-format"]);
   if (format != "text" && format != "json") {
@@ -316,6 +334,7 @@ Wrong check(const Settings& settings, NodeConfig& config) {
   if (auto wrong = check_times(settings, config)) return wrong;
   if (auto wrong = check_sizes(settings, config)) return wrong;
   if (auto wrong = check_history(settings, config)) return wrong;
+  if (auto wrong = check_keepalive(settings, config)) return wrong;
   return check_log(settings, config);
 }
 

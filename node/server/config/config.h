@@ -72,6 +72,10 @@ struct NodeConfig {
   Duration history_age{0};
   std::int64_t history_revisions = 0;
   Duration watch_progress_interval = std::chrono::minutes(10);
+  // See node/net/http/keepalive.h.
+  Duration keepalive_min_time = std::chrono::seconds(5);
+  Duration keepalive_interval = std::chrono::hours(2);
+  Duration keepalive_timeout = std::chrono::seconds(20);
   std::uint64_t segment_bytes = 64 * 1024 * 1024;
   // Of the log, for a member that lags; one that needs more gets a snapshot. A whole number of
   // segments is kept, and more for a member that gets a snapshot.

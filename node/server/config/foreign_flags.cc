@@ -46,6 +46,9 @@ constexpr Pair counterparts[] = {
     {"peer-crl-file", "--peer-tls-crl"},
     {"max-request-bytes", "--max-request-bytes"},
     {"max-txn-ops", "--max-txn-ops"},
+    {"grpc-keepalive-min-time", "--grpc-keepalive-min-time"},
+    {"grpc-keepalive-interval", "--grpc-keepalive-interval"},
+    {"grpc-keepalive-timeout", "--grpc-keepalive-timeout"},
     {"force-new-cluster", "'aspenctl recover', which keeps the data of this member"},
 };
 
@@ -85,9 +88,6 @@ constexpr std::string_view without_counterpart[] = {
     "enable-pprof",
     "enable-v2",
     "feature-gates",
-    "grpc-keepalive-interval",
-    "grpc-keepalive-min-time",
-    "grpc-keepalive-timeout",
     "host-whitelist",
     "initial-election-tick-advance",
     "log-outputs",

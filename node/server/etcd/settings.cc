@@ -8,6 +8,7 @@
 
 #include "node/base/limits.h"
 #include "node/base/membership.h"
+#include "node/base/quantity.h"
 #include "node/net/tls/policy.h"
 #include "node/server/etcd/flag_table.h"
 #include "node/server/etcd/urls.h"
@@ -94,6 +95,10 @@ class Translation {
   }
 
   void offer_basics() {
+    for (const char* same :
+         {"grpc-keepalive-min-time", "grpc-keepalive-interval", "grpc-keepalive-timeout"}) {
+      offer(same, same, parse_duration(flags_[same]) ? flags_[same] : "0");  // negative is like 0
+    }
     const bool named = valid_name(flags_["name"]);
     if (!named)
       note("name", "not 1 to 255 bytes of UTF-8 without control characters; using default");
