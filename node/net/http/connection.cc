@@ -218,6 +218,7 @@ void Connection::on_time(Instant now) {
     return;
   }
   session_->on_time(now);
+  if (!unsent_.empty() && session_->over()) return linger(now);  // no flush would get that far
   request_flush();
 }
 

@@ -380,8 +380,12 @@ void Http2Session::reset_expired_streams() {
 void Http2Session::reset_stalled_streams() {
   last_stall_check_ = connection_.now;
   if (shared_.awaited == 0) return;
-  for (auto& [id, stream] : streams_) {
-    if (stream.stalled()) reset(id);
+  for (auto next = streams_.begin(); next != streams_.end();) {
+    Http2Stream& stream = (next++)->second;
+    if (!stream.stalled()) continue;
+    reset(stream.id());
+    // Frees the response at once: behind a full socket, the reset may never leave.
+    on_close(stream.id());
   }
 }
 

@@ -80,7 +80,7 @@ TEST(SendMonitor, AResponseLastsAsLongAsItsClientReads) {
   std::vector<char> buffer(100'000);
   connection.on_readable(buffer, at_second(0));
   for (int second = 0; second < 800; second += 20) {
-    connection.flush(at_second(second));
+    if (second <= 600) connection.flush(at_second(second));  // while the socket gets writable
     if (second < 600) {
       ASSERT_GT(::recv(client.get(), buffer.data(), buffer.size(), 0), 0);
       ASSERT_GT(server.held_bytes->load(), 0U) << second;
