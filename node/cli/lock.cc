@@ -1,6 +1,7 @@
 #include "node/cli/lock.h"
 
 #include <cstring>
+#include <future>
 
 #include "node/base/ids.h"
 #include "node/cli/program.h"
@@ -109,13 +110,21 @@ bool is_still_held(client::Client& client, const client::HeldLease& lease,
 // Gives the program's exit status. If the lock is lost, ends all its processes and fails.
 client::Outcome<int> run_program(client::Client& client, const std::vector<std::string>& words,
                                  const Program::Variables& variables, const Keeping& keeping) {
+  // The program may run before start() returns, so a signal in that time waits for it.
+  std::promise<const Program*> starting;
+  Interruption& interruption = keeping.live.interruption;
+  interruption.pass_to([target = starting.get_future().share()](Interruption::Signal signal) {
+    // The terminal may have sent it before there was a program.
+    if (target.wait_for(Duration::zero()) != std::future_status::ready)
+      signal.from_terminal = false;
+    if (target.get() != nullptr) target.get()->forward(signal);
+  });
   const auto started = Program::start(words, variables, keeping.lease.grace());
+  starting.set_value(started.program.get());
   if (started.program == nullptr) {
     return tl::unexpected(not_runnable(words.front(), started.error));
   }
   Program& program = *started.program;
-  Interruption& interruption = keeping.live.interruption;
-  interruption.pass_to([&program](Interruption::Signal signal) { program.forward(signal); });
   if (interruption.token().stop_requested()) program.forward({SIGTERM});
   int status = 0;
   bool held = false;
