@@ -8,7 +8,6 @@
 
 #include "node/base/limits.h"
 #include "node/base/membership.h"
-#include "node/base/quantity.h"
 #include "node/net/tls/policy.h"
 #include "node/server/etcd/flag_table.h"
 #include "node/server/etcd/urls.h"
@@ -97,7 +96,7 @@ class Translation {
   void offer_basics() {
     for (const char* same :
          {"grpc-keepalive-min-time", "grpc-keepalive-interval", "grpc-keepalive-timeout"}) {
-      offer(same, same, parse_duration(flags_[same]) ? flags_[same] : "0");  // negative is like 0
+      offer(same, same);
     }
     const bool named = valid_name(flags_["name"]);
     if (!named)
