@@ -62,7 +62,9 @@ class Audit::Rows {
         continue;
       }
       if (auto sound = check(row, rows->value()); !sound) return tl::unexpected(sound.error());
-      bytes += row.size() + rows->value().size() + audited_row_overhead_bytes;
+      const std::size_t size = row.size() + rows->value().size() + audited_row_overhead_bytes;
+      bytes += size;
+      if (std::exchange(written_at_, 0) > audit_.ledger_->through) audit_.newer_bytes_ += size;
       if (bytes >= bytes_max) {
         ASPEN_ASSERT(row >= audit_.next_row_);
         audit_.next_row_.assign(row).push_back('\0');
@@ -113,6 +115,7 @@ class Audit::Rows {
     const auto meta = layout::decode_meta(**text);
     if (!meta) return tl::unexpected(meta.error());
     ASPEN_ASSERT(lease_ == *id);
+    written_at_ = meta->mod;
     if (meta->lease == *id) return {};
     return contradiction("state store: a lease lists a key that has a different lease ID");
   }
@@ -121,6 +124,7 @@ class Audit::Rows {
     ASPEN_ASSERT(row.starts_with('r'));
     const auto id = layout::id_of_change_row(row);
     if (!id) return tl::unexpected(id.error());
+    written_at_ = id->revision;
     const bool large = layout::holds_erased_keys(text);
     // A large delete that is under way has written rows of the next revision.
     const bool hidden = large && state_.erasing && id->revision - 1 == state_.revision;
@@ -136,13 +140,14 @@ class Audit::Rows {
   }
 
   // A change may lack this row, and below the floor the row may outlive its change.
-  Result<void> check_superseded_put(std::string_view row, std::string_view text) const {
+  Result<void> check_superseded_put(std::string_view row, std::string_view text) {
     ASPEN_ASSERT(row.starts_with('s'));
     std::string change_row(row);
     change_row.front() = 'r';
     const auto id = layout::id_of_change_row(change_row);
     if (!id) return tl::unexpected(id.error());
     ASPEN_ASSERT(layout::superseded_row(*id) == row);
+    written_at_ = id->revision;
     const auto version = layout::decode_version(id->revision, text);
     if (!version) return tl::unexpected(version.error());
     if (id->revision < state_.compact_revision) return {};
@@ -167,6 +172,7 @@ class Audit::Rows {
     const auto mod = layout::mod_of_version_row(row);
     if (!mod) return tl::unexpected(mod.error());
     if (*mod > state_.revision) return tl::unexpected(errors::row_from_future);
+    written_at_ = *mod;
     auto key = layout::key_of_version_row(row);
     if (!key) return tl::unexpected(key.error());
     if (key->empty()) return contradiction("state store: a version of an empty key");
@@ -222,15 +228,17 @@ class Audit::Rows {
   const ErasedRanges erased_;
   std::unique_ptr<StateIterator> keys_;
   std::optional<LeaseId> lease_;  // known to exist
+  Revision written_at_ = 0;       // of the row that was just checked, if it has one
 };
 
 Result<bool> Audit::step(const StateView& view, std::size_t bytes_max) {
   ASPEN_ASSERT(bytes_max > 0);
-  if (!ledger_) {
-    auto file = view.verify_file_after(last_file_);
-    if (!file) return tl::unexpected(file.error());
-    last_file_ = std::move(*file);
-    if (!last_file_.empty()) return false;
+  newer_bytes_ = 0;
+  if (!files_) files_ = view.files();
+  if (!files_->empty()) {
+    if (auto sound = view.verify_file(files_->back()); !sound) return tl::unexpected(sound.error());
+    files_->pop_back();
+    return false;
   }
   const auto state = read_state(view);
   if (!state) return tl::unexpected(state.error());

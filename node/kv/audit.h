@@ -2,7 +2,7 @@
 // and against the rows that it refers to. The scrub runs it over the live state; a snapshot or
 // backup passes it before it is sent, installed or counted.
 //
-// A value, for one thread. Its memory does not grow with the state, and it reads sequentially
+// A value, for one thread. It keeps only the names of the files in memory, and reads sequentially
 // except for keys that have a lease.
 #pragma once
 
@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "node/base/error.h"
 #include "node/kv/snapshot.h"
@@ -22,8 +23,12 @@ class Audit {
  public:
   // Checks one file, or about `bytes_max` of rows. True: the whole state is checked. Each step may
   // get a newer view of the same store, so that no view has to be held for long.
+  // Files that appear after the first step are left to the next audit.
   // Possible errors: corrupt, io_error, unsupported (a newer format).
   [[nodiscard]] Result<bool> step(const StateView& view, std::size_t bytes_max);
+  // How many of the last step's bytes were written after the audit of the rows began. A caller that
+  // pauses for those too may never catch up with the writer.
+  [[nodiscard]] std::size_t newer_bytes() const noexcept { return newer_bytes_; }
 
  private:
   class Rows;
@@ -41,7 +46,8 @@ class Audit {
     [[nodiscard]] bool balanced(Revision compact_revision) const noexcept;
   };
 
-  std::string last_file_;
+  std::optional<std::vector<std::string>> files_;  // still to be checked
+  std::size_t newer_bytes_ = 0;
   std::optional<Ledger> ledger_;  // set when the files are done
   std::string next_row_;
   std::optional<std::string> last_key_;  // whose key row was compared with its versions

@@ -121,11 +121,11 @@ class StateView {
   [[nodiscard]] virtual std::unique_ptr<StateIterator> iterator(std::string_view lower,
                                                                 std::string_view upper) const = 0;
 
-  // Reads the first file whose name sorts after `name` from the disk and verifies its checksums.
-  // Returns that file's name; empty if none is left. Possible errors: io_error, corrupt.
-  [[nodiscard]] virtual Result<std::string> verify_file_after(std::string_view /*name*/) const {
-    return std::string();
-  }
+  // The names of the files that hold the data at the moment.
+  [[nodiscard]] virtual std::vector<std::string> files() const { return {}; }
+  // Reads one of them from the disk and verifies its checksums. A file that the store has dropped
+  // since passes. Possible errors: io_error, corrupt.
+  [[nodiscard]] virtual Result<void> verify_file(const std::string& /*name*/) const { return {}; }
   // The first damage that was found in this store or checkpoint, for people, with the file if it is
   // known. Every read that fails with `corrupt` sets it; only install() clears it.
   [[nodiscard]] virtual std::optional<std::string> damage() const { return std::nullopt; }
@@ -176,6 +176,12 @@ class StateStore : public StateView {
   // sound copy; the old state stays), no_space and io_error (the process must end: either may be
   // found by the next).
   [[nodiscard]] virtual Result<void> install(const std::string& directory) = 0;
+
+  // An installed state is an unverified copy until verify_copy(), across restarts too. Returns a
+  // number that no other copy had since the store was opened; 0 for any other state. Any thread.
+  [[nodiscard]] virtual std::uint64_t unverified_copy() const = 0;
+  // Does nothing unless `copy` is the present one. A crash may undo it. Any thread.
+  virtual void verify_copy(std::uint64_t copy) = 0;
 };
 
 }  // namespace aspen

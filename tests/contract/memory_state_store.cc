@@ -132,8 +132,9 @@ class MemorySnapshot final : public StateView {
   Result<std::optional<std::string>> get(std::string_view key) const override {
     return rot_->read(key).map([&] { return find(*rows_, key); });
   }
-  Result<std::string> verify_file_after(std::string_view /*name*/) const override {
-    return rot_->read(rot_->prefix.value_or("")).map([] { return std::string(); });
+  std::vector<std::string> files() const override { return {"rows"}; }
+  Result<void> verify_file(const std::string& /*name*/) const override {
+    return rot_->read(rot_->prefix.value_or(""));
   }
   std::unique_ptr<StateIterator> iterator(std::string_view lower,
                                           std::string_view upper) const override {
@@ -153,8 +154,12 @@ Result<void> MemoryStateStore::Rot::read(std::string_view key) {
   return fail(Code::corrupt, "state store: damaged data");
 }
 
-Result<std::string> MemoryStateStore::verify_file_after(std::string_view name) const {
-  return snapshot()->verify_file_after(name);
+std::vector<std::string> MemoryStateStore::files() const {
+  return snapshot()->files();
+}
+
+Result<void> MemoryStateStore::verify_file(const std::string& name) const {
+  return snapshot()->verify_file(name);
 }
 
 void MemoryStateStore::mark_damaged(std::string_view what) const {
@@ -310,6 +315,7 @@ Result<void> MemoryStateStore::install(const std::string& directory) {
   rows_ = std::make_shared<Rows>(std::move(*rows));
   rot_ = std::make_shared<Rot>();
   unflushed_.clear();
+  ++installs_;
   if (installed_told_) installed_told_();
   return {};
 }

@@ -42,7 +42,8 @@ class MemoryStateStore final : public StateStore {
   Result<std::optional<std::string>> get(std::string_view key) const override;
   std::unique_ptr<StateIterator> iterator(std::string_view lower,
                                           std::string_view upper) const override;
-  Result<std::string> verify_file_after(std::string_view name) const override;
+  std::vector<std::string> files() const override;
+  Result<void> verify_file(const std::string& name) const override;
   std::optional<std::string> damage() const override { return rot_->found; }
   void mark_damaged(std::string_view what) const override;
   void discard() override { rot(""); }
@@ -55,6 +56,10 @@ class MemoryStateStore final : public StateStore {
   Result<void> checkpoint(const std::string& directory) override;
   Result<std::unique_ptr<StateView>> view_checkpoint(const std::string& directory) const override;
   Result<void> install(const std::string& directory) override;
+  std::uint64_t unverified_copy() const override { return verified_ == installs_ ? 0 : installs_; }
+  void verify_copy(std::uint64_t copy) override {
+    if (copy == installs_) verified_ = copy;
+  }
 
   // ---- for tests
   // Batches since the last flush.
@@ -97,6 +102,8 @@ class MemoryStateStore final : public StateStore {
   // Shared with snapshots; copied before a write while one is alive.
   std::shared_ptr<Rows> rows_;
   std::shared_ptr<Rot> rot_ = std::make_shared<Rot>();
+  std::uint64_t installs_ = 0;
+  std::uint64_t verified_ = 0;
   std::deque<Undo> unflushed_;  // what makes the durable rows of them
   std::optional<Error> write_error_;
   std::optional<Error> read_error_;

@@ -82,6 +82,42 @@ TEST(Audit, PassesEveryStateOfTheStoreAlsoWhileItChanges) {
   }
 }
 
+// A file appears whenever one is checked.
+class GrowingFiles final : public StateView {
+ public:
+  explicit GrowingFiles(const StateView& rows) : rows_(rows) {}
+  Result<std::optional<std::string>> get(std::string_view key) const override {
+    return rows_.get(key);
+  }
+  std::unique_ptr<StateIterator> iterator(std::string_view lower,
+                                          std::string_view upper) const override {
+    return rows_.iterator(lower, upper);
+  }
+  std::vector<std::string> files() const override { return files_; }
+  Result<void> verify_file(const std::string& /*name*/) const override {
+    files_.push_back(files_.back() + "1");
+    return {};
+  }
+
+ private:
+  const StateView& rows_;
+  mutable std::vector<std::string> files_{"a", "b"};
+};
+
+TEST(Audit, LeavesNewFilesToTheNextPassAndReportsNewRows) {
+  AuditedStore store(1);
+  store.run(20);
+  const GrowingFiles view(store.state);
+  Audit paced;
+  for (int step = 0; step < 3; ++step) ASSERT_FALSE(paced.step(view, 1).value());
+  EXPECT_EQ(paced.newer_bytes(), 0U);
+  store.machine.append(put("new", std::string(1000, 'v')));
+  store.machine.apply_all();
+  EXPECT_TRUE(paced.step(view, SIZE_MAX).value());
+  EXPECT_GT(paced.newer_bytes(), 1000U);
+  EXPECT_EQ(view.files().size(), 4U);
+}
+
 class AuditOfRows : public ::testing::Test {
  protected:
   AuditOfRows() {

@@ -163,11 +163,8 @@ std::optional<std::string> Database::damage() const {
   return damage_;
 }
 
-Result<std::string> Database::verify_file_after(std::string_view name) {
-  for (const std::string& file : files_of(*db_)) {
-    if (file > name) return verify_file(file).map([&file] { return file; });
-  }
-  return std::string();
+void Database::verify_copy(std::uint64_t copy) {
+  if (copy != 0 && copy == unverified_copy_ && mark_verified(*env_, path_)) unverified_copy_ = 0;
 }
 
 Result<void> Database::verify_file(const std::string& name) {
@@ -242,9 +239,14 @@ std::unique_ptr<StateIterator> DatabaseView::iterator(std::string_view lower,
   return std::make_unique<Iterator>(database_, options_, lower, upper);
 }
 
-Result<std::string> DatabaseView::verify_file_after(std::string_view name) const {
+std::vector<std::string> DatabaseView::files() const {
+  if (database_->db() == nullptr) return {};
+  return files_of(*database_->db());
+}
+
+Result<void> DatabaseView::verify_file(const std::string& name) const {
   if (database_->db() == nullptr) return tl::unexpected(error_damaged);
-  return database_->verify_file_after(name);
+  return database_->verify_file(name);
 }
 
 }  // namespace aspen::storage::rocksdb

@@ -4,6 +4,7 @@
 // Owner: shared by a store and its views and iterators. Any thread.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -51,12 +52,15 @@ class Database {
   void mark_damaged(std::string what);
   [[nodiscard]] std::optional<std::string> damage() const;
 
-  // As StateView::verify_file_after. Precondition: it is open.
-  [[nodiscard]] Result<std::string> verify_file_after(std::string_view name);
-
- private:
+  // As StateView::verify_file. Precondition: it is open.
   [[nodiscard]] Result<void> verify_file(const std::string& name);
 
+  // As in StateStore.
+  void set_unverified_copy(std::uint64_t copy) noexcept { unverified_copy_ = copy; }
+  [[nodiscard]] std::uint64_t unverified_copy() const noexcept { return unverified_copy_; }
+  void verify_copy(std::uint64_t copy);
+
+ private:
   const std::shared_ptr<::rocksdb::Env> env_;
   const ::rocksdb::Options uncached_;
   const std::string path_;
@@ -66,6 +70,7 @@ class Database {
   bool retired_ = false;                   // set before the last owner drops it
   mutable std::mutex mutex_;               // of damage_
   std::optional<std::string> damage_;
+  std::atomic<std::uint64_t> unverified_copy_{0};
 };
 
 // Reads a database: as it is when the view is made, or always its newest state.
@@ -82,7 +87,8 @@ class DatabaseView final : public StateView {
       std::span<const std::string> keys, std::size_t bytes_max) const override;
   [[nodiscard]] std::unique_ptr<StateIterator> iterator(std::string_view lower,
                                                         std::string_view upper) const override;
-  [[nodiscard]] Result<std::string> verify_file_after(std::string_view name) const override;
+  [[nodiscard]] std::vector<std::string> files() const override;
+  [[nodiscard]] Result<void> verify_file(const std::string& name) const override;
   [[nodiscard]] std::optional<std::string> damage() const override { return database_->damage(); }
 
  private:

@@ -19,6 +19,7 @@ namespace {
 
 constexpr std::string_view first_name = "db";
 constexpr std::string_view later_prefix = "db-";
+constexpr const char* verified_file = "/VERIFIED";
 
 // The number of a database's name, 0 for the first.
 std::optional<std::uint64_t> number_of(std::string_view name) noexcept {
@@ -119,6 +120,14 @@ Result<void> point_to(::rocksdb::Env& env, const std::string& directory,
   if (status.ok()) status = sync_directory(env, directory);
   if (!status.ok()) return tl::unexpected(error_of(status));
   return {};
+}
+
+bool is_unverified_copy(::rocksdb::Env& env, const std::string& database) {
+  return name_of(database) != first_name && !env.FileExists(database + verified_file).ok();
+}
+
+bool mark_verified(::rocksdb::Env& env, const std::string& database) {
+  return ::rocksdb::WriteStringToFile(&env, "", database + verified_file).ok();
 }
 
 void remove_database(::rocksdb::Env& env, const std::string& path) noexcept {

@@ -32,6 +32,12 @@ namespace aspen::storage::rocksdb {
 [[nodiscard]] Result<void> point_to(::rocksdb::Env& env, const std::string& directory,
                                     const std::string& database);
 
+// A database that was taken over is an unverified copy until it holds the file `VERIFIED`. No
+// checkpoint includes that file, so this also holds for what an older release has installed.
+[[nodiscard]] bool is_unverified_copy(::rocksdb::Env& env, const std::string& database);
+// False if the file could not be written.
+[[nodiscard]] bool mark_verified(::rocksdb::Env& env, const std::string& database);
+
 // As far as it can; the next start removes the rest.
 void remove_database(::rocksdb::Env& env, const std::string& path) noexcept;
 

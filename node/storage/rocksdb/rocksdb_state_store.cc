@@ -90,7 +90,7 @@ Result<void> RocksdbStateStore::open_live(std::string& finding) {
 }
 
 Result<std::shared_ptr<Database>> RocksdbStateStore::open_database(const std::string& path,
-                                                                   std::string& finding) const {
+                                                                   std::string& finding) {
   ::rocksdb::DB* opened = nullptr;
   ::rocksdb::Status status;
   const auto stalls = std::make_shared<StalledWrites>();
@@ -106,6 +106,7 @@ Result<std::shared_ptr<Database>> RocksdbStateStore::open_database(const std::st
   auto database =
       std::make_shared<Database>(std::unique_ptr<::rocksdb::DB>(opened), path, *settings_);
   database->start_writing(stalls, settings_->quota_bytes);
+  if (is_unverified_copy(*options.env, path)) database->set_unverified_copy(++copies_);
   return database;
 }
 
@@ -140,8 +141,12 @@ std::unique_ptr<StateIterator> RocksdbStateStore::iterator(std::string_view lowe
   return DatabaseView(live(), DatabaseView::Of::newest).iterator(lower, upper);
 }
 
-Result<std::string> RocksdbStateStore::verify_file_after(std::string_view name) const {
-  return DatabaseView(live(), DatabaseView::Of::newest).verify_file_after(name);
+std::vector<std::string> RocksdbStateStore::files() const {
+  return DatabaseView(live(), DatabaseView::Of::newest).files();
+}
+
+Result<void> RocksdbStateStore::verify_file(const std::string& name) const {
+  return DatabaseView(live(), DatabaseView::Of::newest).verify_file(name);
 }
 
 std::optional<std::string> RocksdbStateStore::damage() const {
@@ -258,6 +263,14 @@ Result<void> RocksdbStateStore::install(const std::string& directory) {
   // The damage may have been in FORMAT or LIVE.
   if (auto formatted = write_format(env, directory_); !formatted) return formatted;
   return remove_others(env, directory_, *path);
+}
+
+std::uint64_t RocksdbStateStore::unverified_copy() const {
+  return live()->unverified_copy();
+}
+
+void RocksdbStateStore::verify_copy(std::uint64_t copy) {
+  live()->verify_copy(copy);
 }
 
 void RocksdbStateStore::discard() {

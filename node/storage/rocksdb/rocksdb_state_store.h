@@ -67,7 +67,8 @@ class RocksdbStateStore final : public StateStore {
       std::span<const std::string> keys, std::size_t bytes_max) const override;
   [[nodiscard]] std::unique_ptr<StateIterator> iterator(std::string_view lower,
                                                         std::string_view upper) const override;
-  [[nodiscard]] Result<std::string> verify_file_after(std::string_view name) const override;
+  [[nodiscard]] std::vector<std::string> files() const override;
+  [[nodiscard]] Result<void> verify_file(const std::string& name) const override;
   [[nodiscard]] std::optional<std::string> damage() const override;
   void mark_damaged(std::string_view what) const override;
   void discard() override;
@@ -82,6 +83,8 @@ class RocksdbStateStore final : public StateStore {
   [[nodiscard]] Result<std::unique_ptr<StateView>> view_checkpoint(
       const std::string& directory) const override;
   [[nodiscard]] Result<void> install(const std::string& directory) override;
+  [[nodiscard]] std::uint64_t unverified_copy() const override;
+  void verify_copy(std::uint64_t copy) override;
 
  private:
   RocksdbStateStore(std::string directory, std::unique_ptr<RocksdbSettings> settings);
@@ -89,7 +92,7 @@ class RocksdbStateStore final : public StateStore {
   // `finding`: the library's message if it fails, which names the file.
   [[nodiscard]] Result<void> open_live(std::string& finding);
   [[nodiscard]] Result<std::shared_ptr<Database>> open_database(const std::string& path,
-                                                                std::string& finding) const;
+                                                                std::string& finding);
   void close_as_damaged(std::string what);
   void switch_to(std::shared_ptr<Database> database);
   [[nodiscard]] std::shared_ptr<Database> live() const;
@@ -98,6 +101,7 @@ class RocksdbStateStore final : public StateStore {
   const std::unique_ptr<RocksdbSettings> settings_;  // its cache is shared by all databases
   mutable std::mutex mutex_;                         // of the pointer alone
   std::shared_ptr<Database> database_;
+  std::uint64_t copies_ = 0;  // unverified ones that were opened
 };
 
 }  // namespace aspen::storage::rocksdb

@@ -106,11 +106,10 @@ TEST_F(RocksdbDamage, VerifyingReadsTheDiskAndNotTheCache) {
   ASSERT_EQ(count(*store, true), tables * rows_per_table);
   const fs::path last = files(".sst").back();
   flip(last, 5000);
-  Result<std::string> name = store->verify_file_after("");
   int sound = 0;
-  for (; name && !name->empty(); ++sound) name = store->verify_file_after(*name);
+  for (const std::string& name : store->files()) sound += store->verify_file(name) ? 1 : 0;
   EXPECT_EQ(sound, tables - 1);
-  EXPECT_EQ(name.error().code, Code::corrupt);
+  EXPECT_EQ(store->verify_file(store->files().back()).error().code, Code::corrupt);
   EXPECT_TRUE(names(*store, last));
 }
 

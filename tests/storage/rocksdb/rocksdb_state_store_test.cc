@@ -302,9 +302,10 @@ void flip_bit(const std::filesystem::path& path, std::uintmax_t offset) {
 
 TEST_F(LargeValues, VerifyingFindsAFlippedBitInAnyFieldAndNamesTheFile) {
   const auto verify = [this] {
-    Result<std::string> name = store->verify_file_after("");
-    while (name && !name->empty()) name = store->verify_file_after(*name);
-    return name.has_value();
+    for (const std::string& name : store->files()) {
+      if (!store->verify_file(name)) return false;
+    }
+    return true;
   };
   ASSERT_TRUE(verify());
   const std::filesystem::path file = *blob_files().begin();
