@@ -170,6 +170,7 @@ void NodeServer::on_reply(Link& link, const wire::Frame& frame) {
   } else {
     Result<wire::ProbeReply> reply = wire::decode_probe_reply(frame.meta);
     if (!reply) return refuse_frame(link, reply.error().what);
+    reply->format = link.format();
     request.probe_responder.reply(std::move(*reply));
   }
   requests_.erase(found);

@@ -32,6 +32,7 @@
 #include "node/port/watch.h"
 #include "node/raft/core.h"
 #include "node/replica/driver/standing.h"
+#include "node/replica/members/peer_formats.h"
 #include "node/replica/state/lease_clock.h"
 #include "node/storage/snapshot/message.h"
 #include "node/wire/cluster_codec.h"
@@ -146,8 +147,9 @@ struct ReplicaView {
   StateSizes sizes;
   bool disk_full = false;  // or the quota is exceeded
   std::uint64_t quota_bytes = 0;
-  std::vector<NodeId> comparable = {};            // members that understand a DigestQuestion
-  std::shared_ptr<const Standing> standing = {};  // null only before it was asked
+  std::shared_ptr<const PeerFormats> formats = {};  // null unless running
+  std::shared_ptr<const Standing> standing = {};    // null only before it was asked
+  bool caught_up = false;  // `revision` is not behind what this member said before it started
 };
 
 // A change of the membership or a transfer of the leadership. It is sent on to the leader; while

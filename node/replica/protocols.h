@@ -28,7 +28,7 @@ using SnapshotImporterProtocol =
 using WatchProtocol = actor::Protocol<OpenWatches, StateChanged, StreamRequest, EndStreams,
                                       TermChanged, WatchTick, CatchUpMore>;
 using ScrubProtocol = actor::Protocol<DigestReceived, ScrubTick>;
-using AuditorProtocol = actor::Protocol<AuditStep, AuditNow>;
+using AuditorProtocol = actor::Protocol<AuditStep, AuditNow, ScrubTick>;
 using HistoryReaderProtocol = actor::Protocol<ReadHistory>;
 
 }  // namespace aspen::replica

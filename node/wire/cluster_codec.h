@@ -113,6 +113,7 @@ struct ProbeReply {
   std::string name;
   std::string client_address;  // where clients reach it, if it was told so
   Candidacy candidacy{};
+  std::uint8_t format = 0;  // not encoded: the newest that both ends of the link know; 0: unknown
   friend bool operator==(const ProbeReply&, const ProbeReply&) = default;
 };
 

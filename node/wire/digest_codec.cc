@@ -14,20 +14,39 @@ constexpr std::uint8_t kind_answer = 2;
 constexpr std::uint8_t kind_outvoted = 3;
 constexpr std::uint8_t kind_wanted = 4;
 constexpr std::uint8_t kind_promised = 5;
+constexpr std::uint8_t kind_provenance_question = 6;
+constexpr std::uint8_t kind_provenance_answer = 7;
+constexpr std::uint8_t kind_independently_outvoted = 8;
+constexpr std::uint8_t kind_scrub_progress = 9;
 
 struct PutDigestMessage {
   Writer& out;
   void operator()(const DigestQuestion& m) const {
-    out.u8(kind_question).u64(m.number).u64(static_cast<std::uint64_t>(m.part.revision));
+    out.u8(m.asks_provenance ? kind_provenance_question : kind_question);
+    out.u64(m.number).u64(static_cast<std::uint64_t>(m.part.revision));
     out.varint(m.part.keys_max).varint(m.part.bytes_max).bytes(m.part.from);
   }
   void operator()(const DigestAnswer& m) const {
-    out.u8(kind_answer).u64(m.number).varint(m.spent_us).u8(m.digest ? 1 : 0);
+    const bool known = m.provenance != unknown_provenance;
+    out.u8(known ? kind_provenance_answer : kind_answer);
+    out.u64(m.number).varint(m.spent_us).u8(m.digest ? 1 : 0);
     if (m.digest) out.u64(m.digest->sum).varint(m.digest->keys).bytes(m.digest->next);
+    if (known) out.u64(m.provenance);
   }
-  void operator()(const StateOutvoted&) const { out.u8(kind_outvoted); }
+  void operator()(const StateOutvoted& m) const {
+    out.u8(m.by_independent_states ? kind_independently_outvoted : kind_outvoted);
+  }
   void operator()(const SnapshotWanted& m) const { out.u8(kind_wanted).u64(m.at_least.value); }
   void operator()(const SnapshotPromised&) const { out.u8(kind_promised); }
+  void operator()(const ScrubProgress& m) const {
+    out.u8(kind_scrub_progress).u64(m.term.value).bytes(m.from);
+    out.u64(static_cast<std::uint64_t>(m.revision)).u32(m.pass_s).varint(m.suspected.size());
+    for (const NodeId member : m.suspected) out.u64(member.value);
+    for (const ScrubProgress::States* states : {&m.confirmed, &m.verified}) {
+      out.varint(states->size());
+      for (const auto& [member, provenance] : *states) out.u64(member.value).u64(provenance);
+    }
+  }
 };
 
 // A key, or what follows one.
@@ -37,8 +56,9 @@ std::string get_key(Reader& in) {
   return std::string(key);
 }
 
-DigestQuestion get_question(Reader& in) {
+DigestQuestion get_question(Reader& in, std::uint8_t kind) {
   DigestQuestion m;
+  m.asks_provenance = kind == kind_provenance_question;
   m.number = in.u64();
   m.part.revision = static_cast<kv::Revision>(in.u64());
   m.part.keys_max = in.varint();
@@ -50,7 +70,7 @@ DigestQuestion get_question(Reader& in) {
   return m;
 }
 
-DigestAnswer get_answer(Reader& in) {
+DigestAnswer get_answer(Reader& in, std::uint8_t kind) {
   DigestAnswer m;
   m.number = in.u64();
   m.spent_us = in.varint();
@@ -62,6 +82,29 @@ DigestAnswer get_answer(Reader& in) {
     digest.keys = in.varint();
     digest.next = get_key(in);
     m.digest = std::move(digest);
+  }
+  if (kind == kind_provenance_answer) m.provenance = in.u64();
+  return m;
+}
+
+std::uint64_t get_member_count(Reader& in) {
+  const std::uint64_t count = in.varint();
+  if (count > limits::members_max) in.fail();
+  return in.ok() ? count : 0;
+}
+
+ScrubProgress get_scrub_progress(Reader& in) {
+  ScrubProgress m;
+  m.term = Term(in.u64());
+  m.from = get_key(in);
+  m.revision = static_cast<kv::Revision>(in.u64());
+  m.pass_s = in.u32();
+  for (auto left = get_member_count(in); left > 0; --left) m.suspected.insert(NodeId(in.u64()));
+  for (ScrubProgress::States* states : {&m.confirmed, &m.verified}) {
+    for (auto left = get_member_count(in); left > 0; --left) {
+      const NodeId member(in.u64());
+      (*states)[member] = in.u64();
+    }
   }
   return m;
 }
@@ -83,12 +126,14 @@ Result<DigestMessage> decode_digest(const Bytes& bytes) {
   }
   const std::uint8_t kind = in.u8();
   DigestMessage message;
-  if (kind == kind_question) {
-    message = get_question(in);
-  } else if (kind == kind_answer) {
-    message = get_answer(in);
-  } else if (kind == kind_outvoted) {
-    message = StateOutvoted{};
+  if (kind == kind_question || kind == kind_provenance_question) {
+    message = get_question(in, kind);
+  } else if (kind == kind_answer || kind == kind_provenance_answer) {
+    message = get_answer(in, kind);
+  } else if (kind == kind_outvoted || kind == kind_independently_outvoted) {
+    message = StateOutvoted{kind == kind_independently_outvoted};
+  } else if (kind == kind_scrub_progress) {
+    message = get_scrub_progress(in);
   } else if (kind == kind_wanted) {
     message = SnapshotWanted{Index(in.u64())};
   } else if (kind == kind_promised) {

@@ -7,7 +7,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
+#include <string>
 #include <variant>
 
 #include "node/base/bytes.h"
@@ -17,20 +20,32 @@
 
 namespace aspen::wire {
 
+// From this format on (see understood_format), a node tells copies from independent states. Older
+// nodes drop what is marked with it below as malformed.
+inline constexpr std::uint8_t provenance_format = 6;
+
+// Where a member's state comes from: one of these, or the number of an unverified copy.
+using Provenance = std::uint64_t;
+inline constexpr Provenance independent_state = 0;
+inline constexpr Provenance unknown_provenance = UINT64_MAX;
+
 struct DigestQuestion {
   std::uint64_t number = 0;  // the leader's; the answer has the same
   kv::DigestRequest part;
+  bool asks_provenance = false;  // provenance_format
   friend bool operator==(const DigestQuestion&, const DigestQuestion&) = default;
 };
 struct DigestAnswer {
   std::uint64_t number = 0;
   std::uint64_t spent_us = 0;
-  std::optional<kv::Digest> digest;  // none: this member cannot say
+  std::optional<kv::Digest> digest;            // none: this member cannot say
+  Provenance provenance = unknown_provenance;  // provenance_format
   friend bool operator==(const DigestAnswer&, const DigestAnswer&) = default;
 };
 // Release 0.2.0 drops the three that follow as malformed.
 // From the leader: a majority of the members has other data than the receiver.
 struct StateOutvoted {
+  bool by_independent_states = false;  // provenance_format
   friend bool operator==(const StateOutvoted&, const StateOutvoted&) = default;
 };
 struct SnapshotWanted {
@@ -41,8 +56,21 @@ struct SnapshotWanted {
 struct SnapshotPromised {
   friend bool operator==(const SnapshotPromised&, const SnapshotPromised&) = default;
 };
-using DigestMessage =
-    std::variant<DigestQuestion, DigestAnswer, StateOutvoted, SnapshotWanted, SnapshotPromised>;
+// From the leader: how far the comparison is, so that the next leader resumes it.
+// provenance_format.
+struct ScrubProgress {
+  using States = std::map<NodeId, Provenance>;
+  Term term{};
+  std::string from{};            // where the next part begins; empty: a pass begins
+  kv::Revision revision = 0;     // that is compared; 0: not chosen yet
+  std::set<NodeId> suspected{};  // differed at the first look at that part
+  States confirmed{};            // in every part before `from`
+  States verified{};             // in every part of the last complete pass
+  std::uint32_t pass_s = 0;      // since this pass began, which is when the last one completed
+  friend bool operator==(const ScrubProgress&, const ScrubProgress&) = default;
+};
+using DigestMessage = std::variant<DigestQuestion, DigestAnswer, StateOutvoted, SnapshotWanted,
+                                   SnapshotPromised, ScrubProgress>;
 
 [[nodiscard]] Bytes encode(const DigestMessage& message);
 [[nodiscard]] Result<DigestMessage> decode_digest(const Bytes& bytes);

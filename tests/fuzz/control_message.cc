@@ -76,7 +76,9 @@ std::vector<std::string> seeds() {
   question.part.from = "key";
   for (const wire::DigestMessage& message : std::vector<wire::DigestMessage>{
            question, wire::DigestAnswer{1, 2, kv::Digest{3, 4, "next"}}, wire::StateOutvoted{},
-           wire::SnapshotWanted{Index(5)}, wire::SnapshotPromised{}}) {
+           wire::SnapshotWanted{Index(5)}, wire::SnapshotPromised{},
+           wire::ScrubProgress{
+               Term(2), "m", 9, {NodeId(1)}, {{NodeId(2), 0}}, {{NodeId(3), 7}}, 60}}) {
     made.push_back(input_of({4}, encode(message).view()));
   }
   return made;

@@ -13,6 +13,8 @@ aspen_python_test(released_commands_test LABEL interop EXTENDED TIMEOUT 600
   NEEDS aspen-node aspenctl SCRIPT commands_test.py)
 aspen_python_test(released_large_values_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT large_values_test.py)
+aspen_python_test(released_join_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
+  SCRIPT join_test.py)
 aspen_python_test(released_location_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT location_test.py)
 if(NOT ASPEN_SANITIZE)

@@ -11,12 +11,17 @@ const DigestQuestion question{7, {std::string("a\0b", 3), 42, 10, 20}};
 const DigestAnswer answer{7, 1234, kv::Digest{99, 10, "next"}};
 
 TEST(DigestCodec, WhatWasSaidComesBack) {
-  const DigestMessage messages[] = {question,
-                                    answer,
-                                    DigestAnswer{8, 0, std::nullopt},
-                                    StateOutvoted{},
-                                    SnapshotWanted{Index(9)},
-                                    SnapshotPromised{}};
+  const DigestMessage messages[] = {
+      question,
+      answer,
+      DigestAnswer{8, 0, std::nullopt},
+      StateOutvoted{},
+      StateOutvoted{true},
+      DigestQuestion{7, question.part, true},
+      DigestAnswer{7, 1, answer.digest, independent_state},
+      ScrubProgress{Term(2), "m", 9, {NodeId(1)}, {{NodeId(2), 0}}, {{NodeId(3), 7}}, 60},
+      SnapshotWanted{Index(9)},
+      SnapshotPromised{}};
   for (const DigestMessage& message : messages) {
     const auto decoded = decode_digest(encode(message));
     ASSERT_TRUE(decoded.has_value());

@@ -41,8 +41,8 @@ void spawn_snapshots(Children& children, RaftActor::Context& context, const Chil
       with_long_work(child("snapshot-importer", options.snapshot_worker, mailbox),
                      options.long_work_max),
       SnapshotImporter::Parts{*ports.files, ports.snapshot_directory, ports.state, ports.peers,
-                              context.self(), parts.boot, parts.identity.cluster, room, ports.log,
-                              ports.telemetry});
+                              context.self(), parts.boot, parts.identity.cluster,
+                              parts.identity.self.id, room, ports.log, ports.telemetry});
 }
 
 }  // namespace
@@ -81,10 +81,11 @@ void spawn(Children& children, RaftActor::Context& context, const ChildrenParts&
   children.scrub = context.spawn<ScrubActor>(
       child_alone("scrub", options.read_worker),
       ScrubActor::Parts{context.self(), ports.state, ports.peers, ports.clock, ports.log,
-                        ports.telemetry, identity.self.id});
+                        ports.telemetry, identity.self.id, parts.boot});
   children.auditor = context.spawn<Auditor>(
       with_long_work(child_alone("auditor", options.snapshot_worker), options.long_work_max),
-      Auditor::Parts{ports.state, ports.clock, ports.telemetry});
+      Auditor::Parts{ports.state, ports.clock, ports.telemetry, ports.files,
+                     ports.snapshot_directory});
   spawn_snapshots(children, context, parts);
 }
 

@@ -17,6 +17,7 @@ namespace aspen::replica {
 namespace {
 constexpr std::uint64_t ticks_per_publication = 10;
 constexpr std::uint64_t ticks_per_look = 50;  // at members that are not bound, or silent
+constexpr Duration join_refusal_log_interval = std::chrono::seconds(30);
 }  // namespace
 
 // ---- the other members
@@ -40,6 +41,7 @@ void RaftActor::on(PeerLinkChanged&& message, Context&) noexcept {
   if (message.refused) return on_peer_down(message.peer.id);
   consensus_.core->step(raft::PeerLink{message.peer, message.up});
   if (!message.up) return;
+  if (message.peer.id == consensus_.core->soft().leader) proposals_.reconnected();
   if (children_.importer) {
     ASPEN_MAYBE(children_.importer.tell(PeerLinkChanged{message.peer, true}).has_value());
   }
@@ -70,6 +72,13 @@ void RaftActor::on(MembershipDoubted&& message, Context&) noexcept {
 }
 
 void RaftActor::on(MemberFound&& message, Context&) noexcept {
+  if (const std::optional<Error> old = admission_.refusal_to_join(message.reply)) {
+    if (consensus_.now() >= next_join_refusal_log_) {
+      next_join_refusal_log_ = consensus_.now() + join_refusal_log_interval;
+      ports_.log.error("raft", old->what, {{"member", message.member}});
+    }
+    message.reply = tl::unexpected<Error>(*old);
+  }
   placement_.found(message.member, message.reply);
 }
 
@@ -431,7 +440,8 @@ ReplicaView RaftActor::view() const noexcept {
                    feed_.sizes(),
                    disk_.full() || quota_.exceeded(),
                    options_.quota_bytes,
-                   ports_.memory->peer_formats.members_from(wire::digest_question_format)};
+                   std::make_shared<const PeerFormats>(ports_.memory->peer_formats)};
+  view.caught_up = reads_.freshness().caught_up() && view.revision > 0;
   if (place_.identity.removed) {
     view.raft.soft.leader = NodeId();  // it would not hear of the next
     view.raft.soft.role = raft::RoleState::follower;

@@ -219,6 +219,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   Roster roster_;
   ControlService service_;
   Placement placement_;
+  Instant next_join_refusal_log_;
   HandOvers hand_overs_;
 
   Admission admission_;

@@ -107,6 +107,8 @@ void RaftActor::say_lease_time() noexcept {
 }
 
 void RaftActor::on(AddressProbed&& message, Context&) noexcept {
+  const std::optional<Error> old = admission_.refusal_to_join(message.reply);
+  if (old) message.reply = tl::unexpected<Error>(*old);
   controls_.probed(message.sequence, message.reply);
 }
 
@@ -195,6 +197,7 @@ void RaftActor::route_waiting() noexcept {
 void RaftActor::expire_requests() noexcept {
   const Instant now = consensus_.now();
   proposals_.expire(now);
+  if (const std::optional<Instant> as_of = reads_.freshness().as_of()) proposals_.fail_lost(*as_of);
   reads_.expire(now);
   proposals_.fail_joining();
   controls_.expire(now);

@@ -6,6 +6,7 @@
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/errors.h"
 #include "node/replica/mutants.h"
+#include "node/replica/repair/outvoted_state.h"
 #include "node/replica/snapshots/work.h"
 
 namespace aspen::replica {
@@ -102,7 +103,9 @@ void RaftActor::on(SnapshotRoom&& message, Context&) noexcept {
   if (!is_current(message.boot)) return;
   no_room_for_snapshot_ = std::move(message.missing);
   // The damaged state is expendable: another member offers a newer one that passed its audit.
-  if (repair_.active() && !no_room_for_snapshot_.empty()) {
+  // An outvoted state passes its audit too, so it stays.
+  const bool outvoted = repair_.damage().ends_with(outvoted_damage);
+  if (repair_.active() && !outvoted && !no_room_for_snapshot_.empty()) {
     ASPEN_MAYBE(children_.applier.tell(DiscardState{}).has_value());
   }
 }

@@ -7,19 +7,19 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <vector>
 
 #include "node/base/ids.h"
 #include "node/base/limits.h"
 #include "node/base/membership.h"
 #include "node/kv/request.h"
+#include "node/wire/digest_codec.h"
 #include "node/wire/frame.h"
 
 namespace aspen::replica {
 
-// What a node with a replica announces.
+// What a node with a replica announces. A new message or command takes a number above it.
 inline constexpr std::uint8_t announced_format =
-    std::max(wire::understood_format, kv::newest_command_format);
+    std::max({wire::understood_format, wire::provenance_format, kv::newest_command_format});
 static_assert(kv::newest_command_format != wire::understood_format,
               "one numbering: a peer that announces the number for messages may lack the command");
 
@@ -31,12 +31,9 @@ class PeerFormats {
     if (formats_.size() <= 2 * limits::members_max) return;
     std::erase_if(formats_, [&](const auto& each) { return members.find(each.first) == nullptr; });
   }
-  [[nodiscard]] std::vector<NodeId> members_from(std::uint8_t format) const {
-    std::vector<NodeId> members;
-    for (const auto& [member, newest] : formats_) {
-      if (newest >= format) members.push_back(member);
-    }
-    return members;
+  [[nodiscard]] bool understands(NodeId member, std::uint8_t format) const {
+    const auto found = formats_.find(member);
+    return found != formats_.end() && found->second >= format;
   }
   // `unknown`: a member has not linked yet, and may be of an old release.
   enum class Support : std::uint8_t { all, unknown, missing };

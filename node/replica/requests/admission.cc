@@ -28,16 +28,27 @@ bool Admission::too_large_for_a_member(const kv::CommandTraits& traits) const no
                                 traits.format) == PeerFormats::Support::missing;
 }
 
+std::uint8_t Admission::format_in_use() const noexcept {
+  if (parts_.policy.in_use()) return kv::command_format_auth;
+  return parts_.leases.in_use() ? kv::command_format_leases : kv::command_format_first;
+}
+
+std::optional<Error> Admission::refusal_to_join(
+    const Result<wire::ProbeReply>& node) const noexcept {
+  const bool empty = node && node->cluster.value == 0;
+  if (!empty || node->format == 0 || node->format >= format_in_use()) return std::nullopt;
+  return Error{Code::unsupported,
+               "the new member runs a release that cannot read this cluster's users or leases: "
+               "upgrade it to the release of the other members"};
+}
+
 std::optional<Code> Admission::leader_refusal(const kv::CommandTraits& traits) const noexcept {
   ASPEN_ASSERT(parts_.consensus.leads());
   if (traits.uses_lease_clock && !parts_.leases.rules()) return Code::unavailable;
   // A lease in the state proves that the cluster has committed that format, so leases go on while
   // a member is down that this leader has never heard. It proves nothing about a later format.
   // Users and roles prove theirs likewise.
-  std::uint8_t proven =
-      parts_.leases.in_use() ? kv::command_format_leases : kv::command_format_first;
-  if (parts_.policy.in_use()) proven = kv::command_format_auth;
-  if (traits.format <= proven) return std::nullopt;
+  if (traits.format <= format_in_use()) return std::nullopt;
   // Large requests must not depend on every member being up. An operator has raised the limit for
   // them, and an older member that returns cannot diverge: it stays behind that entry until it is
   // upgraded.

@@ -48,8 +48,13 @@ class Admission {
   // The command is beyond the default limits, and a member is known to be of an older release.
   [[nodiscard]] bool too_large_for_a_member(const kv::CommandTraits& traits) const noexcept;
   [[nodiscard]] bool auth_enabled() const noexcept { return parts_.policy.enabled(); }
+  // Why the empty node that answered a probe cannot join: its release cannot read the state.
+  [[nodiscard]] std::optional<Error> refusal_to_join(
+      const Result<wire::ProbeReply>& node) const noexcept;
 
  private:
+  [[nodiscard]] std::uint8_t format_in_use() const noexcept;
+
   const Parts parts_;
 };
 

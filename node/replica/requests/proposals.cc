@@ -43,6 +43,9 @@ void name_node_as_caller(Propose& message) {
 constexpr Error error_joining{Code::uninitialised,
                               "etcdserver: this member has no data yet: ask another one"};
 
+// For the leader to commit a forward that reached it before the link broke.
+constexpr Duration forward_grace = std::chrono::milliseconds(250);
+
 }  // namespace
 
 Proposals::Proposals(const Parts& parts)
@@ -83,6 +86,7 @@ void Proposals::route(std::uint64_t sequence) noexcept {
   Request* request = own_.find(sequence);
   ASPEN_ASSERT(request != nullptr);
   request->given = Term();
+  request->what.overdue_at = Instant::never();
   if (!consensus.core.has_value()) return;  // the log is being opened
   if (parts_.place.leaves || parts_.place.joins()) return;
   const raft::SoftState soft = consensus.core->soft();
@@ -192,6 +196,22 @@ Error Proposals::late_error(const Request& request) const noexcept {
 
 void Proposals::expire(Instant now) noexcept {
   own_.expire(now, [this](Request&& request) { fail(std::move(request), late_error(request)); });
+}
+
+void Proposals::reconnected() noexcept {
+  const auto given = [](const Request& request) { return request.given != Term(); };
+  for (const std::uint64_t sequence : own_.numbers(given)) {
+    Instant& overdue_at = own_.find(sequence)->what.overdue_at;
+    overdue_at = std::min(overdue_at, parts_.consensus.now() + forward_grace);
+  }
+}
+
+// Those of an earlier term are left to overtaken_by().
+void Proposals::fail_lost(Instant as_of) noexcept {
+  const auto lost = [as_of, term = parts_.consensus.soft.term](const Request& request) {
+    return request.given == term && request.what.overdue_at <= as_of;
+  };
+  own_.take_if(lost, [this](Request&& request) { fail(std::move(request), error_ended); });
 }
 
 void Proposals::fail_waiting(const Error& error) noexcept {

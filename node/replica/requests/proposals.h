@@ -56,6 +56,11 @@ class Proposals {
   [[nodiscard]] std::vector<Waiting> take_committed(const std::vector<Entry>& entries) noexcept;
 
   void expire(Instant now) noexcept;
+  // There is a new link to the leader: what was forwarded on the former one may be lost.
+  void reconnected() noexcept;
+  // All that was committed at `as_of` is applied. Forwards that are overdue since a reconnection
+  // end with an unknown outcome; sending them again could apply them twice.
+  void fail_lost(Instant as_of) noexcept;
   // What was given to no leader. Precondition: certainly_not_applied(error.code).
   void fail_waiting(const Error& error) noexcept;
   // While this node's log ends before it was added, what waits is better asked elsewhere.
@@ -79,6 +84,7 @@ class Proposals {
     kv::CommandTraits traits;
     CommandResponder responder;
     bool physical = false;
+    Instant overdue_at = Instant::never();
   };
   using Request = LeaderRequests<Proposal>::Request;
   // Another node's proposal while the core has it.

@@ -4,12 +4,16 @@
 // Owner: the RaftActor, on a worker that the disk may block. It takes about 1 % of that worker.
 #pragma once
 
+#include <string>
+
 #include "node/actor/actor.h"
 #include "node/kv/audit.h"
 #include "node/port/clock.h"
+#include "node/port/file_system.h"
 #include "node/port/state_store.h"
 #include "node/port/telemetry.h"
 #include "node/replica/protocols.h"
+#include "node/replica/scrub/scrub_metrics.h"
 
 namespace aspen::replica {
 
@@ -20,20 +24,25 @@ class Auditor final : public actor::Actor<Auditor, AuditorProtocol> {
     const StateStore& state;
     const Clock& clock;
     Telemetry& telemetry;
+    FileSystem* files = nullptr;  // null: there are no snapshots
+    std::string snapshots;
   };
   explicit Auditor(const Parts& parts);
 
   Result<void> pre_start(Context& context) noexcept;
   void on(AuditStep&& message, Context& context) noexcept;
+  void on(ScrubTick&& message, Context& context) noexcept;
   void on(AuditNow&& message, Context& context) noexcept;
 
  private:
   void begin_pass(Duration delay, Context& context) noexcept;
 
   const Parts parts_;
-  Gauge& pass_seconds_;
+  const ScrubMetrics metrics_;
   kv::Audit audit_;
   Instant begun_;
+  Instant completed_;
+  actor::TimerHandle tick_;
   bool hurries_ = false;  // this pass does not rest
   actor::TimerHandle timer_;
 };

@@ -4,7 +4,7 @@
 
 #include "node/base/assert.h"
 #include "node/kv/command.h"
-#include "node/replica/scrub/scrub_metrics.h"
+#include "node/replica/repair/outvoted_state.h"
 
 namespace aspen::replica {
 
@@ -13,18 +13,14 @@ namespace {
 constexpr Duration look_interval = std::chrono::seconds(1);
 constexpr Duration own_answer_time_max = std::chrono::seconds(5);
 
-Scrubber::Parts scrubber_parts(const ScrubActor::Parts& parts) {
-  const ScrubMetrics metrics(parts.telemetry);
-  return {parts.self, parts.log, metrics.compared, metrics.differences, metrics.pass_seconds};
-}
-
 std::uint64_t whole_us(Duration duration) {
   return static_cast<std::uint64_t>(duration / std::chrono::microseconds(1));
 }
 
 }  // namespace
 
-ScrubActor::ScrubActor(const Parts& parts) : parts_(parts), scrubber_(scrubber_parts(parts)) {}
+ScrubActor::ScrubActor(const Parts& parts)
+    : parts_(parts), metrics_(parts.telemetry), scrubber_({parts.self, parts.log, metrics_}) {}
 
 Result<void> ScrubActor::pre_start(Context& context) noexcept {
   tick_ = context.every(look_interval, ScrubTick{});
@@ -43,6 +39,8 @@ void ScrubActor::on(ScrubTick&&, Context& context) noexcept {
 
 void ScrubActor::look(const ReplicaView& view, Context& context) noexcept {
   scrubber_.look(parts_.clock.now(), view);
+  share_progress(view);
+  take_verdict();
   for (Scrubber::Question& question : scrubber_.take_questions()) {
     if (question.to == parts_.self) {
       read(parts_.self, question.what, context);
@@ -52,9 +50,11 @@ void ScrubActor::look(const ReplicaView& view, Context& context) noexcept {
   }
   for (const NodeId member : scrubber_.take_outvoted()) {
     if (member == parts_.self) {
-      mark_outvoted();
+      parts_.state.mark_damaged(outvoted_damage);
     } else {
-      parts_.peers.transfer({member, wire::cast_digest, wire::encode(wire::StateOutvoted{})});
+      const wire::StateOutvoted outvoted{
+          view.formats->understands(member, wire::provenance_format)};
+      parts_.peers.transfer({member, wire::cast_digest, wire::encode(outvoted)});
     }
   }
   for (const kv::AlarmRequest& alarm : scrubber_.take_alarms()) {
@@ -71,22 +71,60 @@ void ScrubActor::on(DigestReceived&& message, Context& context) noexcept {
   if (const auto* question = std::get_if<wire::DigestQuestion>(&message.message)) {
     return read(message.from.id, *question, context);
   }
-  if (std::holds_alternative<wire::StateOutvoted>(message.message)) return mark_outvoted();
+  if (const auto* outvoted = std::get_if<wire::StateOutvoted>(&message.message)) {
+    // A leader of release 0.3.0 may have counted copies. Its alarm stays.
+    if (outvoted->by_independent_states) parts_.state.mark_damaged(outvoted_damage);
+    return;
+  }
+  if (auto* progress = std::get_if<wire::ScrubProgress>(&message.message)) {
+    scrubber_.follow(parts_.clock.now(), std::move(*progress));
+    return take_verdict();
+  }
   scrubber_.answered(message.from.id, std::get<wire::DigestAnswer>(std::move(message.message)));
 }
 
-void ScrubActor::mark_outvoted() const noexcept {
-  parts_.state.mark_damaged("its data differs from that of a majority of the members");
+void ScrubActor::share_progress(const ReplicaView& view) noexcept {
+  if (!scrubber_.leads()) return;
+  const Bytes progress = wire::encode(scrubber_.progress());
+  for (const Member& member : view.config.members) {
+    const NodeId id = member.peer.id;
+    if (id == parts_.self || !view.formats->understands(id, wire::provenance_format)) continue;
+    parts_.peers.transfer({id, wire::cast_digest, progress});
+  }
+}
+
+void ScrubActor::take_verdict() noexcept {
+  const wire::ScrubProgress::States& verified = scrubber_.progress().verified;
+  const auto own = verified.find(parts_.self);
+  if (own != verified.end() && own->second == parts_.boot + copy_) parts_.state.verify_copy(copy_);
+  metrics_.unverified.set(parts_.state.unverified_copy() != 0 ? 1 : 0);
+}
+
+// A pass that begins at a revision before the snapshot's would not see all that was copied. The
+// boot, which is random, keeps the numbers of different processes apart.
+wire::Provenance ScrubActor::provenance(std::uint64_t copy, kv::Revision asked,
+                                        kv::Revision newest) noexcept {
+  if (std::exchange(copy_, copy) != copy) copied_through_ = newest;
+  if (copy == 0) return wire::independent_state;
+  return asked >= copied_through_ ? parts_.boot + copy : wire::unknown_provenance;
 }
 
 void ScrubActor::read(NodeId asker, const wire::DigestQuestion& question,
                       Context& context) noexcept {
+  const std::uint64_t copy = parts_.state.unverified_copy();
+  // An older leader would count the copy as a vote.
+  if (copy != 0 && !question.asks_provenance)
+    return answer(asker, {question.number, 0, std::nullopt});
   const Instant begun = parts_.clock.now();
-  const auto done = [asker, begun, number = question.number](
+  const auto done = [asker, begun, copy, number = question.number,
+                     revision = question.part.revision, tells = question.asks_provenance](
                         ScrubActor& self, Result<ReadReply>&& reply, Context&) noexcept {
     const Duration spent = self.parts_.clock.now() - begun;
     wire::DigestAnswer answer{number, whole_us(spent), std::nullopt};
-    if (reply) answer.digest = std::get<kv::Digest>(std::move(reply->result));
+    if (reply && self.parts_.state.unverified_copy() == copy) {
+      answer.digest = std::get<kv::Digest>(std::move(reply->result));
+      if (tells) answer.provenance = self.provenance(copy, revision, reply->header.revision);
+    }
     self.answer(asker, std::move(answer));
   };
   const Result<void> asked =

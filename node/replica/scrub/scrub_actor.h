@@ -4,6 +4,8 @@
 // Owner: the RaftActor. Bound: replica_mailbox_max messages.
 #pragma once
 
+#include <cstdint>
+
 #include "node/actor/actor.h"
 #include "node/port/clock.h"
 #include "node/replica/peers.h"
@@ -17,12 +19,13 @@ class ScrubActor final : public actor::Actor<ScrubActor, ScrubProtocol> {
   using Context = actor::Context<ScrubActor>;
   struct Parts {
     actor::Ref<RaftProtocol> raft;
-    const StateStore& state;
+    StateStore& state;
     Peers& peers;
     const Clock& clock;
     LogSink& log;
     Telemetry& telemetry;
     NodeId self;
+    std::uint64_t boot = 0;
   };
   explicit ScrubActor(const Parts& parts);
 
@@ -34,11 +37,18 @@ class ScrubActor final : public actor::Actor<ScrubActor, ScrubProtocol> {
   void look(const ReplicaView& view, Context& context) noexcept;
   // Asks this node itself, for its own Scrubber or that of another.
   void read(NodeId asker, const wire::DigestQuestion& question, Context& context) noexcept;
-  void mark_outvoted() const noexcept;
+  // Of a digest at revision `asked`, read from copy `copy` when that was at revision `newest`.
+  [[nodiscard]] wire::Provenance provenance(std::uint64_t copy, kv::Revision asked,
+                                            kv::Revision newest) noexcept;
+  void share_progress(const ReplicaView& view) noexcept;
+  void take_verdict() noexcept;
   void answer(NodeId asker, wire::DigestAnswer&& answer) noexcept;
 
   const Parts parts_;
+  const ScrubMetrics metrics_;
   Scrubber scrubber_;
+  std::uint64_t copy_ = 0;           // StateStore::unverified_copy() at the last digest
+  kv::Revision copied_through_ = 0;  // its snapshot had no later revision
   actor::TimerHandle tick_;
 };
 

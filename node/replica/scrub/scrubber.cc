@@ -12,17 +12,61 @@ namespace aspen::replica {
 namespace {
 
 constexpr Duration answer_time_max = std::chrono::seconds(5);
-// A member spends at most one part in so many of its time on digests.
-constexpr std::int64_t rest_factor = 200;
+// The size of a part sets the pace. Only a part that took a large share of a second delays the next
+// one, and by answer_time_max at most: its time includes waiting for a busy machine.
+constexpr std::int64_t slow_part_factor = 4;
+constexpr std::uint32_t part_repeats_max = 3;
+constexpr std::uint32_t part_halvings_max = 6;
 
-// What more than half of those that answered say; null: there is no such digest.
-const kv::Digest* majority_of(const std::map<NodeId, kv::Digest>& digests) {
-  for (const auto& [member, digest] : digests) {
-    const auto same = std::ranges::count_if(
-        digests, [&digest = digest](const auto& each) { return each.second == digest; });
-    if (2 * static_cast<std::size_t>(same) > digests.size()) return &digest;
+using DigestAnswers = std::map<NodeId, wire::DigestAnswer>;
+
+// The digest with more than half of the votes, and at least two; null if there is none.
+const kv::Digest* majority_of(const DigestAnswers& answers) {
+  const kv::Digest* best = nullptr;
+  std::ptrdiff_t best_votes = 1;
+  std::ptrdiff_t total = 0;
+  for (auto first = answers.begin(); first != answers.end(); ++first) {
+    ASPEN_ASSERT(first->second.digest.has_value());
+    const auto same = [first](const auto& each) {
+      return each.second.digest == first->second.digest;
+    };
+    if (std::any_of(answers.begin(), first, same)) continue;
+    const std::ptrdiff_t votes = std::count_if(first, answers.end(), [&same](const auto& each) {
+      return same(each) && each.second.provenance == wire::independent_state;
+    });
+    total += std::max<std::ptrdiff_t>(votes, 1);
+    if (votes <= best_votes) continue;
+    best = &*first->second.digest;
+    best_votes = votes;
   }
-  return nullptr;
+  ASPEN_ASSERT(total <= std::ssize(answers));
+  return 2 * best_votes > total ? best : nullptr;
+}
+
+// Without a majority. A leader under an alarm defers to a member that still serves clients, or all
+// members would end up with one.
+const kv::Digest& reference_of(const DigestAnswers& answers, NodeId self, const ReplicaView& view) {
+  ASPEN_ASSERT(answers.contains(self));
+  const auto serves = [&view](const auto& each) {
+    return !raised(view.standing->alarms, each.first, kv::AlarmKind::corrupt);
+  };
+  const auto own = answers.find(self);
+  const auto other = std::ranges::find_if(answers, serves);
+  return *(serves(*own) || other == answers.end() ? own : other)->second.digest;
+}
+
+// If all members agree, no state is left that copies could outvote. Otherwise the agreement
+// verifies no copy, and ends an alarm only if a member without one serves the same data anyway.
+void discount_without_majority(wire::ScrubProgress::States& agreeing, const ReplicaView& view) {
+  ASPEN_ASSERT(!agreeing.empty());
+  const auto agrees = [&agreeing](const Member& each) { return agreeing.contains(each.peer.id); };
+  if (std::ranges::all_of(view.config.members, agrees)) return;
+  bool served = false;
+  for (auto& [member, provenance] : agreeing) {
+    provenance = wire::unknown_provenance;
+    served = served || !raised(view.standing->alarms, member, kv::AlarmKind::corrupt);
+  }
+  if (!served) agreeing.clear();
 }
 
 kv::Alarm corrupt(NodeId member) {
@@ -41,72 +85,122 @@ void Scrubber::look(Instant now, const ReplicaView& view) {
   const Term leads_in = soft.role == raft::RoleState::leader ? soft.term : Term();
   if (leads_in != term_) {
     term_ = leads_in;
-    revision_ = 0;
+    pass_.term = std::max(pass_.term, term_);
     part_.reset();
-    pass_ = Pass{now};
     guilty_.clear();
   }
-  if (term_ == Term()) return;
-  end_alarms_of_removed(view);
-  if (part_ && (part_->awaited.empty() || now >= part_->deadline)) judge(now, view);
-  raise_alarms(view);
-  const kv::Revision revision = std::exchange(revision_, view.revision);
-  if (!part_ && revision > 0 && now >= next_) ask(now, view, revision);
+  if (!begun_ || view.config.members.size() < 2) begun_ = now;
+  const kv::Revision recent = std::exchange(revision_, view.revision);
+  if (leads()) {
+    end_alarms_of_removed(view);
+    if (part_ && (complete(*part_) || now >= part_->asked + answer_time_max)) judge(now, view);
+    raise_alarms(view);
+    if (!part_ && recent > 0 && now >= next_) ask(now, view, recent);
+  }
+  ASPEN_ASSERT(*begun_ <= now);
+  pass_.pass_s = static_cast<std::uint32_t>((now - *begun_) / std::chrono::seconds(1));
+  parts_.metrics.pass_age.set(pass_.pass_s);
 }
 
-void Scrubber::ask(Instant now, const ReplicaView& view, kv::Revision revision) {
+void Scrubber::follow(Instant now, wire::ScrubProgress progress) {
+  if (leads() || progress.term < pass_.term) return;
+  pass_ = std::move(progress);
+  begun_ = now - std::chrono::seconds(pass_.pass_s);
+}
+
+void Scrubber::ask(Instant now, const ReplicaView& view, kv::Revision recent) {
   ASPEN_ASSERT(!part_.has_value());
-  Part part{++number_, revision, {}, {}, 0, now + answer_time_max};
+  ASPEN_ASSERT(halvings_ <= part_halvings_max);
+  Part part{++number_, pass_.revision > 0 ? pass_.revision : recent, now};
   for (const Member& member : view.config.members) {
     const NodeId id = member.peer.id;
-    const bool comparable = id == parts_.self || std::ranges::count(view.comparable, id) > 0;
-    (comparable ? part.awaited : pass_.unproven).insert(id);
+    const bool comparable = view.formats->understands(id, wire::digest_question_format);
+    if (id == parts_.self || comparable) part.awaited.insert(id);
   }
   if (part.awaited.size() < 2) return;
-  const kv::DigestRequest request{pass_.from, revision, limits::digest_keys_max,
-                                  limits::digest_bytes_max};
-  for (const NodeId member : part.awaited) questions_.push_back({member, {number_, request}});
+  pass_.revision = part.revision;
+  const kv::DigestRequest request{pass_.from, part.revision, limits::digest_keys_max >> halvings_,
+                                  limits::digest_bytes_max >> halvings_};
+  for (const NodeId member : part.awaited) {
+    const bool tells =
+        member == parts_.self || view.formats->understands(member, wire::provenance_format);
+    questions_.push_back({member, {number_, request, tells}});
+  }
   part_ = std::move(part);
 }
 
 void Scrubber::answered(NodeId member, wire::DigestAnswer answer) {
+  silent_.erase(member);
   if (!part_ || part_->number != answer.number || part_->awaited.erase(member) == 0) return;
   part_->spent_us = std::max(part_->spent_us, answer.spent_us);
-  if (answer.digest) {
-    part_->digests.emplace(member, std::move(*answer.digest));
-  } else {
-    pass_.unproven.insert(member);
-  }
+  part_->declined = part_->declined || !answer.digest;
+  if (answer.digest) part_->answers.emplace(member, std::move(answer));
 }
 
+// Every early return leads to the same part again.
 void Scrubber::judge(Instant now, const ReplicaView& view) {
   ASPEN_ASSERT(part_.has_value());
   const Part part = std::move(*std::exchange(part_, std::nullopt));
-  pass_.unproven.insert(part.awaited.begin(), part.awaited.end());
-  const auto spent = std::chrono::microseconds(std::min<std::uint64_t>(
+  const Duration spent = std::chrono::microseconds(std::min<std::uint64_t>(
       part.spent_us, static_cast<std::uint64_t>(answer_time_max / std::chrono::microseconds(1))));
-  next_ = now + rest_factor * spent;
-  const auto own = part.digests.find(parts_.self);
-  if (own == part.digests.end() || part.digests.size() < 2) return;  // the same part again
-  const kv::Digest* const common = majority_of(part.digests);
-  const kv::Digest& right = common != nullptr ? *common : own->second;
-  std::set<NodeId> odd;
-  for (const auto& [member, digest] : part.digests) {
-    if (digest != right) odd.insert(member);
+  next_ = part.asked + std::min(slow_part_factor * spent, answer_time_max);
+  silent_ = part.awaited;
+  const bool own = part.answers.contains(parts_.self);
+  if (!own) pass_.revision = 0;  // compacted, or behind too many newer versions
+  if (!own || part.answers.size() < 2) {
+    if (now >= part.asked + answer_time_max) halvings_ = std::min(halvings_ + 1, part_halvings_max);
+    return;
   }
+  if (halvings_ > 0 && slow_part_factor * spent < answer_time_max) --halvings_;
+  const kv::Digest* const common = majority_of(part.answers);
+  const kv::Digest& right =
+      common != nullptr ? *common : reference_of(part.answers, parts_.self, view);
+  std::set<NodeId> odd;
+  States agreeing;
+  for (const auto& [member, answer] : part.answers) {
+    if (answer.digest == right) {
+      agreeing.emplace(member, answer.provenance);
+    } else {
+      odd.insert(member);
+    }
+  }
+  ASPEN_ASSERT(!agreeing.empty());
   const std::set<NodeId> before = std::exchange(pass_.suspected, odd);
   std::set<NodeId> twice;
   std::ranges::set_intersection(odd, before, std::inserter(twice, twice.end()));
-  if (!odd.empty() && twice.empty()) return;
+  if (!odd.empty() && twice.empty()) {
+    pass_.revision = 0;
+    return;
+  }
+  if (odd.empty() && waits_for_member(part)) return;
   condemn(twice, common != nullptr, part, view);
-  go_on(now, view, right.next);
+  if (common == nullptr) discount_without_majority(agreeing, view);
+  go_on(agreeing, right.next);
+  if (right.next.empty()) end_pass(now, view);
+}
+
+// A member that is down must not cost every part its timeout.
+bool Scrubber::complete(const Part& part) const {
+  if (part.awaited.empty()) return true;
+  if (pass_.from.empty() || !pass_.suspected.empty() || part.answers.size() < 2) return false;
+  return std::ranges::all_of(part.awaited, [this](NodeId member) {
+    return member != parts_.self && silent_.contains(member) && !pass_.confirmed.contains(member);
+  });
+}
+
+bool Scrubber::waits_for_member(const Part& part) {
+  const bool missing = pass_.from.empty()
+                           ? part.declined
+                           : std::ranges::any_of(pass_.confirmed, [&part](const auto& each) {
+                               return !part.answers.contains(each.first);
+                             });
+  return missing && ++repeats_ <= part_repeats_max;
 }
 
 void Scrubber::condemn(const std::set<NodeId>& odd, bool majority, const Part& part,
                        const ReplicaView& view) {
   for (const NodeId member : odd) {
-    parts_.differences.add(1);
-    pass_.unproven.insert(member);
+    parts_.metrics.differences.add(1);
     const bool alarmed = raised(view.standing->alarms, member, kv::AlarmKind::corrupt);
     // This leader does not wait for its own alarm, with which it stops leading.
     if (majority && member == parts_.self) {
@@ -117,28 +211,41 @@ void Scrubber::condemn(const std::set<NodeId>& odd, bool majority, const Part& p
     const char* const text =
         majority ? "a member's data differs from the majority's: raising its CORRUPT alarm"
                  : "a member's data differs from the leader's, and there is no majority to decide "
-                   "which is correct: raising the member's CORRUPT alarm";
+                   "which is correct: raising the member's CORRUPT alarm (docs/corruption.md)";
     parts_.log.error("scrub", text,
                      {{"member", member},
                       {"revision", static_cast<std::uint64_t>(part.revision)},
-                      {"compared", part.digests.size()}});
+                      {"compared", part.answers.size()}});
   }
 }
 
-void Scrubber::go_on(Instant now, const ReplicaView& view, const std::string& next) {
-  parts_.compared.add(1);
+void Scrubber::go_on(const States& confirmed, const std::string& next) {
+  ASPEN_ASSERT(confirmed.size() <= limits::members_max);
+  parts_.metrics.compared.add(1);
+  if (pass_.from.empty()) pass_.confirmed = confirmed;
+  std::erase_if(pass_.confirmed,
+                [&confirmed](const auto& each) { return !confirmed.contains(each.first); });
+  for (auto& [member, provenance] : pass_.confirmed) {
+    if (provenance != confirmed.at(member)) provenance = wire::unknown_provenance;
+  }
   pass_.suspected.clear();
   pass_.from = next;
-  if (!next.empty()) return;
-  parts_.pass_seconds.set(std::chrono::duration<double>(now - pass_.begun).count());
+  repeats_ = 0;
+}
+
+void Scrubber::end_pass(Instant now, const ReplicaView& view) {
+  ASPEN_ASSERT(pass_.from.empty());
+  parts_.metrics.pass_seconds.set(std::chrono::duration<double>(now - *begun_).count());
+  begun_ = now;
+  pass_.revision = 0;
+  pass_.verified = std::exchange(pass_.confirmed, {});
   for (const kv::Alarm& alarm : view.standing->alarms) {
-    if (!ends_by_itself(alarm) || pass_.unproven.contains(alarm.member)) continue;
+    if (!ends_by_itself(alarm) || !pass_.verified.contains(alarm.member)) continue;
     if (view.config.find(alarm.member) == nullptr) continue;  // it has ended with its membership
     parts_.log.info("scrub", "a member's data matches the other members' data: clearing its alarm",
                     {{"member", alarm.member}});
     alarms_.push_back({false, alarm});
   }
-  pass_ = Pass{now};
 }
 
 void Scrubber::end_alarms_of_removed(const ReplicaView& view) {

@@ -7,9 +7,16 @@
 //   part ──equal──> next part ──...──> the pass ends: alarms of sound members end
 //     └──differs──> looked at again, at a newer revision ──differs again──> alarm CORRUPT
 //
-// Who differs from a majority of those that answered gets the alarm; without a majority whoever
-// differs from the leader. The leader itself may be the odd one. Only a member that a majority has
-// outvoted is told to repair its state, because a repair destroys what it had.
+// A copy is no evidence for its source. A digest has one vote for each independent state that
+// gives it; if only copies give it, they have one vote together. A part confirms the members of a
+// majority of the votes, or all members if all agree. A copy that every part of a pass confirms is
+// independent from then on.
+//
+// Who differs from the majority gets the alarm and is told to repair its state, the leader too.
+// Without a majority, whoever differs from the leader gets the alarm and keeps its state.
+//
+// A pass stays at one revision until that is compacted, so new keys do not prolong it. Followers
+// keep the leader's progress, and the next leader resumes from it.
 //
 // Owner: the ScrubActor. Bounds: one part at a time, of limits::digest_keys_max keys; members_max.
 #pragma once
@@ -22,8 +29,8 @@
 #include <vector>
 
 #include "node/port/log.h"
-#include "node/port/telemetry.h"
 #include "node/replica/messages.h"
+#include "node/replica/scrub/scrub_metrics.h"
 
 namespace aspen::replica {
 
@@ -32,9 +39,7 @@ class Scrubber {
   struct Parts {
     NodeId self;
     LogSink& log;
-    Counter& compared;     // parts
-    Counter& differences;  // that were found twice
-    Gauge& pass_seconds;   // of the last pass over all keys
+    ScrubMetrics metrics;
   };
   struct Question {
     NodeId to;
@@ -46,6 +51,10 @@ class Scrubber {
   // How this node is; about once a second.
   void look(Instant now, const ReplicaView& view);
   void answered(NodeId member, wire::DigestAnswer answer);
+  // What a leader tells the others after each look, and what they do with it.
+  [[nodiscard]] bool leads() const noexcept { return term_ != Term(); }
+  [[nodiscard]] const wire::ScrubProgress& progress() const noexcept { return pass_; }
+  void follow(Instant now, wire::ScrubProgress progress);
 
   // What is to be asked, also of this node itself, and to be proposed. Both may get lost.
   [[nodiscard]] std::vector<Question> take_questions() { return std::exchange(questions_, {}); }
@@ -53,27 +62,26 @@ class Scrubber {
   [[nodiscard]] std::vector<NodeId> take_outvoted() { return std::exchange(outvoted_, {}); }
 
  private:
-  using Digests = std::map<NodeId, kv::Digest>;
+  using States = wire::ScrubProgress::States;
   struct Part {
     std::uint64_t number = 0;
     kv::Revision revision = 0;
-    std::set<NodeId> awaited;
-    Digests digests;
-    std::uint64_t spent_us = 0;  // by the slowest
-    Instant deadline;
-  };
-  struct Pass {
-    Instant begun;
-    std::string from{};            // where the next part begins
-    std::set<NodeId> suspected{};  // differed when this part was looked at first
-    std::set<NodeId> unproven{};   // did not answer for each part, or differed
+    Instant asked;
+    std::set<NodeId> awaited{};
+    std::map<NodeId, wire::DigestAnswer> answers{};  // those with a digest
+    std::uint64_t spent_us = 0;                      // by the slowest
+    bool declined = false;                           // a member could not say: it may only lag
   };
 
-  void ask(Instant now, const ReplicaView& view, kv::Revision revision);
+  void ask(Instant now, const ReplicaView& view, kv::Revision recent);
   void judge(Instant now, const ReplicaView& view);
+  [[nodiscard]] bool complete(const Part& part) const;
+  // Whether to ask again for a member that would otherwise miss this whole pass.
+  [[nodiscard]] bool waits_for_member(const Part& part);
   void condemn(const std::set<NodeId>& odd, bool majority, const Part& part,
                const ReplicaView& view);
-  void go_on(Instant now, const ReplicaView& view, const std::string& next);
+  void go_on(const States& confirmed, const std::string& next);
+  void end_pass(Instant now, const ReplicaView& view);
   void end_alarms_of_removed(const ReplicaView& view);
   void raise_alarms(const ReplicaView& view);
 
@@ -82,7 +90,11 @@ class Scrubber {
   kv::Revision revision_ = 0;  // at the last look: by now all others should have it too
   std::uint64_t number_ = 0;
   std::optional<Part> part_;
-  Pass pass_;
+  wire::ScrubProgress pass_;
+  std::optional<Instant> begun_;   // of the pass
+  std::set<NodeId> silent_;        // since the last part was asked
+  std::uint32_t repeats_ = 0;      // of this part
+  std::uint32_t halvings_ = 0;     // of the size of a part, while parts time out
   Instant next_;                   // not before that, so that the load stays small
   std::map<NodeId, bool> guilty_;  // whose alarm is not raised yet, and whether it was outvoted
   std::vector<NodeId> outvoted_;

@@ -8,6 +8,8 @@
 #include "node/base/size_text.h"
 #include "node/kv/read_state.h"
 #include "node/replica/mutants.h"
+#include "node/replica/repair/outvoted_state.h"
+#include "node/replica/snapshots/checkpoint.h"
 #include "node/replica/snapshots/work.h"
 #include "node/wire/snapshot_codec.h"
 
@@ -292,9 +294,27 @@ Result<SnapshotArrived> SnapshotImporter::arrival() const {
       parts_.boot, {manifest.id, {config_id, std::move(*config)}}, part_->path()};
 }
 
+Result<void> SnapshotImporter::keep_disputed_state() {
+  if (!is_disputed(parts_.state, parts_.self)) return {};
+  // The exporter counts its checkpoints from 1, and removes what a crash leaves of this one.
+  const std::string scratch = checkpoint_directory(parts_.root, {parts_.boot, 0});
+  const Result<bool> kept = keep_outvoted_state(parts_.state, parts_.files, parts_.root, scratch);
+  if (!kept) {
+    parts_.log.error("repair", "cannot keep the outvoted state, so it is not replaced",
+                     {{"error", kept.error()}});
+    return tl::unexpected<Error>(kept.error());
+  }
+  if (*kept) {
+    parts_.log.warn("repair", "kept the outvoted state (docs/corruption.md)",
+                    {{"directory", outvoted_directory(parts_.root)}});
+  }
+  return {};
+}
+
 void SnapshotImporter::perform(Instant, const snapshot::InstallPart&) {
   Result<SnapshotArrived> arrived = arrival();
   if (!arrived) return receiver_.installed(tl::unexpected<Error>(arrived.error()));
+  if (const Result<void> kept = keep_disputed_state(); !kept) return receiver_.installed(kept);
   const Result<void> told = parts_.raft.tell(std::move(*arrived));
   if (!told) return receiver_.installed(told);
   arrived_ = true;

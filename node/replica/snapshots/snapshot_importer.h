@@ -35,11 +35,12 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
   struct Parts {
     FileSystem& files;
     std::string root;  // on the state's file system
-    const StateStore& state;
+    StateStore& state;
     Peers& peers;
     actor::Ref<RaftProtocol> raft;
     std::uint64_t boot = 0;
     ClusterId cluster;
+    NodeId self;
     // What a snapshot may take of the disk.
     std::function<std::uint64_t()> room_bytes;
     LogSink& log;
@@ -82,6 +83,7 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
   void audit_some(Instant now);
   void finished(Instant now, const Result<void>& result);
   [[nodiscard]] Result<SnapshotArrived> arrival() const;
+  [[nodiscard]] Result<void> keep_disputed_state();
   void send(std::vector<snapshot::Envelope>& envelopes);
   // False if the RaftActor's mailbox is full.
   [[nodiscard]] bool report_progress(Instant now);

@@ -66,6 +66,18 @@ TEST_F(ProposalsTest, AWriteWaitsForALeaderAndThenGoesToIt) {
   EXPECT_TRUE(answer.waits());
 }
 
+TEST_F(ProposalsTest, AForwardOnABrokenLinkEndsBeforeItsDeadline) {
+  pieces_.follow(2, 5);
+  const auto before = put();
+  proposals_.reconnected();
+  const auto after = put();
+  proposals_.fail_lost(pieces_.in(seconds(0)));
+  EXPECT_TRUE(before.waits()) << "the leader may have it";
+  proposals_.fail_lost(pieces_.in(std::chrono::milliseconds(500)));
+  EXPECT_EQ(before.error(), error_ended.what);
+  EXPECT_TRUE(after.waits());
+}
+
 TEST_F(ProposalsTest, ARefusalThatPassesLetsItWaitAndAnotherOneReachesTheClient) {
   pieces_.follow(2, 5);
   const auto answer = put();

@@ -109,7 +109,23 @@ TEST_F(CorruptMember, AMemberThatAMajorityOutvotesRepairsItself) {
       return first_version(cluster.at(bad).state).value == sound.value &&
              cluster.at(bad).health.last.ready && !alarmed((bad + 1) % 3, bad);
     }));
+    const auto kept = cluster.at(bad).state.view_checkpoint("snapshots/outvoted");
+    EXPECT_NE(first_version(*kept.value()).value, sound.value);
+    ASSERT_TRUE(cluster.run_until([&] { return cluster.at(bad).state.unverified_copy() == 0; }));
   }
+}
+
+TEST_F(CorruptMember, AnOutvotedStateDoesNotGiveWayOnAFullDisk) {
+  const std::size_t bad = (leader + 1) % 3;
+  for (int i = 0; i < 50; ++i) ASSERT_TRUE(put(leader, "k" + std::to_string(i)));
+  cluster.at(bad).free_bytes = 2000;
+  damage(bad);
+  ASSERT_TRUE(cluster.run_until(
+      [&] { return cluster.at(bad).health.last.reason.find("too small") != std::string::npos; }));
+  cluster.run_for(seconds(60));
+  EXPECT_FALSE(cluster.at(bad).state.rotten());
+  cluster.at(bad).free_bytes = UINT64_MAX;
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.at(bad).health.last.ready; }));
 }
 
 // Of two that differ, either may be right.

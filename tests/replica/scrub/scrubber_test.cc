@@ -19,7 +19,8 @@ class ScrubberTest : public testing::Test {
   ScrubberTest() {
     view_.running = true;
     view_.config = three_nodes();
-    view_.comparable = {NodeId(2), NodeId(3)};
+    view_.formats = formats_;
+    for (const std::uint64_t n : {2U, 3U}) formats_->linked(NodeId(n), announced_format);
     view_.revision = 100;
     lead(1);
   }
@@ -53,6 +54,7 @@ class ScrubberTest : public testing::Test {
       const auto sum = sums_.find(question.to);
       if (sum != sums_.end()) said.digest->sum = sum->second;
     }
+    if (question.what.asks_provenance) said.provenance = copies_[question.to];
     scrubber_.answered(question.to, said);
   }
   void apply(const kv::AlarmRequest& request) {
@@ -78,9 +80,9 @@ class ScrubberTest : public testing::Test {
   std::set<NodeId> mute_;  // they answer that they cannot say
   kv::Digest first_ = sound;
   std::uint64_t spent_us_ = 0;
-  Scrubber scrubber_{{NodeId(1), log_, telemetry_.counter({"parts", "", {}}),
-                      telemetry_.counter({"differences", "", {}}),
-                      telemetry_.gauge({"pass", "", {}})}};
+  std::map<NodeId, wire::Provenance> copies_;
+  std::shared_ptr<PeerFormats> formats_ = std::make_shared<PeerFormats>();
+  Scrubber scrubber_{{NodeId(1), log_, ScrubMetrics(telemetry_)}};
 };
 
 TEST_F(ScrubberTest, AllAreAskedForThePartAsItWasAtTheLastLook) {
@@ -156,11 +158,11 @@ TEST_F(ScrubberTest, WhoCannotSayIsLeftOut) {
 }
 
 TEST_F(ScrubberTest, AMemberOfAnOldReleaseIsNotAsked) {
-  view_.comparable = {NodeId(2)};
+  formats_->linked(NodeId(3), 1);
   looks(2);
   ASSERT_EQ(asked_.size(), 2U);
   EXPECT_EQ(asked_[1].to, NodeId(2));
-  view_.comparable.clear();
+  formats_->linked(NodeId(2), 1);
   looks(10);
   EXPECT_TRUE(asked_.empty()) << "there is nobody to compare with";
 }
@@ -201,28 +203,82 @@ TEST_F(ScrubberTest, AnAlarmThatGotLostIsRaisedAgain) {
   EXPECT_EQ(scrubber_.take_alarms().size(), 1U);
 }
 
-TEST_F(ScrubberTest, WhoDoesNotLeadAsksNobodyAndANewTermBeginsAnew) {
+TEST_F(ScrubberTest, WhoDoesNotLeadAsksNobodyAndANewLeaderResumes) {
   first_.next = "m";
   looks(3);
   EXPECT_EQ(asked_.at(0).what.part.from, "m");
   view_.raft.soft = {raft::RoleState::follower, NodeId(2), Term(2)};
   looks(5);
   EXPECT_TRUE(asked_.empty());
+  scrubber_.follow(clock_.now(), {.term = Term(2), .from = "t", .revision = 50, .pass_s = 600});
+  scrubber_.follow(clock_.now(), {.term = Term(1), .from = "of a deposed leader"});
   lead(3);
-  looks(2);
-  EXPECT_EQ(asked_.at(0).what.part.from, "");
+  look();
+  EXPECT_EQ(asked_.at(0).what.part.from, "t");
+  EXPECT_EQ(asked_.at(0).what.part.revision, 50);
+  EXPECT_EQ(scrubber_.progress().pass_s, 601U);
+  look();
+  EXPECT_EQ(scrubber_.progress().pass_s, 0U);
 }
 
-TEST_F(ScrubberTest, TheMoreAPartTakesTheLongerIsThePause) {
-  spent_us_ = 50'000;
+TEST_F(ScrubberTest, APassKeepsItsRevisionUntilThatIsCompacted) {
+  first_.next = "m";
+  looks(2);
+  const kv::Revision first = asked_.at(0).what.part.revision;
+  mute_ = {NodeId(1), NodeId(2), NodeId(3)};
+  look();
+  EXPECT_EQ(asked_.at(0).what.part.revision, first);
+  look();
+  EXPECT_EQ(asked_.at(0).what.part.from, "m");
+  EXPECT_GT(asked_.at(0).what.part.revision, first);
+}
+
+TEST_F(ScrubberTest, ASlowAnswerDelaysTheNextPartByFiveSecondsAtMost) {
+  spent_us_ = 4'000'000;
   looks(2);
   int questions = 0;
   for (int i = 0; i < 100; ++i) {
     look();
     questions += asked_.empty() ? 0 : 1;
   }
-  EXPECT_GE(questions, 5);
-  EXPECT_LE(questions, 10) << "50 ms in 10 s are 0.5 % of a core";
+  EXPECT_EQ(questions, 20);
+}
+
+TEST_F(ScrubberTest, ACopyOrAnOlderReleaseIsNoSecondVote) {
+  sums_ = {{NodeId(2), other_sum}, {NodeId(3), other_sum}};
+  copies_[NodeId(3)] = 7;
+  looks(20);
+  EXPECT_EQ(alarmed(), (std::vector{NodeId(2), NodeId(3)}));
+  EXPECT_FALSE(scrubber_.progress().verified.contains(NodeId(3)));
+  copies_.clear();
+  formats_->linked(NodeId(3), wire::provenance_format - 1);
+  looks(20);
+  EXPECT_TRUE(scrubber_.take_outvoted().empty());
+}
+
+TEST_F(ScrubberTest, AgreeingWithItsSourceDoesNotVerifyACopy) {
+  copies_ = {{NodeId(2), 6}, {NodeId(3), 7}};
+  alarms_ = {{NodeId(3), kv::AlarmKind::corrupt, true}};
+  silent_ = {NodeId(2)};
+  looks(40);
+  EXPECT_EQ(scrubber_.progress().verified.at(NodeId(3)), wire::unknown_provenance);
+  EXPECT_TRUE(alarmed().empty()) << "its source serves the same data";
+  alarms_ = {{NodeId(1), kv::AlarmKind::corrupt, true}, {NodeId(3), kv::AlarmKind::corrupt, true}};
+  looks(40);
+  EXPECT_EQ(alarmed().size(), 2U) << "the member that they differ from is only away";
+  silent_.clear();
+  looks(10);
+  EXPECT_EQ(scrubber_.progress().verified.at(NodeId(3)), 7U) << "all members agree";
+  EXPECT_TRUE(alarmed().empty());
+}
+
+TEST_F(ScrubberTest, ALeaderUnderAnAlarmDoesNotStopTheLastMemberThatServes) {
+  alarms_ = {{NodeId(1), kv::AlarmKind::corrupt, true}};
+  copies_[NodeId(3)] = 7;
+  sums_[NodeId(2)] = other_sum;
+  looks(20);
+  EXPECT_EQ(alarmed(), (std::vector{NodeId(1), NodeId(3)}));
+  EXPECT_TRUE(scrubber_.take_outvoted().empty());
 }
 
 }  // namespace
