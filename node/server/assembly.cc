@@ -328,8 +328,9 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
   }
   backend = std::make_unique<ReplicaBackend>(
       ReplicaBackend::Parts{clock, health, raft, node, entropy, policy, &security->passwords()},
-      ReplicaBackend::Options{config.election_timeout, large_answers_memory(memory_limit()),
-                              security->token_ttl(), etcd_reader});
+      ReplicaBackend::Options{
+          config.election_timeout, large_answers_memory(memory_limit()), security->token_ttl(),
+          etcd_reader, config.initial_cluster.existing || !config.initial_cluster.members.empty()});
   requests = std::make_unique<pipeline::Pipeline>(
       *backend, security->for_pipeline(),
       RequestLimits{config.request_bytes_max, config.txn_operations_max});

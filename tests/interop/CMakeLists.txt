@@ -39,6 +39,8 @@ aspen_python_test(damage_repair_test LABEL interop TIMEOUT 600 NEEDS aspen-node 
   SCRIPT damage_test.py repair)
 aspen_python_test(damage_flips_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl
   SCRIPT damage_test.py flips)
+aspen_python_test(divergence_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl)
+aspen_python_test(status_revision_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(room_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(watch_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(lease_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)

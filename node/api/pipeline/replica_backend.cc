@@ -5,10 +5,12 @@
 #include <utility>
 #include <variant>
 
+#include "node/api/pipeline/operations.h"
 #include "node/base/assert.h"
 #include "node/kv/command.h"
 #include "node/kv/errors.h"
 #include "node/kv/validate.h"
+#include "node/replica/errors.h"
 #include "node/replica/snapshots/checkpoint.h"
 #include "node/storage/snapshot/container.h"
 
@@ -310,14 +312,43 @@ void ReplicaBackend::dispatch(ListLeases, const RequestContext& context, Done<kv
 
 // ---- the cluster
 
-void ReplicaBackend::dispatch(GetStatus, const RequestContext&, Done<NodeView> done) {
-  auto finish = [done = std::move(done)](Result<replica::NodeState>&& state) {
+// Clients of etcd rely on the revision of its Status never going back. Aspen's own calls also
+// describe a member that has not caught up.
+void ReplicaBackend::dispatch(GetStatus, const RequestContext& context, Done<NodeView> done) {
+  const bool monotonic = context.operation != nullptr && context.operation->method == "Status";
+  auto finish = [this, monotonic, context,
+                 done = std::move(done)](Result<replica::NodeState>&& state) {
     if (!state) return done(tl::unexpected<Error>(state.error()));
     const Header header{state->identity.cluster, state->identity.self.id, state->replica.revision,
                         state->replica.raft.soft.term};
-    done(Reply<NodeView>{header, view_of(std::move(*state))});
+    // A node that waits for Init is no member, and has no revision that could go back.
+    const bool awaits_init = state->phase == Phase::uninitialised && !options_.joins_by_itself;
+    const bool caught_up = state->replica.caught_up;
+    const bool leaderless = state->replica.running && !state->replica.raft.soft.leader;
+    Reply<NodeView> status{header, view_of(std::move(*state))};
+    if (!monotonic || awaits_init) return done(std::move(status));
+    if (caught_up) return raise_revision(std::move(status), context, done);
+    done(tl::unexpected<Error>(leaderless ? replica::error_stale_without_leader
+                                          : replica::error_stale));
   };
   parts_.node.ask_from_outside(replica::GetNode{}, std::move(finish));
+}
+
+// The view lags behind the applier's answers to clients, so the applier is asked. A member under
+// repair has none that reads, and repeats the highest revision.
+void ReplicaBackend::raise_revision(Reply<NodeView>&& status, const RequestContext& context,
+                                    Done<NodeView> done) {
+  auto finish = [this, status = std::move(status),
+                 done = std::move(done)](Result<Reply<Config>>&& applied) mutable {
+    const kv::Revision revision =
+        std::max(status.header.revision, applied ? applied->header.revision : 0);
+    kv::Revision highest = status_revision_.load();
+    while (highest < revision && !status_revision_.compare_exchange_weak(highest, revision)) {
+    }
+    status.header.revision = std::max(highest, revision);
+    done(std::move(status));
+  };
+  dispatch(ListMembers{Consistency::serializable}, context, std::move(finish));
 }
 
 void ReplicaBackend::dispatch(ListMembers request, const RequestContext& context,

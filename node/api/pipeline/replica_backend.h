@@ -40,7 +40,8 @@ class ReplicaBackend final : public Backend {
     // For all range responses that are being assembled from parts.
     std::size_t large_answers_bytes = limits::response_bytes_max;
     Duration token_ttl = Security().token_ttl;
-    MakeReader etcd_reader{};  // empty: snapshots have only Aspen's format
+    MakeReader etcd_reader{};      // empty: snapshots have only Aspen's format
+    bool joins_by_itself = false;  // while blank, the node does not wait for Init
   };
   ReplicaBackend(const Parts& parts, const Options& options)
       : parts_(parts), options_(options), large_answers_(options.large_answers_bytes) {}
@@ -84,6 +85,7 @@ class ReplicaBackend final : public Backend {
                     Done<kv::Response> done);
   void disarm_no_space(const kv::AlarmRequest& request, const RequestContext& context,
                        Done<kv::Response> done);
+  void raise_revision(Reply<NodeView>&& status, const RequestContext& context, Done<NodeView> done);
   void read_whole(const kv::RangeRequest& request, WholeRange::Pairs pairs,
                   const RequestContext& context, Done<EncodedRangeResponse> done);
   // The replica answers with a T, which `done` takes as its Body.
@@ -99,6 +101,7 @@ class ReplicaBackend final : public Backend {
   // The NOSPACE alarm of a full member is not stored. As in etcd, a client can disarm it, and the
   // next write that is refused raises it again.
   std::atomic<bool> own_alarm_disarmed_{false};
+  std::atomic<kv::Revision> status_revision_{0};  // the highest that was reported
 };
 
 }  // namespace aspen::pipeline
