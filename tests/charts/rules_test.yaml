@@ -326,6 +326,30 @@ tests:
     - {labels: '{alertname="AspenDiskFullSoon", severity="critical", pod="c-1"}', value: 1}
     - {labels: '{alertname="AspenDatabaseHighFragmentation", severity="warning", pod="c-0"}', value: 1}
 
+- name: checks that do not finish
+  interval: 1m
+  input_series:
+  - series: aspen_scrub_audit_age_seconds{aspen_io_cluster="c", namespace="n", pod="c-0"}
+    values: 85200+60x60
+  - series: aspen_scrub_audit_age_seconds{aspen_io_cluster="c", namespace="n", pod="c-1"}
+    values: 85200+60x15 0+60x44
+  - series: aspen_scrub_pass_age_seconds{aspen_io_cluster="c", namespace="n", pod="c-0"}
+    values: 85200+60x60
+  - series: aspen_state_outvoted_kept{aspen_io_cluster="c", namespace="n", pod="c-1"}
+    values: 0x20 1x39
+  - series: aspen_operator_leader_election_master_status{pod="o-0"}
+    values: 1x60
+  promql_expr_test:
+  - expr: count by (alertname, pod) (ALERTS{alertstate="firing"})
+    eval_time: 20m
+    exp_samples: []
+  - expr: count by (alertname, pod) (ALERTS{alertstate="firing"})
+    eval_time: 40m
+    exp_samples:
+    - {labels: '{alertname="AspenSelfCheckStalled", pod="c-0"}', value: 1}
+    - {labels: '{alertname="AspenComparisonStalled"}', value: 1}
+    - {labels: '{alertname="AspenOutvotedStateKept", pod="c-1"}', value: 1}
+
 - name: an operator in trouble
   interval: 1m
   input_series:

@@ -242,6 +242,33 @@ groups:
       summary: Member {{ $labels.namespace }}/{{ $labels.pod }} repaired corrupt data.
       description: The member replaced its data with a snapshot from another member. Check its disk.
       runbook_url: runbooks.md#aspenstaterepaired
+  - alert: AspenOutvotedStateKept
+    expr: max by (namespace, aspen_io_cluster, pod) (aspen_state_outvoted_kept) == 1
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: Member {{ $labels.namespace }}/{{ $labels.pod }} keeps a state that a repair replaced.
+      description: The state takes disk space until you delete it.
+      runbook_url: runbooks.md#aspenoutvotedstatekept
+  - alert: AspenSelfCheckStalled
+    expr: max by (namespace, aspen_io_cluster, pod) (aspen_scrub_audit_age_seconds) > 86400
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: Member {{ $labels.namespace }}/{{ $labels.pod }} does not finish its self-check.
+      description: No pass has completed for {{ $value | humanizeDuration }}. Damaged files may go unnoticed.
+      runbook_url: runbooks.md#aspenselfcheckstalled
+  - alert: AspenComparisonStalled
+    expr: max by (namespace, aspen_io_cluster) (aspen_scrub_pass_age_seconds) > 86400
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: Cluster {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} does not finish comparing its members.
+      description: No pass has completed for {{ $value | humanizeDuration }}. Diverged data may go unnoticed.
+      runbook_url: runbooks.md#aspencomparisonstalled
   - alert: AspenDiskFull
     expr: max by (namespace, aspen_io_cluster, pod) (aspen_disk_full) == 1
     for: 1m
