@@ -181,7 +181,8 @@ class Clients(MembersTest):
             wait_until(lambda: self.get_from(host, **variables).returncode == 0, f"{variables}")
             return bool(self.proxy.asked)
         for name in ("https_proxy", "HTTPS_PROXY", "http_proxy", "HTTP_PROXY"):
-            self.assertEqual(proxied("0.0.0.0", **{name: f"http://{proxy}/"}), "s" in name.lower())
+            self.assertEqual(proxied("0.0.0.0", **{name: f"http://{proxy}/"}),
+                             name != "HTTP_PROXY")
         for host in ("127.0.0.1", "localhost"):
             self.assertFalse(proxied(host, https_proxy=f"http://{proxy}"))
         for entry in ("*", "a, 0.0.0.0", f"0.0.0.0:{self.port}", "0.1.0.0/15"):
