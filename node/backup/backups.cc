@@ -23,12 +23,14 @@ std::optional<UnixSeconds> changes_until(Location& location, const StoredBackup&
   return chain.files.empty() ? std::nullopt : std::optional(chain.files.back().until);
 }
 
-// Backups of other clusters and those with a damaged manifest do not count.
-std::optional<RestoreWindow> window_of(Location& location,
+// Backups of other clusters and those with a damaged manifest do not count. Cluster 0: all owners.
+std::optional<RestoreWindow> window_of(Location& location, ClusterId cluster,
                                        const std::vector<StoredBackup>& backups) {
-  const auto counts = [&location](const StoredBackup& backup) {
+  const auto counts = [&location, cluster](const StoredBackup& backup) {
     const auto origin = location.origin_of(backup.name);
-    return origin ? !location.is_foreign(origin->cluster) : origin.error().code != Code::corrupt;
+    if (!origin) return origin.error().code != Code::corrupt;
+    return cluster ? location.belongs_to(cluster, backup.name)
+                   : !location.is_foreign(origin->cluster);
   };
   const auto oldest = std::ranges::find_if(backups, counts);
   if (oldest == backups.end()) return std::nullopt;
@@ -49,9 +51,28 @@ std::string free_name(const std::vector<StoredBackup>& present) {
   return backup_name(clock.wall());
 }
 
+std::optional<std::string> takeover_warning(Location& location, ClusterId cluster,
+                                            ClusterId asked) {
+  const std::string id = to_hex(cluster.value);
+  const Primary& primary = location.primary();
+  if (asked && asked != cluster) return "--take-over is ignored: this cluster's id is " + id;
+  if (primary.ancestors.contains(cluster)) {
+    return "cluster " + to_hex(primary.cluster.value) +
+           " has taken over this location from this cluster. To undo that, stop its backups and "
+           "delete " +
+           location.store().path_of(primary_name);
+  }
+  if (primary.cluster == cluster || !location.is_shared()) return std::nullopt;
+  if (location.writers().value_or(Location::Writers()).clusters.size() <= 1) return std::nullopt;
+  return "this cluster shares the location, and a restore does not choose its backups by default. "
+         "If it is the cluster in production, add --take-over " +
+         id;
+}
+
 // What follows the new backup `name`: the catalog, then retention.
 Outcome<CreatedBackup> finish_backup(Location& location, const std::string& name,
-                                     const SavedSnapshot& saved, const RetentionPolicy& policy) {
+                                     const SavedSnapshot& saved, const BackupOptions& options) {
+  const RetentionPolicy& policy = options.retention;
   CreatedBackup created{saved};
   location.add(name, {saved.manifest.cluster, saved.manifest.revision, !saved.unchecked});
   // Retention saves time when the catalog says which backups were checked.
@@ -73,7 +94,8 @@ Outcome<CreatedBackup> finish_backup(Location& location, const std::string& name
     return each.name > name ||
            (created.retention && std::ranges::count(created.retention->damaged, each.name) > 0);
   });
-  created.window = window_of(location, backups);
+  created.window = window_of(location, saved.manifest.cluster, backups);
+  created.warning = takeover_warning(location, saved.manifest.cluster, options.take_over);
   return created;
 }
 
@@ -87,21 +109,72 @@ Outcome<bool> plan_restore(RestorePlanner& planner, const StoredBackup& backup,
   return true;
 }
 
-}  // namespace
+// Keeps the backups of `wanted`. Without one, keeps those of the primary, and any newer ones, which
+// make the choice ambiguous. Unreadable backups stay, so that the restore reports them.
+void drop_other_clusters(Location& location, ClusterId wanted, std::vector<StoredBackup>& backups) {
+  const ClusterId cluster = wanted ? wanted : location.primary().cluster;
+  if (!cluster) return;
+  std::string latest;
+  for (const StoredBackup& backup : backups) {
+    if (location.belongs_to(cluster, backup.name)) latest = backup.name;
+  }
+  std::erase_if(backups, [&](const StoredBackup& backup) {
+    return (wanted || backup.name < latest) && location.origin_of(backup.name) &&
+           !location.belongs_to(cluster, backup.name);
+  });
+}
 
-Outcome<CreatedBackup> create_backup(const client::Options& cluster, const BackupOptions& options) {
+// Nothing shows whether a cluster that has not taken over is a drill or the new production.
+Outcome<void> must_be_unambiguous(Location& location, const std::string& name, ClusterId wanted) {
+  const auto origin = location.origin_of(name);
+  if (!origin && origin.error().code != Code::corrupt) {
+    return tl::unexpected(
+        location.store().read_failure(location.store().path_of(name), origin.error()));
+  }
+  if (!origin || wanted || location.primary().has(name, origin->cluster)) return {};
+  const auto writers = location.writers();
+  if (!writers) return tl::unexpected(writers.error());
+  if (writers->clusters.size() <= 1) return {};
+  std::string text = location.store().path_of(name) + " is a backup of cluster " +
+                     to_hex(origin->cluster.value) +
+                     ", which has not taken over this location and may be a test copy. Set "
+                     "--cluster-id to the cluster to restore:";
+  for (const ClusterId id : writers->clusters) {
+    text.append(" ").append(to_hex(id.value));
+    if (id == location.primary().cluster) text.append(" (primary)");
+  }
+  return tl::unexpected(refusal(text));
+}
+
+Outcome<CreatedBackup> try_backup(const client::Options& cluster, const BackupOptions& options) {
   auto location = Location::at(options.location, options.stop);
   if (!location) return tl::unexpected(location.error());
   if (const auto ready = location->store().prepare(); !ready) return tl::unexpected(ready.error());
   if (const auto read = location->read(); !read) return tl::unexpected(read.error());
   const std::string name = free_name(location->stored().backups);
-  const auto admit = [&location](const SourceCluster& source) { return location->admit(source); };
+  const auto admit = [&](const SourceCluster& source) {
+    auto admitted = location->admit(source);
+    if (!admitted || source.cluster != options.take_over) return admitted;
+    return location->take_over(source, name);
+  };
   const auto saved = save_snapshot(cluster, {.file = location->store().path_of(name),
                                              .stop = options.stop,
                                              .admit = admit,
                                              .meter = options.meter});
   if (!saved) return tl::unexpected(saved.error());
-  return finish_backup(*location, name, *saved, options.retention);
+  return finish_backup(*location, name, *saved, options);
+}
+
+}  // namespace
+
+// A copy has the schedule of its original, so both may choose the same name.
+Outcome<CreatedBackup> create_backup(const client::Options& cluster, const BackupOptions& options) {
+  constexpr int attempts_max = 4;
+  for (int attempt = 1;; ++attempt) {
+    auto created = try_backup(cluster, options);
+    const bool taken = !created && created.error().code == Code::already_exists;
+    if (!taken || attempt == attempts_max) return created;
+  }
 }
 
 Outcome<BackupList> list_backups(const std::string& where) {
@@ -109,7 +182,8 @@ Outcome<BackupList> list_backups(const std::string& where) {
   if (!location) return tl::unexpected(location.error());
   if (const auto read = location->read(); !read) return tl::unexpected(read.error());
   if (!location->listed()) return tl::unexpected(location->listed().error());
-  BackupList list{window_of(*location, location->stored().backups)};
+  BackupList list{window_of(*location, location->primary().cluster, location->stored().backups)};
+  if (!list.window) list.window = window_of(*location, {}, location->stored().backups);
   for (const StoredBackup& backup : location->stored().backups) {
     const auto until = changes_until(*location, backup);
     const auto origin = location->origin_of(backup.name);
@@ -121,24 +195,30 @@ Outcome<BackupList> list_backups(const std::string& where) {
 Outcome<RestoredBackup> restore_backup(const std::string& where,
                                        data_directory::RestoreRequest request,
                                        const RestorePoint& point, const Meter& meter) {
-  const auto opened = open_store(where);
-  if (!opened) return tl::unexpected(opened.error());
-  Listing stored;
-  if (!request.file.empty()) {
-    stored.backups.push_back({request.file});
-  } else {
-    auto listed = (*opened)->list();
-    if (!listed) return tl::unexpected(listed.error());
-    stored = *std::move(listed);
-  }
+  auto location = Location::at(where);
+  if (!location) return tl::unexpected(location.error());
+  const bool named = !request.file.empty();
+  if (const auto read = named ? Outcome<void>() : location->read(); !read)
+    return tl::unexpected(read.error());
+  if (!location->listed()) return tl::unexpected(location->listed().error());
+  Listing stored = location->stored();
+  if (named) stored.backups.push_back({request.file});
   if (stored.backups.empty()) return tl::unexpected(refusal(where + ": no backup found"));
-  RestorePlanner planner(**opened, stored);
+  if (!named) drop_other_clusters(*location, point.cluster, stored.backups);
+  if (stored.backups.empty()) {
+    return tl::unexpected(refusal(where + ": no backup of cluster " + to_hex(point.cluster.value) +
+                                  " found: `aspenctl backup list` shows the ids"));
+  }
+  RestorePlanner planner(location->store(), stored, location->is_shared());
   std::vector<std::string> damaged;
   Failure last = refusal(where + ": no backup precedes the recovery target: the oldest backup is " +
                          stored.backups.front().name);
   for (auto each = stored.backups.rbegin(); each != stored.backups.rend(); ++each) {
     const auto leads = plan_restore(planner, *each, point, request);
     if (leads && !*leads) continue;
+    const auto chosen =
+        named ? Outcome<void>() : must_be_unambiguous(*location, each->name, point.cluster);
+    if (!chosen) return tl::unexpected(chosen.error());
     const auto restored = leads ? restore_snapshot(request, meter) : tl::unexpected(leads.error());
     if (restored) return RestoredBackup{*restored, request.file, std::move(damaged)};
     last = restored.error();

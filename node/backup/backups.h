@@ -26,6 +26,9 @@ struct BackupOptions {
   RetentionPolicy retention{};
   std::stop_token stop{};  // as in SaveOptions
   Meter meter{};
+  // If the cluster has this id, it takes over the location. An id, so that a command line or a
+  // manifest that is copied for a restore drill has no effect.
+  ClusterId take_over{};
 };
 struct CreatedBackup {
   SavedSnapshot snapshot;
@@ -33,6 +36,7 @@ struct CreatedBackup {
   std::optional<std::string> named_later{};    // a backup that a restore would prefer to this one
   std::optional<RestoreWindow> window{};
   std::optional<RetentionResult> retention{};  // nothing: no policy, or the backup is unchecked
+  std::optional<std::string> warning{};  // why the cluster is not the primary, or did not take over
 };
 // Refuses a location that belongs to another cluster. Retention runs only after the new backup was
 // checked by content, so a damaged backup never displaces a sound one.
@@ -57,6 +61,7 @@ struct RestoredBackup {
 };
 // Restores the backup that `request.file` names. If that is empty, restores the newest intact
 // backup that precedes the point, and replays change logs up to the point.
+// Refuses to choose a backup of a cluster that is neither the primary nor the only one there.
 [[nodiscard]] Outcome<RestoredBackup> restore_backup(const std::string& where,
                                                      data_directory::RestoreRequest request,
                                                      const RestorePoint& point,

@@ -1,6 +1,6 @@
 // The catalog of a backup location: the clusters that own it, and what is known of its backups. It
 // is plain text, so that a machine without the secret key or the right to list can read it. A
-// restore never needs it. Pure.
+// restore works without it. Pure.
 //
 //   aspen-catalog 1
 //   owner 5d3cbd64a1c97d3e

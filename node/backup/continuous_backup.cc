@@ -179,7 +179,7 @@ class ContinuousBackup {
   BaseBackup base_;
   std::vector<ChangeLog> chain_;  // this cluster's change logs at the start
   ClusterId cluster_;
-  ClusterId name_suffix_;      // 0 unless another cluster has used these revisions here
+  ClusterId name_suffix_;      // 0 unless another cluster has used the location
   std::int64_t archived_ = 0;  // the store has all changes up to here
   std::int64_t position_ = 0;  // the watch has delivered all changes up to here
   std::optional<Sightings> sightings_;
@@ -203,6 +203,7 @@ Outcome<void> ContinuousBackup::begin() {
     return own;
   if (const auto written = location_.write_catalog(); !written)
     options_.progress(written.error().message);
+  if (location_.is_shared()) name_suffix_ = cluster_;
   chain_ = logs_of(cluster_, location_.stored().changes);
   if (!chain_.empty()) {
     const auto resumed = resume_after(newest(chain_), *now);
@@ -229,9 +230,8 @@ Outcome<bool> ContinuousBackup::resume_after(const ChangeLog& last, const Sample
         std::to_string(now.sighting.revision) +
         ". Restore with `aspenctl backup restore`, or choose another path"));
   }
-  const bool overlaps =
-      file ? !own && last.last >= now.sighting.revision : last.last > now.sighting.revision;
-  name_suffix_ = overlaps ? cluster_ : last.cluster;
+  const bool others = file ? !own : location_.is_shared() || last.last > now.sighting.revision;
+  name_suffix_ = others ? cluster_ : last.cluster;
   const bool usable = file && !file->head().sightings.empty();
   if (!usable || !own) {
     options_.progress(path +

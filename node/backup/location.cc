@@ -47,6 +47,9 @@ Outcome<void> Location::read() {
   listed_ = stored ? Outcome<void>() : tl::unexpected(stored.error());
   if (!stored && stored.error().code != Code::permission_denied) return listed_;
   if (!catalog) return tl::unexpected(catalog.error());
+  const auto record = read_text(primary_name);
+  if (!record) return tl::unexpected(record.error());
+  primary_ = parse_primary(*record).value_or(Primary());
   catalog_ = std::move(*catalog);
   has_catalog_ = !catalog_.owners.empty();
   stored_ = std::move(stored).value_or(Listing());
@@ -60,15 +63,21 @@ Outcome<void> Location::read() {
   return {};
 }
 
-// A damaged catalog counts as none: the manifests then decide.
-Outcome<Catalog> Location::read_catalog() {
-  const std::string path = store_->path_of(catalog_name);
-  const auto text = read_catalog_file(store_->files(), path);
-  if (text) return parse_catalog(*text).value_or(Catalog());
+Outcome<std::string> Location::read_text(const char* name) {
+  const std::string path = store_->path_of(name);
+  auto text = read_catalog_file(store_->files(), path);
+  if (text) return *std::move(text);
   // Without the right to list, S3 answers 403 for a missing object.
   const Code code = text.error().code;
-  if (code == Code::not_found || code == Code::permission_denied) return Catalog();
+  if (code == Code::not_found || code == Code::permission_denied) return std::string();
   return tl::unexpected(store_->read_failure(path, text.error()));
+}
+
+// A damaged catalog counts as none: the manifests then decide.
+Outcome<Catalog> Location::read_catalog() {
+  return read_text(catalog_name).map([](const std::string& text) {
+    return parse_catalog(text).value_or(Catalog());
+  });
 }
 
 Result<BackupOrigin> Location::origin_of(const std::string& name) {
@@ -203,7 +212,40 @@ Outcome<void> Location::admit_successor(const SourceCluster& source, const Write
   if (!overlap(family, catalog_.owners)) catalog_.owners.clear();
   catalog_.owners.merge(family);
   catalog_.owners.insert(source.cluster);
+  if (writers.clusters.size() == 1 && !writers.clusters.contains(primary_.cluster)) {
+    primary_ = {*writers.clusters.begin()};
+    primary_changed_ = true;
+  }
   return {};
+}
+
+Outcome<void> Location::take_over(const SourceCluster& source, const std::string& name) {
+  ASPEN_ASSERT(is_owner(source.cluster));
+  const bool done = primary_.cluster == source.cluster && !primary_.since.empty();
+  if (done || primary_.ancestors.contains(source.cluster)) return {};
+  const auto found = writers();
+  if (!found) return tl::unexpected(found.error());
+  const auto ours = fetch_snapshot(source, *store_, stop_);
+  if (!ours) return tl::unexpected(ours.error());
+  const std::vector<ClusterId>& lineage = (*ours)->state().lineage();
+  std::set<ClusterId> ancestors(lineage.begin(), lineage.end());
+  for (const ClusterId id : found->clusters) {
+    if (!lineage.empty() || id == source.cluster) continue;
+    const auto descends = ancestry_by_content(**ours, id, *this);
+    if (!descends) return tl::unexpected(descends.error());
+    if (*descends == Ancestry::proven) ancestors.insert(id);
+  }
+  ancestors.erase(source.cluster);
+  primary_ = {source.cluster, name, std::move(ancestors)};
+  primary_changed_ = true;
+  return {};
+}
+
+bool Location::belongs_to(ClusterId cluster, const std::string& name) {
+  const auto origin = origin_of(name);
+  if (!origin) return false;
+  return cluster == primary_.cluster ? primary_.has(name, origin->cluster)
+                                     : origin->cluster == cluster;
 }
 
 Failure Location::refuse(const SourceCluster& source, const std::string& why) const {
@@ -241,11 +283,17 @@ bool Location::needs_no_catalog() const {
   const bool one_cluster = std::ranges::all_of(manifests_, [this](const auto& entry) {
     return !entry.second || is_owner(entry.second->cluster);
   });
-  return plain_folder && listed_ && !has_catalog_ && one_cluster && catalog_.owners.size() == 1;
+  return plain_folder && listed_ && !has_catalog_ && !primary_changed_ && one_cluster &&
+         catalog_.owners.size() == 1;
 }
 
 Outcome<void> Location::write_catalog() {
   ASPEN_ASSERT(!catalog_.owners.empty());
+  if (primary_changed_) {
+    auto written = store_->write_unencrypted(primary_name, primary_text(primary_));
+    if (!written) return written;
+    primary_changed_ = false;
+  }
   // Keep what another command has recorded meanwhile. If two still collide, a backup loses its
   // entry, and its manifest stands in.
   const auto current = read_catalog();

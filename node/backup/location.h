@@ -1,6 +1,7 @@
 // A backup location with its owners. A location belongs to one cluster and its restored successors:
 // no other cluster may write or delete there. The evidence is the Catalog, the manifests of the
-// backups, and the lineage in the cluster's own state (node/kv/lineage.h).
+// backups, and the lineage in the cluster's own state (node/kv/lineage.h). Each owner deletes only
+// its own files, until it takes over those of its ancestors (Primary).
 //
 // Owner: the operation. Thread: one; calls block.
 #pragma once
@@ -16,6 +17,7 @@
 
 #include "node/backup/catalog.h"
 #include "node/backup/failure.h"
+#include "node/backup/primary.h"
 #include "node/backup/snapshot.h"
 #include "node/backup/store.h"
 
@@ -46,6 +48,22 @@ class Location {
     return !catalog_.owners.empty() && !is_owner(cluster);
   }
 
+  [[nodiscard]] bool is_shared() const { return catalog_.owners.size() > 1; }
+
+  // Makes an admitted cluster the primary, beginning with its backup `name`; writes nothing. The
+  // first time, it downloads a snapshot. No effect if a successor has taken over from the cluster.
+  [[nodiscard]] Outcome<void> take_over(const SourceCluster& source, const std::string& name);
+  [[nodiscard]] const Primary& primary() const noexcept { return primary_; }
+  // Whether the cluster wrote the backup, or has taken it over.
+  [[nodiscard]] bool belongs_to(ClusterId cluster, const std::string& name);
+
+  // Who has written the files here.
+  struct Writers {
+    std::set<ClusterId> clusters;
+    bool unreadable = false;  // of some files it is not known
+  };
+  [[nodiscard]] Outcome<Writers> writers();
+
   // From the catalog, or else from the file's manifest. Possible errors: corrupt; any other one
   // means that the file cannot be read with this key and these rights.
   [[nodiscard]] Result<BackupOrigin> origin_of(const std::string& name);
@@ -59,23 +77,19 @@ class Location {
   // Whether the files alone show all that the owners' check needs, as in an unencrypted folder of a
   // single cluster.
   [[nodiscard]] bool needs_no_catalog() const;
+  // Also writes the primary record if it has changed.
   [[nodiscard]] Outcome<void> write_catalog();
 
   [[nodiscard]] BackupStore& store() noexcept { return *store_; }
   [[nodiscard]] const std::stop_token& stop() const noexcept { return stop_; }
 
  private:
-  // Who has written the files here.
-  struct Writers {
-    std::set<ClusterId> clusters;
-    bool unreadable = false;  // of some files it is not known
-  };
-
   Location(std::unique_ptr<BackupStore> store, std::stop_token stop)
       : store_(std::move(store)), stop_(std::move(stop)) {}
 
+  // Empty if the file is missing.
+  [[nodiscard]] Outcome<std::string> read_text(const char* name);
   [[nodiscard]] Outcome<Catalog> read_catalog();
-  [[nodiscard]] Outcome<Writers> writers();
   [[nodiscard]] Outcome<void> must_not_be_behind(const SourceCluster& source);
   [[nodiscard]] Outcome<void> must_be_plausible(const SourceCluster& source);
   [[nodiscard]] Outcome<void> admit_successor(const SourceCluster& source, const Writers& writers);
@@ -87,6 +101,8 @@ class Location {
   Outcome<void> listed_;
   Catalog catalog_;
   bool has_catalog_ = false;
+  Primary primary_;
+  bool primary_changed_ = false;
   std::set<std::string> removed_;
   std::map<std::string, Result<BackupOrigin>> manifests_;  // of backups that the catalog lacks
 };

@@ -56,17 +56,25 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
 
 LogChain RestorePlanner::chain_after(const StoredBackup& backup, const BackupOrigin& origin) {
   std::vector<ChangeLog> changes = logs_of(origin.cluster, stored_.changes);
+  const auto is_foreign = [&](const ChangeLog& log) {
+    if (log.cluster) return false;
+    const auto file = snapshot::ChangesFile::read(store_.files(), store_.path_of(log.name));
+    return file && file->head().cluster != origin.cluster;
+  };
   // A file that is older than the backup and has later revisions is left from a cluster whose
-  // history a restore has abandoned, unless a clock was wrong. Its head tells which.
+  // history a restore has abandoned, unless a clock was wrong. Its head tells which. In a shared
+  // location, a newer file may be of the cluster that this one was copied from.
   const auto later = std::ranges::find_if(
       changes, [&origin](const ChangeLog& file) { return file.last > origin.revision; });
-  if (later != changes.end() && !later->cluster && later->until <= backup_time(backup.name)) {
-    const auto file = snapshot::ChangesFile::read(store_.files(), store_.path_of(later->name));
-    if (file && file->head().cluster != origin.cluster) {
-      std::erase_if(changes, [](const ChangeLog& each) { return !each.cluster; });
-    }
+  const bool suspect = later != changes.end() && (later->until <= backup_time(backup.name) ||
+                                                  (shared_ && later->after <= origin.revision));
+  if (suspect && is_foreign(*later)) {
+    std::erase_if(changes, [](const ChangeLog& each) { return !each.cluster; });
   }
-  return chain_from(origin.revision, changes);
+  LogChain chain = chain_from(origin.revision, changes);
+  // Release 0.3.0 put no id into the names of a copy's change logs.
+  if (shared_ && chain.next && is_foreign(*chain.next)) chain.next.reset();
+  return chain;
 }
 
 Outcome<std::int64_t> RestorePlanner::revision_at(UnixSeconds time, const LogChain& chain) {

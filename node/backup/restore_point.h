@@ -16,16 +16,18 @@
 
 namespace aspen::backup {
 
-// At most one of them. Neither: the newest state that is there.
+// At most one of `revision` and `until`. Neither: the newest state that is there.
 struct RestorePoint {
   std::int64_t revision = 0;
   std::optional<UnixSeconds> until{};
+  ClusterId cluster{};  // whose backups are used; 0: those of the location's primary cluster
 };
 
 class RestorePlanner {
  public:
-  // Both outlive it.
-  RestorePlanner(BackupStore& store, const Listing& stored) : store_(store), stored_(stored) {}
+  // `store` and `stored` outlive it. `shared`: several clusters write to the location.
+  RestorePlanner(BackupStore& store, const Listing& stored, bool shared = false)
+      : store_(store), stored_(stored), shared_(shared) {}
 
   // Fills in the files that lead from this backup to the point. False: the backup is newer than
   // the point. Code::corrupt: it is damaged.
@@ -41,6 +43,7 @@ class RestorePlanner {
 
   BackupStore& store_;
   const Listing& stored_;
+  const bool shared_;
 };
 
 }  // namespace aspen::backup

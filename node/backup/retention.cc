@@ -8,9 +8,25 @@
 
 #include "node/backup/log_chain.h"
 #include "node/base/assert.h"
+#include "node/storage/snapshot/changes_file.h"
 
 namespace aspen::backup {
 namespace {
+
+// Whether files that name no cluster count as this cluster's. A copy puts its id into the names of
+// its change logs.
+bool owns_unnamed_files(Location& location, ClusterId cluster) {
+  return location.primary().cluster == cluster ||
+         std::ranges::none_of(location.stored().backups, [&](const StoredBackup& backup) {
+           const auto origin = location.origin_of(backup.name);
+           return origin && origin->cluster != cluster && location.is_owner(origin->cluster);
+         });
+}
+
+bool is_written_by(ClusterId cluster, const ChangeLog& log, BackupStore& store) {
+  const auto file = snapshot::ChangesFile::read(store.files(), store.path_of(log.name));
+  return file && file->head().cluster == cluster;
+}
 
 // The backups up to the new one, each list the newest first.
 struct Candidates {
@@ -19,14 +35,15 @@ struct Candidates {
   std::vector<std::string> foreign;
 };
 
-Candidates candidates_of(Location& location, const std::string& made) {
+Candidates candidates_of(Location& location, ClusterId cluster, const std::string& made) {
+  const bool unnamed = owns_unnamed_files(location, cluster);
   Candidates found;
   for (const StoredBackup& backup : location.newest_first()) {
     if (backup.name > made) continue;
     const auto origin = location.origin_of(backup.name);
-    if (origin && location.is_owner(origin->cluster)) {
+    if (location.belongs_to(cluster, backup.name)) {
       found.own.push_back(backup.name);
-    } else if (!origin && origin.error().code == Code::corrupt) {
+    } else if (unnamed && !origin && origin.error().code == Code::corrupt) {
       found.broken.push_back(backup.name);
     } else {
       found.foreign.push_back(backup.name);
@@ -43,8 +60,8 @@ std::size_t count_kept(const std::vector<std::string>& own, const RetentionPolic
   return kept;
 }
 
-// The change logs that no remaining backup needs.
-std::vector<std::string> obsolete_log_names(Location& location) {
+// The cluster's change logs that no remaining backup needs.
+std::vector<std::string> obsolete_log_names(Location& location, ClusterId cluster) {
   const Listing& stored = location.stored();
   std::int64_t lowest = std::numeric_limits<std::int64_t>::max();
   std::set<std::string> foreign;
@@ -52,7 +69,7 @@ std::vector<std::string> obsolete_log_names(Location& location) {
     const auto origin = location.origin_of(backup.name);
     if (!origin && origin.error().code == Code::corrupt) continue;
     if (!origin) return {};  // it may need any of them
-    if (location.is_owner(origin->cluster)) {
+    if (location.belongs_to(cluster, backup.name)) {
       lowest = std::min(lowest, origin->revision);
       continue;
     }
@@ -62,10 +79,15 @@ std::vector<std::string> obsolete_log_names(Location& location) {
   std::map<ClusterId, std::vector<ChangeLog>> chains;
   for (const ChangeLog& file : stored.changes) chains[file.cluster].push_back(file);
   std::vector<std::string> names;
-  for (const auto& [cluster, logs] : chains) {
-    if (cluster.value != 0 && !location.is_owner(cluster)) continue;
+  const Primary& primary = location.primary();
+  const bool unnamed = owns_unnamed_files(location, cluster);
+  for (const auto& [writer, logs] : chains) {
+    const bool inherited = primary.cluster == cluster && primary.ancestors.contains(writer);
+    if (writer && writer != cluster && !inherited) continue;
     for (const ChangeLog& file : obsolete_logs(lowest, logs)) {
-      if (!foreign.contains(file.name)) names.push_back(file.name);
+      if (foreign.contains(file.name)) continue;
+      const bool own = writer || unnamed || is_written_by(cluster, file, location.store());
+      if (own) names.push_back(file.name);
     }
   }
   return names;
@@ -77,7 +99,8 @@ Outcome<RetentionResult> apply_retention(Location& location, const std::string& 
                                          const RetentionPolicy& policy) {
   ASPEN_ASSERT(policy.given());
   if (!location.listed()) return tl::unexpected(location.listed().error());
-  Candidates found = candidates_of(location, made);
+  const ClusterId cluster = location.origin_of(made)->cluster;
+  Candidates found = candidates_of(location, cluster, made);
   const std::vector<std::string>& own = found.own;
   ASPEN_ASSERT(!own.empty() && own.front() == made);
   RetentionResult pruned;
@@ -98,7 +121,7 @@ Outcome<RetentionResult> apply_retention(Location& location, const std::string& 
   for (const std::string& name : pruned.removed) {
     if (const auto gone = location.remove(name); !gone) return tl::unexpected(gone.error());
   }
-  for (const std::string& name : obsolete_log_names(location)) {
+  for (const std::string& name : obsolete_log_names(location, cluster)) {
     if (const auto gone = location.store().remove(name); !gone) return tl::unexpected(gone.error());
     ++pruned.removed_changes;
   }

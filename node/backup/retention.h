@@ -28,7 +28,7 @@ struct RetentionResult {
   std::vector<std::string> removed;
   std::uint64_t removed_changes = 0;
   std::vector<std::string> damaged;  // they did not count, and stay until an older one goes
-  std::vector<std::string> foreign;  // not shown to be the owners', so they neither count nor go
+  std::vector<std::string> foreign;  // not shown to be this cluster's: they neither count nor go
 };
 
 // Backups with a later name than `made` neither count nor go: a clock that was ahead once would

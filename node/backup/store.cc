@@ -6,6 +6,7 @@
 #include "node/backup/catalog.h"
 #include "node/backup/folder_store.h"
 #include "node/backup/keys.h"
+#include "node/backup/primary.h"
 #include "node/backup/s3/place.h"
 #include "node/backup/s3_store.h"
 #include "node/base/assert.h"
@@ -15,7 +16,8 @@ namespace aspen::backup {
 namespace {
 
 bool is_ours(const std::string& name) {
-  return is_backup_name(name) || parse_change_log_name(name).has_value() || name == catalog_name;
+  return is_backup_name(name) || parse_change_log_name(name).has_value() || name == catalog_name ||
+         name == primary_name;
 }
 
 }  // namespace

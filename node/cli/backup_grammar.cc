@@ -109,6 +109,9 @@ void add_point_flags(CLI::App& restore, Parsed& parsed) {
       })
       ->excludes(name)
       ->excludes(revision);
+  add_id(restore, "--cluster-id", parsed.restore_point.cluster.value,
+         "restore the backups of this cluster, if several clusters share the location")
+      ->excludes(name);
 }
 
 void add_restore_flags(CLI::App& app, Parsed& parsed) {
@@ -211,6 +214,9 @@ void add_backup_commands(CLI::App& app, Parsed& parsed) {
         ->required();
   }
   add_retention_flags(*create, parsed.backup.retention);
+  add_id(*create, "--take-over", parsed.backup.take_over.value,
+         "this cluster's id, to declare that it replaces the clusters that it was restored from: "
+         "retention then also deletes their backups, and a restore chooses this cluster");
   for (CLI::App* each : {create, restore}) {
     each->add_option("--report", parsed.report_file, "also write the result to this file, as JSON");
   }

@@ -97,6 +97,7 @@ Report create_report(const backup::RetentionPolicy& policy, const backup::Create
              report);
   }
   add_window(created.window, report);
+  if (created.warning) report.facts.emplace_back("warning", *created.warning);
   if (created.retention) {
     add_retention(*created.retention, report);
   } else if (policy.given()) {

@@ -107,6 +107,9 @@ struct Parsed {
 [[nodiscard]] Duration duration_of(double seconds);
 // Of an option: seconds, or with a unit, as the node's flags take them.
 [[nodiscard]] CLI::Validator as_seconds();
+// Adds an option that takes a cluster id.
+CLI::Option* add_id(CLI::App& app, const std::string& flag, std::uint64_t& id,
+                    const std::string& help);
 
 // Runs `verb` with a connected client.
 [[nodiscard]] Command with_client(const Parsed& parsed,

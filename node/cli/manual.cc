@@ -54,7 +54,7 @@ constexpr auto pages = std::to_array<Page>({
      "See docs/s3.md.",
      "the keys of snapshot save, plus restorable_from, restorable_until, removed[] (names),\n"
      "removed_changes (files); only when they apply: damaged[], foreign[] (both skipped by\n"
-     "retention), named_later, catalog_error"},
+     "retention), named_later, catalog_error, warning"},
     {"backup follow", "aspenctl --endpoints 10.0.0.1:2379 backup follow /srv/backups/shop",
      "one line per file: revision, until (the change log is complete up to both), changes,\n"
      "size_bytes, file (its name)"},

@@ -14,6 +14,8 @@ std::uint64_t cluster_id_of(const std::string& text) {
   return text.size() == 16 && rest == end && error == std::errc() ? id : 0;
 }
 
+}  // namespace
+
 CLI::Option* add_id(CLI::App& app, const std::string& flag, std::uint64_t& id,
                     const std::string& help) {
   return app
@@ -24,8 +26,6 @@ CLI::Option* add_id(CLI::App& app, const std::string& flag, std::uint64_t& id,
         return cluster_id_of(text) != 0 ? std::string() : "expected 16 hex digits, not all 0";
       });
 }
-
-}  // namespace
 
 void add_recover_command(CLI::App& app, Parsed& parsed) {
   auto* recover = app.add_subcommand(

@@ -65,9 +65,16 @@ class Site:
     def names(self, place):
         return [backup["name"] for backup in self.run("backup", "list", place)["backups"]]
 
-    def owns(self, place):
-        made = self.run("backup", "create", place, "--keep", "1")
-        expect(self.names(place), [os.path.basename(made["file"])], "the backups that stay")
+    def cluster_id(self):
+        header = GatewayClient(self.cluster.client[0]).call("kv/range", key=coded("a"))["header"]
+        return f"{int(header['cluster_id']):016x}"
+
+    def take_over(self, place, *flags):
+        return self.run("backup", "create", place, "--take-over", self.cluster_id(), *flags)
+
+    def owns(self, place, others=()):
+        name = os.path.basename(self.take_over(place, "--keep", "1")["file"])
+        expect(self.names(place), [*others, name], "the backups that stay")
 
     def is_refused(self, place, content=None, follows=True):
         content = content or (lambda: {file.name: file.read_bytes()
@@ -106,9 +113,10 @@ def only_successors_are_admitted(site):
     site.owns(place)
     # No backup of this cluster's parent is left there.
     site.restore("snapshot", "restore", copy, "--bump-revision", "0")
-    site.owns(place)
+    site.owns(place, others=site.names(place))
     site.create_again()
-    os.remove(os.path.join(place, site.names(place)[0]))
+    for name in site.names(place):
+        os.remove(os.path.join(place, name))
     site.owns(place)
 
 
@@ -134,12 +142,12 @@ def a_second_restore_to_an_earlier_point_is_followed(site):
     follow("b1", "b2")
     site.restore("backup", "restore", place, "--until", window["restorable_from"])
     expect(site.keys(), ["base"], "keys at the start of the window")
-    made = site.run("backup", "create", place, "--keep-for", "1h")
+    made = site.take_over(place, "--keep-for", "1h")
     expect((made["restorable_from"], made["removed"]), (window["restorable_from"], []), "window")
     site.restore("backup", "restore", place)
     expect(site.keys(), ["base"], "keys without the abandoned changes")
     follow("c1", "c2", "c3", "c4", "c5", "c6", "c7")
-    site.restore("backup", "restore", place)
+    site.restore("backup", "restore", place, "--cluster-id", site.cluster_id())
     expect(site.keys(), ["base", "c1", "c2", "c3", "c4", "c5", "c6", "c7"], "keys")
 
 
