@@ -11,9 +11,10 @@ import sandbox
 from change_test import NAME, uids
 from verdict import check, say, status
 
-RELEASES = ("794bb6d", "a351925")
+# The version that a release reports, the next one, and one that skips it.
+RELEASES = {"794bb6d": ("0.1.0", "0.3.0", "0.4.0"), "a351925": ("0.1.0", "0.3.0", "0.4.0"),
+            "09a013e": ("0.3.0", "0.4.0", "0.5.0")}
 PROGRAMS = ("aspen-node", "aspenctl", "aspen-operator")
-RELEASED = "0.1.0"  # what the programs, images and resources of both releases say
 
 
 def packed(release, name):
@@ -34,16 +35,25 @@ def roll(world, version):
          world.cluster(NAME)["status"].get("version") == version)
 
 
-def upgrade(world, release):
+def install(world, release):
+    """Makes the release the image of its version. Returns the folder of its programs."""
     from workloads import IMAGES
+    folder = pathlib.Path(world.folder, release)
+    if not folder.exists():
+        folder.mkdir()
+        for name in PROGRAMS:
+            (folder / name).write_bytes(lzma.decompress(packed(release, name).read_bytes()))
+            (folder / name).chmod(0o755)
+    IMAGES[f"aspen/node:{RELEASES[release][0]}"] = folder
+    return folder
+
+
+def upgrade(world, release):
     from world import Writers, wait
-    for name in PROGRAMS:
-        program = pathlib.Path(world.folder, name)
-        program.write_bytes(lzma.decompress(packed(release, name).read_bytes()))
-        program.chmod(0o755)
-    IMAGES[f"aspen/node:{RELEASED}"] = world.folder
-    world.operator.start(world.folder)
-    world.make(NAME, 3, version=RELEASED)
+    released, following, too_new = RELEASES[release]
+    install(world, "09a013e")
+    world.operator.start(install(world, release))
+    world.make(NAME, 3, version=released)
     world.wait_ready(NAME, 3)
     before = uids(world)
     writers = Writers(world, NAME, 3, clients=1)
@@ -51,16 +61,18 @@ def upgrade(world, release):
     world.operator.start()
     wait("the operator serves", world.operator.serves)
     wait("it has reconciled", lambda: world.operator.metric("aspen_operator_reconcile_total") >= 2)
-    ask_for(world, "0.4.0")
-    wait("skipping 0.3 is refused", lambda: "0.3.x" in world.condition(NAME, "Degraded")["message"])
-    ask_for(world, RELEASED)
+    ask_for(world, too_new)
+    wait(f"skipping {following} is refused",
+         lambda: f"{following[:-1]}x" in world.condition(NAME, "Degraded")["message"])
+    ask_for(world, released)
     world.wait_ready(NAME, 3)
     check(uids(world) == before, f"{release}: today's operator restarted pods")
-    roll(world, "0.3.0")
-    roll(world, RELEASED)
+    roll(world, following)
+    if release == list(RELEASES)[-1]:  # the other rolls involve no node of this build
+        roll(world, released)
     result = writers.end()
     check(result["lost"] == 0, f"{release}: {result['lost']} acknowledged writes are lost")
-    say(f"{release}: upgraded and rolled back under {result['acknowledged']} writes")
+    say(f"{release}: rolled under {result['acknowledged']} writes")
 
 
 def main():
@@ -71,7 +83,7 @@ def main():
     if hosts is None:
         return 77
     from world import World
-    for release in RELEASES:
+    for release in sys.argv[1:] or RELEASES:
         # The released operators need the name of a Node to equal its hostname label.
         with World(hosts, domain="") as world:
             upgrade(world, release)

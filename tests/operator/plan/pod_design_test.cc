@@ -34,10 +34,11 @@ std::vector<Json> release_objects(const std::string& release) {
   return Json::parse(file).get<std::vector<Json>>();
 }
 
-// The operators of 794bb6d and a351925.
+// The operators of 794bb6d, a351925 and 09a013e.
 std::vector<Json> all_releases() {
   std::vector<Json> all = release_objects("first");
   for (Json& made : release_objects("second")) all.push_back(std::move(made));
+  for (Json& made : release_objects("third")) all.push_back(std::move(made));
   return all;
 }
 
@@ -75,15 +76,18 @@ TEST(EachRelease, KeepsItsPodsAndItsFileUnderANewerOperator) {
     if (!workload.at("metadata").value("annotations", Json::object()).contains(design_annotation)) {
       written["metadata"]["annotations"].erase(design_annotation);
     }
+    if (workload.at("metadata").value("annotations", Json::object()).contains(size_annotation)) {
+      written["metadata"]["annotations"][size_annotation] = cluster.spec.storage.size;
+    }
     EXPECT_EQ(written, workload);
   }
 }
 
-// Goal: the resources of both releases say 0.1.0, and go straight to 0.3.0 and back.
+// Goal: the resources of the first two releases say 0.1.0, and go straight to 0.3.0 and back.
 TEST(EachRelease, UpgradesToTheThirdInOneStepAndRollsBack) {
   for (const Json& made : all_releases()) {
     Json object = made.at("cluster");
-    if (object.at("spec").contains("image")) continue;
+    if (object.at("spec").contains("image") || object["spec"]["version"] == "0.3.0") continue;
     ASSERT_EQ(object.at("spec").at("version"), "0.1.0");
     Json workload = of_kind(made.at("children").get<std::vector<Json>>(), "StatefulSet");
     const auto image_for = [&](const char* version) {
@@ -99,6 +103,19 @@ TEST(EachRelease, UpgradesToTheThirdInOneStepAndRollsBack) {
     EXPECT_EQ(image_for("0.5.0"), "other/node:0.3.0");
     EXPECT_EQ(image_for("0.1.0"), "other/node:0.1.0");
   }
+}
+
+TEST(ThirdRelease, UpgradesToTheFourthAndNoFurther) {
+  const Json made = release_objects("third").front();
+  const Json workload = of_kind(made.at("children").get<std::vector<Json>>(), "StatefulSet");
+  const auto image_for = [&](const char* version) {
+    Json object = made.at("cluster");
+    object["spec"]["version"] = version;
+    return design_pods(decode(object), newer_operator, {&workload})
+        .pod["spec"]["containers"][0]["image"];
+  };
+  EXPECT_EQ(image_for("0.4.0"), "other/node:0.4.0");
+  EXPECT_EQ(image_for("0.5.0"), "registry.example/aspen/node:0.3.0");
 }
 
 // Goal: what is new in the resource changes nothing for those who ask for nothing new.
