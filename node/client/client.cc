@@ -260,9 +260,9 @@ Outcome<void> Client::change_auth(const auth::Change& change) {
       .map([](bool) {});
 }
 
-Outcome<etcdserverpb::AuthStatusResponse> Client::auth_status() {
+Outcome<etcdserverpb::AuthStatusResponse> Client::auth_status(Within within) {
   return state_->anywhere<etcdserverpb::AuthStatusResponse>(
-      Repeat::freely, [](Server& to, auto& context, auto& response) {
+      {Repeat::freely, within}, [](Server& to, auto& context, auto& response) {
         return to.auth->AuthStatus(&context, {}, &response);
       });
 }

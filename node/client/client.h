@@ -128,7 +128,7 @@ class Client {
 
   // `change.secret` is a password.
   [[nodiscard]] Outcome<void> change_auth(const auth::Change& change);
-  [[nodiscard]] Outcome<etcdserverpb::AuthStatusResponse> auth_status();
+  [[nodiscard]] Outcome<etcdserverpb::AuthStatusResponse> auth_status(Within within = std::nullopt);
   [[nodiscard]] Outcome<etcdserverpb::AuthUserGetResponse> user(const std::string& name);
   [[nodiscard]] Outcome<etcdserverpb::AuthUserListResponse> users();
   [[nodiscard]] Outcome<etcdserverpb::AuthRoleGetResponse> role(const std::string& name);

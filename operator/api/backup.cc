@@ -135,6 +135,7 @@ tl::expected<BackupWish, std::string> decode_backup_wish(const Json& wish) {
   BackupWish out{word_of(wish, "schedule"), backups_kept, *std::move(to), is_set(wish, "changes")};
   const std::int64_t keep = count_of(wish, "keep");
   if (keep > 0 && keep <= 100'000) out.keep = static_cast<int>(keep);
+  out.take_over = word_of(wish, "takeOver");
   out.time_zone = word_of(wish, "timeZone");
   if (wish.contains("keepFor")) {
     const Duration age = parse_duration(word_of(wish, "keepFor")).value_or(Duration());
@@ -153,7 +154,7 @@ tl::expected<RestoreWish, std::string> decode_restore_wish(const Json& wish) {
   if (!from) return tl::unexpected(from.error());
   ASPEN_ASSERT(from->bucket.has_value() == from->claim.empty());
   RestoreWish out{*std::move(from), word_of(wish, "name"), word_of(wish, "until"),
-                  count_of(wish, "revision")};
+                  count_of(wish, "revision"), word_of(wish, "clusterId")};
   if (!out.until.empty() && !from_timestamp(out.until)) {
     return tl::unexpected(
         std::string("spec.bootstrap.backup.until: expected a time such as 2031-04-01T12:30:00Z"));

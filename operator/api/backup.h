@@ -45,6 +45,7 @@ struct BackupWish {
   bool changes = false;               // also what changes between them
   std::string time_zone{};            // of the schedule, an IANA name; empty: UTC
   std::int64_t keep_for_seconds = 0;  // younger backups stay, however many; 0: `keep` alone decides
+  std::string take_over{};            // the id of the cluster that takes over the location
 };
 
 // Where a new cluster's data comes from.
@@ -53,6 +54,7 @@ struct RestoreWish {
   std::string name;           // of the file; empty: the newest one that is whole
   std::string until{};        // a time, as RFC 3339 has it: what the old cluster had then
   std::int64_t revision = 0;  // or what it had at this revision
+  std::string cluster_id{};   // whose backups, in a shared location
 };
 
 // What is known of a cluster's backups. Times are Unix seconds, 0: never.

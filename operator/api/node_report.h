@@ -79,6 +79,8 @@ struct NodeReport {
   PortCertificates client_port;
   PortCertificates peer_port;
   std::optional<SnapshotProgress> snapshot;  // that it is receiving
+  std::optional<bool> auth_enforced;         // nothing: unknown. Only a leader is asked
+  bool denied = false;  // of an unreachable node: it runs, but the operator has no rights there
   friend bool operator==(const NodeReport&, const NodeReport&) = default;
 };
 

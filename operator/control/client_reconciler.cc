@@ -8,6 +8,7 @@
 #include "node/base/assert.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
+#include "operator/plan/enforcement.h"
 
 namespace aspen::control {
 
@@ -17,6 +18,20 @@ constexpr Duration client_poll = std::chrono::seconds(10);
 constexpr Duration access_poll = std::chrono::seconds(2);  // bounds the time to revoke access
 constexpr Duration client_retry = std::chrono::seconds(1);
 constexpr std::int64_t nanoseconds = 1'000'000'000;
+
+// Why a client that has its certificate cannot do all that it asks for; empty: it can.
+std::string missing_access(const api::Client& client, const api::Cluster& cluster) {
+  if (!cluster.spec.auth) {
+    if (!plan::last_enforced(cluster.status).value_or(false)) return {};
+    return "the cluster enforces authentication but has no spec.auth, so the operator grants no "
+           "permissions";
+  }
+  if (cluster.spec.auth->enabled) return plan::grant_of(client, *cluster.spec.auth).refusal;
+  if (client.service_account.empty()) return {};
+  return "service accounts cannot log in while the cluster's spec.auth.enabled is false: use the "
+         "certificate in Secret " +
+         client.secret;
+}
 
 }  // namespace
 
@@ -138,9 +153,11 @@ std::string ClientReconciler::access_obstacle(const api::Client& client,
     if (client.access.empty() && client.service_account.empty()) return {};
     return "spec.access and spec.serviceAccountName need a cluster with spec.auth";
   }
-  const auto error = access_errors_.find({cluster.space, cluster.name});
-  if (error == access_errors_.end()) return "the permissions are not applied yet";
-  return error->second.empty() ? "" : "the permissions cannot be applied: " + error->second;
+  const auto errors = access_errors_.find({cluster.space, cluster.name});
+  if (errors == access_errors_.end()) return "the permissions are not applied yet";
+  auto error = errors->second.find(std::string(auth::root));
+  if (error == errors->second.end()) error = errors->second.find(plan::client_role(client));
+  return error == errors->second.end() ? "" : "the permissions cannot be applied: " + error->second;
 }
 
 void ClientReconciler::reconcile_client(const api::Client& client, const Json* present,
@@ -150,10 +167,7 @@ void ClientReconciler::reconcile_client(const api::Client& client, const Json* p
   // A first certificate waits for its limits: without them it would have all rights.
   const bool issues = granted && (obstacle.empty() || present != nullptr);
   const auto issued = issues ? issue(client, *granted, present, stop) : tl::unexpected(obstacle);
-  if (issued && obstacle.empty() && granted->cluster.spec.auth &&
-      granted->cluster.spec.auth->enabled) {
-    obstacle = plan::grant_of(client, *granted->cluster.spec.auth).refusal;
-  }
+  if (issued && obstacle.empty()) obstacle = missing_access(client, granted->cluster);
   api::Client::Status status;
   status.ready = issued && obstacle.empty();
   status.not_after = issued.value_or(0);

@@ -5,6 +5,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "operator/plan/enforcement.h"
 
 namespace aspen::control {
 
@@ -45,7 +46,9 @@ std::vector<MetricSpec> specs_of(const NamespacedName& cluster) {
       {"aspen_operator_cluster_members", members, labels({{"role", "learner"}})},
       {"aspen_operator_cluster_paused", "1 while a cluster is paused, 0 if not.", labels({})},
       {"aspen_operator_certificate_expiry_timestamp_seconds",
-       "Earliest expiry time of the cluster's certificates, or 0 if it has none.", labels({})}};
+       "Earliest expiry time of the cluster's certificates, or 0 if it has none.", labels({})},
+      {"aspen_operator_cluster_auth_enforced",
+       "1 if the cluster enforces authentication, 0 if not, -1 if that is unknown.", labels({})}};
 }
 
 }  // namespace
@@ -113,6 +116,10 @@ void PassMetrics::saw(const NamespacedName& cluster, const plan::Facts& facts,
   ClusterFigures figures;
   figures.paused = facts.cluster.spec.paused;
   figures.certificate_end = facts.certificate.not_after;
+  const api::Condition* const enforced = after.condition(plan::auth_condition);
+  if (enforced != nullptr && enforced->status != api::Truth::unknown) {
+    figures.auth_enforced = enforced->status == api::Truth::yes ? 1 : 0;
+  }
   // Asleep, as was asked for: nobody is missing.
   figures.ready = after.is("Ready") || after.is("Hibernated");
   for (const api::MemberStatus& member : after.members) {
@@ -143,13 +150,14 @@ void PassMetrics::set_cluster(const NamespacedName& cluster, const ClusterFigure
                 .emplace(cluster,
                          ClusterGauges{&telemetry_.gauge(specs[0]), &telemetry_.gauge(specs[1]),
                                        &telemetry_.gauge(specs[2]), &telemetry_.gauge(specs[3]),
-                                       &telemetry_.gauge(specs[4])})
+                                       &telemetry_.gauge(specs[4]), &telemetry_.gauge(specs[5])})
                 .first;
   }
   ASPEN_ASSERT(clusters_.size() <= limits::clusters_measured_max);
   found->second.ready->set(figures.ready ? 1 : 0);
   found->second.voters->set(figures.voters);
   found->second.learners->set(figures.learners);
+  found->second.auth_enforced->set(figures.auth_enforced);
   found->second.paused->set(figures.paused ? 1 : 0);
   found->second.certificate_end->set(static_cast<double>(figures.certificate_end));
 }

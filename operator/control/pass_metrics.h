@@ -31,6 +31,7 @@ struct ClusterFigures {
   int learners = 0;
   bool paused = false;
   std::int64_t certificate_end = 0;  // Unix seconds; 0: it has none
+  int auth_enforced = -1;            // 1 or 0; -1: unknown
   friend bool operator==(const ClusterFigures&, const ClusterFigures&) = default;
 };
 
@@ -68,6 +69,7 @@ class PassMetrics {
     Gauge* learners;
     Gauge* paused;
     Gauge* certificate_end;
+    Gauge* auth_enforced;
   };
   [[nodiscard]] const Operation& operation(std::string_view type) const;
 

@@ -3,12 +3,18 @@
 #include <algorithm>
 
 #include "node/base/assert.h"
+#include "operator/plan/enforcement.h"
 
 namespace aspen::control {
 
 namespace {
 
 void tell_changes(ClusterEvents& events, const api::Status& before, const api::Status& after) {
+  const bool enforced = plan::last_enforced(after).value_or(false);
+  if (enforced != plan::last_enforced(before).value_or(false)) {
+    if (enforced) events.tell("AuthEnabled", "Observe", "Authentication is enforced");
+    if (!enforced) events.warn("AuthDisabled", "Observe", "Authentication was turned off");
+  }
   for (const api::Condition& condition : after.conditions) {
     const api::Condition* const former = before.condition(condition.type);
     const bool turned = former == nullptr ? condition.status == api::Truth::yes

@@ -8,6 +8,7 @@
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
+#include "operator/plan/prefix_rules.h"
 
 namespace aspen::plan {
 namespace {
@@ -16,18 +17,9 @@ using AuthChange = auth::Change::Kind;
 
 constexpr std::string_view client_role_prefix = "aspenclient:";
 constexpr std::string_view service_account_prefix = "oidc:system:serviceaccount:";
-
-bool rule_covers(const api::AllowRule& rule, const std::string& space, const std::string& prefix) {
-  constexpr std::string_view placeholder = "{namespace}";
-  ASPEN_ASSERT(!space.empty());
-  std::string allowed = rule.access.prefix;
-  for (std::size_t at = 0; (at = allowed.find(placeholder, at)) != std::string::npos;
-       at += space.size()) {
-    allowed.replace(at, placeholder.size(), space);
-  }
-  const auto listed = [&space](const std::string& each) { return each == "*" || each == space; };
-  return std::ranges::any_of(rule.namespaces, listed) && prefix.starts_with(allowed);
-}
+constexpr const char* crossing_hint =
+    ", which can include keys of other namespaces: request a narrower prefix, with a separator "
+    "such as / after the name of the namespace";
 
 auth::Permission permission_for(const api::PrefixAccess& access) {
   ASPEN_ASSERT(access.read || access.write);
@@ -35,6 +27,12 @@ auth::Permission permission_for(const api::PrefixAccess& access) {
   return {access.read && access.write ? auth::Mode::read_write : one,
           access.prefix.empty() ? std::string(1, '\0') : access.prefix,
           auth::prefix_end(access.prefix)};
+}
+
+// Whether `to` is reading or writing alone, on keys where `from` is both.
+bool narrows(const auth::Permission& from, const auth::Permission& to) {
+  return from.key == to.key && from.range_end == to.range_end &&
+         from.mode == auth::Mode::read_write && to.mode != from.mode;
 }
 
 class AccessPlanner {
@@ -55,18 +53,18 @@ class AccessPlanner {
       const bool generated = user->no_password && (user->name.starts_with(service_account_prefix) ||
                                                    user->name.find('/') != std::string::npos);
       if (generated && !stale.empty() && stale.size() == user->roles.size()) {
-        changes.push_back({AuthChange::delete_user, user->name});
+        steps.push_back({{AuthChange::delete_user, user->name}, stale.front(), true});
         exists_[user->name] = false;
         continue;
       }
       for (const std::string& role : stale) {
-        changes.push_back({AuthChange::revoke_role, user->name, role});
+        revoke({AuthChange::revoke_role, user->name, role});
       }
     }
     for (const auth::Role* role : policy_.roles()) {
       if (!role->name.starts_with(scope)) continue;
       const auto grant = wanted.find(role->name);
-      if (grant == wanted.end()) changes.push_back({AuthChange::delete_role, {}, role->name});
+      if (grant == wanted.end()) revoke({AuthChange::delete_role, {}, role->name});
       if (grant != wanted.end()) withdraw_permissions(*role, *grant->second);
     }
   }
@@ -74,26 +72,31 @@ class AccessPlanner {
   void grant(const ClientGrant& grant) {
     ASPEN_ASSERT(!grant.role.empty() && !grant.users.empty());
     const auth::Role* role = policy_.role(grant.role);
-    if (role == nullptr) changes.push_back({AuthChange::add_role, {}, grant.role});
+    const auto add = [&](auth::Change change) { steps.push_back({std::move(change), grant.role}); };
+    if (role == nullptr) add({AuthChange::add_role, {}, grant.role});
     for (const auth::Permission& permission : grant.permissions) {
-      if (role != nullptr && std::ranges::count(role->permissions, permission) > 0) continue;
-      changes.push_back(
-          {.kind = AuthChange::grant_permission, .role = grant.role, .permission = permission});
+      const auto settled = [&permission](const auth::Permission& held) {
+        return held == permission || narrows(held, permission);  // withdraw() narrows it
+      };
+      if (role != nullptr && std::ranges::any_of(role->permissions, settled)) continue;
+      add({.kind = AuthChange::grant_permission, .role = grant.role, .permission = permission});
     }
     for (const std::string& name : grant.users) {
       const auth::User* user = policy_.user(name);
       if (!std::exchange(exists_.try_emplace(name, user != nullptr).first->second, true)) {
-        changes.push_back({.kind = AuthChange::add_user, .user = name, .no_password = true});
+        add({.kind = AuthChange::add_user, .user = name, .no_password = true});
       }
       if (user == nullptr || std::ranges::count(user->roles, grant.role) == 0) {
-        changes.push_back({AuthChange::grant_role, name, grant.role});
+        add({AuthChange::grant_role, name, grant.role});
       }
     }
   }
 
-  std::vector<auth::Change> changes;
+  std::vector<AccessStep> steps;
 
  private:
+  void revoke(const auth::Change& change) { steps.push_back({change, change.role, true}); }
+
   // A grant for the same keys replaces the mode, so that watches survive a widening.
   void withdraw_permissions(const auth::Role& role, const ClientGrant& grant) {
     ASPEN_ASSERT(role.name == grant.role);
@@ -101,14 +104,20 @@ class AccessPlanner {
       const auto same_keys = [&held](const auth::Permission& each) {
         return each.key == held.key && each.range_end == held.range_end;
       };
-      if (std::ranges::any_of(grant.permissions, same_keys)) continue;
-      changes.push_back(
-          {.kind = AuthChange::revoke_permission, .role = role.name, .permission = held});
+      const auto wanted = std::ranges::find_if(grant.permissions, same_keys);
+      const bool listed = wanted != grant.permissions.end();
+      if (listed && (*wanted == held || narrows(*wanted, held))) continue;
+      if (listed && narrows(held, *wanted)) {
+        ASPEN_ASSERT(wanted->mode != auth::Mode::read_write);
+        revoke({.kind = AuthChange::grant_permission, .role = role.name, .permission = *wanted});
+        continue;
+      }
+      revoke({.kind = AuthChange::revoke_permission, .role = role.name, .permission = held});
     }
   }
 
   const auth::Policy& policy_;
-  std::map<std::string, bool> exists_;  // of users, after `changes`
+  std::map<std::string, bool> exists_;  // of users, after `steps`
 };
 
 }  // namespace
@@ -126,14 +135,17 @@ std::string client_common_name(const api::Client& client) {
   return whole.substr(0, common_name_max - hash.size() - 1) + "-" + hash;
 }
 
+std::string client_role(const api::Client& client) {
+  return std::string(client_role_prefix) + client.space + "/" + client.name;
+}
+
 std::string token_audience(const api::Cluster& cluster) {
   return "aspen.io/" + cluster.space + "/" + cluster.name;
 }
 
 ClientGrant grant_of(const api::Client& client, const api::AuthSpec& allowed) {
   ASPEN_ASSERT(!client.space.empty() && !client.name.empty());
-  ClientGrant grant{std::string(client_role_prefix) + client.space + "/" + client.name,
-                    {client_common_name(client)}};
+  ClientGrant grant{client_role(client), {client_common_name(client)}};
   if (!client.service_account.empty() && allowed.service_accounts) {
     grant.users.push_back(std::string(service_account_prefix) + client.space + ":" +
                           client.service_account);
@@ -143,8 +155,11 @@ ClientGrant grant_of(const api::Client& client, const api::AuthSpec& allowed) {
   std::map<std::string, api::PrefixAccess> merged;
   for (const api::PrefixAccess& asked : client.access) {
     api::PrefixAccess missing = asked;
+    bool crosses = false;
     for (const api::AllowRule& rule : allowed.allow) {
-      if (!rule_covers(rule, client.space, asked.prefix)) continue;
+      const Coverage found = coverage(rule, allowed.allow, client.space, asked.prefix);
+      crosses = crosses || found == Coverage::crosses_namespaces;
+      if (found != Coverage::covered) continue;
       missing.read = missing.read && !rule.access.read;
       missing.write = missing.write && !rule.access.write;
     }
@@ -153,7 +168,8 @@ ClientGrant grant_of(const api::Client& client, const api::AuthSpec& allowed) {
       sum = {asked.prefix, sum.read || asked.read, sum.write || asked.write};
     } else if (grant.refusal.empty()) {
       grant.refusal = "the cluster's spec.auth.allow does not let namespace " + client.space +
-                      (missing.read ? " read" : " write") + " the prefix \"" + asked.prefix + "\"";
+                      (missing.read ? " read" : " write") + " the prefix \"" + asked.prefix + "\"" +
+                      (crosses ? crossing_hint : "");
     }
   }
   for (const auto& [prefix, access] : merged) grant.permissions.push_back(permission_for(access));
@@ -161,26 +177,27 @@ ClientGrant grant_of(const api::Client& client, const api::AuthSpec& allowed) {
   return grant;
 }
 
-std::vector<auth::Change> plan_access(const api::Cluster& cluster, const auth::Policy& policy,
-                                      const std::vector<ClientGrant>& grants,
-                                      const std::string& space) {
+std::vector<AccessStep> plan_access(const api::Cluster& cluster, const auth::Policy& policy,
+                                    const std::vector<ClientGrant>& grants,
+                                    const std::string& space) {
   ASPEN_ASSERT(cluster.spec.auth.has_value());
   AccessPlanner planner(policy);
-  if (!cluster.spec.auth->enabled) {
-    if (policy.enabled()) planner.changes.push_back({AuthChange::disable});
-    return planner.changes;
-  }
+  const std::string root(auth::root);
+  if (!cluster.spec.auth->enabled && !policy.enabled()) return {};
   std::map<std::string, const ClientGrant*> wanted;
   for (const ClientGrant& grant : grants) wanted[grant.role] = &grant;
   ASPEN_ASSERT(wanted.size() == grants.size());
   planner.withdraw(wanted, std::string(client_role_prefix) + (space.empty() ? "" : space + "/"));
+  if (!cluster.spec.auth->enabled) {
+    planner.steps.push_back({{AuthChange::disable}, root});
+    return planner.steps;
+  }
   // The operator has a user, too: members learn --root-common-name only when they restart.
-  const std::string root(auth::root);
   planner.grant({root, {root, admin_common_name(cluster)}});
   for (const ClientGrant& grant : grants) planner.grant(grant);
   // Last, so that running applications keep their access.
-  if (!policy.enabled()) planner.changes.push_back({AuthChange::enable});
-  return planner.changes;
+  if (!policy.enabled()) planner.steps.push_back({{AuthChange::enable}, root});
+  return planner.steps;
 }
 
 }  // namespace aspen::plan

@@ -15,6 +15,7 @@ namespace aspen::plan {
 // The common names of the certificates of the operator and its Jobs, and of an AspenClient.
 [[nodiscard]] std::string admin_common_name(const api::Cluster& cluster);
 [[nodiscard]] std::string client_common_name(const api::Client& client);
+[[nodiscard]] std::string client_role(const api::Client& client);
 // What the service account tokens for this cluster must be issued for.
 [[nodiscard]] std::string token_audience(const api::Cluster& cluster);
 
@@ -26,11 +27,19 @@ struct ClientGrant {
 };
 [[nodiscard]] ClientGrant grant_of(const api::Client& client, const api::AuthSpec& allowed);
 
+struct AccessStep {
+  auth::Change change;
+  // The role that it serves; root for the whole cluster. A grant depends on the role's earlier
+  // steps.
+  std::string role;
+  bool withdraws = false;  // it only takes rights away, so it is always safe
+};
+
 // `grants` are those of all AspenClients in the namespace `space`; empty: in all namespaces.
 // Precondition: the cluster has spec.auth.
-[[nodiscard]] std::vector<auth::Change> plan_access(const api::Cluster& cluster,
-                                                    const auth::Policy& policy,
-                                                    const std::vector<ClientGrant>& grants,
-                                                    const std::string& space);
+[[nodiscard]] std::vector<AccessStep> plan_access(const api::Cluster& cluster,
+                                                  const auth::Policy& policy,
+                                                  const std::vector<ClientGrant>& grants,
+                                                  const std::string& space);
 
 }  // namespace aspen::plan

@@ -82,12 +82,33 @@ std::string endpoints_of(const api::Cluster& cluster) {
   return endpoints;
 }
 
+// Jobs run spec.image if it is set. Before 0.4.0, aspenctl takes over a location unasked.
+bool may_run_old_aspenctl(const api::Cluster& cluster) {
+  const std::string& version = cluster.status.version;
+  return !cluster.spec.image.empty() &&
+         (version.empty() || version.starts_with("0.1.") || version.starts_with("0.3."));
+}
+
 }  // namespace
 
 std::string place_of(const api::Cluster& cluster, const api::BackupPlace& place) {
   const std::string path = place.path.empty() ? cluster.space + "/" + cluster.name : place.path;
   if (!place.bucket) return std::string(backups_dir) + "/" + path;
   return "s3://" + place.bucket->name + "/" + path;
+}
+
+bool takes_over_backups(const api::Cluster& cluster) {
+  ASPEN_ASSERT(cluster.spec.backup.has_value());
+  const std::string& id = cluster.spec.backup->take_over;
+  return !id.empty() && id == cluster.status.cluster_id;
+}
+
+bool applies_retention(const api::Cluster& cluster) {
+  const api::Spec& spec = cluster.spec;
+  ASPEN_ASSERT(spec.backup.has_value());
+  if (!spec.restore || takes_over_backups(cluster) || !may_run_old_aspenctl(cluster)) return true;
+  return spec.restore->from.claim != spec.backup->to.claim ||
+         place_of(cluster, spec.restore->from) != place_of(cluster, spec.backup->to);
 }
 
 bool is_foreign_location(const std::string& message) {
@@ -103,7 +124,8 @@ std::string in_field_names(std::string message, const std::string& location) {
            "back up this cluster, set another " +
            location + ".path";
   }
-  const std::array<std::pair<std::string_view, std::string>, 11> names{{
+  const std::array<std::pair<std::string_view, std::string>, 12> names{{
+      {"Set --cluster-id", "Set spec.bootstrap.backup.clusterId"},
       {"--until", "spec.bootstrap.backup.until"},
       {"--revision", "spec.bootstrap.backup.revision"},
       {"--name", "spec.bootstrap.backup.name"},
@@ -136,12 +158,16 @@ Json backup_job(const api::Cluster& cluster, const api::Backup& backup, const De
   work.arguments = connection_to(cluster, endpoints_of(cluster));
   work.arguments.insert(work.arguments.end(),
                         {"backup", "create", place_of(cluster, place), "--report", report_file});
-  if (!elsewhere) {
+  if (!elsewhere && takes_over_backups(cluster) && !may_run_old_aspenctl(cluster)) {
+    work.arguments.insert(work.arguments.end(), {"--take-over", cluster.status.cluster_id});
+  }
+  const bool prunes = !elsewhere && applies_retention(cluster);
+  if (prunes) {
     work.arguments.insert(work.arguments.end(),
                           {"--keep", std::to_string(cluster.spec.backup->keep)});
   }
   // The aspenctl of an older spec.image does not know this flag.
-  if (const std::int64_t age = elsewhere ? 0 : cluster.spec.backup->keep_for_seconds; age != 0) {
+  if (const std::int64_t age = prunes ? cluster.spec.backup->keep_for_seconds : 0; age != 0) {
     work.arguments.insert(work.arguments.end(), {"--keep-for", std::to_string(age) + "s"});
   }
   work.resources = client_resources();
@@ -234,6 +260,9 @@ Json restore_job(const api::Cluster& cluster, const Defaults& defaults) {
                     report_file};
   if (!wish.name.empty()) work.arguments.insert(work.arguments.end(), {"--name", wish.name});
   if (!wish.until.empty()) work.arguments.insert(work.arguments.end(), {"--until", wish.until});
+  if (!wish.cluster_id.empty()) {
+    work.arguments.insert(work.arguments.end(), {"--cluster-id", wish.cluster_id});
+  }
   if (wish.revision != 0) {
     work.arguments.insert(work.arguments.end(), {"--revision", std::to_string(wish.revision)});
   }

@@ -22,6 +22,11 @@ inline constexpr const char* recovery_job_stage = "Recovering";
 // Where the cluster's backups are, as aspenctl takes it.
 [[nodiscard]] std::string place_of(const api::Cluster& cluster, const api::BackupPlace& place);
 
+// Whether spec.backup.takeOver names this cluster. Precondition of both: spec.backup.
+[[nodiscard]] bool takes_over_backups(const api::Cluster& cluster);
+// False if the cluster's aspenctl would delete the backups that the cluster was restored from.
+[[nodiscard]] bool applies_retention(const api::Cluster& cluster);
+
 // An error of aspenctl in the resource's field names. `location` is the field of the location that
 // it worked on, such as spec.backup.to.
 [[nodiscard]] std::string in_field_names(std::string message, const std::string& location);

@@ -269,7 +269,10 @@ class Planner {
     if (!spec().backup) return;
     std::vector<Backup*> ended;
     for (Backup& backup : backups_) {
-      if (backup.finished() && !backup.to) ended.push_back(&backup);
+      const bool expires =
+          backup.status.phase == BackupPhase::failed ||
+          (is_own(backup) ? applies_retention(facts_.cluster) : takes_over_backups(facts_.cluster));
+      if (backup.finished() && !backup.to && expires) ended.push_back(&backup);
     }
     std::ranges::stable_sort(ended, std::greater<>(),
                              [](const Backup* backup) { return backup->status.started_at; });

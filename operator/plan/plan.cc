@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/base/assert.h"
+#include "operator/plan/enforcement.h"
 #include "operator/plan/rules.h"
 #include "operator/plan/status.h"
 
@@ -32,18 +33,38 @@ Ruling await_ready(const View& view) {
   return decision;
 }
 
+using PlanRule = Ruling (*)(const View&);
+constexpr PlanRule rules_in_order[] = {forbid,
+                                       hibernate,
+                                       recover,
+                                       clear_remains,
+                                       await_restore,
+                                       await_takeover,
+                                       await_authority,
+                                       regain_access,
+                                       bootstrap,
+                                       unblock,
+                                       settle,
+                                       restore_pods,
+                                       replace_given_up,
+                                       replace_silent,
+                                       heal,
+                                       grow,
+                                       shrink,
+                                       exchange_volumes,
+                                       roll,
+                                       await_ready,
+                                       enlarge_volumes,
+                                       renew};
+
 Decision decide(const View& view) {
-  for (const auto rule :
-       {forbid,         hibernate,        recover,        clear_remains, await_restore,
-        await_takeover, await_authority,  bootstrap,      unblock,       settle,
-        restore_pods,   replace_given_up, replace_silent, heal,          grow,
-        shrink,         exchange_volumes, roll,           await_ready,   enlarge_volumes,
-        renew}) {
+  for (const auto rule : rules_in_order) {
     if (Ruling ruling = rule(view)) return *std::move(ruling);
   }
   Decision decision;
   // What a member lacks, such as its disk or room on it, is no event: its node is asked.
   decision.again_seconds = view.all_ready() ? 30 : 10;
+  if (auth_is_pending(view)) decision.again_seconds = 2;
   return decision;
 }
 

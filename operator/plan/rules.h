@@ -72,6 +72,9 @@ void explain_no_leader(const View& view, Decision& decision);
 [[nodiscard]] Ruling await_takeover(const View& view);
 // Pods start with certificates: those of an issuer's CA are waited for.
 [[nodiscard]] Ruling await_authority(const View& view);
+// Members that enforce authentication and do not know the operator, as after a restore under
+// another name. A restart with spec.auth makes its certificate root.
+[[nodiscard]] Ruling regain_access(const View& view);
 // An Init that stopped half-way, as the disks of a former cluster of this name may show it.
 [[nodiscard]] Ruling finish_init(const View& view);
 // The cluster id, the pods, Init.

@@ -6,6 +6,7 @@
 #include "node/base/ids.h"
 #include "operator/api/quantity.h"
 #include "operator/plan/children.h"
+#include "operator/plan/enforcement.h"
 #include "operator/plan/rules.h"
 
 namespace aspen::plan {
@@ -266,6 +267,8 @@ void set_degraded(const View& view, const Decision& decision,
     conditions.set("Degraded", Truth::yes, "VotersMissing", missing);
   } else if (const std::string lacks = lasting_issuance(view); !lacks.empty()) {
     conditions.set("Degraded", Truth::yes, ca_not_issued, lacks);
+  } else if (!view.spec().auth && last_enforced(view).value_or(false)) {
+    conditions.set("Degraded", Truth::yes, "AuthUnmanaged", unmanaged_auth);
   } else {
     conditions.set("Degraded", Truth::no, "AsExpected", "");
   }
@@ -280,6 +283,10 @@ void set_ready(const View& view, const Decision& decision,
   const bool rests = view.leader() != nullptr && all && nothing_is_under_way(decision);
   if (rests && refuses_writes(view)) {
     conditions.set("Ready", Truth::no, "DiskFull", full_disks(view));
+    return;
+  }
+  if (rests && auth_is_pending(view)) {
+    conditions.set("Ready", Truth::no, "AuthPending", "spec.auth.enabled is not applied yet");
     return;
   }
   if (rests) {
@@ -384,6 +391,9 @@ std::vector<api::Condition> conditions_of(const View& view, const Decision& deci
   conditions.set("Paused", view.spec().paused ? Truth::yes : Truth::no,
                  view.spec().paused ? "AskedFor" : "NotAskedFor", "");
   set_hibernated(view, conditions);
+  if (const auto enforced = auth_condition_of(view)) {
+    conditions.set(auth_condition, enforced->status, enforced->reason, enforced->message);
+  }
   if (!view.facts().resizing.empty()) {
     conditions.set(resizing_condition, Truth::yes, "ExpandingVolumes", view.facts().resizing);
   }

@@ -92,6 +92,32 @@ spec:
                 !self.spec.backup.schedule.matches('(?i)^[^ ]+ [^ ]+ ((30-31|3[01])(/[0-9]+)?(,(30-31|3[01])(/[0-9]+)?)* (0?2|FEB)(,(0?2|FEB))*|31 (0?[2469]|11|FEB|APR|JUN|SEP|NOV)(,(0?[2469]|11|FEB|APR|JUN|SEP|NOV))*) [*]')
               message: the schedule would never run, because the selected months do not have the selected days
               fieldPath: .spec.backup.schedule
+            # Likewise for a prefix rule that crosses namespaces. The operator narrows a stored one.
+            - rule: >-
+                has(self.status) || !has(self.spec.auth) || !has(self.spec.auth.allow) ||
+                self.spec.auth.allow.all(r,
+                !r.prefix.contains('{namespace}') || r.prefix.matches('[{]namespace[}][-a-z0-9]*[^-a-z0-9{]'))
+              message: >-
+                a prefix needs a separator after {namespace}, as in /apps/{namespace}/, or namespace shop
+                would get the keys of namespace shop-prod
+              fieldPath: .spec.auth.allow
+            - rule: >-
+                !has(self.status) || !has(self.spec.auth) || !has(self.spec.auth.allow) ||
+                self.spec.auth.allow.all(r,
+                !r.prefix.contains('{namespace}') || r.prefix.matches('[{]namespace[}][-a-z0-9]*[^-a-z0-9{]') ||
+                (has(oldSelf.spec.auth) && has(oldSelf.spec.auth.allow) && r in oldSelf.spec.auth.allow))
+              message: >-
+                a prefix needs a separator after {namespace}, as in /apps/{namespace}/, or namespace shop
+                would get the keys of namespace shop-prod
+              fieldPath: .spec.auth.allow
+            - rule: >-
+                has(self.spec.auth) || !has(oldSelf.spec.auth) ||
+                !has(oldSelf.status) || !has(oldSelf.status.conditions) ||
+                !oldSelf.status.conditions.exists(c,
+                c.type == 'AuthEnforced' && (c.status == 'True' || c.reason == 'LastSeenEnforced'))
+              message: wait until the condition AuthEnforced is False before you remove auth
+              fieldPath: .spec.auth
+              reason: FieldValueForbidden
             - rule: >-
                 !has(self.spec.storage) || !has(oldSelf.spec.storage) ||
                 !isQuantity(self.spec.storage.size) || !isQuantity(oldSelf.spec.storage.size) ||
@@ -1431,6 +1457,17 @@ spec:
                             self.matches('[1-9]') &&
                             self.matches('^(([0-9]{1,4}([.][0-9]{1,3})? *(d|days?)|[0-9]{1,5}([.][0-9]{1,3})? *(h|hrs?|hours?)|[0-9]{1,7}([.][0-9]{1,3})? *(m|mins?|minutes?)|[0-9]{1,9}([.][0-9]{1,3})? *(s|secs?|seconds?)) *){1,4}$')
                           message: must be a duration in d, h, m or s, such as 30d
+                    takeOver:
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                      description: >-
+                        Set to this cluster's status.clusterId to declare that it replaces the clusters that
+                        it was restored or recovered from. Retention then also deletes their backups, and a
+                        restore chooses this cluster. Any other ID has no effect, so a copied manifest is safe.
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[0-9a-f]{16}$')
+                          message: must be the 16 hex digits of status.clusterId
                     changes:
                       type: boolean
                       description: >-
@@ -1625,7 +1662,19 @@ spec:
                           message: name and until are mutually exclusive
                         - rule: "!has(self.revision) || (!has(self.name) && !has(self.until))"
                           message: revision cannot be combined with name or until
+                        - rule: "!has(self.name) || !has(self.clusterId)"
+                          message: name and clusterId are mutually exclusive
                       properties:
+                        clusterId:
+                          type: string
+                          minLength: 1
+                          maxLength: 64
+                          description: >-
+                            ID of the cluster whose backups are restored. Required if several clusters share
+                            the location and the latest backup is of one that has not taken over.
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[0-9a-f]{16}$')
+                              message: must be the 16 hex digits of status.clusterId
                         from:
                           type: object
                           description: >-
@@ -1783,7 +1832,9 @@ spec:
                     enabled:
                       type: boolean
                       default: true
-                      description: With false, the operator disables authentication, and every certificate has all rights.
+                      description: >-
+                        With false, the operator disables authentication. Every certificate then has all rights,
+                        and service accounts cannot log in.
                     serviceAccounts:
                       type: boolean
                       default: true
@@ -1812,7 +1863,9 @@ spec:
                           prefix:
                             type: string
                             maxLength: 1024
-                            description: A key prefix. {namespace} stands for the namespace of the AspenClient.
+                            description: >-
+                              A key prefix. {namespace} stands for the namespace of the AspenClient, and needs a
+                              separator such as / after it.
                           access:
                             type: string
                             enum: [Read, Write, ReadWrite]
@@ -1883,9 +1936,9 @@ spec:
                 paused:
                   type: boolean
                   description: >-
-                    If true, the operator stops reconciling this cluster but still updates its status. The
-                    annotation aspen.io/paused=true has the same effect. A paused cluster can still be
-                    deleted.
+                    If true, the operator stops reconciling this cluster but still updates its status and
+                    withdraws the access of AspenClients. The annotation aspen.io/paused=true has the same
+                    effect. A paused cluster can still be deleted.
             status:
               type: object
               description: The observed state of the cluster, written by the operator.
@@ -1912,7 +1965,8 @@ spec:
                   description: >-
                     The conditions Ready, Available, Progressing, Degraded, Initialized and Paused. Hibernated
                     appears once hibernation has been requested, and Resizing while volumes expand. A
-                    hibernated cluster has no Ready condition.
+                    hibernated cluster has no Ready condition. AuthEnforced shows whether the members enforce
+                    authentication.
                   items:
                     type: object
                     description: A condition.

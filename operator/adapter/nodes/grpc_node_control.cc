@@ -93,13 +93,21 @@ api::NodeReport GrpcNodeControl::report_of(const std::string& endpoint,
   if (!client) return unreachable(client.error().message);
   const auto failed = [&](const Failure& failure) {
     if (silent(failure)) connections_->drop(*client);
-    return unreachable(failure.message);
+    api::NodeReport refused = unreachable(failure.message);
+    refused.denied = failure.code == Code::permission_denied;
+    return refused;
   };
   const auto state = (*client)->state(0, until - clock_.now());
   if (!state) return failed(state.error());
   const auto metrics = (*client)->metrics(0, until - clock_.now());
   if (!metrics) return failed(metrics.error());
-  return node_report_of(*state, *metrics);
+  api::NodeReport found = node_report_of(*state, *metrics);
+  if (!found.leads) return found;
+  // A leader without quorum does not answer, and the other reports age meanwhile.
+  const auto status =
+      (*client)->auth_status(std::min<Duration>(until - clock_.now(), std::chrono::seconds(1)));
+  if (status) found.auth_enforced = status->enabled();
+  return found;
 }
 
 template <class Call>

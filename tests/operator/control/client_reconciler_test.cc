@@ -165,6 +165,54 @@ TEST_F(ClientReconcilerTest, NoCertificateIsIssuedBeforeItsLimitsAreInForce) {
   EXPECT_TRUE(look_at("blue", "shop").ready);
 }
 
+TEST_F(ClientReconcilerTest, ARefusedChangeHoldsUpOnlyItsOwnClient) {
+  allow();
+  ask_access("green", "shop", {{"/green/", "Read"}});
+  ask_access("red", "shop", {{"/red/", "Read"}});
+  world_.nodes.refused_user = "c-client";
+  EXPECT_FALSE(look_at("red", "shop").ready);
+  EXPECT_FALSE(world_.nodes.policy.enabled()) << "the operator would lock itself out";
+  ask_access("green", "web", {{"/green/", "Read"}});
+  ask_access("red", "web", {{"/red/", "Read"}});
+  world_.nodes.refused_user = "green/web";
+  EXPECT_TRUE(has(look_at("green", "web").message, "too many roles"));
+  EXPECT_TRUE(look_at("red", "web").ready);
+  EXPECT_TRUE(world_.nodes.policy.enabled() && may("red/web", reading, "/red/a"));
+}
+
+TEST_F(ClientReconcilerTest, APausedClusterWithdrawsAccessAndGrantsNone) {
+  allow();
+  for (const char* name : {"gone", "less"}) ask_access("green", name, {{"/green/", "ReadWrite"}});
+  ask_access("green", "other", {{"/green/", "Write"}});
+  reconcile();
+  Json spec = world_.cluster().asked;
+  spec["paused"] = true;
+  world_.ask_for(1, spec);
+  world_.kube.erase(resources::aspen_clients, {"green", "gone"});
+  for (const char* name : {"less", "other", "new"})
+    ask_access("green", name, {{"/green/", "Read"}});
+  EXPECT_TRUE(look_at("green", "less").ready);
+  EXPECT_TRUE(has(look_at("green", "new").message, "paused"));
+  EXPECT_FALSE(may(green_app, writing, "/green/a"));
+  EXPECT_TRUE(may("green/less", reading, "/green/a"));
+  for (const char* user : {"green/gone", "green/other", "green/new"}) {
+    EXPECT_FALSE(may(user, reading, "/green/a")) << user;
+  }
+}
+
+TEST_F(ClientReconcilerTest, AClientThatCannotLogInIsNotReady) {
+  allow({{"enabled", false}});
+  ask_access("green", "shop", {{"/green/", "Read"}});
+  ask("blue", "plain", Json::object());
+  EXPECT_TRUE(has(look_at("green", "shop").message, "service accounts cannot log in"));
+  EXPECT_FALSE(secret("green", "shop").is_null());
+  EXPECT_TRUE(look_at("blue", "plain").ready);
+  world_.ask_for(1);
+  world_.nodes.reports.begin()->second.auth_enforced = true;
+  static_cast<void>(world_.pass());
+  EXPECT_TRUE(has(look_at("blue", "plain").message, "has no spec.auth"));
+}
+
 TEST_F(ClientReconcilerTest, ItsSecretIsAdoptedWhenItHasNoOwner) {
   ask("blue", "shop", Json::object());
   reconcile();

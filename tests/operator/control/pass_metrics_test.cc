@@ -111,7 +111,7 @@ TEST(PassMetrics, SeriesOfAClusterEndWithIt) {
   EXPECT_EQ(telemetry.value("cluster_paused namespace=prod name=c"), 1);
   EXPECT_EQ(telemetry.value("cluster_ready namespace=prod name=c"), 0);
   metrics.forget_cluster({"prod", "other"});
-  EXPECT_EQ(telemetry.cells.size(), before + 5);
+  EXPECT_EQ(telemetry.cells.size(), before + 6);
   metrics.forget_cluster(cluster);
   EXPECT_EQ(telemetry.cells.size(), before);
 }

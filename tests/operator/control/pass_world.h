@@ -186,6 +186,7 @@ class ToldNodes final : public NodeControl {
     return policy.dump();
   }
   ChangeResult change_auth(const NodeTargets& targets, const auth::Change& change) override {
+    if (change.user == refused_user) return tl::unexpected(ChangeFailure{{}, "too many roles"});
     const Result<auth::Update> update = policy.plan(change);
     if (!update) return tl::unexpected(ChangeFailure{{}, update.error().what});
     policy = policy.with(*update);
@@ -193,6 +194,7 @@ class ToldNodes final : public NodeControl {
   }
 
   auth::Policy policy;
+  std::optional<std::string> refused_user;
   std::map<std::string, api::NodeReport> reports;
   std::vector<std::string> changes;
   std::vector<std::string> asked;  // the first endpoint of each change

@@ -84,6 +84,54 @@ def tell_bad_ones(server):
     print(f"{count} bad specifications refused", flush=True)
 
 
+def store_unchecked(server, name, spec):
+    """Creates a cluster that the top-level rules refuse, as under an older definition."""
+    def set_rules(rules, answer):
+        path = "/spec/versions/0/schema/openAPIV3Schema/x-kubernetes-validations"
+        server.kubectl("patch", "crd/aspenclusters.aspen.io", "--type=json", "-p",
+                       json.dumps([{"op": "replace", "path": path, "value": rules}]))
+        end = time.monotonic() + 60
+        while server.call("POST", f"{CLUSTERS}?dryRun=All", cluster("new", spec))[0] != answer:
+            if time.monotonic() > end:
+                sys.exit("the changed definition does not take effect")
+
+    _, crd = server.call("GET", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
+                         "aspenclusters.aspen.io")
+    set_rules([], 201)
+    server.call("POST", CLUSTERS, cluster(name, spec))
+    set_rules(crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["x-kubernetes-validations"],
+              422)
+
+
+def check_auth(server):
+    """A stored prefix rule blocks no update, and spec.auth stays while it is enforced."""
+    def allow(*prefixes):
+        return {"auth": {"allow": [{"namespaces": ["*"], "prefix": prefix, "access": "Read"}
+                                   for prefix in prefixes]}}
+
+    def patch(body, part=""):
+        return server.call("PATCH", f"{CLUSTERS}/auth{part}", body, "application/merge-patch+json")
+
+    stored = "/apps/{namespace}"
+    store_unchecked(server, "auth", allow(stored))
+    for bad in ("{namespace}", "/{namespace}-", "/{namespace}x", "{namespace}{namespace}"):
+        refused(bad, server.call("POST", CLUSTERS, cluster("bad", allow(bad))), "separator")
+        refused(bad, patch({"spec": allow(stored, bad)}), "separator")
+    good = ("", "/all", "/{namespace}/", "{namespace}-data.", "/{namespace}/{namespace}")
+    for spec in ({"replicas": 5}, allow(*good, stored), {"auth": {"enabled": False}}):
+        status, answer = patch({"spec": spec})
+        check(status == 200, f"{spec} with a stored rule: {answer.get('message')}")
+    for truth, reason, expected in (("True", "AuthEnabled", 422),
+                                    ("Unknown", "LastSeenEnforced", 422),
+                                    ("False", "AuthDisabled", 200)):
+        patch({"status": {"conditions": [{
+            "type": "AuthEnforced", "status": truth, "reason": reason,
+            "lastTransitionTime": "2026-11-25T09:00:00Z"}]}}, "/status")
+        status, answer = patch({"spec": {"auth": None}})
+        check(status == expected, f"removing auth while {reason}: {answer.get('message')}")
+    server.call("DELETE", f"{CLUSTERS}/auth")
+
+
 def check_schedules(server):
     """A schedule that an older definition accepted blocks no update; a new bad one is refused."""
     def backup(**fields):
@@ -92,22 +140,7 @@ def check_schedules(server):
     def patch(body, part=""):
         return server.call("PATCH", f"{CLUSTERS}/old{part}", body, "application/merge-patch+json")
 
-    def set_rules(rules, answer):
-        path = "/spec/versions/0/schema/openAPIV3Schema/x-kubernetes-validations"
-        server.kubectl("patch", "crd/aspenclusters.aspen.io", "--type=json", "-p",
-                       json.dumps([{"op": "replace", "path": path, "value": rules}]))
-        end = time.monotonic() + 60
-        while server.call("POST", f"{CLUSTERS}?dryRun=All", cluster("new", never))[0] != answer:
-            if time.monotonic() > end:
-                sys.exit("the changed definition does not take effect")
-
-    never = backup(schedule="0 0 30 2 *")
-    _, crd = server.call("GET", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
-                         "aspenclusters.aspen.io")
-    set_rules([], 201)
-    server.call("POST", CLUSTERS, cluster("old", never))
-    set_rules(crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["x-kubernetes-validations"],
-              422)
+    store_unchecked(server, "old", backup(schedule="0 0 30 2 *"))
     for body, part in (({"status": {"leader": "old-0"}}, "/status"),
                        ({"spec": {"replicas": 5}}, "")):
         status, answer = patch(body, part)
@@ -384,6 +417,7 @@ def main():
         tell_bad_ones(server)
         accept_good_ones(server)
         check_schedules(server)
+        check_auth(server)
         change_default_version(server, version)
         fill_in(server, version)
         show(server)

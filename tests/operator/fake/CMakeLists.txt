@@ -7,6 +7,8 @@ aspen_python_test(operator_change_test LABEL interop EXTENDED
   NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT change_test.py)
 aspen_python_test(operator_snapshot_test LABEL interop EXTENDED
   NEEDS aspen-node aspenctl aspen-operator SCRIPT snapshot_test.py)
+aspen_python_test(operator_auth_test LABEL interop EXTENDED TIMEOUT 300
+  NEEDS aspen-node aspenctl aspen-operator SCRIPT auth_test.py)
 aspen_python_test(operator_rest_test LABEL interop EXTENDED TIMEOUT 180
   NEEDS aspen-node aspenctl aspen-operator SCRIPT rest_test.py)
 aspen_python_test(operator_upgrade_test LABEL interop EXTENDED TIMEOUT 600

@@ -222,7 +222,38 @@ TEST_F(BackupsTest, AForeignLocationFailsAtOnceAndNamesTheFields) {
   EXPECT_EQ(next.record.succeeded_at, 0) << "this cluster has no backup";
 }
 
+TEST_F(BackupsTest, TheBackupsOfAnAncestorStayUntilTheTakeoverNamesThisCluster) {
+  cluster_.spec.backup->keep = 1;
+  cluster_.status.cluster_id = "00000000000000c2";
+  add("former", BackupPhase::succeeded, due_).status.cluster_id = "00000000000000c1";
+  const Backup own = add("own", BackupPhase::succeeded, now_);
+  const auto passes = [&](const char* flag) {
+    return backup_job(cluster_, own, {"aspen/node", "9"}).dump().find(flag) != std::string::npos;
+  };
+  for (const char* id : {"", "00000000000000c1", "00000000000000c2"}) {
+    cluster_.spec.backup->take_over = id;
+    const bool declared = id == cluster_.status.cluster_id;
+    EXPECT_EQ(passes("--take-over"), declared);
+    EXPECT_EQ(steps<RemoveBackup>(plan()).size(), declared ? 1U : 0U);
+  }
+  // With --keep, this aspenctl deletes the ancestor's backups.
+  cluster_.spec.image = "aspen/node:0.3.0";
+  cluster_.status.version = "0.3.0";
+  cluster_.spec.restore = api::RestoreWish{cluster_.spec.backup->to, ""};
+  EXPECT_TRUE(passes("--keep") && !passes("--take-over"));
+  cluster_.spec.backup->take_over.clear();
+  EXPECT_FALSE(passes("--keep"));
+}
+
 // ---- the Jobs
+
+TEST_F(BackupsTest, ARestoreCanChooseItsCluster) {
+  cluster_.spec.restore =
+      api::decode_restore_wish({{"from", {{"claim", "b"}}}, {"clusterId", "00000000000000c1"}})
+          .value();
+  const std::string job = restore_job(cluster_, {"aspen/node", "9"}).dump();
+  EXPECT_NE(job.find(R"("--cluster-id","00000000000000c1")"), std::string::npos);
+}
 
 TEST_F(BackupsTest, NewFlagsAndVariablesArePassedOnlyWhenTheirFieldsAreSet) {
   const Backup backup = add("one", BackupPhase::pending);
