@@ -64,7 +64,7 @@ std::optional<std::string> takeover_warning(Location& location, ClusterId cluste
   }
   if (primary.cluster == cluster || !location.is_shared()) return std::nullopt;
   if (location.writers().value_or(Location::Writers()).clusters.size() <= 1) return std::nullopt;
-  return "this cluster shares the location, and a restore does not choose its backups by default. "
+  return "this cluster shares the location, and has not taken it over. "
          "If it is the cluster in production, add --take-over " +
          id;
 }
@@ -124,8 +124,32 @@ void drop_other_clusters(Location& location, ClusterId wanted, std::vector<Store
   });
 }
 
-// Nothing shows whether a cluster that has not taken over is a drill or the new production.
-Outcome<void> must_be_unambiguous(Location& location, const std::string& name, ClusterId wanted) {
+// Whether another cluster wrote to the location after the first backup of `cluster`. Clusters that
+// were restored from it later do not count, unless it went on writing beside them.
+bool ran_beside_another(Location& location, ClusterId cluster) {
+  const Primary& primary = location.primary();
+  if (primary.ancestors.contains(cluster)) return true;
+  std::optional<UnixSeconds> first;
+  bool interrupted = false;
+  for (const StoredBackup& backup : location.stored().backups) {
+    const auto origin = location.origin_of(backup.name);
+    if (!origin) continue;
+    if (origin->cluster == cluster) {
+      if (interrupted) return true;
+      first = first.value_or(backup_time(backup.name));
+    } else if (first) {
+      if (origin->cluster == primary.cluster) return true;
+      interrupted = true;
+    }
+  }
+  if (!first || !primary.cluster) return false;
+  return std::ranges::any_of(logs_of(primary.cluster, location.stored().changes),
+                             [&first](const ChangeLog& log) { return log.until > *first; });
+}
+
+// A cluster that has not taken over is a drill or the new production. If it ran alone, it counts as
+// the new production, and the result is a warning. If it ran beside another, the user must choose.
+Outcome<std::string> check_choice(Location& location, const std::string& name, ClusterId wanted) {
   const auto origin = location.origin_of(name);
   if (!origin && origin.error().code != Code::corrupt) {
     return tl::unexpected(
@@ -143,7 +167,8 @@ Outcome<void> must_be_unambiguous(Location& location, const std::string& name, C
     text.append(" ").append(to_hex(id.value));
     if (id == location.primary().cluster) text.append(" (primary)");
   }
-  return tl::unexpected(refusal(text));
+  if (ran_beside_another(location, origin->cluster)) return tl::unexpected(refusal(text));
+  return text;
 }
 
 Outcome<CreatedBackup> try_backup(const client::Options& cluster, const BackupOptions& options) {
@@ -217,10 +242,10 @@ Outcome<RestoredBackup> restore_backup(const std::string& where,
     const auto leads = plan_restore(planner, *each, point, request);
     if (leads && !*leads) continue;
     const auto chosen =
-        named ? Outcome<void>() : must_be_unambiguous(*location, each->name, point.cluster);
+        named ? Outcome<std::string>() : check_choice(*location, each->name, point.cluster);
     if (!chosen) return tl::unexpected(chosen.error());
     const auto restored = leads ? restore_snapshot(request, meter) : tl::unexpected(leads.error());
-    if (restored) return RestoredBackup{*restored, request.file, std::move(damaged)};
+    if (restored) return RestoredBackup{*restored, request.file, std::move(damaged), *chosen};
     last = restored.error();
     if (last.code != Code::corrupt) break;
     damaged.push_back(each->name);

@@ -58,10 +58,11 @@ struct RestoredBackup {
   RestoredSnapshot snapshot;
   std::string file;
   std::vector<std::string> damaged;  // newer backups that were skipped
+  std::string warning{};             // if the backup is of a cluster that has not taken over
 };
 // Restores the backup that `request.file` names. If that is empty, restores the newest intact
 // backup that precedes the point, and replays change logs up to the point.
-// Refuses to choose a backup of a cluster that is neither the primary nor the only one there.
+// Refuses to choose a backup of a cluster that is not the primary and ran beside another one.
 [[nodiscard]] Outcome<RestoredBackup> restore_backup(const std::string& where,
                                                      data_directory::RestoreRequest request,
                                                      const RestorePoint& point,

@@ -123,6 +123,7 @@ Report backup_restore_report(const std::string& member, const backup::RestoredBa
   Report report = restore_report(member, restored.snapshot);
   report.facts.emplace_back("file", restored.file);
   report.facts.emplace_back("damaged", restored.damaged);
+  if (!restored.warning.empty()) report.facts.emplace_back("warning", restored.warning);
   return report;
 }
 

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """A restored copy backs up to the location of its running original. Neither deletes the other's
-files, and no restore takes the copy's data unasked, until the copy takes over."""
+files, and no restore takes the copy's data silently, until the copy takes over."""
 import os
 import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 from aspenctl import Running, expect
@@ -47,6 +48,10 @@ def a_copy_stays_apart(original, copy, third, place):
     expect(files - set(os.listdir(place)), set(), "deleted files of the original")
     expect(len(backups_of(copy, place)), 1, "backups of the copy")
     assert logs - set(os.listdir(place)) and copy.cluster_id() in made["warning"], made
+    backed_up = int(time.time())
+    # While the original is silent, the copy may have replaced it.
+    assert copy.cluster_id() in third.restore("backup", "restore", place)["warning"]
+    wait_until(lambda: time.time() > backed_up + 2, "change logs get a later name than the backup")
     follow(original, place, "c")
     restore_is_refused(third, place, "--cluster-id", f"{original.cluster_id()} (primary)")
     for site, keys in ((original, "abc"), (copy, "abxy")):

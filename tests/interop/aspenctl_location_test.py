@@ -147,7 +147,7 @@ def a_second_restore_to_an_earlier_point_is_followed(site):
     site.restore("backup", "restore", place)
     expect(site.keys(), ["base"], "keys without the abandoned changes")
     follow("c1", "c2", "c3", "c4", "c5", "c6", "c7")
-    site.restore("backup", "restore", place, "--cluster-id", site.cluster_id())
+    site.restore("backup", "restore", place)
     expect(site.keys(), ["base", "c1", "c2", "c3", "c4", "c5", "c6", "c7"], "keys")
 
 

@@ -1670,7 +1670,7 @@ spec:
                           minLength: 1
                           maxLength: 64
                           description: >-
-                            ID of the cluster whose backups are restored. Required if several clusters share
+                            ID of the cluster whose backups are restored. Set it if several clusters share
                             the location and the latest backup is of one that has not taken over.
                           x-kubernetes-validations:
                             - rule: self.matches('^[0-9a-f]{16}$')
