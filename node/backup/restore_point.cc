@@ -15,6 +15,15 @@ auto log_at(UnixSeconds time, const LogChain& chain) {
                               [time](const ChangeLog& file) { return file.until >= time; });
 }
 
+// The one that has the users and roles of that point. For a revision, they are those of the moment
+// before the next write. Precondition: the chain reaches the point, and is not empty.
+const ChangeLog& log_with_users(const RestorePoint& point, const LogChain& chain) {
+  if (point.until) return *log_at(*point.until, chain);
+  const auto next = std::ranges::find_if(
+      chain.files, [&point](const ChangeLog& file) { return file.last > point.revision; });
+  return point.revision > 0 && next != chain.files.end() ? *next : chain.files.back();
+}
+
 }  // namespace
 
 Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoint& point,
@@ -22,6 +31,7 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
   request.file = store_.path_of(backup.name);
   request.changes.clear();
   request.last_log.clear();
+  request.later_logs.clear();
   request.last_revision = std::numeric_limits<std::int64_t>::max();
   const bool anything_else = point.until || point.revision > 0 || !stored_.changes.empty();
   if (!anything_else) return true;
@@ -46,10 +56,10 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
     const bool wanted = file.last > manifest->revision && file.after < request.last_revision;
     if (wanted) request.changes.push_back(store_.path_of(file.name));
   }
-  if (point.revision == 0 && !chain.files.empty()) {
-    const ChangeLog& last = point.until ? *log_at(*point.until, chain) : chain.files.back();
-    request.last_log = store_.path_of(last.name);
-    if (point.until) request.until_ms = *point.until * 1000;
+  if (!chain.files.empty()) request.last_log = store_.path_of(log_with_users(point, chain).name);
+  if (point.until) request.until_ms = *point.until * 1000;
+  for (const ChangeLog& file : logs_of(manifest->cluster, stored_.changes)) {
+    if (file.last >= request.last_revision) request.later_logs.push_back(store_.path_of(file.name));
   }
   return true;
 }

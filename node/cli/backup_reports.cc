@@ -83,6 +83,17 @@ Report restore_report(const std::string& member, const backup::RestoredSnapshot&
                                {"revision", restored.state.revision},
                                {"old_revision", restored.state.source_revision}});
   if (restored.warning) report.facts.emplace_back("warning", *restored.warning);
+  const data_directory::RestoredAuth& users = restored.state.auth;
+  if (users.in_use) {
+    report.facts.emplace_back("auth_enabled", users.enabled);
+    add_note(
+        "Users, passwords and roles are restored too, so all later changes of them are "
+        "undone: repeat those that withdrew access",
+        report);
+  }
+  if (users.in_use && !users.enabled) {
+    add_note("Authentication is disabled in the restored cluster", report);
+  }
   return report;
 }
 
@@ -124,6 +135,18 @@ Report backup_restore_report(const std::string& member, const backup::RestoredBa
   report.facts.emplace_back("file", restored.file);
   report.facts.emplace_back("damaged", restored.damaged);
   if (!restored.warning.empty()) report.facts.emplace_back("warning", restored.warning);
+  const data_directory::RestoredAuth& users = restored.snapshot.state.auth;
+  if (users.logs_skipped) {
+    report.facts.emplace_back("undone_incomplete", true);
+    add_note(
+        "Not all later change logs were read, so the restore may have undone changes of "
+        "users that it does not list",
+        report);
+  }
+  if (users.undone.empty()) return report;
+  report.list = "undone_auth_changes";
+  report.columns = {"undone"};
+  for (const std::string& change : users.undone) report.rows.push_back({Bytes{change}});
   return report;
 }
 

@@ -45,7 +45,7 @@ constexpr auto pages = std::to_array<Page>({
      "aspenctl snapshot restore backup.db --data-dir /var/lib/aspen \\\n"
      "      --member name=n1,peer=10.0.0.1:2380,client=10.0.0.1:2379",
      "cluster_id, node_id, name, revision (of the new cluster), old_revision (of the snapshot),\n"
-     "warning (if an etcd database may lack writes)"},
+     "warning (if an etcd database may lack writes), auth_enabled (if there are users)"},
     {"backup create",
      "AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=... AWS_REGION=eu-central-1 \\\n"
      "      aspenctl --endpoints 10.0.0.1:2379 backup create s3://backups/shop --keep 30\n\n"
@@ -71,7 +71,8 @@ constexpr auto pages = std::to_array<Page>({
      "aspenctl backup restore /srv/backups/shop --data-dir /var/lib/aspen \\\n"
      "      --member name=n1,peer=10.0.0.1:2380,client=10.0.0.1:2379 \\\n"
      "      --until 2031-04-01T12:30:00Z",
-     "the keys of snapshot restore, plus file, damaged[] (newer backups that were skipped)"},
+     "the keys of snapshot restore, plus file, damaged[] (newer backups that were skipped),\n"
+     "undone_auth_changes[]: undone (a later change of users or roles), undone_incomplete"},
     {"recover", "aspenctl recover --data-dir /var/lib/aspen --give-up 5d3cbd64a1c97d3e",
      "cluster_id, node_id, name, term, index (last log entry of the old cluster), revision (of\n"
      "the new cluster); without --give-up: cluster_id, name, term, index, members[]: name,\n"

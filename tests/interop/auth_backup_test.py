@@ -59,7 +59,7 @@ def point_in_time(folder):
             archived(lambda: root.must("auth/user/delete", name="late"))  # makes no revision
             expect(follow.end(), 0, "the exit status of backup follow")
     for point, users in ((["--until", before_deletion], ["early", "late", "root"]),
-                         (["--revision", str(int(revision) - 1)], ["early", "root"]),
+                         (["--revision", revision], ["early", "root"]),
                          ([], ["early", "root"])):
         with restored("backup", "restore", folder, *point) as cluster:
             expect(users_of(cluster), users, f"the users at {point}")

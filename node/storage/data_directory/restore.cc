@@ -15,6 +15,7 @@
 #include "node/storage/data_directory/file_identity_store.h"
 #include "node/storage/data_directory/founding.h"
 #include "node/storage/data_directory/layout.h"
+#include "node/storage/data_directory/restored_users.h"
 #include "node/storage/snapshot/changes_file.h"
 #include "node/storage/snapshot/container.h"
 #include "node/storage/snapshot/etcd_backup.h"
@@ -71,6 +72,9 @@ Result<void> clear_killed_attempt(FileSystem& files, const std::string& director
 // come back.
 constexpr std::int64_t unknown_ttl_s = 60;
 
+// Each costs a request to a bucket, while the cluster is down.
+constexpr std::size_t later_logs_max = 2000;
+
 // Where the data comes from.
 struct Source {
   std::string checkpoint;  // a folder; empty: from the backup
@@ -81,7 +85,10 @@ struct Source {
   // The file of changes that is at fault, if one is, and how far those before it go.
   std::string bad_changes{};
   std::int64_t reached = 0;
-  auth::Update policy{};  // the newest so far
+  auth::Update policy{};                   // the newest so far, up to the recovery target
+  auth::Update later_policy{};             // the newest beyond the target
+  std::vector<std::int64_t> new_leases{};  // that only the change logs have
+  RestoredAuth report{};
 };
 
 kv::StateCopy::Change copied(const snapshot::Change& change) {
@@ -104,32 +111,34 @@ Result<void> copy(const snapshot::EtcdBackup& backup, StateStore& store,
   return walked ? state.finish(config) : walked;
 }
 
-// Of those behind `reached`.
-Result<void> add_changes(const snapshot::ChangesFile& file, std::int64_t reached,
+// Of those behind `source.reached`.
+Result<void> add_changes(const snapshot::ChangesFile& file, Source& source,
                          std::int64_t last_revision, kv::StateCopy& state) {
   for (const snapshot::Lease& lease : file.head().leases) {
     const Result<bool> known = state.has_lease(lease.id);
     if (!known) return tl::unexpected<Error>(known.error());
     if (lease.ttl_s == 0 && *known) continue;
+    if (!*known) source.new_leases.push_back(lease.id);
     const std::int64_t ttl_s = lease.ttl_s == 0 ? unknown_ttl_s : lease.ttl_s;
     if (Result<void> added = state.add_lease(lease.id, ttl_s); !added) return added;
   }
   return file.walk([&](const snapshot::Change& change) {
-    const bool wanted = change.revision > reached && change.revision <= last_revision;
+    const bool wanted = change.revision > source.reached && change.revision <= last_revision;
     return wanted ? state.add(copied(change)) : Result<void>();
   });
 }
 
 Result<void> take_policies(const snapshot::ChangesHead& head, const RestoreRequest& request,
-                           auth::Update& policy) {
+                           Source& source) {
   for (const snapshot::SeenPolicy& seen : head.policies) {
     Result<auth::Update> next = auth::decode<auth::Update>(seen.encoded);
     if (!next) return tl::unexpected<Error>(next.error());
     const auth::Settings& settings = next->settings;
-    const bool in_time = settings.changed_at < request.last_revision ||
-                         (settings.changed_at == request.last_revision &&
-                          !request.last_log.empty() && seen.unix_ms <= request.until_ms);
-    if (in_time && settings.version() > policy.settings.version()) policy = std::move(*next);
+    const bool in_time =
+        settings.changed_at < request.last_revision ||
+        (settings.changed_at == request.last_revision && seen.unix_ms <= request.until_ms);
+    auth::Update& policy = in_time ? source.policy : source.later_policy;
+    if (settings.version() > policy.settings.version()) policy = std::move(*next);
   }
   return {};
 }
@@ -139,23 +148,63 @@ Result<auth::Update> policy_of(const Source& source, const StateStore& store) {
   return kv::read_auth(store).map([](const kv::AuthState& state) { return state.policy->dump(); });
 }
 
+// False if the change log has no policy of this cluster.
+Result<bool> take_log(FileSystem& files, const std::string& path, const RestoreRequest& request,
+                      Source& source) {
+  const auto file = snapshot::ChangesFile::read(files, path);
+  if (!file) return tl::unexpected(file.error());
+  const snapshot::ChangesHead& head = file->head();
+  if (head.cluster != source.cluster || head.policies.empty()) return false;
+  return take_policies(head, request, source).map([] { return true; });
+}
+
+// Its format tells, so that only its first bytes are read.
+bool lacks_policies(FileSystem& files, const std::string& path) {
+  std::string start(snapshot::changes_magic.size() + sizeof(snapshot::changes_format), '\0');
+  const auto file = files.open(path, OpenMode::existing);
+  if (!file || (*file)->read(0, start).value_or(0) != start.size()) return false;
+  Reader in(start);
+  return in.raw(snapshot::changes_magic.size()) == snapshot::changes_magic &&
+         in.u32() <= snapshot::changes_format_rewrites;
+}
+
+// Each policy is whole, so the newest one is enough.
+void find_later_policy(FileSystem& files, const RestoreRequest& request, Source& source) {
+  const std::vector<std::string>& logs = request.later_logs;
+  for (std::size_t i = 0; i < std::min(logs.size(), later_logs_max); ++i) {
+    const std::string& path = logs[logs.size() - 1 - i];
+    if (lacks_policies(files, path)) continue;
+    const Result<bool> found = take_log(files, path, request, source);
+    if (!found) source.report.logs_skipped = true;
+    if (found.value_or(false)) return;
+  }
+  if (logs.size() > later_logs_max) source.report.logs_skipped = true;
+}
+
 // The new token key ends all logins of the old cluster.
 Result<void> restore_policy(FileSystem& files, const RestoreRequest& request, StateStore& store,
                             Source& source) {
   auth::Update& policy = source.policy;
   if (!request.last_log.empty()) {
-    Result<void> taken =
-        snapshot::ChangesFile::read(files, request.last_log).and_then([&](const auto& file) {
-          const bool own = file.head().cluster == source.cluster;
-          return own ? take_policies(file.head(), request, policy) : Result<void>();
-        });
-    // It has no keys that are needed, so its loss stops only a cluster that has users.
-    if (!taken && policy.settings.in_use()) {
+    const Result<bool> taken = take_log(files, request.last_log, request, source);
+    // It has no keys that are needed, so its loss stops only a cluster that has users. A restore to
+    // a revision is the way around a damaged change log, and goes on.
+    constexpr std::int64_t unset = std::numeric_limits<std::int64_t>::max();
+    const bool to_revision = request.last_revision != unset && request.until_ms == unset;
+    if (!taken && policy.settings.in_use() && !to_revision) {
       source.bad_changes = request.last_log;
-      return taken;
+      return tl::unexpected(taken.error());
     }
+    source.report.logs_skipped = !taken;
   }
+  find_later_policy(files, request, source);
+  if (source.later_policy.settings.version() > policy.settings.version()) {
+    source.report.undone = describe_changes(policy, source.later_policy);
+  }
+  source.report.in_use = policy.settings.in_use() || !source.report.undone.empty();
+  source.report.enabled = policy.settings.enabled;
   if (!policy.settings.in_use()) return {};
+  if (auto charged = charge_leases(store, policy, source.new_leases); !charged) return charged;
   policy.settings.token_key = policy.settings.enabled ? source.token_key : "";
   return kv::replace_auth(store, policy);
 }
@@ -176,12 +225,11 @@ Result<void> take_on(FileSystem& files, const RestoreRequest& request, StateStor
       return fail(Code::failed_precondition,
                   "the change log has a gap: earlier changes are missing");
     }
-    if (Result<void> added = add_changes(*file, source.reached, request.last_revision, *state);
-        !added) {
+    if (Result<void> added = add_changes(*file, source, request.last_revision, *state); !added) {
       if (added.error().code != Code::corrupt) source.bad_changes.clear();  // it is the disk
       return added;
     }
-    if (Result<void> taken = take_policies(head, request, source.policy); !taken) return taken;
+    if (Result<void> taken = take_policies(head, request, source); !taken) return taken;
     source.reached = std::max(source.reached, head.last);
   }
   source.bad_changes.clear();
@@ -271,7 +319,8 @@ Result<Restored> restore_to_empty(FileSystem& files, Entropy& entropy,
   if (Result<void> saved = identities.save(identity); !saved) {
     return tl::unexpected<Error>(saved.error());
   }
-  return Restored{identity.cluster, identity.self, manifest->id, *revision, source.reached};
+  return Restored{identity.cluster, identity.self,  manifest->id,
+                  *revision,        source.reached, source.report};
 }
 
 // Possible errors: as restore(), of the file.

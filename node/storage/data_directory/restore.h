@@ -56,6 +56,16 @@ struct RestoreRequest {
   std::string last_log{};
   std::int64_t until_ms = std::numeric_limits<std::int64_t>::max();
   std::optional<InPlace> in_place{};  // only with a database of etcd
+  // The change logs that reach or pass `last_revision`, oldest first. They show which changes of
+  // users the restore undoes. It succeeds without them.
+  std::vector<std::string> later_logs{};
+};
+
+struct RestoredAuth {
+  bool in_use = false;  // there are users or roles, or were later
+  bool enabled = false;
+  std::vector<std::string> undone{};  // the later changes of users and roles, for people
+  bool logs_skipped = false;          // so `undone` may be incomplete
 };
 
 struct Restored {
@@ -64,6 +74,7 @@ struct Restored {
   LogId id;
   std::int64_t revision = 0;         // of the new cluster
   std::int64_t source_revision = 0;  // of the old one, as of which this is
+  RestoredAuth auth{};
 };
 
 struct RestoreFailure {

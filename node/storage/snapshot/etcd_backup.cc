@@ -278,6 +278,10 @@ Result<auth::Update> EtcdBackup::policy() const {
     });
   }
   if (!read) return tl::unexpected(read.error());
+  // etcd does not record when a password was set, and refuses every JWT of an earlier revision.
+  for (auth::User& user : all.users) {
+    user.password_revision = std::max<std::uint64_t>(settings.revision, 1);
+  }
   // Each creation took an auth revision, and no later role may get the id of one of these.
   settings.revision =
       std::max<std::uint64_t>(settings.revision, all.users.size() + all.roles.size() + 1);
