@@ -39,6 +39,21 @@ kv::Revision first_untold(kv::Revision revision) {
   return revision;
 }
 
+// As in etcd, a watch outlives its user's password. It does not outlive the user, or the key that
+// signed its token.
+Result<void> may_go_on(const auth::Policy& policy, const auth::Caller* caller, auth::KeyRange range,
+                       bool same_key) {
+  ASPEN_ASSERT(policy.enabled());
+  if (caller == nullptr || caller->password_revision == 0) {
+    return auth::authorize(policy, caller, {.reads = {range}});
+  }
+  if (!same_key || policy.user(caller->name) == nullptr) {
+    return tl::unexpected(auth::errors::invalid_token);
+  }
+  const auth::Caller user{false, caller->name};
+  return auth::authorize(policy, &user, {.reads = {range}});
+}
+
 }  // namespace
 
 // The encodings of one event, made when somebody wants them.
@@ -137,6 +152,7 @@ Result<std::vector<auth::RoleId>> Watches::admit(const WatchSpec& spec) const {
 
 void Watches::follow(auth::PolicyPtr policy) {
   const bool withdrawn = policy->withdrawn_at() != policy_->withdrawn_at();
+  const bool same_key = policy->settings().token_key == policy_->settings().token_key;
   policy_ = std::move(policy);
   if (!withdrawn || !policy_->enabled() || mutant_active(Mutant::watch_outlives_right)) return;
   for (const auto& [id, stream] : streams_) {
@@ -144,7 +160,7 @@ void Watches::follow(auth::PolicyPtr policy) {
       const Watch& watch = *at->second;
       const std::string end = watch.range.end.value_or(std::string(1, '\0'));
       const Result<void> allowed =
-          auth::authorize(*policy_, watch.caller.get(), {.reads = {{watch.range.begin, end}}});
+          may_go_on(*policy_, watch.caller.get(), {watch.range.begin, end}, same_key);
       const auto checked = at++;
       if (allowed) continue;
       WatchMessage message{watch.id, revision_};
