@@ -1,5 +1,6 @@
 // The policy that this member has applied, for other threads than the applier's. It may be behind
-// the log, so it only decides early; the applier decides again.
+// the log, so it only decides early; the applier decides again. The board also holds the facts by
+// which the pipeline judges whether that policy is current.
 //
 // Owner: shared by the replica and the pipeline. Thread: any.
 #pragma once
@@ -10,6 +11,7 @@
 #include <utility>
 
 #include "node/auth/policy.h"
+#include "node/base/time.h"
 
 namespace aspen::auth {
 
@@ -31,11 +33,28 @@ class PolicyBoard {
   [[nodiscard]] bool enabled() const noexcept { return enabled_.load(std::memory_order_acquire); }
   [[nodiscard]] bool in_use() const noexcept { return in_use_.load(std::memory_order_acquire); }
 
+  // The log or another member shows that the cluster has had a user or a role.
+  void note_users() noexcept { users_noted_ = true; }
+  [[nodiscard]] bool has_users() const noexcept { return in_use() || users_noted_; }
+
+  // False while the member is blank or starting, or waits for its first state.
+  void set_has_state(bool has_state) noexcept { has_state_ = has_state; }
+  [[nodiscard]] bool has_state() const noexcept { return has_state_; }
+
+  // The state keeps up with a leader. That lapses by itself, in case the replica hangs.
+  void confirm_until(Instant until) noexcept { confirmed_until_ = until; }
+  [[nodiscard]] bool confirmed_at(Instant now) const noexcept {
+    return now < confirmed_until_.load();
+  }
+
  private:
   mutable std::mutex mutex_;
   PolicyPtr policy_ = std::make_shared<Policy>();
   std::atomic<bool> enabled_{false};
   std::atomic<bool> in_use_{false};
+  std::atomic<bool> users_noted_{false};
+  std::atomic<bool> has_state_{false};
+  std::atomic<Instant> confirmed_until_{Instant()};
 };
 
 }  // namespace aspen::auth

@@ -248,6 +248,10 @@ struct Introduced {
   static constexpr actor::Priority priority = actor::Priority::high;
   raft::LoggedConfig members;
 };
+// A peer has applied a change of users or roles, which this node's log may lack.
+struct UsersAnnounced {
+  static constexpr actor::Priority priority = actor::Priority::high;
+};
 // The data directory has got its place in a cluster. `campaign`: this node executed Init.
 struct Initialised {
   static constexpr actor::Priority priority = actor::Priority::high;
@@ -378,6 +382,7 @@ struct CheckMore {
 
 struct OpenedLog {
   std::shared_ptr<LogStore> log;
+  bool has_users = false;  // the state or the log shows that the cluster has had users or roles
 };
 struct OpenLog {
   using Reply = OpenedLog;

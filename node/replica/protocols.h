@@ -12,7 +12,7 @@ using RaftProtocol =
                     ControlReceived, ControlAnswered, AddressProbed, MemberFound, MemberPlaced,
                     SnapshotReceived, SnapshotEnded, SnapshotArrived, SnapshotRoom, StateInstalled,
                     TakeSnapshot, Introduced, MembershipDoubted, OpenWatches, RenewLease,
-                    DigestReceived, SnapshotProgressed>;
+                    DigestReceived, SnapshotProgressed, UsersAnnounced>;
 using LogOpenerProtocol = actor::Protocol<OpenLog>;
 using LogWriterProtocol = actor::Protocol<WriteLog, PurgeLog, RetryWrite>;
 using ApplierProtocol =

@@ -134,6 +134,9 @@ void connect_handlers(cluster::NodeMemory& memory, const ClusterTargets& targets
       handler_of<replica::SnapshotReceived>(wire::decode_snapshot, raft, targets.log);
   memory.handlers[wire::cast_digest] =
       handler_of<replica::DigestReceived>(wire::decode_digest, raft, targets.log);
+  memory.handlers[wire::cast_users] = [raft](const PeerId&, GroupId, const Bytes&) {
+    ASPEN_MAYBE(raft.tell(replica::UsersAnnounced{}).has_value());
+  };
   memory.unsent_handler = [raft](const cluster::Cast& cast) { refuse_unsent(raft, cast); };
   memory.assign_handler = [node](const wire::Assign& assign,
                                  actor::Responder<wire::AssignReply> answer) {

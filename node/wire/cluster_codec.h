@@ -83,6 +83,8 @@ inline constexpr CastType cast_control = 6;        // a change of the membership
 inline constexpr CastType cast_control_reply = 7;  // its result, or why not
 inline constexpr CastType cast_snapshot = 8;       // between the ends of a snapshot's transfer
 inline constexpr CastType cast_digest = 9;         // whether members have the same data
+// The cluster has had a user or a role. It has no payload, and older releases ignore it.
+inline constexpr CastType cast_users = 10;
 
 struct CastHead {
   CastType type = 0;

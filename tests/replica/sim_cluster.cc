@@ -122,6 +122,8 @@ void SimNode::cast(std::vector<OutgoingCast> casts) {
       } else if (cast.type == wire::cast_digest) {
         static_cast<void>(
             to->raft.tell(DigestReceived{from, wire::decode_digest(cast.payload).value()}));
+      } else if (cast.type == wire::cast_users) {
+        told(to->raft.tell(UsersAnnounced{}));
       } else if (cast.type == wire::cast_raft) {
         told(to->raft.tell(PeerMessage{from, wire::decode_raft(cast.payload).value()}));
       } else if (cast.type == wire::cast_forward) {

@@ -18,6 +18,8 @@ namespace {
 constexpr std::uint64_t ticks_per_publication = 10;
 constexpr std::uint64_t ticks_per_look = 50;  // at members that are not bound, or silent
 constexpr Duration join_refusal_log_interval = std::chrono::seconds(30);
+// Freshness asks the leader every second.
+constexpr Duration policy_age_max = std::chrono::seconds(3);
 }  // namespace
 
 // ---- the other members
@@ -42,6 +44,7 @@ void RaftActor::on(PeerLinkChanged&& message, Context&) noexcept {
   consensus_.core->step(raft::PeerLink{message.peer, message.up});
   if (!message.up) return;
   if (message.peer.id == consensus_.core->soft().leader) proposals_.reconnected();
+  users_announced_ = false;
   if (children_.importer) {
     ASPEN_MAYBE(children_.importer.tell(PeerLinkChanged{message.peer, true}).has_value());
   }
@@ -60,6 +63,20 @@ void RaftActor::on_peer_down(NodeId peer) noexcept {
 
 void RaftActor::on(Introduced&& message, Context&) noexcept {
   roster_.introduce(std::move(message.members));
+}
+
+void RaftActor::on(UsersAnnounced&&, Context&) noexcept {
+  ports_.policy->note_users();
+}
+
+// A member that joins or lags must not take its lack of users for the cluster's.
+void RaftActor::announce_users() noexcept {
+  ASPEN_ASSERT(consensus_.core.has_value());
+  if (!ports_.policy->in_use() || std::exchange(users_announced_, true)) return;
+  for (const Member& member : consensus_.core->config().members) {
+    const NodeId id = member.peer.id;
+    if (id != place_.identity.self.id) consensus_.cast(id, wire::cast_users, Bytes());
+  }
 }
 
 void RaftActor::on(IdentityDoubted&& message, Context&) noexcept {
@@ -173,6 +190,7 @@ void RaftActor::on(RaftTick&&, Context&) noexcept {
 void RaftActor::batch_end(Context&) noexcept {
   renewals_.propose();
   if (!consensus_.core.has_value()) return;
+  announce_users();
   hand_overs_.hand_over_if_unfit();
   if (auto answer = service_.answer_single_voter()) deliver(std::move(*answer));
   // What a flush completes may be routed anew, which steps the core again: once, since a request
@@ -409,7 +427,18 @@ Standing RaftActor::standing() const noexcept {
   return standing_of(facts);
 }
 
+void RaftActor::publish_policy_status() noexcept {
+  const Freshness& freshness = reads_.freshness();
+  const bool empty = place_.identity.joined && feed_.applied() == Index();
+  const bool opened = consensus_.core.has_value() && !empty && !repair_.active();
+  ports_.policy->set_has_state(opened || freshness.caught_up());
+  const std::optional<Instant> as_of = freshness.as_of();
+  const bool keeps_up = opened && consensus_.soft.leader.value != 0;
+  ports_.policy->confirm_until(keeps_up && as_of ? *as_of + policy_age_max : Instant());
+}
+
 void RaftActor::publish_health() noexcept {
+  publish_policy_status();
   Standing now = standing();
   const NodeId self = place_.identity.self.id;
   const bool runs = consensus_.core.has_value() && !place_.identity.removed;

@@ -81,6 +81,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   void on(PeerMessage&& message, Context& context) noexcept;
   void on(PeerLinkChanged&& message, Context& context) noexcept;
   void on(Introduced&& message, Context& context) noexcept;
+  void on(UsersAnnounced&& message, Context& context) noexcept;
   void on(IdentityDoubted&& message, Context& context) noexcept;
   void on(MembershipDoubted&& message, Context& context) noexcept;
   void on(AddressProbed&& message, Context& context) noexcept;
@@ -162,6 +163,8 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   void every_tenth_tick() noexcept;
   void measure_disk() noexcept;
   void publish_health() noexcept;
+  void publish_policy_status() noexcept;
+  void announce_users() noexcept;
   [[nodiscard]] Standing standing() const noexcept;
   [[nodiscard]] ReplicaView view() const noexcept;
   // This node, if it has no room for writes.
@@ -196,6 +199,8 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   Children children_;
   Term watch_term_;    // the WatchActor was told of it
   Term applied_term_;  // of the last applied entry
+
+  bool users_announced_ = false;  // on all links that are up
 
   Place place_;
   Consensus consensus_;

@@ -191,6 +191,7 @@ void RaftActor::on_opened(Result<OpenedLog>&& opened, Context& context) noexcept
   opening_.waits_for_room = false;
   if (!opened && opened.error().code == Code::unavailable) return open_when_released(context);
   if (!opened) return ports_.fatal.fail("log", opened.error());
+  if (opened->has_users) ports_.policy->note_users();
   log_ = std::move(opened->log);
   start(context);
 }

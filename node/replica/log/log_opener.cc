@@ -1,8 +1,11 @@
 #include "node/replica/log/log_opener.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/limits.h"
+#include "node/kv/command.h"
 #include "node/kv/read_state.h"
 #include "node/kv/store.h"
 #include "node/replica/mutants.h"
@@ -96,12 +99,36 @@ Result<std::shared_ptr<LogStore>> open_whole(const LogOpener::Parts& parts,
   return parts.open(identity);
 }
 
+// A change of users or roles, or a write that names its caller.
+bool shows_users(const Entry& entry) {
+  return entry.kind == EntryKind::command &&
+         entry.payload.view().starts_with(static_cast<char>(kv::command_format_auth));
+}
+
+// After a crash, the first users may be only in the log, and without a quorum they stay there.
+bool cluster_has_users(const StateStore& store, const LogStore& log) {
+  constexpr std::uint64_t entries_without_state = 4096;
+  const Result<kv::State> state = kv::read_state(store);
+  if (state && state->has_auth) return true;
+  const Index last = log.recovered().last;
+  const Index tail(last.value - std::min(last.value, entries_without_state));
+  const Index applied = state && !store.damage() ? state->applied.index : tail;
+  for (Index seen = std::max(applied, log.recovered().purged.index); seen < last;) {
+    const auto entries = log.read(seen + 1, last, limits::append_bytes_max);
+    if (!entries || std::ranges::any_of(*entries, shows_users)) return true;
+    ASPEN_ASSERT(!entries->empty());
+    seen = entries->back().id.index;
+  }
+  return false;
+}
+
 }  // namespace
 
 void LogOpener::on(OpenLog&& message, actor::Responder<OpenedLog>&& responder, Context&) noexcept {
   Result<std::shared_ptr<LogStore>> log = open_whole(parts_, message.identity);
   if (!log) return responder.fail(log.error());
-  responder.reply(OpenedLog{std::move(*log)});
+  const bool has_users = cluster_has_users(parts_.state, **log);
+  responder.reply(OpenedLog{std::move(*log), has_users});
 }
 
 }  // namespace aspen::replica
