@@ -38,7 +38,8 @@ Outcome<std::string> Login::token(Server& server, SystemTime by) {
     return token_.emplace(response.token());
   }
   Failure failure = failure_of(server, context, status);
-  if (failure.code == Code::uninitialised) return {};  // it has no users
+  // The member cannot tell whether a login is needed. If one is, it refuses the call too.
+  if (failure.code == Code::uninitialised || failure.code == Code::no_leader) return {};
   if (failure.conclusion == Conclusion::unknown) failure.conclusion = Conclusion::unreachable;
   return tl::unexpected(failure);
 }

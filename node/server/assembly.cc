@@ -327,7 +327,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
     };
   }
   backend = std::make_unique<ReplicaBackend>(
-      ReplicaBackend::Parts{clock, health, raft, node, entropy, policy, &security->passwords()},
+      ReplicaBackend::Parts{clock, health, raft, node, entropy, &security->passwords()},
       ReplicaBackend::Options{
           config.election_timeout, large_answers_memory(memory_limit()), security->token_ttl(),
           etcd_reader, config.initial_cluster.existing || !config.initial_cluster.members.empty()});

@@ -134,9 +134,9 @@ void SimNode::spawn_actors() {
                                         p.log,       *this,         raft};
   const auto node = p.system->spawn<replica::NodeActor>(child, parts).value();
   connect_handlers(p.memory, ClusterTargets{raft, node, p.log});
-  p.backend.emplace(pipeline::ReplicaBackend::Parts{site_.world, p.health, raft, node,
-                                                    site_.entropy, ports.policy},
-                    pipeline::ReplicaBackend::Options{election_timeout});
+  p.backend.emplace(
+      pipeline::ReplicaBackend::Parts{site_.world, p.health, raft, node, site_.entropy},
+      pipeline::ReplicaBackend::Options{election_timeout});
   p.entry.emplace(*p.backend, pipeline::Security{ports.policy.get(), &site_.world});
 }
 

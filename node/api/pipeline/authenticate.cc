@@ -1,17 +1,23 @@
 // The stage that finds out who calls. A failed login does not fail the stage: the principal keeps
 // the reason, and `admit` returns it if the operation needs a login.
+#include <chrono>
 #include <memory>
 #include <string_view>
 #include <utility>
 
 #include "node/api/pipeline/footprint.h"
+#include "node/api/pipeline/known_policy.h"
 #include "node/api/pipeline/stages.h"
 #include "node/api/pipeline/token.h"
+#include "node/api/pipeline/token_uses.h"
 #include "node/auth/errors.h"
 #include "node/base/limits.h"
 
 namespace aspen::pipeline {
 namespace {
+
+// A busy connection extends its token only this often, to stay off the shared table.
+constexpr Duration extension_step = std::chrono::milliseconds(50);
 
 // Shared by all threads without a reference count.
 auth::CallerPtr anonymous() {
@@ -50,7 +56,9 @@ Result<Login> verify_token(const Security& security, std::string_view token,
     const TokenClaims& claims = parsed->claims;
     const auth::PolicyPtr policy = context.policy ? context.policy : security.policy->current();
     const bool behind = claims.policy_version > policy->settings().version();
-    if (behind && !context.refreshed) return tl::unexpected(needs_refresh);
+    // A client that has logged in elsewhere may still probe a blank node.
+    const bool probes = context.refreshed && is_status_probe(context.operation);
+    if (behind && !probes && !confirmed(context)) return tl::unexpected(needs_refresh);
     if (!policy->enabled()) return Login{};
     if (!parsed->is_signed_by(policy->settings().token_key)) {
       return fail(Code::unauthenticated, "the token was not signed by this cluster");
@@ -65,30 +73,35 @@ Result<Login> verify_token(const Security& security, std::string_view token,
   }
   if (context.bearer == nullptr) return tl::unexpected(needs_refresh);
   const Result<Login>& login = *context.bearer;
+  if (!context.refreshed && (!login || login->outdated())) return tl::unexpected(needs_refresh);
   return login && login->auth_revision != 0 ? bind_to_user(*login, *context.policy) : login;
 }
 
-Result<auth::CallerPtr> by_token(const Security& security, const RequestContext& context,
+Result<auth::CallerPtr> by_token(const Security& security, TokenUses& uses, RequestContext& context,
                                  ConnectionLogin& known) {
   const std::string_view token = without_bearer(*context.token);
   const WallTime now = security.clock->wall();
   const bool cached = context.policy != nullptr && known.login.caller != nullptr &&
-                      known.token == token &&
+                      known.token == token && !known.login.outdated() &&
                       known.token_key == context.policy->settings().token_key;
   if (!cached) {
     Result<Login> login = verify_token(security, token, context);
     if (!login) return tl::unexpected(login.error());
     if (login->caller == nullptr || context.policy == nullptr) return login->caller;
-    known.token = token;
+    const bool repeated = std::exchange(known.token, token) == token;
     known.token_key = context.policy->settings().token_key;
     known.login = std::move(*login);
-    if (context.bearer != nullptr)
+    known.bearer = context.bearer;
+    if (context.bearer != nullptr && !repeated)
       known.unaudited = known.login.auth_revision == 0 ? "oidc" : "jwt";
   }
-  if (known.login.expires.ns <= now.ns) return fail(Code::unauthenticated, "the token has expired");
-  // Like etcd's simple tokens, it stays valid while it is in use: some clients never log in again.
+  context.bearer = known.bearer;
+  WallTime& expires = known.login.expires;
   const bool own = known.login.caller->password_revision != 0 && known.login.auth_revision == 0;
-  if (own) known.login.expires = now + security.token_ttl;
+  if (own && (expires + extension_step).ns < (now + security.token_ttl).ns) {
+    expires = uses.extend(token, expires, now);
+  }
+  if (expires.ns <= now.ns) return fail(Code::unauthenticated, "the token has expired");
   return known.login.caller;
 }
 
@@ -99,17 +112,20 @@ bool needs_token(const Operation* operation) {
          (operation->requests & type_of(&watch)) != 0;
 }
 
-Result<void> identify_client(const Security& security, RequestContext& context) {
+Result<void> identify_client(const Security& security, TokenUses& uses, RequestContext& context) {
   ConnectionLogin first;
   ConnectionLogin& known = context.connection != nullptr ? *context.connection : first;
   Result<auth::CallerPtr> caller;
   if (context.token && security.policy != nullptr && needs_token(context.operation)) {
-    caller = by_token(security, context, known);
-    if (!caller && caller.error() == needs_refresh) return tl::unexpected(needs_refresh);
-    if (context.policy != nullptr) context.token.reset();
+    caller = by_token(security, uses, context, known);
+    if (!caller && caller.error() == needs_refresh) {
+      const Result<void> current = confirmed(context);
+      return current ? tl::unexpected(needs_refresh) : current;
+    }
   }
   Principal& principal = context.principal;
   principal.kind = Principal::Kind::client;
+  principal.rejected = {};
   if (!caller) {
     principal.caller = anonymous();
     principal.rejected = caller.error();
@@ -128,15 +144,18 @@ std::string_view without_bearer(std::string_view token) noexcept {
 }
 
 Stage authenticate(const Security& security) {
-  return [security](const RequestRef& request, RequestContext& context) -> Result<void> {
+  const auto uses = std::make_shared<TokenUses>(security.token_ttl);
+  return [security, uses](const RequestRef& request, RequestContext& context) -> Result<void> {
     if (!security.password_logins && context.policy != nullptr &&
         request_as<LogIn>(request) != nullptr) {
       return fail(Code::failed_precondition, "auth: token signing attempted with verify-only key");
     }
     Principal::Kind& kind = context.principal.kind;
-    if (kind != Principal::Kind::unauthenticated) return {};  // at the start of its call
+    // A stream outlives its token, so each watch and each renewal on it needs a valid one.
+    const bool again = context.token && is_new_from_client(request, context);
+    if (kind != Principal::Kind::unauthenticated && !again) return {};
     if (context.client != nullptr && !context.client->over_control_socket) {
-      return identify_client(security, context);
+      return identify_client(security, *uses, context);
     }
     kind = context.client == nullptr ? Principal::Kind::node : Principal::Kind::owner;
     return {};

@@ -5,6 +5,8 @@
 #include <memory>
 
 #include "node/api/pipeline/audit.h"
+#include "node/api/pipeline/known_policy.h"
+#include "node/api/pipeline/operations.h"
 #include "node/api/pipeline/rate_limit.h"
 #include "node/api/pipeline/token.h"
 #include "node/auth/errors.h"
@@ -13,7 +15,7 @@
 namespace aspen::pipeline {
 namespace {
 
-// A member that cannot reach the leader in this time decides by what it has.
+// A member that knows the policy, and cannot reach the leader in this time, decides by what it has.
 constexpr Duration refresh_timeout = std::chrono::seconds(1);
 
 RequestRef request_of(const PendingRequest& pending) {
@@ -24,6 +26,8 @@ RequestRef request_of(const PendingRequest& pending) {
 
 Result<void> Pipeline::check(const RequestRef& request, RequestContext& context) const {
   context.request_limits = request_limits_;
+  // Before the policy is read, which the replica publishes before it confirms it.
+  context.policy_known = security_.policy == nullptr || knows_policy(security_, context.operation);
   const bool enabled = security_.policy != nullptr && security_.policy->enabled();
   context.policy = enabled ? security_.policy->current() : nullptr;
   if (enabled && !context.policy->enabled()) context.policy = nullptr;
@@ -42,9 +46,15 @@ bool Pipeline::is_provisional(const Error& error, const RequestContext& context)
 void Pipeline::refresh(RequestContext context, std::function<void(RequestContext&&)> done) const {
   context.refreshed = true;
   const auto catch_up = [this, done = std::move(done)](const RequestContext& checked) {
-    const Instant soon = security_.clock->now() + refresh_timeout;
-    Pending<ReadAuth> read{{}, [done, checked](auto&&) { done(RequestContext(checked)); }};
-    backend_.execute(std::move(read), {std::min(checked.deadline, soon)});
+    // An election delays requests, and does not fail them.
+    const bool waits =
+        !knows_policy(security_, checked.operation) && !is_status_probe(checked.operation);
+    const Instant by = waits ? latest_deadline() : security_.clock->now() + refresh_timeout;
+    auto finish = [done, fresh = checked](Result<Reply<AuthView>>&& read) mutable {
+      fresh.unconfirmed = read ? Error{} : read.error();
+      done(std::move(fresh));
+    };
+    backend_.execute(Pending<ReadAuth>{{}, std::move(finish)}, {std::min(checked.deadline, by)});
   };
   if (!context.token) return catch_up(context);
   context.principal = {};
@@ -91,8 +101,17 @@ Result<void> Pipeline::start_call(RequestContext& context, ConnectionLogin* conn
   // The call keeps its context for all of its requests.
   context.connection = nullptr;
   context.policy = nullptr;
-  if (passed) context.refreshed = false;
-  return passed;
+  if (!passed) return passed;
+  context.refreshed = false;
+  const bool more_requests =
+      context.operation != nullptr && context.operation->shape == Shape::bidi;
+  if (context.principal.named && !more_requests) context.token.reset();
+  return {};
+}
+
+Result<void> Pipeline::would_admit(RequestContext context) const {
+  const StartCall start;
+  return check(&start, context);
 }
 
 Result<void> Pipeline::create_watch(WatchSession& session, WatchSpec spec,

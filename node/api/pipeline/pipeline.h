@@ -65,6 +65,9 @@ class Pipeline {
   [[nodiscard]] Result<void> start_call(RequestContext& context,
                                         ConnectionLogin* connection = nullptr) const;
 
+  // What start_call() would answer, without an audit record.
+  [[nodiscard]] Result<void> would_admit(RequestContext context) const;
+
   // An error is a stage's. What the replica makes of the watch arrives at the session's sink.
   [[nodiscard]] Result<void> create_watch(WatchSession& session, WatchSpec spec,
                                           RequestContext context) const;

@@ -30,7 +30,6 @@ class ReplicaBackend final : public Backend {
     actor::Ref<replica::RaftProtocol> raft;
     actor::Ref<replica::NodeProtocol> node;
     Entropy& entropy;
-    std::shared_ptr<const auth::PolicyBoard> policy;  // the replica's
     PasswordHasher* passwords = nullptr;
   };
   using MakeReader =

@@ -1,9 +1,12 @@
 // Logins, and reads and changes of users and roles.
+#include <algorithm>
+#include <chrono>
 #include <string>
 #include <utility>
 #include <variant>
 
 #include "node/api/pipeline/footprint.h"
+#include "node/api/pipeline/known_policy.h"
 #include "node/api/pipeline/replica_backend.h"
 #include "node/api/pipeline/token.h"
 #include "node/auth/errors.h"
@@ -17,6 +20,20 @@ constexpr Error older_members{
     Code::failed_precondition,
     "etcdserver: not capable: users and roles need every member to run a release that has them: "
     "finish the rolling upgrade, and start or remove the members that are down"};
+
+// etcdctl gives a login two seconds, in which it must also reach another member.
+constexpr Duration catch_up_timeout = std::chrono::seconds(1);
+
+bool is_catching_up(const MemberHealth& member) {
+  return !member.serializable || !(member.linearizable || member.leaderless);
+}
+
+Error why_unknown(const Error& error) {
+  if (error.code == Code::no_leader) return policy_unknown_without_leader;
+  const bool says_more = error.code == Code::uninitialised || error.code == Code::shutting_down ||
+                         error.code == Code::overloaded;
+  return says_more ? error : policy_unknown;
+}
 
 std::string host_of(const RequestContext& context) {
   if (context.client == nullptr) return {};
@@ -33,19 +50,15 @@ std::string random_key(Entropy& entropy) {
 
 void ReplicaBackend::dispatch(ReadAuth&& request, const RequestContext& context,
                               const Done<AuthView>& done) {
-  // Clients ask for the status before anything else, so it needs no quorum.
-  const auto read_local = [this, done] {
-    dispatch(GetStatus{}, {}, [policy = parts_.policy, done](Result<Reply<NodeView>>&& node) {
-      if (!node) return done(tl::unexpected(node.error()));
-      done(Reply<AuthView>{node->header, {policy->current()}});
-    });
-  };
   const bool status = request.scope == ReadAuth::Scope::status;
-  if (status && !health().member.linearizable) return read_local();
+  Instant deadline = context.deadline;
+  if (status && is_catching_up(health().member)) {
+    deadline = std::min(deadline, parts_.clock.now() + catch_up_timeout);
+  }
   const replica::AuthRead operation{request.with_usage};
-  auto finish = [read_local, done, status, request = std::move(request),
+  auto finish = [done, status, request = std::move(request),
                  caller = context.principal.caller](Result<replica::ReadReply>&& reply) {
-    if (!reply) return status ? read_local() : done(tl::unexpected(reply.error()));
+    if (!reply) return done(tl::unexpected(status ? why_unknown(reply.error()) : reply.error()));
     auto& state = std::get<kv::AuthState>(reply->result);
     const auto allowed =
         auth::authorize(*state.policy, status ? nullptr : caller.get(), footprint_of(&request));
@@ -54,7 +67,7 @@ void ReplicaBackend::dispatch(ReadAuth&& request, const RequestContext& context,
     done(Reply<AuthView>{{header.cluster, header.member, header.revision, header.term},
                          {std::move(state.policy), std::move(state.usage)}});
   };
-  parts_.raft.ask_from_outside(replica::Read{operation, context.deadline}, std::move(finish));
+  parts_.raft.ask_from_outside(replica::Read{operation, deadline}, std::move(finish));
 }
 
 void ReplicaBackend::dispatch(LogIn&& request, const RequestContext& context, Done<Token> done) {

@@ -25,6 +25,10 @@ struct Login {
   auth::CallerPtr caller{};
   WallTime expires{};
   std::uint64_t auth_revision = 0;  // that a JWT in etcd's format was issued at; 0 for other logins
+  // Expires when the issuer's keys are replaced: then the token must be verified again.
+  std::optional<std::weak_ptr<const void>> issuer_keys{};
+
+  [[nodiscard]] bool outdated() const noexcept { return issuer_keys && issuer_keys->expired(); }
 };
 
 // What a connection has proved before, so that its later calls cost no cryptography. Thread: the
@@ -34,7 +38,8 @@ struct ConnectionLogin {
   std::string token{};      // the last one that was valid
   std::string token_key{};  // of the policy at that time
   Login login{};
-  const char* unaudited = nullptr;  // the method of a login that the audit log lacks
+  std::shared_ptr<const Result<Login>> bearer{};  // as in RequestContext
+  const char* unaudited = nullptr;                // the method of a login that the audit log lacks
 };
 
 // The authenticated identity behind a request.
@@ -60,7 +65,7 @@ struct Principal {
 struct RequestContext {
   Instant deadline = Instant::never();
   std::shared_ptr<const ClientInfo> client = nullptr;  // null: the node itself makes the request
-  // An auth token as the client sent it, until it is verified. An empty one differs from none.
+  // An auth token as the client sent it, while it is needed. An empty one differs from none.
   std::optional<std::string> token = std::nullopt;
   const Operation* operation = nullptr;  // what the client called; null outside of a call
   Principal principal{};
@@ -68,8 +73,10 @@ struct RequestContext {
   // Set by the pipeline.
   RequestLimits request_limits{};
   auth::PolicyPtr policy{};                       // null while auth is disabled
+  bool policy_known = true;                       // known_policy.h
   ConnectionLogin* connection = nullptr;          // during Pipeline::start_call()
   bool refreshed = false;                         // see Pipeline::refresh()
+  Error unconfirmed{};                            // why that refresh has failed
   std::shared_ptr<const Result<Login>> bearer{};  // the identity provider's verdict on the token
 };
 

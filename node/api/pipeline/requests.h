@@ -242,7 +242,8 @@ struct AuthView {
   auth::PolicyPtr policy;  // all of it: the handler shows only what the scope allows
   std::map<auth::RoleId, auth::Usage> usage{};
 };
-// Linearizable. Without a quorum, the scope `status` gets what this member has applied.
+// Linearizable. With the scope `status`, a member that is far behind gives up early. Possible
+// errors of that scope: those of known_policy.h, uninitialised, shutting_down, overloaded.
 struct ReadAuth {
   using Response = AuthView;
   enum class Scope : std::uint8_t { status, user, role, all };

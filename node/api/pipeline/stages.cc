@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "node/api/pipeline/footprint.h"
+#include "node/api/pipeline/known_policy.h"
 #include "node/api/pipeline/operations.h"
 #include "node/api/pipeline/range_parts.h"
 #include "node/api/pipeline/rate_limit.h"
@@ -119,7 +120,7 @@ Result<void> admit(const RequestRef& request, RequestContext& context) {
 }
 
 std::vector<Stage> standard_stages(const Security& security) {
-  std::vector<Stage> stages{authenticate(security), validate, admit};
+  std::vector<Stage> stages{authenticate(security), require_known_policy, validate, admit};
   if (security.rate_limiter != nullptr) stages.push_back(limit_rate(*security.rate_limiter));
   return stages;
 }

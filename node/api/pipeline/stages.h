@@ -21,7 +21,7 @@ namespace aspen::pipeline {
 // An error rejects the request: no later stage sees it, and nothing has changed.
 using Stage = std::function<Result<void>(const RequestRef& request, RequestContext& context)>;
 
-// The token cannot be judged before Pipeline::refresh(). No client sees this error.
+// The caller cannot be judged before Pipeline::refresh(). No client sees this error.
 inline constexpr Error needs_refresh{Code::unavailable, "the token is not verified yet"};
 // Otherwise optional client certificates would open the cluster until auth is enabled.
 inline constexpr Error certificate_required{
@@ -32,7 +32,8 @@ inline constexpr Error token_too_large{
 
 [[nodiscard]] std::string_view without_bearer(std::string_view token) noexcept;
 
-// Sets the principal, from the token or the connection. Possible errors: needs_refresh.
+// Sets the principal, from the token or the connection. Possible errors: those of
+// confirmed() in known_policy.h.
 [[nodiscard]] Stage authenticate(const Security& security = {});
 
 // What a request must satisfy by itself, whatever the store holds. Possible errors:

@@ -60,6 +60,9 @@ void Call::admit(std::string_view request) {
 }
 
 void Call::admit_later(std::string_view request) {
+  if (metadata_.requires_leader && pipeline_.health().member.leaderless) {
+    return end(Error{Code::no_leader}, etcd_status);
+  }
   auto again = [self = self_, copy = std::string(request)](pipeline::RequestContext&& fresh) {
     self->unless_ended([&] {
       self->executor_.post([self, copy, fresh] {

@@ -232,6 +232,7 @@ void OidcProvider::check(Waiting&& waiting, bool may_fetch) {
     return start_fetch();
   }
   if (verified_.size() >= verified_max) verified_.clear();
+  if (login) login->issuer_keys = keys_lifetime_;
   if (login) verified_.emplace(digest, *login);
   waiting_.fetch_sub(1);
   waiting.done(std::move(login));
@@ -256,6 +257,7 @@ void OidcProvider::on_fetched(Fetched&& fetched) {
   if (fetched) {
     rules_.issuer = std::move(fetched->issuer);
     keys_ = std::move(fetched->keys);
+    keys_lifetime_ = std::make_shared<char>();
     verified_.clear();
   }
   for (Waiting& waiting : std::exchange(parked_, {})) check(std::move(waiting), false);

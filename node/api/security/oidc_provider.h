@@ -74,6 +74,7 @@ class OidcProvider final : public pipeline::IdentityProvider {
   std::map<crypto::Digest, pipeline::Login> verified_;  // with these keys
   std::vector<Waiting> parked_;                         // until the fetch ends
   bool fetching_ = false;
+  std::shared_ptr<const void> keys_lifetime_;  // see Login::issuer_keys
   Instant fetched_at_{};
   std::string last_error_;
 

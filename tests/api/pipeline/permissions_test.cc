@@ -17,6 +17,7 @@ TEST(Permissions, EveryOperationIsRefusedWithoutALoginAndWithoutTheRight) {
   users.users = {{"root", "", true, 1, {"root"}}, {"user", "", true, 1, {}}};
   auth::PolicyBoard board;
   board.publish(std::make_shared<auth::Policy>(auth::Policy().with(users)));
+  board.confirm_until(Instant::never());
   const net::SteadyClock clock;
   net::FakeBackend backend(clock);
   const Pipeline guarded(backend, Security{&board, &clock});

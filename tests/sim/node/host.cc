@@ -261,9 +261,8 @@ void Host::spawn() {
                                                     *p.peers, *this, *this, p.raft})
                .value();
   connect_handlers(p.memory, ClusterTargets{p.raft, p.node, *this});
-  p.backend.emplace(
-      pipeline::ReplicaBackend::Parts{clock_, p.health, p.raft, p.node, entropy_, p.policy},
-      pipeline::ReplicaBackend::Options{replica.election_timeout});
+  p.backend.emplace(pipeline::ReplicaBackend::Parts{clock_, p.health, p.raft, p.node, entropy_},
+                    pipeline::ReplicaBackend::Options{replica.election_timeout});
   p.entry.emplace(*p.backend, pipeline::Security{p.policy.get(), &clock_});
 }
 
