@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/api/rpc/grpc_handler.h"
+#include "node/api/rpc/guarded_page.h"
 #include "node/api/rpc/json_handler.h"
 #include "node/api/rpc/open_streams.h"
 #include "node/base/assert.h"
@@ -26,6 +27,7 @@ bool is_grpc(std::string_view content_type) noexcept {
 
 Router::Router(const Ports& ports, std::size_t response_bytes_max)
     : ports_(ports),
+      public_pages_(ports.pages != nullptr ? public_pages(*ports.pages) : net::http::PageSources()),
       streams_(std::make_unique<OpenStreams>(ports.pipeline)),
       queue_(ports.telemetry),
       shared_{ports.pipeline, ports.clock, *streams_, queue_, ResponseBudget(response_bytes_max)} {}
@@ -71,6 +73,10 @@ std::unique_ptr<net::http::RequestHandler> Router::route(const net::http::Header
   if ((path.starts_with(json_prefix) && !is_options) || headers.too_large()) {
     Route* found = http_access_.json_gateway ? find_in(json_routes_, path) : nullptr;
     return std::make_unique<JsonHandler>(found, connection, std::move(notify));
+  }
+  if (ports_.pages != nullptr && is_guarded_page(path)) {
+    const GuardedPage::Parts parts{ports_.pipeline, *ports_.pages, public_pages_};
+    return std::make_unique<GuardedPage>(parts, connection, std::move(notify));
   }
   return std::make_unique<net::http::PageHandler>(ports_.pages, connection, std::move(notify));
 }

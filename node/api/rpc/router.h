@@ -59,6 +59,7 @@ class Router final : public net::http::Router {
   [[nodiscard]] static Route* find_in(const ByPath& routes, std::string_view path);
 
   const Ports ports_;
+  const net::http::PageSources public_pages_;
   const std::unique_ptr<OpenStreams> streams_;
   HttpAccess http_access_;
   FairQueue queue_;

@@ -15,7 +15,7 @@
 
 namespace aspen::net::http {
 
-class PageHandler final : public RequestHandler {
+class PageHandler : public RequestHandler {
  public:
   // `sources` outlives the server; null: there are no pages.
   PageHandler(const PageSources* sources, ConnectionState& connection, Notify notify)
@@ -31,11 +31,21 @@ class PageHandler final : public RequestHandler {
   [[nodiscard]] BodyChunk peek_body(std::size_t bytes_max) override;
   void take_body(std::string& output, std::size_t bytes) override;
 
+ protected:
+  // For a subclass that checks the client. Either one takes the place of on_request_end().
+  void render_from(const PageSources& sources) {
+    sources_ = &sources;
+    render();
+  }
+  void refuse(HttpResponse&& refusal) {
+    if (!std::exchange(rendered_, true)) respond(std::move(refusal));
+  }
+
  private:
   void render();
   void respond(HttpResponse&& page);
 
-  const PageSources* const sources_;
+  const PageSources* sources_;
   std::string method_;
   std::string target_;
   std::size_t discarded_bytes_ = 0;
