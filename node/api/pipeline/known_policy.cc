@@ -12,11 +12,11 @@ bool submits_only(const Operation& operation) {
 }
 
 // The control socket and --root-common-name have their rights under any policy.
-bool depends_on_policy(const RequestRef& request, const RequestContext& context) {
+bool depends_on_policy(const RequestContext& context) {
   const Principal& principal = context.principal;
   if (principal.kind != Principal::Kind::client) return false;
   if (principal.caller != nullptr && principal.caller->trusted) return false;
-  if (context.operation == nullptr || request_as<CreateWatch>(request) != nullptr) return true;
+  if (context.operation == nullptr || context.operation->service == watch_service) return true;
   return context.operation->access == Access::user || context.operation->access == Access::admin;
 }
 
@@ -56,8 +56,7 @@ Result<void> confirmed(const RequestContext& context) {
 
 Result<void> require_known_policy(const RequestRef& request, RequestContext& context) {
   const bool passes = context.policy_known || !is_new_from_client(request, context) ||
-                      !depends_on_policy(request, context) ||
-                      is_probe_with_credentials(request, context);
+                      !depends_on_policy(context) || is_probe_with_credentials(request, context);
   return passes ? Result<void>() : confirmed(context);
 }
 
