@@ -22,8 +22,9 @@ from gateway_client import coded
 FLAGS = ["--bcrypt-cost", "4", "--snapshot-rate", "1MiB"]
 TABLE = pathlib.Path(__file__).resolve().parents[2] / "node/api/pipeline/operations.cc"
 UNKNOWN = "cannot check permissions"
+STATUS = "maintenance/status"
 KILL = "aspen.v1.Actors/Kill"  # only for the control socket, under any policy
-PROBES = {"etcdserverpb.Maintenance/Status", "maintenance/status",
+PROBES = {"etcdserverpb.Maintenance/Status", STATUS,
           *("aspen.v1.Cluster/" + name for name in "State Metrics NodeId Ping WatchNodes".split())}
 
 
@@ -91,7 +92,7 @@ def walk(cluster, i, what, blank=False):
 
 
 def wait_unknown(cluster, i):
-    wait_until(lambda: UNKNOWN in (User(cluster.client[i]).error("maintenance/status") or ""),
+    wait_until(lambda: UNKNOWN in (User(cluster.client[i]).error(STATUS) or ""),
                f"{cluster.name(i)} knows that it does not know the users")
 
 
@@ -111,7 +112,7 @@ def without_a_quorum(cluster, file):
     walk(cluster, 3, "behind, and was down when the users were added")
     wait_unknown(cluster, 2)
     walk(cluster, 2, "cut off")
-    root.at(cluster.client[2]).must("maintenance/status")
+    root.at(cluster.client[2]).must(STATUS)
     assert UNKNOWN in root.at(cluster.client[2]).error("maintenance/snapshot")
     cluster.kill(2)
     cluster.kill(3)
@@ -157,7 +158,9 @@ def blank_and_joining(cluster, file):
     walk(cluster, 1, "blank", blank=True)
     with login(), aspenctl.Running(cluster.client[0], "--timeout", "60", "member", "add",
                                    "--member", cluster.member_argument(1)):
-        wait_until(lambda: User(cluster.client[1]).error("maintenance/status"), "n2 joins")
+        joiner = User(cluster.client[1])
+        wait_until(lambda: re.search(f"{UNKNOWN}|{NO_LOGIN}", joiner.error(STATUS) or ""),
+                   "n2 has heard of the users")
         cluster.kill(0)  # so that the transfer never ends
     wait_unknown(cluster, 1)
     walk(cluster, 1, "joining")
