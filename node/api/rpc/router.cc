@@ -74,7 +74,7 @@ std::unique_ptr<net::http::RequestHandler> Router::route(const net::http::Header
     Route* found = http_access_.json_gateway ? find_in(json_routes_, path) : nullptr;
     return std::make_unique<JsonHandler>(found, connection, std::move(notify));
   }
-  if (ports_.pages != nullptr && is_guarded_page(path)) {
+  if (ports_.pages != nullptr && is_guarded_page(path) && !is_options) {
     const GuardedPage::Parts parts{ports_.pipeline, *ports_.pages, public_pages_};
     return std::make_unique<GuardedPage>(parts, connection, std::move(notify));
   }
