@@ -133,8 +133,11 @@ class StateView {
 
 struct StateSizes {
   std::uint64_t on_disk_bytes = 0;
-  std::uint64_t in_use_bytes = 0;  // erased rows count until their space comes back, by itself
-  std::uint64_t memory_bytes = 0;  // memtables, caches and filters
+  std::uint64_t in_use_bytes = 0;   // erased rows count until their space comes back, by itself
+  std::uint64_t memory_bytes = 0;   // memtables, caches and filters
+  std::uint64_t garbage_bytes = 0;  // of in_use_bytes: known to be dead
+
+  [[nodiscard]] std::uint64_t live_bytes() const noexcept { return in_use_bytes - garbage_bytes; }
 };
 
 class StateStore : public StateView {
@@ -153,6 +156,9 @@ class StateStore : public StateView {
   // that ends. A store that frees space as it erases has nothing to do.
   virtual void reclaim() {}
   [[nodiscard]] virtual bool reclaiming() const { return false; }
+  // How the last reclaim() has ended. Possible errors: no_space (too little to rewrite a file),
+  // failed_precondition (an old snapshot reads the rows), io_error, corrupt.
+  [[nodiscard]] virtual Result<void> reclaimed() const { return {}; }
 
   // Sets damage() for what only a reader can see, such as rows that contradict each other. Any
   // thread.

@@ -117,9 +117,11 @@ Database::~Database() {
   if (retired_ && !path_.empty()) remove_database(*env_, path_);
 }
 
-void Database::start_writing(std::shared_ptr<StalledWrites> stalls, std::uint64_t quota_bytes) {
+void Database::start_writing(std::shared_ptr<StalledWrites> stalls,
+                             const RocksdbSettings& settings) {
   stalls_ = std::move(stalls);
-  reclaimer_ = std::make_unique<Reclaimer>(*db_, quota_bytes);
+  reclaimer_ = std::make_unique<Reclaimer>(
+      *db_, Reclaimer::Limits{settings.quota_bytes, settings.reserve_bytes});
 }
 
 ::rocksdb::Status Database::write(::rocksdb::WriteBatch& writes) {

@@ -37,7 +37,7 @@ class Database {
   // Null if it is not open.
   [[nodiscard]] ::rocksdb::DB* db() const noexcept { return db_.get(); }
   // `stalls`: a listener that it was opened with.
-  void start_writing(std::shared_ptr<StalledWrites> stalls, std::uint64_t quota_bytes);
+  void start_writing(std::shared_ptr<StalledWrites> stalls, const RocksdbSettings& settings);
   // Precondition: start_writing() was called.
   [[nodiscard]] ::rocksdb::Status write(::rocksdb::WriteBatch& writes);
   // Null if it is only read.

@@ -21,8 +21,8 @@ using ::rocksdb::IOStatus;
 
 // ---- version edits (RocksDB's db/version_edit.cc)
 
-constexpr std::size_t key_trailer_bytes = 8;  // the type, then the sequence number
-constexpr std::uint8_t range_deletion = 0x0f;
+constexpr std::size_t key_trailer_bytes = 8;          // the type, then the sequence number
+constexpr std::uint8_t highest_portable_type = 0x16;  // kTypeWideColumnEntity
 
 // Skips a field other than a new table. False if a state store never writes it before one.
 bool skip_field(std::uint64_t tag, Reader& in) {
@@ -65,8 +65,8 @@ bool replace_key_types(std::string& edit) {
     if (!in.ok() || key.size() < key_trailer_bytes) break;
     const auto key_at = static_cast<std::size_t>(key.data() - edit.data());
     char& type = edit[key_at + key.size() - key_trailer_bytes];
-    if (static_cast<std::uint8_t>(type) <= range_deletion) continue;
-    type = range_deletion;
+    if (static_cast<std::uint8_t>(type) <= highest_portable_type) continue;
+    type = highest_portable_type;
     changed = true;
   }
   return changed;

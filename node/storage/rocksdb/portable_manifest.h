@@ -3,8 +3,9 @@
 // When a compaction of RocksDB 8 or 9 starts an output table inside a range deletion, it may record
 // the table's smallest key with the internal type kTypeMaxValid. Older releases reject such a
 // MANIFEST as corrupt (facebook/rocksdb #14101), and no option avoids it. This file system writes
-// the type of a range deletion instead. The key then sorts as before among the puts, deletions and
-// range deletions that a state store holds. All other bytes and files pass unchanged.
+// the highest type that 7.8 accepts instead. The key then sorts as before among the puts, blob
+// references, deletions and range deletions that a state store holds. All other bytes and files
+// pass unchanged.
 //
 // Owner: the settings of a store. Any thread.
 #pragma once

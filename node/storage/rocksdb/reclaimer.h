@@ -1,9 +1,10 @@
 // Gives the space of erased rows back. RocksDB drops them whenever it happens to rewrite the tables
 // that hold them, which may be never; this asks it to rewrite all tables once that is worth its
 // price:
-// - on request and above the quota, as soon as anything was erased;
-// - otherwise when about half of the rows were, or anything and the quota is near, and not more
-//   often than the disk can bear.
+// - on request, above the quota and on a full disk, as soon as anything was erased;
+// - when about half of the rows were, or anything and the quota is near, but not more often than
+//   the disk can bear;
+// - otherwise at a quarter of that rate, because a few erased rows may be most of the bytes.
 // That shows which large values are dead. Their blob files are then rewritten in steps
 // (blob_garbage.h).
 //
@@ -19,6 +20,9 @@
 
 #include <rocksdb/db.h>
 
+#include "node/base/error.h"
+#include "node/storage/rocksdb/compactor.h"
+
 namespace aspen::storage::rocksdb {
 
 // An integer that RocksDB tells about itself; 0 if it does not.
@@ -30,51 +34,53 @@ namespace aspen::storage::rocksdb {
 
 class Reclaimer {
  public:
-  // quota_bytes: what bytes_in_use() should not exceed; 0: no quota.
-  Reclaimer(::rocksdb::DB& database, std::uint64_t quota_bytes);
+  // See RocksdbOptions. The quota is for bytes_in_use().
+  struct Limits {
+    std::uint64_t quota_bytes = 0;
+    std::uint64_t reserve_bytes = 0;
+  };
+  Reclaimer(::rocksdb::DB& database, const Limits& limits);
   // Breaks off what is under way.
   ~Reclaimer();
   Reclaimer(const Reclaimer&) = delete;
   Reclaimer& operator=(const Reclaimer&) = delete;
 
-  // Reclaims all that was erased before the call, if the disk has room for the new tables. Any
-  // thread may call both; neither blocks.
+  // Reclaims all that was erased before the call. Any thread may call these three; none blocks.
   void request();
   // True until every request is done.
   [[nodiscard]] bool busy() const;
+  // As StateStore::reclaimed().
+  [[nodiscard]] Result<void> outcome() const;
 
  private:
   using Clock = std::chrono::steady_clock;
-  // Which tables there are, and whether the quota was exceeded.
-  struct Situation {
-    std::uint64_t version = 0;
-    bool urgent = false;
-    friend bool operator==(const Situation&, const Situation&) noexcept = default;
-  };
+  enum class Erased : std::uint8_t { nothing, little, much };
 
   void run();
   void look();
-  void serve_request();
-  [[nodiscard]] std::uint64_t free_bytes() const;
-  [[nodiscard]] bool has_room() const;
-  [[nodiscard]] bool worth_it(bool room_is_scarce) const;
-  void rewrite(const ::rocksdb::CompactRangeOptions& options = {});
+  [[nodiscard]] ::rocksdb::Status reclaim_all(bool flush);
+  [[nodiscard]] Erased erased();
+  [[nodiscard]] ::rocksdb::Status merge();
   // `any_garbage`: as in BlobRewriteRules.
-  void collect_blobs(bool any_garbage);
+  [[nodiscard]] ::rocksdb::Status collect_blobs(bool any_garbage);
 
   ::rocksdb::DB& database_;
   const std::uint64_t quota_bytes_;
-  bool urgent_ = false;  // the quota was exceeded, and nothing was rewritten since
-  Situation judged_;
-  std::uint64_t blobs_judged_ = 0;  // the version
-  Clock::time_point urgent_from_;   // not again before, if the quota is exceeded
-  Clock::time_point from_;          // and if it is not
-  mutable std::mutex mutex_;        // of `ends_` and the requests
+  Compactor compactor_;
+  bool urgent_ = false;  // space ran out, and nothing was merged since
+  Erased erased_ = Erased::nothing;
+  std::uint64_t tables_judged_ = 0;  // the version that `erased_` is of
+  std::uint64_t blobs_judged_ = 0;   // likewise
+  Clock::time_point urgent_from_;    // no merge before, if it is urgent
+  Clock::time_point much_from_;      // if much was erased
+  Clock::time_point little_from_;    // if little was
+  mutable std::mutex mutex_;         // of `ends_` and the requests
   std::condition_variable wake_;
   bool ends_ = false;
   std::uint64_t requests_ = 0;
   std::uint64_t requests_done_ = 0;
-  std::thread thread_;  // last: it uses the others
+  ::rocksdb::Status outcome_;  // of the last request
+  std::thread thread_;         // last: it uses the others
 };
 
 }  // namespace aspen::storage::rocksdb

@@ -1,5 +1,6 @@
 #include "node/storage/rocksdb/rocksdb_state_store.h"
 
+#include <algorithm>
 #include <cstdarg>
 #include <utility>
 #include <vector>
@@ -105,7 +106,7 @@ Result<std::shared_ptr<Database>> RocksdbStateStore::open_database(const std::st
   ASPEN_ASSERT(opened != nullptr);
   auto database =
       std::make_shared<Database>(std::unique_ptr<::rocksdb::DB>(opened), path, *settings_);
-  database->start_writing(stalls, settings_->quota_bytes);
+  database->start_writing(stalls, *settings_);
   if (is_unverified_copy(*options.env, path)) database->set_unverified_copy(++copies_);
   return database;
 }
@@ -198,7 +199,13 @@ StateSizes RocksdbStateStore::sizes() const {
   StateSizes sizes;
   sizes.on_disk_bytes = property(db, ::rocksdb::DB::Properties::kTotalSstFilesSize) +
                         property(db, ::rocksdb::DB::Properties::kTotalBlobFileSize);
+  // Read twice, because a compaction may end in between.
+  const auto garbage = [&db] {
+    return property(db, ::rocksdb::DB::Properties::kLiveBlobFileGarbageSize);
+  };
+  const std::uint64_t garbage_before = garbage();
   sizes.in_use_bytes = bytes_in_use(db);
+  sizes.garbage_bytes = std::min({garbage_before, garbage(), sizes.in_use_bytes});
   // The cache's usage counts the write buffers.
   sizes.memory_bytes = settings_->cache->GetUsage() +
                        property(db, ::rocksdb::DB::Properties::kEstimateTableReadersMem);
@@ -213,6 +220,12 @@ void RocksdbStateStore::reclaim() {
 bool RocksdbStateStore::reclaiming() const {
   const std::shared_ptr<Database> database = live();
   return database->reclaimer() != nullptr && database->reclaimer()->busy();
+}
+
+Result<void> RocksdbStateStore::reclaimed() const {
+  const std::shared_ptr<Database> database = live();
+  if (database->reclaimer() == nullptr) return tl::unexpected(error_damaged);
+  return database->reclaimer()->outcome();
 }
 
 // ---- snapshots

@@ -46,6 +46,8 @@ struct RocksdbOptions {
   std::uint64_t background_bytes_per_second = 128ULL * 1024 * 1024;
   // Above it erased rows give their space back at once, not in due time; 0: no quota.
   std::uint64_t quota_bytes = 0;
+  // Likewise below this much free space, where the node counts its disk as full; 0: never.
+  std::uint64_t reserve_bytes = 0;
   std::size_t open_files_max = limits::state_store_open_files_max;  // tables and blob files
   std::size_t cpus = 1;           // of the node, for the number of background threads
   ::rocksdb::Env* env = nullptr;  // null: the real one; outlives the store
@@ -79,6 +81,7 @@ class RocksdbStateStore final : public StateStore {
   [[nodiscard]] StateSizes sizes() const override;
   void reclaim() override;
   [[nodiscard]] bool reclaiming() const override;
+  [[nodiscard]] Result<void> reclaimed() const override;
   [[nodiscard]] Result<void> checkpoint(const std::string& directory) override;
   [[nodiscard]] Result<std::unique_ptr<StateView>> view_checkpoint(
       const std::string& directory) const override;

@@ -12,6 +12,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/storage/rocksdb/compactor.h"
 #include "node/storage/rocksdb/failed_loads.h"
 #include "node/storage/rocksdb/portable_manifest.h"
 #include "node/storage/rocksdb/quota_file_system.h"
@@ -105,6 +106,12 @@ void set_compaction(::rocksdb::Options& o, const RocksdbOptions& wanted) {
   o.max_subcompactions = 1;
   o.level_compaction_dynamic_level_bytes = true;
   o.target_file_size_base = 32 * mib;
+  if (wanted.reserve_bytes > 0) {
+    // A full disk must have room to rewrite one file.
+    o.target_file_size_base = std::min(o.target_file_size_base, wanted.reserve_bytes / 6);
+    o.blob_file_size = std::min(o.blob_file_size, wanted.reserve_bytes / 3);
+  }
+  o.sst_partitioner_factory = Compactor::partitioner();
   o.max_bytes_for_level_base = 128 * mib;
   // What is young is rewritten soon: packing it is wasted work.
   o.compression_per_level = {::rocksdb::kNoCompression, ::rocksdb::kNoCompression,
@@ -123,6 +130,7 @@ void set_compaction(::rocksdb::Options& o, const RocksdbOptions& wanted) {
 RocksdbSettings make_settings(const RocksdbOptions& options) {
   RocksdbSettings out;
   out.quota_bytes = options.quota_bytes;
+  out.reserve_bytes = options.reserve_bytes;
   ::rocksdb::Options& o = out.options;
   const ::rocksdb::Env& base = options.env != nullptr ? *options.env : *::rocksdb::Env::Default();
   out.env = ::rocksdb::NewCompositeEnv(with_portable_manifests(with_quotas(base.GetFileSystem())));
