@@ -39,6 +39,7 @@ class Watch::Call {
     finish_operation(Operation::open);
     etcdserverpb::WatchRequest request;
     *request.mutable_create_request() = range;
+    request.mutable_create_request()->set_fragment(true);  // a revision may have any size
     write(request);
   }
   ~Call() {
@@ -68,6 +69,16 @@ class Watch::Call {
       if (tag != tag_of(Operation::read)) continue;
       reading_ = false;
       if (!ok) return Got::end;
+      if (response_.fragment()) {
+        for (auto& event : *response_.mutable_events()) fragments_.Add(std::move(event));
+        stream_->Read(&response_, tag_of(Operation::read));
+        reading_ = true;
+        continue;
+      }
+      if (!fragments_.empty() && !response_.canceled()) {
+        for (auto& event : *response_.mutable_events()) fragments_.Add(std::move(event));
+        *response_.mutable_events() = std::exchange(fragments_, {});
+      }
       response.Swap(&response_);
       return Got::answer;
     }
@@ -119,6 +130,7 @@ class Watch::Call {
       ::grpc::ClientAsyncReaderWriter<etcdserverpb::WatchRequest, etcdserverpb::WatchResponse>>
       stream_;
   etcdserverpb::WatchResponse response_;
+  google::protobuf::RepeatedPtrField<mvccpb::Event> fragments_;  // of an incomplete response
   bool reading_ = false;
   bool writing_ = false;
   bool finished_ = false;
