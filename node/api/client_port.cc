@@ -13,10 +13,11 @@ constexpr Duration drain_delay = std::chrono::seconds(10);
 }  // namespace
 
 ClientPort::ClientPort(const Options& options, const Parts& parts)
-    : services_({options.version, options.answers_bytes_max, options.reflection},
-                {parts.pipeline, parts.clock, parts.telemetry, parts.actors, parts.certificates,
-                 parts.peer_certificates, [this] { server_->drain_connections(drain_delay); },
-                 parts.disk, parts.pages}) {}
+    : services_(
+          {options.version, options.answers_bytes_max, options.reflection, options.client_memory},
+          {parts.pipeline, parts.clock, parts.telemetry, parts.actors, parts.certificates,
+           parts.peer_certificates, [this] { server_->drain_connections(drain_delay); }, parts.disk,
+           parts.pages}) {}
 
 Result<std::unique_ptr<ClientPort>> ClientPort::start(const Options& options, const Parts& parts) {
   auto port = std::make_unique<ClientPort>(options, parts);

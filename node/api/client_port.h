@@ -31,6 +31,7 @@ class ClientPort {
     bool certificate_optional = false;
     rpc::HttpAccess http_access{};
     net::http::Keepalive keepalive{};
+    MemoryBudget* client_memory = nullptr;  // of which `answers_bytes_max` is a part
   };
   // All outlive the port. What is null or empty is described in services::Ports and
   // net::http::Server::Ports.

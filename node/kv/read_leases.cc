@@ -3,7 +3,6 @@
 
 #include "node/auth/errors.h"
 #include "node/base/assert.h"
-#include "node/base/limits.h"
 #include "node/kv/auth_state.h"
 #include "node/kv/errors.h"
 #include "node/kv/layout.h"
@@ -14,10 +13,10 @@
 namespace aspen::kv {
 namespace {
 
-Result<std::vector<std::string>> attached_keys(const StateView& view, LeaseId id) {
+Result<std::vector<std::string>> attached_keys(const StateView& view, LeaseId id,
+                                               ByteBudget budget) {
   const layout::RowRange range = layout::attached_rows(id);
   const auto rows = view.iterator(range.lower, range.upper);
-  ByteBudget budget(limits::response_bytes_max);
   std::vector<std::string> keys;
   for (rows->seek(range.lower); rows->valid(); rows->next()) {
     keys.emplace_back(layout::key_of_attached_row(rows->key()));
@@ -47,7 +46,7 @@ Result<LeaseView> Snapshot::lease(LeaseId id, std::uint64_t now_ms, bool with_ke
   ASPEN_ASSERT(lease.granted_s > 0);
   ASPEN_ASSERT(lease.left_s <= lease.granted_s);
   if (!with_keys) return lease;
-  auto keys = attached_keys(*view_, id);
+  auto keys = attached_keys(*view_, id, ByteBudget(response_bytes_max_));
   if (!keys) return tl::unexpected(keys.error());
   lease.keys = std::move(*keys);
   return lease;

@@ -33,7 +33,9 @@ Result<Snapshot> Snapshot::open(std::unique_ptr<StateView> view, KeyCounts* coun
 
 Result<RangeResponse> Snapshot::range(const RangeRequest& request) const {
   ASPEN_ASSERT(!request.key.empty());
-  ByteBudget budget(limits::response_bytes_max);
+  const bool sorted =
+      request.sort_order == SortOrder::descend || request.sort_target != SortTarget::key;
+  ByteBudget budget(sorted ? response_bytes_max_ : limits::response_bytes_max);
   return reading_of(*view_, state_, counts_).range(request, budget, part_bytes);
 }
 
@@ -53,7 +55,7 @@ Result<TxnResponse> Snapshot::txn(const TxnRequest& request) const {
     const auto sound = reading.check_in_txn(std::get<RangeRequest>(operation.request));
     if (!sound) return tl::unexpected(sound.error());
   }
-  ByteBudget budget(limits::response_bytes_max);
+  ByteBudget budget(response_bytes_max_);
   for (const RequestOp& operation : operations) {
     auto one = reading.range(std::get<RangeRequest>(operation.request), budget);
     if (!one) return tl::unexpected(one.error());

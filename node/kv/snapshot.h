@@ -3,13 +3,16 @@
 // the state store: drop it soon.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "node/base/error.h"
 #include "node/base/ids.h"
+#include "node/base/limits.h"
 #include "node/kv/request.h"
 #include "node/port/state_store.h"
 
@@ -46,6 +49,18 @@ enum class HashScope : std::uint8_t {
   history,  // all versions up to the revision that a compaction at the floor keeps
 };
 
+// The position of a hash that is computed in steps, all on the same state.
+struct HashProgress {
+  std::string next_row{};  // empty before the first step and after the last
+  std::uint64_t sum = 0;
+  // Of the last row that was added.
+  std::string prefix{};
+  Revision revision = 0;
+  bool kept_at_floor = false;
+
+  [[nodiscard]] bool under_way() const noexcept { return !next_row.empty(); }
+};
+
 class KeyCounts;
 
 class Snapshot {
@@ -59,6 +74,9 @@ class Snapshot {
   [[nodiscard]] LogId applied() const noexcept { return state_.applied; }
   [[nodiscard]] Revision revision() const noexcept { return state_.revision; }
   [[nodiscard]] Revision compact_revision() const noexcept { return state_.compact_revision; }
+
+  // Lowers the limit of responses that cannot be read in parts.
+  void limit_responses(std::size_t bytes_max) noexcept { response_bytes_max_ = bytes_max; }
 
   // A large range that is not sorted comes in parts (Reading::range). Precondition: it is valid.
   // Possible errors: compacted, future_revision, overloaded (too large), io_error, corrupt.
@@ -76,12 +94,13 @@ class Snapshot {
                                                 std::span<const LeaseId> ids) const;
 
   // A checksum as of `revision` (<= 0: the newest), whatever physical deletion has done. Walks the
-  // whole store. Possible errors: compacted, future_revision, io_error, corrupt.
-  [[nodiscard]] Result<HashKvResponse> hash_kv(Revision revision,
-                                               HashScope scope = HashScope::keys) const;
+  // whole store, or with `progress` one step of it: then only the last step's response is valid.
+  // Possible errors: compacted, future_revision, io_error, corrupt.
+  [[nodiscard]] Result<HashKvResponse> hash_kv(Revision revision, HashScope scope = HashScope::keys,
+                                               HashProgress* progress = nullptr) const;
   // A checksum of the whole state: its history, revision and floor. Equal between members at equal
   // applied index. Possible errors: io_error, corrupt.
-  [[nodiscard]] Result<HashResponse> hash() const;
+  [[nodiscard]] Result<HashResponse> hash(HashProgress* progress = nullptr) const;
   // A checksum of a part of the keys, for members that compare it: equal between them whatever each
   // has applied, compacted and deleted since. Possible errors: compacted, future_revision,
   // io_error, corrupt.
@@ -94,6 +113,7 @@ class Snapshot {
   std::unique_ptr<StateView> view_;
   State state_;
   KeyCounts* counts_;
+  std::size_t response_bytes_max_ = limits::response_bytes_max;
 };
 
 }  // namespace aspen::kv

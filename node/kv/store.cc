@@ -256,7 +256,9 @@ Result<Store::Step> Store::apply_command(BatchBuilder& builder, const Entry& ent
     applied.leases_ended += std::get<LeaseClockResponse>(*response).ended;
   }
   ASPEN_ASSERT(applied.results.size() <= applied.entries);
-  applied.results.push_back({entry.id, command->header.origin, std::move(response)});
+  const auto* revoke = std::get_if<LeaseRevokeRequest>(&command->request);
+  applied.results.push_back(
+      {entry.id, command->header.origin, std::move(response), revoke != nullptr ? revoke->id : 0});
   return Step::done;
 }
 

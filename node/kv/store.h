@@ -40,6 +40,7 @@ struct CommandResult {
   LogId id;
   Origin origin;
   Result<Response> response;
+  LeaseId revoked = 0;  // by this command; see Store::revoking()
 };
 
 struct Applied {
@@ -90,6 +91,9 @@ class Store {
   [[nodiscard]] const AuthState& auth() const noexcept { return auth_; }
 
   [[nodiscard]] std::size_t leases() const noexcept { return ends_.size(); }
+  // The lease had too many keys for one command. The leader's next LeaseClockRequests delete the
+  // rest.
+  [[nodiscard]] bool revoking(LeaseId id) const { return ends_.all().contains({0, id}); }
   // When the first lease ends, by the lease clock; nothing if there is none.
   [[nodiscard]] std::optional<std::uint64_t> lease_end_ms() const noexcept {
     return ends_.first_ms();

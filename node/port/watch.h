@@ -46,6 +46,9 @@ struct WatchSpec {
 // All events up to `revision` have been told by then, but for a watch that lags, where `revision`
 // is that of its last event.
 struct WatchMessage {
+  // A sink copies smaller pieces of `events` into one buffer, and shares larger ones.
+  static constexpr std::size_t copied_bytes_max = 1024;
+
   WatchId id = watch_id_none;
   std::int64_t revision = 0;
   bool created = false;
@@ -73,6 +76,8 @@ class WatchSink {
   virtual void deliver(std::vector<WatchMessage>&& messages) noexcept = 0;
   // The last call: this node cannot go on with the stream.
   virtual void end(const Error& error) noexcept = 0;
+  // Like end(), and frees the unread messages without waiting for the client.
+  virtual void abort(const Error& error) noexcept { end(error); }
 };
 
 // The client's end of a stream; destroying it closes the stream. Any thread may call; nothing

@@ -27,6 +27,7 @@
 #include "node/kv/history.h"
 #include "node/kv/request.h"
 #include "node/kv/snapshot.h"
+#include "node/port/client_wait.h"
 #include "node/port/log_store.h"
 #include "node/port/state_store.h"
 #include "node/port/watch.h"
@@ -127,6 +128,7 @@ struct Read {
   ReadOperation operation;
   Instant deadline;
   auth::CallerPtr caller{};
+  ClientWait client{};
 };
 // A read of what this node has applied.
 struct LocalRead {
@@ -135,17 +137,18 @@ struct LocalRead {
   ReadOperation operation;
   Instant deadline;
   auth::CallerPtr caller{};
+  ClientWait client{};
 };
 
 // What the replica says of itself; zero before Init.
 struct ReplicaView {
   bool running = false;
+  bool disk_full = false;  // or the quota is exceeded
   raft::Metrics raft;
   Config config;  // in force
   Index applied;
   kv::Revision revision = 0;
   StateSizes sizes;
-  bool disk_full = false;  // or the quota is exceeded
   std::uint64_t quota_bytes = 0;
   std::shared_ptr<const PeerFormats> formats = {};  // null unless running
   std::shared_ptr<const Standing> standing = {};    // null only before it was asked
@@ -180,7 +183,7 @@ struct HandOver {
 };
 // Answered when this member has given back the space of all compacted history, and its quota and
 // disk checks have seen the result. The RaftActor hands it to the Applier. Possible errors:
-// overloaded, shutting_down.
+// overloaded, shutting_down, and those of StateStore::reclaimed().
 struct Defragmented {
   ReplyHeader header;
 };
@@ -422,6 +425,7 @@ struct PendingRead {
   ReadResponder responder;
   Instant deadline;
   auth::CallerPtr caller{};
+  ClientWait client{};
 };
 // Reads to be served when `index` is applied; 0: at once.
 struct ExecuteReads {
@@ -455,11 +459,12 @@ struct CleanStep {
 using ScanToken = std::shared_ptr<const void>;
 
 struct ScanRead {
-  std::unique_ptr<StateView> state;
+  std::shared_ptr<const StateView> state;
   PendingRead read;
   ReplyHeader header;
   ScanToken token{};
   auth::PolicyPtr policy{};  // of that state; null: auth is disabled
+  kv::HashProgress hashed{};
 };
 
 // ---- watches: watches/watch_actor.h
@@ -484,7 +489,8 @@ struct StateChanged {
   kv::Revision revision = 0;
   kv::Revision compact_revision = 0;
   Instant applied_at{};
-  auth::PolicyPtr policy{};  // after these changes; null: as before
+  auth::PolicyPtr policy{};              // after these changes; null: as before
+  std::shared_ptr<const void> charge{};  // counts `history` until the message is handled
 };
 // Of a client, by way of its WatchStream.
 struct CancelWatch {

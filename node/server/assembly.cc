@@ -106,6 +106,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_state() {
                                                  limits::state_store_memory_bytes_min);
   options.open_files_max = open_files.tables;
   options.cpus = cpus;
+  options.reserve_bytes = replica_options().reserve_bytes;
   options.quota_bytes = config.quota_bytes;
   options.if_damaged = storage::rocksdb::RocksdbOptions::IfDamaged::await_install;
   if (auto full = directory.make_room_for_state()) return full;
@@ -113,6 +114,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_state() {
       storage::rocksdb::RocksdbStateStore::open(options);
   if (!opened) return failure("state store in " + options.directory, opened.error());
   state = std::move(*opened);
+  trimmer.emplace(limit);
   log.info("node", "state store open",
            {{"memory_limit_bytes", limit}, {"cpus", std::uint64_t{cpus}}});
   return nullptr;
@@ -191,6 +193,8 @@ replica::ReplicaOptions Assembly::Parts::replica_options() const {
   options.more_read_workers = std::size(worker_names);
   options.history = {config.history_age, config.history_revisions};
   options.watch.progress_interval = config.watch_progress_interval;
+  options.watch.memory_bytes = watch_memory(memory_limit());
+  options.client_memory = outgoing.get();
   return options;
 }
 
@@ -330,7 +334,8 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
       ReplicaBackend::Parts{clock, health, raft, node, entropy, &security->passwords()},
       ReplicaBackend::Options{
           config.election_timeout, large_answers_memory(memory_limit()), security->token_ttl(),
-          etcd_reader, config.initial_cluster.existing || !config.initial_cluster.members.empty()});
+          etcd_reader, config.initial_cluster.existing || !config.initial_cluster.members.empty(),
+          outgoing.get()});
   requests = std::make_unique<pipeline::Pipeline>(
       *backend, security->for_pipeline(),
       RequestLimits{config.request_bytes_max, config.txn_operations_max});
@@ -345,6 +350,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
   options.http_access = {config.json_gateway, config.http_hosts};
   options.memory_bytes = client_memory(memory_limit());
   options.answers_bytes_max = answers_memory(memory_limit());
+  options.client_memory = outgoing.get();
   options.control_socket = control_socket();
   options.keepalive = {config.keepalive_min_time, config.keepalive_interval,
                        config.keepalive_timeout};

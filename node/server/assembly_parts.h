@@ -35,8 +35,10 @@
 #include "node/server/cluster_peers.h"
 #include "node/server/disk_gauge.h"
 #include "node/server/health_board.h"
+#include "node/server/memory_trimmer.h"
 #include "node/server/multi_listen_transport.h"
 #include "node/server/security_parts.h"
+#include "node/server/sizing.h"
 #include "node/storage/data_directory/data_directory.h"
 #include "node/storage/rocksdb/rocksdb_state_store.h"
 
@@ -82,6 +84,8 @@ struct Assembly::Parts {
   const config::Listeners listeners;
   LogSink& log;
   const std::size_t cpus = platform::posix::cpu_limit("/");
+  const std::unique_ptr<MemoryBudget> outgoing =
+      std::make_unique<MemoryBudget>(outgoing_memory(memory_limit()));
   platform::posix::PosixClock clock;
   platform::posix::PosixEntropy entropy;
   platform::posix::PosixFileSystem files;
@@ -101,6 +105,7 @@ struct Assembly::Parts {
   std::unique_ptr<net::tls::FileCertificates> dial_certificates;    // null: the peer's
   std::unique_ptr<net::tls::HmacAuthenticator> authenticator;
   std::unique_ptr<storage::rocksdb::RocksdbStateStore> state;
+  std::optional<MemoryTrimmer> trimmer;
   std::unique_ptr<net::tcp::TcpTransport> transport;
   std::unique_ptr<net::tls::TlsTransport> tls_transport;   // over the other; null: plaintext
   std::unique_ptr<net::tls::TlsTransport> dial_transport;  // with dial_certificates

@@ -36,6 +36,16 @@ constexpr std::size_t answers_memory(std::uint64_t limit) {
                   large_answers_memory(limit) + others);
 }
 
+// What watch events may take that their clients have not read.
+constexpr std::size_t watch_memory(std::uint64_t limit) {
+  return limit / 4;
+}
+
+// What the last three may take together.
+constexpr std::size_t outgoing_memory(std::uint64_t limit) {
+  return limit / 16 * 5;
+}
+
 // The memory limit allows one client connection for each of these. One that is idle takes less than
 // 16 KiB.
 inline constexpr std::uint64_t client_connection_bytes = 128 * 1024;

@@ -36,17 +36,33 @@ void append_enumerator(const FieldDescriptor& field, int number, std::string& ou
 JsonWriter::JsonWriter(const google::protobuf::Descriptor& type, std::string_view message)
     : input_(message), levels_{Level{&type}} {}
 
+JsonWriter::JsonWriter(const google::protobuf::Descriptor& type, std::span<const Bytes> parts)
+    : input_(std::string_view()), parts_(parts), levels_{Level{&type}} {}
+
 bool JsonWriter::write(std::string& output, std::size_t bytes_max) {
   if (!std::exchange(begun_, true)) output.push_back('{');
   while (!levels_.empty() && output.size() < bytes_max) {
-    if (input_.left() > levels_.back().left_at_end) {
+    if (!bytes_.empty()) {
+      write_bytes(output);
+    } else if (input_.left() > levels_.back().left_at_end) {
       write_field(output);
+    } else if (levels_.size() == 1 && !parts_.empty()) {
+      input_ = Reader(parts_.front().view());
+      parts_ = parts_.subspan(1);
     } else {
       close_message(output);
     }
   }
   ASPEN_ASSERT(input_.ok());
   return !levels_.empty();
+}
+
+void JsonWriter::write_bytes(std::string& output) {
+  constexpr std::size_t step_bytes = std::size_t{3} * 4096;  // base64 pads no multiple of three
+  const std::string_view step = bytes_.substr(0, step_bytes);
+  append_base64(step, output);
+  bytes_.remove_prefix(step.size());
+  if (bytes_.empty()) output.push_back('"');
 }
 
 void JsonWriter::close_message(std::string& output) {
@@ -99,9 +115,8 @@ void JsonWriter::write_value(const Field& field, std::string& output) {
     case Field::CPPTYPE_STRING:
       if (field.type() == Field::TYPE_STRING) return append_text(input_.bytes(), output);
       output.push_back('"');
-      append_base64(input_.bytes(), output);
-      output.push_back('"');
-      return;
+      bytes_ = input_.bytes();
+      return write_bytes(output);
     case Field::CPPTYPE_BOOL:
       output.append(input_.varint() != 0 ? "true" : "false");
       return;

@@ -7,6 +7,7 @@
 #include <google/protobuf/descriptor.h>
 
 #include <cstddef>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +21,8 @@ class JsonWriter {
   // `message` outlives this. Preconditions: it is well-formed, and the entries of a list follow
   // each other, as protobuf writes them; no field is a floating-point number.
   JsonWriter(const google::protobuf::Descriptor& type, std::string_view message);
+  // Likewise, for a message in parts that each consist of whole fields.
+  JsonWriter(const google::protobuf::Descriptor& type, std::span<const Bytes> parts);
 
   // Appends until `output` has `bytes_max`, or one field more. False: that was all.
   [[nodiscard]] bool write(std::string& output, std::size_t bytes_max);
@@ -37,9 +40,12 @@ class JsonWriter {
   void write_field(std::string& output);
   void write_packed(const Field& field, std::string& output);
   void write_value(const Field& field, std::string& output);
+  void write_bytes(std::string& output);
   void close_message(std::string& output);
 
   Reader input_;
+  std::span<const Bytes> parts_;  // behind `input_`
+  std::string_view bytes_;        // the rest of a long field
   std::vector<Level> levels_;
   bool begun_ = false;
 };

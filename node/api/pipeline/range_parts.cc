@@ -59,18 +59,6 @@ std::optional<kv::RangeRequest> rest_of(kv::RangeRequest asked,
   return asked;
 }
 
-bool AnswerRoom::take(std::size_t bytes) noexcept {
-  const std::size_t before = used_.fetch_add(bytes, std::memory_order_relaxed);
-  if (before + bytes <= bytes_max_) return true;
-  give_back(bytes);
-  return false;
-}
-
-void AnswerRoom::give_back(std::size_t bytes) noexcept {
-  const std::size_t before = used_.fetch_sub(bytes, std::memory_order_relaxed);
-  ASPEN_ASSERT(before >= bytes);
-}
-
 void WholeRange::follow(const kv::RangeRequest& asked, Reply<kv::RangeResponse>&& part) {
   std::optional<kv::RangeRequest> rest = rest_of(asked, part);
   if (!add(part, !whole_ && !rest)) return fail_step(kv::errors::response_too_large);
@@ -97,6 +85,7 @@ void WholeRange::end_step() {
   if (steps_.fetch_sub(1, std::memory_order_acq_rel) > 1) return;
   if (error_) return done_(tl::unexpected<Error>(*error_));
   std::ranges::move(encoded_, std::back_inserter(whole_->body.kvs));
+  room_.give_back(std::exchange(held_bytes_, 0));  // the call counts it from here on
   done_(std::move(*whole_));
 }
 

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "node/api/pipeline/requests.h"
+#include "node/port/memory_budget.h"
 
 namespace aspen::pipeline {
 
@@ -23,19 +24,6 @@ namespace aspen::pipeline {
 [[nodiscard]] std::optional<kv::RangeRequest> rest_of(kv::RangeRequest asked,
                                                       const Reply<kv::RangeResponse>& part);
 
-// Memory that answers share while they are put together. Thread: any.
-class AnswerRoom {
- public:
-  explicit AnswerRoom(std::size_t bytes_max) noexcept : bytes_max_(bytes_max) {}
-  // False, and nothing is taken: there is not so much left.
-  [[nodiscard]] bool take(std::size_t bytes) noexcept;
-  void give_back(std::size_t bytes) noexcept;
-
- private:
-  const std::size_t bytes_max_;
-  std::atomic<std::size_t> used_{0};
-};
-
 // Puts the parts of one range together. Owner: itself, until `done` is called. Thread: that of each
 // answer; only the encoding of parts overlaps. Bound: the room, and what etcd's clients take as one
 // message.
@@ -45,7 +33,7 @@ class WholeRange final : public std::enable_shared_from_this<WholeRange> {
   using Read = std::function<void(kv::RangeRequest, Done<kv::RangeResponse>)>;
   // Typed pairs are in `rest` of the response.
   enum class Pairs : std::uint8_t { typed, encoded };
-  WholeRange(AnswerRoom& room, Pairs pairs, Read read, Done<EncodedRangeResponse> done)
+  WholeRange(MemoryBudget& room, Pairs pairs, Read read, Done<EncodedRangeResponse> done)
       : room_(room), pairs_(pairs), read_(std::move(read)), done_(std::move(done)) {}
   ~WholeRange() { room_.give_back(held_bytes_); }
   WholeRange(const WholeRange&) = delete;
@@ -62,7 +50,7 @@ class WholeRange final : public std::enable_shared_from_this<WholeRange> {
   // The last one calls `done`.
   void end_step();
 
-  AnswerRoom& room_;
+  MemoryBudget& room_;
   const Pairs pairs_;
   const Read read_;
   const Done<EncodedRangeResponse> done_;

@@ -75,8 +75,8 @@ NodeView view_of(replica::NodeState&& state) {
   view.config = std::move(state.replica.config);
   view.raft = std::move(state.replica.raft);
   view.applied = state.replica.applied;
-  view.db_bytes = state.replica.sizes.on_disk_bytes;
-  view.db_in_use_bytes = state.replica.sizes.in_use_bytes;
+  view.db_bytes = std::max(state.replica.sizes.on_disk_bytes, state.replica.sizes.in_use_bytes);
+  view.db_in_use_bytes = state.replica.sizes.live_bytes();
   view.disk_full = state.replica.disk_full;
   view.quota_bytes = state.replica.quota_bytes;
   if (state.replica.standing != nullptr) {
@@ -111,13 +111,13 @@ void ReplicaBackend::read(replica::ReadOperation operation, Consistency consiste
   auto finish = replying(std::move(done),
                          [](replica::ReadReply& reply) -> Body { return take<T>(reply.result); });
   if (consistency == Consistency::serializable) {
-    parts_.raft.ask_from_outside(
-        replica::LocalRead{std::move(operation), context.deadline, context.principal.caller},
-        std::move(finish));
+    parts_.raft.ask_from_outside(replica::LocalRead{std::move(operation), context.deadline,
+                                                    context.principal.caller, context.client_wait},
+                                 std::move(finish));
   } else {
-    parts_.raft.ask_from_outside(
-        replica::Read{std::move(operation), context.deadline, context.principal.caller},
-        std::move(finish));
+    parts_.raft.ask_from_outside(replica::Read{std::move(operation), context.deadline,
+                                               context.principal.caller, context.client_wait},
+                                 std::move(finish));
   }
 }
 
@@ -223,6 +223,9 @@ void ReplicaBackend::delete_range(const kv::Request& request, const RequestConte
                 done = std::move(done)](Result<Reply<kv::Response>>&& reply) mutable {
     if (reply || reply.error() != kv::errors::change_too_large) return done(std::move(reply));
     sender.deadline = parts_.clock.now() + erase_timeout;
+    if (sender.client_wait.deadline != Instant::never()) {
+      sender.deadline = std::max(sender.deadline, sender.client_wait.deadline);
+    }
     propose(erase, sender, [done](Result<Reply<kv::Response>>&& again) {
       const bool unknown = !again && again.error() == kv::errors::not_capable;
       if (unknown) again = tl::unexpected<Error>(kv::errors::change_too_large);
@@ -243,9 +246,10 @@ void ReplicaBackend::read_whole(const kv::RangeRequest& request, WholeRange::Pai
                  done = std::move(done)](Result<Reply<kv::RangeResponse>>&& first) {
     if (!first) return done(tl::unexpected<Error>(first.error()));
     // Each part has a deadline of its own.
-    const auto read_part = [this, principal = context.principal](kv::RangeRequest rest,
-                                                                 Done<kv::RangeResponse> on_part) {
-      dispatch(RangePart{std::move(rest)}, {.deadline = latest_deadline(), .principal = principal},
+    const auto read_part = [this, principal = context.principal, wait = context.client_wait](
+                               kv::RangeRequest rest, Done<kv::RangeResponse> on_part) {
+      dispatch(RangePart{std::move(rest)},
+               {.deadline = latest_deadline(), .principal = principal, .client_wait = wait},
                std::move(on_part));
     };
     const auto finish = [this, request, pairs, context,

@@ -39,11 +39,14 @@ class ReplicaBackend final : public Backend {
     // For all range responses that are being assembled from parts.
     std::size_t large_answers_bytes = limits::response_bytes_max;
     Duration token_ttl = Security().token_ttl;
-    MakeReader etcd_reader{};      // empty: snapshots have only Aspen's format
-    bool joins_by_itself = false;  // while blank, the node does not wait for Init
+    MakeReader etcd_reader{};               // empty: snapshots have only Aspen's format
+    bool joins_by_itself = false;           // while blank, the node does not wait for Init
+    MemoryBudget* client_memory = nullptr;  // of which `large_answers_bytes` is a part
   };
   ReplicaBackend(const Parts& parts, const Options& options)
-      : parts_(parts), options_(options), large_answers_(options.large_answers_bytes) {}
+      : parts_(parts),
+        options_(options),
+        large_answers_(options.large_answers_bytes, options.client_memory) {}
 
   void execute(PendingRequest&& request, const RequestContext& context) override;
   // etcd's 5 s, and time for two elections.
@@ -96,7 +99,7 @@ class ReplicaBackend final : public Backend {
 
   Parts parts_;
   Options options_;
-  AnswerRoom large_answers_;
+  MemoryBudget large_answers_;
   // The NOSPACE alarm of a full member is not stored. As in etcd, a client can disarm it, and the
   // next write that is refused raises it again.
   std::atomic<bool> own_alarm_disarmed_{false};

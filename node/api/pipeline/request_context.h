@@ -15,6 +15,7 @@
 #include "node/base/request_limits.h"
 #include "node/base/time.h"
 #include "node/port/client_info.h"
+#include "node/port/client_wait.h"
 
 namespace aspen::pipeline {
 
@@ -69,6 +70,7 @@ struct RequestContext {
   std::optional<std::string> token = std::nullopt;
   const Operation* operation = nullptr;  // what the client called; null outside of a call
   Principal principal{};
+  ClientWait client_wait{};
 
   // Set by the pipeline.
   RequestLimits request_limits{};

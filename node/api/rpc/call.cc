@@ -25,9 +25,9 @@ Call::Call(const Parts& parts, CallMetadata&& metadata)
       transport_(&parts.transport) {
   pipeline::RequestContext& context = metadata_.context;
   context.operation = &route_.operation;
-  context.deadline = pipeline_.latest_deadline();
-  if (metadata_.timeout)
-    context.deadline = std::min(context.deadline, started_ + *metadata_.timeout);
+  context.client_wait.deadline =
+      metadata_.timeout ? started_ + *metadata_.timeout : Instant::never();
+  context.deadline = std::min(pipeline_.latest_deadline(), context.client_wait.deadline);
 }
 
 // ---- the start
@@ -35,6 +35,8 @@ Call::Call(const Parts& parts, CallMetadata&& metadata)
 Call& Call::start(const Parts& parts, CallMetadata&& metadata, std::string_view request) {
   const auto call = std::make_shared<Call>(parts, std::move(metadata));
   call->self_ = call;
+  call->metadata_.context.client_wait.gone =
+      std::shared_ptr<const std::atomic<bool>>(call, &call->detached_);
   parts.executor.hold();
   call->begin(request);
   return *call;
@@ -91,6 +93,11 @@ void Call::find_flow(CallConnection& connection) {
 }
 
 void Call::take_turn(std::string_view request) {
+  if (request.size() > limits::answer_small_bytes) {
+    if (!route_.shared.requests.take_or_alone(request.size()))
+      return end(Error{Code::overloaded}, etcd_status);
+    request_bytes_ = request.size();
+  }
   FairQueue& queue = route_.shared.queue;
   // A transaction that only reads counts as a write: it is not decoded yet.
   ticket_ = {flow_.get(), route_.operation.effect == Effect::read ? Lane::read : Lane::write,
@@ -189,9 +196,16 @@ void Call::respond(std::size_t response_bytes, const std::function<Message()>& e
 }
 
 void Call::send(Message message) {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   if (end_) return;
   ASPEN_ASSERT(route_.operation.streams());
+  if (route_.operation.service == pipeline::kv_service) {
+    if (!route_.shared.responses.take(size_bytes(message))) {
+      lock.unlock();
+      return end(Error{Code::overloaded}, etcd_status);
+    }
+    unread_bytes_ += size_bytes(message);
+  }
   messages_.push_back(std::move(message));
   if (messages_.size() == 1) write_next();
 }
@@ -216,6 +230,10 @@ void Call::written(bool ok) {
     ASPEN_ASSERT(!messages_.empty() && (ok || end_));
     bytes = size_bytes(messages_.front());
     messages_.pop_front();
+    if (unread_bytes_ > 0) {
+      unread_bytes_ -= bytes;
+      route_.shared.responses.give_back(bytes);
+    }
     if (!ok) messages_.clear();
     if (!messages_.empty()) {
       write_next();
@@ -256,6 +274,15 @@ void Call::end(const Error& error, const StatusOf& status_of) {
   if (messages_.empty()) finish();
 }
 
+void Call::abort(const Error& error) {
+  unless_ended([&] {
+    executor_.post([self = shared_from_this(), error] {
+      self->end(error);
+      if (self->transport_ != nullptr && self->writing_) self->transport_->abort(self->status_);
+    });
+  });
+}
+
 void Call::finish() {
   // A status alone does not tell Aspen's own clients whether the request may have taken effect.
   if (!unary_ || !response_) {
@@ -272,6 +299,7 @@ void Call::finish() {
 }
 
 void Call::leave_queue(Instant now) {
+  if (request_bytes_ > 0) route_.shared.requests.give_back(request_bytes_);
   if (flow_ == nullptr) return;
   const std::size_t response_bytes = response_ ? size_bytes(*response_) : 0;
   flow_->add(Flow::Total::sent_bytes, response_bytes);
@@ -294,6 +322,7 @@ void Call::stop() {
 }
 
 void Call::on_detached() {
+  detached_ = true;
   transport_ = nullptr;
   if (finished_) return close();
   end(Error{Code::cancelled}, unary_ ? StatusOf(etcd_status) : StatusOf());
@@ -307,6 +336,7 @@ void Call::close() {
   response_.reset();
   flow_.reset();
   if (unary_) return;
+  route_.shared.responses.give_back(std::exchange(unread_bytes_, 0));
   route_.shared.streams.remove(*this);
   std::shared_ptr<StreamHandler> handler;
   {

@@ -11,6 +11,7 @@
 // blocks. Bound: the service's; it asks for each request, and hears when a message has been sent.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <list>
@@ -38,6 +39,7 @@ namespace aspen::rpc {
 struct Route;
 
 // An encoded message in parts, so that an event for many watchers is encoded once and shared.
+// Each part consists of whole fields.
 using Message = std::vector<Bytes>;
 using MessageView = std::span<const Bytes>;
 
@@ -74,6 +76,8 @@ class CallTransport {
   virtual void write(MessageView message) = 0;
   // With the response of a unary call, if it succeeded. Both are valid until Call::on_detached().
   virtual void finish(const Status& status, std::optional<MessageView> response) = 0;
+  // Breaks off the message that is being written, and detaches.
+  virtual void abort(const Status& /*status*/) {}
 
  protected:
   ~CallTransport() = default;
@@ -133,11 +137,14 @@ class Call final : public std::enable_shared_from_this<Call> {
   // Code::ok ends a stream after its messages. An error ends a call at once; only a message that is
   // being written still arrives. `status_of` defaults to the route's.
   void end(const Error& error, const StatusOf& status_of = nullptr);
+  // Like end(), but a message that is being written is broken off and freed.
+  void abort(const Error& error);
 
   // For streams and long polls, from the route's handler.
   void attach(const std::shared_ptr<StreamHandler>& handler);
   // Asks for the next request. Precondition: the previous one has arrived.
   void receive();
+  // The parts of a range count as unread responses: beyond that budget the call ends.
   void send(Message message);
 
   // The server is about to stop.
@@ -165,6 +172,7 @@ class Call final : public std::enable_shared_from_this<Call> {
   const bool unary_;
   const Instant started_;
   CallMetadata metadata_;  // constant once the handler runs
+  std::atomic<bool> detached_{false};
 
   // The server's thread.
   CallTransport* transport_;    // null once detached
@@ -173,13 +181,15 @@ class Call final : public std::enable_shared_from_this<Call> {
   bool finished_ = false;       // the transport has the end
   std::shared_ptr<Flow> flow_;  // from admission until close()
   FairQueue::Ticket ticket_;
+  std::size_t request_bytes_ = 0;  // in the budget for requests
   std::size_t streamed_bytes_ = 0;
   bool has_turn_ = false;  // it has entered the fair queue
 
   mutable std::mutex mutex_;  // guards the rest, until `end_` is set
   std::shared_ptr<StreamHandler> handler_;
-  bool open_ = false;            // on_open() has returned
-  std::list<Message> messages_;  // the first is being written
+  bool open_ = false;             // on_open() has returned
+  std::list<Message> messages_;   // the first is being written
+  std::size_t unread_bytes_ = 0;  // of them, in the budget for responses
   std::optional<Error> end_;
   Status status_;
   std::optional<Message> response_;

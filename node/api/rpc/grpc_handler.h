@@ -45,6 +45,7 @@ class GrpcHandler final : public CallHandler {
   void read_next() override;
   void write(MessageView message) override;
   void finish(const Status& status, std::optional<MessageView> response) override;
+  void abort(const Status& status) override { reject(status); }
 
   [[nodiscard]] std::optional<Status> check_headers();
   void start_with_request();

@@ -138,14 +138,7 @@ void JsonHandler::write(MessageView message) {
 }
 
 void JsonHandler::begin_message(MessageView message) {
-  const auto& type = *route_->schema->output_type();
-  if (message.size() == 1) {
-    writer_.emplace(type, message.front().view());
-    return;
-  }
-  joined_.clear();
-  for (const Bytes& part : message) joined_.append(part.view());
-  writer_.emplace(type, joined_);
+  writer_.emplace(*route_->schema->output_type(), message);
 }
 
 void JsonHandler::finish(const Status& status, std::optional<MessageView> response) {
@@ -181,10 +174,10 @@ void JsonHandler::end_response(const Status& status) {
 // Ends the response without the call: the request is malformed or too large, or the server stops.
 void JsonHandler::reject(const Status& status) {
   if (writer_) {
-    // The message is the call's, so its line is completed first.
-    static_cast<void>(writer_->write(output_, SIZE_MAX));
+    // The message is the call's, so its line is completed first. A long one is broken off.
+    const bool cut = writer_->write(output_, output_.size() + rendered_at_once_bytes);
     writer_.reset();
-    output_.append("}\n");
+    output_.append(cut ? "\n" : "}\n");
   }
   input_ = std::string();
   parsed_bytes_ = 0;

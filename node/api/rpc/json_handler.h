@@ -44,6 +44,7 @@ class JsonHandler final : public CallHandler {
   void read_next() override;
   void write(MessageView message) override;
   void finish(const Status& status, std::optional<MessageView> response) override;
+  void abort(const Status& status) override { reject(status); }
 
   [[nodiscard]] bool streams() const noexcept {
     return route_ != nullptr && route_->operation.streams();
@@ -70,7 +71,6 @@ class JsonHandler final : public CallHandler {
   std::string output_;
   std::size_t sent_bytes_ = 0;                   // of `output_`
   std::optional<api::json::JsonWriter> writer_;  // renders what follows `output_`
-  std::string joined_;                           // its message, if that came in parts
   std::size_t response_bytes_ = 0;               // of a large unary response
   bool respond_early_ = false;                   // although the request is incomplete
 };

@@ -5,7 +5,6 @@
 
 #include <google/protobuf/descriptor.h>
 
-#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <string_view>
@@ -14,36 +13,30 @@
 #include "node/api/rpc/call.h"
 #include "node/api/rpc/method_metrics.h"
 #include "node/api/rpc/status.h"
-#include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/port/clock.h"
+#include "node/port/memory_budget.h"
 
 namespace aspen::rpc {
 
 class OpenStreams;
 
-// Bounds the memory of unary responses that their clients have not read yet.
+// Bounds the memory of responses that their clients have not read yet.
 class ResponseBudget {
  public:
-  explicit ResponseBudget(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+  explicit ResponseBudget(std::size_t bytes_max, MemoryBudget* parent = nullptr)
+      : budget_(bytes_max, parent) {}
 
   // A small response always fits, and so does any that is alone.
   [[nodiscard]] bool take(std::size_t bytes) noexcept {
-    const std::size_t before = used_.fetch_add(bytes, std::memory_order_relaxed);
-    if (bytes <= limits::answer_small_bytes || before == 0 || before + bytes <= bytes_max_) {
-      return true;
-    }
-    give_back(bytes);
-    return false;
+    if (bytes > limits::answer_small_bytes) return budget_.take_or_alone(bytes);
+    budget_.charge(bytes);
+    return true;
   }
-  void give_back(std::size_t bytes) noexcept {
-    const std::size_t before = used_.fetch_sub(bytes, std::memory_order_relaxed);
-    ASPEN_ASSERT(before >= bytes);
-  }
+  void give_back(std::size_t bytes) noexcept { budget_.give_back(bytes); }
 
  private:
-  const std::size_t bytes_max_;
-  std::atomic<std::size_t> used_{0};
+  MemoryBudget budget_;
 };
 
 // Starts to serve a call: it responds, ends the call, or attaches a StreamHandler. `request` is
@@ -58,6 +51,7 @@ struct Route {
     OpenStreams& streams;
     FairQueue& queue;
     ResponseBudget responses;
+    MemoryBudget requests;  // large ones, until they are answered
   };
 
   const pipeline::Operation& operation;

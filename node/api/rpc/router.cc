@@ -23,14 +23,24 @@ bool is_grpc(std::string_view content_type) noexcept {
   return rest.empty() || rest.front() == '+' || rest.front() == ';';
 }
 
+// An eighth of the memory limit: a request is copied several times on its way to the state.
+std::size_t request_memory(const MemoryBudget* client_memory) noexcept {
+  return client_memory != nullptr ? client_memory->size_bytes() / 5 * 2 : SIZE_MAX;
+}
+
 }  // namespace
 
-Router::Router(const Ports& ports, std::size_t response_bytes_max)
+Router::Router(const Ports& ports, std::size_t response_bytes_max, MemoryBudget* client_memory)
     : ports_(ports),
       public_pages_(ports.pages != nullptr ? public_pages(*ports.pages) : net::http::PageSources()),
       streams_(std::make_unique<OpenStreams>(ports.pipeline)),
       queue_(ports.telemetry),
-      shared_{ports.pipeline, ports.clock, *streams_, queue_, ResponseBudget(response_bytes_max)} {}
+      shared_{ports.pipeline,
+              ports.clock,
+              *streams_,
+              queue_,
+              ResponseBudget(response_bytes_max, client_memory),
+              MemoryBudget(request_memory(client_memory))} {}
 
 Router::~Router() = default;
 

@@ -30,7 +30,7 @@ class Router final : public net::http::Router {
     Telemetry& telemetry;
     const net::http::PageSources* pages = nullptr;  // null: there are none
   };
-  Router(const Ports& ports, std::size_t response_bytes_max);
+  Router(const Ports& ports, std::size_t response_bytes_max, MemoryBudget* client_memory = nullptr);
   ~Router();
   Router(const Router&) = delete;
   Router& operator=(const Router&) = delete;

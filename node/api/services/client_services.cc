@@ -6,7 +6,7 @@ namespace aspen::services {
 
 ClientServices::ClientServices(const Options& options, const Ports& ports)
     : router_({ports.pipeline, ports.clock, ports.telemetry, ports.pages},
-              options.answers_bytes_max),
+              options.answers_bytes_max, options.client_memory),
       environment_(std::make_unique<Environment>(options, ports)) {
   add_kv_services(router_);
   add_cluster_service(router_, *environment_);

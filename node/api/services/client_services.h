@@ -29,6 +29,7 @@ struct Options {
   std::string version;  // Aspen's own
   std::size_t answers_bytes_max = limits::answers_in_flight_bytes_max;
   Reflection reflection = Reflection::off;
+  MemoryBudget* client_memory = nullptr;  // of which `answers_bytes_max` is a part
 };
 
 // All outlive the services.

@@ -12,9 +12,6 @@ namespace aspen::services {
 
 namespace {
 
-// Smaller events are copied into one piece of memory, larger ones are shared.
-constexpr std::size_t copied_event_bytes_max = 1024;
-
 WatchSpec to_spec(etcdserverpb::WatchCreateRequest&& request) {
   WatchSpec spec;
   spec.id = request.watch_id();
@@ -56,7 +53,7 @@ rpc::Message encode_watch(const pipeline::Header& header, const WatchMessage& me
   Writer small;
   small.raw(head.SerializeAsString());
   for (const Bytes& event : message.events) {
-    if (event.size() <= copied_event_bytes_max) {
+    if (event.size() <= WatchMessage::copied_bytes_max) {
       small.raw(event.view());
       continue;
     }

@@ -34,6 +34,7 @@ class WatchHandler final : public rpc::StreamHandler,
   // From the node.
   void deliver(std::vector<WatchMessage>&& messages) noexcept override;
   void end(const Error& error) noexcept override { call_->end(error); }
+  void abort(const Error& error) noexcept override { call_->abort(error); }
 
  private:
   // Asks for the next request when it is done.

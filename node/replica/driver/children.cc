@@ -64,7 +64,8 @@ void spawn(Children& children, RaftActor::Context& context, const ChildrenParts&
     const std::size_t worker = i == 0 ? options.read_worker : options.more_read_workers + i - 1;
     children.readers.push_back(context.spawn<Reader>(
         with_long_work(child_alone(name.c_str(), worker), options.long_work_max),
-        Reader::Parts{ports.state, ports.clock, ports.telemetry}));
+        Reader::Parts{ports.state, ports.clock, ports.telemetry, options.client_memory,
+                      options.long_work_max / 2}));
   }
   children.history = context.spawn<HistoryReader>(
       with_long_work(child_alone("history-reader", options.log_read_worker), options.long_work_max),
@@ -72,7 +73,7 @@ void spawn(Children& children, RaftActor::Context& context, const ChildrenParts&
   children.watches = context.spawn<WatchActor>(
       child_alone("watches", options.watch_worker),
       WatchActor::Parts{ports.state, children.history, ports.clock, ports.fatal, ports.telemetry,
-                        identity.cluster, identity.self.id, options.watch});
+                        identity.cluster, identity.self.id, options.watch, options.client_memory});
   children.applier = context.spawn<Applier>(
       with_long_work(child("applier", options.state_worker), options.long_work_max),
       Applier::Parts{parts.log, ports.state, context.self(), parts.boot, children.readers,

@@ -105,7 +105,7 @@ struct RaftActor::Gauges {
     const double by_disk = size + value(disk_headroom_bytes);
     db_size.set(size);
     capacity.set(view.quota_bytes == 0 ? by_disk : std::min(value(view.quota_bytes), by_disk));
-    db_in_use.set(value(view.sizes.in_use_bytes));
+    db_in_use.set(value(view.sizes.live_bytes()));
     quota.set(value(view.quota_bytes));
   }
 

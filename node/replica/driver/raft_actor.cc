@@ -462,12 +462,12 @@ std::optional<NodeId> RaftActor::full() const noexcept {
 // Precondition: the log is open.
 ReplicaView RaftActor::view() const noexcept {
   ReplicaView view{true,
+                   disk_.full() || quota_.exceeded(),
                    consensus_.core->metrics(),
                    consensus_.core->config(),
                    feed_.applied(),
                    feed_.revision(),
                    feed_.sizes(),
-                   disk_.full() || quota_.exceeded(),
                    options_.quota_bytes,
                    std::make_shared<const PeerFormats>(ports_.memory->peer_formats)};
   view.caught_up = reads_.freshness().caught_up() && view.revision > 0;

@@ -19,6 +19,7 @@
 #include "node/port/identity_store.h"
 #include "node/port/log.h"
 #include "node/port/log_store.h"
+#include "node/port/memory_budget.h"
 #include "node/port/state_store.h"
 #include "node/port/telemetry.h"
 #include "node/replica/members/peer_formats.h"
@@ -70,6 +71,7 @@ struct ReplicaOptions {
   std::size_t recent_keys_bytes = kv::RecentKeys::bytes_default;
   KeptHistory history{};
   WatchTuning watch{};
+  MemoryBudget* client_memory = nullptr;  // for responses and watch events together; null: no limit
   Duration election_timeout = std::chrono::seconds(1);
   Duration heartbeat_interval = std::chrono::milliseconds(100);
   // Elections that succeed take less; requests wait no longer for a leader.

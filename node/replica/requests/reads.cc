@@ -37,17 +37,18 @@ void Reads::add(Read&& message, ReadResponder&& responder) noexcept {
   const std::uint64_t bytes = size_bytes(message.operation);
   if (linearizable_.full(bytes)) return responder.fail(error_overloaded);
   const Instant deadline = message.deadline;
-  route(linearizable_.add({Linearizable{std::move(message.operation), consensus_.now(),
-                                        std::move(responder), std::move(message.caller)},
-                           deadline},
-                          bytes));
+  route(linearizable_.add(
+      {Linearizable{std::move(message.operation), consensus_.now(), std::move(responder),
+                    std::move(message.caller), std::move(message.client)},
+       deadline},
+      bytes));
 }
 
 void Reads::add_local(LocalRead&& message, ReadResponder&& responder) noexcept {
   if (const std::optional<Error> why = stale()) return responder.fail(*why);
   if (place_.corrupt() && is_of_data(message.operation)) return responder.fail(error_corrupt);
   local_.push_back({std::move(message.operation), std::move(responder), message.deadline,
-                    std::move(message.caller)});
+                    std::move(message.caller), std::move(message.client)});
 }
 
 std::optional<Error> Reads::distrusted() const noexcept {
@@ -106,7 +107,7 @@ ExecuteReads Reads::take_granted(const std::vector<raft::ReadGrant>& grants) noe
     freshness_.answers_at(each.index);
     granted.index = std::max(granted.index, each.index);
     granted.reads.push_back({std::move(read.operation), std::move(read.responder),
-                             request->deadline, std::move(read.caller)});
+                             request->deadline, std::move(read.caller), std::move(read.client)});
   }
   return granted;
 }

@@ -57,6 +57,7 @@ class Reads {
     Instant arrived;
     ReadResponder responder;
     auth::CallerPtr caller;
+    ClientWait client;
   };
   using Request = LeaderRequests<Linearizable>::Request;
 

@@ -39,13 +39,27 @@ auth::Footprint keys_of(const ReadOperation& operation) {
                    std::holds_alternative<DigestRead>(operation)};
 }
 
+// Counts `history` for as long as the result lives. Null if it does not fit.
+std::shared_ptr<const void> charge_history(const std::shared_ptr<MemoryBudget>& budget,
+                                           const kv::History& history) {
+  ASPEN_ASSERT(budget != nullptr);
+  std::size_t bytes = history.rows.size_bytes();
+  for (const kv::KeyValue& pair : history.replaced) {
+    bytes += sizeof(pair) + pair.key.size() + pair.value.size();
+  }
+  if (!budget->take_or_alone(bytes)) return nullptr;
+  return {budget.get(), [budget, bytes](const void*) { budget->give_back(bytes); }};
+}
+
 }  // namespace
 
 Applier::Applier(Parts parts)
     : parts_(std::move(parts)),
       apply_seconds_(apply_seconds_of(parts_.telemetry)),
       lease_metrics_(parts_.telemetry),
-      role_metrics_(parts_.telemetry) {
+      role_metrics_(parts_.telemetry),
+      untold_(std::make_shared<MemoryBudget>(
+          std::max(limits::apply_batch_bytes_max, parts_.recent_keys_bytes))) {
   ASPEN_ASSERT(parts_.log != nullptr);
   ASPEN_ASSERT(!parts_.readers.empty());
   while (scans_.size() < parts_.readers.size()) scans_.push_back(std::make_shared<char>());
@@ -190,6 +204,7 @@ bool Applier::apply_once(Context& context) noexcept {
     report_before_first_answer(context);
   }
   answer(applied->results);
+  revocations_.applied(*store_, header(term_));
   apply_seconds_.observe(std::chrono::duration<double>(parts_.clock.now() - start).count());
   return true;
 }
@@ -200,9 +215,11 @@ void Applier::tell_watches(kv::History&& history) noexcept {
   const auth::PolicyPtr& policy = store_->auth().policy;
   const Told now{store_->revision(), store_->compact_revision(), policy->settings().version()};
   if (now == told_) return;
-  if (parts_.watches.tell(
-          StateChanged{std::move(history), now.revision, now.compacted, parts_.clock.now(),
-                       now.policy_version == told_.policy_version ? nullptr : policy})) {
+  std::shared_ptr<const void> charge = charge_history(untold_, history);
+  if (parts_.watches.tell(StateChanged{
+          charge != nullptr ? std::move(history) : kv::History(), now.revision, now.compacted,
+          parts_.clock.now(), now.policy_version == told_.policy_version ? nullptr : policy,
+          std::move(charge)})) {
     told_ = now;
   }
 }
@@ -225,13 +242,19 @@ void Applier::answer(std::vector<kv::CommandResult>& results) noexcept {
       Waiting waiting = std::move(waiting_.front());
       waiting_.pop_front();
       ASPEN_ASSERT(waiting.index == result.id.index);
-      answer_one(std::move(waiting), std::move(result.response));
+      answer_one(std::move(waiting), result);
     }
   }
 }
 
-void Applier::answer_one(Waiting&& waiting, Result<kv::Response>&& response) noexcept {
+void Applier::answer_one(Waiting&& waiting, kv::CommandResult& result) noexcept {
+  ASPEN_ASSERT(result.id.index <= store_->applied().index);
+  Result<kv::Response>& response = result.response;
   if (!response) return waiting.responder.fail(response.error());
+  if (result.revoked != 0 && store_->revoking(result.revoked)) {
+    ASPEN_ASSERT(!waiting.physical);
+    return revocations_.add(result.revoked, std::move(waiting.responder));
+  }
   CommandReply reply{header(term_), std::move(*response)};
   // The revision that this command left behind, not that of the whole batch.
   reply.header.revision =
@@ -346,10 +369,12 @@ void Applier::delegate(PendingRead&& read, Term term) noexcept {
 
 void Applier::on(ApplierTick&&, Context& context) noexcept {
   expire(context.now());
+  revocations_.tick();
   tell_installed();
   if (!ended_ && parts_.state.damage()) stop_applying();
   if (ended_) return;
   tell_watches({});
+  if (stalled_) defragmenter_.fail(error_no_space);
   stalled_ = false;
   ++ticks_;
   if (ticks_ % ticks_per_measurement == 0) {
@@ -409,7 +434,10 @@ void Applier::defragment(Context& context) noexcept {
   if (done.empty()) return;
   sizes_ = parts_.state.sizes();
   report(context);  // before the answers, so that the next write finds the new sizes
-  for (auto& responder : done) responder.reply(Defragmented{header(term_)});
+  const Result<void> reclaimed = parts_.state.reclaimed();
+  for (auto& responder : done) {
+    reclaimed ? responder.reply(Defragmented{header(term_)}) : responder.fail(reclaimed.error());
+  }
 }
 
 void Applier::schedule_clean(Context& context) noexcept {
@@ -431,6 +459,7 @@ void Applier::post_stop(Context&) noexcept {
   for (Waiting& waiting : waiting_) waiting.responder.fail(error_ended);
   for (auto& [revision, wait] : physical_) wait.responder.reply(std::move(wait.reply));
   defragmenter_.fail(error_stopping);
+  revocations_.fail(error_ended);
   for (ExecuteReads& asked : reads_) {
     for (PendingRead& read : asked.reads) read.responder.fail(error_stopping);
   }
@@ -472,6 +501,7 @@ void Applier::stop_applying() noexcept {
   }
   reads_waiting_ = 0;
   defragmenter_.fail(error_corrupt);
+  revocations_.fail(error_unknown);
 }
 
 }  // namespace aspen::replica

@@ -23,11 +23,13 @@
 #include "node/port/clock.h"
 #include "node/port/fatal.h"
 #include "node/port/log_store.h"
+#include "node/port/memory_budget.h"
 #include "node/port/telemetry.h"
 #include "node/replica/protocols.h"
 #include "node/replica/state/defragmenter.h"
 #include "node/replica/state/flush_pace.h"
 #include "node/replica/state/lease_metrics.h"
+#include "node/replica/state/revocations.h"
 #include "node/replica/state/role_metrics.h"
 
 namespace aspen::replica {
@@ -93,7 +95,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   void tell_watches(kv::History&& history) noexcept;
   void publish_policy() noexcept;
   void answer(std::vector<kv::CommandResult>& results) noexcept;
-  void answer_one(Waiting&& waiting, Result<kv::Response>&& response) noexcept;
+  void answer_one(Waiting&& waiting, kv::CommandResult& result) noexcept;
   void answer_cleaned() noexcept;
   void expire(Instant now) noexcept;
   void serve_reads(Context& context) noexcept;
@@ -119,6 +121,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   Histogram& apply_seconds_;
   LeaseMetrics lease_metrics_;
   RoleMetrics role_metrics_;
+  std::shared_ptr<MemoryBudget> untold_;  // changes in the WatchActor's mailbox
   auth::PolicyPtr published_;
   std::optional<kv::Store> store_;  // absent: the state was damaged at the start
   Index committed_;                 // may be applied up to here
@@ -131,6 +134,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   Term term_;
   FlushPace flush_pace_;
   Defragmenter defragmenter_;
+  Revocations revocations_;
   bool answered_ = false;  // a write or a linearizable read
   Reported reported_;
   Index durable_;

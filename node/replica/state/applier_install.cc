@@ -77,6 +77,7 @@ void Applier::skip_to_installed() noexcept {
   }
   for (auto& [revision, wait] : physical_) wait.responder.fail(error_unknown);
   physical_.clear();
+  revocations_.applied(*store_, header(term_));
   committed_ = std::max(committed_, applied);
   durable_ = std::max(durable_, applied);
   flush_pace_.flushed(parts_.clock.now());

@@ -56,7 +56,7 @@ class BoundedIterator final : public StateIterator {
 
 }  // namespace
 
-BoundedView::BoundedView(std::unique_ptr<StateView> view, Halt halt)
+BoundedView::BoundedView(std::shared_ptr<const StateView> view, Halt halt)
     : view_(std::move(view)), halt_(std::move(halt)) {
   ASPEN_ASSERT(view_ != nullptr);
   ASPEN_ASSERT(halt_ != nullptr);

@@ -16,7 +16,7 @@ class BoundedView final : public StateView {
  public:
   // Why the scan has to end, if it has. Asked every limits::scan_steps_per_check steps.
   using Halt = std::function<std::optional<Error>()>;
-  BoundedView(std::unique_ptr<StateView> view, Halt halt);
+  BoundedView(std::shared_ptr<const StateView> view, Halt halt);
 
   // Possible errors, here and of the iterators: as StateView, and what `halt` says.
   [[nodiscard]] Result<std::optional<std::string>> get(std::string_view key) const override;
@@ -26,7 +26,7 @@ class BoundedView final : public StateView {
                                                         std::string_view upper) const override;
 
  private:
-  std::unique_ptr<StateView> view_;
+  std::shared_ptr<const StateView> view_;
   Halt halt_;
 };
 

@@ -1,9 +1,11 @@
 #include "node/replica/state/reader.h"
 
+#include <algorithm>
 #include <span>
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/kv/errors.h"
 #include "node/replica/errors.h"
 #include "node/replica/mutants.h"
 #include "node/replica/repair/damage.h"
@@ -14,6 +16,11 @@ namespace aspen::replica {
 
 namespace {
 
+// A response is in memory twice while it is encoded. One of a single large value always fits.
+std::size_t response_limit(std::size_t memory_bytes) {
+  return std::clamp(memory_bytes / 2, limits::entry_bytes_max, limits::response_bytes_max);
+}
+
 template <class T>
 Result<ReadResult> widen(Result<T>&& result) {
   if (!result) return tl::unexpected<Error>(result.error());
@@ -22,6 +29,7 @@ Result<ReadResult> widen(Result<T>&& result) {
 
 struct Execute {
   const kv::Snapshot& snapshot;
+  kv::HashProgress* hashed;
   Result<ReadResult> operator()(const kv::RangeRequest& request) const {
     return widen(snapshot.range(request));
   }
@@ -30,9 +38,9 @@ struct Execute {
   }
   Result<ReadResult> operator()(const HashKvRead& read) const {
     const auto scope = read.history ? kv::HashScope::history : kv::HashScope::keys;
-    return widen(snapshot.hash_kv(read.revision, scope));
+    return widen(snapshot.hash_kv(read.revision, scope, hashed));
   }
-  Result<ReadResult> operator()(const HashRead&) const { return widen(snapshot.hash()); }
+  Result<ReadResult> operator()(const HashRead&) const { return widen(snapshot.hash(hashed)); }
   Result<ReadResult> operator()(const MembersRead&) const { ASPEN_UNREACHABLE(); }
   Result<ReadResult> operator()(const AuthRead&) const { ASPEN_UNREACHABLE(); }
   Result<ReadResult> operator()(const LeaseRead& read) const {
@@ -72,28 +80,45 @@ bool is_cut_short(const ReadOperation& operation, const ReadResult& result) {
 
 }  // namespace
 
-Result<ReadResult> execute(const ReadOperation& operation, const kv::Snapshot& snapshot) {
-  return std::visit(Execute{snapshot}, operation);
+Result<ReadResult> execute(const ReadOperation& operation, const kv::Snapshot& snapshot,
+                           kv::HashProgress* hashed) {
+  return std::visit(Execute{snapshot, hashed}, operation);
+}
+
+Result<ReadResult> Reader::read(ScanRead& scan, kv::Snapshot& state) const {
+  ASPEN_ASSERT(state.revision() == scan.header.revision);
+  MemoryBudget* const memory = parts_.client_memory;
+  const std::size_t limit = response_limit(memory != nullptr ? memory->left_bytes() : SIZE_MAX);
+  state.limit_responses(limit);
+  Result<ReadResult> result = execute(scan.read.operation, state, &scan.hashed);
+  if (result) return permit_leases(scan, state, *result).map([&] { return std::move(*result); });
+  const bool busy = memory != nullptr && limit < response_limit(memory->size_bytes()) / 8 * 7;
+  if (!busy || result.error() != kv::errors::response_too_large) return result;
+  memory->note_refusal();
+  return tl::unexpected(error_overloaded);
 }
 
 void Reader::on(ScanRead&& message, Context& context) noexcept {
   ASPEN_ASSERT(message.state != nullptr);
   const Instant start = parts_.clock.now();
-  const Instant deadline = message.read.deadline;
-  const auto halt = [this, &context, deadline]() -> std::optional<Error> {
+  if (!message.hashed.under_way() && message.read.deadline <= start) {
+    return message.read.responder.fail(error_late);
+  }
+  const auto halt = [this, &context, &asked = message.read, start]() -> std::optional<Error> {
     if (context.stop_wanted()) return error_stopping;
-    if (deadline <= parts_.clock.now()) return error_late;
+    const Instant now = parts_.clock.now();
+    if (now < asked.deadline) return std::nullopt;
+    if (!asked.client.waits_at(now) || now - start > parts_.turn_max) return error_late;
     return std::nullopt;
   };
-  if (const std::optional<Error> late = halt()) return message.read.responder.fail(*late);
-  const Result<kv::Snapshot> snapshot =
-      kv::Snapshot::open(std::make_unique<BoundedView>(std::move(message.state), halt), &counts_);
-  ASPEN_ASSERT(!snapshot || snapshot->revision() == message.header.revision);
   Result<ReadResult> result =
-      snapshot.and_then([&](const auto& state) { return execute(message.read.operation, state); });
-  if (const auto allowed = result ? permit_leases(message, *snapshot, *result) : Result<void>();
-      !allowed) {
-    result = tl::unexpected(allowed.error());
+      kv::Snapshot::open(std::make_unique<BoundedView>(message.state, halt), &counts_)
+          .and_then([&](kv::Snapshot&& state) { return read(message, state); });
+  if (result && message.hashed.under_way()) {
+    ASPEN_ASSERT(!message.hashed.prefix.empty());
+    const Result<void> sent = context.self().tell(std::move(message));
+    if (!sent) message.read.responder.fail(sent.error());  // NOLINT(bugprone-use-after-move)
+    return;
   }
   if (parts_.clock.now() - start > slow_read) slow_reads_.add(1);
   // The reply may bring the next page at once, which this reader's cache serves best. The next part

@@ -1,14 +1,17 @@
 // Executes what may take long, off the way of everything else: ranges, hashes and transactions on a
-// snapshot of the state. A scan ends at its deadline, and when the replica ends.
+// snapshot of the state. A scan must begin before its deadline, and may then run for as long as its
+// client waits. A hash takes turns with other reads.
 //
 // Owner: the RaftActor, which has one on each read worker. Bound: replica_mailbox_max messages.
 #pragma once
 
+#include <chrono>
 #include <memory>
 
 #include "node/actor/actor.h"
 #include "node/kv/key_counts.h"
 #include "node/port/clock.h"
+#include "node/port/memory_budget.h"
 #include "node/port/telemetry.h"
 #include "node/replica/protocols.h"
 #include "node/replica/state/slow_reads.h"
@@ -22,6 +25,8 @@ class Reader final : public actor::Actor<Reader, ReaderProtocol> {
     const StateStore& state;  // is told of damage
     const Clock& clock;
     Telemetry& telemetry;
+    MemoryBudget* client_memory = nullptr;
+    Duration turn_max = std::chrono::minutes(30);  // a longer one would look like a hung disk
   };
   explicit Reader(Parts parts)
       : parts_(std::move(parts)), slow_reads_(slow_reads_of(parts_.telemetry)) {}
@@ -29,6 +34,8 @@ class Reader final : public actor::Actor<Reader, ReaderProtocol> {
   void on(ScanRead&& message, Context& context) noexcept;
 
  private:
+  [[nodiscard]] Result<ReadResult> read(ScanRead& scan, kv::Snapshot& state) const;
+
   Parts parts_;
   Counter& slow_reads_;
   kv::KeyCounts counts_;
@@ -36,6 +43,7 @@ class Reader final : public actor::Actor<Reader, ReaderProtocol> {
 
 // Executes one operation on a snapshot. Possible errors: as kv::Snapshot.
 [[nodiscard]] Result<ReadResult> execute(const ReadOperation& operation,
-                                         const kv::Snapshot& snapshot);
+                                         const kv::Snapshot& snapshot,
+                                         kv::HashProgress* hashed = nullptr);
 
 }  // namespace aspen::replica

@@ -9,7 +9,6 @@
 
 #include "node/base/assert.h"
 #include "node/replica/watches/watch_parts.h"
-#include "node/wire/event_codec.h"
 
 namespace aspen::replica {
 
@@ -20,10 +19,15 @@ constexpr std::size_t piece_bytes = 256 * 1024;
 
 }  // namespace
 
+struct Watches::EncodedPart {
+  std::vector<Bytes> pieces;  // empty: it was too large
+  std::size_t bytes = 0;      // at least
+};
+
 // A part of the changes, as those are told who watch all of its keys: without and with the pairs
 // before.
 struct Watches::SharedParts {
-  std::array<std::optional<std::vector<Bytes>>, 2> pieces;
+  std::array<std::optional<EncodedPart>, 2> parts;
 };
 
 Result<void> Watches::tell_part(const kv::History& part) {
@@ -38,7 +42,7 @@ Result<void> Watches::tell_part(const kv::History& part) {
   index_.for_each(events->front().key, events->back().key, [&](Watch* watch) {
     if (watch->in_page && watch->deletes && sound) sound = offer_part(*watch, *events, shared);
   });
-  if (!sound) return sound;
+  if (!sound || !large_) return sound;
   large_->next_change = part.next_change;
   if (part.next_change == 0) end_large_delete();
   return {};
@@ -49,7 +53,10 @@ void Watches::begin_large_delete(const kv::History& part) {
   LargeDelete begun{part.last, part.next_change, group_for(part)};
   std::erase_if(begun.group, [this, &part](const auto& each) {
     Watch& watch = *each.second;
-    if (watch.stream.outstanding_bytes < tuning_.window_bytes) return false;
+    if (has_room(watch)) {
+      watch.begin_revision(part.last);
+      return false;
+    }
     watch.in_page = false;
     fall_behind(watch, part.first);
     return true;
@@ -68,44 +75,39 @@ Result<void> Watches::offer_part(Watch& watch, const std::vector<kv::Event>& eve
   if (first == end) return {};
   const bool previous = watch.previous && large_->revision > compacted_;
   const bool all = first == events.begin() && end == events.end();
-  std::optional<std::vector<Bytes>> own;
-  std::optional<std::vector<Bytes>>& pieces = all ? shared.pieces[previous ? 1 : 0] : own;
-  if (!pieces) {
-    auto encoded = encode_part(std::span(first, end), previous);
+  std::optional<EncodedPart> own;
+  std::optional<EncodedPart>& part = all ? shared.parts[previous ? 1 : 0] : own;
+  if (!part) {
+    auto encoded = encode_part(std::span(first, end), previous, allowance(watch));
     if (!encoded) return tl::unexpected(encoded.error());
-    pieces = std::move(*encoded);
+    part = std::move(*encoded);
   }
-  for (const Bytes& piece : *pieces) {
-    watch.events.push_back(piece);
-    watch.stream.outstanding_bytes += piece.size();
-  }
-  watch.last_event = large_->revision;
-  watch.busy = true;
-  events_ += static_cast<std::uint64_t>(end - first);
+  for (const Bytes& piece : part->pieces) gather(watch, piece);
+  watch.event_count += static_cast<std::uint64_t>(end - first);
+  if (part->pieces.empty()) watch.gathered.bytes += part->bytes;
+  if (part->pieces.empty() || allowance(watch) == 0) postpone(watch);
   return {};
 }
 
-Result<std::vector<Bytes>> Watches::encode_part(std::span<const kv::Event> events,
-                                                bool previous) const {
+Result<Watches::EncodedPart> Watches::encode_part(std::span<const kv::Event> events, bool previous,
+                                                  std::size_t bytes_max) const {
   ASPEN_ASSERT(!events.empty());
   const std::size_t full_bytes = std::min(piece_bytes, tuning_.fragment_bytes);
-  std::vector<Bytes> pieces;
+  EncodedPart part;
   Writer out;
   for (const kv::Event& event : events) {
-    std::optional<kv::KeyValue> before;
-    if (previous) {
-      auto pair = kv::pair_before(state_, event);
-      if (!pair) return tl::unexpected(pair.error());
-      before = std::move(*pair);
-    }
-    out.raw(wire::encode_event(event, before ? &*before : nullptr).view());
+    const Result<Bytes> encoded = encode_stored(event, previous);
+    if (!encoded) return tl::unexpected(encoded.error());
+    part.bytes += encoded->size();
+    if (part.bytes > bytes_max) return EncodedPart{{}, part.bytes};
+    out.raw(encoded->view());
     if (out.size() < full_bytes) continue;
-    pieces.emplace_back(out.view());
+    part.pieces.emplace_back(out.view());
     out.clear();
   }
-  if (out.size() > 0) pieces.emplace_back(out.view());
-  ASPEN_ASSERT(!pieces.empty());
-  return pieces;
+  if (out.size() > 0) part.pieces.emplace_back(out.view());
+  ASPEN_ASSERT(!part.pieces.empty());
+  return part;
 }
 
 void Watches::end_large_delete() {
@@ -120,10 +122,7 @@ void Watches::end_large_delete() {
 
 void Watches::leave_large_delete(Watch& watch) {
   ASPEN_ASSERT(large_ && watch.in_page);
-  for (const Bytes& piece : std::exchange(watch.events, {})) {
-    ASPEN_ASSERT(watch.stream.outstanding_bytes >= piece.size());
-    watch.stream.outstanding_bytes -= piece.size();
-  }
+  drop_pieces(watch, 0);
   watch.in_page = false;
   const std::size_t left = large_->group.erase(watch.number);
   ASPEN_ASSERT(left == 1);

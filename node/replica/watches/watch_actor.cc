@@ -59,7 +59,9 @@ void HistoryReader::on(ReadHistory&& message, actor::Responder<HistoryPage>&& re
 }
 
 WatchActor::WatchActor(Parts parts)
-    : parts_(parts), metrics_(parts_.telemetry), watches_(parts_.state, parts_.tuning) {}
+    : parts_(parts),
+      metrics_(parts_.telemetry),
+      watches_(parts_.state, parts_.tuning, parts_.client_memory) {}
 
 Result<void> WatchActor::pre_start(Context& context) noexcept {
   numbers_from_ = context.prng().next();

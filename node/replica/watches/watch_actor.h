@@ -45,6 +45,7 @@ class WatchActor final : public actor::Actor<WatchActor, WatchProtocol> {
     ClusterId cluster;
     NodeId self;
     WatchTuning tuning{};
+    MemoryBudget* client_memory = nullptr;
   };
   explicit WatchActor(Parts parts);
 

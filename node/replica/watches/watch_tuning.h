@@ -12,7 +12,8 @@ struct WatchTuning {
   std::size_t window_bytes = 128 * 1024;         // given to a stream and not taken by its client
   std::size_t recent_bytes = 16 * 1024 * 1024;   // of changes, so that few read the disk
   std::size_t fragment_bytes = 2 * 1024 * 1024;  // of a message, where it may be divided
-  Duration progress_interval = std::chrono::minutes(10);  // etcd's
+  Duration progress_interval = std::chrono::minutes(10);      // etcd's
+  std::size_t memory_bytes = std::size_t{256} * 1024 * 1024;  // of unread events, on all streams
 };
 
 }  // namespace aspen::replica

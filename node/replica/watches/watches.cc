@@ -24,6 +24,15 @@ constexpr std::size_t page_held_bytes_max = 4 * 1024 * 1024;
 constexpr const char* range_is_empty = "mvcc: watcher range is empty";
 constexpr const char* id_in_use = "mvcc: duplicate watch ID provided on the WatchStream";
 
+constexpr Error too_many_watches{Code::overloaded,
+                                 "etcdserver: too many watches for this member's --memory-limit"};
+
+// The range is in the watch and in the index.
+std::size_t registered_bytes(const KeyRange& range) {
+  constexpr std::size_t watch_bytes = 512;
+  return watch_bytes + 2 * (range.begin.size() + (range.end ? range.end->size() : 0));
+}
+
 // etcd's ranges: without an end one key, with the end "\0" all from the key on.
 KeyRange range_of(const WatchSpec& spec) {
   const std::string all(1, '\0');
@@ -63,8 +72,11 @@ struct Watches::Encoded {
   std::optional<Bytes> with_previous{};
 };
 
-Watches::Watches(const StateView& state, const WatchTuning& tuning)
-    : state_(state), tuning_(tuning) {}
+Watches::Watches(const StateView& state, const WatchTuning& tuning, MemoryBudget* client_memory)
+    : state_(state),
+      tuning_(tuning),
+      memory_(tuning.memory_bytes, client_memory),
+      registered_(tuning.memory_bytes / 2) {}
 
 Watches::~Watches() = default;
 
@@ -87,7 +99,9 @@ Watches::Stream* Watches::find(StreamId id) noexcept {
 void Watches::close(StreamId id) {
   Stream* stream = find(id);
   if (stream == nullptr) return;
+  stream->deferred.clear();
   while (!stream->watches.empty()) remove(*stream, stream->watches.begin());
+  for (const WatchMemory::Unread& message : stream->unread) memory_.release(message);
   streams_.erase(id);
 }
 
@@ -99,7 +113,7 @@ void Watches::end(StreamId id, const Error& error) {
 
 void Watches::end_all(const Error& error) {
   // A failed read may have left a revision half gathered. No part of it is sent.
-  for (Watch* watch : std::exchange(touched_, {})) watch->events.clear();
+  for (Watch* watch : std::exchange(touched_, {})) drop_pieces(*watch, 0);
   while (!streams_.empty()) end(streams_.begin()->first, error);
   ASPEN_ASSERT(watches_ == 0 && index_.empty());
 }
@@ -114,11 +128,22 @@ void Watches::end_for_want_of_leader(const Error& error) {
 }
 
 void Watches::send(Stream& stream, WatchMessage&& message) {
-  message.term = term_;
-  stream.outstanding_bytes += message.size_bytes();
-  std::vector<WatchMessage> messages;
-  messages.push_back(std::move(message));
-  stream.sink->deliver(std::move(messages));
+  ASPEN_ASSERT(message.events.empty());
+  if (stream.streaming != nullptr) return stream.deferred.push_back(std::move(message));
+  stream.messages.push_back(std::move(message));
+  deliver(stream);
+}
+
+void Watches::deliver(Stream& stream) {
+  if (stream.messages.empty()) return;
+  for (WatchMessage& message : stream.messages) {
+    message.term = term_;
+    // What the events take is counted already.
+    stream.outstanding_bytes += WatchMessage{message.id}.size_bytes();
+    stream.unread.push_back(memory_.delivered(message));
+  }
+  ASPEN_ASSERT(stream.outstanding_bytes >= stream.unread.back().size_bytes);
+  stream.sink->deliver(std::exchange(stream.messages, {}));
 }
 
 // ---- requests
@@ -173,7 +198,7 @@ void Watches::follow(auth::PolicyPtr policy) {
 }
 
 void Watches::create(StreamId id, WatchSpec&& spec, Instant now) {
-  Stream* stream = find(id);
+  Stream* stream = find_asking(id);
   if (stream == nullptr) return;
   if (spec.refusal.code != Code::ok) return refuse(*stream, "", spec.refusal);
   if (spec.key.empty()) spec.key.assign(1, '\0');
@@ -189,6 +214,7 @@ void Watches::create(StreamId id, WatchSpec&& spec, Instant now) {
   } else if (stream->watches.contains(spec.id)) {
     return refuse(*stream, id_in_use);
   }
+  if (!registered_.take(registered_bytes(range))) return refuse(*stream, "", too_many_watches);
   auto watch = std::make_unique<Watch>(Watch{*stream, ++last_watch_, spec.id, std::move(range),
                                              spec.previous, spec.progress, spec.fragments,
                                              spec.puts, spec.deletes});
@@ -204,7 +230,7 @@ void Watches::create(StreamId id, WatchSpec&& spec, Instant now) {
   message.created = true;
   send(*stream, std::move(message));
   const bool past = spec.start_revision > 0 && spec.start_revision <= revision_;
-  if (past && spec.start_revision < compacted_) return cancel_compacted(placed);
+  if (past && spec.start_revision < compacted_) return cancel_compacted(placed, compacted_);
   if (past) fall_behind(placed, spec.start_revision);
 }
 
@@ -213,6 +239,9 @@ void Watches::remove(Stream& stream, std::map<WatchId, std::unique_ptr<Watch>>::
   if (watch.in_page) leave_large_delete(watch);
   ASPEN_ASSERT(watch.events.empty());
   if (watch.ready) ready_.erase({watch.next, watch.number});
+  waiting_.erase({watch.needs_bytes, watch.number});
+  if (stream.streaming == &watch) end_fragments(stream);
+  registered_.give_back(registered_bytes(watch.range));
   if (watch.lags) one_lags_no_more();
   index_.erase(watch.range, &watch);
   --watches_;
@@ -233,17 +262,18 @@ void Watches::cancel(StreamId id, WatchId watch) {
   send(*stream, std::move(message));
 }
 
-void Watches::cancel_compacted(Watch& watch) {
+void Watches::cancel_compacted(Watch& watch, Revision first, const char* reason) {
   WatchMessage message{watch.id, revision_};
   message.cancelled = true;
-  message.compact_revision = compacted_;
+  message.compact_revision = std::max(first, compacted_);
+  message.reason = reason;
   Stream& stream = watch.stream;
   remove(stream, stream.watches.find(watch.id));
   send(stream, std::move(message));
 }
 
 void Watches::ask_progress(StreamId id) {
-  Stream* stream = find(id);
+  Stream* stream = find_asking(id);
   if (stream == nullptr || stream->watches.empty()) return;
   for (const auto& [number, watch] : stream->watches) {
     if (mutant_active(Mutant::progress_while_behind)) continue;
@@ -257,21 +287,34 @@ void Watches::taken(StreamId id, std::size_t bytes) {
   if (stream == nullptr) return;
   ASPEN_ASSERT(stream->outstanding_bytes >= bytes);
   stream->outstanding_bytes -= bytes;
-  if (!stream->blocked || stream->outstanding_bytes > tuning_.window_bytes / 2) return;
-  stream->blocked = false;
-  for (const auto& [number, watch] : stream->watches) {
-    if (watch->lags && !watch->ready && !watch->in_page) make_ready(*watch);
+  stream->taken_bytes += bytes;
+  stream->stalled_since = Instant::never();
+  while (!stream->unread.empty() && stream->unread.front().size_bytes <= stream->taken_bytes) {
+    stream->taken_bytes -= stream->unread.front().size_bytes;
+    memory_.release(stream->unread.front());
+    stream->unread.pop_front();
+  }
+  unblock(*stream);
+}
+
+void Watches::unblock(Stream& stream) {
+  if (!stream.blocked || stream.outstanding_bytes > tuning_.window_bytes / 2) return;
+  stream.blocked = false;
+  for (const auto& [number, watch] : stream.watches) {
+    const bool queued = watch->ready || watch->in_page || watch->needs_bytes > 0;
+    if (watch->lags && !queued) make_ready(*watch);
   }
 }
 
 void Watches::tick(Instant now) {
+  relieve(now);
   for (const auto& [id, stream] : streams_) {
     for (const auto& [number, watch] : stream->watches) {
       const bool due = watch->progress && now - watch->asked >= tuning_.progress_interval;
       if (!due) continue;
       watch->asked = now;
       const bool busy = std::exchange(watch->busy, false);
-      if (busy || watch->lags || revision_ < watch->next) continue;
+      if (busy || !has_room(*watch) || watch->lags || revision_ < watch->next) continue;
       send(*stream, {watch->id, revision_});
     }
   }
@@ -284,12 +327,18 @@ void Watches::fall_behind(Watch& watch, Revision next) {
   if (!watch.lags) ++lagging_;
   watch.lags = true;
   watch.next = next;
-  make_ready(watch);
+  if (watch.needs_bytes == 0) make_ready(watch);
+}
+
+bool Watches::has_room(const Watch& watch) const noexcept {
+  const Stream& stream = watch.stream;
+  return stream.outstanding_bytes < tuning_.window_bytes &&
+         (stream.streaming == nullptr || stream.streaming == &watch);
 }
 
 void Watches::make_ready(Watch& watch) {
   ASPEN_ASSERT(watch.lags && !watch.ready);
-  if (watch.stream.outstanding_bytes >= tuning_.window_bytes) {
+  if (!has_room(watch)) {
     watch.stream.blocked = true;
     return;
   }
@@ -379,33 +428,37 @@ Result<void> Watches::spread(const kv::History& history, bool live) {
 
 Result<void> Watches::offer(Watch& watch, const kv::Event& event, Encoded& encoded) {
   if (event.erased ? !watch.deletes : !watch.puts) return {};
-  Stream& stream = watch.stream;
   const Revision revision = event.meta.mod;
   const bool begins = watch.telling != revision || mutant_active(Mutant::revision_divided);
-  if (begins && stream.outstanding_bytes >= tuning_.window_bytes) {
+  if (begins && !has_room(watch)) {
     if (mutant_active(Mutant::change_of_slow_dropped)) return {};
     // A revision is told whole or not at all.
     watch.in_page = false;
     fall_behind(watch, first_untold(revision));
     return {};
   }
-  watch.telling = revision;
+  if (begins) watch.begin_revision(revision);
   const bool with_previous = watch.previous && event.previous > 0 && revision > compacted_;
   std::optional<Bytes>& bytes = with_previous ? encoded.with_previous : encoded.plain;
   if (!bytes) {
     const kv::KeyValue* before = with_previous ? kv::replaced_by(encoded.history, event) : nullptr;
-    Result<std::optional<kv::KeyValue>> stored;
-    if (with_previous && before == nullptr) stored = kv::pair_before(state_, event);
-    if (!stored) return tl::unexpected(stored.error());
-    bytes = wire::encode_event(event, *stored ? &**stored : before);
+    Result<Bytes> made =
+        before != nullptr ? wire::encode_event(event, before) : encode_stored(event, with_previous);
+    if (!made) return tl::unexpected(made.error());
+    bytes = std::move(*made);
   }
   if (watch.events.empty()) touched_.push_back(&watch);
-  watch.events.push_back(*bytes);
-  watch.last_event = revision;
-  watch.busy = true;
-  stream.outstanding_bytes += bytes->size();
-  ++events_;
+  gather(watch, *bytes);
+  ++watch.event_count;
+  if (allowance(watch) == 0) postpone(watch);
   return {};
+}
+
+Result<Bytes> Watches::encode_stored(const kv::Event& event, bool previous) const {
+  if (!previous) return wire::encode_event(event, nullptr);
+  const auto before = kv::pair_before(state_, event);
+  if (!before) return tl::unexpected(before.error());
+  return wire::encode_event(event, *before ? &**before : nullptr);
 }
 
 // Sends what spread() has gathered; `revision`: what those that keep up have been told by then.
@@ -413,6 +466,8 @@ void Watches::flush(Revision revision) {
   for (Watch* watch : touched_) {
     Stream& stream = watch->stream;
     std::vector<Bytes> events = std::exchange(watch->events, {});
+    if (events.empty()) continue;  // it was postponed
+    events_ += std::exchange(watch->event_count, 0);
     const Revision told = watch->lags ? watch->last_event : revision;
     std::size_t bytes = 0;
     WatchMessage message{watch->id, told};
@@ -427,16 +482,7 @@ void Watches::flush(Revision revision) {
     }
     stream.messages.push_back(std::move(message));
   }
-  for (Watch* watch : touched_) {
-    Stream& stream = watch->stream;
-    if (stream.messages.empty()) continue;
-    // What the events take is counted already.
-    for (WatchMessage& message : stream.messages) {
-      message.term = term_;
-      stream.outstanding_bytes += WatchMessage{message.id}.size_bytes();
-    }
-    stream.sink->deliver(std::exchange(stream.messages, {}));
-  }
+  for (Watch* watch : touched_) deliver(watch->stream);
   touched_.clear();
 }
 
@@ -444,6 +490,7 @@ void Watches::flush(Revision revision) {
 
 Result<std::optional<Watches::Page>> Watches::catch_up() {
   if (reading_) return std::optional<Page>();
+  end_waits();
   if (large_) {
     reading_ = Page{large_->revision, large_->revision, large_->next_change};
     return reading_;
@@ -457,13 +504,19 @@ Result<std::optional<Watches::Page>> Watches::catch_up() {
     Watch& watch = *at->second;
     ASPEN_ASSERT(from <= revision_);
     if (from < compacted_ && !mutant_active(Mutant::compaction_not_told)) {
-      cancel_compacted(watch);
+      cancel_compacted(watch, compacted_);
       continue;
     }
     if (const auto page = held(from)) {
-      if (const auto told = tell_page(*page); !told) return tl::unexpected(told.error());
-      told_bytes += page->rows.size_bytes();
+      told_bytes += watch.streamed ? turn_bytes : page->rows.size_bytes();
+      const Result<void> told = watch.streamed ? tell_fragment(watch, *page) : tell_page(*page);
+      if (!told) return tl::unexpected(told.error());
       continue;
+    }
+    if (watch.streamed) {
+      reading_for_ = at->first;
+      reading_ = Page{from, from, watch.streamed->change};
+      return reading_;
     }
     const Revision last = recent_.empty() ? revision_ : recent_.front()->first - 1;
     ASPEN_ASSERT(from <= last);
@@ -476,6 +529,10 @@ Result<std::optional<Watches::Page>> Watches::catch_up() {
 Result<void> Watches::read(Result<kv::History>&& page) {
   ASPEN_ASSERT(reading_.has_value());
   const bool rest = std::exchange(reading_, std::nullopt)->change > 0;
+  if (const auto position = std::exchange(reading_for_, std::nullopt); position && page) {
+    const auto at = ready_.find(*position);
+    return at == ready_.end() ? Result<void>() : tell_fragment(*at->second, *page);
+  }
   if (page) {
     if (rest && !large_) return {};  // nobody waits for it any more
     if (rest || page->next_change > 0) return tell_part(*page);
@@ -494,7 +551,9 @@ Watches::Group Watches::group_for(const kv::History& page) {
   for (auto at = ready_.lower_bound({page.first, 0});
        at != ready_.end() && at->first.first <= page.last;) {
     Watch* watch = at->second;
-    at = ready_.erase(at);
+    ++at;
+    if (watch->streamed) continue;
+    ready_.erase({watch->next, watch->number});
     watch->ready = false;
     watch->in_page = true;
     group.emplace(watch->number, watch);

@@ -9,8 +9,8 @@
 // but read and encoded part by part.
 //
 // Owner: the WatchActor. A value without a clock and without threads. Bounds: window_bytes are
-// outstanding on a stream, and one revision more; recent_bytes of changes lie in memory, and
-// pages_held pages from the disk while somebody lags.
+// outstanding on a stream, and one revision more; memory_bytes on all streams (watch_limits.cc);
+// recent_bytes of changes lie in memory, and pages_held pages from the disk while somebody lags.
 #pragma once
 
 #include <algorithm>
@@ -29,6 +29,7 @@
 #include "node/kv/history.h"
 #include "node/port/watch.h"
 #include "node/replica/watches/range_index.h"
+#include "node/replica/watches/watch_memory.h"
 #include "node/replica/watches/watch_tuning.h"
 
 namespace aspen::replica {
@@ -39,7 +40,8 @@ class Watches {
   using Revision = kv::Revision;
 
   // `state` gives the pairs before a change; it outlives this object.
-  explicit Watches(const StateView& state, const WatchTuning& tuning = {});
+  explicit Watches(const StateView& state, const WatchTuning& tuning = {},
+                   MemoryBudget* client_memory = nullptr);
   ~Watches();
 
   // What the applier has done. `history`: the changes of its last batch. If revisions are missing
@@ -73,11 +75,14 @@ class Watches {
   using Page = kv::HistoryRange;
   [[nodiscard]] Result<std::optional<Page>> catch_up();
   // Somebody lags who has room, and no page is being read.
-  [[nodiscard]] bool behind() const noexcept { return !reading_ && (large_ || !ready_.empty()); }
+  [[nodiscard]] bool behind() const noexcept {
+    return !reading_ && (large_ || !ready_.empty() || wait_is_over());
+  }
   // The page that was asked for. An error `compacted` has the floor as its detail.
   [[nodiscard]] Result<void> read(Result<kv::History>&& page);
 
   // Tells those that asked for it that nothing has happened, after an interval without events.
+  // Ends stalled streams if their memory is needed.
   void tick(Instant now);
 
   struct Counts {
@@ -103,10 +108,13 @@ class Watches {
     std::uint32_t next_change = 0;
     Group group;
   };
+  struct EncodedPart;
   struct SharedParts;
 
   [[nodiscard]] Stream* find(StreamId id) noexcept;
   void send(Stream& stream, WatchMessage&& message);
+  // Hands `stream.messages` to the sink.
+  void deliver(Stream& stream);
   void refuse(Stream& stream, const char* reason, const Error& refusal = {});
   // The roles whose limits a new watch counts against. Possible errors: those of auth::Rights,
   // watches_exceeded.
@@ -117,6 +125,8 @@ class Watches {
   // From `next` on this watch is told page by page.
   void fall_behind(Watch& watch, Revision next);
   void make_ready(Watch& watch);
+  [[nodiscard]] bool has_room(const Watch& watch) const noexcept;
+  void unblock(Stream& stream);
   void all_fall_behind(Revision newest);
   void keep_recent(std::shared_ptr<const kv::History> history);
   // Of those in memory, the one with this revision; null: it is on the disk alone.
@@ -139,16 +149,44 @@ class Watches {
   void give_up_large_delete();
   [[nodiscard]] Result<void> offer_part(Watch& watch, const std::vector<kv::Event>& events,
                                         SharedParts& shared);
-  [[nodiscard]] Result<std::vector<Bytes>> encode_part(std::span<const kv::Event> events,
-                                                       bool previous) const;
+  // Gives up beyond `bytes_max`.
+  [[nodiscard]] Result<EncodedPart> encode_part(std::span<const kv::Event> events, bool previous,
+                                                std::size_t bytes_max) const;
+  [[nodiscard]] Result<Bytes> encode_stored(const kv::Event& event, bool previous) const;
   // This watch waits for the rest no more.
   void leave_large_delete(Watch& watch);
 
-  void cancel_compacted(Watch& watch);
+  // ---- the memory limit: watch_limits.cc
+  void gather(Watch& watch, const Bytes& piece);
+  // Takes back all but the first `kept` pieces.
+  void drop_pieces(Watch& watch, std::size_t kept);
+  // How much more the watch may gather of its revision.
+  [[nodiscard]] std::size_t allowance(const Watch& watch) const noexcept;
+  // Takes back the revision that the watch is gathering, because it does not fit.
+  void postpone(Watch& watch);
+  void wait_for_memory(Watch& watch, std::size_t bytes);
+  [[nodiscard]] bool wait_is_over() const noexcept;
+  void end_waits();
+  void relieve(Instant now);
+  // Like find(), but ends a stream that keeps asking and reads no answers.
+  [[nodiscard]] Stream* find_asking(StreamId id);
+  void evict(Stream& stream);
+
+  // ---- revisions that are streamed: watch_fragments.cc
+  // Precondition: the watch is ready, and `page` holds the changes at its cursor.
+  [[nodiscard]] Result<void> tell_fragment(Watch& watch, const kv::History& page);
+  // Encodes one fragment and moves the cursor. True if the revision ends with it.
+  [[nodiscard]] Result<bool> fill_fragment(Watch& watch, const kv::History& page);
+  void end_fragments(Stream& stream);
+
+  // `first`: the revision at which a new watch can begin.
+  void cancel_compacted(Watch& watch, Revision first, const char* reason = "");
   void flush(Revision revision);
 
   const StateView& state_;
   const WatchTuning tuning_;
+  WatchMemory memory_;
+  MemoryBudget registered_;  // the watches themselves
   std::map<StreamId, std::unique_ptr<Stream>> streams_;
   StreamId last_stream_ = 0;
   Index index_;
@@ -170,6 +208,8 @@ class Watches {
   std::map<Position, Watch*> ready_;  // lag, and have room
   Revision turn_ = 0;                 // the next page begins at or behind it
   std::optional<Page> reading_;
+  std::optional<Position> reading_for_;  // the page is for a fragment of this watch
+  std::map<std::pair<std::size_t, std::uint64_t>, Watch*> waiting_;  // by the memory that they need
   std::optional<LargeDelete> large_;  // nothing else is read meanwhile
   std::vector<Watch*> touched_;       // have events to be sent
 };

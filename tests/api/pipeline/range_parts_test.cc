@@ -35,7 +35,7 @@ class Ranges : public ::testing::Test {
     return {net::test_header(), std::move(response)};
   }
   void read_all(std::size_t room_bytes, WholeRange::Pairs pairs = WholeRange::Pairs::typed) {
-    AnswerRoom room(room_bytes);
+    MemoryBudget room(room_bytes);
     const auto read = [this](kv::RangeRequest rest, Done<kv::RangeResponse> done) {
       asked.push_back(rest);
       if (failure.code != Code::ok) return done(tl::unexpected<Error>(failure));

@@ -34,6 +34,7 @@ void fill(StateStore& state, std::uint64_t keys) {
   for (std::uint64_t i = 1; i <= keys; ++i) {
     kv::PutRequest put;
     put.key = "key" + std::to_string(i);
+    put.value = std::string(500, 'v');  // a hash takes several steps
     const Entry entry{LogId{Term(1), Index(i)}, EntryKind::command,
                       kv::encode_command({{1, i}, 0}, Bytes(kv::encode_request(put)).view())};
     ASSERT_TRUE(store.apply(std::span(&entry, 1)).has_value());
@@ -42,12 +43,12 @@ void fill(StateStore& state, std::uint64_t keys) {
 
 struct ReaderLaw : testing::Test {
   void SetUp() override { fill(state, keys); }
-  void hash(Instant deadline) {
+  void hash(Instant deadline, const ClientWait& client = {}) {
     const kv::Revision revision = kv::Store::open(state).value().revision();
     ReadResponder responder =
         ReadResponder::calling([this](Result<ReadReply>&& reply) { answer = std::move(reply); });
     told(reader.tell(ScanRead{state.snapshot(),
-                              {HashRead{}, std::move(responder), deadline},
+                              {HashRead{}, std::move(responder), deadline, {}, client},
                               ReplyHeader{ClusterId(1), NodeId(1), revision, Term(1)}}));
   }
 
@@ -76,6 +77,21 @@ TEST_F(ReaderLaw, AScanEndsSoonAfterItsDeadline) {
   ASSERT_FALSE(answer->has_value());
   EXPECT_EQ(answer->error().code, Code::deadline_before_send);
   EXPECT_LT(clock.now(), Instant{} + seconds(20));
+}
+
+TEST_F(ReaderLaw, AScanGoesOnWhileItsClientWaits) {
+  const auto gone = std::make_shared<std::atomic<bool>>(false);
+  const auto answered = [&](Duration timeout) {
+    hash(clock.now() + seconds(8), {clock.now() + timeout, gone});
+    system.run_until_idle();
+    return answer.value().has_value();
+  };
+  ASSERT_TRUE(answered(seconds(1000)));
+  EXPECT_EQ(std::get<kv::HashResponse>((*answer)->result),
+            kv::Snapshot::open(state.snapshot())->hash().value());
+  EXPECT_FALSE(answered(seconds(12)));
+  *gone = true;
+  EXPECT_FALSE(answered(seconds(1000)));
 }
 
 TEST_F(ReaderLaw, AScanWhoseDeadlinePassedInTheQueueIsNotExecuted) {

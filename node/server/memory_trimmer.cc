@@ -1,0 +1,48 @@
+#include "node/server/memory_trimmer.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <condition_variable>
+#include <fstream>
+#include <mutex>
+
+#include "node/port/thread_name.h"
+
+// Null unless the program is linked with jemalloc.
+extern "C" [[gnu::weak]] int mallctl(const char*, void*, std::size_t*, void*, std::size_t);
+
+namespace aspen {
+namespace {
+
+std::uint64_t resident_bytes() {
+  std::uint64_t mapped = 0;
+  std::uint64_t resident = 0;
+  std::ifstream("/proc/self/statm") >> mapped >> resident;
+  return resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
+void trim_until(const std::stop_token& stop, std::uint64_t limit_bytes) {
+  name_this_thread("memory");
+  constexpr std::uint64_t growth_bytes_per_ms = std::uint64_t{2} * 1024 * 1024;  // at most
+  constexpr const char* purge_all_arenas = "arena.4096.purge";
+  std::mutex mutex;
+  std::condition_variable_any timer;
+  std::unique_lock lock(mutex);
+  while (!stop.stop_requested()) {
+    const std::uint64_t left = limit_bytes - std::min(limit_bytes, resident_bytes());
+    if (left < limit_bytes / 4) mallctl(purge_all_arenas, nullptr, nullptr, nullptr, 0);
+    const std::chrono::milliseconds pause(
+        std::clamp<std::uint64_t>(left / growth_bytes_per_ms, 5, 1000));
+    timer.wait_for(lock, stop, pause, [] { return false; });
+  }
+}
+
+}  // namespace
+
+MemoryTrimmer::MemoryTrimmer(std::uint64_t limit_bytes) {
+  if (mallctl != nullptr) thread_ = std::jthread(trim_until, limit_bytes);
+}
+
+}  // namespace aspen
