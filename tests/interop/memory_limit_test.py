@@ -42,7 +42,7 @@ def shared_events(cluster, client):
                "the stalled streams have ended")
     try:
         next(stalled[0])
-    except json.JSONDecodeError:
+    except (json.JSONDecodeError, ConnectionError):
         return
     raise AssertionError("the response was not broken off")
 
