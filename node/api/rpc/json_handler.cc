@@ -13,6 +13,17 @@ namespace {
 constexpr std::size_t parsed_at_once_bytes = std::size_t{16} * 1024;
 constexpr std::size_t rendered_at_once_bytes = std::size_t{64} * 1024;
 
+// Renders a copy, and keeps none of the text.
+std::size_t rest_of_line_bytes(api::json::JsonWriter writer) {
+  std::size_t bytes = std::string_view("}\n").size();
+  std::string text;
+  for (bool more = true; more; text.clear()) {
+    more = writer.write(text, rendered_at_once_bytes);
+    bytes += text.size();
+  }
+  return bytes;
+}
+
 }  // namespace
 
 // ---- requests
@@ -199,8 +210,12 @@ const net::http::Response* JsonHandler::response() const noexcept {
 }
 
 net::http::BodyChunk JsonHandler::peek_body(std::size_t bytes_max) {
-  if (writer_ && output_.size() - sent_bytes_ < bytes_max) render(bytes_max);
+  const bool measures = bytes_max == SIZE_MAX && streams();
+  const std::size_t wanted = measures ? rendered_at_once_bytes : bytes_max;
+  if (writer_ && output_.size() - sent_bytes_ < wanted) render(wanted);
   const std::size_t left = output_.size() - sent_bytes_;
+  // HTTP/1.1 asks for the size of the whole line, and then peeks at it part by part.
+  if (measures && writer_) return {left + rest_of_line_bytes(*writer_), false};
   return {std::min(left, bytes_max), ended_ && !writer_ && left <= bytes_max};
 }
 

@@ -128,19 +128,25 @@ void Http1Session::write_headers(const Response& response, std::string& output) 
 }
 
 BodyChunk Http1Session::write_body(std::string& output, std::size_t bytes_max) {
-  // Clients of streams take each chunk for one message, so a message is never split.
-  const bool whole = chunked_ && handler_->response()->streaming;
-  const BodyChunk chunk =
-      handler_->peek_body(whole ? SIZE_MAX : bytes_max - std::min(output.size(), bytes_max - 1));
-  if (chunked_ && chunk.bytes > 0) {
+  const std::size_t room = bytes_max - std::min(output.size(), bytes_max - 1);
+  if (chunked_ && chunk_left_ == 0) {
+    // Clients of streams take each chunk for one message, so a message is never split.
+    chunk_left_ = handler_->peek_body(handler_->response()->streaming ? SIZE_MAX : room).bytes;
     char size[2 * sizeof(std::size_t)];
     constexpr int hexadecimal = 16;
-    output.append(size, std::to_chars(size, std::end(size), chunk.bytes, hexadecimal).ptr);
-    output.append("\r\n");
+    char* const end = std::to_chars(size, std::end(size), chunk_left_, hexadecimal).ptr;
+    if (chunk_left_ > 0) output.append(size, end).append("\r\n");
   }
+  const BodyChunk chunk = handler_->peek_body(chunk_left_ > 0 ? std::min(room, chunk_left_) : room);
   if (chunk.bytes > 0) handler_->take_body(output, chunk.bytes);
-  if (chunked_ && chunk.bytes > 0) output.append("\r\n");
-  if (chunked_ && chunk.last) output.append("0\r\n\r\n");
+  if (!chunked_) return chunk;
+  chunk_left_ -= chunk.bytes;
+  if (chunk_left_ > 0) {
+    last_request_ = last_request_ || chunk.last;  // the message was broken off
+    return chunk;
+  }
+  if (chunk.bytes > 0) output.append("\r\n");
+  if (chunk.last) output.append("0\r\n\r\n");
   return chunk;
 }
 

@@ -61,6 +61,7 @@ class Http1Session final : public Session {
   bool moved_ = false;  // since then
   bool request_complete_ = false;
   bool headers_sent_ = false;
+  std::size_t chunk_left_ = 0;  // of the response's chunk that has begun
   bool chunked_ = false;
   bool last_request_;
   bool closing_ = false;  // nothing follows but `own_output_`
