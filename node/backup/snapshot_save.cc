@@ -159,7 +159,7 @@ Attempt<Source> newest_of(const client::Options& options) {
   return newest;
 }
 
-Failure none_is_current(const std::vector<Failure>& refusals) {
+Failure none_is_current(const std::vector<Failure>& refusals, const SaveOptions& save) {
   ASPEN_ASSERT(!refusals.empty());
   std::string text = "no backup was made";
   bool answered = false;
@@ -168,7 +168,7 @@ Failure none_is_current(const std::vector<Failure>& refusals) {
     text += one.message + " (" + one.endpoint + ")";
     answered = answered || one.conclusion != client::Conclusion::unreachable;
   }
-  if (answered) {
+  if (answered && !save.allow_stale) {
     text += "\nAfter permanent quorum loss, use --allow-stale to save the newest surviving data";
   }
   return refusal(text, Code::ok);
@@ -199,11 +199,11 @@ Outcome<SavedSnapshot> save_snapshot(const client::Options& options, const SaveO
     if (saved.error().of == SaveFailure::Of::file) return tl::unexpected(saved.error().failure);
     refusals.push_back(saved.error().failure);
   }
-  if (!save.allow_stale) return tl::unexpected(none_is_current(refusals));
+  if (!save.allow_stale) return tl::unexpected(none_is_current(refusals, save));
   const auto newest = newest_of(options);
   if (!newest) {
     const bool silent = newest.error().failure.message.empty();
-    return tl::unexpected(silent ? none_is_current(refusals) : newest.error().failure);
+    return tl::unexpected(silent ? none_is_current(refusals, save) : newest.error().failure);
   }
   const Attempt<SavedSnapshot> saved = save_from(*newest, **store, save);
   if (!saved) return tl::unexpected(saved.error().failure);

@@ -123,6 +123,8 @@ def without_a_quorum(cluster, file):
     control = f"unix:{cluster.data_dir(0)}/control.sock"
     save = ("--timeout", "2", "snapshot", "save", "--allow-stale", file + ".stale")
     with login():
+        refused = aspenctl.run(cluster.client[0], *save)
+        assert refused.returncode != 0 and "use --allow-stale" not in refused.stderr, refused
         wait_until(lambda: aspenctl.run(control, *save).returncode == 0, "a stale snapshot")
     cluster.kill(0)
 
