@@ -77,6 +77,11 @@ void Placement::adopt(const Member& member, const wire::ProbeReply& found) noexc
             .has_value());
     return;
   }
+  // Safety: only a conversion from etcd founds a cluster with unbound members. Its first quorum
+  // must have etcd's data: a wiped member cannot tell whether etcd has committed more since.
+  const Identity& identity = parts_.place.identity;
+  const bool converted = !identity.joined && parts_.consensus.core->config() == identity.bootstrap;
+  if (converted && !found.candidacy.last.index) return;
   // A voter that the change itself, or an election, waits for: it gets its place first, and is
   // bound when a leader can do it. The first directory that answers is the only one that the core
   // accepts.

@@ -185,8 +185,8 @@ class Check(DirectoryTest):
 
 
 class Cluster(DirectoryTest):
-    def test_an_abandoned_switch_loses_no_write(self):
-        members = self.new_members("a", "b", "c")
+    def abandon_a_switch(self, members):
+        """The member that has converted, and the others, on which etcd has taken a write since."""
         start_etcd(members, *FAST)
         members[0].put("k", "old")
         self.assertEqual([member.get("k") for member in members], ["old"] * 3)
@@ -200,6 +200,11 @@ class Cluster(DirectoryTest):
         start_etcd(others, *FAST)
         others[0].put("k", "new")
         kill(others)
+        return chosen, others
+
+    def test_an_abandoned_switch_loses_no_write(self):
+        members = self.new_members("a", "b", "c")
+        chosen, others = self.abandon_a_switch(members)
         for member in members:
             member.start(initial_cluster(members), *FAST)
         for member in others:
@@ -210,6 +215,19 @@ class Cluster(DirectoryTest):
         chosen.start(initial_cluster(members), EXISTING, *FAST)
         self.assertEqual([member.get("k") for member in members], ["new"] * 3)
         chosen.wait_log("established TCP streaming connection with remote peer")
+
+    def test_a_wiped_member_gives_an_outdated_conversion_no_quorum(self):
+        members = self.new_members("a", "b", "c")
+        chosen, (newer, wiped) = self.abandon_a_switch(members)
+        shutil.rmtree(f"{wiped.data_dir}/member")
+        for member in (wiped, newer, chosen):
+            member.start(initial_cluster(members), *FAST)
+            member.wait_log('"running"')
+        wait_until(lambda: chosen.log().count("a member has not joined") > 1, "two offers")
+        self.assertNotIn("this node joined a cluster", wiped.log())
+        kill(members)
+        newer.start("--force-new-cluster", *FAST)
+        self.assertEqual(newer.get("k"), "new")
 
     def test_members_are_restored_one_at_a_time(self):
         self.serves(None, then="saved", save=True)
