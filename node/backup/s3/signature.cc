@@ -38,8 +38,13 @@ std::vector<std::string> signature_headers(const Request& request, const Credent
   std::string time = time_text(now);
   std::erase_if(time, [](char c) { return c == '-' || c == ':'; });
   const std::string body_hash = crypto::to_hex(crypto::sha256(request.body));
-  std::vector<std::string> added{"Host: " + request.url.substr(host, path - host),
-                                 "x-amz-content-sha256: " + body_hash, "x-amz-date: " + time};
+  // A reverse proxy may drop a default port, which would invalidate the signature.
+  std::string authority = request.url.substr(host, path - host);
+  if (authority.ends_with(request.url.starts_with("https:") ? ":443" : ":80")) {
+    authority.erase(authority.rfind(':'));
+  }
+  std::vector<std::string> added{"Host: " + authority, "x-amz-content-sha256: " + body_hash,
+                                 "x-amz-date: " + time};
   if (!credentials.session_token.empty()) {
     added.push_back("x-amz-security-token: " + credentials.session_token);
   }

@@ -23,6 +23,13 @@ TEST(Signature, CoversHeadersInCanonicalForm) {
   }
 }
 
+TEST(Signature, OmitsOnlyTheDefaultPort) {
+  const std::string portless = example_authorization({"GET", "https://host/key"});
+  EXPECT_EQ(example_authorization({"GET", "https://host:443/key"}), portless);
+  EXPECT_EQ(example_authorization({"GET", "http://host:80/key"}), portless);
+  EXPECT_NE(example_authorization({"GET", "http://host:443/key"}), portless);
+}
+
 TEST(Signature, CoversTheQuery) {
   EXPECT_THAT(
       example_authorization(
