@@ -76,6 +76,10 @@ Http1Parser::State Http1Parser::read(std::string& bytes) {
   // is asked again about a last chunk of which it has seen less.
   constexpr std::size_t awaited_bytes_min = 5;
   if (awaits_more_ && bytes.size() < awaited_bytes_min) return state();
+  // An HTTP/1.0 request may have no fields. Beast misses its empty line if that comes separately.
+  const bool may_lack_fields =
+      bytes.ends_with(" HTTP/1.0\r\n") || bytes.ends_with(" HTTP/1.0\r\n\r");
+  if (parser_->version == 0 && may_lack_fields && bytes.size() < headers_bytes_max) return state();
   error_code error;
   std::size_t used = 1;
   std::size_t read = 0;

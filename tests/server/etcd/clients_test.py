@@ -111,6 +111,14 @@ class Clients(MembersTest):
         for path in ("/", "*", "/health", "/readyz", "/metrics", "/v3/kv/put", "/v3beta/none"):
             self.assertEqual(self.request("OPTIONS", path), (200, b""), path)
 
+    def test_a_health_check_without_headers_may_arrive_line_by_line(self):
+        self.start()
+        link = self.connect()
+        for part in (b"GET /livez HTTP/1.0\r\n", b"\r", b"\n"):
+            link.sendall(part)
+            self.request("GET", "/livez")  # the member reads the part meanwhile
+        self.assertIn(b" 200 ", link.recv(4096))
+
     def test_json_integers_are_exact_in_every_notation(self):
         self.start()
         for text, number in {
