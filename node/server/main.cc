@@ -17,7 +17,9 @@ int main(int argc, char** argv) {
       aspen::config::parse_command_line(arguments, aspen::environment_variables());
   if (!line.config) {
     std::fputs(line.text.c_str(), line.exit_status == 0 ? stdout : stderr);
-    return line.exit_status;
+    if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return line.exit_status;
+    std::fputs("aspen-node: cannot write to standard output\n", stderr);
+    return aspen::exit_usage;
   }
   const std::unique_ptr<aspen::LogSink> log = aspen::log_sink_of(*line.config);
   for (const std::string& warning : line.warnings) log->warn("node", warning);

@@ -24,6 +24,11 @@ int usage_error(const std::string& text) {
   return exit_usage;
 }
 
+int print_answer(const std::string& text) {
+  const bool printed = std::fputs(text.c_str(), stdout) >= 0 && std::fflush(stdout) == 0;
+  return printed ? exit_clean : usage_error("cannot write to standard output");
+}
+
 // The log goes to stderr, so the output takes its place.
 bool redirect_log(const std::string& output) {
   if (output.empty()) return true;
@@ -77,8 +82,7 @@ int run_check(const EtcdSettings& settings, const sigset_t& signals) {
     std::fputs(("aspen-etcd: a start would fail: " + report.error().text + "\n").c_str(), stderr);
     return report.error().exit_status;
   }
-  const bool printed = std::fputs(report->c_str(), stdout) >= 0 && std::fflush(stdout) == 0;
-  return printed ? exit_clean : usage_error("cannot write to standard output");
+  return print_answer(*report);
 }
 
 }  // namespace
@@ -95,10 +99,7 @@ int main(int argc, char** argv) {
   const bool check = std::erase(arguments, "--check") > 0 || std::erase(arguments, "-check") > 0;
   const auto flags = etcd::read_flags(arguments, environment);
   if (!flags) return etcd::usage_error(flags.error());
-  if (!flags->answer.empty()) {
-    std::fputs(flags->answer.c_str(), stdout);
-    return aspen::exit_clean;
-  }
+  if (!flags->answer.empty()) return etcd::print_answer(flags->answer);
   const auto settings = etcd::settings_of(*flags, environment);
   if (!settings) return etcd::usage_error(settings.error());
   if (check) return etcd::run_check(*settings, signals);

@@ -4,7 +4,7 @@ aspen_python_test(etcd_configurations_test LABEL interop EXTENDED NEEDS aspen-et
 aspen_python_test(etcd_rename_test LABEL interop EXTENDED NEEDS aspen-etcd aspen-node
                   SCRIPT rename_test.py)
 aspen_python_test(etcd_start_test LABEL interop NEEDS aspen-etcd aspen-node SCRIPT start_test.py)
-aspen_python_test(etcd_clients_test LABEL interop EXTENDED NEEDS aspen-etcd aspenctl
+aspen_python_test(etcd_clients_test LABEL interop EXTENDED NEEDS aspen-etcd aspen-node aspenctl
                   SCRIPT clients_test.py)
 aspen_python_test(etcd_conversion_test LABEL interop NEEDS aspen-etcd aspenctl
                   SCRIPT conversion_test.py)

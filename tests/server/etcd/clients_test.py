@@ -214,6 +214,12 @@ class Clients(MembersTest):
                 return reason in text and text
             self.assertIn(f"HTTPS_PROXY selects the proxy {proxy},", wait_until(error, reason))
 
+    def test_help_that_cannot_be_written_is_an_error(self):
+        full = self.enterContext(open("/dev/full", "w"))
+        for program in (ASPEN_ETCD, os.environ["ASPEN_BIN"] + "/aspen-node"):
+            for flag in ("--help", "--version"):
+                self.assertEqual(subprocess.call([program, flag], stdout=full), 2)
+
     def test_closed_standard_streams_become_dev_null(self):
         self.member.run(["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh", ASPEN_ETCD,
                          *self.member.flags()])
