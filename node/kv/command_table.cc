@@ -265,9 +265,10 @@ constexpr std::tuple command_rows{
     .apply = apply_alarm},
   // Counts as freeing space: an administrator must be able to stop the user who fills the store.
   Row<AuthRequest>{.tag = 12, .format = 4, .frees_space = always,
-    // A new user begins a batch too, so that watches see the deletion of an earlier namesake.
+    // A new user or password begins a batch too, so that watches can tell the two apart.
     .reads_stored_rows = [](const AuthRequest& m) {
-      return m.change.limits.has_quota() || m.change.kind == auth::Change::Kind::add_user; },
+      return m.change.limits.has_quota() || m.change.kind == auth::Change::Kind::add_user ||
+             m.change.kind == auth::Change::Kind::change_password; },
     .validate = [](const AuthRequest& m) { return auth::validate(m.change); },
     .encode = encode_auth, .decode = decode_auth, .apply = method<&BatchBuilder::change_auth>},
 };

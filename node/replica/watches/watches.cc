@@ -48,15 +48,23 @@ kv::Revision first_untold(kv::Revision revision) {
   return revision;
 }
 
+// False if the user may have been deleted in between. A snapshot skips changes, and a user who was
+// deleted and added again looks like one with a new password, unless that was the very next change.
+bool is_same_user(const auth::Policy& before, const auth::Policy& after, const std::string& name) {
+  const auth::User* user = after.user(name);
+  return user != nullptr && user->password_revision <= before.settings().revision + 1;
+}
+
 // As in etcd, a watch outlives its user's password. It does not outlive the user, or the key that
 // signed its token.
-Result<void> may_go_on(const auth::Policy& policy, const auth::Caller* caller, auth::KeyRange range,
-                       bool same_key) {
+Result<void> may_go_on(const auth::Policy& before, const auth::Policy& policy,
+                       const auth::Caller* caller, auth::KeyRange range) {
   ASPEN_ASSERT(policy.enabled());
   if (caller == nullptr || caller->password_revision == 0) {
     return auth::authorize(policy, caller, {.reads = {range}});
   }
-  if (!same_key || policy.user(caller->name) == nullptr) {
+  const bool same_key = policy.settings().token_key == before.settings().token_key;
+  if (!same_key || !is_same_user(before, policy, caller->name)) {
     return tl::unexpected(auth::errors::invalid_token);
   }
   const auth::Caller user{false, caller->name};
@@ -177,15 +185,14 @@ Result<std::vector<auth::RoleId>> Watches::admit(const WatchSpec& spec) const {
 
 void Watches::follow(auth::PolicyPtr policy) {
   const bool withdrawn = policy->withdrawn_at() != policy_->withdrawn_at();
-  const bool same_key = policy->settings().token_key == policy_->settings().token_key;
-  policy_ = std::move(policy);
+  const auth::PolicyPtr before = std::exchange(policy_, std::move(policy));
   if (!withdrawn || !policy_->enabled() || mutant_active(Mutant::watch_outlives_right)) return;
   for (const auto& [id, stream] : streams_) {
     for (auto at = stream->watches.begin(); at != stream->watches.end();) {
       const Watch& watch = *at->second;
       const std::string end = watch.range.end.value_or(std::string(1, '\0'));
       const Result<void> allowed =
-          may_go_on(*policy_, watch.caller.get(), {watch.range.begin, end}, same_key);
+          may_go_on(*before, *policy_, watch.caller.get(), {watch.range.begin, end});
       const auto checked = at++;
       if (allowed) continue;
       WatchMessage message{watch.id, revision_};
