@@ -54,21 +54,30 @@ int report_failure(const client::Failure& failure, std::ostream& err) {
   return failure.conclusion == client::Conclusion::unknown ? exit_unknown : exit_refused;
 }
 
+// May lie beyond the end. Each flag that stands before the command has a value.
+std::size_t command_position(const std::vector<std::string>& arguments) {
+  std::size_t at = 0;
+  while (at < arguments.size() && arguments[at].starts_with('-')) {
+    const std::string& flag = arguments[at];
+    const bool has_value =
+        flag.starts_with("--") ? flag.find('=') != std::string::npos : flag.size() > 2;
+    at += has_value ? 1 : 2;
+  }
+  return at;
+}
+
 // `aspenctl help member add` is `aspenctl member add --help`.
 void put_help_last(std::vector<std::string>& arguments) {
-  if (arguments.empty() || arguments.front() != "help") return;
-  arguments.erase(arguments.begin());
+  const std::size_t at = command_position(arguments);
+  if (at >= arguments.size() || arguments[at] != "help") return;
+  arguments.erase(arguments.begin() + static_cast<std::ptrdiff_t>(at));
   arguments.emplace_back("--help");
 }
 
 // The command behind `lock NAME --`, word for word: CLI11 would read something into it. Nothing if
 // there is no such --.
 std::optional<std::vector<std::string>> take_program(std::vector<std::string>& arguments) {
-  std::size_t at = 0;
-  // Each flag that stands before the command has a value.
-  while (at < arguments.size() && arguments[at].starts_with('-')) {
-    at += arguments[at].find('=') == std::string::npos ? 2 : 1;
-  }
+  const std::size_t at = command_position(arguments);
   if (at >= arguments.size() || arguments[at] != "lock") return std::nullopt;
   const auto dashes = std::ranges::find(arguments, "--");
   if (dashes == arguments.end()) return std::nullopt;

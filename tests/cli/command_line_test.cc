@@ -233,7 +233,9 @@ TEST(CommandLine, KeysAndValuesMayLookLikeAnything) {
 
 TEST(CommandLine, TheHelpOfACommandShowsWhatItTakes) {
   for (const std::vector<std::string>& asked :
-       {std::vector<std::string>{"snapshot", "save", "--help"}, {"help", "snapshot", "save"}}) {
+       {std::vector<std::string>{"snapshot", "save", "--help"},
+        {"help", "snapshot", "save"},
+        {"--endpoints", "127.0.0.1:1", "-ojson", "--timeout=1s", "help", "snapshot", "save"}}) {
     const Ran help = run_with(asked);
     EXPECT_EQ(help.status, 0);
     for (const char* part :
