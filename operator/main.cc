@@ -78,7 +78,9 @@ int main(int argc, char** argv) {
   const aspen::OperatorCommand command = aspen::parse_operator_command(arguments, surroundings());
   if (!command.options) {
     std::fputs(command.text.c_str(), command.exit_status == aspen::exit_clean ? stdout : stderr);
-    return command.exit_status;
+    if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return command.exit_status;
+    std::fputs("aspen-operator: cannot write to standard output\n", stderr);
+    return aspen::exit_usage;
   }
   for (const std::string& warning : command.warnings) {
     std::fprintf(stderr, "aspen-operator: %s\n", warning.c_str());
