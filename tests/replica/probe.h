@@ -55,6 +55,7 @@ class Probe final : public actor::Actor<Probe, RaftProtocol> {
   void on(SnapshotReceived&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
   void on(SnapshotEnded&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
   void on(SnapshotArrived&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
+  void on(UsersAnnounced&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
   void on(SnapshotRoom&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
   void on(SnapshotProgressed&&, Context&) noexcept { ASPEN_UNREACHABLE(); }
   void on(StateInstalled&& message, Context&) noexcept {

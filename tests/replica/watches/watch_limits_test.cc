@@ -63,7 +63,8 @@ class WatchLimits : public testing::TestWithParam<std::uint64_t> {
     spec.start_revision = std::max<kv::Revision>(2, machine.store().revision() - 10);
     spec.previous = below(4) > 0;
     spec.fragments = below(2) == 0;
-    watches.create(client.stream, WatchSpec(spec), now);
+    WatchSpec sent = spec;
+    watches.create(client.stream, std::move(sent), now);
   }
   void read(LimitedClient& client) {
     for (const WatchMessage& each : std::exchange(client.unread, {}))
