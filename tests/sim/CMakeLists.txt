@@ -28,6 +28,9 @@ target_compile_options(aspen_sim PRIVATE ${ASPEN_WARNINGS})
 foreach(core aspen_raft aspen_raft_mutants)
   add_library(${core}_and_clients STATIC ${CMAKE_SOURCE_DIR}/node/replica/state/lease_clock.cc
               ${CMAKE_SOURCE_DIR}/node/replica/watches/large_delete.cc
+              ${CMAKE_SOURCE_DIR}/node/replica/watches/watch_fragments.cc
+              ${CMAKE_SOURCE_DIR}/node/replica/watches/watch_limits.cc
+              ${CMAKE_SOURCE_DIR}/node/replica/watches/watch_memory.cc
               ${CMAKE_SOURCE_DIR}/node/replica/watches/watches.cc
               ${CMAKE_SOURCE_DIR}/node/wire/event_codec.cc)
   target_link_libraries(${core}_and_clients PUBLIC ${core} aspen_kv)
