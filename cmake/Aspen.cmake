@@ -62,6 +62,7 @@ if(ASPEN_SANITIZE)
     add_compile_options(-Wno-error=maybe-uninitialized)
   endif()
 endif()
+include(Hardening)
 
 if(ASPEN_FUZZ)
   add_compile_options(-ffunction-sections -fdata-sections
