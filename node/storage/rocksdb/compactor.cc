@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <rocksdb/env.h>
+#include <rocksdb/file_system.h>
 #include <rocksdb/metadata.h>
 #include <rocksdb/table_properties.h>
 
@@ -27,6 +28,22 @@ constexpr std::uint64_t level_piece_bytes = std::uint64_t{1024} * 1024 * 1024;
 
 // Of the step that this thread runs. CompactFiles() works on its caller's thread.
 thread_local std::span<const std::string> current_cuts;
+thread_local bool step_running = false;
+
+// After one of its compactions has filled the disk, RocksDB refuses any other unless twice its
+// input and a write buffer are free. A step is planned to fit, so it skips that check.
+class PlannedSpace final : public ::rocksdb::FileSystemWrapper {
+ public:
+  using FileSystemWrapper::FileSystemWrapper;
+  const char* Name() const override { return "AspenPlannedSpace"; }
+  ::rocksdb::IOStatus GetFreeSpace(const std::string& path, const ::rocksdb::IOOptions& options,
+                                   std::uint64_t* bytes,
+                                   ::rocksdb::IODebugContext* debug) override {
+    if (!step_running) return FileSystemWrapper::GetFreeSpace(path, options, bytes, debug);
+    *bytes = UINT64_MAX;
+    return {};
+  }
+};
 
 class Cutter final : public ::rocksdb::SstPartitioner {
  public:
@@ -113,6 +130,11 @@ std::shared_ptr<::rocksdb::SstPartitionerFactory> Compactor::partitioner() {
   return std::make_shared<CutterFactory>();
 }
 
+std::shared_ptr<::rocksdb::FileSystem> Compactor::file_system(
+    const std::shared_ptr<::rocksdb::FileSystem>& base) {
+  return std::make_shared<PlannedSpace>(base);
+}
+
 std::uint64_t Compactor::free_bytes() const {
   std::uint64_t bytes = 0;
   const bool known = database_.GetEnv()->GetFreeSpace(database_.GetName(), &bytes).ok();
@@ -154,12 +176,13 @@ Status Compactor::run(const Step& step) {
   options.output_file_size_limit = database_.GetOptions().target_file_size_base;
   std::vector<std::string> made;
   current_cuts = step.cuts;
+  step_running = true;
   const Status status = database_.CompactFiles(options, step.tables, step.level, -1, &made);
+  step_running = false;
   current_cuts = {};
   for (const std::string& path : made) {
     if (!step.cuts.empty()) cut_.push_back(path.substr(path.rfind('/')));
   }
-  if (status.IsCompactionTooLarge()) return Status::NoSpace();
   return status.IsInvalidArgument() ? Status::Aborted() : status;  // a table is gone
 }
 

@@ -20,8 +20,10 @@ namespace aspen::storage::rocksdb {
 
 class Compactor {
  public:
-  // The database must be opened with it.
+  // The database must be opened with these two.
   [[nodiscard]] static std::shared_ptr<::rocksdb::SstPartitionerFactory> partitioner();
+  [[nodiscard]] static std::shared_ptr<::rocksdb::FileSystem> file_system(
+      const std::shared_ptr<::rocksdb::FileSystem>& base);
 
   // `reserve_bytes`: see RocksdbOptions.
   Compactor(::rocksdb::DB& database, std::uint64_t reserve_bytes)

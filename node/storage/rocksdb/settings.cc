@@ -133,7 +133,8 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
   out.reserve_bytes = options.reserve_bytes;
   ::rocksdb::Options& o = out.options;
   const ::rocksdb::Env& base = options.env != nullptr ? *options.env : *::rocksdb::Env::Default();
-  out.env = ::rocksdb::NewCompositeEnv(with_portable_manifests(with_quotas(base.GetFileSystem())));
+  out.env = ::rocksdb::NewCompositeEnv(
+      Compactor::file_system(with_portable_manifests(with_quotas(base.GetFileSystem()))));
   o.env = out.env.get();
   o.create_if_missing = true;
   o.avoid_flush_during_shutdown = options.on_close == RocksdbOptions::OnClose::abandon;

@@ -47,8 +47,19 @@ class SizedDisk final : public ::rocksdb::FileSystemWrapper {
     if (name.ends_with(".blob")) ++blob_files_deleted;
     return FileSystemWrapper::DeleteFile(name, options, debug);
   }
+  ::rocksdb::IOStatus NewWritableFile(const std::string& name,
+                                      const ::rocksdb::FileOptions& options,
+                                      std::unique_ptr<::rocksdb::FSWritableFile>* file,
+                                      Debug* debug) override {
+    if (name.ends_with(".sst") && free_after_failure > 0) {
+      size = used() + free_after_failure.exchange(0);
+      return ::rocksdb::IOStatus::NoSpace();
+    }
+    return FileSystemWrapper::NewWritableFile(name, options, file, debug);
+  }
 
   std::atomic<std::uint64_t> size{UINT64_MAX};
+  std::atomic<std::uint64_t> free_after_failure{0};  // if set, the next table fails with ENOSPC
   std::atomic<bool> overflowed{false};
   std::atomic<int> blob_files_deleted{0};
 
@@ -133,6 +144,19 @@ TEST_F(Reclaiming, FreesADiskFullOfTables) {
 
 TEST_F(Reclaiming, FreesADiskFullOfBlobs) {
   expect_a_full_disk_is_freed(20'000);
+}
+
+TEST_F(Reclaiming, FreesADiskThatACompactionHasFilled) {
+  fill(18 * mb, 1000);
+  leave_free(mb);
+  erase_a_third();
+  ASSERT_TRUE(store->flush());
+  disk->free_after_failure = 7 * mb;
+  leave_free(1000 * mb);
+  ASSERT_EQ(disk->free_after_failure, 0U);
+  EXPECT_TRUE(in_time([this] { return disk->used() < 14 * mb; }));
+  EXPECT_FALSE(disk->overflowed);
+  expect_the_rest();
 }
 
 TEST_F(Reclaiming, FailsWithoutRoomAndSucceedsWithIt) {
