@@ -8,6 +8,8 @@ import sys
 
 import sandbox
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..", "support"))
+
 NAME = "copy"
 AUTH = {"serviceAccounts": False}
 
