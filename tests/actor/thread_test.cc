@@ -322,7 +322,7 @@ TEST_F(ThreadLaw, FailuresAreRestartedAcrossWorkers) {
 TEST_F(ThreadLaw, AnUnstartedSystemStops) {
   const auto counter = system.spawn<Counter>({}).value();
   ASSERT_TRUE(counter.tell(Add{1}));
-  EXPECT_TRUE(system.stop(1s));
+  EXPECT_TRUE(system.stop(10s));
   EXPECT_EQ(counter.tell(Add{1}).error().code, Code::not_found);
 }
 

@@ -55,22 +55,36 @@ TEST(HeldLease, IsLostWhenItsClusterSaysThatItIsGone) {
   ASSERT_TRUE(lease);
   EXPECT_EQ((*lease)->id(), 7);
   wait_until_stopped((*lease)->lost());
-  EXPECT_EQ(service.left(), -1);
+  EXPECT_LT(service.left(), 0);
 }
 
-// Whoever relies on it has grace() to end before the cluster may give its keys away.
-TEST(HeldLease, IsLostBeforeItsEndWhenNobodyRenewsIt) {
+TEST(HeldLease, IsLostWhenNobodyRenewsIt) {
+  constexpr std::chrono::seconds brief{1};
   CountedRenewals service(1'000'000);
   FakeMember member(service);
   const auto client = client_of_members({member.address()});
   const auto granted = std::chrono::steady_clock::now();
-  const auto lease = HeldLease::grant(*client, ttl);
+  const auto lease = HeldLease::grant(*client, brief);
   ASSERT_TRUE(lease);
   member.stop();
   wait_until_stopped((*lease)->lost());
-  const auto lived = std::chrono::steady_clock::now() - granted;
-  EXPECT_GE(lived, ttl - (*lease)->grace());
-  EXPECT_LT(lived, ttl);
+  EXPECT_GE(std::chrono::steady_clock::now() - granted, brief - (*lease)->grace());
+}
+
+// The holder has grace() to stop before the cluster may give its keys away. The grant is backdated
+// so that only grace() is left at the first renewal, which the server would accept.
+TEST(HeldLease, IsLostBeforeItsEnd) {
+  constexpr Duration grace = Duration(ttl) / 5;
+  CountedRenewals service(1);
+  const FakeMember member(service);
+  const auto client = client_of_members({member.address()});
+  etcdserverpb::LeaseGrantResponse granted;
+  granted.set_id(7);
+  granted.set_ttl(ttl.count());
+  const HeldLease lease(*client, granted, std::chrono::steady_clock::now() - ttl + 2 * grace);
+  ASSERT_EQ(lease.grace(), grace);
+  wait_until_stopped(lease.lost());
+  EXPECT_EQ(service.left(), 1);
 }
 
 }  // namespace

@@ -12,7 +12,6 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 using support::eventually;
-using Clock = std::chrono::steady_clock;
 
 // Carries bytes between a node and whoever dials it here, until it is told to stop reading: the
 // connections stay open and silent, as behind a broken switch.
@@ -144,7 +143,7 @@ TEST(NodeServerTcp, AnActorIsToldByNameFromAnotherNode) {
   };
   const RemoteRef ear{NodeId(2), {}, the_group, tcp_named_cast, "ear"};
   ask(ear, "hello");
-  ASSERT_TRUE(eventually([&] { return count == 1; }, seconds(10)));
+  ASSERT_TRUE(eventually([&] { return count == 1; }, seconds(30)));
   EXPECT_EQ(last, "1 said hello");
 
   RemoteRef wrong = ear;
@@ -164,7 +163,7 @@ TEST(NodeServerTcp, AnActorIsToldByNameFromAnotherNode) {
   wrong.incarnation = {7, 7};  // another data directory: it does not leave
   ask(wrong, "hello");
   ask(ear, "bye");
-  ASSERT_TRUE(eventually([&] { return count == 2; }, seconds(10)));
+  ASSERT_TRUE(eventually([&] { return count == 2; }, seconds(30)));
   EXPECT_EQ(last, "1 said bye");
   const NodeStatus status = two.status();
   EXPECT_EQ(status.casts_undelivered, 4U);
@@ -174,7 +173,8 @@ TEST(NodeServerTcp, AnActorIsToldByNameFromAnotherNode) {
   EXPECT_EQ(two.received, 0U);
 }
 
-TEST(NodeServerTcp, HalfOpenConnectionIsNoticedInTime) {
+// node_server_test.cc checks how soon, in virtual time.
+TEST(NodeServerTcp, HalfOpenConnectionIsNoticed) {
   TcpNode one(1);
   TcpNode two(2);
   Proxy proxy(two.address);
@@ -183,18 +183,14 @@ TEST(NodeServerTcp, HalfOpenConnectionIsNoticedInTime) {
   ASSERT_TRUE(one.server.tell(SetMembers{config}));
   config.members[0].peer_address = "127.0.0.1:1";
   ASSERT_TRUE(two.server.tell(SetMembers{config}));
-  ASSERT_TRUE(one.wait_ready(2, seconds(10)));
-  ASSERT_TRUE(two.wait_ready(1, seconds(10)));
-  const auto start = Clock::now();
+  ASSERT_TRUE(one.wait_ready(2, seconds(30)));
+  ASSERT_TRUE(two.wait_ready(1, seconds(30)));
   proxy.stalled = true;
-  EXPECT_TRUE(one.wait_gone(2, seconds(5)));
-  EXPECT_TRUE(two.wait_gone(1, seconds(5)));
-  const auto noticed = std::chrono::duration_cast<milliseconds>(Clock::now() - start);
-  std::printf("half-open link noticed by both after %ld ms\n", noticed.count());
-  EXPECT_LE(noticed, milliseconds(2000)) << "1.5 s, and room for a busy machine";
+  EXPECT_TRUE(one.wait_gone(2, seconds(30)));
+  EXPECT_TRUE(two.wait_gone(1, seconds(30)));
   proxy.stalled = false;
-  EXPECT_TRUE(one.wait_ready(2, seconds(10)));
-  EXPECT_TRUE(two.wait_ready(1, seconds(10)));
+  EXPECT_TRUE(one.wait_ready(2, seconds(30)));
+  EXPECT_TRUE(two.wait_ready(1, seconds(30)));
 }
 
 TEST(NodeServerTcp, StoppedPeerIsGoneAtOnceAndItsAddressIsDialledAgain) {
@@ -202,7 +198,7 @@ TEST(NodeServerTcp, StoppedPeerIsGoneAtOnceAndItsAddressIsDialledAgain) {
   auto two = std::make_unique<TcpNode>(2);
   link_all({&one, two.get()});
   two.reset();
-  EXPECT_TRUE(one.wait_gone(2, seconds(5)));
+  EXPECT_TRUE(one.wait_gone(2, seconds(30)));
   two = std::make_unique<TcpNode>(2);
   link_all({&one, two.get()});
 }
@@ -215,7 +211,7 @@ TEST(NodeServerTcp, WrongSecretIsNeverReady) {
   ASSERT_TRUE(two.server.tell(SetMembers{config}));
   EXPECT_TRUE(eventually(
       [&] { return one.status().peers.at(0).last_error.find("secret") != std::string::npos; },
-      seconds(10)));
+      seconds(30)));
   EXPECT_NE(one.status().peers.at(0).state, PeerStatus::State::ready);
 }
 

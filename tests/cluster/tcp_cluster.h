@@ -84,7 +84,7 @@ class TcpNode {
 
   void stop() {
     if (system_ == nullptr) return;
-    EXPECT_TRUE(system_->stop(std::chrono::seconds(5)));
+    EXPECT_TRUE(system_->stop(std::chrono::seconds(30)));
     system_.reset();
   }
 
@@ -100,7 +100,7 @@ class TcpNode {
       answered.notify_all();
     });
     std::unique_lock lock(mutex);
-    EXPECT_TRUE(answered.wait_for(lock, std::chrono::seconds(10), [&] { return done; }));
+    EXPECT_TRUE(answered.wait_for(lock, std::chrono::seconds(30), [&] { return done; }));
     return status;
   }
 
@@ -154,7 +154,7 @@ inline void link_all(const std::vector<TcpNode*>& nodes) {
   for (TcpNode* node : nodes) {
     for (const Member& member : config.members) {
       if (member.peer.id == node->member().peer.id) continue;
-      ASSERT_TRUE(node->wait_ready(member.peer.id.value, std::chrono::seconds(10)));
+      ASSERT_TRUE(node->wait_ready(member.peer.id.value, std::chrono::seconds(30)));
     }
   }
 }

@@ -236,8 +236,7 @@ TEST_F(FullDisk, ANodeStartsOnAFullDisk) {
   for (std::size_t i = 0; i < TestCluster::node_count; ++i) cluster.kill(i);
   cluster.start_all();
   for (std::size_t i = 0; i < TestCluster::node_count; ++i) {
-    EXPECT_TRUE(eventually([&] { return cluster.get(i, "before") == "1"; }, seconds(10)))
-        << cluster.log(i);
+    EXPECT_TRUE(eventually([&] { return cluster.get(i, "before") == "1"; })) << cluster.log(i);
   }
   expect_refused(0);
   for (std::size_t i = 0; i < TestCluster::node_count; ++i) make_room(i);

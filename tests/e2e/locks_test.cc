@@ -155,9 +155,12 @@ TEST_F(Locks, HaveOneHolderAtATimeWhoeverDies) {
 TEST_F(Locks, PassOnWhenTheLeaseOfTheirHolderEnds) {
   std::string first;
   std::string second;
-  const auto began = std::chrono::steady_clock::now();
-  const std::int64_t lease = client.grant(2);
-  ASSERT_TRUE(client.lock("expiring", lease, first).ok());
+  std::chrono::steady_clock::time_point began;
+  // On a busy machine the lease may expire before the lock is taken.
+  ASSERT_TRUE(eventually([&] {
+    began = std::chrono::steady_clock::now();
+    return client.lock("expiring", client.grant(2), first).ok();
+  }));
   Client other(cluster, 1);
   ASSERT_TRUE(other.lock("expiring", other.grant(300), second).ok());
   EXPECT_GE(std::chrono::steady_clock::now() - began, seconds(2));

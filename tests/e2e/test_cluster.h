@@ -52,7 +52,7 @@ class TestCluster : private TemporaryFolder, public support::Cluster {
  public:
   static constexpr std::size_t node_count = 3;
 
-  explicit TestCluster(const std::string& election_timeout = "500ms");
+  explicit TestCluster(const std::string& election_timeout = "1s");
 
   // bootstrap(), with an error as a fatal failure of the test.
   void start();

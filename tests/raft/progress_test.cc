@@ -104,6 +104,9 @@ TEST(Progress, WindowAccountingSurvivesRandomEvents) {
           }
       }
       peer.invariants(last + 5);
+      std::uint64_t in_flight = 0;
+      for (std::size_t i = 0; i < peer.window.size(); ++i) in_flight += peer.window[i].size_bytes;
+      ASSERT_EQ(peer.window_bytes, in_flight);
     }
   }
 }

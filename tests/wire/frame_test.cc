@@ -139,12 +139,16 @@ TEST(ClusterCodec, DamageNeverCrashes) {
   Prng prng(6);
   const auto decode_all = [](const std::string& text) {
     const Bytes bytes(text);
-    ASPEN_MAYBE(decode_hello(bytes.view()).has_value());
+    const auto hello = decode_hello(bytes.view());
+    EXPECT_TRUE(hello ? hello->format_min <= hello->format_max
+                      : hello.error().code == Code::invalid_argument);
     ASPEN_MAYBE(decode_proof(bytes.view()).has_value());
     ASPEN_MAYBE(decode_error(bytes.view()).has_value());
     ASPEN_MAYBE(decode_heartbeat(bytes.view()).has_value());
     ASPEN_MAYBE(decode_probe_reply(bytes.view()).has_value());
-    ASPEN_MAYBE(decode_assign(bytes.view()).has_value());
+    const auto assign = decode_assign(bytes.view());
+    EXPECT_TRUE(assign ? !assign->self.incarnation.empty()
+                       : assign.error().code == Code::invalid_argument);
     ASPEN_MAYBE(decode_assign_reply(bytes.view()).has_value());
     ASPEN_MAYBE(decode_cast_head(bytes.view()).has_value());
     ASPEN_MAYBE(open(bytes.view()).has_value());

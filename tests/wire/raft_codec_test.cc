@@ -114,9 +114,13 @@ TEST(RaftCodec, DamageIsRefusedOrHarmless) {
   EXPECT_GT(accepted, 0);
 }
 
-TEST(RaftCodec, RandomBytesNeverCrash) {
+TEST(RaftCodec, RandomBytesAreAlmostAlwaysRefused) {
   Prng prng(4);
-  for (int i = 0; i < 50'000; ++i) ASPEN_MAYBE(decode_raft(any_payload(prng, 200)).has_value());
+  int refused = 0;
+  for (int i = 0; i < 50'000; ++i) {
+    if (!decode_raft(any_payload(prng, 200))) ++refused;
+  }
+  EXPECT_GT(refused, 49'500);
 }
 
 // Goal: an entry is not copied when it is received. Method: the payload lies inside the input.

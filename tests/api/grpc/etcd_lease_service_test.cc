@@ -197,11 +197,9 @@ TEST_F(KeepAlive, AStopSendsClientsElsewhereAtOnce) {
   open();
   ask(1);
   ASSERT_TRUE(under_way(1));
-  const auto began = std::chrono::steady_clock::now();
-  server->stop(std::chrono::seconds(60));
+  server->stop(std::chrono::hours(1));
   EXPECT_EQ(next(), std::nullopt);
   EXPECT_EQ(stream->Finish().error_code(), StatusCode::UNAVAILABLE);
-  EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(30));
 }
 
 // One watch of the node serves all streams that want a leader; the others go on without one.

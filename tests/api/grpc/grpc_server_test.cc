@@ -97,7 +97,7 @@ TEST_F(GrpcServerTest, StopCancelsWhatOutlastsTheDrain) {
   const Done done = start_put();
   const Instant before = clock.now();
   server->stop(std::chrono::milliseconds(50));
-  EXPECT_LT(clock.now() - before, std::chrono::seconds(10));
+  EXPECT_GE(clock.now() - before, std::chrono::milliseconds(50));
   caller.join();
   EXPECT_FALSE(status.ok());
   done(reply(kv::PutResponse{}));

@@ -9,6 +9,7 @@
 #include "etcd/rpc.grpc.pb.h"
 #include "node/base/limits.h"
 #include "tests/api/grpc/server_fixture.h"
+#include "tests/support/eventually.h"
 
 namespace aspen::net {
 namespace {
@@ -101,11 +102,14 @@ TEST_F(SnapshotStreams, MayBeCancelledBeforeTheyBegin) {
     waiting = std::move(done);
   };
   ::grpc::ClientContext context;
-  context.set_deadline(std::chrono::system_clock::now() + std::chrono::milliseconds(200));
   const auto stream = maintenance->Snapshot(&context, {});
-  EXPECT_EQ(stream->Finish().error_code(), StatusCode::DEADLINE_EXCEEDED);
+  ASSERT_TRUE(support::eventually([&] {
+    const std::lock_guard lock(mutex);
+    return static_cast<bool>(waiting);
+  }));
+  context.TryCancel();
+  EXPECT_EQ(stream->Finish().error_code(), StatusCode::CANCELLED);
   const std::lock_guard lock(mutex);
-  ASSERT_TRUE(waiting);
   waiting(reply(SnapshotResult{
       {}, 0, std::make_shared<Pieces>(std::vector<std::string>{"late"}, std::nullopt)}));
 }

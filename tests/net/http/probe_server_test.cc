@@ -212,27 +212,27 @@ TEST(ProbePort, APortInUseIsAnError) {
   EXPECT_FALSE(start({}, test_sources()));
 }
 
-// How long /livez takes beside `idle` connections that send nothing.
-std::chrono::milliseconds probe_beside(std::size_t idle) {
-  auto server = start({"127.0.0.1:0"}, test_sources());
-  EXPECT_TRUE(server);
-  const std::uint16_t port = (*server)->listening_ports().at(0);
-  std::vector<int> connections;
-  for (std::size_t i = 0; i < idle; ++i) connections.push_back(connect_to(port));
-  const auto before = std::chrono::steady_clock::now();
-  EXPECT_TRUE(get(port, "/livez").starts_with("HTTP/1.1 200 OK\r\n"));
-  const auto took = std::chrono::steady_clock::now() - before;
-  for (const int fd : connections) {
-    EXPECT_GE(fd, 0);
-    ::close(fd);
-  }
-  return std::chrono::duration_cast<std::chrono::milliseconds>(took);
-}
+// With this clock no timeout ever closes an idle connection.
+class FrozenClock final : public Clock {
+ public:
+  [[nodiscard]] Instant now() const noexcept override { return Instant{} + std::chrono::hours(1); }
+  [[nodiscard]] WallTime wall() const noexcept override { return {}; }
+};
 
-// Goal: a probe, which waits a second as a rule, does not fail for others' idle connections.
 TEST(ProbePort, IdleConnectionsDoNotStarveAProbe) {
-  EXPECT_LT(probe_beside(probe_connections_max / 2), std::chrono::milliseconds(500));
-  EXPECT_LT(probe_beside(3 * probe_connections_max), std::chrono::milliseconds(500));
+  FrozenClock clock;
+  for (const std::size_t idle : {probe_connections_max / 2, 3 * probe_connections_max}) {
+    auto server = ProbeServer::start({"127.0.0.1:0"}, test_sources(), clock);
+    ASSERT_TRUE(server);
+    const std::uint16_t port = (*server)->listening_ports().at(0);
+    std::vector<int> connections(idle);
+    for (int& fd : connections) fd = connect_to(port);
+    EXPECT_TRUE(get(port, "/livez").starts_with("HTTP/1.1 200 OK\r\n")) << idle;
+    for (const int fd : connections) {
+      EXPECT_GE(fd, 0);
+      ::close(fd);
+    }
+  }
 }
 
 TEST(ProbePort, SlowMetricsDelayNoProbe) {
@@ -268,14 +268,14 @@ TEST(ProbePort, SlowMetricsDelayNoProbe) {
 }
 
 TEST(ProbePort, StopsWithoutDelay) {
-  auto server = start({"127.0.0.1:0"}, test_sources());
+  FrozenClock clock;
+  auto server = ProbeServer::start({"127.0.0.1:0"}, test_sources(), clock);
   ASSERT_TRUE(server);
   const std::uint16_t port = (*server)->listening_ports().at(0);
   const int idle = connect_to(port);
   EXPECT_NE(get(port, "/livez"), "");
-  const auto before = std::chrono::steady_clock::now();
   server->reset();
-  EXPECT_LT(std::chrono::steady_clock::now() - before, std::chrono::milliseconds(500));
+  EXPECT_EQ(rest_of(idle), "");
   ::close(idle);
 }
 

@@ -10,11 +10,12 @@
 namespace aspen::net::quic {
 namespace {
 
-// What a node of `--peer-transport quic` has.
+// What a node of `--peer-transport quic` has. By default it never gives up on a silent port.
 struct DualNode {
-  explicit DualNode(int seed) : node(seed) {}
+  explicit DualNode(int seed, Duration head_start = std::chrono::hours(1))
+      : node(seed), transport(node.poller->events(), *node.transport, *node.poller, head_start) {}
   QuicNode node;
-  DualTransport transport{node.poller->events(), *node.transport, *node.poller};
+  DualTransport transport;
 };
 
 // Dials `address` and sends a word, which `to` reads. Gives the stream.
@@ -41,15 +42,12 @@ TEST(DualTransport, SpeaksTcpWithWhoeverDoesNot) {
   DualNode from(1);
   QuicNode to(2);
   const auto listener = std::move(*to.poller->listen("127.0.0.1:0", to));
-  const auto begin = std::chrono::steady_clock::now();
   EXPECT_EQ(greet(from, to, listener->address())->identity(), nullptr);
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, quic_head_start)
-      << "a closed port is no silence";
 }
 
 // A port that takes datagrams and says nothing, as behind a network that loses them.
 TEST(DualTransport, SilenceIsGivenUpForTcp) {
-  DualNode from(1);
+  DualNode from(1, quic_head_start);
   QuicNode to(2);
   const auto listener = std::move(*to.poller->listen("127.0.0.1:0", to));
   const std::string address = listener->address();

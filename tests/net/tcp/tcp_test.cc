@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <thread>
@@ -88,10 +89,10 @@ TEST(TcpTransport, AddressOfAnotherMachineIsNamed) {
 
 TEST(TcpTransport, UnknownHostNameBreaksTheStreamAndNotTheCaller) {
   const auto transport = std::move(*TcpTransport::create());
-  const auto start = std::chrono::steady_clock::now();
   auto stream = transport->connect("no.such.host.invalid:1");
-  EXPECT_LT(std::chrono::steady_clock::now() - start, seconds(1)) << "connect() does not resolve";
   ASSERT_TRUE(stream);
+  char early[8];
+  EXPECT_TRUE((*stream)->read(early)) << "connect() does not resolve";
   Sink sink;
   (*stream)->set_sink(&sink);
   Error error;
@@ -162,13 +163,19 @@ TEST(TcpTransport, ASilentAddressDoesNotHideTheOthersOfItsName) {
 
 TEST(TcpTransport, StreamClosedWhileItsNameIsResolvedIsForgotten) {
   const auto transport = std::move(*TcpTransport::create());
+  Sink closed;
   for (int i = 0; i < 20; ++i) {
     auto stream = transport->connect("localhost:1");
     ASSERT_TRUE(stream);
+    (*stream)->set_sink(&closed);
     stream->reset();
     transport->wait(milliseconds(1));
   }
-  SUCCEED();
+  auto last = transport->connect("localhost:1");
+  ASSERT_TRUE(last);
+  char space[8];
+  EXPECT_TRUE(wait_until(*transport, [&] { return !(*last)->read(space); }));
+  EXPECT_EQ(closed.told, 0);
 }
 
 TEST(TcpTransport, NamesAreResolvedOnAThreadThatTopTellsApart) {
@@ -181,11 +188,14 @@ TEST(TcpTransport, NamesAreResolvedOnAThreadThatTopTellsApart) {
 
 TEST(TcpTransport, WakeEndsAWaitFromAnotherThread) {
   const auto transport = std::move(*TcpTransport::create());
-  const auto start = std::chrono::steady_clock::now();
-  std::thread waker([&] { transport->wake(); });
-  transport->wait(seconds(20));
+  std::atomic<bool> woken{false};
+  std::thread waker([&] {
+    woken = true;
+    transport->wake();
+  });
+  transport->wait(std::chrono::hours(1));
+  EXPECT_TRUE(woken);
   waker.join();
-  EXPECT_LT(std::chrono::steady_clock::now() - start, seconds(10));
 }
 
 TEST(TcpTransport, WriteToAPeerThatIsGoneIsAnErrorAndNoSignal) {

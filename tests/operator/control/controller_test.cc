@@ -347,13 +347,14 @@ TEST_F(Controllers, ReportNoMissingClusterBeforeTheCacheIsFilled) {
   EXPECT_FALSE(eventually([&] { return one.writes() > 0; }, milliseconds(500)));
 }
 
-TEST_F(Controllers, StopSoonWhateverTheyDo) {
+TEST_F(Controllers, StopWhileACallHangs) {
   for (int i = 0; i < 5; ++i) ask_for("c" + std::to_string(i), 3);
   Operator one(kube_, "one");
+  one.block({"/pods"});
   one->start();
-  const auto began = std::chrono::steady_clock::now();
+  ASSERT_TRUE(eventually([&] { return one.blocked() > 0; }));
   one->stop();
-  EXPECT_LT(std::chrono::steady_clock::now() - began, seconds(10));
+  EXPECT_EQ(one.blocked(), 0);
 }
 
 }  // namespace

@@ -57,22 +57,19 @@ TEST(WorkQueue, TakeWakesForAKeyThatIsDueEarlier) {
   queue.add(cluster_key);
   ASSERT_TRUE(queue.try_take());
   std::jthread worker([&queue] { queue.done(cluster_key, {false, milliseconds(20)}); });
-  const Instant began = clock.now();
   ASSERT_TRUE(queue.take({}));
-  EXPECT_LT(clock.now() - began, Duration(seconds(10)));
 }
 
+// take() also polls once a second. Without the wake-up, the rounds outlast the test's timeout.
 TEST(WorkQueue, AStopWakesAtOnce) {
   const SteadyClock clock;
   CountingTelemetry telemetry;
   WorkQueue queue(clock, telemetry, Prng(1));
   requeue(queue, seconds(600));
-  for (int i = 0; i < 200; ++i) {
+  for (int i = 0; i < 1000; ++i) {
     std::stop_source source;
-    const Instant began = clock.now();
     std::jthread stopper([&source] { source.request_stop(); });
     EXPECT_FALSE(queue.take(source.get_token()));
-    ASSERT_LT(clock.now() - began, Duration(milliseconds(500))) << "a wake-up was lost";
   }
 }
 

@@ -19,7 +19,9 @@ class CountingWatcher final : public PeriodicTask {
   void on_tick() override {
     if (--left_ == 0) done_.set_value();
   }
-  void wait() { done_.get_future().wait(); }
+  [[nodiscard]] bool wait() {
+    return done_.get_future().wait_for(std::chrono::minutes(1)) == std::future_status::ready;
+  }
 
  private:
   std::atomic<int> left_;
@@ -32,20 +34,20 @@ TEST(BackgroundThread, LetsAllWatchersLookAgainAndAgain) {
   const auto other = std::make_shared<CountingWatcher>(5);
   background.add(one);
   background.add(other);
-  one->wait();
-  other->wait();
+  ASSERT_TRUE(one->wait());
+  ASSERT_TRUE(other->wait());
 }
 
 TEST(BackgroundThread, ForgetsWhoIsGone) {
   BackgroundThread background("test", std::chrono::milliseconds(1));
   auto gone = std::make_shared<CountingWatcher>(1);
   background.add(gone);
-  gone->wait();
+  ASSERT_TRUE(gone->wait());
   const std::weak_ptr<CountingWatcher> trace = gone;
   gone.reset();
   const auto next = std::make_shared<CountingWatcher>(2);
   background.add(next);
-  next->wait();
+  ASSERT_TRUE(next->wait());
   EXPECT_TRUE(trace.expired());
 }
 

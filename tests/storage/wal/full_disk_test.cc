@@ -2,12 +2,10 @@
 // again. Method: a capacity of the simulated file system.
 #include <gtest/gtest.h>
 
-#include <chrono>
-#include <thread>
-
 #include "tests/contract/log_store_samples.h"
 #include "tests/contract/sim_file_system.h"
 #include "tests/storage/wal/segment_log_subject.h"
+#include "tests/support/eventually.h"
 
 namespace aspen::storage::wal {
 namespace {
@@ -108,11 +106,7 @@ TEST(SegmentLogFullDisk, TheHelperThreadNoticesRoom) {
   auto log = open(files, Preparation::background);
   fill(*log);
   files.set_capacity(8 * segment);
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-  while (append_entry(*log) == Code::no_space) {
-    ASSERT_LT(std::chrono::steady_clock::now(), deadline);
-    std::this_thread::yield();
-  }
+  EXPECT_TRUE(support::eventually([&] { return append_entry(*log) == Code::ok; }));
 }
 
 TEST(SegmentLogFullDisk, SpaceIsKeptForOthers) {

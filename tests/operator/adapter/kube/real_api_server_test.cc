@@ -39,7 +39,7 @@ class RealApiServer : public testing::Test {
     ASSERT_TRUE(access) << access.error();
     access_ = *access;
     TransportLimits bounds;
-    bounds.silence = seconds(5);
+    bounds.silence = silence_;
     transport_ = std::move(*make_kube_transport(access_, bounds));
     api_ = make_api(*transport_);
   }
@@ -62,6 +62,7 @@ class RealApiServer : public testing::Test {
     return support::eventually(holds, patience);
   }
 
+  Duration silence_ = seconds(5);
   platform::posix::PosixClock clock_;
   ConditionSleeper sleeper_;
   NullTelemetry telemetry_;
@@ -234,10 +235,15 @@ TEST_F(RealCaches, FollowWhatHappens) {
   EXPECT_TRUE(caches_->troubles().empty());
 }
 
-TEST_F(RealCaches, StopAtOnceWhileTheyWatch) {
-  const auto began = std::chrono::steady_clock::now();
+class RealCachesWithoutTimeout : public RealCaches {
+ protected:
+  RealCachesWithoutTimeout() { silence_ = std::chrono::hours(1); }
+};
+
+TEST_F(RealCachesWithoutTimeout, StopWhileTheyWatch) {
   caches_->stop();
-  EXPECT_LT(std::chrono::steady_clock::now() - began, seconds(2));
+  ASSERT_TRUE(api_->apply(resources::config_maps, config_map("unseen", "1"), never_));
+  EXPECT_FALSE(store().find({"default", "unseen"}));
 }
 
 // The process stands still and its sockets stay open, as those of a machine that lost its network.

@@ -15,6 +15,7 @@
 #include "node/wire/etcd_names.h"
 #include "operator/adapter/nodes/node_report.h"
 #include "operator/adapter/x509/x509_authority.h"
+#include "tests/support/eventually.h"
 
 namespace aspen::adapter::nodes {
 namespace {
@@ -216,25 +217,37 @@ TEST(NodeReport, AStateOfANewerNodeIsUnreachableAndSaysSo) {
 class NodeControlTest : public testing::Test {
  protected:
   SteadyClock clock;
-  GrpcNodeControl control{clock, {.change_timeout = seconds(5), .unused_max = seconds(60)}};
+  GrpcNodeControl control{clock, {.change_timeout = seconds(30), .unused_max = seconds(60)}};
 };
 
 TEST_F(NodeControlTest, ReportsComeInOrderAndASilentNodeCostsOneDeadlineInAll) {
+  std::atomic<int> hanging{0};
+  std::atomic<bool> concurrent{false};
+  const FakeNode::Answer counted_hang = [&](::grpc::ServerContext& context) {
+    if (++hanging == 3) concurrent = true;
+    ::grpc::Status status = hang(context);
+    --hanging;
+    return status;
+  };
   std::vector<std::unique_ptr<FakeNode>> nodes;
   NodeTargets targets;
   for (std::size_t i = 0; i < 6; ++i) {
     nodes.push_back(std::make_unique<FakeNode>());
     nodes[i]->state = leading_state();
     nodes[i]->state.set_node_id(i + 1);
-    if (i % 2 == 1) nodes[i]->answer = &hang;
+    if (i % 2 == 1) nodes[i]->answer = counted_hang;
     targets.endpoints.push_back(nodes[i]->address());
   }
   targets.endpoints.emplace_back(nobody);
-  const Instant begin = clock.now();
-  const auto reports = control.report(targets, milliseconds(700));
-  const Duration took = clock.now() - begin;
-  EXPECT_GE(took, milliseconds(600));
-  EXPECT_LT(took, milliseconds(1400)) << "all are asked at once";
+  std::vector<api::NodeReport> reports;
+  const auto answered = [&](std::size_t i) { return reports.at(i).error.empty(); };
+  // Repeats if a busy machine makes a healthy node miss the deadline.
+  ASSERT_TRUE(support::eventually([&] {
+    const Instant begin = clock.now();
+    reports = control.report(targets, milliseconds(700));
+    return clock.now() - begin >= milliseconds(600) && concurrent && answered(0) && answered(2) &&
+           answered(4);
+  }));
   ASSERT_EQ(reports.size(), 7U);
   for (std::size_t i = 0; i < 6; ++i) {
     const bool answers = i % 2 == 0;
@@ -250,20 +263,20 @@ TEST_F(NodeControlTest, ConnectionsAreKeptUntilTheyFailOrAreNotUsed) {
   node.state = leading_state();
   const NodeTargets targets{{node.address()}, {}};
   for (int i = 0; i < 20; ++i) {
-    EXPECT_EQ(control.report(targets, seconds(5))[0].condition, NodeCondition::running);
+    EXPECT_EQ(control.report(targets, seconds(30))[0].condition, NodeCondition::running);
   }
   EXPECT_EQ(control.connections(), 1U);
-  EXPECT_EQ(control.report({{nobody}, {}}, seconds(5))[0].condition, NodeCondition::unreachable);
+  EXPECT_EQ(control.report({{nobody}, {}}, seconds(30))[0].condition, NodeCondition::unreachable);
   EXPECT_EQ(control.connections(), 1U) << "one that leads to nobody is of no use";
   FakeNode other;
   other.state = leading_state();
-  EXPECT_EQ(control.report({{other.address()}, {}}, seconds(5))[0].condition,
+  EXPECT_EQ(control.report({{other.address()}, {}}, seconds(30))[0].condition,
             NodeCondition::running);
   EXPECT_EQ(control.connections(), 2U);
   clock.ahead = seconds(61);
   FakeNode third;
   third.state = leading_state();
-  EXPECT_EQ(control.report({{third.address()}, {}}, seconds(5))[0].condition,
+  EXPECT_EQ(control.report({{third.address()}, {}}, seconds(30))[0].condition,
             NodeCondition::running);
   EXPECT_EQ(control.connections(), 1U);
 }
@@ -273,12 +286,12 @@ TEST_F(NodeControlTest, ANodeThatComesBackIsReachedAtTheNextQuestion) {
   node->state = leading_state();
   const int port = node->port();
   const NodeTargets targets{{node->address()}, {}};
-  EXPECT_EQ(control.report(targets, seconds(5))[0].condition, NodeCondition::running);
+  EXPECT_EQ(control.report(targets, seconds(30))[0].condition, NodeCondition::running);
   node.reset();
-  EXPECT_EQ(control.report(targets, seconds(5))[0].condition, NodeCondition::unreachable);
+  EXPECT_EQ(control.report(targets, seconds(30))[0].condition, NodeCondition::unreachable);
   node = std::make_unique<FakeNode>(::grpc::InsecureServerCredentials(), port);
   node->state = leading_state();
-  EXPECT_EQ(control.report(targets, seconds(5))[0].condition, NodeCondition::running);
+  EXPECT_EQ(control.report(targets, seconds(30))[0].condition, NodeCondition::running);
 }
 
 // Goal: a change is never said to be refused that may have been applied, and is not tried at a
@@ -313,14 +326,18 @@ TEST_F(NodeControlTest, WhoIsReachedByNobodyHasSentNothing) {
 
 TEST_F(NodeControlTest, AChangeWithoutAnAnswerIsOfUnknownOutcome) {
   GrpcNodeControl brief(clock, {.change_timeout = milliseconds(300), .unused_max = seconds(60)});
-  FakeNode first;
-  FakeNode second;
-  first.answer = &hang;
-  const ChangeResult result = brief.change_voters({{first.address(), second.address()}, {}},
-                                                  {{1, 2}, {1}, Leaving::removed});
-  ASSERT_FALSE(result);
-  EXPECT_EQ(result.error().conclusion, ChangeConclusion::unknown);
-  EXPECT_EQ(second.calls, 0);
+  // Repeats if the deadline passes before the request reaches the first node.
+  EXPECT_TRUE(support::eventually([&] {
+    FakeNode first;
+    FakeNode second;
+    first.answer = &hang;
+    const ChangeResult result = brief.change_voters({{first.address(), second.address()}, {}},
+                                                    {{1, 2}, {1}, Leaving::removed});
+    if (first.calls == 0) return false;
+    EXPECT_TRUE(!result && result.error().conclusion == ChangeConclusion::unknown);
+    EXPECT_EQ(second.calls, 0);
+    return true;
+  }));
 }
 
 TEST_F(NodeControlTest, RequestsSayWhatIsAskedFor) {
@@ -377,7 +394,7 @@ TEST_F(NodeControlTest, MutualTlsWithCertificatesFromMemory) {
   node.state = leading_state();
   request.usage = CertificateUsage::client;
   const auto reached = [&](const NodeCredentials& credentials) {
-    return control.report({{node.address()}, credentials}, seconds(5))[0].condition ==
+    return control.report({{node.address()}, credentials}, seconds(30))[0].condition ==
            NodeCondition::running;
   };
   const KeyPair client = *issuer.issue(ca, request);
@@ -402,7 +419,7 @@ TEST_F(NodeControlTest, IgnoresTheProxyOfTheEnvironment) {
   ::setenv("no_grpc_proxy", "none.invalid", 1);
   // This machine too, but not a loopback address, which would bypass the proxy anyway.
   const std::string address = "0.0.0.0" + node.address().substr(node.address().rfind(':'));
-  const auto reports = control.report({{address}, {}}, seconds(5));
+  const auto reports = control.report({{address}, {}}, seconds(30));
   ::unsetenv("grpc_proxy");
   ::unsetenv("no_grpc_proxy");
   EXPECT_EQ(reports.at(0).condition, NodeCondition::running) << reports.at(0).error;
