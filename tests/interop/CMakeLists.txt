@@ -89,7 +89,7 @@ aspen_python_test(etcdctl_members_test LABEL interop TIMEOUT 600 NEEDS aspen-nod
 aspen_python_test(etcdctl_snapshot_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl
   SCRIPT snapshot_test.py)
 # It wants a rate of writes, so nothing runs beside it.
-aspen_python_test(etcdctl_perf_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl
+aspen_python_test(etcdctl_perf_test LABEL bench TIMEOUT 600 NEEDS aspen-node aspenctl
   SCRIPT etcdctl_test.py --perf)
 if(TEST etcdctl_perf_test)
   set_tests_properties(etcdctl_perf_test PROPERTIES RUN_SERIAL ON)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Users, roles, limits and the audit log on a cluster of three. The cases that name an advisory
 repeat a vulnerability that etcd had."""
+import contextlib
 import io
 import json
 import os
@@ -232,13 +233,23 @@ def a_stalled_audit_log_blocks_no_request():
 def expiry_ends_no_watch():
     with Cluster(1, flags=["--bcrypt-cost", "4", "--auth-token-ttl", "1s"]) as cluster:
         cluster.bootstrap()
-        user = enable_auth(cluster).add_tenant("a")
-        events = user.watch(**prefix("a/"))
+        nobody = User(cluster.client[0])
+        for name in "ab":
+            nobody.add_user(name, {"permType": "READWRITE", **prefix(name + "/")})
+        enable_auth(cluster)
+
+        def watching():
+            """On a busy machine a token may expire before its first use."""
+            user = nobody.login("a")
+            with contextlib.suppress(AssertionError):
+                return user, user.watch(**prefix("a/"))
+        user, events = wait_until(watching, "a watch")
         last_use = time.time()
         wait_until(lambda: time.time() > last_use + 1, "the TTL has passed")
         expect(user.get("a/key"), BAD_TOKEN, "an unused token")
-        user.login("root").add_tenant("b")
-        user.login("a").put("a/key")
+        wait_until(lambda: not nobody.login("root").error("auth/user/delete", name="b"),
+                   "a policy change")
+        wait_until(lambda: not nobody.login("a").put("a/key"), "a write")
         expect(len(events.get(timeout=30)["events"]), 1, "events after the expiry")
 
 

@@ -4,8 +4,7 @@
   etcdctl_test.py                   aspen-node ($ASPEN_BIN) against transcripts/
   etcdctl_test.py --against-etcd    etcd itself: proves that the transcripts are etcd's
   etcdctl_test.py --record          etcd itself, and writes the transcripts
-  etcdctl_test.py --perf            `check perf --load=s` instead. It takes a minute, so only with
-                                    ASPEN_LONG=1
+  etcdctl_test.py --perf            `check perf --load=s` instead: a benchmark of one minute
   etcdctl_test.py --perf-medium     `check perf --load=m`, by hand: it judges the machine as well
 
 Every etcdctl there is takes part; --version 3.7 takes that one alone. Exit 77: it is missing.
@@ -196,9 +195,6 @@ def check_medium_load(binary, cluster):
 
 def main():
     options, tools = etcdctl.command_line("--perf", "--perf-medium")
-    if options.perf and not os.environ.get("ASPEN_LONG"):
-        print("left out: check perf takes a minute; ASPEN_LONG=1 runs it, as tests/run --all does")
-        return etcdctl.EXIT_SKIPPED
     with clusters.EtcdCluster() if options.etcd else clusters.Cluster() as cluster:
         cluster.bootstrap()
         newest = tools[-1][1]

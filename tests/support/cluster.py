@@ -45,7 +45,7 @@ def wait_until(condition, what, limit_s=START_WAIT_S):
         time.sleep(POLL_S)
 
 
-def http_get(address, path, timeout_s=2):
+def http_get(address, path, timeout_s=30):
     """(status, body) of a plain HTTP page; OSError if nobody answers."""
     try:
         with urllib.request.urlopen(f"http://{address}{path}", timeout=timeout_s) as answer:
@@ -136,7 +136,7 @@ class _BaseCluster:
 
     def ready(self, i):
         self.must_live(i)
-        return http_get(self.http[i], "/readyz")[0] == 200
+        return http_get(self.http[i], "/readyz", 2)[0] == 200
 
     def wait_ready(self, which=None, limit_s=START_WAIT_S):
         for i in range(self.founders) if which is None else which:

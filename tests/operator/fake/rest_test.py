@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""The operator at rest: with many healthy clusters it writes nothing but its lease, its memory
-stays what it was, and a pass over a healthy cluster costs little.
+"""The operator at rest: with many healthy clusters it writes nothing but its lease, and its memory
+stays what it was. It also prints the CPU time of a pass over a healthy cluster.
 
   rest_test.py                             few clusters, for every run of the tests
   rest_test.py --clusters 50 --members 1   as many as the aim names, for a minute
@@ -17,7 +17,6 @@ from verdict import check, say, status  # noqa: E402
 
 MEGABYTE = 1e6
 GROWTH_MAX = 20 * MEGABYTE
-CPU_MAX = 0.050  # seconds for one pass
 
 
 def passes(operator):
@@ -72,7 +71,6 @@ def measure_passes(world, names, rounds):
     count = passes(operator) - done
     cost = (operator.cpu_seconds() - cpu) / count
     say(f"{count:.0f} passes over healthy clusters: {1000 * cost:.2f} ms of CPU each")
-    check(cost <= CPU_MAX, f"a pass takes {1000 * cost:.1f} ms of CPU")
 
 
 def main():

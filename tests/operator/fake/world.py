@@ -116,7 +116,7 @@ users: [{{name: me, user: {{tokenFile: {self.token}}}}}]
 
     def metric(self, name):
         """The sum of all series of that name and labels' beginning."""
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/metrics", timeout=5) as answer:
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/metrics", timeout=30) as answer:
             lines = answer.read().decode().splitlines()
         values = [float(line.rsplit(" ", 1)[1]) for line in lines
                   if line.startswith(name) and line[len(name)] in " {"]

@@ -48,14 +48,20 @@ OUTSIDE_ADAPTERS = [
     ("delete", r"(?<!operator )(?<!=)(?<!= )(?<!=\n)\bdelete\b", "use std::unique_ptr"),
     ("catch", r"\bcatch\s*\(\s*\.\.\.\s*\)", "catch by type, where the library is called"),
 ]
+REAL_TIME = r"(?:(?:steady_clock|system_clock|Clock)::now|std::clock)\(\)"
+IN_TESTS = [
+    ("succeed", r"\b(?:GTEST_)?SUCCEED\(\)", "assert what the test proves"),
+    ("time-limit", rf"\b(?:EXPECT|ASSERT)_L[TE]\([^,;]*{REAL_TIME}",
+     "a busy machine breaks it; assert an order, a cause or a count"),
+]
 
 
 def compiled(rules):
     return [(name, re.compile(pattern), reason) for name, pattern, reason in rules]
 
 
-DETERMINISTIC, EVERYWHERE, OUTSIDE_ADAPTERS = map(
-    compiled, (DETERMINISTIC, EVERYWHERE, OUTSIDE_ADAPTERS))
+DETERMINISTIC, EVERYWHERE, OUTSIDE_ADAPTERS, IN_TESTS = map(
+    compiled, (DETERMINISTIC, EVERYWHERE, OUTSIDE_ADAPTERS, IN_TESTS))
 
 
 def check(file):
@@ -65,6 +71,8 @@ def check(file):
     rules = list(EVERYWHERE)
     if not source.in_adapter(module) and not file.path.endswith("main.cc"):
         rules += OUTSIDE_ADAPTERS
+    if file.path.endswith("_test.cc"):
+        rules += IN_TESTS
     deterministic = module in source.DETERMINISTIC
     if deterministic:
         rules += DETERMINISTIC
