@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """clang-tidy-changed with the real clang-tidy, on a small repository of its own."""
 import json
+import os
 import pathlib
 import shutil
 import subprocess
@@ -29,7 +30,8 @@ class Changed(unittest.TestCase):
         self.git("init", "-q")
         self.git("add", "node")
         self.git("-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "-qm", "a")
-        self.write("tests/tidy/clang-tidy-passed.txt", f"baseline {self.git('rev-parse', 'HEAD')}")
+        self.write("tests/tidy/clang-tidy-baseline.txt", self.git("rev-parse", "HEAD"))
+        os.environ["XDG_CACHE_HOME"] = str(self.root / "cache")
 
     def git(self, *words):
         return subprocess.check_output(["git", *words], cwd=self.root, text=True)
@@ -53,6 +55,32 @@ class Changed(unittest.TestCase):
         self.expect(0, "1 files checked, 0 passed before")
         self.write("node/b.cc", FAULTY.format("added"))
         self.expect(1, "node/b.cc:3:")
+
+    def edit_flags(self, old, new):
+        path = self.root / "build/release/compile_commands.json"
+        path.write_text(path.read_text().replace(old, new))
+
+    def test_the_cache_key_covers_library_headers_and_flags(self):
+        self.write("library/l.h", "\n")
+        self.write("node/b.cc", f"#include <library/l.h>\n#if ON\n{FAULTY.format('on')}#endif\n")
+        self.expect(0, "1 files checked")
+        self.edit_flags("c++ ", "c++ -DON ")
+        self.expect(1, "node/b.cc:4:")
+        self.edit_flags("-DON ", "")
+        self.expect(0, "1 passed before")
+        self.write("library/l.h", "#define ON 1\n")
+        self.expect(1, "node/b.cc:4:")
+
+    def test_another_checkout_shares_the_cache(self):
+        self.write("node/b.cc", CLEAN)
+        self.expect(0, "1 files checked")
+        first, self.root = self.root, self.root.with_suffix(".copy")
+        shutil.copytree(first, self.root)
+        self.addCleanup(shutil.rmtree, self.root)
+        self.edit_flags(str(first), str(self.root))
+        (self.root / "build/release/Unity/part_1.cc").write_text(
+            f'#include "{self.root}/node/b.cc"\n')
+        self.expect(0, "0 files checked, 1 passed before")
 
     def test_a_finding_is_reported_at_its_line_every_time(self):
         self.write("node/a.cc", CLEAN)
