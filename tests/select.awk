@@ -1,5 +1,6 @@
 # Prints the lines of a build's tests.txt (see cmake/Tests.cmake) that tests/run was asked for.
-# Variables: all (empty or 1), labels and names (separated by spaces). Exit status 2: no match.
+# Variables: all and quick (empty or 1), labels and names (separated by spaces).
+# Exit status 2: no match.
 
 function in_folder(folder, name) {
   sub(/^\.\//, "", name)
@@ -11,6 +12,7 @@ function in_folder(folder, name) {
 BEGIN { count = split(names, wanted) }
 
 {
+  if (quick && $3 != "quick") next
   if (labels != "" && !index(" " labels " ", " " $2 " ")) next
   chosen = count == 0 && (labels != "" || $3 == "quick" || (all && $3 == "extended"))
   for (i = 1; i <= count; ++i) {

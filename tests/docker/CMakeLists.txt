@@ -1,8 +1,10 @@
 aspen_python_test(image_archive_test LABEL unit EXTENDED)
 aspen_python_test(release_test LABEL unit EXTENDED)
 # The first time it fetches a Debian; after that it takes seconds.
-aspen_python_test(image_test LABEL interop EXTENDED TIMEOUT 1200
+aspen_python_test(image_test LABEL images EXTENDED TIMEOUT 1200
   NEEDS aspen-node aspen-etcd aspenctl)
-aspen_python_test(compose_test LABEL interop EXTENDED TIMEOUT 1200 NEEDS aspen-etcd aspenctl)
-aspen_python_test(tarball_test LABEL interop EXTENDED NEEDS aspen-node aspen-etcd aspenctl)
-aspen_python_test(options_test LABEL interop EXTENDED)
+aspen_python_test(compose_test LABEL images EXTENDED TIMEOUT 1200 NEEDS aspen-etcd aspenctl)
+aspen_python_test(kubeadm_test LABEL kube-long TIMEOUT 2400 NEEDS aspen-etcd aspenctl)
+set_tests_properties(kubeadm_test PROPERTIES RESOURCE_LOCK kubernetes COST 1)  # it runs last
+aspen_python_test(tarball_test LABEL images EXTENDED NEEDS aspen-node aspen-etcd aspenctl)
+aspen_python_test(options_test LABEL images EXTENDED)

@@ -2,7 +2,7 @@
 """A real kubeadm runs the image aspen/etcd under real kubelets: init, two joins as learners, an API
 server on the members, an upgrade, a failed upgrade with its data put back, and reset.
 
-Run it by hand, on a disposable Kubernetes with three nodes that hold no control plane. That
+Run it on a disposable Kubernetes with three nodes that hold no control plane. That
 Kubernetes only stores kubeadm's configuration and the mirror pods. Each node needs kubeadm and
 kube-apiserver on its PATH, /etc/kubernetes/kubelet.conf, and a kubelet that reads
 /etc/kubernetes/manifests. The test overwrites /etc/kubernetes and /var/lib/etcd on the nodes.

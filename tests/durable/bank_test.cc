@@ -10,6 +10,7 @@
 #include "node/durable/layout.h"
 #include "node/durable/mutants.h"
 #include "node/durable/sim.h"
+#include "tests/support/first_seed.h"
 
 namespace aspen::durable::test {
 namespace {
@@ -208,7 +209,8 @@ TEST(BankTest, EveryAcknowledgedRequestCountsExactlyOnce) {
   const long seeds = wanted != nullptr ? std::stol(wanted) : 20;
   long acknowledged = 0;
   long unknown = 0;
-  for (long seed = 1; seed <= seeds; ++seed) {
+  const auto first = static_cast<long>(support::first_seed());
+  for (long seed = first; seed < first + seeds; ++seed) {
     Bank bank(static_cast<std::uint64_t>(seed));
     EXPECT_EQ(bank.run(), "") << "seed " << seed;
     acknowledged += bank.count(Outcome::acknowledged);

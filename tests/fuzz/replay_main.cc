@@ -19,13 +19,12 @@
 #include "node/base/prng.h"
 #include "tests/fuzz/mutation.h"
 #include "tests/fuzz/target.h"
+#include "tests/support/first_seed.h"
 
 // Of the sanitizers; null without them.
 extern "C" [[gnu::weak]] void __sanitizer_set_death_callback(void (*callback)());  // NOLINT
 
 namespace {
-
-constexpr std::uint64_t mutation_seed = 1;
 
 struct Order {
   const aspen::fuzz::Target* target = nullptr;
@@ -138,7 +137,7 @@ int main(int count, char** arguments) {
   }
   order.target->warm_up();
   for (const std::string& input : order.inputs) attempt(*order.target, input);
-  aspen::Prng prng(mutation_seed);
+  aspen::Prng prng(aspen::support::first_seed());
   for (std::uint64_t i = 0; i < order.mutations; ++i) {
     attempt(*order.target, aspen::fuzz::mutated(prng, order.inputs));
   }

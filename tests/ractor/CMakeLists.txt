@@ -6,5 +6,5 @@ if(TARGET ractor_test)
 endif()
 
 aspen_program(ractor-echo SOURCES echo_node.cc DEPS aspen_ractor aspen_tcp aspen_posix)
-aspen_python_test(ractor_peer_test LABEL interop EXTENDED TIMEOUT 600 NEEDS ractor-echo
+aspen_python_test(ractor_peer_test LABEL clients EXTENDED TIMEOUT 600 NEEDS ractor-echo
   SCRIPT rust_peer_test.py)

@@ -46,7 +46,7 @@ aspen_test(wgl_test LABEL unit SOURCES wgl_test.cc DEPS aspen_wgl)
 aspen_test(batch_test LABEL unit SOURCES batch_test.cc DEPS aspen_batch)
 aspen_test(sim_test LABEL sim TIMEOUT 900 SOURCES share_test.cc failover_test.cc
            DEPS aspen_sim aspen_raft_and_clients)
-aspen_test(sim_mutants_test LABEL sim EXTENDED SOURCES mutants_test.cc
+aspen_test(sim_mutants_test LABEL mutations EXTENDED SOURCES mutants_test.cc
            DEPS aspen_sim aspen_raft_mutants_and_clients)
 
 add_subdirectory(node)

@@ -1,9 +1,12 @@
 #!/usr/bin/env python3
 """What tests/run selects, and that no test is left out. usage: run_test.py BUILD"""
 import json
+import os
 import pathlib
+import re
 import subprocess
 import sys
+import tempfile
 import unittest
 
 sys.dont_write_bytecode = True
@@ -20,10 +23,10 @@ life_test kube special ./operator/kube aspen-node
 """
 
 
-def select(names="", labels="", every=""):
+def select(names="", labels="", every="", quick=""):
     result = subprocess.run(
         ["awk", "-f", commands.SOURCE / "tests/select.awk", "-v", f"all={every}",
-         "-v", f"labels={labels}", "-v", f"names={names}"],
+         "-v", f"labels={labels}", "-v", f"names={names}", "-v", f"quick={quick}"],
         input=TESTS, capture_output=True, text=True)
     if result.returncode:
         return result.returncode, result.stderr
@@ -39,6 +42,7 @@ class Selection(unittest.TestCase):
         self.assertEqual(select("tls"), ["tls", "tls_processes"])
         self.assertEqual(select("model plan"), ["kv_model", "plan"])
         self.assertEqual(select("tls", labels="unit"), ["tls"])
+        self.assertEqual(select("kv", quick="1"), ["kv"])
 
     def test_folder_of_sources_or_of_tests(self):
         for folder in ("node/kv", "tests/kv/", "./node/kv"):
@@ -54,6 +58,51 @@ class Selection(unittest.TestCase):
         status, said = select("kv kvv")
         self.assertEqual(status, 2)
         self.assertIn("no test matches 'kvv'", said)
+
+
+class Skips(unittest.TestCase):
+    RESULTS = """<testsuite>
+      <testcase name="whole"><skipped message="SKIP_RETURN_CODE=77"/>
+        <system-out>etcd is missing</system-out></testcase>
+      <testcase name="gtest"><system-out>[case skipped] Peer.Dials</system-out></testcase>
+      <testcase name="python"><system-out>OK (skipped=2)</system-out></testcase>
+    </testsuite>"""
+
+    def summary(self, expected):
+        with tempfile.NamedTemporaryFile("w") as file:
+            print(*expected or [], sep="\n", file=file, flush=True)
+            named = "" if expected is None else file.name
+            result = subprocess.run(
+                [sys.executable, commands.SOURCE / "tests/summary", "/dev/stdin"],
+                input=self.RESULTS, capture_output=True, text=True,
+                env=dict(os.environ, ASPEN_EXPECTED_SKIPS=named))
+        return result.returncode, result.stdout.splitlines()[-1]
+
+    def test_skips_pass_outside_ci(self):
+        self.assertEqual(self.summary(None), (0, "2 passed, 0 failed, 1 skipped"))
+
+    def test_unexpected_skips_fail(self):
+        self.assertEqual(self.summary([]), (1, "0 passed, 3 failed, 0 skipped"))
+        self.assertEqual(self.summary(["whole", "gtest/Other.*", "python/skipped=1"]),
+                         (1, "0 passed, 2 failed, 1 skipped"))
+
+    def test_expected_skips_pass(self):
+        self.assertEqual(self.summary(["whole", "gtest/Peer.*", "python/skipped=2"]),
+                         (0, "2 passed, 0 failed, 1 skipped"))
+
+
+class Jobs(unittest.TestCase):
+    def test_every_job_runs_and_the_workflows_name_the_same(self):
+        scheduled = []
+        for script, workflow in (("run", "ci"), ("nightly", "nightly")):
+            text = (commands.SOURCE / ".ci" / script).read_text()
+            jobs = re.search(r"^(?:per_commit|nightly)=\((.*)\)$", text, re.M)[1].split()
+            text = (commands.SOURCE / f".github/workflows/{workflow}.yml").read_text()
+            self.assertEqual(re.search(r"job: \[(.*?)\]", text, re.S)[1].replace(",", "").split(),
+                             jobs)
+            scheduled += jobs
+        self.assertCountEqual(scheduled,
+                              [job.name for job in (commands.SOURCE / ".ci/jobs").glob("[a-z]*")])
 
 
 class Build(unittest.TestCase):

@@ -13,6 +13,13 @@ aspen_python_test(kube_volumes_test LABEL kube TIMEOUT 900
   NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT volumes_test.py)
 aspen_python_test(kube_auth_test LABEL kube TIMEOUT 600
   NEEDS aspen-node aspenctl aspen-operator booking SCRIPT auth_test.py)
+foreach(test quorum upgrade issuer)
+  aspen_python_test(kube_${test}_test LABEL kube-long TIMEOUT 1500
+    NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT ${test}_test.py)
+endforeach()
+aspen_python_test(kube_outages_test LABEL kube-long TIMEOUT 2400
+  NEEDS aspen-node aspenctl aspen-operator aspen-writers
+  SCRIPT life_test.py --only api,node,silent,hibernate,authority,renewal)
 # There is one definition of AspenCluster in a Kubernetes: one test at a time installs it. Those
 # tests take the longest and begin first.
 if(TEST kube_life_test)
@@ -21,4 +28,6 @@ if(TEST kube_life_test)
   set_tests_properties(kube_takeover_test PROPERTIES RESOURCE_LOCK kubernetes COST 100)
   set_tests_properties(kube_auth_test PROPERTIES RESOURCE_LOCK kubernetes COST 50)
   set_tests_properties(kube_volumes_test PROPERTIES RESOURCE_LOCK kubernetes COST 150)
+  set_tests_properties(kube_quorum_test kube_upgrade_test kube_issuer_test kube_outages_test
+                       PROPERTIES RESOURCE_LOCK kubernetes)
 endif()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A company's issuer signs the CAs of two clusters: of one from its first day, of the other while
 clients write. What is missing is named until it is there. The first CA is renewed, and whoever
-trusts the company's root alone, or read ca.crt once, gets in all the while. By hand.
+trusts the company's root alone, or read ca.crt once, gets in all the while.
 
 ASPEN_CERT_MANAGER  a folder with cert-manager's controller (`controller`) and definitions (`crds/`)
 """

@@ -181,7 +181,7 @@ def at_cluster(part):
     return lambda life: part(life.cluster, life.writers)
 
 
-BY_HAND = {
+OUTAGES = {
     "api": at_cluster(outages.part_api), "node": at_cluster(outages.part_node),
     "silent": at_cluster(outages.part_silent), "hibernate": at_cluster(outages.part_hibernate),
     "authority": outages.part_authority, "renewal": with_grace(outages.part_renewal)}
@@ -199,7 +199,7 @@ PARTS = {
     "operator": at_cluster(part_operator),
     "two": lambda life: troubles.part_two(life.cluster, operator_name())}
 # What must not have them beside it: it needs the rights, or says how long it took.
-ALONE = ("rights", "roll", "drain", "operator", "two", *BY_HAND)
+ALONE = ("rights", "roll", "drain", "operator", "two", *OUTAGES)
 
 
 # ---- installation
@@ -306,7 +306,7 @@ def live(life, parts, spec):
             if part in ALONE:
                 life.join()
             say(f"part {part}")
-            {**PARTS, **BY_HAND}[part](life)
+            {**PARTS, **OUTAGES}[part](life)
             life.look_at_operator()
     finally:
         life.join()

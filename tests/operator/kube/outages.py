@@ -1,4 +1,4 @@
-"""Parts that take minutes, and tools of the machine that runs the Kubernetes: by hand.
+"""Parts that take minutes, and tools of the machine that runs the Kubernetes.
 
 ASPEN_KUBE_COMPONENT  a command that takes "apiserver pause" and "apiserver resume"
 ASPEN_KUBE_NODE       a command that takes a Node's number and "cut" or "heal" (Nodes are named

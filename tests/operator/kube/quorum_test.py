@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """More than half of the Nodes are gone for ever while clients write: the condition says so within a
 minute, a recovery is refused while they may come back, and then goes on from the newest data that
-is left. By hand. Needs ASPEN_KUBE_NODE (outages.py), and three Nodes at least."""
+is left. Needs ASPEN_KUBE_NODE (outages.py), and three Nodes at least."""
 import os
 import re
 import shutil

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """A cluster and an operator of an earlier release become those of this build while clients write,
-and go back. By hand: ASPEN_RELEASED_COMMIT names it in the checkout's history, and
-ASPEN_RELEASED_IMAGES a folder with its images, which its docker/build made with --tag released."""
+and go back. ASPEN_RELEASED has its programs and its chart."""
 import json
+import lzma
 import os
+import pathlib
 import shutil
 import subprocess
 import sys
@@ -16,17 +17,20 @@ from verdict import check, say, status
 
 NAMESPACE = "aspen-upgrade"
 TAG = "released"
+RELEASE = pathlib.Path(os.environ.get("ASPEN_RELEASED", "/nonexistent"), "09a013e")
 
 
 def load_released(folder):
     """Its images, and the folder of its chart."""
-    images = os.environ["ASPEN_RELEASED_IMAGES"]
+    for name in ("aspen-node", "aspenctl", "aspen-operator"):
+        program = pathlib.Path(folder, name)
+        program.write_bytes(lzma.decompress((RELEASE / f"{name}.xz").read_bytes()))
+        program.chmod(0o755)
+    run([os.path.join(kube.SOURCE, "docker/build"), "--binaries", folder, "--out", folder,
+         "--only", "node,operator", "--tag", TAG], timeout=900)
     run(os.environ["ASPEN_IMAGE_LOAD"].split() +
-        [os.path.join(images, f"aspen-{name}.tar") for name in ("node", "operator")], timeout=600)
-    packed = os.path.join(folder, "charts.tar")
-    run(["git", "-C", kube.SOURCE, "archive", "-o", packed, os.environ["ASPEN_RELEASED_COMMIT"],
-         "charts/aspen"])
-    shutil.unpack_archive(packed, os.path.join(folder, "released"))
+        [os.path.join(folder, f"aspen-{name}.tar") for name in ("node", "operator")], timeout=600)
+    shutil.unpack_archive(RELEASE / "examples-and-charts.tar.xz", os.path.join(folder, "released"))
     return os.path.join(folder, "released", "charts", "aspen")
 
 
@@ -86,8 +90,7 @@ def live(cluster, folder):
 
 
 def main():
-    needed = ("ASPEN_RELEASED_COMMIT", "ASPEN_RELEASED_IMAGES")
-    lacks = kube.missing() or ", ".join(name for name in needed if not os.environ.get(name))
+    lacks = kube.missing() or ("" if RELEASE.is_dir() else "ASPEN_RELEASED")
     if lacks:
         print(f"skipped: this test needs {lacks}")
         return 77

@@ -6,6 +6,7 @@
 
 #include "tests/operator/plan/errands.h"
 #include "tests/operator/plan/world.h"
+#include "tests/support/first_seed.h"
 
 namespace aspen::plan::model {
 namespace {
@@ -17,7 +18,7 @@ TEST(Worlds, ArriveAtTheSpecificationAndNeverLoseQuorumByAPlan) {
   const std::uint64_t seeds = text == nullptr ? 500 : std::strtoull(text, nullptr, 10);
   ASSERT_GT(seeds, 0U);
   Counts sum;
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+  for (auto seed = support::first_seed(); seed < support::first_seed() + seeds; ++seed) {
     World world(seed);
     const Result result = world.run();
     ASSERT_EQ(result.violation, "") << "operator-worlds --seed " << seed;
@@ -54,7 +55,7 @@ TEST(Errands, AreRunOnceAndToTheirEnd) {
   const char* const text = std::getenv("ASPEN_PLAN_SEEDS");
   const std::uint64_t seeds = text == nullptr ? 500 : std::strtoull(text, nullptr, 10);
   Errands::Counts sum;
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+  for (auto seed = support::first_seed(); seed < support::first_seed() + seeds; ++seed) {
     Errands errands(seed);
     ASSERT_EQ(errands.run(), "") << "operator-worlds --errands --seeds 1 --from " << seed;
     sum.backups += errands.counts().backups;

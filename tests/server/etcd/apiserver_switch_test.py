@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Three members of etcd behind a running kube-apiserver are switched to Aspen in place, written to,
 exported and switched back. Prints the downtime of the switch: from the first SIGTERM until the API
-server writes again. Run it by hand, with ASPEN_BIN set and etcdutl on the PATH. Exit 77: etcdutl,
+server writes again. Exit 77: etcdutl on the PATH,
 or etcd or kube-apiserver in KUBEBUILDER_ASSETS, is missing.
 """
 import os

@@ -21,7 +21,7 @@ DECLARES = {
     "cstddef": "byte max_align_t nullptr_t ptrdiff_t size_t",
     "cstdint": "int16_t int32_t int64_t int8_t uint16_t uint32_t uint64_t uint8_t uintptr_t",
     "cstdio": "fprintf fputs printf",
-    "cstdlib": "abort",
+    "cstdlib": "abort getenv strtoull",
     "cstring": "memcmp memcpy memset",
     "deque": "deque erase erase_if",
     "exception": "exception",
