@@ -8,3 +8,12 @@ aspen_python_test(kubeadm_test LABEL kube-long TIMEOUT 2400 NEEDS aspen-etcd asp
 set_tests_properties(kubeadm_test PROPERTIES RESOURCE_LOCK kubernetes COST 1)  # it runs last
 aspen_python_test(tarball_test LABEL images EXTENDED NEEDS aspen-node aspen-etcd aspenctl)
 aspen_python_test(options_test LABEL images EXTENDED)
+aspen_python_test(sbom_test LABEL unit EXTENDED)
+if(ASPEN_HARDENING AND NOT ASPEN_SANITIZE)
+  set(programs ${ASPEN_INSTALLED})
+  if(NOT ASPEN_OPERATOR)
+    list(REMOVE_ITEM programs aspen-operator)
+  endif()
+  aspen_python_test(hardening_test LABEL interop SCRIPT hardening_test.py ${programs}
+    NEEDS ${programs})
+endif()

@@ -17,6 +17,7 @@ import urllib.error
 import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
+from sbom_test import related, sbom_of  # noqa: E402
 from verdict import check, status  # noqa: E402
 
 SOURCE = pathlib.Path(os.environ.get("ASPEN_SOURCE", pathlib.Path(__file__).parents[2]))
@@ -102,6 +103,19 @@ def check_programs(name, root):
               f"{program} {flag}: {done.stdout}{done.stderr}")
 
 
+def check_sbom(name, archive, root):
+    sbom = sbom_of(archive, BIN.parent)
+    listed = {f"{package['name']}\t{package['versionInfo']}" for package in sbom["packages"]}
+    installed = subprocess.check_output(
+        inside(root, "dpkg-query", "-Wf${Package}\t${Version}\n"), text=True).splitlines()
+    check(set(installed) <= listed, f"{name}: the SBOM lacks {set(installed) - listed}")
+    linked = related(sbom, f"aspen-{name}", "STATIC_LINK")
+    check("libexpected-dev" in linked and ("librocksdb-dev" in linked) == (name != "operator"),
+          f"{name}: the SBOM lists these as compiled in: {sorted(linked)}")
+    for tool in ("etcdctl", "etcdutl") if name == "etcd" else ():
+        check(related(sbom, tool, "EXPANDED_FROM_ARCHIVE"), f"the SBOM has the package of {tool}")
+
+
 def get(path):
     try:
         with urllib.request.urlopen(f"http://127.0.0.1:2381{path}", timeout=2) as answer:
@@ -173,6 +187,7 @@ def main():
             check(set(config["ExposedPorts"]) == IMAGES[name][1], f"{name}: ports")
             check_tree(name, root)
             check_programs(name, root)
+            check_sbom(name, archive, root)
             print(f"{name}: {archive.stat().st_size / 1e6:.0f} MB")
         if "etcd" in images:
             back = subprocess.run([sys.executable, SOURCE / "tests/server/etcd/way_back.py",

@@ -27,6 +27,21 @@ class Case(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.home = pathlib.Path(folder.name)
 
+    def oci(self, *words):
+        return run(sys.executable, SOURCE / "docker" / "oci-archive", *words)
+
+    def image(self, architecture, tag="aspen/x:1"):
+        tree = self.home / architecture
+        tree.mkdir()
+        (tree / "program").write_text(architecture)
+        layer, out = self.home / f"{architecture}.layer", self.home / f"{architecture}.tar"
+        tool = SOURCE / "docker" / "image-archive"
+        run(sys.executable, tool, "layer", "--tree", tree, "--out", layer)
+        done = run(sys.executable, tool, "image", "--layer", layer, "--tag", tag, "--architecture",
+                   architecture, "--out", out)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return out
+
 
 class Release(Case):
     """In a checkout of its own, whose next version is 1.2.0."""
@@ -53,8 +68,8 @@ class Release(Case):
     def release(self, *words):
         return run(self.home / "docker" / "release", *words)
 
-    def refused(self, *said):
-        done = self.release()
+    def refused(self, *said, options=()):
+        done = self.release(*options)
         self.assertEqual(done.returncode, 1, done.stderr)
         for words in said:
             self.assertIn(words, done.stderr)
@@ -82,28 +97,20 @@ class Release(Case):
         self.write("charts/aspen/Chart.yaml", CHART.format("1.1.0", "1.1.9"))
         self.refused("commit them", "version 1.1.0: make it 1.2.0", "appVersion 1.1.9: make it")
 
+    def test_an_unusable_key_is_refused_before_the_build(self):
+        self.commit()
+        self.refused(f"{os.getcwd()}/no.key is not a file", options=("--key", "no.key"))
+        self.refused("cosign", options=("--key", self.home / "CHANGELOG.md"))
+        self.assertFalse((self.home / "build").exists())
+
     def test_wrong_usage_is_refused(self):
-        for words in (["--frob"], ["--push"], ["--push", "https://ghcr.io/example"], ["--out", ""]):
+        for words in (["--frob"], ["--push"], ["--push", "https://ghcr.io/example"], ["--out", ""],
+                      ["--key", ""]):
             self.assertEqual(self.release(*words).returncode, 2, words)
 
 
 class Archives(Case):
     """What docker/oci-archive writes, read as a registry would."""
-
-    def oci(self, *words):
-        return run(sys.executable, SOURCE / "docker" / "oci-archive", *words)
-
-    def image(self, architecture, tag="aspen/x:1"):
-        tree = self.home / architecture
-        tree.mkdir()
-        (tree / "program").write_text(architecture)
-        layer, out = self.home / f"{architecture}.layer", self.home / f"{architecture}.tar"
-        tool = SOURCE / "docker" / "image-archive"
-        run(sys.executable, tool, "layer", "--tree", tree, "--out", layer)
-        done = run(sys.executable, tool, "image", "--layer", layer, "--tag", tag, "--architecture",
-                   architecture, "--out", out)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return out
 
     def read(self, archive):
         """The descriptor of the root, and a function that reads a blob and checks its digest."""
