@@ -47,6 +47,8 @@ jobs:
       - name: Install the clients' runtimes
         if: inputs.job == 'clients'
         run: apt-get update && apt-get install -y default-jdk-headless maven npm python3-venv
+      - uses: sigstore/cosign-installer@v3
+        if: inputs.job == 'images'
       - name: Build the earlier releases
         if: inputs.job == 'test' || inputs.job == 'lifecycle'
         run: tests/released/build "$ASPEN_RELEASED"
