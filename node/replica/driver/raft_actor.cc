@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/failpoint.h"
 #include "node/base/limits.h"
 #include "node/replica/driver/gauges.h"
 #include "node/replica/errors.h"
@@ -119,6 +120,7 @@ bool RaftActor::is_current(std::uint64_t boot) noexcept {
 
 void RaftActor::on(LogDone&& message, Context&) noexcept {
   if (!is_current(message.boot)) return;
+  ASPEN_FAILPOINT("raftAfterSave");
   consensus_.core->step(raft::LogDurable{message.io});
   hand_overs_.disks().own_disk_holds(message.io, consensus_.now());
   parked_.release(message.io, consensus_.casts);
@@ -287,6 +289,8 @@ void RaftActor::write(raft::LogIo&& io) noexcept {
 
 void RaftActor::flush_casts() noexcept {
   if (consensus_.casts.empty()) return;
+  ASPEN_FAILPOINT_IF("raftBeforeLeaderSend", consensus_.leads());
+  ASPEN_FAILPOINT_IF("raftBeforeFollowerSend", !consensus_.leads());
   ports_.peers.cast(std::move(consensus_.casts));
   consensus_.casts.clear();
 }

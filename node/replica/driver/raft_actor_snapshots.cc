@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/failpoint.h"
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/errors.h"
 #include "node/replica/mutants.h"
@@ -123,6 +124,7 @@ void RaftActor::on(StateInstalled&& message, Context& context) noexcept {
   ASPEN_ASSERT(message.applied >= id.index);
   // By the log, while it was on its way.
   if (message.applied > id.index) return settle_installation({});
+  ASPEN_FAILPOINT("raftAfterApplySnap");
   installation_->in_state();
   // Whether what it covers took effect is not known, and must not be proposed again.
   proposals_.fail_covered(id);

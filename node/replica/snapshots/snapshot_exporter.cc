@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/failpoint.h"
 #include "node/base/limits.h"
 #include "node/kv/read_state.h"
 #include "node/kv/store.h"
@@ -170,6 +171,7 @@ void SnapshotExporter::make(Instant now) {
   if (making_ || now < make_again_) return;
   std::string directory = checkpoint_directory(parts_.root, {parts_.boot, next_number_++});
   const Result<void> copied = parts_.state.checkpoint(directory);
+  ASPEN_FAILPOINT("snapshotAfterCheckpoint");
   making_ = Making{directory, nullptr, nullptr, false, {}, now, now};
   if (!copied) return give_up_making(now, copied.error());
   Result<std::unique_ptr<StateView>> view = parts_.state.view_checkpoint(directory);
@@ -304,6 +306,7 @@ void SnapshotExporter::read(Instant now, const snapshot::ReadChunk& asked) {
     parts_.log.warn(snapshot_component, "cannot read a checkpoint", {{"error", content.error()}});
     current_.reset();  // not what it was
   }
+  ASPEN_FAILPOINT("snapshotBeforeSendChunk");
   sender_.chunk_read(now, asked, content);
 }
 

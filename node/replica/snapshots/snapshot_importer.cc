@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/failpoint.h"
 #include "node/base/limits.h"
 #include "node/base/size_text.h"
 #include "node/kv/read_state.h"
@@ -252,6 +253,7 @@ void SnapshotImporter::perform(Instant, const snapshot::FinishPart&) {
 // A content that is sound and not what the manifest says must not be switched to.
 Result<std::unique_ptr<StateView>> SnapshotImporter::open_content() {
   ASPEN_ASSERT(part_ != nullptr);
+  ASPEN_FAILPOINT("raftBeforeSaveSnap");
   if (Result<void> sealed = part_->seal(); !sealed) return tl::unexpected<Error>(sealed.error());
   auto view = parts_.state.view_checkpoint(part_->path());
   if (!view) return fail(Code::invalid_argument, view.error().what);
@@ -312,6 +314,7 @@ Result<void> SnapshotImporter::keep_disputed_state() {
 }
 
 void SnapshotImporter::perform(Instant, const snapshot::InstallPart&) {
+  ASPEN_FAILPOINT("raftAfterSaveSnap");
   Result<SnapshotArrived> arrived = arrival();
   if (!arrived) return receiver_.installed(tl::unexpected<Error>(arrived.error()));
   if (const Result<void> kept = keep_disputed_state(); !kept) return receiver_.installed(kept);
@@ -326,6 +329,7 @@ void SnapshotImporter::on(ArrivalSettled&& message, Context& context) noexcept {
   arrived_ = false;
   const LogId id = part_->manifest().id;
   if (message.result) {
+    ASPEN_FAILPOINT("raftAfterWALRelease");
     const Duration took = context.now() - begun_;
     metrics_.installed.add(1);
     metrics_.restore_seconds.observe(std::chrono::duration<double>(took).count());

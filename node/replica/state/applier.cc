@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/failpoint.h"
 #include "node/base/limits.h"
 #include "node/kv/footprint.h"
 #include "node/replica/errors.h"
@@ -182,11 +183,16 @@ bool Applier::apply_once(Context& context) noexcept {
   batch.reserve(count);
   for (std::size_t i = 0; i < count; ++i) batch.push_back(entries_[i]);
   if (tells_) store_->keep_replaced();
+  ASPEN_FAILPOINT_IF("beforeApplyOneConfChange",
+                     std::ranges::count(batch, EntryKind::config, &Entry::kind) > 0);
+  ASPEN_FAILPOINT("beforeCommit");
   Result<kv::Applied> applied = store_->apply(batch);
   if (!applied) {
     if (retry_later(applied.error())) stalled_ = true;
     return false;
   }
+  ASPEN_FAILPOINT("afterCommit");
+  ASPEN_FAILPOINT_IF("compactAfterCommitScheduledCompact", store_->clean_pending());
   ASPEN_ASSERT(applied->entries <= count);
   lease_commands_ += applied->lease_commands;
   if (applied->lease_commands > 0) {
@@ -397,10 +403,13 @@ void Applier::on(ApplierTick&&, Context& context) noexcept {
 
 void Applier::maybe_flush(Context& context) noexcept {
   ASPEN_ASSERT(!ended_);
-  if (!flush_pace_.due(durable_ < store_->applied().index, context.now())) return;
+  const std::uint64_t unflushed = distance(durable_, store_->applied().index);
+  const bool forced = unflushed >= ASPEN_FAILPOINT_VALUE("flushEntries", UINT64_MAX);
+  if (!forced && !flush_pace_.due(durable_ < store_->applied().index, context.now())) return;
   // Without room it waits, and elections can be applied.
   if (parts_.free_bytes() < flush_pace_.room_bytes()) return;
   const Result<void> flushed = parts_.state.flush();
+  ASPEN_FAILPOINT("afterStartFlush");
   if (!flushed) ASPEN_MAYBE(retry_later(flushed.error()));
   flush_pace_.flushed(context.now());
 }
@@ -425,6 +434,7 @@ void Applier::report_before_first_answer(Context& context) noexcept {
 void Applier::on(Defragment&&, actor::Responder<Defragmented>&& responder,
                  Context& context) noexcept {
   if (ended_) return responder.fail(damaged_ ? error_corrupt : error_stopping);
+  ASPEN_FAILPOINT("defragBeforeCopy");
   defragmenter_.add(store_->compact_revision(), std::move(responder));
   defragment(context);
 }
@@ -432,6 +442,7 @@ void Applier::on(Defragment&&, actor::Responder<Defragmented>&& responder,
 void Applier::defragment(Context& context) noexcept {
   Defragmenter::Responders done = defragmenter_.advance(*store_, parts_.state);
   if (done.empty()) return;
+  ASPEN_FAILPOINT("defragBeforeRename");
   sizes_ = parts_.state.sizes();
   report(context);  // before the answers, so that the next write finds the new sizes
   const Result<void> reclaimed = parts_.state.reclaimed();
@@ -448,10 +459,14 @@ void Applier::schedule_clean(Context& context) noexcept {
 void Applier::on(CleanStep&&, Context&) noexcept {
   clean_scheduled_ = false;
   if (ended_ || stalled_ || !store_->clean_pending()) return;
-  const Result<void> cleaned = store_->clean(clean_rows);
+  ASPEN_FAILPOINT("compactBeforeCommitBatch");
+  const Result<void> cleaned = store_->clean(ASPEN_FAILPOINT_VALUE("compactBatchRows", clean_rows));
+  ASPEN_FAILPOINT("compactAfterCommitBatch");
+  ASPEN_FAILPOINT_IF("compactBeforeSetFinishedCompact", !store_->clean_pending());
   if (!cleaned && retry_later(cleaned.error())) stalled_ = true;
   if (!store_->clean_pending()) flush_pace_.cleaned();
   answer_cleaned();
+  ASPEN_FAILPOINT_IF("compactAfterSetFinishedCompact", !store_->clean_pending());
 }
 
 void Applier::post_stop(Context&) noexcept {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/failpoint.h"
 #include "node/replica/errors.h"
 #include "node/replica/mutants.h"
 #include "node/replica/state/applier.h"
@@ -42,11 +43,13 @@ void Applier::on(DiscardState&&, Context&) noexcept {
 }
 
 bool Applier::install(const InstallState& message, StateInstalled& done) noexcept {
+  ASPEN_FAILPOINT("raftBeforeApplySnap");
   const Result<void> installed = parts_.state.install(message.directory);
   if (!installed && installed.error().code == Code::corrupt) {
     done.result = installed;  // the old state stays
     return true;
   }
+  ASPEN_FAILPOINT("applyBeforeOpenSnapshot");
   Result<kv::Store> store = installed ? kv::Store::open(parts_.state, parts_.recent_keys_bytes)
                                       : tl::unexpected<Error>(installed.error());
   if (store && store->applied() != message.id) {

@@ -6,6 +6,7 @@
 #include "node/auth/errors.h"
 #include "node/auth/rights.h"
 #include "node/base/assert.h"
+#include "node/base/failpoint.h"
 #include "node/kv/errors.h"
 #include "node/replica/mutants.h"
 #include "node/replica/watches/watch_parts.h"
@@ -151,6 +152,7 @@ void Watches::deliver(Stream& stream) {
     stream.unread.push_back(memory_.delivered(message));
   }
   ASPEN_ASSERT(stream.outstanding_bytes >= stream.unread.back().size_bytes);
+  ASPEN_FAILPOINT("beforeSendWatchResponse");
   stream.sink->deliver(std::exchange(stream.messages, {}));
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/failpoint.h"
 #include "node/storage/wal/recovery.h"
 
 namespace aspen::storage::wal {
@@ -156,6 +157,7 @@ Result<void> SegmentLog::append(const LogBatch& batch) {
 
 Result<void> SegmentLog::append_planned(const LogBatch& batch, Index before) {
   ASPEN_ASSERT(batch.entries.empty() || batch.entries.front().id.index == before + 1);
+  ASPEN_FAILPOINT("raftBeforeSave");
   const Plan planned = plan(batch);
   std::vector<Spare> spares;
   if (planned.segments > 0) {
@@ -303,7 +305,9 @@ void SegmentLog::write_hint(const LiveSegment& segment, std::uint64_t successor)
 
 Result<void> SegmentLog::sync_now() {
   if (synced_ == tail_) return {};
+  ASPEN_FAILPOINT("walBeforeSync");
   if (auto synced = segments_.back().file->sync(); !synced) return poison(synced.error());
+  ASPEN_FAILPOINT("walAfterSync");
   synced_ = tail_;
   if (reset_generation_ == 0) return {};
   const std::uint64_t oldest = std::exchange(reset_generation_, 0);
@@ -375,7 +379,8 @@ Index SegmentLog::purge_for(std::uint64_t bytes_max) const {
     through = std::max(through, index_.last_in(segments_[i].generation));
     bytes -= std::min(bytes, segments_[i].segment_bytes);
   }
-  return through;
+  const std::uint64_t kept = ASPEN_FAILPOINT_VALUE("logKeepEntries", UINT64_MAX);
+  return std::max(through, index_.last() - std::min(kept, index_.last().value));
 }
 
 Result<void> SegmentLog::write_mark(const MarkBody& mark) {
