@@ -1,6 +1,6 @@
 aspen_module(cli WAITS
              DEPS aspen_base aspen_auth aspen_client aspen_proto aspen_version aspen_posix
-                  aspen_tls aspen_backup aspen_data_directory
+                  aspen_tls aspen_backup aspen_data_directory aspen_kv aspen_wal
              SYSTEM_DEPS CLI11::CLI11 nlohmann_json::nlohmann_json)
 get_target_property(cli_sources aspen_cli SOURCES)
 list(FILTER cli_sources EXCLUDE REGEX "main\\.cc$")

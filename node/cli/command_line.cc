@@ -221,6 +221,8 @@ int run_command(Parsed& parsed, const Environment& environment, CheckedOutput& o
     return exit_usage;
   }
   const Format format = parsed.flags.format == "json" ? Format::json : Format::table;
+  parsed.out = &out.stream();
+  parsed.err = &environment.err;
   parsed.feed.emplace(out.stream(), format);
   out.allow_broken_pipe(true);
   const auto report = run_with_progress(parsed, environment, format);

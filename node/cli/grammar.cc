@@ -258,6 +258,7 @@ void add_grammar(CLI::App& app, Parsed& parsed) {
   add_backup_commands(app, parsed);
   add_recover_command(app, parsed);
   add_actor_commands(app, parsed);
+  add_log_commands(app, parsed);
   add_kv_commands(app, parsed);
   add_coordination_commands(app, parsed);
   add_auth_commands(app, parsed);

@@ -14,6 +14,7 @@
 #include "node/cli/commands.h"
 #include "node/cli/feed.h"
 #include "node/cli/lock.h"
+#include "node/cli/log_dump.h"
 #include "node/cli/membership.h"
 #include "node/cli/recover.h"
 #include "node/cli/users.h"
@@ -64,6 +65,7 @@ struct Parsed {
   bool allow_stale = false;
   backup::BackupOptions backup;
   RecoverArguments recover;
+  LogDumpArguments log_dump;
   backup::RestorePoint restore_point;
   double interval_seconds = 60;
   std::string report_file;
@@ -94,6 +96,8 @@ struct Parsed {
   std::string copied_file;
   Progress progress;
   backup::Meter meter;  // empty unless a progress bar is shown
+  std::ostream* out = nullptr;
+  std::ostream* err = nullptr;
   std::istream* input = nullptr;
   bool input_is_terminal = false;
   // Runs before `command`, and after a password was read from stdin. Returns a usage error, or "".
@@ -128,6 +132,7 @@ void add_auth_commands(CLI::App& app, Parsed& parsed);
 void add_import_command(CLI::App& app, Parsed& parsed);
 void add_snapshot_commands(CLI::App& app, Parsed& parsed);
 void add_backup_commands(CLI::App& app, Parsed& parsed);
+void add_log_commands(CLI::App& app, Parsed& parsed);
 void add_recover_command(CLI::App& app, Parsed& parsed);
 // Writes what `verb` says to the file of --report, too, if there is one.
 [[nodiscard]] Command reported(Parsed& parsed, std::function<client::Outcome<Report>()> verb);

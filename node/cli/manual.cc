@@ -77,6 +77,9 @@ constexpr auto pages = std::to_array<Page>({
      "cluster_id, node_id, name, term, index (last log entry of the old cluster), revision (of\n"
      "the new cluster); without --give-up: cluster_id, name, term, index, members[]: name,\n"
      "peer_address, votes"},
+    {"log dump", "aspenctl log dump --data-dir /var/lib/aspen --from-index 1200",
+     "one line per entry, with or without -o json: index, term, type (request, membership,\n"
+     "noop), time_ms or lease_clock_ms, user, roles[], request, members[], error"},
     {"actors tree", "aspenctl --endpoints 10.0.0.1:2379 actors tree",
      "node_id, actors[]: id, parent, level, name, kind, state, worker, mailbox,\n"
      "mailbox_max, restarts (actor IDs are decimal; the root's parent is 0)"},
@@ -207,7 +210,7 @@ constexpr auto topics = std::to_array<Topic>({
     {"Backup", " snapshot backup recover "},
     {"Migration", " import mirror "},
     {"Access", " user role auth "},
-    {"Diagnosis", " top actors "},
+    {"Diagnosis", " top actors log "},
     {"Other", ""},  // every command that is not listed above
 });
 

@@ -8,6 +8,7 @@ aspen_python_test(aspenctl_test LABEL interop TIMEOUT 600 NEEDS aspen-node aspen
 aspen_python_test(aspenctl_daily_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_members_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_backup_test LABEL interop NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_log_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_recover_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_bucket_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_s3_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)

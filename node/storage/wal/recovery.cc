@@ -24,14 +24,6 @@ std::optional<std::uint64_t> parse_name(std::string_view name) noexcept {
   return generation;
 }
 
-Result<Bytes> read_bytes(const File& file, std::uint64_t offset, std::uint64_t size_bytes) {
-  BytesBuilder builder(size_bytes);
-  auto got = file.read(offset, builder.spare());
-  if (!got) return tl::unexpected(got.error());
-  builder.filled(*got);
-  return builder.finish();
-}
-
 struct Found {
   std::string path;
   SegmentHeader header;
@@ -61,13 +53,16 @@ const char* contradiction(const MarkBody& mark, std::uint64_t newest, const Entr
 
 class Scanner {
  public:
-  Scanner(FileSystem& files, const SegmentLogOptions& options, LogDamage& damage)
-      : files_(files), options_(options), damage_(damage) {}
+  Scanner(FileSystem& files, SegmentLogOptions options, LogDamage& damage)
+      : files_(files), options_(std::move(options)), damage_(damage) {}
 
   Result<Recovery> run();
+  Result<Inspection> inspect();
 
  private:
   Result<void> list();
+  Result<void> open_all();
+  Result<void> scan_all();
   Result<Found> open(std::uint64_t generation);
   Result<void> check_links(std::size_t number);
   Result<void> scan(std::size_t number);
@@ -79,7 +74,8 @@ class Scanner {
   tl::unexpected<Error> damaged(const std::string& path, std::uint64_t offset, const char* what);
 
   FileSystem& files_;
-  const SegmentLogOptions& options_;
+  SegmentLogOptions options_;
+  bool adopts_owner_ = false;  // the next header sets the cluster and member of options_
   LogDamage& damage_;
   Recovery recovery_;
   std::vector<std::uint64_t> generations_;
@@ -88,6 +84,8 @@ class Scanner {
   std::uint64_t proven_ = 0;       // up to here a record says that the newest segment was synced
   Bytes unproven_;                 // from there to the tail
   std::uint64_t remnant_end_ = 0;  // of old records behind the tail
+  bool reached_tail_ = false;
+  bool torn_ = false;
 };
 
 tl::unexpected<Error> Scanner::damaged(const std::string& path, std::uint64_t offset,
@@ -97,6 +95,36 @@ tl::unexpected<Error> Scanner::damaged(const std::string& path, std::uint64_t of
 }
 
 Result<Recovery> Scanner::run() {
+  if (auto opened = open_all(); !opened) return tl::unexpected(opened.error());
+  if (found_.empty()) return std::move(recovery_);
+  if (auto scanned = scan_all(); !scanned) return tl::unexpected(scanned.error());
+  if (auto settled = settle(); !settled) return tl::unexpected(settled.error());
+  return std::move(recovery_);
+}
+
+Result<Inspection> Scanner::inspect() {
+  adopts_owner_ = true;
+  Inspection result;
+  const Result<void> opened = open_all();
+  if (!opened && opened.error().code != Code::corrupt) return tl::unexpected(opened.error());
+  if (generations_.empty()) return fail(Code::not_found, "there are no log segments");
+  if (!opened) result.damage = damage_;
+  if (found_.empty()) return result;
+  // The segments before one that does not open are still readable.
+  const Result<void> scanned = scan_all();
+  if (!scanned && scanned.error().code != Code::corrupt) return tl::unexpected(scanned.error());
+  if (opened && !scanned) result.damage = damage_;
+  if (torn_ && !result.damage) result.torn = LogDamage{found_.back().path, recovery_.tail};
+  result.reached_tail = opened && reached_tail_;
+  result.self = options_.self;
+  result.index = std::move(recovery_.index);
+  for (const Found& found : found_) {
+    result.segments.push_back({found.header.generation, found.file, found.header.segment_bytes});
+  }
+  return result;
+}
+
+Result<void> Scanner::open_all() {
   if (auto listed = list(); !listed) return tl::unexpected(listed.error());
   for (const std::uint64_t generation : generations_) {
     auto found = open(generation);
@@ -109,16 +137,17 @@ Result<Recovery> Scanner::run() {
     }
     found_.push_back(std::move(*found));
   }
-  if (found_.empty()) return std::move(recovery_);
+  return {};
+}
+
+Result<void> Scanner::scan_all() {
   recovery_.index = EntryIndex(found_.front().header.first_index);
   recovery_.chain = found_.front().header.chain_start;
   for (std::size_t i = 0; i < found_.size(); ++i) {
     if (auto linked = check_links(i); !linked) return tl::unexpected(linked.error());
     if (auto scanned = scan(i); !scanned) return tl::unexpected(scanned.error());
   }
-  if (auto applied = apply_mark(); !applied) return tl::unexpected(applied.error());
-  if (auto settled = settle(); !settled) return tl::unexpected(settled.error());
-  return std::move(recovery_);
+  return apply_mark();
 }
 
 Result<void> Scanner::list() {
@@ -149,6 +178,10 @@ Result<Found> Scanner::open(std::uint64_t generation) {
   }
   if (!header) return tl::unexpected(header.error());
   found.header = *header;
+  if (std::exchange(adopts_owner_, false)) {
+    options_.cluster = header->cluster;
+    options_.self = header->self;
+  }
   if (header->cluster != options_.cluster) {
     return fail(Code::wrong_cluster, "the log belongs to another cluster", header->cluster.value);
   }
@@ -205,6 +238,7 @@ Result<void> Scanner::scan(std::size_t number) {
     proven_ = std::max(proven_, header->synced);
   }
   if (!newest) return {};
+  reached_tail_ = true;
   if (auto checked = check_tail(found, bytes->view()); !checked) return checked;
   ASPEN_ASSERT(proven_ <= at);
   unproven_ = bytes->slice(proven_, at - proven_);
@@ -282,6 +316,7 @@ Result<void> Scanner::check_tail(const Found& found, std::string_view bytes) {
     proven_ = std::max(proven_, header->synced);
     const std::uint64_t end = std::min(at + header->record_bytes(), std::uint64_t{bytes.size()});
     remnant_end_ = std::max(remnant_end_, end);
+    if (header->kind != RecordKind::hint) torn_ = true;
     if (at != tail || header->kind != RecordKind::hint) continue;
     const std::string_view record = bytes.substr(at, end - at);
     if (!record_intact(*header, record, salt)) continue;
@@ -347,12 +382,27 @@ Result<void> Scanner::settle() {
 
 }  // namespace
 
+Result<Bytes> read_bytes(const File& file, std::uint64_t offset, std::uint64_t size_bytes) {
+  BytesBuilder builder(size_bytes);
+  auto got = file.read(offset, builder.spare());
+  if (!got) return tl::unexpected(got.error());
+  builder.filled(*got);
+  return builder.finish();
+}
+
 std::string segment_name(std::uint64_t generation) {
   return to_hex(generation) + std::string(segment_suffix);
 }
 
 Result<Recovery> recover(FileSystem& files, const SegmentLogOptions& options, LogDamage& damage) {
   return Scanner(files, options, damage).run();
+}
+
+Result<Inspection> scan_read_only(FileSystem& files, const std::string& directory) {
+  SegmentLogOptions options;
+  options.directory = directory;
+  LogDamage damage;
+  return Scanner(files, std::move(options), damage).inspect();
 }
 
 }  // namespace aspen::storage::wal

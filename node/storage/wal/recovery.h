@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "node/storage/wal/entry_index.h"
+#include "node/storage/wal/inspection.h"
 #include "node/storage/wal/segment_log.h"
 
 namespace aspen::storage::wal {
@@ -26,6 +27,13 @@ struct Recovery {
 // behind the tail. Possible errors: those of SegmentLog::open.
 [[nodiscard]] Result<Recovery> recover(FileSystem& files, const SegmentLogOptions& options,
                                        LogDamage& damage);
+
+// One pass of inspect(): the same checks, for whichever member the segments name.
+[[nodiscard]] Result<Inspection> scan_read_only(FileSystem& files, const std::string& directory);
+
+// Fewer bytes only at the end of the file.
+[[nodiscard]] Result<Bytes> read_bytes(const File& file, std::uint64_t offset,
+                                       std::uint64_t size_bytes);
 
 [[nodiscard]] std::string segment_name(std::uint64_t generation);
 
