@@ -5,7 +5,7 @@ set(folders
     net/tcp net/tls net/quic net/http
     api/pipeline api/security api/rpc api/services api/json api/grpc api/grpc_interop
     client backup/s3 backup/age backup cli
-    server/config server/etcd server failpoints operator contract sim fuzz bench
+    server/config server/etcd server failpoints robustness operator contract sim fuzz bench
     interop e2e lifecycle tidy docker charts)
 # The program of the fuzz targets holds decoders of both.
 if(NOT ASPEN_QUIC)
