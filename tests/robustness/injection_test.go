@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	deadline             = 3 * time.Minute // for the start, the fault, and the linearization
+	deadline             = 5 * time.Minute // for the start, the fault, and the linearization
 	revisionsAroundFault = 100
 )
 

@@ -126,7 +126,11 @@ func configure(s *scenarios.TestScenario) {
 		server.CompactionBatchLimit = 10
 	}
 	if *loaded {
-		s.Profile.KeyValue.MinimalQPS = 0
+		load := s.Profile.KeyValue
+		load.MinimalQPS = 0
+		// Slow requests overlap more, and the time to linearize grows exponentially with that.
+		load.MemberClientCount, load.ClusterClientCount = 3, 1
+		load.MaxNonUniqueRequestConcurrency = 1
 		server.TickMs, server.ElectionMs = 100, 3000
 		traffic.RequestTimeout = 2 * time.Second
 	}
