@@ -17,6 +17,8 @@ def prefix(text):
 
 
 class User:
+    timeout_s = 30
+
     def __init__(self, address, token=None):
         self.address = address
         self.token = token
@@ -27,7 +29,8 @@ class User:
     def open(self, path, body):
         headers = {} if self.token is None else {"Authorization": self.token}
         return urllib.request.urlopen(urllib.request.Request(
-            f"http://{self.address}/v3/{path}", json.dumps(body).encode(), headers), timeout=30)
+            f"http://{self.address}/v3/{path}", json.dumps(body).encode(), headers),
+            timeout=self.timeout_s)
 
     def call(self, path, **body):
         """The first response, or the text of the error."""

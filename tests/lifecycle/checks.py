@@ -1,4 +1,5 @@
 """Asks members what they have and compares it with the model; checks processes and disks."""
+import collections
 import contextlib
 import os
 import pathlib
@@ -43,9 +44,9 @@ def watch(model, client, ledger, start):
         raise
 
 
-def history(model, client, ledger, until):
-    """Replays the uncompacted history up to a revision."""
-    start = model.revisions.compacting + 1
+def history(model, client, ledger, until, since=0):
+    """Replays the uncompacted history between two revisions."""
+    start = max(since, model.revisions.compacting) + 1
     last = max((pair.mod for pair in ledger.at(until)), default=0)
     return last < start or any(seen >= last for seen in watch(model, client, ledger, start))
 
@@ -86,12 +87,12 @@ def log_in(address, rights):
         raise
 
 
-def member(model, client):
+def member(model, client, since):
     floor = model.revisions.newest
     for ledger in (*model.ledgers, model.bulk):
         model.revisions.check_current(read(model, client, ledger), floor)
     for ledger in model.ledgers:
-        history(model, client, ledger, floor)
+        history(model, client, ledger, floor, since)
     if model.revisions.compacted > 1:
         with contextlib.suppress(Failed):
             client.must("kv/range", key=coded("none"), revision=model.revisions.compacted - 1)
@@ -120,14 +121,15 @@ def copy(model, client, revision, rights):
     return True
 
 
-def health(model, nodes):
-    """After each step: all members are ready voters, take writes, and agree with the model."""
+def health(model, nodes, since):
+    """All members are ready voters, take writes, and have the model's data, and its history after
+    the revision `since`. Returns the revision up to which the history was checked."""
     nodes.wait_ready()
     floor = nodes.revision()
     eventually(lambda: all(each.last() > floor for each in model.ledgers), "the load writes again")
     for i in nodes.members:
         eventually(lambda: nodes.roots[i].must("kv/put", key=coded("health")), "a member writes")
-        eventually(lambda: member(model, nodes.roots[i]), "a member serves its data and history")
+        eventually(lambda: member(model, nodes.roots[i], since), "a member serves its data")
     eventually(lambda: not nodes.request("maintenance/alarm").get("alarms"), "no alarm is raised")
     expected = [(nodes.name(i), False) for i in sorted(nodes.members)]
     eventually(lambda: expected == sorted(
@@ -140,20 +142,23 @@ def health(model, nodes):
         model.logins += [login for login in found if login[:3] not in known]
         return True
     eventually(collect_logins, "the users can log in")
+    return floor
 
 
 def disk_use(nodes, i):
     """After the bulk data was deleted and compacted, a member frees its space by itself."""
-    sizes = {}
+    folders = collections.Counter()
     for path in nodes.files(i, "*"):
         with contextlib.suppress(FileNotFoundError):
-            status = path.stat()
-            sizes[status.st_ino] = (status.st_blocks * 512, path.parent.name)
-    log = sum(size for size, folder in sizes.values() if folder == "log")
-    rest = sum(size for size, _ in sizes.values()) - log
-    if log > 8 * SEGMENT or rest > 48 * MIB:
-        raise Failed(f"{nodes.name(i)}: {log // MIB} MiB of log, {rest // MIB} MiB of other files; "
-                     f"the largest: {sorted(sizes.values())[-12:]}")
+            folders[str(path.parent.relative_to(nodes.disk(i)))] += path.stat().st_blocks * 512
+    log = sum(size for folder, size in folders.items() if folder.endswith("/log"))
+    # A member keeps its last checkpoint for two minutes, so that a transfer can resume.
+    checkpoint = max((size for name, size in folders.items() if "/snapshots/" in name), default=0)
+    if log > 8 * SEGMENT or sum(folders.values()) - log - checkpoint > 48 * MIB:
+        raise Failed(f"{nodes.name(i)}: {folders}")
+    in_use = int(nodes.roots[i].must("maintenance/status").get("dbSizeInUse", 0))
+    if in_use > 24 * MIB:
+        raise Failed(f"{nodes.name(i)}: dbSizeInUse is {in_use}")
     return True
 
 

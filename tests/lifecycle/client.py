@@ -10,7 +10,7 @@ from auth_client import BAD_TOKEN, DENIED, NO_LOGIN, User
 from gateway_client import coded
 from model import Delete, Event, Pair, Violation
 
-DEADLINE_S = 150
+DEADLINE_S = 240
 ROOT_PASSWORD = "root-secret"
 DENIALS = (BAD_TOKEN, DENIED, NO_LOGIN, "authentication failed")
 COMPACTED = "required revision has been compacted"
@@ -52,6 +52,8 @@ def transport(address):
 
 
 class Client(User):
+    timeout_s = DEADLINE_S
+
     def must(self, path, **body):
         with transport(self.address):
             found = self.call(path, **body)

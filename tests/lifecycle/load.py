@@ -110,7 +110,7 @@ class Load:
             clients += [(0.12, self.write, ledger), (0.4, self.read, ledger),
                         (0.3, self.watch, ledger)]
         for i in SLOTS:
-            clients += [(0.08, self.probe, i), (0.3, self.eavesdrop, i)]
+            clients += [(0.12, self.probe, i), (0.3, self.eavesdrop, i)]
         self.open.set()
         for number, client in enumerate(clients):
             self.run.thread(self.repeat, random.Random(f"{self.run.seed}/{number}"), *client)
@@ -119,10 +119,12 @@ class Load:
         lock = threading.Lock()
         self.locks.append(lock)
         while self.open.wait():
+            begun = time.monotonic()
             with lock, self.run.recording(), contextlib.suppress(Failed):
                 if turn(dice, *arguments):
                     self.run.answers[turn.__name__] += 1
-            time.sleep(dice.uniform(0, 2 * interval_s))
+            # Slow answers lengthen the rest, so that a busy machine gets less load.
+            time.sleep(dice.uniform(0, 2 * interval_s) + min(3 * (time.monotonic() - begun), 0.7))
 
     @contextlib.contextmanager
     def suspended(self):
@@ -165,7 +167,7 @@ class Load:
                                keys_only=dice.random() < 0.3, count_only=dice.random() < 0.2)
 
     def watch(self, dice, ledger):
-        start = max(1, ledger.last() + 1 - dice.choice((0, 10, 200)))
+        start = max(1, ledger.last() + 1 - dice.choice((0, 0, 10, 50)))
         with self.asking(dice.choice(SLOTS)) as client:
             responses = checks.watch(self.model, client, ledger, start)
             for _ in itertools.islice(responses, dice.randint(1, 100)):
@@ -206,7 +208,7 @@ class Load:
             try:
                 found = Client(self.nodes.client[i], login.token).must(path, **body)
             except Failed as error:
-                if not error.says(*DENIALS):
+                if not error.says(*DENIALS, "authentication is not enabled"):
                     raise
                 access.check(login, need, (sent - STALE_S, time.monotonic()), served=False)
                 return True

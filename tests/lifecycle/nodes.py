@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import shutil
 import signal
 import subprocess
@@ -61,7 +62,7 @@ class Nodes(Cluster):
     def files(self, i, pattern):
         """Aspen's files, wherever the program keeps them."""
         found = (pathlib.Path(folder, name) for folder, _, names in os.walk(self.data_dir(i))
-                 for name in names if "removed-" not in folder and "before-aspen" not in folder)
+                 for name in names if not re.search("/member/(snap|wal)", folder))
         return sorted(path for path in found if path.match(pattern))
 
     def under_test(self, i):

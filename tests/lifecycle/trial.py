@@ -70,10 +70,11 @@ class Trial:
         if self.nodes.kinds[0] == "aspen-node":
             self.nodes.init()
         self.load.start()
+        checked = 0
         for number, step in enumerate(steps):
             self.load.granting = not any(each.before_leases for later in steps[number:]
                                          for each in later)
-            checks.health(self.model, self.nodes)
+            checked = checks.health(self.model, self.nodes, checked)
             self.say(f"step {number + 1}: {' + '.join(map(str, step))}")
             for thread in [self.thread(self.perform, operation) for operation in step]:
                 thread.join()
@@ -85,7 +86,7 @@ class Trial:
     def finish(self):
         model, nodes = self.model, self.nodes
         self.load.granting = False
-        checks.health(model, nodes)
+        checks.health(model, nodes, since=0)
         self.say("final checks")
         if model.backups.owners:
             model.backups.check(self.archive.names())

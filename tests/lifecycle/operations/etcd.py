@@ -58,7 +58,7 @@ class Convert(Operation):
     """Switches from etcd in place. Its members stop at different indexes."""
     needs = "etcd"
     programs = ("etcd",)
-    weight = 4
+    weight = 8
 
     def draw(self, dice, state):
         self.order = dice.sample(state.members, len(state.members))
@@ -87,10 +87,11 @@ class AbandonConversion(Convert):
 
     def draw(self, dice, state):
         self.when = dice.choice(("waiting", "converting", "converted"))
+        self.etcd_on = dice.choice(("all", "majority"))
         return super().draw(dice, state)
 
     def interrupt(self, nodes):
-        """Returns the members on which etcd must not start."""
+        """Returns the member that ran longest, and those on which etcd must not start."""
         offsets = {i: len(nodes.log(i)) for i in self.order}
 
         def logged(text):
@@ -102,18 +103,18 @@ class AbandonConversion(Convert):
         nodes.stop(i for i in started if i != first)
         time.sleep(self.gap_s)
         nodes.stop([first])
-        return logged(FENCED)
+        return first, logged(FENCED)
 
     def apply(self, run):
         nodes = run.nodes
         self.stop_etcd(run)
-        fenced = self.interrupt(nodes)
+        last, fenced = self.interrupt(nodes)
         run.say(f"fenced: {fenced}")
         if len(fenced) > 1:
             start_as(nodes, "aspen-etcd", self.order)
             return
-        others = [i for i in self.order if i not in fenced]
-        start_as(nodes, "etcd", others)
+        down = fenced or ([last] if self.etcd_on == "majority" else [])
+        start_as(nodes, "etcd", [i for i in self.order if i not in down])
         floor = nodes.revision()
         eventually(lambda: all(each.last() > floor for each in run.model.ledgers),
                    "etcd takes writes after an abandoned switch")
