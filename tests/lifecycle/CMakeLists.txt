@@ -4,4 +4,4 @@ aspen_python_test(lifecycle_test LABEL interop EXTENDED TIMEOUT 1800
   SCRIPT run --cover --steps 8 --seed 756 --seed 428 --seed 561 --seed 466)
 aspen_python_test(lifecycle_short_test LABEL interop EXTENDED TIMEOUT 900
   NEEDS aspen-node aspen-etcd aspenctl
-  SCRIPT run --without etcd --without releases --steps 6 --seed 89)
+  SCRIPT run --without etcd --without releases --steps 6 --seed 141)

@@ -220,8 +220,8 @@ class Load:
 
     def probe(self, dice, i):
         name = dice.choice(list(PROBES))
-        if not self.model.access.current().created and dice.random() < 0.8:
-            return False
+        if not self.model.access.current().created:
+            time.sleep(0.5)  # there is little to find without users
         try:
             return self.attempt(i, self.draw_login(dice), PROBES[name])
         except Violation as violation:

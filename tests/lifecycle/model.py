@@ -5,6 +5,7 @@ slow machine only widens the set of accepted observations.
 """
 import collections
 import dataclasses
+import itertools
 import math
 import threading
 
@@ -125,7 +126,8 @@ class Ledger:
             for event in events:
                 self.observe(event.pair)
             last = events[-1].pair.mod
-            expected = [event for event in self.events if start <= event.pair.mod <= last]
+            recent = itertools.takewhile(lambda each: each.pair.mod >= start, reversed(self.events))
+            expected = [event for event in recent if event.pair.mod <= last][::-1]
         require_equal(comparable(events), comparable(expected), "a watch delivered wrong events",
                       f"{self.prefix} from {start} to {last}")
 
