@@ -58,7 +58,7 @@ class Convert(Operation):
     """Switches from etcd in place. Its members stop at different indexes."""
     needs = "etcd"
     programs = ("etcd",)
-    weight = 8
+    weight = 4
 
     def draw(self, dice, state):
         self.order = dice.sample(state.members, len(state.members))
