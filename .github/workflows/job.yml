@@ -46,7 +46,7 @@ jobs:
           done
       - name: Install the clients' runtimes
         if: inputs.job == 'clients'
-        run: apt-get update && apt-get install -y default-jdk-headless maven npm python3-venv
+        run: apt-get update && apt-get install -y default-jdk-headless maven npm python3-pip
       - uses: sigstore/cosign-installer@v3
         if: inputs.job == 'images'
       - name: Build the earlier releases
@@ -57,7 +57,10 @@ jobs:
         if: failure()
         with:
           name: results-${{ inputs.job }}
-          path: build/*/test-results.xml
+          path: |
+            build/*/test-results.xml
+            build/robustness-results
+            /tmp/aspen-lifecycle-*/**/*.log
   # These jobs need a self-hosted runner with a cluster, which must not run pull requests.
   kubernetes:
     if: startsWith(inputs.job, 'kube') && vars.KUBE_RUNNER && github.event_name != 'pull_request'

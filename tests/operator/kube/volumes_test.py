@@ -175,6 +175,8 @@ def main():
         parts = [(part_exchanged, kube.Cluster(NAMESPACE, "fixed"))]
         if EXACT in classes:
             parts.append((part_grown, kube.Cluster(NAMESPACE, "growing")))
+        else:
+            print(f"skipped: growing a volume needs the storage class {EXACT}")
         at_once(*parts)
     except (kube.Timeout, RuntimeError, subprocess.SubprocessError) as error:
         check(False, str(error))
