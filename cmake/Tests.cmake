@@ -79,7 +79,7 @@ function(aspen_register_test name label extended timeout)
 endfunction()
 
 function(aspen_tests_give_way)
-  set(others_seconds 1500)  # for so long the others may leave them next to nothing
+  set(others_seconds 3600)  # for so long the others may leave them next to nothing
   foreach(test IN LISTS ARGN)
     get_test_property(${test} TIMEOUT timeout)
     math(EXPR timeout "${timeout} + ${others_seconds}")
