@@ -202,10 +202,15 @@ void ThreadSystem::watch_turns() {
   ASPEN_ASSERT(hang_after_ > Duration::zero());
   name_this_thread("turns");
   const Duration pause = pause_between_looks();
+  std::vector<Lane> watched;
   std::unique_lock<std::mutex> lock(signals_->mutex);
   while (!signals_->changed.wait_for(lock, pause, [this] { return signals_->exit.load(); })) {
+    while (watched.size() < lanes_.size()) watched.push_back(lanes_[watched.size()]);
+    // Lock order: resident() takes the system's lock, which a spawn holds while it takes this one.
+    lock.unlock();
     const Instant at = clock_.now();
-    for (Lane& lane : lanes_) look_at_turn(lane, at);
+    for (Lane& lane : watched) look_at_turn(lane, at);
+    lock.lock();
   }
 }
 
