@@ -151,6 +151,7 @@ TEST_F(Reclaiming, FreesADiskThatACompactionHasFilled) {
   leave_free(mb);
   erase_a_third();
   ASSERT_TRUE(store->flush());
+  ASSERT_TRUE(in_time([this] { return !store->get_durable(key(0)).value(); }));
   disk->free_after_failure = 7 * mb;
   leave_free(1000 * mb);
   ASSERT_EQ(disk->free_after_failure, 0U);
