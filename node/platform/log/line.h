@@ -17,6 +17,7 @@ struct Line {
   std::string_view message;
   std::initializer_list<LogField> fields;
   std::uint64_t left_out = 0;  // how many like this were not written: the field `repeated`
+  LogLevel level = LogLevel::info;
 };
 
 // "n1 raft: message name=value other=\"two words\""; control characters are escaped.

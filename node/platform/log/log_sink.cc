@@ -43,7 +43,7 @@ class SpdlogSink final : public LogSink {
              std::initializer_list<LogField> fields) override {
     const spdlog::level::level_enum to = to_spdlog(level);
     if (!logger_.should_log(to)) return;
-    Line line{options_.node, component, message, fields};
+    Line line{options_.node, component, message, fields, 0, level};
     if (!admit(line)) return;
     std::string text = options_.format == LineFormat::json ? json_members(line) : text_line(line);
     // A view: the text must not be read as a format.

@@ -20,7 +20,7 @@ bool is_number(std::string_view value) {
 }
 
 std::size_t hash_of(const Line& line) {
-  std::string text;
+  std::string text(1, static_cast<char>(line.level));
   text.append(line.component).append("\n").append(line.message);
   for (const LogField& field : line.fields) {
     if (field.name == "detail") continue;

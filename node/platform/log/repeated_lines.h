@@ -3,10 +3,10 @@
 // that were left out. After two minutes of silence it is new. So nothing that goes on for ever
 // fills the log, and no change waits.
 //
-// Lines are the same if component, message and fields are. Numbers don't count, for they grow, nor
-// does the field `detail`, in which libraries say what they like. A value, without a clock. Bound:
-// `kinds_max`; beyond that the one that was silent for the longest time is forgotten, and is new
-// when it comes again.
+// Lines are the same if level, component, message and fields are. Numbers don't count, for they
+// grow, nor does the field `detail`, in which libraries say what they like. A value, without a
+// clock. Bound: `kinds_max`; beyond that the one that was silent for the longest time is forgotten,
+// and is new when it comes again.
 #pragma once
 
 #include <cstddef>

@@ -41,6 +41,12 @@ TEST(RepeatedLines, AnotherReasonIsWrittenAtOnce) {
   EXPECT_TRUE(lines.admit({"n1", "raft", "a peer refuses", {{"peer", "p1"}}}, Instant()));
 }
 
+TEST(RepeatedLines, AnInfoLineDoesNotSuppressAnError) {
+  RepeatedLines lines;
+  EXPECT_TRUE(lines.admit({"n1", "init", "refusing", {}, 0, LogLevel::info}, Instant()));
+  EXPECT_TRUE(lines.admit({"n1", "init", "refusing", {}, 0, LogLevel::error}, Instant()));
+}
+
 TEST(RepeatedLines, ANumberThatGrowsIsNoNews) {
   RepeatedLines lines;
   EXPECT_TRUE(lines.admit({"n1", "raft", "no leader", {{"term", Term(3)}}}, Instant()));
