@@ -299,7 +299,7 @@ class Away:
     """Counts the pods that were ended by somebody's will and whose successors are not ready yet."""
 
     def __init__(self, world):
-        self.objects, self.most = world.objects, 0
+        self.objects, self.most, self.trail = world.objects, 0, []
         self._names = {}
         self._ended = threading.Event()
         self._version = self.objects.version
@@ -314,6 +314,7 @@ class Away:
         elif is_ready(pod) and self._names.get(name) not in (None, uid):
             del self._names[name]
         self.most = max(self.most, len(self._names))
+        self.trail.append(f"{kind} {name}, ready: {is_ready(pod)}, away: {sorted(self._names)}")
 
     def _run(self):
         while not self._ended.is_set():
@@ -339,6 +340,8 @@ def family_drains(world, _):
     from objects import Refused
     from world import SPACE
     form(world)
+    # The pod's real period: an election must not make a pod unready, which no budget protects.
+    usual_period, world.workloads.probe_seconds = world.workloads.probe_seconds, 2
     away, evicted, refused = Away(world), 0, 0
     world.objects.patch("aspenclusters", SPACE, NAME,
                         {"spec": {"settings": {"electionTimeout": "1200ms"}}})
@@ -351,8 +354,9 @@ def family_drains(world, _):
         time.sleep(0.05)  # as often as kubectl never does
     world.wait_ready(NAME, 3, 180)
     most = away.end()
+    world.workloads.probe_seconds = usual_period
     say(f"three pods drained while all roll: {refused} evictions refused, {most} away at a time")
-    check(most == 1, f"{most} pods were away at a time")
+    check(most == 1, "\n".join([f"{most} pods were away at a time:", *away.trail]))
     remove(world)
 
 

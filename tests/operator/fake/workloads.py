@@ -75,6 +75,7 @@ class Pod:
         self.process = None
         self.ready, self.waiting = None, ""
         self.restarts = 0
+        self.failed_probes = 0
         self.wounded = False  # killed by a test, at once and without its preStop
         self.container = item["spec"]["containers"][0]
         self.thread = threading.Thread(target=self._run, daemon=True)
@@ -175,6 +176,11 @@ class Pod:
         except (urllib.error.URLError, OSError):
             return False
 
+    def _check_readiness(self):
+        self.failed_probes = 0 if self._probe() else self.failed_probes + 1
+        threshold = self.container["readinessProbe"].get("failureThreshold", 3)
+        self._report(self.failed_probes < (threshold if self.ready else 1))
+
     def _report(self, ready, waiting=""):
         if (ready, waiting) == (self.ready, self.waiting):
             return
@@ -207,7 +213,7 @@ class Pod:
                 if not self._deleted():
                     self._start()
             else:
-                self._report(self._probe())
+                self._check_readiness()
             time.sleep(self.cluster.probe_seconds if self.ready else TICK)
         self._stop()
         self.cluster.hosts.set(self.host, None)
