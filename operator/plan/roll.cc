@@ -42,7 +42,10 @@ Ruling await_pods(const View& view) {
     const std::string name = pod_name(view.cluster(), ordinal);
     ASPEN_ASSERT(pod == nullptr || pod->name == name);
     ASPEN_ASSERT(member == nullptr || member->name == name);
-    if (pod != nullptr && view.outdated(*pod) && !pod->ready) continue;
+    const bool counts = member != nullptr && view.caught_up(member->node_id);
+    // Safety: a terminating member still counts for the quorum in the leader's report.
+    const bool stale = pod != nullptr && view.outdated(*pod) && !pod->ready;
+    if (stale && !(pod->terminating && counts)) continue;
     if (pod == nullptr || pod->terminating || !pod->ready) {
       Decision decision = rolling("WaitingForPod", name, name + " is not ready yet");
       if (pod != nullptr && !pod->waiting.empty()) {
@@ -54,9 +57,7 @@ Ruling await_pods(const View& view) {
       }
       return decision;
     }
-    if (member == nullptr || !view.caught_up(member->node_id)) {
-      return rolling("WaitingForPod", name, name + " has not caught up yet");
-    }
+    if (!counts) return rolling("WaitingForPod", name, name + " has not caught up yet");
     if (!view.outdated(*pod) && view.facts().now - pod->ready_since < soak_seconds) {
       return rolling("Soaking", name,
                      name + " must stay ready for a while before the next pod restarts");

@@ -205,6 +205,14 @@ TEST(Roll, EndsNoVoterThatTheQuorumNeedsThoughItIsNotReady) {
   EXPECT_NE(deleted(sample), "c-1");
 }
 
+TEST(Roll, DoesNotCountOnATerminatingVoter) {
+  Sample sample = rolling(3);
+  sample.facts.pods[1].ready = false;
+  sample.facts.pods[2].ready = false;
+  sample.facts.pods[2].terminating = true;
+  EXPECT_EQ(deleted(sample), "Nothing");
+}
+
 TEST(Roll, OfAPodThatDoesNotStartIsBlocked) {
   Sample sample = rolling(3);
   restart(sample, 2);
