@@ -28,7 +28,7 @@ concept Number = std::integral<T> && !std::same_as<T, bool>;
 template <Number T>
 [[nodiscard]] std::string number_bytes(T v) {
   std::string bytes(sizeof(T), '\0');
-  std::uint64_t rest = v;
+  auto rest = static_cast<std::uint64_t>(v);
   for (std::size_t i = sizeof(T); i > 0; --i, rest >>= 8U) {
     bytes[i - 1] = static_cast<char>(rest & 0xffU);
   }
