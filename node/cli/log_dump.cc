@@ -53,7 +53,9 @@ client::Outcome<Report> dump_log(const LogDumpArguments& arguments, std::ostream
   if (!log) {
     client::Failure failure = backup::file_failure(directory, log.error());
     if (log.error().code == Code::not_found) {
-      failure.message += ": expected the --data-dir of an aspen-node or aspen-etcd cluster member";
+      failure.message +=
+          ": expected the --data-dir of a cluster member. A restored or unconverted directory has "
+          "no log until aspen-node or aspen-etcd has started on it";
     }
     return tl::unexpected(std::move(failure));
   }

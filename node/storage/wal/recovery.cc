@@ -76,6 +76,7 @@ class Scanner {
   FileSystem& files_;
   SegmentLogOptions options_;
   bool adopts_owner_ = false;  // the next header sets the cluster and member of options_
+  bool salvages_ = false;      // the intact records of a truncated segment are read
   LogDamage& damage_;
   Recovery recovery_;
   std::vector<std::uint64_t> generations_;
@@ -104,6 +105,7 @@ Result<Recovery> Scanner::run() {
 
 Result<Inspection> Scanner::inspect() {
   adopts_owner_ = true;
+  salvages_ = true;
   Inspection result;
   const Result<void> opened = open_all();
   if (!opened && opened.error().code != Code::corrupt) return tl::unexpected(opened.error());
@@ -191,9 +193,10 @@ Result<Found> Scanner::open(std::uint64_t generation) {
   }
   auto size = found.file->size_bytes();
   if (!size) return tl::unexpected(size.error());
-  if (*size != header->segment_bytes) return damaged(found.path, *size, "a segment is truncated");
   if (header->generation != generation) return damaged(found.path, 0, "a segment was renamed");
-  return found;
+  if (*size == header->segment_bytes) return found;
+  if (salvages_) found_.push_back(found);
+  return damaged(found.path, *size, "a segment is truncated");
 }
 
 Result<void> Scanner::check_links(std::size_t number) {
@@ -220,15 +223,14 @@ Result<void> Scanner::scan(std::size_t number) {
   }
   auto bytes = read_bytes(*found.file, 0, end);
   if (!bytes) return tl::unexpected(bytes.error());
-  if (bytes->size() != end) return damaged(found.path, bytes->size(), "a segment is truncated");
   const std::uint64_t salt = segment_salt(options_.self, found.header.generation);
   std::uint64_t& at = recovery_.tail;
   at = header_block_bytes;
   proven_ = header_block_bytes;
-  while (at < end) {
+  while (at < bytes->size()) {
     const auto header = find_record(bytes->view().substr(at), at, found.header.generation, salt);
     if (!header || header->kind == RecordKind::hint) break;
-    if (header->previous != recovery_.chain || at + header->record_bytes() > end) break;
+    if (header->previous != recovery_.chain || at + header->record_bytes() > bytes->size()) break;
     const Bytes record = bytes->slice(at, header->record_bytes());
     if (!record_intact(*header, record.view(), salt)) break;
     if (header->synced > at) return damaged(found.path, at, "a record is malformed");
@@ -237,6 +239,7 @@ Result<void> Scanner::scan(std::size_t number) {
     at += header->record_bytes();
     proven_ = std::max(proven_, header->synced);
   }
+  if (bytes->size() != end) return damaged(found.path, bytes->size(), "a segment is truncated");
   if (!newest) return {};
   reached_tail_ = true;
   if (auto checked = check_tail(found, bytes->view()); !checked) return checked;

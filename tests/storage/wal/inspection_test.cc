@@ -103,6 +103,20 @@ TEST_F(LogInspection, ReturnsTheSegmentsBeforeADamagedHeader) {
   }
 }
 
+TEST_F(LogInspection, ReturnsTheIntactRecordsOfATruncatedSegment) {
+  write(30);
+  for (std::size_t index = 30; index > 0; --index) {
+    const RecordPlace place = inspected().index.at(index - 1).place;
+    const std::string path = "log/" + segment_name(place.generation);
+    const std::size_t size = place.offset + 7 * index;
+    files_.replace(path, files_.content(path).substr(0, size));
+    const Inspection found = inspected();
+    EXPECT_EQ(found.damage.value().file, path);
+    EXPECT_EQ(found.damage.value().offset, size);
+    expect_entries(found, Index(index - 1));
+  }
+}
+
 TEST_F(LogInspection, ANewSegmentDuringEveryScanIsNoDamage) {
   RacingFiles racing(files_, [this] { write(20); });
   const Inspection found = inspect(racing, "log").value();
