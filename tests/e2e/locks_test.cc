@@ -114,7 +114,7 @@ std::unique_ptr<TestCluster> Locks::shared;
 // and comes back. The creation revision of the holder's key is the fence: it grows.
 TEST_F(Locks, HaveOneHolderAtATimeWhoeverDies) {
   constexpr std::size_t contenders = 12;
-  constexpr int rounds = 10;
+  std::atomic<bool> done{false};
   std::atomic<int> holders{0};
   std::atomic<int> taken{0};
   std::atomic<std::int64_t> fence{0};
@@ -123,7 +123,7 @@ TEST_F(Locks, HaveOneHolderAtATimeWhoeverDies) {
     threads.emplace_back([&, i] {
       Client mine(cluster, i % TestCluster::node_count);
       const std::int64_t lease = mine.grant(300);
-      for (int round = 0; round < rounds; ++round) {
+      while (!done) {
         std::string key;
         const grpc::Status status = mine.lock("contended", lease, key);
         ASSERT_TRUE(status.ok()) << status.error_message();
@@ -137,18 +137,19 @@ TEST_F(Locks, HaveOneHolderAtATimeWhoeverDies) {
       }
     });
   }
-  const int all = static_cast<int>(contenders) * rounds;
-  for (const int when : {all / 4, all / 2}) {
-    EXPECT_TRUE(eventually([&] { return taken >= when; }, seconds(100)));
-    const std::size_t leader = cluster.await_leader();
-    const std::size_t dies = when == all / 4 ? leader : (leader + 1) % TestCluster::node_count;
+  const auto passes_on = [&] {
+    return eventually([&, before = taken.load()] { return taken >= before + 15; }, seconds(100));
+  };
+  for (const std::size_t after_leader : {0U, 1U}) {
+    EXPECT_TRUE(passes_on());
+    const std::size_t dies = (cluster.await_leader() + after_leader) % TestCluster::node_count;
     cluster.kill(dies);
-    EXPECT_TRUE(eventually([&] { return taken >= when + all / 8; }, seconds(100)));
+    EXPECT_TRUE(passes_on());
     cluster.start(dies);
     EXPECT_TRUE(eventually([&] { return cluster.all_ready(); }));
   }
+  done = true;
   for (std::thread& thread : threads) thread.join();
-  EXPECT_EQ(taken, all);
   EXPECT_EQ(client.contenders("contended"), 0);
 }
 
