@@ -189,7 +189,10 @@ Result<void> RocksdbStateStore::flush() {
   ::rocksdb::FlushOptions options;
   options.wait = false;
   options.allow_write_stall = true;
-  return written(*database, database->db()->Flush(options));
+  const ::rocksdb::Status status = database->db()->Flush(options);
+  // During a write stall RocksDB starts no flush. The applier asks again while it is behind.
+  if (status.IsTryAgain()) return {};
+  return written(*database, status);
 }
 
 StateSizes RocksdbStateStore::sizes() const {

@@ -12,6 +12,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <latch>
 #include <set>
 #include <thread>
 
@@ -88,6 +89,36 @@ TEST(RocksdbStateStore, ACleanStopLosesNothing) {
   options.on_close = RocksdbOptions::OnClose::flush;
   ASSERT_TRUE(must_open(options)->write(one_row("a", "1")).has_value());
   EXPECT_EQ(**must_open(options)->get("a"), "1");
+}
+
+class StalledDisk final : public ::rocksdb::FileSystemWrapper {
+ public:
+  StalledDisk() : FileSystemWrapper(::rocksdb::FileSystem::Default()) {}
+  const char* Name() const override { return "StalledDisk"; }
+  ::rocksdb::IOStatus NewWritableFile(const std::string& name,
+                                      const ::rocksdb::FileOptions& options,
+                                      std::unique_ptr<::rocksdb::FSWritableFile>* file,
+                                      ::rocksdb::IODebugContext* debug) override {
+    if (name.ends_with(".sst")) resumed.wait();
+    return FileSystemWrapper::NewWritableFile(name, options, file, debug);
+  }
+  std::latch resumed{1};
+};
+
+TEST(RocksdbStateStore, AFlushDuringAWriteStallIsNoError) {
+  const support::TemporaryFolder directory;
+  const auto disk = std::make_shared<StalledDisk>();
+  const auto env = ::rocksdb::NewCompositeEnv(disk);
+  RocksdbOptions options = options_for(directory.path());
+  options.env = env.get();
+  const auto store = must_open(options);
+  for (const char* const key : {"a", "b"}) {
+    EXPECT_TRUE(store->write(one_row(key, "1")));
+    EXPECT_TRUE(store->flush());
+  }
+  EXPECT_TRUE(store->flush());
+  disk->resumed.count_down();
+  EXPECT_TRUE(support::eventually([&] { return store->get_durable("b").value() == "1"; }));
 }
 
 TEST(RocksdbStateStore, ASnapshotAndAnIteratorOutliveTheStore) {
