@@ -59,7 +59,7 @@ TEST(History, TheStoreTellsWhatTheBatchesToldInPagesOfAnySize) {
     Machine machine(state);
     RandomRequests requests{Prng(seed)};
     std::vector<Told> live;
-    for (int i = 0; i < 60; ++i) {
+    for (unsigned i = 0; i < 60; ++i) {
       requests.around(machine.store().compact_revision(), machine.store().revision());
       while (machine.log().size() < 5U * (i + 1U)) {
         const Request request = requests.any();

@@ -37,7 +37,7 @@ TEST(Campaign, GoesOnBehindSeedsThatAreClean) {
   const Batch asked{.first = 5, .seeds = 100, .campaign = folder.path() + "/campaign"};
   Batch batch = asked;
   Campaign interrupted(batch);
-  for (const std::uint64_t seed : {6, 5, 8}) interrupted.clean(seed);
+  for (const std::uint64_t seed : {6U, 5U, 8U}) interrupted.clean(seed);
   interrupted.save();
   batch = asked;
   const Campaign resumed(batch);

@@ -218,7 +218,7 @@ TEST_F(KeepAlive, WithoutALeaderTheStreamsThatWantOneEnd) {
   open();
   ask(1);
   ASSERT_TRUE(under_way(1));
-  for (int i = 0; i < 2; ++i) {
+  for (unsigned i = 0; i < 2; ++i) {
     ::grpc::ClientContext wants_leader;
     wants_leader.AddMetadata("hasleader", "true");
     ::grpc::ClientContext too;

@@ -345,7 +345,7 @@ TEST_F(Membership, EtcdsMemberUpdateChangesTheAddressAlone) {
 TEST_F(Membership, MoveLeaderIsTheLeadersAndGoesToAVoter) {
   EXPECT_TRUE(move_leader(2).ok());
   EXPECT_EQ(transfer_to, NodeId(2));
-  for (const std::uint64_t id : {0, 3, 99}) {
+  for (const std::uint64_t id : {0U, 3U, 99U}) {
     const auto status = move_leader(id);
     EXPECT_EQ(status.error_code(), StatusCode::FAILED_PRECONDITION);
     EXPECT_EQ(status.error_message(), "etcdserver: bad leader transferee");

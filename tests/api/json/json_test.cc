@@ -83,7 +83,7 @@ TEST(JsonWriterTest, WritesWhatIsSetAsEtcdDoes) {
 
 TEST(JsonWriterTest, TheStepsDoNotMatter) {
   const std::string whole = json_of(large_answer());
-  for (const std::size_t step : {1, 2, 7, 50}) EXPECT_EQ(json_of(large_answer(), step), whole);
+  for (const std::size_t step : {1U, 2U, 7U, 50U}) EXPECT_EQ(json_of(large_answer(), step), whole);
 }
 
 // Goal: no message that a method answers with has a field that cannot be written.

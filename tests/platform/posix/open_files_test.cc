@@ -7,7 +7,7 @@ namespace aspen::platform::posix {
 namespace {
 
 TEST(OpenFiles, WhatClientsMayHaveLeavesTheRestItsFiles) {
-  for (const std::uint64_t limit : {256, 1024, 20'000, 1 << 30}) {
+  for (const std::uint64_t limit : {256U, 1024U, 20'000U, 1U << 30U}) {
     const OpenFiles shares = share_open_files(limit);
     EXPECT_GT(shares.clients_end, 80) << limit;
     EXPECT_GE(shares.links_end, shares.clients_end + 32) << limit;

@@ -172,7 +172,7 @@ TEST_F(Snapshots, GoOnAfterTheReceiverStartedAgain) {
   chunks.clear();
   behind().start();
   ASSERT_TRUE(cluster.run_until([this] { return caught_up(); }));
-  for (const std::uint32_t early : {0, 1, 2}) {
+  for (const std::uint32_t early : {0U, 1U, 2U}) {
     EXPECT_EQ(std::count(chunks.begin(), chunks.end(), early), 0) << "it was there already";
   }
   expect_equal();

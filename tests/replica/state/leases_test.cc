@@ -84,7 +84,7 @@ TEST_F(Leases, AKeyGoesWithItsLeaseAndNotBefore) {
 TEST_F(Leases, ARenewalThroughAnyNodeCountsFromThen) {
   hold(7, 5);
   cluster.run_for(seconds(4));
-  for (const std::size_t step : {0, 1, 2}) EXPECT_EQ(renew(other(step), 7), 5);
+  for (const std::size_t step : {0U, 1U, 2U}) EXPECT_EQ(renew(other(step), 7), 5);
   EXPECT_EQ(renew(other(1), 8), 0);
   const Duration lived = lives_until_gone(other(2));
   EXPECT_GE(lived, seconds(9));
