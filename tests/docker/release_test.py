@@ -103,6 +103,17 @@ class Release(Case):
         self.refused("cosign", options=("--key", self.home / "CHANGELOG.md"))
         self.assertFalse((self.home / "build").exists())
 
+    def test_a_build_directory_with_other_options_is_refused(self):
+        self.write("build/release/CMakeCache.txt",
+                   "ASPEN_HARDENING:BOOL=ON\nASPEN_SANITIZE:STRING=\nASPEN_WERROR:BOOL=OFF\n")
+        self.refused("commit them")
+        for build, option in (("release", "ASPEN_HARDENING:BOOL=OFF"),
+                              ("release", "ASPEN_SANITIZE:STRING=address"),
+                              ("release-arm64", "ASPEN_QUIC:BOOL=0")):
+            shutil.rmtree(self.home / "build")
+            self.write(f"build/{build}/CMakeCache.txt", f"{option}\n")
+            self.refused("commit them", f"build/{build} is configured with {option}: delete")
+
     def test_wrong_usage_is_refused(self):
         for words in (["--frob"], ["--push"], ["--push", "https://ghcr.io/example"], ["--out", ""],
                       ["--key", ""]):
