@@ -126,6 +126,18 @@ class Load:
             # Slow answers lengthen the rest, so that a busy machine gets less load.
             time.sleep(dice.uniform(0, 2 * interval_s) + min(3 * (time.monotonic() - begun), 0.7))
 
+    def check_requests_work(self):
+        """The clients ignore errors, so a request that always fails would go unnoticed."""
+        nodes, number = self.nodes, next(self.lease_ids)
+        nodes.request("lease/grant", done=["already exists"], ID=number, TTL=checks.LONG_TTL)
+        nodes.request("lease/keepalive", ID=number)
+        nodes.request("lease/revoke", done=["lease not found"], ID=number)
+        for _, _, path, body in PROBES.values():
+            nodes.request(path, **body)
+        logins = ["login"] if self.model.logins else []
+        for name in ("write", "read", "watch", "lease", "probe", *logins):
+            eventually(lambda: self.run.answers[name], f"the {name} client has had an answer")
+
     @contextlib.contextmanager
     def suspended(self):
         """No request is in flight inside. Stop the members first: that ends the watches."""

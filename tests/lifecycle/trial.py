@@ -98,8 +98,8 @@ class Trial:
                    "the leases that nobody renews expire")
         for i in nodes.members:
             eventually(lambda: checks.disk_use(nodes, i), "a member frees its disk space")
-        eventually(lambda: all(self.answers[name] for name in ("write", "read", "watch", "probe")),
-                   "each kind of client has had an answer")
+        self.load.granting = True
+        self.load.check_requests_work()
         checks.memory(nodes)
         nodes.stop(nodes.members, "TERM")
         self.say("stopped")
