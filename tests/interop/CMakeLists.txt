@@ -60,9 +60,9 @@ foreach(language go python java node etcd3gw patroni)
   if(language MATCHES "^(go|java|patroni)$")
     set(login --user)
   endif()
-  aspen_python_test(${language}_client_test LABEL clients EXTENDED TIMEOUT 600
+  aspen_python_test(${language}_client_test LABEL clients EXTENDED TIMEOUT 1800
     NEEDS aspen-node aspenctl SCRIPT clients/clients_test.py ${language} ${login})
-  aspen_python_test(${language}_client_tls_test LABEL clients EXTENDED TIMEOUT 600
+  aspen_python_test(${language}_client_tls_test LABEL clients EXTENDED TIMEOUT 1800
     NEEDS aspen-node aspenctl SCRIPT clients/clients_test.py ${language} --tls)
   if(TEST ${language}_client_tls_test)
     # One of them fetches the packages for both.
@@ -73,11 +73,11 @@ endforeach()
 aspen_python_test(json_gateway_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(resty_etcd_test LABEL clients EXTENDED NEEDS aspen-node aspenctl
   SCRIPT clients/resty_etcd_test.py)
-aspen_python_test(grpcurl_test LABEL clients EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl
+aspen_python_test(grpcurl_test LABEL clients EXTENDED TIMEOUT 1800 NEEDS aspen-node aspenctl
   SCRIPT clients/grpcurl_test.py)
-aspen_python_test(go_grpc_cases_test LABEL clients EXTENDED NEEDS aspen-test-service
+aspen_python_test(go_grpc_cases_test LABEL clients EXTENDED TIMEOUT 1800 NEEDS aspen-test-service
   SCRIPT clients/grpc_cases_test.py)
-aspen_python_test(h2spec_test LABEL clients EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl
+aspen_python_test(h2spec_test LABEL clients EXTENDED TIMEOUT 1800 NEEDS aspen-node aspenctl
   SCRIPT clients/h2spec_test.py)
 aspen_python_test(differential_test LABEL interop EXTENDED TIMEOUT 600
   NEEDS aspen-node aspenctl etcd-diff)

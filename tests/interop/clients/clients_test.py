@@ -22,7 +22,8 @@ EXIT_SKIPPED = 77
 STEPS = ("lock", "lead", "watch")
 STEPS_AGAIN = 5  # of each kind while a member is down
 LONG_STEPS_AGAIN = {"patroni": 2}  # each of its steps is a dozen requests
-PACKAGES_WAIT_S = 300
+PACKAGES_WAIT_S = 1200  # also for a first Go build on a busy machine
+STEPS_WAIT_S = 300  # the first steps include the start of a JVM
 SCHEMAS = ("auth", "kv", "rpc", "lock", "election")
 
 
@@ -189,7 +190,7 @@ class Client:
                 raise ClusterError(f"the program ended {when}")
             return all(count >= before[step] + self.steps_again
                        for step, count in self.steps().items())
-        wait_until(further, f"the program goes on {when}: {before}, {self.steps()}")
+        wait_until(further, f"the program goes on {when}: from {before}", STEPS_WAIT_S)
 
     def end(self):
         self.process.terminate()

@@ -226,7 +226,7 @@ def main():
     if missing:
         print(f"skipped: {missing}")
         return EXIT_SKIPPED
-    with EtcdCluster(1) as etcd, Cluster(1) as aspen:
+    with EtcdCluster(1) as etcd, Cluster(1, flags=["--bcrypt-cost", "4"]) as aspen:
         etcd.bootstrap()
         aspen.bootstrap()
         ours, theirs = answers(aspen), answers(etcd)
