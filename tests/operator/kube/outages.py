@@ -1,8 +1,8 @@
 """Parts that take minutes, and tools of the machine that runs the Kubernetes.
 
 ASPEN_KUBE_COMPONENT  a command that takes "apiserver pause" and "apiserver resume"
-ASPEN_KUBE_NODE       a command that takes a Node's number and "cut" or "heal" (Nodes are named
-                      something-N)
+ASPEN_KUBE_NODE       a command that takes a Node's number and "cut" or "heal" (its network), or
+                      "kill" or "start" (its power). Nodes are named something-N
 """
 import base64
 import json
@@ -20,6 +20,36 @@ def tool(name, *arguments):
     if not command:
         raise RuntimeError(f"this part needs {name}")
     subprocess.run(command.split() + list(arguments), check=True, timeout=60)
+
+
+def control_node(node, action):
+    tool("ASPEN_KUBE_NODE", node.rsplit("-", 1)[1], action)
+
+
+def wait_for_node(node):
+    def schedulable():
+        found = kube.get("nodes", node)
+        return not found["spec"].get("taints") and any(
+            each["type"] == "Ready" and each["status"] == "True"
+            for each in found["status"]["conditions"])
+    wait(f"{node} is back", schedulable, 120)
+
+
+def reboot(node):
+    """Brings a deleted Node back: a kubelet registers only when it starts."""
+    control_node(node, "kill")
+    control_node(node, "start")
+    wait_for_node(node)
+
+
+def cut_off(node):
+    """Moves the operator away first: Kubernetes would take five minutes to evict it."""
+    kubectl("drain", node, f"--pod-selector={kube.OPERATORS}", "--delete-emptydir-data")
+    wait("the operator runs on another Node", lambda: any(
+        pod["status"]["phase"] == "Running"
+        for pod in kube.get("pods", labels=kube.OPERATORS)["items"]), 120)
+    kubectl("uncordon", node)
+    control_node(node, "cut")
 
 
 def expect_writes(writers, what):
@@ -52,8 +82,7 @@ def part_node(cluster, writers):
     def ids():
         return {each["name"]: each["nodeId"] for each in cluster.resource()["status"]["members"]}
     before = ids()
-    number = node.rsplit("-", 1)[1]
-    tool("ASPEN_KUBE_NODE", number, "cut")
+    cut_off(node)
     try:
         took = wait("the lost Node is named", lambda: (
             cluster.condition("Degraded")["reason"] == "NodeLost"
@@ -66,7 +95,8 @@ def part_node(cluster, writers):
                     lambda: ids()[leader] != before[leader] and cluster.ready(3), 400)[1]
         writers.mark(f"{node} deleted: its member replaced after {took:.1f} s")
     finally:
-        tool("ASPEN_KUBE_NODE", number, "heal")
+        control_node(node, "heal")
+        reboot(node)
 
 
 def patch(cluster, spec):
@@ -75,11 +105,12 @@ def patch(cluster, spec):
 
 
 def part_silent(cluster, writers):
-    """A follower's Node is cut off for longer than spec.replaceAfter: its member is removed, then
+    """A Node is cut off for longer than spec.replaceAfter: its member is removed, then
     made anew on another Node. It comes back, and what is left of the old pod does no harm."""
     leader = cluster.leader()
-    victim = next(pod["metadata"]["name"] for pod in cluster.pods()
-                  if pod["metadata"]["name"] != leader)
+    nodes = {pod["metadata"]["name"]: pod["spec"]["nodeName"] for pod in cluster.pods()}
+    # A follower if possible. After a replacement, one Node may hold two members: the quorum.
+    victim = min(nodes, key=lambda name: (list(nodes.values()).count(nodes[name]), name == leader))
     pod = cluster.get("pods", victim)
     node, uid = pod["spec"]["nodeName"], pod["metadata"]["uid"]
     def member():
@@ -87,8 +118,7 @@ def part_silent(cluster, writers):
                     if each["name"] == victim)
     before = member()["nodeId"]
     patch(cluster, {"replaceAfter": "60s"})
-    number = node.rsplit("-", 1)[1]
-    tool("ASPEN_KUBE_NODE", number, "cut")
+    cut_off(node)
     try:
         took = wait("the member of the silent Node replaced",
                     lambda: member().get("nodeId") not in (None, before) and cluster.ready(3),
@@ -98,12 +128,10 @@ def part_silent(cluster, writers):
               f"{victim} is on {now['spec']['nodeName']}")
         expect_writes(writers, f"{node} silent: {victim} replaced after {took:.1f} s")
     finally:
-        tool("ASPEN_KUBE_NODE", number, "heal")
+        control_node(node, "heal")
         patch(cluster, {"replaceAfter": None})
     replaced = member()["nodeId"]
-    wait(f"{node} is back", lambda: any(
-        each["type"] == "Ready" and each["status"] == "True"
-        for each in kube.get("nodes", node)["status"]["conditions"]), 120)
+    wait_for_node(node)
     cluster.wait_ready(3, 120)
     check(member()["nodeId"] == replaced, f"{victim} was replaced once more")
     writers.mark(f"{node} is back")

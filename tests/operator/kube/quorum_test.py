@@ -2,6 +2,7 @@
 """More than half of the Nodes are gone for ever while clients write: the condition says so within a
 minute, a recovery is refused while they may come back, and then goes on from the newest data that
 is left. Needs ASPEN_KUBE_NODE (outages.py), and three Nodes at least."""
+import contextlib
 import os
 import re
 import shutil
@@ -13,7 +14,7 @@ import kube
 import life_test
 from backup_test import etcdctl
 from kube import kubectl, run, wait
-from outages import patch, tool
+from outages import control_node, patch, reboot
 from verdict import check, say, status
 
 NAMESPACE = "aspen-quorum"
@@ -28,7 +29,7 @@ def ask(cluster, survivor, cluster_id):
     patch(cluster, {"recovery": {"survivor": survivor, "clusterId": cluster_id}})
 
 
-def lose(cluster):
+def lose(cluster, cleanup):
     """More than half of the members, the leader among them, with their Nodes; and who is left."""
     leader = cluster.leader()
     # It would be made anew elsewhere, but only after five minutes.
@@ -40,7 +41,8 @@ def lose(cluster):
     pods = sorted(cluster.pods(), key=last)
     lost, left = pods[:len(pods) // 2 + 1], pods[len(pods) // 2 + 1:]
     for pod in lost:
-        tool("ASPEN_KUBE_NODE", pod["spec"]["nodeName"].rsplit("-", 1)[1], "kill")
+        control_node(pod["spec"]["nodeName"], "kill")
+        cleanup.callback(reboot, pod["spec"]["nodeName"])
     return lost, left
 
 
@@ -68,7 +70,7 @@ def recover(cluster, lost, left):
     return cluster.resource()["spec"]["recovery"]["survivor"]
 
 
-def live(cluster, folder):
+def live(cluster, folder, cleanup):
     kube.remove_definitions()
     run(["helm", "upgrade", "--install", "aspen", kube.CHART, "-n", NAMESPACE, "--create-namespace",
          "--wait", "--timeout", "120s"], timeout=180)
@@ -84,7 +86,7 @@ def live(cluster, folder):
          60)
     writers = life_test.Writers(cluster, files)
     time.sleep(5)  # for so long clients write
-    lost, left = lose(cluster)
+    lost, left = lose(cluster, cleanup)
     survivor = recover(cluster, lost, left)
     wait("it serves", lambda: etcdctl(cluster, files, "put", "hello", "again",
                                       check_it=False).returncode == 0, 60)
@@ -96,8 +98,6 @@ def live(cluster, folder):
     say(f"alone, and ready after {cluster.wait_ready(1, 300):.0f} s")
     kubectl("-n", NAMESPACE, "scale", "aspen", cluster.name, "--replicas=3")
     say(f"three members after {cluster.wait_ready(3, 300):.0f} s")
-    for pod in lost:
-        tool("ASPEN_KUBE_NODE", pod["spec"]["nodeName"].rsplit("-", 1)[1], "start")
 
 
 def main():
@@ -107,14 +107,16 @@ def main():
         return 77
     folder = kube.temporary()
     cluster = kube.Cluster(NAMESPACE, "shop")
+    cleanup = contextlib.ExitStack()
     try:
         kube.load_images()
-        live(cluster, folder)
+        live(cluster, folder, cleanup)
     except (kube.Timeout, RuntimeError, subprocess.SubprocessError) as error:
         check(False, str(error))
         print(cluster.describe(), flush=True)
         print(kubectl("-n", NAMESPACE, "describe", "jobs,pvc", check=False), flush=True)
     finally:
+        cleanup.close()
         kubectl("-n", NAMESPACE, "delete", "aspen", "--all", "--wait=true", check=False)
         run(["helm", "uninstall", "aspen", "-n", NAMESPACE, "--wait"], check=False, timeout=180)
         kube.delete_namespaces(NAMESPACE)
