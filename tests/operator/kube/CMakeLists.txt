@@ -19,7 +19,11 @@ foreach(test quorum upgrade issuer)
 endforeach()
 aspen_python_test(kube_outages_test LABEL kube-long TIMEOUT 2400
   NEEDS aspen-node aspenctl aspen-operator aspen-writers
-  SCRIPT life_test.py --only api,node,silent,hibernate,authority,renewal)
+  SCRIPT life_test.py --only api,node,silent,hibernate)
+# No write may fail during a CA rotation, so a stall of the machine must not start an election.
+aspen_python_test(kube_rotation_test LABEL kube-long TIMEOUT 1500
+  NEEDS aspen-node aspenctl aspen-operator aspen-writers
+  SCRIPT life_test.py --only authority,renewal --spec [[{"settings":{"electionTimeout":"10s"}}]])
 # There is one definition of AspenCluster in a Kubernetes: one test at a time installs it. Those
 # tests take the longest and begin first.
 if(TEST kube_life_test)
@@ -29,5 +33,5 @@ if(TEST kube_life_test)
   set_tests_properties(kube_auth_test PROPERTIES RESOURCE_LOCK kubernetes COST 50)
   set_tests_properties(kube_volumes_test PROPERTIES RESOURCE_LOCK kubernetes COST 150)
   set_tests_properties(kube_quorum_test kube_upgrade_test kube_issuer_test kube_outages_test
-                       PROPERTIES RESOURCE_LOCK kubernetes)
+                       kube_rotation_test PROPERTIES RESOURCE_LOCK kubernetes)
 endif()

@@ -23,6 +23,8 @@ from verdict import check, say, status
 NAMESPACE = "aspen-issuer"
 COMPANY = os.environ.get("ASPEN_CERT_MANAGER", "")
 READ_EVERY = 5  # clients have 20 s for it
+# No request may fail, so a stall of the machine must not start an election.
+SPEC = {"replicas": 3, "storage": {"size": "1Gi"}, "settings": {"electionTimeout": "10s"}}
 
 
 class Callers:
@@ -156,7 +158,7 @@ def live(folder):
     for each in (shop, old):
         kube.apply([{"apiVersion": "aspen.io/v1beta1", "kind": "AspenCluster",
                      "metadata": {"name": each.name, "namespace": NAMESPACE},
-                     "spec": {"replicas": 3, "storage": {"size": "1Gi"}, "tls": (
+                     "spec": {**SPEC, "tls": (
                          {"issuerRef": {"name": "company"}} if each is shop else {})}}])
     told(shop, "needs cert-manager")
     old.wait_ready(3, 300)

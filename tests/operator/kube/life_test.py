@@ -33,8 +33,12 @@ RELEASE = "aspen"
 
 class Writers(WriterProcess):
     def __init__(self, cluster, files):
+        # A test that sets the election timeout tolerates stalls, and so must its clients.
+        settings = cluster.resource()["spec"].get("settings", {})
+        flags = ["--long-timeout"] if "electionTimeout" in settings else []
         super().__init__(kube.BINARIES, "--endpoints", cluster.endpoint(), "--cacert",
-                         files["ca.crt"], "--cert", files["tls.crt"], "--key", files["tls.key"])
+                         files["ca.crt"], "--cert", files["tls.crt"], "--key", files["tls.key"],
+                         *flags)
         super().mark()
 
     def mark(self, what):
@@ -42,6 +46,8 @@ class Writers(WriterProcess):
         say(f"{what}: {figures['done']} writes, {figures['failed']} failed in "
             f"{figures['failing_ms']} ms, paused for {figures['paused_ms']} ms, longest "
             f"{figures['longest_ms']} ms")
+        if figures["failed"]:
+            say(f"the last failure: {figures['last_failure']}")
         return figures
 
 

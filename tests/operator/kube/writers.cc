@@ -178,6 +178,8 @@ int main(int argc, char** argv) {
   app.add_option("--key", options.credentials.key_file, "its key");
   app.add_option("--clients", clients, "how many")->check(CLI::Range(1, 256));
   app.add_option("--prefix", prefix, "of all keys");
+  app.add_flag_callback(
+      "--long-timeout", [&] { options.timeout = 20s; }, "requests time out after 20 s, not 2 s");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
