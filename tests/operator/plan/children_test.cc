@@ -233,7 +233,9 @@ TEST(Workload, PlacesPodsAsAskedFor) {
 
 // Goal: a drain and the cluster autoscaler may take any pod. Both stop at volumes of a Node's own.
 TEST(Workload, HasNothingOnItsNodeThatADrainWouldLose) {
-  for (const Json& volume : pod_spec(cluster_of(3))["volumes"]) {
+  const Json volumes = pod_spec(cluster_of(3))["volumes"];
+  ASSERT_FALSE(volumes.empty());
+  for (const Json& volume : volumes) {
     EXPECT_FALSE(volume.contains("emptyDir") || volume.contains("hostPath")) << volume;
   }
 }
