@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [test, clang-tidy, kube]
+        job: [test, clang-tidy, asan, kube]
     uses: ./.github/workflows/job.yml
     with:
       script: .ci/run

@@ -10,7 +10,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [clients, images, mutations, sim, lifecycle, robustness, asan, tsan, clang, kube-long,
+        job: [clients, images, mutations, sim, lifecycle, robustness, tsan, clang, kube-long,
               bookworm, trixie]
     uses: ./.github/workflows/job.yml
     with:

@@ -6,8 +6,10 @@ aspen_python_test(image_test LABEL images EXTENDED TIMEOUT 1200
 aspen_python_test(compose_test LABEL images EXTENDED TIMEOUT 1200 NEEDS aspen-etcd aspenctl)
 aspen_python_test(kubeadm_test LABEL kube-long TIMEOUT 2400 NEEDS aspen-etcd aspenctl)
 # It runs last, because it leaves static pods on the nodes.
-set_tests_properties(kubeadm_test PROPERTIES RESOURCE_LOCK kubernetes
-  DEPENDS "kube_quorum_test;kube_upgrade_test;kube_issuer_test;kube_outages_test;kube_rotation_test")
+set_tests_properties(kubeadm_test PROPERTIES RESOURCE_LOCK kubernetes)
+foreach(earlier backup takeover volumes quorum upgrade issuer outages rotation)
+  set_property(TEST kubeadm_test APPEND PROPERTY DEPENDS kube_${earlier}_test)
+endforeach()
 aspen_python_test(tarball_test LABEL images EXTENDED NEEDS aspen-node aspen-etcd aspenctl)
 aspen_python_test(options_test LABEL images EXTENDED)
 aspen_python_test(sbom_test LABEL unit EXTENDED)

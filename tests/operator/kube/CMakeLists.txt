@@ -5,11 +5,11 @@ endif()
 
 aspen_python_test(kube_life_test LABEL kube TIMEOUT 900
   NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT life_test.py)
-aspen_python_test(kube_backup_test LABEL kube TIMEOUT 900
+aspen_python_test(kube_backup_test LABEL kube-long TIMEOUT 900
   NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT backup_test.py)
-aspen_python_test(kube_takeover_test LABEL kube TIMEOUT 600
+aspen_python_test(kube_takeover_test LABEL kube-long TIMEOUT 600
   NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT takeover_test.py)
-aspen_python_test(kube_volumes_test LABEL kube TIMEOUT 900
+aspen_python_test(kube_volumes_test LABEL kube-long TIMEOUT 900
   NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT volumes_test.py)
 aspen_python_test(kube_auth_test LABEL kube TIMEOUT 600
   NEEDS aspen-node aspenctl aspen-operator booking SCRIPT auth_test.py)
