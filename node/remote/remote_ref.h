@@ -148,6 +148,7 @@ struct Codec<actor::Ref<P>> {
     out.number(address.actor);
   }
   static void read(Decoder& in, actor::Ref<P>& ref) {
+    ref = {};
     ActorAddress address;
     address.node.id = NodeId(in.number<std::uint64_t>());
     address.node.incarnation.high = in.number<std::uint64_t>();

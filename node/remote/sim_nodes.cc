@@ -1,6 +1,7 @@
 #include "node/remote/sim_nodes.h"
 
 #include <chrono>
+#include <cstdio>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -16,7 +17,7 @@ Result<void> SimNode::start() {
   authenticator_ = std::make_unique<sim::ToyAuthenticator>(setup.secret);
   entropy_ = std::make_unique<sim::SimEntropy>(world_.split_prng(start));
   node_ = std::make_unique<Node>(
-      NodeDeps{network_.host(setup.node.name), *authenticator_, *entropy_, log_, telemetry_},
+      NodeDeps{network_.host(setup.node.name), *authenticator_, *entropy_, *this, telemetry_},
       setup.node);
   actor::SystemOptions options = setup.system;
   options.seed = world_.split_prng(start + "actors").next();
@@ -49,8 +50,14 @@ actor::SimSystem& SimNode::system() {
   return *system_;
 }
 
+void SimNode::write(LogLevel level, std::string_view component, std::string_view message,
+                    std::initializer_list<LogField> fields) {
+  if (level >= LogLevel::warn && setup.on_log) setup.on_log(log_line(component, message, fields));
+}
+
 SimNodes::SimNodes(const SimNodesOptions& options)
-    : world_(options.seed),
+    : print_log_(options.print_log),
+      world_(options.seed),
       network_(
           [this](Duration delay, std::function<void()> run) {
             world_.schedule(world_.now() + delay, std::move(run));
@@ -63,6 +70,13 @@ SimNodes::~SimNodes() {
 
 SimNode& SimNodes::add(const std::string& name, SimNodeOptions options) {
   constexpr std::size_t contacts_max = 3;
+  constexpr std::size_t log_lines_max = 10'000;
+  options.on_log = [this, name, own = std::move(options.on_log)](const std::string& line) {
+    if (log_.size() == log_lines_max) log_.pop_front();
+    log_.push_back(name + ": " + line);
+    if (print_log_) std::fprintf(stderr, "%s\n", log_.back().c_str());
+    if (own) own(line);
+  };
   options.node.name = name;
   options.node.address = name + ":7000";
   if (options.node.peers.empty()) options.node.peers = contacts_;

@@ -16,10 +16,13 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
+#include <initializer_list>
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "node/actor/sim_system.h"
@@ -40,15 +43,17 @@ struct SimNodeOptions {
   NodeOptions node = {};             // SimNodes fills in the name, the address and the peers
   actor::SystemOptions system = {};  // but for the seed
   std::string secret = "secret";     // nodes with another one refuse each other
+  // Gets each warning and error of the node as "component: message name=value ...".
+  std::function<void(const std::string&)> on_log = {};
 };
 
 // It can crash and start again; refs that others have to its actors find nobody then.
-class SimNode {
+class SimNode : private LogSink {
  public:
   SimNode(actor::SimWorld& world, sim::SimNetwork& network, SimNodeOptions its_options);
   SimNode(const SimNode&) = delete;
   SimNode& operator=(const SimNode&) = delete;
-  ~SimNode() { crash(); }
+  ~SimNode() override { crash(); }
 
   // Crashes what still runs. Possible errors: those of Node::start().
   [[nodiscard]] Result<void> start();
@@ -64,10 +69,12 @@ class SimNode {
   SimNodeOptions setup;  // of the next start
 
  private:
+  void write(LogLevel level, std::string_view component, std::string_view message,
+             std::initializer_list<LogField> fields) override;
+
   actor::SimWorld& world_;
   sim::SimNetwork& network_;
   int starts_ = 0;
-  NullLog log_;
   NullTelemetry telemetry_;
   std::unique_ptr<sim::ToyAuthenticator> authenticator_;
   std::unique_ptr<sim::SimEntropy> entropy_;
@@ -78,6 +85,7 @@ class SimNode {
 struct SimNodesOptions {
   std::uint64_t seed = 1;
   sim::NetworkTuning network = {};  // how long it takes, among others
+  bool print_log = false;           // also writes SimNodes::log() to stderr
 };
 
 class SimNodes {
@@ -110,7 +118,12 @@ class SimNodes {
   // How long it took until `done`; the limit if that did not come.
   Duration run_until(const std::function<bool()>& done, Duration limit);
 
+  // The latest 10,000 warnings and errors of all nodes, each after the name of its node.
+  [[nodiscard]] const std::deque<std::string>& log() const noexcept { return log_; }
+
  private:
+  bool print_log_;
+  std::deque<std::string> log_;
   actor::SimWorld world_;
   sim::SimNetwork network_;
   std::vector<std::string> contacts_;

@@ -41,4 +41,13 @@ std::string with_option_names(std::string text) {
   return text;
 }
 
+std::string log_line(std::string_view component, std::string_view message,
+                     std::initializer_list<LogField> fields) {
+  std::string line = std::string(component) + ": " + std::string(message);
+  for (const LogField& field : fields) {
+    line.append(" ").append(field.name).append("=").append(field.value);
+  }
+  return line;
+}
+
 }  // namespace aspen::remote

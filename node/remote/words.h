@@ -5,8 +5,11 @@
 #pragma once
 
 #include <cstddef>
+#include <initializer_list>
 #include <string>
 #include <string_view>
+
+#include "node/port/log.h"
 
 namespace aspen::remote {
 
@@ -18,5 +21,9 @@ inline constexpr std::size_t word_bytes_max = 256;
 // The links and transports name the flags of aspen-node in their errors. This gives the text with
 // the options of the library in their place.
 [[nodiscard]] std::string with_option_names(std::string text);
+
+// "component: message name=value ...".
+[[nodiscard]] std::string log_line(std::string_view component, std::string_view message,
+                                   std::initializer_list<LogField> fields);
 
 }  // namespace aspen::remote

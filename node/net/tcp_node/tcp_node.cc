@@ -65,11 +65,7 @@ void StderrLog::write(LogLevel level, std::string_view component, std::string_vi
                       std::initializer_list<LogField> fields) {
   // What links do is told by events.
   if (level < LogLevel::warn || (level == LogLevel::warn && component == "cluster")) return;
-  std::string line = std::string(component) + ": " + std::string(message);
-  for (const LogField& field : fields) {
-    line.append(" ").append(field.name).append("=").append(field.value);
-  }
-  std::fprintf(stderr, "%s\n", line.c_str());
+  std::fprintf(stderr, "%s\n", remote::log_line(component, message, fields).c_str());
 }
 
 TcpNode::TcpNode(std::unique_ptr<tcp::TcpTransport> its_transport, TcpNodeOptions&& options,
