@@ -108,6 +108,12 @@ Result<Response> MemoryStore::run(const Txn& txn) {
     if (each != nullptr && each->lease != 0 && !leases_.contains(each->lease)) {
       return tl::unexpected(lease_not_found);
     }
+    const auto* get = std::get_if<Get>(&operation);
+    const Revision wanted = get != nullptr ? get->revision.value_or(0) : 0;
+    if (wanted > revision_) return fail(Code::future_revision, "the revision is in the future");
+    if (wanted > 0 && (wanted < revision_ || writes(txn))) {
+      return fail(Code::compacted, "this store keeps no past values");
+    }
   }
   const Revision next = revision_ + 1;
   for (const Operation& operation : branch) {
@@ -151,7 +157,12 @@ bool MemoryStore::holds(const Compare& compare) const {
 
 Range MemoryStore::read(const Get& get) const {
   Range range;
+  if (get.count_only == true) range.count = 0;
   for (auto at = items_.lower_bound(get.key); at != items_.end() && covers(get, at->first); ++at) {
+    if (range.count) {
+      ++*range.count;
+      continue;
+    }
     range.more = get.limit > 0 && std::ssize(range.items) == get.limit;
     if (range.more) break;
     range.items.push_back(at->second);

@@ -13,6 +13,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -41,15 +42,19 @@ struct KeyValue {
 // ---- keys. A range is [key, end). An empty `end` means the one key, and "\0" means no bound.
 
 struct Range {
-  std::vector<KeyValue> items;  // sorted by key
-  bool more = false;            // the limit has cut it short
-  Revision revision = 0;        // of the store
+  std::vector<KeyValue> items;             // sorted by key
+  bool more = false;                       // the limit has cut it short
+  Revision revision = 0;                   // of the store
+  std::optional<std::int64_t> count = {};  // of the keys, for `count_only`
 };
 struct Get {
   using Reply = Range;
   std::string key;
   std::string end = {};
   std::int64_t limit = 0;  // 0: none
+  // Reads the past. Further errors: compacted, future_revision. Only a cluster keeps past values.
+  std::optional<Revision> revision = {};
+  std::optional<bool> count_only = {};
 };
 struct Put {
   using Reply = Revision;

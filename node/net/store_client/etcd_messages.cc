@@ -66,6 +66,8 @@ ProtoWriter proto_of(const store::Operation& operation) {
   ProtoWriter inner;
   if (const auto* get = std::get_if<store::Get>(&operation)) {
     inner.text(1, get->key).text(2, get->end).number(3, get->limit);
+    if (get->revision) inner.number(4, *get->revision);
+    if (get->count_only == true) inner.number(9, 1);
   } else if (const auto* put = std::get_if<store::Put>(&operation)) {
     inner.text(1, put->key).text(2, put->value).number(3, put->lease);
   } else if (const auto* range = std::get_if<store::Delete>(&operation)) {
@@ -163,14 +165,18 @@ Result<void> read_reply(const store::Txn& txn, const ProtoReader& in, store::Res
   in.each(3, [&out](const ProtoReader& operation) {
     if (!operation.has(1)) return;
     const ProtoReader read = operation.nested(1);
-    store::Range range{{}, read.number(3) != 0, out.revision};
+    store::Range range{{}, read.number(3) != 0, out.revision, read.number(4)};
     read.each(2, [&range](const ProtoReader& item) { range.items.push_back(item_of(item)); });
     out.ranges.push_back(std::move(range));
   });
-  const auto gets = std::ranges::count_if(
-      out.succeeded ? txn.then : txn.otherwise,
-      [](const store::Operation& each) { return std::holds_alternative<store::Get>(each); });
-  const bool plausible = gets == std::ssize(out.ranges) && (out.succeeded || !txn.when.empty());
+  std::size_t gets = 0;
+  for (const store::Operation& each : out.succeeded ? txn.then : txn.otherwise) {
+    const auto* get = std::get_if<store::Get>(&each);
+    if (get == nullptr) continue;
+    if (gets < out.ranges.size() && get->count_only != true) out.ranges[gets].count.reset();
+    ++gets;
+  }
+  const bool plausible = gets == out.ranges.size() && (out.succeeded || !txn.when.empty());
   return plausible ? Result<void>() : tl::unexpected(malformed_reply);
 }
 Result<void> read_reply(const store::Grant&, const ProtoReader& in, store::Response& out) {
@@ -244,6 +250,9 @@ Error error_of_status(int status, std::string_view text) {
                                ByText{"larger than max", Code::invalid_argument},
                                ByText{"permission denied", Code::permission_denied},
                                ByText{"invalid auth token", Code::unauthenticated},
+                               ByText{"revision of auth store is old", Code::unauthenticated},
+                               ByText{"has been compacted", Code::compacted},
+                               ByText{"is a future revision", Code::future_revision},
                                ByText{"user name is empty", Code::unauthenticated},
                                ByText{"authentication failed", Code::unauthenticated}};
   using ByStatus = std::pair<int, Code>;
