@@ -124,6 +124,7 @@ endif()
 aspen_node_component(durable FOLDERS store durable storage/embedded
   HEADERS store/store store/backend store/memory_store store/sim_store durable/durable
           durable/handlers durable/options durable/runtime durable/sim durable/state_codec
+          durable/admin durable/effect durable/message durable/reflection durable/schema
           storage/embedded/embedded_store
   REQUIRES aspen-remote LINKS aspen_remote_library)
 target_sources(aspen_durable_library PRIVATE

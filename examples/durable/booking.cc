@@ -2,6 +2,7 @@
 //
 //   booking serve ADDRESS          hosts orders and shows until SIGTERM or SIGINT
 //   booking add SHOW SEATS | free SHOW | book ORDER SHOW SEATS | pay ORDER | status ORDER
+//   booking list orders | list dead-letters | list metrics | retry DEAD_LETTER
 //
 // Environment: BOOKING_SECRET; BOOKING_PEERS and BOOKING_STORE (addresses, separated by commas);
 // optionally BOOKING_TLS (a folder with ca.crt, tls.crt and tls.key for the store) and
@@ -17,6 +18,8 @@
 #include <iostream>
 #include <sstream>
 #include <vector>
+
+#include "payments.h"
 
 using namespace booking;
 using Words = std::vector<std::string>;
@@ -50,7 +53,29 @@ void connect(aspen::TcpNode& node) {
     options.key = folder + "/tls.key";
   }
   const aspen::StoreRef store = checked(aspen::connect_store(node.system(), options));
-  checked(aspen::use_store(node, store, {.prefix = setting("BOOKING_PREFIX", "/booking/")}));
+  const std::string prefix = setting("BOOKING_PREFIX", "/booking/");
+  checked(aspen::use_store(node, store, {.prefix = prefix, .application = "booking"}));
+}
+
+bool list(aspen::TcpNode& node, const std::string& what) {
+  using namespace aspen::durable;
+  const auto orders = aspen::admin<Order>(node);
+  if (what == "orders") {
+    for (std::optional<std::string> from = ""; from;) {
+      const auto page = checked(node.system().ask(orders, ListKeys{*from}));
+      for (const std::string& key : page.items) std::cout << key << "\n";
+      from = page.next;
+    }
+  } else if (what == "dead-letters") {
+    for (const DeadLetter& each : checked(node.system().ask(orders, ListDeadLetters{})).items) {
+      std::cout << each.id << " " << each.entity << " " << each.text << ": " << each.reason << "\n";
+    }
+  } else if (what == "metrics") {
+    std::cout << prometheus_text({checked(node.system().ask(orders, GetMetrics{}))});
+  } else {
+    return false;
+  }
+  return true;
 }
 
 bool run_command(aspen::TcpNode& node, const Words& words) {
@@ -74,15 +99,18 @@ bool run_command(aspen::TcpNode& node, const Words& words) {
     ask(order, Pay{});
   } else if (is("status", 2)) {
     std::cout << ask(order, Status{}) << "\n";
+  } else if (is("retry", 2)) {
+    ask(aspen::admin<Order>(node), aspen::durable::RetryDeadLetter{words[1]});
   } else {
-    return false;
+    return is("list", 2) && list(node, words[1]);
   }
   return true;
 }
 
 int usage() {
   std::cerr << "usage: booking serve ADDRESS | add SHOW SEATS | free SHOW | book ORDER SHOW SEATS"
-               " | pay ORDER | status ORDER\n";
+               " | pay ORDER | status ORDER | list orders|dead-letters|metrics"
+               " | retry DEAD_LETTER\n";
   return 2;
 }
 
@@ -96,6 +124,7 @@ int main(int argc, char** argv) {
   sigaddset(&signals, SIGINT);
   if (serves) pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // before any thread starts
 
+  PaymentService payments;  // outlives the node
   const std::string name = serves ? words[1] : "client-" + std::to_string(getpid());
   const auto node =
       checked(aspen::TcpNode::start({.name = name,
@@ -108,6 +137,9 @@ int main(int argc, char** argv) {
     checked(node->proxy<Show>("shows"));
     return run_command(*node, words) ? 0 : usage();
   }
+  const auto cashier =
+      checked(node->system().spawn<Cashier>({.worker = aspen::own_thread}, &payments));
+  checked(aspen::run_effects<Charge>(*node, cashier));
   checked(node->host<Order>("orders"));
   checked(node->host<Show>("shows"));
   int received = 0;

@@ -7,6 +7,8 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "payments.h"
+
 using namespace booking;
 using namespace std::chrono_literals;
 
@@ -14,12 +16,15 @@ void must(const aspen::Result<void>& result) {
   if (!result) std::puts(result.error().what), std::exit(1);
 }
 
-// Whether each seat ends up either paid for or free.
+// Whether each seat ends up either paid for once, or free.
 bool seats_add_up(std::uint64_t seed) {
+  PaymentService payments;
   aspen::SimNodes nodes({.seed = seed});
   aspen::SimStore store(nodes.world());
   const auto program = [&](aspen::SimNode& node) {
     must(aspen::use_store(node, store));
+    const auto cashier = node.system().spawn<Cashier>({}, &payments).value();
+    must(aspen::run_effects<Charge>(node.node(), cashier));
     must(node.node().host<Order>("orders"));
     must(node.node().host<Show>("shows"));
   };
@@ -40,7 +45,8 @@ bool seats_add_up(std::uint64_t seed) {
   if (system.ask(show, FreeSeats{}, 60s).value() != 0) return false;
   nodes.crash("b");
   nodes.run_for(time_to_pay + 30s);
-  return paid >= 5 && system.ask(show, FreeSeats{}, 60s).value() == 20 - paid;
+  return paid >= 5 && std::ssize(payments.charges) == paid &&
+         system.ask(show, FreeSeats{}, 60s).value() == 20 - paid;
 }
 
 int main() {

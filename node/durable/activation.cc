@@ -5,166 +5,154 @@
 #include <set>
 
 #include "node/base/assert.h"
-#include "node/base/checksum.h"
 #include "node/durable/mutants.h"
-#include "node/remote/message_kind.h"
 #include "node/remote/words.h"
 
 namespace aspen::durable {
 
-namespace {
-
-constexpr Error undecodable_state{
-    Code::failed_precondition,
-    "the entity's stored state cannot be decoded: a field has another type, or it is damaged"};
-// The name of the reminder that removes the record of an entity without state.
-constexpr const char* cleanup = "";
-constexpr Duration reminder_delay_max = std::chrono::hours(24 * 365 * 100);
-
-std::string answer_of(const Result<std::string>& reply) {
-  if (reply) return '\0' + *reply;
-  std::string answer;
-  remote::Encoder out(answer);
-  remote::write_error(out, reply.error());
-  return answer;
+bool changes_anything(const Effects& effects) noexcept {
+  return !effects.posts.empty() || !effects.reminders.empty() || !effects.external.empty() ||
+         effects.erase || effects.fault;
 }
 
-Error error_of(const std::exception& thrown) {
-  return {Code::failed_precondition,
-          remote::kept_words(std::string("the entity threw an exception: ") + thrown.what())};
+tl::unexpected<Activation::Failure> Activation::failure(const Error& error, bool final) {
+  const std::string_view reason = std::string_view(error.what).substr(0, remote::word_bytes_max);
+  return tl::unexpected(Failure{error.code, std::string(reason), error.detail, final});
 }
 
-std::uint64_t fingerprint_of(const Call& call) noexcept {
-  return checksum64(call.message.payload, call.message.kind);
+template <class F>
+auto Activation::guarded(const F& user_code) -> decltype(user_code()) {
+  std::string reason = "the entity threw an exception";
+  try {
+    return user_code();
+  } catch (const std::exception& thrown) {
+    reason.append(": ").append(thrown.what());
+  } catch (...) {
+    reason.append(" that is not a std::exception");
+  }
+  return failure({Code::failed_precondition, reason.c_str()});
 }
 
-std::size_t bytes_of(const Receipt& receipt) noexcept {
-  return 40 + receipt.id.size() + receipt.answer.size();
+void Activation::load(const std::string* record, const std::vector<store::KeyValue>& receipt_log) {
+  Result<Record> decoded = record != nullptr ? decode_record(*record) : Record();
+  const std::vector<store::KeyValue> none;
+  damaged_ = !decoded ||
+             !receipts_.load(*decoded, mutant_active(Mutant::no_receipt_log) ? none : receipt_log);
+  if (damaged_) receipts_ = {};
+  if (decoded) record_ = std::move(*decoded);
 }
 
-}  // namespace
+auto Activation::make_instance(const Behavior& behavior) const
+    -> Attempt<std::unique_ptr<Instance>> {
+  if (damaged_)
+    return failure({Code::failed_precondition, "the entity's stored record is damaged"});
+  return guarded([&]() -> Attempt<std::unique_ptr<Instance>> {
+    std::unique_ptr<Instance> made = behavior.make();
+    const std::string why = record_.state ? made->load(*record_.state) : std::string();
+    if (!why.empty()) return failure({Code::failed_precondition, why.c_str()});
+    return made;
+  });
+}
 
-Result<void> Activation::load(std::string_view record) {
-  Result<Record> decoded = decode_record(record);
-  if (!decoded) return tl::unexpected(undecodable_state);
-  record_ = std::move(*decoded);
+auto Activation::prepare(const Behavior& behavior) -> Attempt<void> {
+  if (instance_ != nullptr) return {};
+  Attempt<std::unique_ptr<Instance>> made = make_instance(behavior);
+  if (!made) return tl::unexpected(made.error());
+  instance_ = std::move(*made);
   return {};
 }
 
-// Whether the message is a query.
-Result<bool> Activation::prepare(std::uint64_t kind, const Behavior& behavior) {
-  const auto handler = std::ranges::find(behavior.handlers, kind, &Behavior::Handler::kind);
-  if (handler == behavior.handlers.end()) {
+Result<std::string> Activation::call(const Call& call, Environment& environment) {
+  const bool checks = !mutant_active(Mutant::no_duplicate_check);
+  if (auto earlier = receipts_.find(call, environment.horizon()); earlier && checks)
+    return *earlier;
+  const std::vector<Behavior::Handler>& handlers = environment.behavior.handlers;
+  const auto handler = std::ranges::find(handlers, call.message.kind, &Behavior::Handler::kind);
+  const bool purge = call.message.kind == purge_kind;
+  if (handler == handlers.end() && !purge) {
     return fail(Code::unsupported,
                 "the entity's host does not know this message, or knows it with other fields");
   }
-  if (instance_ != nullptr) return handler->query;
-  try {
-    std::unique_ptr<Instance> made = behavior.make();
-    if (record_.state && !made->load(*record_.state)) return tl::unexpected(undecodable_state);
-    instance_ = std::move(made);
-  } catch (const std::exception& thrown) {
-    return tl::unexpected(error_of(thrown));
+  if (const auto ready = purge ? Attempt<void>() : prepare(environment.behavior); !ready) {
+    return fail(ready.error().code, remote::kept_words(ready.error().reason));
   }
-  return handler->query;
-}
-
-Result<std::string> Activation::call(const Call& call, Environment& environment) {
-  const Result<bool> query = prepare(call.message.kind, environment.behavior);
-  if (!query) return tl::unexpected(query.error());
-  if (!*query && !mutant_active(Mutant::no_duplicate_check)) {
-    if (auto earlier = earlier_answer(call, environment)) return std::move(*earlier);
-  }
-  Effects effects{key_, environment.now};
-  Result<std::string> reply = run(call.message, effects, *query, environment);
-  if (effects.refusal) reply = tl::unexpected(*effects.refusal);
-  std::string answer = answer_of(reply);
-  if (*query) return answer;
-  // An error is recorded too: otherwise a late duplicate could succeed after the asker saw it fail.
-  std::erase_if(record_.receipts, [&call](const Receipt& each) {
-    return each.client == call.client && each.stamp < call.floor && each.id.empty();
-  });
-  record_.receipts.push_back(
-      {call.client, call.stamp, call.floor, call.id, fingerprint_of(call), answer});
-  finish(environment);
-  return answer;
-}
-
-// A receipt is removed only if what remains proves that its call is old: a higher floor of the same
-// client, or `forgotten`. The test of the clock covers an entity whose record was removed.
-std::optional<std::string> Activation::earlier_answer(const Call& call,
-                                                      const Environment& environment) const {
-  bool old = call.stamp <= record_.forgotten ||
-             call.stamp < environment.now.ns - environment.dedup_window.count();
-  for (const Receipt& receipt : record_.receipts) {
-    if (receipt.client == call.client && receipt.stamp == call.stamp) return receipt.answer;
-    if (!call.id.empty() && receipt.id == call.id) {
-      if (receipt.fingerprint == fingerprint_of(call)) return receipt.answer;
-      return answer_of(fail(Code::invalid_argument, "the request id was used for another message"));
-    }
-    old |= receipt.client == call.client && receipt.floor > call.stamp;
-  }
-  if (!old) return std::nullopt;
-  return answer_of(fail(Code::timed_out,
-                        "the request is older than what the entity remembers: if it is new, check "
-                        "the clocks of the nodes"));
-}
-
-Result<std::optional<Error>> Activation::deliver(const std::string& place, const Mail& mail,
-                                                 Environment& environment) {
-  const auto is_pending = [&] {
-    const auto found = record_.reminders.find(*mail.reminder);
-    return found != record_.reminders.end() && found->second == place;
+  Effects effects{.key = key_, .now = environment.now, .erase = purge};
+  Attempt<std::string> reply;
+  const auto answer = [&reply] {
+    if (reply) return answer_of(std::move(*reply));
+    return answer_of(fail(reply.error().code, reply.error().reason.c_str(), reply.error().detail));
   };
-  Effects effects{key_, environment.now};
-  // A reminder may have been cancelled since the host read it.
-  if (!mail.reminder || (is_pending() && *mail.reminder != cleanup)) {
-    const Result<bool> query = prepare(mail.kind, environment.behavior);
-    if (!query) return tl::unexpected(query.error());
-    const Result<std::string> reply = run({mail.kind, mail.payload}, effects, *query, environment);
-    if (!reply) return tl::unexpected(reply.error());
+  if (!purge && handler->query) {
+    reply = handle(call.message, effects);
+    if (!changes_anything(effects)) return answer();
   }
-  if (mail.reminder && is_pending()) record_.reminders.erase(*mail.reminder);
-  changes_[place] = std::nullopt;
-  finish(environment);
-  return effects.refusal;
+  if (const Result<void> fresh = receipts_.admit(call, environment.horizon()); !fresh && checks) {
+    if (fresh.error().code == Code::overloaded) return tl::unexpected(fresh.error());
+    return answer_of(tl::unexpected(fresh.error()));
+  }
+  if (!purge && !handler->query) reply = handle(call.message, effects);
+  if (const auto kept = reply ? keep(effects, environment) : Attempt<void>(); !kept) {
+    reply = tl::unexpected(kept.error());
+  }
+  if (!reply) instance_.reset();  // undoes what the handler did to the state
+  // An error is recorded too: otherwise a late duplicate could succeed after the asker saw it fail.
+  std::string bytes = answer();
+  receipts_.add(call, bytes);
+  record_changed_ = true;
+  return bytes;
 }
 
-Result<std::string> Activation::run(const Encoded& message, Effects& effects, bool query,
-                                    Environment& environment) {
-  Result<std::string> reply;
-  Result<std::string> state;
-  try {
-    reply = instance_->handle(message, effects);
-    if (query) return reply;
-    if (reply && !effects.refusal && !effects.erase) state = instance_->save();
-  } catch (const std::exception& thrown) {
-    reply = tl::unexpected(error_of(thrown));
-  }
-  if (!state) {
-    reply = tl::unexpected(state.error());
-  } else if (state->size() > state_bytes_max) {
-    reply = fail(Code::invalid_argument, "the entity's state would be too large (limit 512 KiB)",
-                 state->size());
-  } else if (const Result<void> sound = check(effects, environment); !sound && !effects.refusal) {
-    reply = tl::unexpected(sound.error());
-  }
-  if (reply && !effects.refusal) {
-    apply(effects, std::move(*state), environment);
+auto Activation::handle(const Encoded& message, Effects& effects) -> Attempt<std::string> {
+  effects.exists = record_.state.has_value();
+  return guarded([&]() -> Attempt<std::string> {
+    Result<std::string> reply = instance_->handle(message, effects);
+    if (effects.refusal) return failure(*effects.refusal, true);
+    if (!reply) return failure(reply.error());
+    return std::move(*reply);
+  });
+}
+
+// Adds what a handler did to the next commit; after a failure, nothing of it.
+auto Activation::keep(Effects& effects, Environment& environment) -> Attempt<void> {
+  if (const Result<void> sound = check(effects, environment); !sound) return failure(sound.error());
+  if (effects.erase) {
+    effects.reminders.clear();
+    erase(environment.layout);
   } else {
-    instance_.reset();  // undoes what the handler did to the state
+    Attempt<std::string> state = new_state(environment.behavior);
+    if (!state) return tl::unexpected(state.error());
+    record_changed_ |= record_.state != *state;
+    record_.state = std::move(*state);
   }
-  return reply;
+  send_all(effects, environment);
+  return {};
+}
+
+auto Activation::new_state(const Behavior& behavior) const -> Attempt<std::string> {
+  return guarded([&]() -> Attempt<std::string> {
+    Result<std::string> state = instance_->save();
+    if (!state) return failure(state.error());
+    const auto has_grown = [&] {
+      const Attempt<std::unique_ptr<Instance>> before = make_instance(behavior);
+      return !before || (*before)->save().value_or("").size() < state->size();
+    };
+    if (state->size() > grown_state_bytes_max || (state->size() > state_bytes_max && has_grown())) {
+      return failure({Code::invalid_argument,
+                      "the entity's state would be too large (limit 512 KiB)", state->size()});
+    }
+    return std::move(*state);
+  });
 }
 
 Result<void> Activation::check(const Effects& effects, const Environment& environment) const {
   if (effects.fault) return tl::unexpected(*effects.fault);
   std::size_t bytes = 0;
   for (const Effects::Post& post : effects.posts) {
-    if (!environment.layout_of(post.type)) return tl::unexpected(unknown_type);
+    if (const Result<void> allowed = environment.may_post(post.type); !allowed) return allowed;
     if (post.key.size() > key_bytes_max) return tl::unexpected(key_too_long);
-    bytes += post.message.payload.size();
+    bytes += post.message.encoded.payload.size();
   }
+  for (const Message& effect : effects.external) bytes += effect.encoded.payload.size();
   std::set<std::string_view> pending;
   if (!effects.reminders.empty()) {
     for (const auto& [name, place] : record_.reminders) pending.insert(name);
@@ -177,105 +165,94 @@ Result<void> Activation::check(const Effects& effects, const Environment& enviro
     pending.erase(reminder.name);
     if (!reminder.message) continue;
     pending.insert(reminder.name);
-    bytes += reminder.message->payload.size();
+    bytes += reminder.message->encoded.payload.size();
   }
   if (pending.size() > reminders_max) {
     return fail(Code::invalid_argument, "the entity has too many reminders (limit 16)");
   }
-  if (effects.posts.size() + effects.reminders.size() > effects_max || bytes > effects_bytes_max) {
-    return fail(Code::invalid_argument,
-                "the handler made too many posts and reminders (limit 32, with 256 KiB in all)");
+  if (effects.posts.size() + effects.reminders.size() + effects.external.size() > effects_max ||
+      bytes > effects_bytes_max) {
+    return fail(
+        Code::invalid_argument,
+        "the handler made too many posts, reminders and effects (limit 32, with 256 KiB in all)");
   }
   return {};
 }
 
-void Activation::apply(Effects& effects, std::string state, Environment& environment) {
-  for (Effects::Post& post : effects.posts) {
-    const Mail mail{std::move(post.key), post.message.kind, std::move(post.message.payload), {}};
-    send(environment.layout_of(post.type).value(), WallTime{}, mail, environment);
+void Activation::erase(const Layout& layout) {
+  if (std::exchange(damaged_, false)) {
+    const std::string log = layout.receipts(key_);
+    changes_.operations.emplace_back(store::Delete{log, store::prefix_end(log)});
   }
-  if (effects.erase) {
-    for (const auto& [name, place] : record_.reminders) changes_[place] = std::nullopt;
-    record_.reminders.clear();
-    record_.state.reset();
-    instance_.reset();
-    return;
-  }
-  for (Effects::Reminder& reminder : effects.reminders) remind(std::move(reminder), environment);
-  record_.state = std::move(state);
+  for (const auto& [name, place] : record_.reminders) mail_[place] = std::nullopt;
+  record_.reminders.clear();
+  record_.state.reset();
+  instance_.reset();
+  record_changed_ = changes_.erases = true;
 }
 
-void Activation::remind(Effects::Reminder reminder, Environment& environment) {
-  if (const auto former = record_.reminders.extract(reminder.name)) {
-    changes_[former.mapped()] = std::nullopt;
-  }
-  if (!reminder.message) return;
-  const WallTime due =
-      environment.now + std::clamp(reminder.delay, Duration(0), reminder_delay_max);
-  const Mail mail{key_, reminder.message->kind, std::move(reminder.message->payload),
-                  reminder.name};
-  record_.reminders[reminder.name] = send(environment.layout, due, mail, environment);
-}
+// ---- commits
 
-// The stamps of one sender increase, also across hosts with different clocks, and order its posts.
-std::string Activation::send(const Layout& layout, WallTime due, const Mail& mail,
-                             Environment& environment) {
-  record_.stamp = std::max(record_.stamp + 1, environment.now.ns);
-  std::string place = layout.mail({shard_of(mail.to), due}, record_.stamp,
-                                  hex(environment.host) + hex(++environment.mail_count, 8));
-  std::string value = encode(mail);
-  changes_bytes_ += place.size() + value.size();
-  changes_[place] = std::move(value);
-  return place;
-}
-
-void Activation::forget_old_receipts(const Environment& environment) {
-  std::vector<Receipt>& receipts = record_.receipts;
-  const std::int64_t horizon = environment.now.ns - environment.dedup_window.count();
-  std::size_t bytes = 0;
-  for (const Receipt& receipt : receipts) bytes += bytes_of(receipt);
-  auto kept = receipts.begin();
-  for (std::size_t count = receipts.size(); count > 0; --count, ++kept) {
-    if (count <= receipts_max && bytes <= receipts_bytes_max && kept->stamp >= horizon) break;
-    record_.forgotten = std::max(record_.forgotten, kept->stamp);
-    bytes -= bytes_of(*kept);
-  }
-  receipts.erase(receipts.begin(), kept);
-}
-
-void Activation::finish(Environment& environment) {
-  dirty_ = true;
-  forget_old_receipts(environment);
-  // The record outlives the state while it holds receipts, or the stamp of a recent post.
-  const bool needed = !record_.receipts.empty() || changes_bytes_ > 0;
-  if (!record_.state && needed && !record_.reminders.contains(cleanup)) {
-    remind({cleanup, environment.dedup_window, Encoded{}}, environment);
-  }
-}
-
-std::vector<store::Operation> Activation::operations(const Layout& layout) const {
-  std::vector<store::Operation> all;
-  if (!dirty_) return all;
-  if (record_.state || !record_.reminders.empty()) {
-    all.emplace_back(store::Put{layout.state(key_), encode(record_)});
-  } else {
-    all.emplace_back(store::Delete{layout.state(key_)});
-  }
-  for (const auto& [place, value] : changes_) {
-    if (value) {
-      all.emplace_back(store::Put{place, *value});
+Changes Activation::take_changes(Environment& environment) {
+  std::vector<store::Operation>& operations = changes_.operations;
+  changes_.erases &= !record_.state && mail_bytes_ == 0;
+  if (record_changed_ && !damaged_) {
+    receipts_.prune(environment.horizon());
+    // The record outlives the state while it holds receipts, or the stamp of a recent post.
+    const bool needed = !receipts_.empty() || mail_bytes_ > 0;
+    if (!record_.state && needed && !record_.reminders.contains(cleanup)) {
+      remind({cleanup, environment.dedup_window, Message{}}, environment);
+    }
+    if (receipts_.needs_log()) {
+      receipts_.save_log(environment.layout.receipts(key_), environment.use_receipt_log,
+                         operations);
+    }
+    receipts_.save(record_);
+    if (record_.state || !record_.reminders.empty()) {
+      operations.emplace_back(store::Put{environment.layout.state(key_), encode(record_)});
     } else {
-      all.emplace_back(store::Delete{place});
+      operations.emplace_back(store::Delete{environment.layout.state(key_)});
+    }
+    std::vector<Receipt>().swap(record_.receipts);
+  }
+  for (auto& [place, value] : std::exchange(mail_, {})) {
+    if (value) {
+      operations.emplace_back(store::Put{place, std::move(*value)});
+    } else {
+      operations.emplace_back(store::Delete{place});
     }
   }
-  ASPEN_ASSERT(all.size() <= commit_operations_max);
-  return all;
+  ASPEN_ASSERT(operations.size() < commit_operations_max);
+  list_deletions(environment.layout);
+  mail_bytes_ = 0;
+  record_changed_ = false;
+  return std::exchange(changes_, {});
 }
 
-void Activation::committed() noexcept {
-  changes_.clear();
-  changes_bytes_ = 0;
-  dirty_ = false;
+// The state counts twice: encoded, and in the user's object.
+std::size_t Activation::bytes() const noexcept {
+  constexpr std::size_t reminder_bytes = 256;
+  return 2 * key_.size() + (record_.state ? record_.state->capacity() + record_.state->size() : 0) +
+         receipts_.bytes() + record_.reminders.size() * reminder_bytes;
+}
+
+void Activation::list_deletions(const Layout& layout) {
+  const auto is_put = [](const auto& each) { return std::holds_alternative<store::Put>(each); };
+  if (!changes_.erases && std::ranges::any_of(changes_.operations, is_put)) return;
+  for (const store::Operation& each : changes_.operations) {
+    if (!is_put(each)) changes_.deletions.push_back(std::get<store::Delete>(each));
+  }
+  if (!changes_.erases) return;
+  changes_.deletions.push_back({layout.state(key_)});
+  changes_.deletions.push_back({layout.receipts(key_), store::prefix_end(layout.receipts(key_))});
+}
+
+std::string Activation::tombstone() {
+  std::vector<store::Operation> unused;
+  receipts_.save_log({}, false, unused);
+  receipts_.save(record_);
+  record_.reminders.clear();
+  return encode(record_);
 }
 
 }  // namespace aspen::durable

@@ -12,10 +12,11 @@
 //   system.ask(node.entity<Account>("alice"), Deposit{100});
 //
 // A handler is `on(M)` or `on(M, Context<E>&)`, and returns void, its reply, or a Result. Its new
-// state, its posts and reminders, and the request's id are one transaction, and the reply leaves
-// after the commit. If it returns an error or throws, none of its changes are kept. A const
+// state, its posts, reminders and effects, and the request's id are one transaction, and the reply
+// leaves after the commit. If it returns an error or throws, none of its changes are kept. A const
 // handler, which may take a const Context, is a query and writes nothing. A handler may run again
-// if its commit fails, so it must have no other side effects. Only the member `state` is stored.
+// if its commit fails, so it acts on the outside world only by effects (effect.h). Only the member
+// `state` is stored (state_codec.h).
 //
 // Node::host<E>(name, args...)  this node runs its share of the entities, each made by E(args...)
 // Node::proxy<E>(name)          this node only sends to them
@@ -25,8 +26,10 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "node/actor/context.h"
@@ -42,8 +45,8 @@ namespace aspen::durable {
 //   timed_out, connection_lost  the outcome is unknown; see with_request_id()
 //   unavailable                 no host accepted it in time
 //   invalid_argument            the key, message, reply, state or posts exceed a limit
-//   failed_precondition         the stored state cannot be decoded, the handler threw, or this node
-//                               does not know the type
+//   failed_precondition         the stored state cannot be decoded, the handler threw, this node
+//                               does not know the type, or its keys belong to another application
 //   unsupported                 the host does not know the message
 //   no_space, overloaded, permission_denied, unauthenticated, io_error
 template <class E>
@@ -111,10 +114,11 @@ class Addressee {
   Addressee(Effects& effects, std::string key) : effects_(effects), key_(std::move(key)) {}
 
   // Part of the handler's commit. The message takes effect exactly once, after the earlier posts
-  // from this entity to that one. Its reply is dropped.
+  // from this entity to that one. Its reply is dropped. If its handler returns an error, or fails
+  // in every attempt, it becomes a dead letter.
   template <class M>
   void post(const M& message) const {
-    Result<Encoded> encoded = encode_message<E>(message);
+    Result<Message> encoded = stored_message(message, kind<E, M>);
     if (encoded) return effects_.posts.push_back({&type_tag<E>, key_, std::move(*encoded)});
     effects_.fault = encoded.error();
   }
@@ -133,13 +137,20 @@ class Durable {
   // Called by remote::Node.
   template <class... Args>
   static Result<void> host_on(remote::Node& node, const std::string& name, Args... args) {
-    return add_type(node, &type_tag<Self>, name, InstanceOf<Self>::behavior(std::move(args)...));
+    return add_type(node, name,
+                    type_info(Messages(), InstanceOf<Self>::behavior(std::move(args)...)));
   }
   static Result<void> proxy_on(remote::Node& node, const std::string& name) {
-    return add_type(node, &type_tag<Self>, name, std::nullopt);
+    return add_type(node, name, type_info(Messages(), std::nullopt));
   }
   [[nodiscard]] static EntityRef<Self> entity_on(remote::Node& node, std::string key) {
     return {router_of(node, &type_tag<Self>), std::move(key)};
+  }
+
+ private:
+  template <class... Listed>
+  static TypeInfo type_info(actor::Protocol<Listed...>, std::optional<Behavior> behavior) {
+    return {&type_tag<Self>, {StoredName<Listed>::get()...}, std::move(behavior)};
   }
 };
 
@@ -147,6 +158,12 @@ template <class E>
 concept IsDurable = requires {
   typename E::DurableType;
 };
+
+// Takes the requests of admin.h.
+template <IsDurable E>
+[[nodiscard]] AdminRef admin(remote::Node& node) {
+  return admin_of(node, &type_tag<E>);
+}
 
 }  // namespace aspen::durable
 
@@ -163,6 +180,8 @@ class Context<E> {
   [[nodiscard]] const std::string& key() const noexcept { return effects_.key; }
   // By the host's clock.
   [[nodiscard]] WallTime now() const noexcept { return effects_.now; }
+  // False before the entity's first change, and after erase().
+  [[nodiscard]] bool exists() const noexcept { return effects_.exists; }
 
   // This node must host or proxy that type.
   template <class Other>
@@ -174,12 +193,31 @@ class Context<E> {
   // it then. It replaces a pending reminder of the same name.
   template <class M>
   void remind(std::string name, Duration delay, const M& message) {
-    Result<durable::Encoded> encoded = durable::encode_message<E>(message);
-    if (encoded) return effects_.reminders.push_back({std::move(name), delay, std::move(*encoded)});
-    effects_.fault = encoded.error();
+    effects_.reminders.push_back({std::move(name), delay, encode(message, durable::kind<E, M>)});
+  }
+  // The same every `period` from now on, until it is cancelled or replaced. Periods that pass while
+  // the entity is unavailable count as one.
+  template <class M>
+  void remind_every(std::string name, Duration period, const M& message) {
+    static_assert(AcceptedBy<M, typename E::Messages>, "the entity does not list this message");
+    if (period <= Duration::zero()) {
+      effects_.fault = Error{Code::invalid_argument, "a reminder's period must be positive"};
+    }
+    // Without a kind, because release 0.3 would deliver it once.
+    effects_.reminders.push_back({std::move(name), period, encode(message, 0), period});
   }
   void cancel_reminder(std::string name) {
     effects_.reminders.push_back({std::move(name), {}, std::nullopt});
+  }
+
+  // Has the actor named by run_effects<M>() carry out `request` after the commit. If M declares a
+  // Reply, the entity gets that as a post.
+  template <class M>
+  void effect(const M& request) {
+    using Reply = typename durable::EffectReply<M>::Type;
+    static_assert(std::is_void_v<Reply> || AcceptedBy<Reply, typename E::Messages>,
+                  "the entity must list the effect's Reply as a message");
+    effects_.external.push_back(encode(request, 0));
   }
 
   // After this handler the entity has its default state and no reminders. Its key leaves the store
@@ -187,6 +225,13 @@ class Context<E> {
   void erase() noexcept { effects_.erase = true; }
 
  private:
+  template <class M>
+  [[nodiscard]] durable::Message encode(const M& message, std::uint64_t kind) {
+    Result<durable::Message> encoded = durable::stored_message(message, kind);
+    if (!encoded) effects_.fault = encoded.error();
+    return std::move(encoded).value_or(durable::Message{});
+  }
+
   durable::Effects& effects_;
 };
 

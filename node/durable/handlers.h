@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "node/actor/context.h"
+#include "node/durable/effect.h"
 #include "node/durable/runtime.h"
 #include "node/durable/state_codec.h"
 #include "node/remote/message_kind.h"
@@ -31,6 +32,8 @@ inline constexpr bool is_query = Handles<const E, M, const actor::Context<E>>;
 
 template <class E, class M>
 auto call_handler(E& entity, M& message, actor::Context<E>& context) {
+  static_assert(actor::AcceptedBy<M, typename E::Messages>,
+                "the entity does not list this message");
   static_assert(Handles<E, M, actor::Context<E>>, "missing handler: on(M) or on(M, Context<E>&)");
   std::conditional_t<is_query<E, M>, const E&, E&> self = entity;
   if constexpr (requires { self.on(std::move(message), context); }) {
@@ -65,30 +68,36 @@ template <class E, class M>
 [[nodiscard]] constexpr std::uint64_t kind_of() noexcept {
   static_assert(actor::AcceptedBy<M, typename E::Messages>,
                 "the entity does not list this message");
-  static_assert(remote::travels<M> && remote::shape_of_answer<ReplyOf<E, M>>() != 0,
-                "an entity's messages and replies must be serializable");
+  static_assert(storable<M>());
+  if constexpr (!std::is_void_v<ReplyOf<E, M>>) static_assert(storable<ReplyOf<E, M>>());
   const std::uint64_t name = remote::mark_of(remote::without_namespaces(actor::type_name<M>()));
   return name << 32U | remote::shape_of_parts('>', named_shape<M>, named_shape<ReplyOf<E, M>>);
 }
 template <class E, class M>
 inline constexpr std::uint64_t kind = kind_of<E, M>();
 
-// Possible errors: unsupported (it holds a ref), invalid_argument (too large or too deep).
-template <class T>
-[[nodiscard]] Result<std::string> encode_value(const T& value) {
-  std::string bytes;
-  remote::Encoder out(bytes, nullptr, remote::Format::named);
-  remote::write(out, value);
-  if (out.refusal().code != Code::ok) return tl::unexpected<Error>(out.refusal());
-  if (bytes.size() <= message_bytes_max) return bytes;
-  return fail(Code::invalid_argument, "an entity's message or reply is too large (limit 64 KiB)",
-              bytes.size());
-}
+// Possible errors: as encode_value().
 template <class E, class M>
 [[nodiscard]] Result<Encoded> encode_message(const M& message) {
   Result<std::string> payload = encode_value(message);
   if (!payload) return tl::unexpected<Error>(payload.error());
   return Encoded{kind<E, M>, std::move(*payload)};
+}
+
+template <class E, class M>
+[[nodiscard]] Behavior::Handler handler_of() {
+  Behavior::Handler handler{kind<E, M>, is_query<E, M>, message_type<M>()};
+  if constexpr (remote::is_instance<M, EffectFailed>) {
+    using Request = decltype(M::request);
+    handler.effect = &schema_of<Request>();
+    handler.effect_failed = [](const EffectAttempt& last, const std::string& reason) {
+      M failed{Request(), last.idempotency_key, reason};
+      if (!read_stored(last.payload, failed.request, schema_of<Request>()).empty())
+        return Message{};
+      return Message{{0, remote::encoded(failed, nullptr, remote::Format::named)}, &schema_of<M>()};
+    };
+  }
+  return handler;
 }
 
 template <class E, class Messages = typename E::Messages>
@@ -101,14 +110,12 @@ class InstanceOf<E, actor::Protocol<M...>> final : public Instance {
 
   template <class... Args>
   [[nodiscard]] static Behavior behavior(Args... args) {
-    static_assert(remote::travels<State>, "an entity's state must be a serializable struct");
     static_assert(((alike<M> == 1) && ...), "two of the entity's messages have the same name");
-    return {{{kind<E, M>, is_query<E, M>}...},
-            [args...] { return std::make_unique<InstanceOf>(args...); }};
+    return {{handler_of<E, M>()...}, [args...] { return std::make_unique<InstanceOf>(args...); }};
   }
 
-  bool load(std::string_view state) override {
-    return StateCodec<State>::read(state, entity_.state, unknown_);
+  std::string load(std::string_view state) override {
+    return StateCodec<State>::read(StoredState(state), entity_.state, &unknown_);
   }
   Result<std::string> save() const override {
     return StateCodec<State>::write(entity_.state, unknown_);
@@ -121,13 +128,22 @@ class InstanceOf<E, actor::Protocol<M...>> final : public Instance {
 
  private:
   using State = decltype(E::state);
+  static_assert(remote::HasFields<State>, "an entity's state must be a struct");
   template <class One>
   static constexpr int alike = (0 + ... + (kind<E, M> == kind<E, One> ? 1 : 0));
 
   template <class One>
+  [[nodiscard]] static Result<One> decode(std::string_view payload, bool stored) {
+    if (!stored) return remote::decoded<One>(payload, nullptr, remote::Format::named);
+    auto message = One();
+    const std::string why = read_stored(payload, message, schema_of<One>());
+    if (!why.empty()) return fail(Code::failed_precondition, remote::kept_words(why));
+    return message;
+  }
+  template <class One>
   [[nodiscard]] Result<std::string> run(std::string_view payload, Effects& effects) {
     using Reply = ReplyOf<E, One>;
-    Result<One> message = remote::decoded<One>(payload, nullptr, remote::Format::named);
+    Result<One> message = decode<One>(payload, effects.stored);
     if (!message) return tl::unexpected<Error>(message.error());
     actor::Context<E> context(effects);
     if constexpr (std::is_void_v<Returned<E, One>>) {
@@ -137,7 +153,7 @@ class InstanceOf<E, actor::Protocol<M...>> final : public Instance {
       const Result<Reply> reply = durable::call_handler(entity_, *message, context);
       if (!reply) effects.refusal = reply.error();
       if constexpr (!std::is_void_v<Reply>) {
-        if (reply) return encode_value(*reply);
+        if (reply && !effects.stored) return encode_value(*reply);
       }
     }
     return std::string();

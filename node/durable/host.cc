@@ -11,6 +11,7 @@ namespace {
 constexpr Duration host_tick = std::chrono::milliseconds(50);
 constexpr Duration join_retry = std::chrono::milliseconds(200);
 constexpr Duration warning_interval = std::chrono::seconds(10);
+constexpr Duration history_check_interval = std::chrono::hours(3);
 constexpr int renewals_per_lease = 4;
 
 }  // namespace
@@ -35,11 +36,23 @@ void Host::describe(actor::Description& of) const {
   of.show("keys", setup_.layout.root());
   of.show("shards", std::ranges::count_if(session_.shards, &Shard::open));
   of.show("active entities", session_.entities.size());
-  of.show("commits", commits_);
+  of.show("commits", counted_.commits);
 }
 
+HostMetrics Host::on(GetHostMetrics) const {
+  HostMetrics metrics = counted_;
+  metrics.shards = static_cast<std::uint64_t>(std::ranges::count_if(session_.shards, &Shard::open));
+  metrics.active_entities = session_.entities.size();
+  metrics.active_bytes = session_.bytes;
+  return metrics;
+}
+
+// The renewal does not wait for a Tick, which may be far back in the mailbox.
 void Host::batch_end(Ctx& context) {
+  renew(context);
+  run_handlers(context);
   read_inboxes(context);
+  start_effects(context);
   load(context);
   commit(context);
   if (session_.rebalance) rebalance(context);
@@ -51,7 +64,6 @@ void Host::batch_end(Ctx& context) {
 
 void Host::on(Tick, Ctx& context) {
   join(context);
-  renew(context);
   watch_inboxes(context);
   for (Lane& lane : session_.lanes) {
     if (!lane.batch.empty() && !lane.in_flight) send_commit(lane, context);
@@ -73,24 +85,46 @@ void Host::join(const Ctx& context) {
     session_.rebalance |= std::exchange(join_at_, Instant{}) != Instant{};  // after an error
     return;
   }
-  session_.asking = true;
-  const auto failed = [this](const Error& why, const Ctx& own) {
-    join_at_ = own.now() + join_retry;
-    report(why, own);
-  };
-  if (session_.lease == 0) {
-    return ask(context, store::Grant{setup_.options.lease}, [=, this](auto& lease, const Ctx& own) {
-      session_.asking = false;
-      if (!lease) return failed(lease.error(), own);
-      session_.lease = lease->id;
-      join(own);
-    });
+  if (view_ == nullptr) return;
+  if (const Result<void> admitted = view_->admits(setup_.application); !admitted) {
+    join_at_ = context.now() + join_retry;
+    return report(admitted.error(), context);
   }
-  store::Put put{setup_.layout.host(session_.lease), hex(environment_.host), session_.lease};
-  ask(context, std::move(put), [=, this](auto& revision, const Ctx& own) {
+  session_.asking = true;
+  if (session_.lease != 0) return register_host(context);
+  ask(context, store::Grant{setup_.options.lease}, [this](auto& lease, const Ctx& own) {
     session_.asking = false;
-    if (!revision) return failed(revision.error(), own);
-    session_.registered = *revision;
+    if (lease) {
+      session_.lease = lease->id;
+      return join(own);
+    }
+    join_at_ = own.now() + join_retry;
+    report(lease.error(), own);
+  });
+}
+
+// Each host rewrites the application's key, so that of two applications that start together, the
+// second sees the first.
+void Host::register_host(const Ctx& context) {
+  const Layout& layout = setup_.layout;
+  Application claim = setup_.application;
+  if (view_->application && claim.name.empty()) claim.name = view_->application->name;
+  if (view_->application && claim.name.empty() && view_->application->secret != claim.secret) {
+    warn("taking over entities from nodes with another secret", {},
+         {Code::already_exists, "set DurableOptions::application to keep other applications out"},
+         context);
+  }
+  store::Txn txn{{{.key = layout.application(), .number = view_->application_revision}},
+                 {store::Put{layout.application(), encode(claim)},
+                  store::Put{layout.host(session_.lease), hex(environment_.host) + host_format,
+                             session_.lease}}};
+  ask(context, std::move(txn), [this](auto& result, const Ctx& own) {
+    session_.asking = false;
+    if (!result) {
+      join_at_ = own.now() + join_retry;
+      return report(result.error(), own);
+    }
+    if (result->succeeded) session_.registered = result->revision;
     adopt_view(own);
   });
 }
@@ -107,8 +141,13 @@ void Host::renew(const Ctx& context) {
   });
 }
 
-void Host::lose_session(const Ctx& context) {
-  setup_.log.warn("durable", "this node has lost its lease; its entities move to other hosts",
+void Host::lose_session(const Ctx& context, bool restored) {
+  ++counted_.leases_lost;
+  if (restored) tombstones_.clear();
+  setup_.log.warn("durable",
+                  restored ? "the store was restored or edited; this node discards its entities "
+                             "and loads them again"
+                           : "this node has lost its lease; its entities move to other hosts",
                   {{"keys", setup_.layout.root()}});
   end_session(context);
 }
@@ -122,7 +161,7 @@ void Host::end_session(const Ctx& context) {
     drop(entity, {Code::not_leader, "the entity is moving to another host"});
   }
   ++epoch_;
-  session_ = {};
+  session_ = Session(setup_.layout);
   ask_store(context, setup_, store::Revoke{lease}, [this](auto&&, const Ctx&) {
     for (actor::Responder<void>& each : std::exchange(leavers_, {})) each.reply();
   });
@@ -135,35 +174,59 @@ void Host::report(const Error& trouble, const Ctx& context) {
 }
 
 void Host::warn(const char* message, const std::string& key, const Error& why, const Ctx& context) {
-  if (context.now() < warn_at_) return;
-  warn_at_ = context.now() + warning_interval;
+  if (context.now() < warn_at_[message]) return;
+  warn_at_[message] = context.now() + warning_interval;
   setup_.log.warn("durable", message,
                   {{"key", key.empty() ? setup_.layout.root() : key}, {"why", why}});
+}
+
+// The host does not compact, because the history belongs to all clients of the store.
+void Host::check_compaction(const Ctx& context) {
+  const std::int64_t kept = view_->revision - history_from_;
+  const std::int64_t limit = setup_.options.uncompacted_revisions_max;
+  if (limit == 0 || kept <= limit || context.now() < history_check_at_) return;
+  history_check_at_ = context.now() + history_check_interval;
+  store::Get past{.key = setup_.layout.application(), .revision = history_from_};
+  history_from_ = view_->revision;
+  ask_store(context, setup_, std::move(past), [this, kept](auto&& found, const Ctx&) {
+    if (!found) return;
+    setup_.log.warn("durable",
+                    "the store's history is not compacted, and will fill the store unless "
+                    "--auto-compaction is set (etcd: --auto-compaction-retention)",
+                    {{"revisions", static_cast<std::uint64_t>(kept)}});
+  });
 }
 
 // ---- shards
 
 void Host::on(ViewChanged&& changed, Ctx& context) {
+  const bool restored = view_ != nullptr && changed.view->revision < view_->revision;
   view_ = std::move(changed.view);
+  if (restored && session_.lease != 0) lose_session(context, true);
+  environment_.use_receipt_log = !view_->has_old_host;
+  check_compaction(context);
+  join(context);
   adopt_view(context);
 }
 
 void Host::adopt_view(const Ctx& context) {
   if (view_ == nullptr || session_.registered == 0 || view_->revision < session_.registered) return;
-  if (!view_->hosts.contains(session_.lease)) return lose_session(context);
+  const auto self = view_->hosts.find(session_.lease);
+  if (self == view_->hosts.end() || self->second != environment_.host) return lose_session(context);
   for (std::size_t i = 0; i < shard_count; ++i) {
     Shard& shard = session_.shards[i];
     const View::Owner& owner = view_->owners[i];
     if (shard.fence != 0 && owner.fence != shard.fence) return lose_session(context);
-    if (shard.fence == 0 && owner.lease == session_.lease && owner.fence != shard.released) {
+    const bool owned = owner.lease == session_.lease && owner.host == environment_.host &&
+                       owner.fence != shard.released;
+    if (owned && (shard.fence == 0 || session_.watched == 0)) {
       shard.fence = owner.fence;
-      shard.inbox.next_pass = {};
+      session_.inbox.open(i, view_->revision);
     }
     shard.leaving = leaving_ || view_->preferred(i) != environment_.host;
   }
   if (session_.watched == 0) {
     session_.watched = view_->revision;
-    for (Shard& shard : session_.shards) shard.inbox.next_pass = {};
     watch_inboxes(context);
   }
   session_.rebalance = true;
@@ -208,8 +271,8 @@ void Host::release(std::size_t shard) {
     if (entity.shard == shard) drop(entity, {});
   }
   const store::Revision fence = session_.shards[shard].fence;
-  session_.shards[shard] = {
-      .released = fence, .leaving = session_.shards[shard].leaving, .inbox = {}};
+  session_.shards[shard] = {.released = fence, .leaving = session_.shards[shard].leaving};
+  session_.inbox.close(shard);
 }
 
 }  // namespace aspen::durable

@@ -5,13 +5,15 @@
 // lease or a shard, it drops everything and starts again with another lease. No clock decides who
 // may write: every commit compares the fences of its shards.
 //
-// Entities (host_entities.cc):   loading -> idle <-> ready -> committing -> idle
-// Each lane has one commit in flight. The commit compares and increments the version of the lane's
-// key, so the host can repeat it after a lost reply. The key's value tells which commit was
-// applied.
+// Entities (host_entities.cc):   loading -> runnable -> ready -> committing -> idle or runnable
+// Handlers run in time slices, between which the host commits and renews its lease.
 //
-// Inboxes (host_inbox.cc): a sender's commit puts a mail, and the receiver's commit deletes it. A
-// watch tells which shard to read.
+// Commits (host_commits.cc): each lane has one in flight. The commit compares and increments the
+// version of the lane's key, so the host can repeat it after a lost reply. The key's value tells
+// which commit was applied. It also compares the other lanes' keys, which fails in a restored store
+// that lacks one of the host's commits.
+//
+// Mail (host_inbox.cc): it reads what its Inbox asks for, and starts the attempts of effects.
 //
 // Bounds: options.h.
 #pragma once
@@ -20,12 +22,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -34,7 +37,7 @@
 #include "node/actor/inspection.h"
 #include "node/durable/activation.h"
 #include "node/durable/layout.h"
-#include "node/port/log.h"
+#include "node/durable/setup.h"
 
 namespace aspen::durable {
 
@@ -48,7 +51,20 @@ struct Leave {
   using Reply = void;
 };
 struct Tick {};
-using HostProtocol = actor::Protocol<Call, ViewChanged, Leave, Tick>;
+struct Resume {
+  static constexpr actor::Priority priority = actor::Priority::high;
+};
+struct GetHostMetrics {
+  using Reply = HostMetrics;
+};
+// The host asks itself, which gives the attempt a timeout whatever the type of the effect.
+struct StartEffect {
+  using Reply = Message;
+  static constexpr actor::Priority priority = actor::Priority::high;
+  std::function<void(actor::Responder<Message>&&)> start;
+};
+using HostProtocol =
+    actor::Protocol<Call, ViewChanged, Leave, Tick, Resume, GetHostMetrics, StartEffect>;
 using HostRef = actor::Ref<HostProtocol>;
 
 // From a host to the router of its node.
@@ -57,30 +73,6 @@ struct HostStatus {
   HostRef host;
   Error trouble = {};  // why the store refuses to let it own shards
 };
-
-// What the router and the host of a type share.
-struct Setup {
-  store::StoreRef store;
-  DurableOptions options;
-  Layout layout;
-  LogSink& log;
-};
-
-// The store's client answers earlier, by its own timeout.
-inline constexpr Duration store_timeout = std::chrono::seconds(60);
-// Whether the same request may succeed soon.
-[[nodiscard]] bool is_transient(Code code) noexcept;
-
-// As Context::ask(), but `then(Result<Reply>&&, Context<A>&)` also gets an error of the sending.
-template <class A, class M, class F>
-void ask_store(const actor::Context<A>& context, const Setup& setup, M request, F then) {
-  using Reply = Result<typename M::Reply>;
-  const Result<void> sent = context.ask(
-      setup.store, std::move(request), store_timeout,
-      [then](A&, Reply&& reply, actor::Context<A>& own) mutable { then(std::move(reply), own); });
-  if (!sent)
-    then(Reply(fail(Code::unavailable, "the store's client is busy or has stopped")), context);
-}
 
 class Host final : public actor::Actor<Host, HostProtocol> {
  public:
@@ -95,29 +87,34 @@ class Host final : public actor::Actor<Host, HostProtocol> {
   void on(ViewChanged&& changed, Ctx& context);
   void on(Leave, actor::Responder<void>&& responder, Ctx& context);
   void on(Tick, Ctx& context);
+  void on(Resume) { resume_.reset(); }  // batch_end() runs the next slice
+  [[nodiscard]] HostMetrics on(GetHostMetrics) const;
+  void on(StartEffect&& effect, actor::Responder<Message>&& responder, Ctx&) {
+    effect.start(std::move(responder));
+  }
 
  private:
   static constexpr std::size_t lane_count = 8;
-  static constexpr WallTime never{INT64_MAX};
+  // Of a transaction, besides those on the lanes.
+  static constexpr std::size_t conditions_max = limits::txn_operations_max - lane_count;
 
   struct Asked {
     Call call;
     actor::Responder<std::string> responder;
   };
-  struct Delivery {
-    std::string place;
-    Mail mail;
-  };
   struct Entity {
-    enum class Phase : std::uint8_t { loading, idle, ready, committing };
+    enum class Phase : std::uint8_t { loading, idle, runnable, ready, committing };
     explicit Entity(const std::string& key) : activation(key), shard(shard_of(key)) {}
     Activation activation;
     std::size_t shard;
     Phase phase = Phase::loading;
     std::list<std::variant<Asked, Delivery>> queue;
+    std::size_t bytes = 0;
+    store::Revision revision = 0;  // of its load or its latest commit
     // What the next commit completes.
+    Changes changes;
     std::vector<std::pair<actor::Responder<std::string>, std::string>> answers;
-    std::size_t deliveries = 0;
+    std::vector<std::string> consumed;
     Instant idle_since;
     std::list<Entity*>::iterator idle_place;
   };
@@ -125,21 +122,22 @@ class Host final : public actor::Actor<Host, HostProtocol> {
   // in a batch or a list. Continuations of an earlier session do not run.
   using Batch = std::vector<Entity*>;
 
-  // It is read in passes, page by page. A page is read when the last one is committed or set aside.
-  struct Inbox {
-    WallTime next_pass = never;
-    std::string cursor;             // empty: no pass is under way
-    store::Revision pass = 0;       // later mail waits for the next pass, to keep its order
-    std::set<std::string> blocked;  // entities whose mail failed in this pass
-    std::size_t taken = 0;
-    bool reading = false;
+  // Entities with a request and entities with mail take turns, so that neither starves the other.
+  class Turns {
+   public:
+    void push(Entity& entity) { queues_[entity.queue.front().index()].push_back(&entity); }
+    [[nodiscard]] Entity& pop();
+    [[nodiscard]] bool empty() const noexcept { return queues_[0].empty() && queues_[1].empty(); }
+
+   private:
+    std::array<std::deque<Entity*>, 2> queues_;
+    std::size_t last_ = 0;
   };
   struct Shard {
     store::Revision fence = 0;     // 0: not owned
     store::Revision released = 0;  // a fence that was given up
     bool leaving = false;
     std::size_t busy = 0;  // entities that are not idle
-    Inbox inbox;
     [[nodiscard]] bool open() const noexcept { return fence != 0 && !leaving; }
   };
   struct Lane {
@@ -148,10 +146,23 @@ class Host final : public actor::Actor<Host, HostProtocol> {
     store::Txn txn = {};
     Batch batch = {};  // empty: the lane is free
     bool in_flight = false;
-    bool in_doubt = false;  // an attempt had an unknown outcome
+    bool in_doubt = false;           // an attempt had an unknown outcome
+    std::optional<Error> full = {};  // the store has refused the puts, and `txn` only deletes
+  };
+  // The effects of one type, each with the fence of its shard.
+  struct EffectQueue {
+    std::deque<std::pair<store::Revision, Delivery>> waiting;
+    std::size_t running = 0;
+    std::size_t concurrency = 1;
+  };
+  // The record of an entity that was erased in a full store.
+  struct Tombstone {
+    std::string record;
+    Instant until;
   };
   // All that ends with a lease.
   struct Session {
+    explicit Session(const Layout& layout) : inbox(layout) {}
     store::LeaseId lease = 0;
     store::Revision registered = 0;
     Instant renew_at;
@@ -160,11 +171,17 @@ class Host final : public actor::Actor<Host, HostProtocol> {
     std::array<Shard, shard_count> shards;
     std::map<std::string, Entity> entities;
     std::list<Entity*> idle;  // the least recently used first
-    Batch to_load;
+    std::size_t bytes = 0;
+    std::size_t idle_bytes = 0;
+    Turns to_load;
+    std::size_t loading = 0;
+    Turns runnable;
     std::deque<Entity*> ready;
     std::array<Lane, lane_count> lanes;
     store::Revision watched = 0;  // 0: to be taken from the next view
     bool watching = false;
+    Inbox inbox;
+    std::map<std::string, EffectQueue> effects;
   };
 
   // `then` does not run if the session has ended meanwhile.
@@ -178,9 +195,11 @@ class Host final : public actor::Actor<Host, HostProtocol> {
 
   // ---- host.cc
   void join(const Ctx& context);
+  void register_host(const Ctx& context);
   void renew(const Ctx& context);
   void end_session(const Ctx& context);
-  void lose_session(const Ctx& context);
+  void lose_session(const Ctx& context, bool restored = false);
+  void check_compaction(const Ctx& context);
   void adopt_view(const Ctx& context);
   void rebalance(const Ctx& context);
   void release(std::size_t shard);
@@ -188,41 +207,59 @@ class Host final : public actor::Actor<Host, HostProtocol> {
   void warn(const char* message, const std::string& key, const Error& why, const Ctx& context);
 
   // ---- host_entities.cc
-  [[nodiscard]] Entity& activate(const std::string& key);
-  void work(Entity& entity, const Ctx& context);
+  void enqueue(const std::string& key, std::variant<Asked, Delivery>&& work);
+  void load(const Ctx& context);
+  void on_loaded(Entity& entity, const store::Range& record, const store::Range& receipt_log);
+  void run_handlers(const Ctx& context);
+  void run_next(Entity& entity);
+  void measure(Entity& entity);
   void rest(Entity& entity, const Ctx& context);
   void drop(Entity& entity, const Error& why);
   void passivate(Instant now);
-  void load(const Ctx& context);
-  void confirm_queries(const Ctx& context);
-  void fill(Lane& lane, std::size_t number);
-  void fence(const Batch& batch, store::Txn& txn) const;
+
+  // ---- host_commits.cc
   void commit(const Ctx& context);
+  void confirm(const Batch& batch, const Ctx& context);
+  void guard(const Batch& batch, const Lane* own, store::Txn& txn) const;
+  void fill(Lane& lane);
+  void keep_deletions(Lane& lane);
   void send_commit(Lane& lane, const Ctx& context);
-  void on_commit(Lane& lane, const Result<store::TxnResult>& result, const Ctx& context);
-  void complete(const Batch& batch, const Ctx& context);
+  void on_commit(Lane& lane, const store::TxnResult& result, const Ctx& context);
+  void on_commit_error(Lane& lane, const Error& why, const Ctx& context);
+  void on_deleted(const Lane& lane, const Ctx& context);
+  void complete(Entity& entity);
+  void announce(const DeadLetter& failure);
 
   // ---- host_inbox.cc
   void watch_inboxes(const Ctx& context);
   void read_inboxes(const Ctx& context);
-  void on_page(std::size_t shard, const store::Range& page, const Ctx& context);
-  void deliver(Entity& entity, const Delivery& delivery, const Ctx& context);
-  void set_aside(const Entity& entity, std::size_t deliveries);
+  [[nodiscard]] bool may_read(const Inbox::ScanId& scan) const;
+  void take(Delivery&& delivery);
+  void deliver(Entity& entity, Delivery& delivery);
+  void start_effects(const Ctx& context);
+  void start_effect(EffectQueue& queue, store::Revision fence, Delivery&& effect,
+                    const Ctx& context);
+  void start_uncommitted_effects(const store::Txn& txn) const;
 
   Setup setup_;
   Environment environment_;
   actor::Recipient<HostStatus> router_;
   std::shared_ptr<const View> view_;
   std::uint64_t epoch_ = 0;
-  Session session_;
+  Session session_{setup_.layout};
+  std::map<std::string, Tombstone> tombstones_;
+  Instant sweep_at_;
   bool leaving_ = false;
   std::vector<actor::Responder<void>> leavers_;
   Error trouble_;
   Instant join_at_;
-  Instant warn_at_;
+  std::map<std::string_view, Instant> warn_at_;  // by message
+  store::Revision history_from_ = 1;
+  Instant history_check_at_;
   std::uint64_t serials_ = 0;
-  std::uint64_t commits_ = 0;
+  HostMetrics counted_;
   actor::TimerHandle tick_;
+  std::optional<actor::TimerHandle> resume_;  // no handler runs until it fires
 };
 
 }  // namespace aspen::durable

@@ -7,11 +7,8 @@ namespace aspen::durable {
 
 namespace {
 
-// Keep the reply within what a cluster sends, even if all mail has the largest size.
-constexpr std::int64_t page_mail_max = 32;
-constexpr std::size_t pages_max = 16;
-constexpr Duration redelivery_delay = std::chrono::seconds(1);
-constexpr Duration reread_delay = std::chrono::milliseconds(100);
+// Of one type, in memory. More wait in the store, and are read when half of these have started.
+constexpr std::size_t effects_waiting_max = 1024;
 
 }  // namespace
 
@@ -22,97 +19,113 @@ void Host::watch_inboxes(const Ctx& context) {
   ask(context, std::move(watch), [this](auto& changes, const Ctx& own) {
     session_.watching = false;
     if (!changes) {  // the next tick or view starts it again
-      if (changes.error().code == Code::compacted) session_.watched = 0;
-      return;
+      if (changes.error().code != Code::compacted) return;
+      session_.watched = 0;
+      return confirm({}, own);  // a restore compacts the history too
     }
-    for (const store::Event& event : changes->events) {
-      const std::optional<Layout::Slot> slot = setup_.layout.slot_of(event.item.key);
-      if (event.deleted || !slot) continue;
-      WallTime& next_pass = session_.shards[slot->shard].inbox.next_pass;
-      next_pass = std::min(next_pass, slot->due);
-    }
+    session_.inbox.notice(*changes);
     session_.watched = changes->revision;
     watch_inboxes(own);
   });
 }
 
+bool Host::may_read(const Inbox::ScanId& scan) const {
+  if (!session_.shards[scan.shard].open()) return false;
+  if (scan.kind != MailKind::effect || !scan.group) return true;
+  const auto queue = session_.effects.find(*scan.group);
+  return queue == session_.effects.end() || queue->second.waiting.size() < effects_waiting_max / 2;
+}
+
 void Host::read_inboxes(const Ctx& context) {
-  const WallTime now = setup_.options.clock->wall();
-  std::vector<std::pair<std::size_t, store::Revision>> read;  // shards and their fences
+  const auto allowed = [this](const Inbox::ScanId& scan) { return may_read(scan); };
   store::Txn txn;
-  // The start varies, so that busy shards cannot starve the others.
-  const std::size_t first = context.prng().below(shard_count);
-  for (std::size_t n = 0; n < shard_count && read.size() < pages_max; ++n) {
-    const std::size_t i = (first + n) % shard_count;
-    Inbox& inbox = session_.shards[i].inbox;
-    if (!session_.shards[i].open() || inbox.reading || inbox.taken > 0) continue;
-    if (inbox.cursor.empty() && inbox.next_pass > now) continue;
-    if (inbox.cursor.empty()) inbox = {.cursor = setup_.layout.inbox(i), .blocked = {}};
-    inbox.reading = true;
-    read.emplace_back(i, session_.shards[i].fence);
-    txn.then.emplace_back(
-        store::Get{inbox.cursor, store::prefix_end(setup_.layout.inbox(i)), page_mail_max});
-  }
-  if (read.empty()) return;
-  ask(context, std::move(txn), [this, read](auto& result, const Ctx& own) {
-    for (std::size_t i = 0; i < read.size(); ++i) {
-      Shard& shard = session_.shards[read[i].first];
-      if (shard.fence != read[i].second) continue;
-      shard.inbox.reading = false;
-      if (result && shard.open()) {
-        on_page(read[i].first, result->ranges[i], own);
-      } else {
-        shard.inbox.cursor.clear();
-        shard.inbox.next_pass = setup_.options.clock->wall() + reread_delay;
+  while (auto read = session_.inbox.next_read(setup_.options.clock->wall(), allowed, txn)) {
+    ask(context, std::exchange(txn, {}), [this, read, allowed](auto& result, const Ctx& own) {
+      if (!result && !is_transient(result.error().code)) {
+        warn("cannot read the inboxes", {}, result.error(), own);
       }
-    }
+      Inbox::Found found =
+          session_.inbox.on_read(*read, result, setup_.options.clock->wall(), allowed);
+      for (const std::string& key : found.damaged) {
+        warn("skipping a key in an inbox", key, {Code::corrupt, "it is not a message"}, own);
+      }
+      for (Delivery& delivery : found.deliveries) take(std::move(delivery));
+    });
+  }
+}
+
+void Host::take(Delivery&& delivery) {
+  const std::string key = delivery.mail.to;
+  if (!delivery.mail.effect) return enqueue(key, std::move(delivery));
+  EffectQueue& queue = session_.effects[delivery.mail.signature->name];
+  if (queue.waiting.size() >= effects_waiting_max) return session_.inbox.defer(delivery.place, {});
+  queue.waiting.emplace_back(session_.shards[shard_of(key)].fence, std::move(delivery));
+}
+
+// The entity's later posts wait for one that is to be retried, to keep their order.
+void Host::deliver(Entity& entity, Delivery& delivery) {
+  const std::optional<WallTime> retry_at = entity.activation.deliver(delivery, environment_);
+  if (!retry_at) return entity.consumed.push_back(std::move(delivery.place));
+  session_.inbox.defer(delivery.place, *retry_at);
+  entity.queue.remove_if([&](const std::variant<Asked, Delivery>& work) {
+    const auto* const later = std::get_if<Delivery>(&work);
+    if (later == nullptr || mail_kind(later->mail) != MailKind::post) return false;
+    session_.inbox.defer(later->place, *retry_at);
+    return true;
   });
 }
 
-void Host::on_page(std::size_t shard, const store::Range& page, const Ctx& context) {
-  Inbox& inbox = session_.shards[shard].inbox;
-  const WallTime now = setup_.options.clock->wall();
-  if (inbox.pass == 0) inbox.pass = page.revision;
-  inbox.cursor = page.more && !page.items.empty() ? page.items.back().key + '\0' : std::string();
-  for (const store::KeyValue& item : page.items) {
-    const std::optional<Layout::Slot> slot = setup_.layout.slot_of(item.key);
-    if (slot && slot->due > now) {
-      inbox.next_pass = std::min(inbox.next_pass, slot->due);
-      return inbox.cursor.clear();
-    }
-    Result<Mail> mail = decode_mail(item.value);
-    if (!mail || shard_of(mail->to) != shard) {
-      warn("skipping a key in an inbox", item.key, {Code::corrupt, "it is not a message"}, context);
-    } else if (item.mod_revision <= inbox.pass && !inbox.blocked.contains(mail->to)) {
-      ++inbox.taken;
-      Entity& entity = activate(mail->to);
-      entity.queue.emplace_back(Delivery{item.key, std::move(*mail)});
-      work(entity, context);
+// ---- effects
+
+void Host::start_effects(const Ctx& context) {
+  for (auto& [name, queue] : session_.effects) {
+    for (; !queue.waiting.empty() && queue.running < queue.concurrency; queue.waiting.pop_front()) {
+      auto& [fence, effect] = queue.waiting.front();
+      const Shard& shard = session_.shards[shard_of(effect.mail.to)];
+      if (shard.fence != fence) continue;
+      if (shard.open()) {
+        start_effect(queue, fence, std::move(effect), context);
+      } else {
+        session_.inbox.defer(effect.place, {});
+      }
     }
   }
 }
 
-void Host::deliver(Entity& entity, const Delivery& delivery, const Ctx& context) {
-  if (session_.shards[entity.shard].inbox.blocked.contains(entity.activation.key())) {
-    return set_aside(entity, 1);
+// A shard does not wait for an attempt. If it moves meanwhile, its new owner repeats the attempt.
+void Host::start_effect(EffectQueue& queue, store::Revision fence, Delivery&& effect,
+                        const Ctx& context) {
+  const Mail& mail = effect.mail;
+  const Result<EffectRunner> runner = environment_.runner_of(*mail.signature);
+  const EffectOptions options = runner ? runner->options : EffectOptions();
+  const EffectAttempt attempt{mail.payload, *mail.effect, mail.to, mail.failures.value_or(0) + 1};
+  StartEffect request{[runner, attempt](actor::Responder<Message>&& responder) {
+    runner ? runner->start(attempt, std::move(responder)) : responder.fail(runner.error());
+  }};
+  const std::string place = effect.place;
+  auto then = [&queue, fence, epoch = epoch_, done = std::make_unique<Delivery>(std::move(effect))](
+                  Host& self, Result<Message>&& result, Ctx&) mutable {
+    if (epoch != self.epoch_) return;
+    --queue.running;
+    const std::string key = done->mail.to;
+    done->result = std::move(result);
+    if (self.session_.shards[shard_of(key)].fence == fence) self.enqueue(key, std::move(*done));
+  };
+  queue.concurrency = options.concurrency;
+  if (!context.ask(context.self(), std::move(request), options.timeout, std::move(then))) {
+    return session_.inbox.defer(place, setup_.options.clock->wall() + options.retry.delay_min);
   }
-  const auto refusal = entity.activation.deliver(delivery.place, delivery.mail, environment_);
-  if (!refusal) {
-    warn("a message cannot be handled and will be retried", delivery.place, refusal.error(),
-         context);
-    return set_aside(entity, 1);
-  }
-  if (*refusal) warn("an entity rejected a message", delivery.place, **refusal, context);
-  ++entity.deliveries;
+  ++queue.running;
 }
 
-// The mail stays in the store. The entity's later mail waits too, to keep the order.
-void Host::set_aside(const Entity& entity, std::size_t deliveries) {
-  Inbox& inbox = session_.shards[entity.shard].inbox;
-  ASPEN_ASSERT(inbox.taken >= deliveries);
-  inbox.taken -= deliveries;
-  inbox.blocked.insert(entity.activation.key());
-  inbox.next_pass = std::min(inbox.next_pass, setup_.options.clock->wall() + redelivery_delay);
+// Mutant::effect_before_commit.
+void Host::start_uncommitted_effects(const store::Txn& txn) const {
+  for (const store::Operation& each : txn.then) {
+    const auto* put = std::get_if<store::Put>(&each);
+    const Mail mail = put != nullptr ? decode_mail(put->value).value_or(Mail()) : Mail();
+    if (!mail.effect || mail.failures) continue;
+    environment_.runner_of(*mail.signature)->start({mail.payload, *mail.effect, mail.to}, {});
+  }
 }
 
 }  // namespace aspen::durable

@@ -17,8 +17,11 @@ constexpr BackoffOptions attempt_backoff{std::chrono::milliseconds(2),
 
 }  // namespace
 
-Router::Router(Setup setup, remote::Node& node)
-    : setup_(std::move(setup)), node_(node), client_(node.internals().deps.entropy.u64()) {}
+Router::Router(Setup setup, remote::Node& node, std::function<void(const Error&)> on_admission)
+    : setup_(std::move(setup)),
+      node_(node),
+      on_admission_(std::move(on_admission)),
+      client_(node.internals().deps.entropy.u64()) {}
 
 void Router::describe(actor::Description& of) const {
   of.show("keys", setup_.layout.root());
@@ -45,6 +48,10 @@ void Router::refresh(const Ctx& context) {
 
 void Router::on_view(const store::Range& control, const Ctx& context) {
   view_ = std::make_shared<View>(setup_.layout.view_of(control));
+  const Result<void> admitted = view_->admits(setup_.application);
+  if (const Error why = admitted ? Error{} : admitted.error(); why != foreign_) {
+    on_admission_(foreign_ = why);
+  }
   ASPEN_MAYBE(local_.host.tell(ViewChanged(view_)));
   std::erase_if(hosts_, [this](const auto& known) {
     return std::ranges::none_of(view_->hosts,
@@ -55,7 +62,7 @@ void Router::on_view(const store::Range& control, const Ctx& context) {
 }
 
 void Router::on(HostStatus&& status, Ctx&) {
-  if (!local_.host) ASPEN_MAYBE(status.host.tell(ViewChanged(view_)));
+  if (!local_.host && view_->revision != 0) ASPEN_MAYBE(status.host.tell(ViewChanged(view_)));
   local_ = status;
 }
 
@@ -103,14 +110,16 @@ void Router::advance_all(const Ctx& context) {
 void Router::advance(Calls::iterator call, const Ctx& context) {
   Pending& pending = call->second;
   const View::Owner& owner = view_->owners[pending.shard];
-  const Error& trouble = is_transient(view_error_.code) ? local_.trouble : view_error_;
-  const bool hopeless = owner.host == 0 && trouble.code != Code::ok && pending.in_doubt == 0;
+  const bool reachable = owner.host != 0 && foreign_.code == Code::ok;
+  const Error& refusal = is_transient(view_error_.code) ? local_.trouble : view_error_;
+  const Error& trouble = foreign_.code != Code::ok ? foreign_ : refusal;
+  const bool hopeless = !reachable && trouble.code != Code::ok && pending.in_doubt == 0;
   if (hopeless || context.now() >= pending.deadline) {
     pending.responder.fail(hopeless ? trouble : timeout_of(pending));
     calls_.erase(call);
     return;
   }
-  if (owner.host == 0 || owner.fence == pending.fence || context.now() < pending.retry_at) return;
+  if (!reachable || owner.fence == pending.fence || context.now() < pending.retry_at) return;
   if (owner.host == local_.id) return attempt(call, local_.host, context);
   const auto known = hosts_.find(owner.host);
   if (known == hosts_.end()) return find(owner.host, context);
@@ -160,7 +169,9 @@ Error Router::timeout_of(const Pending& pending) const noexcept {
   if (pending.refusal.code == Code::overloaded) return pending.refusal;
   if (view_error_.code != Code::ok) return {Code::unavailable, view_error_.what};
   if (view_->hosts.empty()) return {Code::unavailable, "no node hosts this type of entity"};
-  return {Code::unavailable, "the entity's host is unreachable: check the peers of the nodes"};
+  return {Code::unavailable,
+          "the entity's host is unreachable: if it has failed, another takes over when its lease "
+          "ends; if not, check the peers of the nodes"};
 }
 
 }  // namespace aspen::durable

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -23,7 +24,8 @@ struct Refresh {};
 class Router final : public actor::Actor<Router, Send, HostStatus, Refresh, Tick> {
  public:
   using Ctx = actor::Context<Router>;
-  Router(Setup setup, remote::Node& node);
+  // `on_admission` is told when the result of View::admits() changes.
+  Router(Setup setup, remote::Node& node, std::function<void(const Error&)> on_admission);
 
   void post_start(Ctx& context) { refresh(context); }
   void describe(actor::Description& of) const;
@@ -59,6 +61,8 @@ class Router final : public actor::Actor<Router, Send, HostStatus, Refresh, Tick
 
   Setup setup_;
   remote::Node& node_;
+  std::function<void(const Error&)> on_admission_;
+  Error foreign_;
   std::uint64_t client_;
   std::int64_t last_stamp_ = 0;
   std::shared_ptr<const View> view_ = std::make_shared<View>();

@@ -14,6 +14,8 @@
 #include "node/actor/ref.h"
 #include "node/base/error.h"
 #include "node/base/time.h"
+#include "node/durable/admin.h"
+#include "node/durable/message.h"
 #include "node/durable/options.h"
 #include "node/remote/node.h"
 #include "node/store/store.h"
@@ -23,28 +25,26 @@ namespace aspen::durable {
 // Identifies a type of entity within one program.
 using TypeTag = const void*;
 
-// A message as bytes. `kind` is made of its name and of the shapes of its fields and its reply.
-struct Encoded {
-  std::uint64_t kind = 0;
-  std::string payload;
-};
-
 // What one run of a handler wants, besides its state.
 struct Effects {
   struct Post {
     TypeTag type;
     std::string key;
-    Encoded message;
+    Message message;
   };
   struct Reminder {
     std::string name;
     Duration delay;
-    std::optional<Encoded> message;  // none: cancel
+    std::optional<Message> message;  // none: cancel
+    Duration period = {};            // zero: once
   };
   const std::string& key;
   WallTime now;
+  bool exists = false;  // the entity has a stored state
+  bool stored = false;  // the message comes from the store, so none of its fields may be skipped
   std::vector<Post> posts = {};
   std::vector<Reminder> reminders = {};
+  std::vector<Message> external = {};  // of Context::effect()
   bool erase = false;
   std::optional<Error> refusal = {};  // the error that the handler returned
   std::optional<Error> fault = {};    // a message could not be encoded
@@ -54,17 +54,33 @@ struct Effects {
 class Instance {
  public:
   virtual ~Instance() = default;
-  // False if the bytes are not this type's state.
-  [[nodiscard]] virtual bool load(std::string_view state) = 0;
+  // Why the bytes are not this type's state; empty if they are.
+  [[nodiscard]] virtual std::string load(std::string_view state) = 0;
   [[nodiscard]] virtual Result<std::string> save() const = 0;
   // The encoded reply. Precondition: the kind is one of Behavior::handlers.
   [[nodiscard]] virtual Result<std::string> handle(const Encoded& message, Effects& effects) = 0;
+};
+
+struct EffectAttempt {
+  std::string payload;
+  std::string idempotency_key;
+  std::string entity;
+  std::uint32_t number = 0;
+};
+struct EffectRunner {
+  MessageType type;
+  EffectOptions options;
+  std::function<void(const EffectAttempt&, actor::Responder<Message>&&)> start;
 };
 
 struct Behavior {
   struct Handler {
     std::uint64_t kind = 0;
     bool query = false;  // it is const
+    MessageType type = {};
+    // If the message is an EffectFailed<M>: M, and what makes the message.
+    const Schema* effect = nullptr;
+    Message (*effect_failed)(const EffectAttempt&, const std::string& reason) = nullptr;
   };
   std::vector<Handler> handlers;
   std::function<std::unique_ptr<Instance>()> make;
@@ -87,11 +103,17 @@ inline constexpr Duration timeout_max = std::chrono::hours(1);
 // started), already_exists.
 Result<void> use_store(remote::Node& node, store::StoreRef store, DurableOptions options = {});
 
-// Without a behavior the node only sends. Possible errors: see durable.h.
-Result<void> add_type(remote::Node& node, TypeTag type, const std::string& name,
-                      std::optional<Behavior> behavior);
+struct TypeInfo {
+  TypeTag tag = nullptr;
+  std::vector<std::string> messages;  // their names
+  std::optional<Behavior> behavior;   // none: the node only sends
+};
+// Possible errors: see durable.h and effect.h.
+Result<void> add_type(remote::Node& node, const std::string& name, TypeInfo type);
+Result<void> add_runner(remote::Node& node, EffectRunner runner);
 // Empty if the type was not added.
 [[nodiscard]] actor::Recipient<Send> router_of(remote::Node& node, TypeTag type);
+[[nodiscard]] AdminRef admin_of(remote::Node& node, TypeTag type);
 // System::ask() for a router.
 [[nodiscard]] Result<std::string> ask_router(actor::System& system,
                                              const actor::Recipient<Send>& router, Send send);

@@ -1,25 +1,26 @@
-// The stored form of an entity's State: for each field its tag, shape, length and value. A field
-// that the bytes lack keeps its default. A field that the struct lacks is carried along, so that an
-// older release does not drop what a newer one wrote. Pure.
+// Writes and reads an entity's State (schema.h has the format). A field that the bytes lack keeps
+// its default. A field that the struct lacks is carried along, so that an older release does not
+// drop what a newer one wrote. For any other change the State declares
+//
+//   static constexpr int schema_version = 2;      // a struct without it has version 1
+//   static State migrate(const StateV1& former);  // StateV1 may declare the same in turn
+//
+// Pure.
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
 
 #include "node/base/error.h"
-#include "node/remote/codec.h"
-#include "node/remote/fields.h"
+#include "node/durable/reflection.h"
 
 namespace aspen::durable {
 
-template <class T>
-inline constexpr remote::Shape named_shape = remote::Codec<T>::template shape<remote::Named>();
-template <>
-inline constexpr remote::Shape named_shape<void> = 'v';
+template <class State, class Former>
+std::remove_cvref_t<Former> migrated_type(State (*)(Former));
 
 template <class State, class Fields = remote::FieldTypes<State>>
 class StateCodec;
@@ -32,43 +33,54 @@ class StateCodec<State, remote::Types<F...>> {
     [[maybe_unused]] std::size_t index = 0;
     remote::with_fields(state, [&](const F&... each) { (write_field(out, index++, each), ...); });
     if (out.refusal().code != Code::ok) return tl::unexpected<Error>(out.refusal());
+    write_state_trailer(schema_of<State, true>(), out);
     return unknown;
   }
 
-  // False if the bytes are damaged, or a field has another type.
-  [[nodiscard]] static bool read(std::string_view bytes, State& state, std::string& unknown) {
-    remote::Decoder in(bytes, nullptr, remote::Format::named);
-    while (in.ok() && !in.done()) {
-      const std::string_view from = in.rest();
-      [[maybe_unused]] const auto tag = in.number<std::uint32_t>();
-      [[maybe_unused]] std::size_t index = 0;
-      const bool known = remote::with_fields(state, [&](F&... each) {
-        return ((tags[index++] == tag && (read_field(in, each), true)) || ...);
-      });
-      if (known) continue;
-      static_cast<void>(in.number<remote::Shape>());
-      static_cast<void>(in.text());
-      unknown.append(from.substr(0, from.size() - in.rest().size()));
+  // As check_state(). It throws what migrate() throws.
+  [[nodiscard]] static std::string read(const StoredState& stored, State& state,
+                                        std::string* unknown) {
+    if constexpr (version_of<State> != 1 && requires { migrated_type(&State::migrate); }) {
+      if (stored.version < version_of<State>) return migrate(stored, state);
     }
-    return in.ok();
+    std::string why = check_state(schema_of<State, true>(), stored, unknown);
+    [[maybe_unused]] std::size_t index = 0;
+    remote::with_fields(state, [&](F&... each) { (read_field(stored, index++, each, why), ...); });
+    return why;
+  }
+  [[nodiscard]] static bool read(std::string_view bytes, State& state, std::string& unknown) {
+    return read(StoredState(bytes), state, &unknown).empty();
   }
 
  private:
+  static_assert(storable<State>());
   static constexpr auto tags = remote::field_tags<State>(std::index_sequence_for<F...>());
 
+  [[nodiscard]] static std::string migrate(const StoredState& stored, State& state) {
+    using Former = decltype(migrated_type(&State::migrate));
+    static_assert(version_of<Former> < version_of<State>,
+                  "migrate() must take a struct with a lower schema_version");
+    auto former = Former();
+    std::string why = StateCodec<Former>::read(stored, former, nullptr);
+    if (why.empty()) state = State::migrate(std::move(former));
+    return why;
+  }
   template <class Field>
   static void write_field(remote::Encoder& out, std::size_t index, const Field& field) {
     out.number(tags[index]);
     out.number(named_shape<Field>);
-    out.with_length([&] { remote::write(out, field); });
+    if constexpr (remote::travels<Field>) out.with_length([&] { remote::write(out, field); });
   }
   template <class Field>
-  static void read_field(remote::Decoder& in, Field& field) {
-    if (in.number<remote::Shape>() != named_shape<Field>) return in.fail();
-    remote::Decoder value = in.nested();
-    field = Field();  // the codec appends to a container
-    remote::read(value, field);
-    if (!value.done()) in.fail();
+  static void read_field(const StoredState& stored, std::size_t index, Field& field,
+                         std::string& why) {
+    const StoredState::Field* const found = stored.find(tags[index]);
+    if (found == nullptr || !why.empty()) return;
+    if constexpr (remote::travels<Field>) {
+      field = Field();  // a program's own Codec may append
+      const Schema& schema = schema_of<State, true>();
+      why = read_stored(found->value, field, schema, schema.fields[index].name);
+    }
   }
 };
 

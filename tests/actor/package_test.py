@@ -133,6 +133,7 @@ def main(arguments):
                 check_program(folder / "build", f"remote/{name}")
             check_components(folder / "build")
             check_durable(folder / "build")
+            check_program(folder / "build", "durable/migration")
             check_pkg_config(prefix, folder)
             check_pages()
         elif arguments[0] == "pages":

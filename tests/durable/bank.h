@@ -1,4 +1,4 @@
-// The entity of the bank tests, in the simulator and in real processes.
+// The entity of the bank in real processes.
 #pragma once
 
 #include <cstdint>

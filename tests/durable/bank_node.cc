@@ -1,11 +1,13 @@
 // durable-bank: a node of the bank in a real process, for processes_test.py and bench.py.
 //
-// Arguments are NAME=VALUE: address, peer (repeated), role=proxy, lease, active, and for the store
-// either directory, or store (repeated) with ca, cert, key, user, password, token.
-// It answers each line of its input with one line, and stops in order at the end of the input.
+// Arguments are NAME=VALUE: address, peer (repeated), role=proxy, lease, active, history, and for
+// the store either directory, or store (repeated) with ca, cert, key, user, password, token. It
+// answers each line of its input with one line, and stops in order at the end of the input.
 #include <iostream>
 #include <sstream>
+#include <thread>
 
+#include "node/durable/layout.h"
 #include "node/net/store_client/store_client.h"
 #include "node/net/tcp_node/tcp_node.h"
 #include "node/storage/embedded/embedded_store.h"
@@ -18,24 +20,39 @@ using namespace std::chrono_literals;
 
 struct Add {};
 struct Where {};
-struct Counter : Durable<Counter, Add, Where> {
+struct Work {
+  std::chrono::microseconds time;
+};
+struct Schedule {
+  WallTime at;
+  Work work;
+};
+struct Counter : Durable<Counter, Add, Where, Work, Schedule> {
   explicit Counter(std::string its_node) : node(std::move(its_node)) {}
   struct State {
     long count = 0;
   } state;
   std::string node;
   long on(Add) { return ++state.count; }
+  void on(Schedule schedule, actor::Context<Counter>& context) {
+    context.remind("work", schedule.at - context.now(), schedule.work);
+  }
+  void on(Work work) {
+    std::this_thread::sleep_for(work.time);  // stands for computation
+    ++state.count;
+  }
   [[nodiscard]] std::string on(Where) const { return node; }
 };
 
 // `workers` loops make `total` requests in all, each one at a time.
 struct Load {
   using Reply = long;  // how many failed
-  bool durable;        // else conditional puts of the same size, to the store itself
+  std::string kind;    // entities, ids, reminders, or store: conditional puts of the same size
   long workers;
   long total;
   long keys;
   std::string prefix;
+  Schedule schedule = {};
 };
 
 class Loader final : public actor::Actor<Loader, Load> {
@@ -62,7 +79,13 @@ class Loader final : public actor::Actor<Loader, Load> {
       self.failed_ += good ? 0 : 1;
       self.next(worker, round + 1, own);
     };
-    if (load_.durable) return must(context.ask(node_.entity<Counter>(key), Add{}, 60s, then));
+    if (load_.kind != "store") {
+      auto counter = node_.entity<Counter>(key);
+      if (load_.kind == "reminders") return must(context.ask(counter, load_.schedule, 60s, then));
+      // As long as a UUID.
+      if (load_.kind == "ids") counter = counter.with_request_id(hex(context.prng().next(), 36));
+      return must(context.ask(counter, Add{}, 60s, then));
+    }
     store::Txn put{{{key, store::Compare::Target::version, round}},
                    {store::Put{key, std::string(100, 'v')}}};
     must(context.ask(store_, std::move(put), 60s, then));
@@ -108,9 +131,19 @@ std::string answer(net::TcpNode& node, store::StoreRef store, std::istringstream
   if (command == "add") return line_of(system.ask(node.entity<Counter>(key), Add{}, 60s));
   if (command == "where") return line_of(system.ask(node.entity<Counter>(key), Where{}, 60s));
   if (command == "audit") return line_of(system.ask(node.entity<Account>(key), Audit{}, 60s));
-  if (command == "load-entities" || command == "load-store") {
-    Load load{command == "load-entities", 0, 0, 0, key};
-    in >> load.workers >> load.total >> load.keys;
+  if (command == "purge") return line_of(system.ask(admin<Counter>(node), Purge{key}, 60s));
+  if (command == "exists") return line_of(system.ask(admin<Counter>(node), Exists{key}, 60s));
+  if (command == "metric") {
+    return line_of(system.ask(admin<Counter>(node), GetMetrics{}, 60s).map([&](const Metrics& all) {
+      const std::string text = prometheus_text({all});
+      return std::stol(text.substr(text.find(' ', text.find("\naspen_durable_" + key))));
+    }));
+  }
+  if (command.starts_with("load-")) {
+    Load load{command.substr(5), 0, 0, 0, key};
+    long microseconds = 0;
+    in >> load.workers >> load.total >> load.keys >> load.schedule.at.ns >> microseconds;
+    load.schedule.work.time = std::chrono::microseconds(microseconds);
     return line_of(system.ask(system.spawn<Loader>({}, std::ref(node), store).value(), load, 1h));
   }
   Transfer transfer;
@@ -139,7 +172,8 @@ void run(const std::vector<std::string>& arguments) {
           .value();
   must(use_store(*node, store,
                  {.lease = std::chrono::seconds(std::stol(one("lease", "10"))),
-                  .active_max = std::stoul(one("active", "100000"))}));
+                  .active_max = std::stoul(one("active", "100000")),
+                  .uncompacted_revisions_max = std::stol(one("history", "0"))}));
   if (one("role") == "proxy") {
     must(node->proxy<Account>("accounts"));
     must(node->proxy<Counter>("counters"));

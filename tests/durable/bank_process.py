@@ -4,7 +4,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "support"))
-from cluster import Cluster, wait_until  # noqa: E402, F401
+from cluster import Cluster, EtcdCluster, wait_until  # noqa: E402, F401
 from ports import free_ports  # noqa: E402
 
 
@@ -19,7 +19,8 @@ def addresses(count):
 class Bank:
     """Options are the program's arguments; a list repeats one. It ends when its input does."""
 
-    def __init__(self, **options):
+    def __init__(self, log=None, **options):
+        self.log = log
         self.options = options
         self.start()
 
@@ -33,6 +34,7 @@ class Bank:
         words = [f"{name}={value}" for name, values in self.options.items()
                  for value in (values if isinstance(values, list) else [values])]
         self.process = subprocess.Popen([program("durable-bank"), *words], text=True,
+                                        stderr=self.log,
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
     def ask(self, *words):
@@ -45,6 +47,9 @@ class Bank:
         code, rest = self.ask(*words)
         assert code == "ok", (words, code, rest)
         return rest
+
+    def metric(self, name):
+        return int(self.must("metric", name))
 
     def kill(self):
         self.process.kill()

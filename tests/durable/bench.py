@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Measures durable actors against a cluster of three on this machine.
 
-usage: ASPEN_BIN=build/release/bin tests/durable/bench.py [rate] [failover] [memory] [SCALE]
+usage: ASPEN_BIN=build/release/bin tests/durable/bench.py [PART...] [SCALE]
+The parts are rate, ids, reminders, failover and memory.
 It needs the targets aspen-node, aspenctl and durable-bank. SCALE multiplies the request counts.
 """
 import contextlib
@@ -46,6 +47,32 @@ def rate(stack, cluster, scale):
               ", ".join(f"{each:,.0f}" for each in measured))
 
 
+def ids(stack, cluster, scale):
+    """Each of 20 entities gets more requests than it remembers."""
+    (host,), proxy = start(stack, cluster, 1)
+    total = int(100_000 * scale)
+    for number, (kind, name) in enumerate((("entities", "without ids"), ("ids", "with ids"))):
+        before = host.metric("committed_bytes")
+        seconds, failed = timed(proxy, f"load-{kind}", f"{number}-", 20, total, 20)
+        assert failed == "0", f"{failed} requests failed"
+        written = host.metric("committed_bytes") - before
+        print(f"requests {name}: {written / total:.0f} bytes each, {total / seconds:,.0f}/s")
+
+
+def reminders(stack, cluster, scale):
+    """All are due at the same time, on one host."""
+    (host,), proxy = start(stack, cluster, 1, lease=LEASE_S)
+    total = int(100_000 * scale)
+    due = time.time() + 30 * scale
+    assert proxy.must("load-reminders", "r-", 1000, total, total, int(due * 1e9), 0) == "0"
+    assert time.time() < due, "the machine is too busy to schedule them in time"
+    time.sleep(due - time.time())
+    while proxy.metric("backlog") > 0:
+        time.sleep(0.5)
+    print(f"{total:,} due reminders: {time.time() - due:.1f} s,",
+          f"{host.metric('leases_lost')} leases of {LEASE_S} s lost")
+
+
 def failover(stack, cluster, _):
     hosts, proxy = start(stack, cluster, 3, lease=LEASE_S)
     for name in ("kill -9", "orderly stop"):
@@ -79,7 +106,7 @@ def memory(stack, cluster, scale):
 
 def main(words):
     scale = float(words.pop()) if words and words[-1][0].isdigit() else 1
-    parts = {part.__name__: part for part in (rate, failover, memory)}
+    parts = {part.__name__: part for part in (rate, ids, reminders, failover, memory)}
     for name in words or parts:
         with Cluster(3, segment=None) as cluster, contextlib.ExitStack() as stack:
             cluster.bootstrap()

@@ -69,11 +69,6 @@ struct Retyped : Durable<Retyped, Append> {
   std::size_t on(const Append&) { return static_cast<std::size_t>(++state.text); }
 };
 
-template <class T>
-Code code_of(const Result<T>& result) {
-  return result ? Code::ok : result.error().code;
-}
-
 class EntityTest : public testing::Test {
  protected:
   void add(const std::string& name) {

@@ -9,4 +9,9 @@ inline void must(const Result<void>& result) {
   static_cast<void>(result.map([] { return true; }).value());
 }
 
+template <class T>
+Code code_of(const Result<T>& result) {
+  return result ? Code::ok : result.error().code;
+}
+
 }  // namespace aspen::durable::test

@@ -9,10 +9,11 @@ import random
 import subprocess
 import tempfile
 import threading
+import time
 import unittest
 import urllib.request
 
-from bank_process import Bank, Cluster, addresses, program, wait_until
+from bank_process import Bank, Cluster, EtcdCluster, addresses, program, wait_until
 
 ACCOUNTS = [f"account-{i}" for i in range(10)]
 
@@ -124,13 +125,52 @@ class ProcessesTest(unittest.TestCase):
         cluster = self.cluster(1)
         bank = self.bank(store=cluster.client, lease=60)
         self.assertEqual(bank.must("add", "k"), "1")
+        bank.must("add", "other")
         member = cluster.raft_status(0)["header"]["member_id"]
         for action, expected in (("ACTIVATE", "no_space"), ("DEACTIVATE", "ok")):
             alarm = {"action": action, "memberID": member, "alarm": "NOSPACE"}
             post(cluster, "maintenance/alarm", alarm)
             self.assertEqual(bank.ask("add", "k")[0], expected)
             bank.must("where", "k")
+            bank.must("purge", "other")
+            self.assertEqual(bank.must("exists", "other"), "0")
         self.assertEqual(bank.must("add", "k"), "3")
+
+    def test_more_due_work_than_a_lease_lasts(self):
+        bank = self.bank(store=self.cluster(1).client, lease=5)
+        bank.must("add", "k")
+        due = time.time_ns() + 10**9
+        self.assertEqual(bank.must("load-reminders", "r", 500, 500, 500, due, 20_000), "0")
+        wait_until(lambda: bank.metric("reminders") + bank.metric("backlog") == 0, "all have run")
+        self.assertEqual(bank.metric("leases_lost"), 0)
+
+    def test_a_host_warns_unless_the_store_is_compacted(self):
+        cluster = self.cluster(1)
+        for expected in (True, False):
+            with tempfile.TemporaryFile("w+") as log:
+                bank = self.bank(store=cluster.client, history=1, log=log)
+                for _ in range(20):
+                    bank.must("add", "k")
+                bank.stop()
+                log.seek(0)
+                self.assertEqual("--auto-compaction" in log.read(), expected)
+            revision = post(cluster, "kv/range", {"key": "AA=="})["header"]["revision"]
+            post(cluster, "kv/compaction", {"revision": revision})
+
+    def test_logs_in_to_etcd_again_after_a_change_of_roles(self):
+        key = self.stack.enter_context(tempfile.NamedTemporaryFile(buffering=0))
+        key.write(b"the key of the test's tokens")
+        etcd = self.stack.enter_context(
+            EtcdCluster(1, flags=[f"--auth-token=jwt,sign-method=HS256,priv-key={key.name}"]))
+        etcd.bootstrap()
+        post(etcd, "auth/user/add", {"name": "root", "password": "sesame"})
+        post(etcd, "auth/user/grant", {"user": "root", "role": "root"})
+        post(etcd, "auth/enable", {})
+        bank = self.bank(store=etcd.client, user="root", password="sesame")
+        self.assertEqual(bank.must("add", "k"), "1")
+        token = post(etcd, "auth/authenticate", {"name": "root", "password": "sesame"})["token"]
+        post(etcd, "auth/role/add", {"name": "unrelated"}, Authorization=token)
+        self.assertEqual(bank.must("add", "k"), "2")
 
     def enable_auth(self, cluster, user):
         secret = os.path.join(cluster.dir, "password")
@@ -197,13 +237,14 @@ class ProcessesTest(unittest.TestCase):
         hosts[0].terminate()
         self.assertEqual(hosts[0].wait(), 0)
         booking("pay", "ann")
-        self.assertEqual((booking("status", "ann"), booking("free", "hamlet")), ("paid", "1"))
+        wait_until(lambda: booking("status", "ann") == "paid", "the charge is accepted")
+        self.assertEqual((booking("list", "orders"), booking("free", "hamlet")), ("ann\nbob", "1"))
         printed = subprocess.check_output([program("store-client"), cluster.client[0]], text=True)
         self.assertEqual(printed, "/config/color = blue\n")
 
 
-def post(cluster, path, body):
-    url = f"http://{cluster.client[0]}/v3/{path}"
+def post(cluster, path, body, **headers):
+    url = urllib.request.Request(f"http://{cluster.client[0]}/v3/{path}", headers=headers)
     with urllib.request.urlopen(url, json.dumps(body).encode(), 60) as answer:
         return json.load(answer)
 

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "node/durable/layout.h"
+#include "node/durable/receipts.h"
 #include "node/durable/state_codec.h"
 #include "node/net/store_client/etcd_messages.h"
 #include "tests/fuzz/target.h"
@@ -16,10 +17,13 @@ constexpr int mail = 1;
 constexpr int state = 2;
 constexpr int reply = 3;
 
+enum class Tier { basic, gold };
 struct State {
   std::int64_t cents = 0;
   std::optional<std::string> owner;
   std::map<std::string, std::vector<std::int32_t>> holds;
+  std::unordered_map<Tier, std::set<std::chrono::sys_seconds>> visits = {};
+  std::deque<std::chrono::year_month_day> days = {};
 };
 struct Stored {
   State state;
@@ -33,6 +37,17 @@ Result<Stored> decode_state(std::string_view bytes) {
 }
 std::string encode_state(const Stored& stored) {
   return durable::StateCodec<State>::write(stored.state, stored.unknown).value();
+}
+
+// The bytes as a segment of a receipt log.
+void read_segment(std::string_view bytes) {
+  durable::Record whole;
+  durable::Receipts receipts;
+  if (!receipts.load(whole, {{"1", std::string(bytes)}})) return;
+  std::vector<store::Operation> operations;
+  receipts.prune(0);
+  receipts.save_log("/", true, operations);
+  ASPEN_ASSERT(operations.size() <= 2);
 }
 
 void read_reply(const store::Request& request, std::string_view message) {
@@ -58,12 +73,23 @@ std::string field(int number, const std::string& value) {
 
 std::vector<std::string> seeds() {
   const durable::Record whole{"state", 1, 2, {{1, 2, 3, "id", 4, "answer"}}, {{"name", "key"}}};
+  const durable::Mail letter{"to",
+                             1,
+                             "payload",
+                             "reminder",
+                             durable::schema_of<State>().signature,
+                             durable::Mail::Period{},
+                             "key",
+                             1,
+                             durable::Mail::Death{}};
   std::string items;
-  for (const char* const key : {"/a/control/shards/01", "/a/inbox/01/02/03/id", "/"}) {
+  for (const char* const key : {"/a/control/shards/01", "/a/inbox/01/02/03/id", "/",
+                                "/a/control/application", "/a/inbox/01.effects/02"}) {
     items += field(2, field(1, key) + field(5, "1f") + "\x30\x07");
   }
   return {input_of({record}, durable::encode(whole)),
-          input_of({mail}, durable::encode(durable::Mail{"to", 1, "payload", "reminder"})),
+          input_of({record}, durable::encode(whole.receipts)),
+          input_of({mail}, durable::encode(letter)),
           input_of({state}, encode_state({{1, "owner", {{"a", {1, 2}}}}, ""})),
           input_of({reply}, "\x10\x01" + field(3, field(1, items)))};
 }
@@ -74,6 +100,7 @@ void attempt(std::string_view input) {
   const std::string_view bytes = in.rest();
   const auto encode = [](const auto& value) { return durable::encode(value); };
   if (choice == record) comes_back(bytes, durable::decode_record, encode);
+  if (choice == record) read_segment(bytes);
   if (choice == mail) comes_back(bytes, durable::decode_mail, encode);
   if (choice == state) comes_back(bytes, decode_state, encode_state);
   if (choice != reply) return;

@@ -64,16 +64,19 @@ def check_examples(folder, prefix, archive, aspen_build):
     run("tar", "-xf", archive, "-C", folder, "examples")
     examples = folder / "examples"
     build = configure(examples, folder / "build", f"-DCMAKE_PREFIX_PATH={prefix}")
-    linked = examples / "remote/child_node.cc"  # it needs both libraries
-    for source in sorted(set(examples.rglob("*.cc")) - {linked}):
+    arguments = {examples / "remote/child_node.cc": [], examples / "durable/booking_test.cc": [],
+                 examples / "durable/account.cc": [folder / "accounts"]}
+    for source in sorted(set(examples.rglob("*.cc")) - set(arguments)):
         # The replicated counter embeds a whole node, so it is built in Aspen's own tree.
         owner = aspen_build if source.parent.name == "replicated" else build
         run(*compiler_for(owner, source.name), "-fsyntax-only", source)
-    run("cmake", "--build", build, "--target", "child-node")
-    expected = re.findall(r"^// prints: (.*)$", linked.read_text(), re.M)
-    printed = run(build / "remote/child-node", timeout=60).splitlines()
-    if not expected or printed != expected:
-        sys.exit(f"FAILED: child-node prints {printed}, not {expected}")
+    for source in filter(pathlib.Path.exists, arguments):
+        name = source.stem.replace("_", "-")
+        run("cmake", "--build", build, "--target", name)
+        expected = re.findall(r"^// prints: (.*)$", source.read_text(), re.M)
+        printed = run(build / source.parent.name / name, *arguments[source], timeout=300)
+        if not expected or printed.splitlines() != expected:
+            sys.exit(f"FAILED: {name} prints {printed}, not {expected}")
 
 
 def main(mode, build):

@@ -6,9 +6,14 @@
 
 namespace aspen {
 
+using durable::admin;
+using durable::DeadLetter;
 using durable::Durable;
 using durable::DurableOptions;
+using durable::Effect;
+using durable::EffectFailed;
 using durable::EntityRef;
+using durable::run_effects;
 using durable::use_store;
 
 }  // namespace aspen

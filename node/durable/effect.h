@@ -1,0 +1,80 @@
+// Effects: how an entity acts on the outside world. A handler records one with Context::effect().
+// After the commit, the entity's host asks the actor that the program has named for it:
+//
+//   struct Charge { using Reply = Charged; long cents; };
+//   struct Cashier : Actor<Cashier, Effect<Charge>> { Result<Charged> on(Effect<Charge>); };
+//   run_effects<Charge>(node, cashier);
+//
+// The actor gets each effect at least once, in any order. An error or a timeout is retried. One
+// reply is posted to the entity.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+#include "node/actor/ref.h"
+#include "node/durable/message.h"
+#include "node/durable/runtime.h"
+
+namespace aspen::durable {
+
+template <class M>
+struct EffectReply {
+  using Type = void;
+};
+template <actor::Request M>
+struct EffectReply<M> {
+  using Type = typename M::Reply;
+};
+
+template <class M>
+struct Effect {
+  using Reply = typename EffectReply<M>::Type;
+  M request;
+  std::string idempotency_key;  // the same in every attempt, on every host
+  std::string entity;           // its key
+  std::uint32_t attempt = 1;    // a number repeats if a host fails during the attempt
+};
+
+// An entity that lists this message gets it when an effect becomes a dead letter. An attempt that
+// timed out may have taken effect, and the reply can still follow if the dead letter is retried.
+template <class M>
+struct EffectFailed {
+  M request;
+  std::string idempotency_key;
+  std::string reason;
+};
+template <class M>
+struct StoredName<EffectFailed<M>> {
+  [[nodiscard]] static std::string get() { return "EffectFailed<" + StoredName<M>::get() + ">"; }
+};
+
+// Names the actor, local or remote, that carries out the effects of type M for all entities on this
+// node. Call it on every host, before host(). A later call replaces the actor.
+// Possible errors: failed_precondition (no use_store()), invalid_argument (the ref or an option).
+template <class M, class P>
+Result<void> run_effects(remote::Node& node, actor::Ref<P> actor,
+                         const EffectOptions& options = {}) {
+  static_assert(actor::AcceptedBy<Effect<M>, P>, "the actor must list Effect<M> as a message");
+  using Reply = typename Effect<M>::Reply;
+  if (!actor) return fail(Code::invalid_argument, "the ref of the effect's actor is empty");
+  const auto start = [actor](const EffectAttempt& attempt, actor::Responder<Message>&& responder) {
+    Effect<M> effect{M(), attempt.idempotency_key, attempt.entity, attempt.number};
+    const std::string why = read_stored(attempt.payload, effect.request, schema_of<M>());
+    if (!why.empty()) return responder.fail({Code::failed_precondition, remote::kept_words(why)});
+    auto answer = [to = std::move(responder)](Result<Reply>&& reply) mutable {
+      if (!reply) return to.fail(reply.error());
+      if constexpr (std::is_void_v<Reply>) {
+        to.reply(Message{});
+      } else {
+        to.reply(stored_message(*reply));
+      }
+    };
+    actor.ask_from_outside(std::move(effect), std::move(answer));
+  };
+  return add_runner(node, {message_type<M>(), options, start});
+}
+
+}  // namespace aspen::durable

@@ -1,0 +1,150 @@
+#include "node/durable/schema.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "node/durable/mutants.h"
+
+namespace aspen::durable {
+
+namespace {
+
+// No member can have these names.
+constexpr std::uint32_t positions_tag = remote::mark_of("#positions");
+constexpr std::uint32_t version_tag = remote::mark_of("#version");
+constexpr const char* migration_advice = ": declare schema_version and migrate()";
+
+std::uint32_t hash_of(const Schema::Field& field) noexcept {
+  return remote::mix(field.tag, field.shape);
+}
+
+// A name that only one side has was added, removed or renamed in place, which keeps the data.
+std::string check_positions(const Schema& schema, std::string_view stored) {
+  if (stored == schema.signature.positions) return {};
+  for (const Schema::Position& position : schema.positions) {
+    const std::uint32_t name = remote::mark_of(position.name);
+    std::vector<std::uint8_t> former;
+    for (remote::Decoder in(stored); in.ok() && !in.done();) {
+      const bool same = in.number<std::uint32_t>() == name;
+      const auto index = in.number<std::uint8_t>();
+      if (same) former.push_back(index);
+    }
+    if (former.empty() || std::ranges::count(former, position.index) > 0) continue;
+    return schema.signature.name + position.name + " was stored as number " +
+           std::to_string(former.front()) + ", but is number " + std::to_string(position.index);
+  }
+  return {};
+}
+
+std::string check_version(const Schema& schema, std::uint32_t stored) {
+  if (stored == schema.version || mutant_active(Mutant::no_version_check)) return {};
+  return schema.signature.name + " has schema_version " + std::to_string(schema.version) +
+         ", but the stored state has " + std::to_string(stored) +
+         (stored > schema.version ? ": upgrade this host" : ", and no migrate() reads that");
+}
+
+}  // namespace
+
+const Schema& keep_schema(Schema schema) {
+  for (const Schema::Field& field : schema.fields) {
+    if (!field.optional) schema.signature.fields.push_back(hash_of(field));
+  }
+  remote::Encoder out(schema.signature.positions);
+  for (const Schema::Position& position : schema.positions) {
+    out.number(remote::mark_of(position.name));
+    out.number(position.index);
+  }
+  // Hosts may still run while static objects are destroyed.
+  return *std::make_unique<Schema>(std::move(schema)).release();
+}
+
+std::string check_message(const Schema& schema, const Signature& stored) {
+  const std::string& name = schema.signature.name;
+  if (stored.shape == schema.signature.shape) return check_positions(schema, stored.positions);
+  for (const Schema::Field& field : schema.fields) {
+    if (field.optional || std::ranges::count(stored.fields, hash_of(field)) > 0) continue;
+    return name + "." + field.name + " was added, renamed or retyped after the message was stored";
+  }
+  return "the stored " + name + " has a required field that this release does not declare";
+}
+
+std::string describe(const Schema& schema, std::string_view field,
+                     const remote::FieldMismatch& mismatch) {
+  const auto known = std::ranges::find(schema.fields, mismatch.tag, &Schema::Field::tag);
+  const std::string& name = schema.signature.name;
+  const std::string where = field.empty() ? name : name + "." + std::string(field);
+  if (mismatch.type.empty()) return where + " cannot be decoded";
+  if (field.empty() && known != schema.fields.end() && name.ends_with(mismatch.type)) {
+    return name + "." + known->name + " was stored with another type";
+  }
+  return where + ": the stored " + std::string(mismatch.type) +
+         " has an optional field that this release lacks or has retyped: declare it as it was, or "
+         "list it in removed_fields";
+}
+
+StoredState::StoredState(std::string_view bytes) {
+  remote::Decoder in(bytes);
+  while (in.ok() && !in.done()) {
+    const std::string_view from = in.rest();
+    Field field{in.number<std::uint32_t>(), in.number<remote::Shape>()};
+    if (field.tag == version_tag) {
+      version = field.shape;
+      continue;
+    }
+    field.value = in.text();
+    field.whole = from.substr(0, from.size() - in.rest().size());
+    if (field.tag == positions_tag) {
+      positions = field.value;
+    } else {
+      fields.push_back(field);
+    }
+  }
+  damaged = !in.ok();
+}
+
+const StoredState::Field* StoredState::find(std::uint32_t tag) const noexcept {
+  const auto found = std::ranges::find(fields, tag, &Field::tag);
+  return found == fields.end() ? nullptr : &*found;
+}
+
+std::string check_state(const Schema& schema, const StoredState& stored, std::string* unknown) {
+  const std::string& name = schema.signature.name;
+  if (stored.damaged) return "the stored " + name + " is damaged";
+  if (std::string why = check_version(schema, stored.version); !why.empty()) return why;
+  bool unexplained = false;
+  for (const StoredState::Field& field : stored.fields) {
+    const auto own = std::ranges::find(schema.fields, field.tag, &Schema::Field::tag);
+    if (own == schema.fields.end()) {
+      unexplained |= !schema.is_removed(field.tag);
+      if (unknown != nullptr) unknown->append(field.whole);
+    } else if (own->shape != field.shape) {
+      return name + "." + own->name + " was stored with another type" + migration_advice;
+    }
+  }
+  // A field that is missing beside one that is unknown may be the same field under another name.
+  for (const Schema::Field& field : schema.fields) {
+    if (!unexplained || stored.find(field.tag) != nullptr) continue;
+    return name + "." + field.name + " is not stored, but an unknown field is, as after a rename" +
+           migration_advice + ", or list a deleted field in removed_fields";
+  }
+  if (unexplained && unknown == nullptr) {
+    return "migrate() would lose a stored field that " + name +
+           " lacks: declare it there, or list it in removed_fields";
+  }
+  const std::string moved = check_positions(schema, stored.positions);
+  return moved.empty() ? moved : moved + migration_advice;
+}
+
+void write_state_trailer(const Schema& schema, remote::Encoder& out) {
+  if (!schema.positions.empty()) {
+    out.number(positions_tag);
+    out.number(remote::Shape{'s'});
+    out.text(schema.signature.positions);
+  }
+  if (schema.version == 1) return;
+  out.number(version_tag);
+  out.number(schema.version);
+}
+
+}  // namespace aspen::durable
