@@ -199,7 +199,9 @@ void read(Decoder& in, T& value) {
 // As people read it in a trace, cut when it is long.
 template <class T>
 void print(std::string& out, const T& value) {
-  if (out.size() < printed_bytes_max) Codec<T>::print(out, value);
+  if constexpr (requires { Codec<T>::print(out, value); }) {
+    if (out.size() < printed_bytes_max) Codec<T>::print(out, value);
+  }
 }
 template <class... T>
 void print_list(std::string& out, const T&... values) {

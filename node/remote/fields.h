@@ -54,7 +54,7 @@ constexpr decltype(auto) with_members(T& value, F&& use) {
   constexpr std::size_t count = count_fields<std::remove_const_t<T>>();
   static_assert(count <= fields_max,
                 "more than 32 fields: nest a struct. A durable actor's state that is already "
-                "stored also needs schema_version and migrate()");
+                "stored also needs durable_version and migrate()");
   if constexpr (count == 0) return use();
     // clang-format off
 #define ASPEN_MEMBERS(N, ...) \

@@ -85,7 +85,9 @@ requires(N > 0) struct Codec<std::array<T, N>> {
     for (T& each : value) remote::read(in, each);
   }
   static void print(std::string& out, const std::array<T, N>& value) {
-    std::apply([&out](const auto&... each) { print_list(out, each...); }, value);
+    for (std::size_t i = 0; i < N && out.size() < printed_bytes_max; ++i) {
+      remote::print(out.append(i == 0 ? "" : ", "), value[i]);
+    }
   }
 };
 
