@@ -50,8 +50,6 @@ EventLoop::EventLoop(int epoll, int event)
 
 EventLoop::~EventLoop() {
   ASPEN_ASSERT(free_places_.size() == places_.size());
-  ::close(event_);
-  ::close(epoll_);
 }
 
 std::uint64_t EventLoop::add(Source& source) {
@@ -87,7 +85,7 @@ bool EventLoop::control(int operation, int fd, std::uint32_t events, std::uint64
   epoll_event event{};
   event.events = events;
   event.data.u64 = key;
-  return ::epoll_ctl(epoll_, operation, fd, &event) == 0;
+  return ::epoll_ctl(epoll_.get(), operation, fd, &event) == 0;
 }
 
 bool EventLoop::watch(int fd, std::uint32_t events, std::uint64_t key) noexcept {
@@ -122,7 +120,7 @@ Instant EventLoop::now() noexcept {
 
 void EventLoop::wake() noexcept {
   const std::uint64_t one = 1;
-  static_cast<void>(!::write(event_, &one, sizeof(one)));
+  static_cast<void>(!::write(event_.get(), &one, sizeof(one)));
 }
 
 void EventLoop::wait_events(Duration longest) noexcept {
@@ -132,10 +130,12 @@ void EventLoop::wait_events(Duration longest) noexcept {
   const timespec precise{.tv_sec = 0, .tv_nsec = longest.count()};
   const bool short_wait = longest > Duration::zero() && longest < std::chrono::milliseconds(10);
   count = short_wait
-              ? ::epoll_pwait2(epoll_, events.data(), events_per_wait_max, &precise, nullptr)
-              : ::epoll_wait(epoll_, events.data(), events_per_wait_max, to_milliseconds(longest));
+              ? ::epoll_pwait2(epoll_.get(), events.data(), events_per_wait_max, &precise, nullptr)
+              : ::epoll_wait(epoll_.get(), events.data(), events_per_wait_max,
+                             to_milliseconds(longest));
   if (count < 0 && errno == ENOSYS) {
-    count = ::epoll_wait(epoll_, events.data(), events_per_wait_max, to_milliseconds(longest));
+    count =
+        ::epoll_wait(epoll_.get(), events.data(), events_per_wait_max, to_milliseconds(longest));
   }
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<std::size_t>(i)];

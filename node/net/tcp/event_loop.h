@@ -14,6 +14,7 @@
 #include "node/base/error.h"
 #include "node/base/time.h"
 #include "node/net/tcp/address.h"
+#include "node/net/tcp/file.h"
 #include "node/net/tcp/resolver.h"
 #include "node/port/poller.h"
 
@@ -82,14 +83,14 @@ class EventLoop final : public Poller {
   void ring_alarms();
   void serve_later();
 
-  int epoll_;
-  int event_;
+  File epoll_;
+  File event_;
   std::vector<Place> places_;
   std::vector<std::uint32_t> free_places_;
   std::size_t alarms_ = 0;  // that are set
   std::vector<std::uint64_t> later_;
   std::vector<std::uint64_t> calling_;
-  Resolver resolver_;
+  Resolver resolver_;  // destroyed first, because its threads write to event_
 };
 
 }  // namespace aspen::net::tcp
