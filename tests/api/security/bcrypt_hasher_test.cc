@@ -13,7 +13,15 @@
 namespace aspen::security {
 namespace {
 
-class LoginThrottle : public testing::Test, public Clock {
+struct StillClock final : Clock {
+  [[nodiscard]] Instant now() const noexcept override {
+    return Instant{} + std::chrono::seconds(now_s.load());
+  }
+  [[nodiscard]] WallTime wall() const noexcept override { return {}; }
+  std::atomic<int> now_s{1};
+};
+
+class LoginThrottle : public testing::Test {
  protected:
   using Answer = std::future<Result<void>>;
 
@@ -22,8 +30,6 @@ class LoginThrottle : public testing::Test, public Clock {
     hasher.hash("right", [hashed](Result<std::string>&& made) { hashed->set_value(*made); });
     hash = hashed->get_future().get();
   }
-  Instant now() const noexcept override { return Instant{} + std::chrono::seconds(now_s.load()); }
-  WallTime wall() const noexcept override { return {}; }
 
   Answer attempt(const std::string& host, const std::string& password) {
     const auto done = std::make_shared<std::promise<Result<void>>>();
@@ -42,10 +48,10 @@ class LoginThrottle : public testing::Test, public Clock {
     return answer.wait_for(Duration::zero()) == std::future_status::ready;
   }
 
-  std::atomic<int> now_s{1};
+  StillClock clock;
   std::string hash;
   platform::posix::PosixEntropy entropy;
-  BcryptHasher hasher{{4, 1}, *this, entropy};
+  BcryptHasher hasher{{4, 1}, clock, entropy};
 };
 
 TEST_F(LoginThrottle, DelaysTheThirdFailure) {
@@ -53,7 +59,7 @@ TEST_F(LoginThrottle, DelaysTheThirdFailure) {
   Answer third = attempt("nat", "c");
   log_in_other_user("nat");
   EXPECT_FALSE(is_answered(third));
-  ++now_s;
+  ++clock.now_s;
   EXPECT_EQ(third.get().error(), auth::errors::login_failed);
 }
 
@@ -70,7 +76,7 @@ TEST_F(LoginThrottle, ParallelGuessesAreNotAllChecked) {
   Answer lucky = attempt("guesser", "right");
   log_in_other_user("guesser");
   EXPECT_TRUE(attempt("elsewhere", "right").get());
-  now_s += 3;
+  clock.now_s += 3;
   EXPECT_TRUE(attempt("guesser", "right").get());
   EXPECT_FALSE(lucky.get());
 }
