@@ -13,7 +13,7 @@ struct StateV1 {
   long cents = 0;
 };
 struct State {
-  static constexpr int schema_version = 2;
+  static constexpr int durable_version = 2;
   static State migrate(const StateV1& old) { return {{{"USD", old.cents}}}; }
   std::map<std::string, long> balances;
 };
@@ -44,4 +44,4 @@ int main() {
 }
 // prints: 100
 // prints: 200
-// prints: StateV1 has schema_version 1, but the stored state has 2: upgrade this host
+// prints: StateV1 has durable_version 1, but the stored state has 2: upgrade this host

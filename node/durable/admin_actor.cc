@@ -10,8 +10,10 @@ namespace aspen::durable {
 namespace {
 
 constexpr std::size_t admin_mailbox_capacity = 65'536;
-// So many records fit into a cluster's reply, even if all have the largest size.
-constexpr std::int64_t large_records_max = 32;
+// A listing has to read values. So many fit into a cluster's reply, even if all have the largest
+// size.
+constexpr std::size_t large_values_max = 32;
+constexpr std::size_t listed_bytes_enough = 4 * 1024 * 1024;
 constexpr Duration purge_timeout = std::chrono::seconds(30);
 constexpr Error no_dead_letter{Code::not_found, "there is no dead letter with this id"};
 
@@ -76,24 +78,28 @@ class Admin final : public actor::Actor<Admin, AdminProtocol> {
     std::string prefix;
     To<Page<T>> to;
     std::function<std::optional<T>(const std::string& name, const store::KeyValue&)> convert;
+    std::size_t left = 0;  // keys to read
+    Page<T> page = {};
+    std::size_t bytes = 0;
   };
 
+  // Reads double in size until the page is full, or has cost enough.
   template <class T>
-  void list(const Listing<T>& listing, const std::string& from, std::size_t limit,
-            const Ctx& context) {
-    const store::Get get{listing.prefix + from, store::prefix_end(listing.prefix),
-                         static_cast<std::int64_t>(limit)};
-    const Outcome then = [this, listing, from, limit](const Result<Done>& done, const Ctx& own) {
-      if (!done && limit > large_records_max) return list(listing, from, large_records_max, own);
-      if (!done) return listing.to->fail(done.error());
-      Page<T> page;
+  void list(Listing<T> job, const std::string& from, std::size_t count, const Ctx& context) {
+    const store::Get get{job.prefix + from, store::prefix_end(job.prefix),
+                         static_cast<std::int64_t>(std::min(count, job.left))};
+    const Outcome then = [this, job, count](const Result<Done>& done, const Ctx& own) mutable {
+      if (!done) return job.page.next ? job.to->reply(job.page) : job.to->fail(done.error());
+      job.page.next.reset();
       for (const store::KeyValue& item : done->ranges[0].items) {
-        const std::string name = item.key.substr(std::min(item.key.size(), listing.prefix.size()));
-        if (std::optional<T> each = listing.convert(name, item))
-          page.items.push_back(std::move(*each));
-        if (done->ranges[0].more) page.next = name + '\0';
+        const std::string name = item.key.substr(std::min(item.key.size(), job.prefix.size()));
+        if (std::optional<T> each = job.convert(name, item)) job.page.items.push_back(*each);
+        if (done->ranges[0].more) job.page.next = name + '\0';
+        job.bytes += item.value.size();
       }
-      listing.to->reply(std::move(page));
+      job.left -= std::min(count, job.left);
+      const bool ends = !job.page.next || job.left == 0 || job.bytes >= listed_bytes_enough;
+      ends ? job.to->reply(job.page) : list(job, *job.page.next, 2 * count, own);
     };
     ask_store(context, setup_, store::Txn{.then = {get}}, then);
   }
@@ -102,7 +108,8 @@ class Admin final : public actor::Actor<Admin, AdminProtocol> {
     const auto key = [](const std::string& name, const store::KeyValue& item) {
       return has_state(item) ? std::optional(name) : std::nullopt;
     };
-    list<std::string>({layout().state({}), to, key}, request.from, request.limit, context);
+    list<std::string>({layout().state({}), to, key, request.limit}, request.from, large_values_max,
+                      context);
   }
 
   void serve(const ListDeadLetters& request, const To<ListDeadLetters::Reply>& to,
@@ -110,7 +117,8 @@ class Admin final : public actor::Actor<Admin, AdminProtocol> {
     const auto letter = [this](const std::string& id, const store::KeyValue& item) {
       return layout().dead_letter(id, decode_mail(item.value).value_or(Mail()));
     };
-    list<DeadLetter>({layout().dead({}), to, letter}, request.from, request.limit, context);
+    list<DeadLetter>({layout().dead({}), to, letter, request.limit}, request.from, large_values_max,
+                     context);
   }
 
   // ---- entities

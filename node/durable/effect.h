@@ -5,16 +5,17 @@
 //   struct Cashier : Actor<Cashier, Effect<Charge>> { Result<Charged> on(Effect<Charge>); };
 //   run_effects<Charge>(node, cashier);
 //
-// The actor gets each effect at least once, in any order. An error or a timeout is retried. One
-// reply is posted to the entity.
+// The actor gets each effect at least once, in any order. An error, an exception or a timeout is
+// retried. One reply is posted to the entity.
 #pragma once
 
 #include <cstdint>
+#include <exception>
 #include <string>
 #include <type_traits>
 #include <utility>
 
-#include "node/actor/ref.h"
+#include "node/actor/actor.h"
 #include "node/durable/message.h"
 #include "node/durable/runtime.h"
 
@@ -38,6 +39,21 @@ struct Effect {
   std::uint32_t attempt = 1;    // a number repeats if a host fails during the attempt
 };
 
+// The runtime finds this overload by its argument. An exception fails the attempt instead of the
+// actor: the retries would exceed its restart limit on one host after the other.
+template <class A, class M>
+void call_handler(actor::Cell& cell, actor::Asked<Effect<M>>& asked) {
+  std::string reason = "the effect's actor threw an exception";
+  try {
+    return actor::call_handler<A, Effect<M>>(cell, asked);
+  } catch (const std::exception& thrown) {
+    reason.append(": ").append(thrown.what());
+  } catch (...) {
+    reason.append(" that is not a std::exception");
+  }
+  asked.responder.fail({Code::failed_precondition, remote::kept_words(reason)});
+}
+
 // An entity that lists this message gets it when an effect becomes a dead letter. An attempt that
 // timed out may have taken effect, and the reply can still follow if the dead letter is retried.
 template <class M>
@@ -53,7 +69,8 @@ struct StoredName<EffectFailed<M>> {
 
 // Names the actor, local or remote, that carries out the effects of type M for all entities on this
 // node. Call it on every host, before host(). A later call replaces the actor.
-// Possible errors: failed_precondition (no use_store()), invalid_argument (the ref or an option).
+// Possible errors: failed_precondition (no use_store()), invalid_argument (the ref or an option),
+// already_exists (another effect differs only in its namespace).
 template <class M, class P>
 Result<void> run_effects(remote::Node& node, actor::Ref<P> actor,
                          const EffectOptions& options = {}) {

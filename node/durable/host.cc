@@ -65,6 +65,7 @@ void Host::batch_end(Ctx& context) {
 void Host::on(Tick, Ctx& context) {
   join(context);
   watch_inboxes(context);
+  expire_effects(context.now());
   for (Lane& lane : session_.lanes) {
     if (!lane.batch.empty() && !lane.in_flight) send_commit(lane, context);
   }
@@ -273,6 +274,9 @@ void Host::release(std::size_t shard) {
   const store::Revision fence = session_.shards[shard].fence;
   session_.shards[shard] = {.released = fence, .leaving = session_.shards[shard].leaving};
   session_.inbox.close(shard);
+  const store::Get effects = setup_.layout.queue(shard, MailKind::effect);
+  session_.results.erase(session_.results.lower_bound(effects.key),
+                         session_.results.lower_bound(effects.end));
 }
 
 }  // namespace aspen::durable

@@ -22,7 +22,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -36,6 +35,7 @@
 #include "node/actor/actor.h"
 #include "node/actor/inspection.h"
 #include "node/durable/activation.h"
+#include "node/durable/effect_queue.h"
 #include "node/durable/layout.h"
 #include "node/durable/setup.h"
 
@@ -57,14 +57,13 @@ struct Resume {
 struct GetHostMetrics {
   using Reply = HostMetrics;
 };
-// The host asks itself, which gives the attempt a timeout whatever the type of the effect.
-struct StartEffect {
-  using Reply = Message;
-  static constexpr actor::Priority priority = actor::Priority::high;
-  std::function<void(actor::Responder<Message>&&)> start;
+struct EffectAnswered {
+  std::string name;
+  std::uint64_t attempt = 0;
+  Result<Message> result;
 };
 using HostProtocol =
-    actor::Protocol<Call, ViewChanged, Leave, Tick, Resume, GetHostMetrics, StartEffect>;
+    actor::Protocol<Call, ViewChanged, Leave, Tick, Resume, GetHostMetrics, EffectAnswered>;
 using HostRef = actor::Ref<HostProtocol>;
 
 // From a host to the router of its node.
@@ -89,9 +88,7 @@ class Host final : public actor::Actor<Host, HostProtocol> {
   void on(Tick, Ctx& context);
   void on(Resume) { resume_.reset(); }  // batch_end() runs the next slice
   [[nodiscard]] HostMetrics on(GetHostMetrics) const;
-  void on(StartEffect&& effect, actor::Responder<Message>&& responder, Ctx&) {
-    effect.start(std::move(responder));
-  }
+  void on(EffectAnswered&& answer, Ctx& context);
 
  private:
   static constexpr std::size_t lane_count = 8;
@@ -146,14 +143,8 @@ class Host final : public actor::Actor<Host, HostProtocol> {
     store::Txn txn = {};
     Batch batch = {};  // empty: the lane is free
     bool in_flight = false;
-    bool in_doubt = false;           // an attempt had an unknown outcome
-    std::optional<Error> full = {};  // the store has refused the puts, and `txn` only deletes
-  };
-  // The effects of one type, each with the fence of its shard.
-  struct EffectQueue {
-    std::deque<std::pair<store::Revision, Delivery>> waiting;
-    std::size_t running = 0;
-    std::size_t concurrency = 1;
+    bool in_doubt = false;              // an attempt had an unknown outcome
+    std::optional<Error> refusal = {};  // of the whole commit; `txn` is that of fall_back()
   };
   // The record of an entity that was erased in a full store.
   struct Tombstone {
@@ -182,6 +173,8 @@ class Host final : public actor::Actor<Host, HostProtocol> {
     bool watching = false;
     Inbox inbox;
     std::map<std::string, EffectQueue> effects;
+    // By the effect's key, until they are committed: a refused commit repeats no attempt.
+    std::map<std::string, Result<Message>> results;
   };
 
   // `then` does not run if the session has ended meanwhile.
@@ -222,7 +215,7 @@ class Host final : public actor::Actor<Host, HostProtocol> {
   void confirm(const Batch& batch, const Ctx& context);
   void guard(const Batch& batch, const Lane* own, store::Txn& txn) const;
   void fill(Lane& lane);
-  void keep_deletions(Lane& lane);
+  void fall_back(Lane& lane, const Error& refusal, const Ctx& context);
   void send_commit(Lane& lane, const Ctx& context);
   void on_commit(Lane& lane, const store::TxnResult& result, const Ctx& context);
   void on_commit_error(Lane& lane, const Error& why, const Ctx& context);
@@ -237,8 +230,9 @@ class Host final : public actor::Actor<Host, HostProtocol> {
   void take(Delivery&& delivery);
   void deliver(Entity& entity, Delivery& delivery);
   void start_effects(const Ctx& context);
-  void start_effect(EffectQueue& queue, store::Revision fence, Delivery&& effect,
-                    const Ctx& context);
+  void start_effect(EffectQueue& queue, EffectQueue::Item&& item, const Ctx& context);
+  void finish_effect(EffectQueue::Item&& item, const Result<Message>& result);
+  void expire_effects(Instant now);
   void start_uncommitted_effects(const store::Txn& txn) const;
 
   Setup setup_;

@@ -90,7 +90,7 @@ void Host::fill(Lane& lane) {
     Entity& entity = *session_.ready.front();
     Changes& changes = entity.changes;
     for (const store::Operation& each : changes.operations) bytes += store::size_bytes(each);
-    // With the fence, and with what keep_deletions() may need instead.
+    // With the fence, and with what fall_back() may need instead.
     operations += std::max(changes.operations.size(), changes.deletions.size());
     conditions +=
         1 + std::max<std::size_t>(changes.conditions.size(), changes.deletions.empty() ? 0 : 1);
@@ -109,10 +109,11 @@ void Host::fill(Lane& lane) {
   if (mutant_active(Mutant::effect_before_commit)) start_uncommitted_effects(txn);
 }
 
-// A full store still deletes. This transaction cannot mark its lane, so it is idempotent instead,
-// and a late copy fails once an entity is written again. It also fails if the refused commit was
-// applied after all, as etcd does with the write that exceeds its quota.
-void Host::keep_deletions(Lane& lane) {
+// Commits only the deletions, which a full store accepts. This transaction cannot mark its lane, so
+// it is idempotent instead, and a late copy fails once an entity is written again. It also fails if
+// the refused commit was applied after all, as etcd does with the write that exceeds its quota.
+void Host::fall_back(Lane& lane, const Error& refusal, const Ctx& context) {
+  lane.refusal = refusal;
   store::Txn& txn = lane.txn = {.then = {store::Get{setup_.layout.host(session_.lease)}}};
   for (const Entity* entity : lane.batch) {
     if (entity->changes.deletions.empty()) continue;
@@ -123,6 +124,7 @@ void Host::keep_deletions(Lane& lane) {
                         .relation = store::Compare::Relation::less});
   }
   guard(lane.batch, &lane, txn);
+  send_commit(lane, context);
 }
 
 void Host::send_commit(Lane& lane, const Ctx& context) {
@@ -144,14 +146,18 @@ void Host::send_commit(Lane& lane, const Ctx& context) {
 }
 
 void Host::on_commit(Lane& lane, const store::TxnResult& result, const Ctx& context) {
-  if (result.succeeded && lane.full) {
+  if (result.succeeded && lane.refusal) {
     return on_deleted(std::exchange(lane, {.version = lane.version}), context);
   }
   const auto marked = [&lane](const store::Range& marker) {
     return !marker.items.empty() && marker.items.front().value == lane.serial;
   };
   if (!result.succeeded && !marked(result.ranges[1])) {
-    return lose_session(context, !result.ranges[0].items.empty());
+    const bool registered = !result.ranges[0].items.empty();
+    if (!registered || lane.refusal || lane.in_doubt) return lose_session(context, registered);
+    // If the other conditions hold, only mail is missing, as after a purge.
+    for (Entity* entity : lane.batch) entity->changes = {};
+    return fall_back(lane, {Code::unavailable, "a message in the same commit was purged"}, context);
   }
   const Lane done = std::exchange(lane, {.version = lane.version + 1});
   ++counted_.commits;
@@ -174,12 +180,8 @@ void Host::on_commit_error(Lane& lane, const Error& why, const Ctx& context) {
       why.code == Code::invalid_argument ||
       (why.code == Code::no_space && std::ranges::all_of(session_.lanes, &Lane::in_doubt));
   if (lane.in_doubt && futile) return lose_session(context);
-  if (lane.in_doubt || (lane.full && is_transient(why.code))) return;
-  if (why.code == Code::no_space && !lane.full) {
-    lane.full = why;
-    keep_deletions(lane);
-    return send_commit(lane, context);
-  }
+  if (lane.in_doubt || (lane.refusal && is_transient(why.code))) return;
+  if (why.code == Code::no_space && !lane.refusal) return fall_back(lane, why, context);
   const Lane refused = std::exchange(lane, {.version = lane.version});
   for (Entity* entity : refused.batch) drop(*entity, why);
 }
@@ -199,7 +201,7 @@ void Host::on_deleted(const Lane& lane, const Ctx& context) {
       if (auto* mail = std::get_if<Delivery>(&work)) entity->consumed.push_back(mail->place);
     }
     const std::string key = entity->activation.key();
-    drop(*entity, *lane.full);
+    drop(*entity, *lane.refusal);
     for (auto& work : waiting) {
       if (std::holds_alternative<Asked>(work)) enqueue(key, std::move(work));
     }
@@ -210,8 +212,10 @@ void Host::complete(Entity& entity) {
   ASPEN_ASSERT(entity.phase == Entity::Phase::committing);
   for (auto& [responder, answer] : std::exchange(entity.answers, {}))
     responder.reply(std::move(answer));
-  for (const std::string& place : std::exchange(entity.consumed, {}))
+  for (const std::string& place : std::exchange(entity.consumed, {})) {
     session_.inbox.consumed(place);
+    session_.results.erase(place);
+  }
   for (const DeadLetter& failure : entity.changes.failures) announce(failure);
   entity.changes = {};
 }

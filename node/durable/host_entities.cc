@@ -120,6 +120,7 @@ void Host::run_next(Entity& entity) {
   entity.queue.pop_front();
   auto* const asked = std::get_if<Asked>(&work);
   if (asked == nullptr) return deliver(entity, std::get<Delivery>(work));
+  if (asked->call.message.kind == purge_kind) session_.inbox.resume(asked->call.key);
   Result<std::string> answer = entity.activation.call(asked->call, environment_);
   if (!answer) return asked->responder.fail(answer.error());
   entity.answers.emplace_back(std::move(asked->responder), std::move(*answer));

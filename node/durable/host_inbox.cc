@@ -7,8 +7,8 @@ namespace aspen::durable {
 
 namespace {
 
-// Of one type, in memory. More wait in the store, and are read when half of these have started.
-constexpr std::size_t effects_waiting_max = 1024;
+// With so many uncommitted results, no further effect starts.
+constexpr std::size_t results_max = 4096;
 
 }  // namespace
 
@@ -31,9 +31,13 @@ void Host::watch_inboxes(const Ctx& context) {
 
 bool Host::may_read(const Inbox::ScanId& scan) const {
   if (!session_.shards[scan.shard].open()) return false;
-  if (scan.kind != MailKind::effect || !scan.group) return true;
-  const auto queue = session_.effects.find(*scan.group);
-  return queue == session_.effects.end() || queue->second.waiting.size() < effects_waiting_max / 2;
+  const auto found = scan.effect ? session_.effects.find(*scan.effect) : session_.effects.end();
+  if (found == session_.effects.end()) return true;
+  // No queue moves until the effects that have results are read again.
+  if (scan.entity && session_.results.size() >= results_max) return true;
+  const EffectQueue& queue = found->second;
+  return queue.waiting() < EffectQueue::waiting_max / 2 &&
+         (!scan.entity || queue.waiting(*scan.entity) < EffectQueue::waiting_of_entity_max / 2);
 }
 
 void Host::read_inboxes(const Ctx& context) {
@@ -57,9 +61,17 @@ void Host::read_inboxes(const Ctx& context) {
 void Host::take(Delivery&& delivery) {
   const std::string key = delivery.mail.to;
   if (!delivery.mail.effect) return enqueue(key, std::move(delivery));
+  if (const auto known = session_.results.find(delivery.place); known != session_.results.end()) {
+    delivery.result = known->second;
+    return enqueue(key, std::move(delivery));
+  }
   EffectQueue& queue = session_.effects[delivery.mail.signature->name];
-  if (queue.waiting.size() >= effects_waiting_max) return session_.inbox.defer(delivery.place, {});
-  queue.waiting.emplace_back(session_.shards[shard_of(key)].fence, std::move(delivery));
+  if (queue.waiting(key) >= EffectQueue::waiting_of_entity_max) {
+    return session_.inbox.defer(delivery.place,
+                                setup_.options.clock->wall() + std::chrono::milliseconds(50));
+  }
+  if (queue.waiting() >= EffectQueue::waiting_max) return session_.inbox.defer_type(delivery.place);
+  queue.push({session_.shards[shard_of(key)].fence, std::move(delivery)});
 }
 
 // The entity's later posts wait for one that is to be retried, to keep their order.
@@ -78,44 +90,51 @@ void Host::deliver(Entity& entity, Delivery& delivery) {
 // ---- effects
 
 void Host::start_effects(const Ctx& context) {
+  if (session_.results.size() >= results_max) return;
   for (auto& [name, queue] : session_.effects) {
-    for (; !queue.waiting.empty() && queue.running < queue.concurrency; queue.waiting.pop_front()) {
-      auto& [fence, effect] = queue.waiting.front();
-      const Shard& shard = session_.shards[shard_of(effect.mail.to)];
-      if (shard.fence != fence) continue;
-      if (shard.open()) {
-        start_effect(queue, fence, std::move(effect), context);
-      } else {
-        session_.inbox.defer(effect.place, {});
-      }
+    while (std::optional<EffectQueue::Item> item = queue.pop()) {
+      const Shard& shard = session_.shards[shard_of(item->effect.mail.to)];
+      if (shard.fence != item->fence) continue;
+      shard.open() ? start_effect(queue, std::move(*item), context)
+                   : session_.inbox.defer_type(item->effect.place);
     }
   }
 }
 
-// A shard does not wait for an attempt. If it moves meanwhile, its new owner repeats the attempt.
-void Host::start_effect(EffectQueue& queue, store::Revision fence, Delivery&& effect,
-                        const Ctx& context) {
-  const Mail& mail = effect.mail;
+void Host::start_effect(EffectQueue& queue, EffectQueue::Item&& item, const Ctx& context) {
+  const Mail& mail = item.effect.mail;
   const Result<EffectRunner> runner = environment_.runner_of(*mail.signature);
-  const EffectOptions options = runner ? runner->options : EffectOptions();
-  const EffectAttempt attempt{mail.payload, *mail.effect, mail.to, mail.failures.value_or(0) + 1};
-  StartEffect request{[runner, attempt](actor::Responder<Message>&& responder) {
-    runner ? runner->start(attempt, std::move(responder)) : responder.fail(runner.error());
-  }};
-  const std::string place = effect.place;
-  auto then = [&queue, fence, epoch = epoch_, done = std::make_unique<Delivery>(std::move(effect))](
-                  Host& self, Result<Message>&& result, Ctx&) mutable {
-    if (epoch != self.epoch_) return;
-    --queue.running;
-    const std::string key = done->mail.to;
-    done->result = std::move(result);
-    if (self.session_.shards[shard_of(key)].fence == fence) self.enqueue(key, std::move(*done));
+  if (!runner) return finish_effect(std::move(item), tl::unexpected(runner.error()));
+  const std::uint64_t attempt = ++serials_;
+  auto answer = [host = context.self(), name = mail.signature->name,
+                 attempt](Result<Message>&& result) {
+    ASPEN_MAYBE(host.tell(EffectAnswered{name, attempt, std::move(result)}));  // else it times out
   };
-  queue.concurrency = options.concurrency;
-  if (!context.ask(context.self(), std::move(request), options.timeout, std::move(then))) {
-    return session_.inbox.defer(place, setup_.options.clock->wall() + options.retry.delay_min);
+  runner->start({mail.payload, *mail.effect, mail.to, mail.failures.value_or(0) + 1},
+                actor::Responder<Message>::calling(std::move(answer)));
+  queue.started(attempt, std::move(item), runner->options, context.now());
+}
+
+void Host::on(EffectAnswered&& answer, Ctx& context) {
+  std::optional<EffectQueue::Item> item =
+      session_.effects[answer.name].answered(answer.attempt, context.now());
+  if (item) finish_effect(std::move(*item), answer.result);
+}
+
+void Host::expire_effects(Instant now) {
+  for (auto& [name, queue] : session_.effects) {
+    while (std::optional<EffectQueue::Item> item = queue.expired(now)) {
+      finish_effect(std::move(*item),
+                    fail(Code::timed_out, "the effect's actor did not answer in time"));
+    }
   }
-  ++queue.running;
+}
+
+// A shard does not wait for an attempt. If it has moved meanwhile, its new owner repeats that.
+void Host::finish_effect(EffectQueue::Item&& item, const Result<Message>& result) {
+  if (session_.shards[shard_of(item.effect.mail.to)].fence != item.fence) return;
+  session_.results[item.effect.place] = result;
+  take(std::move(item.effect));
 }
 
 // Mutant::effect_before_commit.

@@ -16,17 +16,13 @@ constexpr std::size_t reads_max = 4;
 constexpr std::size_t handling_max = 2048;
 constexpr Duration reread_delay = std::chrono::milliseconds(50);
 
-std::optional<std::string> group_of(const Mail& mail) {
-  if (mail.effect) return mail.signature->name;
-  return mail.reminder ? std::nullopt : std::optional(mail.to);
+// With one span for each, many waiting entities would all read each other's posts. Other mail needs
+// no gaps, and ends a pass where it is not due.
+std::size_t spans_max(const Inbox::ScanId& id) noexcept {
+  return id.kind == MailKind::post && id.is_group() ? 256 : 1;
 }
 
 }  // namespace
-
-void Inbox::Span::add(const Span& other) {
-  if (other.empty()) return;
-  *this = empty() ? other : Span{std::min(from, other.from), std::max(end, other.end)};
-}
 
 void Inbox::open(std::size_t shard, store::Revision revision) {
   for (const MailKind kind : {MailKind::post, MailKind::reminder, MailKind::effect}) {
@@ -51,7 +47,7 @@ void Inbox::notice(const store::Changes& changes) {
     if (deleted || item.create_revision != item.mod_revision) continue;
     const std::optional<Layout::Slot> slot = layout_.slot_of(item.key);
     if (!slot || !scans_.contains({slot->shard})) continue;
-    add({slot->shard, slot->kind()}, {item.key, item.key + '\0'}, slot->due);
+    add({slot->shard, slot->kind()}, KeySpans::only(item.key), slot->due);
   }
   watched_ = changes.revision;
 }
@@ -61,18 +57,18 @@ void Inbox::notice(const store::Changes& changes) {
 // New mail does not end the wait of a group.
 void Inbox::add(const ScanId& id, const Span& span, WallTime due) {
   Scan& scan = scans_.at(id);
-  scan.unread.add(span);
-  if (!id.group || scan.due == never) scan.due = std::min(scan.due, due);
+  scan.unread.add(span, spans_max(id));
+  if (!id.is_group() || scan.due == never) scan.due = std::min(scan.due, due);
   schedule(id);
 }
 
 // Abandons the current pass.
 void Inbox::postpone(const ScanId& id, const Span& span, WallTime until) {
   Scan& scan = scans_[id];
-  scan.unread.add(span);
-  scan.unread.add(std::exchange(scan.pass, {}));
+  scan.unread.add(span, spans_max(id));
+  scan.unread.take(scan.pass, spans_max(id));
   scan.read = 0;
-  scan.due = id.group && scan.due != never ? std::max(scan.due, until) : until;
+  scan.due = id.is_group() && scan.due != never ? std::max(scan.due, until) : until;
   schedule(id);
 }
 
@@ -86,7 +82,7 @@ void Inbox::schedule(const ScanId& id) {
     agenda_.erase({std::exchange(scan.scheduled, at), id});
     if (at != never) agenda_.emplace(at, id);
   }
-  if (id.group && !busy && at == never) scans_.erase(id);
+  if (id.is_group() && !busy && at == never) scans_.erase(id);
 }
 
 // ---- reading
@@ -97,7 +93,7 @@ std::optional<Inbox::Read> Inbox::next_read(WallTime now, const Filter& allowed,
     const ScanId id = agenda_.begin()->second;
     scans_.at(id).queued = true;
     schedule(id);
-    due_[id.group ? 1 : 0].push_back(id);
+    due_[id.is_group() ? 1 : 0].push_back(id);
   }
   Read read{last_read_ + 1};
   for (std::size_t turn = 0; read.scans.size() < pages_max; ++turn) {
@@ -126,10 +122,10 @@ std::optional<store::Get> Inbox::next_page(const ScanId& id, WallTime now, const
     scan.pass = std::exchange(scan.unread, {});
     scan.due = never;
     scan.limit =
-        id.group ? scans_.at({id.shard, id.kind}).completed : std::max(watched_, scan.opened);
+        id.is_group() ? scans_.at({id.shard, id.kind}).completed : std::max(watched_, scan.opened);
   }
   ASPEN_ASSERT(!scan.pass.empty());
-  return store::Get{scan.pass.from, scan.pass.end, page_mail_max};
+  return store::Get{scan.pass.front().first, scan.pass.front().second, page_mail_max};
 }
 
 Inbox::Found Inbox::on_read(const Read& read, const Result<store::TxnResult>& result, WallTime now,
@@ -155,11 +151,20 @@ Inbox::Found Inbox::on_read(const Read& read, const Result<store::TxnResult>& re
 
 void Inbox::on_page(const ScanId& id, const store::Range& page, WallTime now, Found& found) {
   Scan& scan = scans_.at(id);
-  scan.pass.from = page.more && !page.items.empty() ? page.items.back().key + '\0' : scan.pass.end;
+  const auto too_new = [&scan](const auto& item) { return item.create_revision > scan.limit; };
+  // The first pass has no end, and would follow a flood of posts without taking any.
+  if (id == ScanId{id.shard} && page.more && watched_ > scan.limit &&
+      std::ranges::all_of(page.items, too_new) &&
+      scan.pass.front().second == layout_.queue(id.shard, id.kind).end) {
+    return postpone(id, {}, {});
+  }
+  const std::string end = scan.pass.front().second;
+  scan.pass.advance(page.more && !page.items.empty() ? page.items.back().key + '\0' : end);
   for (const store::KeyValue& item : page.items) {
     const std::optional<Layout::Slot> slot = layout_.slot_of(item.key);
     if (slot && slot->due > now) {
-      add(id, {item.key, std::exchange(scan.pass, {}).end}, slot->due);
+      scan.pass = {};
+      add(id, {item.key, end}, slot->due);
       break;
     }
     if (taken_.contains(item.key) || consumed_.contains(item.key)) continue;
@@ -178,22 +183,24 @@ void Inbox::on_page(const ScanId& id, const store::Range& page, WallTime now, Fo
 
 void Inbox::on_mail(const ScanId& id, Delivery delivery, WallTime now, Found& found) {
   Scan& scan = scans_.at(id);
-  const ScanId own{id.shard, id.kind, group_of(delivery.mail)};
-  if (id.group && id != own) return;
+  ScanId own{id.shard, id.kind};
+  if (id.kind != MailKind::reminder) own.entity = delivery.mail.to;
+  if (id.kind == MailKind::effect) own.effect = delivery.mail.signature->name;
+  if ((id.entity && id.entity != own.entity) || (id.effect && id.effect != own.effect)) return;
   if (id.kind == MailKind::post && delivery.created > scan.limit) {
     // The watch tells the shard's scan of it.
-    if (id.group) add(id, {delivery.place, delivery.place + '\0'}, now + reread_delay);
+    if (id.is_group()) add(id, KeySpans::only(delivery.place), now + reread_delay);
     return;
   }
   if (id != own && scans_.contains(own) && !mutant_active(Mutant::posts_overtake)) {
-    return add(own, {delivery.place, delivery.place + '\0'}, {});
+    return add(own, KeySpans::only(delivery.place), {});
   }
   // An effect may take long, so the next page does not wait for it.
   if (id.kind != MailKind::effect) {
     ++scan.taken;
     ++handling_;
   }
-  taken_[delivery.place] = {id, own.group};
+  taken_[delivery.place] = {id, own};
   found.deliveries.push_back(std::move(delivery));
 }
 
@@ -207,13 +214,26 @@ void Inbox::consumed(const std::string& place) {
 
 void Inbox::defer(const std::string& place, WallTime until) {
   const Taken& taken = taken_.at(place);
-  if (taken.group) {
-    postpone({taken.scan.shard, taken.scan.kind, taken.group}, {place, place + '\0'}, until);
+  if (taken.group.is_group()) {
+    postpone(taken.group, KeySpans::only(place), until);
   } else {
-    add(taken.scan, {place, place + '\0'}, until);
+    add(taken.scan, KeySpans::only(place), until);
   }
   release(taken);
   taken_.erase(place);
+}
+
+void Inbox::defer_type(const std::string& place) {
+  taken_.at(place).group.entity.reset();
+  defer(place, {});
+}
+
+void Inbox::resume(const std::string& entity) {
+  const ScanId id{shard_of(entity), MailKind::post, entity};
+  const auto found = scans_.find(id);
+  if (found == scans_.end() || found->second.due == never) return;
+  found->second.due = {};
+  schedule(id);
 }
 
 void Inbox::release(const Taken& taken) {

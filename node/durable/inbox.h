@@ -2,9 +2,9 @@
 // deletes it, and a watch reports the new keys.
 //
 // Each shard has a scan for its posts, its reminders and its effects. A scan reads the span of keys
-// that has unread mail, in passes, page by page. If the posts of an entity or the effects of a type
-// have to wait, that group gets a scan of its own. The shard's scan then only widens the group's
-// span, so a backlog is not read again and delays nobody else.
+// that has unread mail, in passes, page by page. If an entity's posts or effects, or all effects of
+// a type, have to wait, that group gets a scan of its own. The shard's scan then only widens the
+// group's span, so a backlog is not read again and delays nobody else.
 //
 // Posts keep their order because a pass takes only those up to a revision for which its span is
 // known to be complete.
@@ -25,6 +25,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/durable/key_spans.h"
 #include "node/durable/layout.h"
 #include "node/durable/message.h"
 
@@ -42,7 +43,10 @@ class Inbox {
   struct ScanId {
     std::size_t shard = 0;
     MailKind kind = MailKind::post;
-    std::optional<std::string> group = {};  // an entity's key, or an effect's name
+    // A group has only the mail with these.
+    std::optional<std::string> entity = {};
+    std::optional<std::string> effect = {};  // its name
+    [[nodiscard]] bool is_group() const noexcept { return entity || effect; }
     friend auto operator<=>(const ScanId&, const ScanId&) = default;
   };
   struct Read {
@@ -70,22 +74,21 @@ class Inbox {
 
   // Its deletion is committed.
   void consumed(const std::string& place);
-  // It stays in the store, and waits with the later mail of its group.
+  // It stays in the store, and waits with its entity's later posts, or effects of its type.
   void defer(const std::string& place, WallTime until);
+  // The same for an effect, with all others of its type.
+  void defer_type(const std::string& place);
+  // Ends the wait of an entity's posts.
+  void resume(const std::string& entity);
 
  private:
   static constexpr WallTime never{INT64_MAX};
 
-  struct Span {
-    std::string from = {};
-    std::string end = {};
-    [[nodiscard]] bool empty() const noexcept { return from >= end; }
-    void add(const Span& other);
-  };
+  using Span = KeySpans::Span;
   struct Scan {
-    Span unread;  // for the next pass
+    KeySpans unread;  // for the next pass
     WallTime due = never;
-    Span pass;                  // what is left of the current one
+    KeySpans pass;              // what is left of the current one
     store::Revision limit = 0;  // of the current pass
     store::Revision opened = 0;
     store::Revision completed = 0;  // the limit of the latest whole pass
@@ -96,7 +99,7 @@ class Inbox {
   };
   struct Taken {
     ScanId scan;
-    std::optional<std::string> group;
+    ScanId group;  // the narrowest
   };
 
   void add(const ScanId& id, const Span& span, WallTime due);

@@ -52,11 +52,14 @@ Result<void> View::admits(const Application& own) const {
   if (!application) return {};
   const auto refuse = [](const std::string& whose) {
     return fail(Code::failed_precondition,
-                remote::kept_words("these entities belong to " + whose +
-                                   ": give each application its own DurableOptions::prefix"));
+                remote::kept_words(
+                    "these entities belong to " + whose +
+                    "; if this is another application, give it its own DurableOptions::prefix"));
   };
   const bool same_secret = application->secret == own.secret;
-  if (!same_secret && !hosts.empty()) return refuse("running hosts with another secret");
+  if (!same_secret && !hosts.empty()) {
+    return refuse("running hosts with another secret: to change the secret, stop them");
+  }
   const bool named = !application->name.empty();
   if (named && application->name == own.name) return {};
   if (named && !(own.name.empty() && same_secret)) {

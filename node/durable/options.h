@@ -23,7 +23,7 @@ struct RetryPolicy {
 
 struct EffectOptions {
   RetryPolicy retry = {};
-  Duration timeout = std::chrono::seconds(30);  // of an attempt, with its time in the mailbox
+  Duration timeout = std::chrono::seconds(30);  // of an attempt
   std::size_t concurrency = 64;                 // attempts in flight, for each type of entity
 };
 

@@ -33,6 +33,13 @@ concept Container = requires {
   typename remote::Codec<T>::Parts;
 };
 
+template <class T>
+concept Versioned = std::is_pointer_v<decltype(&T::durable_version)>;
+template <class T>
+inline constexpr std::uint32_t version_of = 1;
+template <Versioned T>
+inline constexpr std::uint32_t version_of<T> = T::durable_version;
+
 // ---- fields that cannot be stored
 
 // The compiler prints `field` as a path that ends in the member's name, or as its position.
@@ -189,11 +196,19 @@ void add_enumerators(Schema& schema, const std::string& path, std::index_sequenc
     if (!name.empty()) schema.positions.push_back({path + "::" + std::string(name), i});
   }
 }
+// Compilers agree only on the name of a struct that is no template.
+template <class T>
+void add_alternative(Schema& schema, const std::string& path, std::uint8_t index) {
+  const std::string name(remote::name_of<T>());
+  const bool stable = Struct<T> && !name.ends_with('>');
+  schema.positions.push_back(
+      {path + "::" + name, index, stable ? path + "#" + std::to_string(index) : ""});
+}
 template <class T, class... Above, class... P, std::size_t... I>
 void add_parts(Schema& schema, const std::string& path, remote::Types<P...>,
                std::index_sequence<I...>) {
   if constexpr (remote::is_instance<T, std::variant>) {
-    (schema.positions.push_back({path + "::" + std::string(remote::name_of<P>()), I}), ...);
+    (add_alternative<P>(schema, path, I), ...);
   }
   (add_positions<P, Above...>(schema, sizeof...(P) == 1 ? path : path + "." + std::to_string(I)),
    ...);
@@ -208,7 +223,8 @@ void add_fields([[maybe_unused]] Schema& schema, [[maybe_unused]] const std::str
   }
   for (std::size_t i = 0; remote::MatchedByPosition<T> && i < names.size(); ++i) {
     if (names[i].starts_with('#')) continue;
-    schema.positions.push_back({path + "." + names[i], static_cast<std::uint8_t>(i)});
+    schema.positions.push_back(
+        {path + "." + names[i], static_cast<std::uint8_t>(i), path + "#" + std::to_string(i)});
   }
   (add_positions<F, T, Above...>(schema, path + "." + names[I]), ...);
 }
@@ -221,6 +237,9 @@ void add_positions([[maybe_unused]] Schema& schema, [[maybe_unused]] const std::
     add_parts<T, void, Above...>(schema, path, Parts(), indexes_of(Parts()));
   } else if constexpr (Struct<T> && !(std::same_as<T, Above> || ...)) {
     using Fields = remote::FieldTypes<T>;
+    static_assert(version_of<T> == 1,
+                  "durable_version works only in an entity's State, not in a nested struct or a "
+                  "stored message");
     add_fields<T, Above...>(schema, path, Fields(), indexes_of(Fields()));
   }
 }
@@ -234,14 +253,6 @@ struct StoredName {
     return std::string(remote::without_namespaces(actor::type_name<T>()));
   }
 };
-
-template <class T>
-inline constexpr std::uint32_t version_of = 1;
-template <class T>
-requires requires {
-  typename std::integral_constant<std::uint32_t, T::schema_version>;
-}
-inline constexpr std::uint32_t version_of<T> = T::schema_version;
 
 // A state is stored field by field, even if its type has a Codec of its own.
 template <class T, bool is_state = false>

@@ -72,11 +72,22 @@ class Runtime final : public remote::Hosting {
     });
   }
 
-  void add(EffectRunner runner) {
+  Result<void> add(EffectRunner runner) {
     const actor::ThreadLockGuard guard(lock_);
-    std::erase_if(runners_,
-                  [&](const auto& each) { return each.type.schema == runner.type.schema; });
+    const Signature& own = runner.type.schema->signature;
+    for (EffectRunner& each : runners_) {
+      const Signature& other = each.type.schema->signature;
+      if (other.name != own.name || other.shape != own.shape) continue;
+      if (&other != &own) {
+        return fail(Code::already_exists,
+                    remote::kept_words("two effects are called " + own.name +
+                                       " and have the same required fields: rename one"));
+      }
+      each = std::move(runner);
+      return {};
+    }
     runners_.push_back(std::move(runner));
+    return {};
   }
 
   template <class T>
@@ -215,7 +226,7 @@ Result<void> add_runner(remote::Node& node, EffectRunner runner) {
   if (options.concurrency < 1 || options.concurrency > effect_concurrency_max) {
     return fail(Code::invalid_argument, "an effect's concurrency must be 1 to 4096");
   }
-  return check_policy(options.retry).map([&] { runtime->add(std::move(runner)); });
+  return check_policy(options.retry).and_then([&] { return runtime->add(std::move(runner)); });
 }
 
 actor::Recipient<Send> router_of(remote::Node& node, TypeTag type) {

@@ -13,22 +13,29 @@ namespace {
 // No member can have these names.
 constexpr std::uint32_t positions_tag = remote::mark_of("#positions");
 constexpr std::uint32_t version_tag = remote::mark_of("#version");
-constexpr const char* migration_advice = ": declare schema_version and migrate()";
+constexpr const char* migration_advice = ": declare durable_version and migrate()";
 
 std::uint32_t hash_of(const Schema::Field& field) noexcept {
   return remote::mix(field.tag, field.shape);
 }
 
-// A name that only one side has was added, removed or renamed in place, which keeps the data.
+std::vector<std::uint8_t> indexes_named(const std::string& name, std::string_view stored) {
+  const std::uint32_t hash = remote::mark_of(name);
+  std::vector<std::uint8_t> indexes;
+  for (remote::Decoder in(stored); in.ok() && !in.done();) {
+    const bool same = in.number<std::uint32_t>() == hash;
+    const auto index = in.number<std::uint8_t>();
+    if (same) indexes.push_back(index);
+  }
+  return indexes;
+}
+
 std::string check_positions(const Schema& schema, std::string_view stored) {
   if (stored == schema.signature.positions) return {};
   for (const Schema::Position& position : schema.positions) {
-    const std::uint32_t name = remote::mark_of(position.name);
-    std::vector<std::uint8_t> former;
-    for (remote::Decoder in(stored); in.ok() && !in.done();) {
-      const bool same = in.number<std::uint32_t>() == name;
-      const auto index = in.number<std::uint8_t>();
-      if (same) former.push_back(index);
+    const std::vector<std::uint8_t> former = indexes_named(position.name, stored);
+    if (former.empty() && !indexes_named(position.slot, stored).empty()) {
+      return schema.signature.name + position.name + " has taken the place of another name";
     }
     if (former.empty() || std::ranges::count(former, position.index) > 0) continue;
     return schema.signature.name + position.name + " was stored as number " +
@@ -39,9 +46,11 @@ std::string check_positions(const Schema& schema, std::string_view stored) {
 
 std::string check_version(const Schema& schema, std::uint32_t stored) {
   if (stored == schema.version || mutant_active(Mutant::no_version_check)) return {};
-  return schema.signature.name + " has schema_version " + std::to_string(schema.version) +
+  return schema.signature.name + " has durable_version " + std::to_string(schema.version) +
          ", but the stored state has " + std::to_string(stored) +
-         (stored > schema.version ? ": upgrade this host" : ", and no migrate() reads that");
+         (stored > schema.version
+              ? ": upgrade this host"
+              : ": it needs one static migrate(), without overloads, from the previous version");
 }
 
 }  // namespace
@@ -53,6 +62,9 @@ const Schema& keep_schema(Schema schema) {
   remote::Encoder out(schema.signature.positions);
   for (const Schema::Position& position : schema.positions) {
     out.number(remote::mark_of(position.name));
+    out.number(position.index);
+    if (position.slot.empty()) continue;
+    out.number(remote::mark_of(position.slot));
     out.number(position.index);
   }
   // Hosts may still run while static objects are destroyed.
@@ -116,7 +128,8 @@ std::string check_state(const Schema& schema, const StoredState& stored, std::st
   for (const StoredState::Field& field : stored.fields) {
     const auto own = std::ranges::find(schema.fields, field.tag, &Schema::Field::tag);
     if (own == schema.fields.end()) {
-      unexplained |= !schema.is_removed(field.tag);
+      if (schema.is_removed(field.tag)) continue;
+      unexplained = true;
       if (unknown != nullptr) unknown->append(field.whole);
     } else if (own->shape != field.shape) {
       return name + "." + own->name + " was stored with another type" + migration_advice;

@@ -17,7 +17,7 @@ struct Signature {
   std::string name;
   remote::Shape shape = 0;
   std::vector<std::uint32_t> fields = {};  // a hash of each required field's tag and shape
-  std::string positions = {};              // of each Position, the hash of its name and its index
+  std::string positions = {};  // the hash of each Position's name and slot, with its index
 };
 
 struct Schema {
@@ -32,6 +32,7 @@ struct Schema {
   struct Position {
     std::string name;  // with the path from the outermost struct
     std::uint8_t index = 0;
+    std::string slot = {};  // the path and the index, if another name there means other data
   };
 
   Signature signature;

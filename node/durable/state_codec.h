@@ -2,7 +2,7 @@
 // its default. A field that the struct lacks is carried along, so that an older release does not
 // drop what a newer one wrote. For any other change the State declares
 //
-//   static constexpr int schema_version = 2;      // a struct without it has version 1
+//   static constexpr int durable_version = 2;      // a struct without it has version 1
 //   static State migrate(const StateV1& former);  // StateV1 may declare the same in turn
 //
 // Pure.
@@ -21,6 +21,8 @@ namespace aspen::durable {
 
 template <class State, class Former>
 std::remove_cvref_t<Former> migrated_type(State (*)(Former));
+template <class State>
+concept Migrates = !std::is_same_v<decltype(migrated_type<State>(&State::migrate)), State>;
 
 template <class State, class Fields = remote::FieldTypes<State>>
 class StateCodec;
@@ -40,7 +42,7 @@ class StateCodec<State, remote::Types<F...>> {
   // As check_state(). It throws what migrate() throws.
   [[nodiscard]] static std::string read(const StoredState& stored, State& state,
                                         std::string* unknown) {
-    if constexpr (version_of<State> != 1 && requires { migrated_type(&State::migrate); }) {
+    if constexpr (Migrates<State>) {
       if (stored.version < version_of<State>) return migrate(stored, state);
     }
     std::string why = check_state(schema_of<State, true>(), stored, unknown);
@@ -59,7 +61,7 @@ class StateCodec<State, remote::Types<F...>> {
   [[nodiscard]] static std::string migrate(const StoredState& stored, State& state) {
     using Former = decltype(migrated_type(&State::migrate));
     static_assert(version_of<Former> < version_of<State>,
-                  "migrate() must take a struct with a lower schema_version");
+                  "a State with migrate() needs a higher durable_version than the former struct");
     auto former = Former();
     std::string why = StateCodec<Former>::read(stored, former, nullptr);
     if (why.empty()) state = State::migrate(std::move(former));

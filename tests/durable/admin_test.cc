@@ -53,6 +53,38 @@ TEST_F(AdminTest, PurgesOneEntityInAFullStoreWithOrWithoutAHost) {
   EXPECT_EQ(manage(ListKeys{}).value().items, std::vector<std::string>{"sender"});
 }
 
+TEST_F(AdminTest, PurgingABacklogDisturbsNeitherTheHostNorLaterPosts) {
+  options.retry = {20, 1h, 1h};
+  script("bad", [](auto&, auto&) { throw 0; });
+  start();
+  post("k", "bad");
+  post("k", "x", 2000);
+  scripts.erase("bad");
+  nodes["a"].stop();
+  nodes.restart("a");
+  nodes.run_until([&] { return stored("state/k") > 0; }, 10s);
+  must(manage(Purge{"k"}));
+  EXPECT_EQ(metrics().host.leases_lost, 0U);
+
+  script("bad", [](auto&, auto&) { throw 0; });
+  post("k", "bad");
+  nodes.run_for(2s);
+  must(manage(Purge{"k"}));
+  post("k", "new");
+  nodes.run_for(1s);
+  EXPECT_EQ(text("k"), "new");
+}
+
+TEST_F(AdminTest, APageEndsEarlyIfItsStatesAreLarge) {
+  start();
+  for (const auto& [bytes, listed] : {std::pair(10U, 100U), {200'000U, 32U}}) {
+    Record record;
+    record.state = std::string(bytes, 'x');
+    for (int i = 0; i < 100; ++i) put({layout.state(std::to_string(i)), encode(record)});
+    EXPECT_EQ(manage(ListKeys{}).value().items.size(), listed);
+  }
+}
+
 TEST_F(AdminTest, GivesMetricsInTheFormatOfPrometheus) {
   script("later", [](auto&, Ctx& context) { context.remind("x", 1h, Do{}); });
   start();

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The compiler names a field that cannot be stored, wherever it is."""
+"""The compiler names a field that cannot be stored, and a migration that would not run."""
 import os
 import subprocess
 import unittest
@@ -11,6 +11,15 @@ struct Inner { std::string fine; std::vector<char*> cursors; };
 struct Outer { std::set<int> fine; std::map<int, std::optional<Inner>> inner; };
 aspen::durable::StateCodec<Flat> flat;
 aspen::durable::StateCodec<Outer> outer;
+
+struct Old { int cents; };
+struct Unversioned { static Unversioned migrate(Old); int cents; };
+struct Part { static constexpr int durable_version = 2; static Part migrate(Old); int cents; };
+struct Whole { Part part; };
+bool load(Unversioned& a, Whole& b, std::string& bytes) {
+  return aspen::durable::StateCodec<Unversioned>::read(bytes, a, bytes) &&
+         aspen::durable::StateCodec<Whole>::read(bytes, b, bytes);
+}
 """
 
 
@@ -20,9 +29,10 @@ class DiagnosticsTest(unittest.TestCase):
             ["c++", "-std=c++20", "-fsyntax-only", "-I", os.environ["ASPEN_SOURCE"], "-xc++", "-"],
             input=PROGRAM, text=True, capture_output=True, env=dict(os.environ, LC_ALL="C"))
         errors = [line for line in done.stderr.splitlines() if "error:" in line]
-        self.assertEqual(len(errors), 2, done.stderr)
-        for error in errors:
-            self.assertIn("this field cannot be stored", error)
+        self.assertEqual(len(errors), 4, done.stderr)
+        for text, count in (("this field cannot be stored", 2), ("a higher durable_version", 1),
+                            ("only in an entity's State", 1)):
+            self.assertEqual(sum(text in error for error in errors), count, errors)
         for name in ("deadline", "cursors"):
             self.assertRegex(done.stderr, "UnstorableField<.*" + name)
 

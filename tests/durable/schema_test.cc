@@ -16,6 +16,7 @@ struct Nested { Base money; };
 struct Listed { long cents = 0; long limit = 0; auto fields() { return std::tie(cents, limit); } };
 struct Swapped { long cents = 0; long limit = 0; auto fields() { return std::tie(limit, cents); } };
 struct Shifted { long cents = 0; long limit = 0; auto fields() { return std::tie(limit); } };
+struct Reused { long cents = 0; long debt = 0; auto fields() { return std::tie(cents, debt); } };
 struct Replaced { static constexpr std::array removed_fields{"limit"}; long cents; int age = 3; };
 struct Wide { long cents, limit, c, d, e, f, g, h, i, j, k, l, m, n, o, p,
               q, r, s, t, u, v, w, x, y, z, a1, a2, a3, a4, a5, a6; };
@@ -31,6 +32,8 @@ enum class Appended { open, settled, refunded };
 enum class Inserted { open, held, paid };
 struct Open {};
 struct Paid {};
+struct Refunded {};
+struct WithMember { long cents = 0; int durable_version = 7; std::array<char, 4096> page{}; };
 
 // No structured binding can take these apart, or not by address.
 struct Derived : Item { long own = 0; auto fields() { return std::tie(cents, own); } };
@@ -40,12 +43,12 @@ struct WithUnion { long a; union { long b; double c; }; auto fields() { return s
 // clang-format on
 
 struct Second {
-  static constexpr int schema_version = 2;
+  static constexpr int durable_version = 2;
   static Second migrate(const Item& former) { return {static_cast<double>(former.cents) / 100}; }
   double dollars = 0;
 };
 struct Third {
-  static constexpr int schema_version = 3;
+  static constexpr int durable_version = 3;
   static Third migrate(Second former) noexcept { return {{former.dollars}}; }
   std::deque<double> history;
 };
@@ -81,6 +84,9 @@ TEST(SchemaTest, RefusesToDropANestedField) {
 
 TEST(SchemaTest, RefusesWhatHasMovedToAnotherNumber) {
   expect_refused<Swapped>(Listed{1, 2}, "Swapped.limit was stored as number 1, but is number 0");
+  expect_refused<Reused>(Listed{1, 2}, "Reused.debt has taken the place of another name");
+  expect_refused<Cart<std::variant<Open, Refunded>>>(Cart<std::variant<Open, Paid>>{},
+                                                     "Refunded has");
   expect_refused<Shifted>(Listed{1, 2}, "Shifted.limit was stored as number 1");
   expect_refused<Cart<Swapped>>(Cart<Listed>{}, ".items.limit was stored as number 1");
   expect_refused<Cart<Inserted>>(Cart<Status>{}, ".items::paid was stored as number 1");
@@ -99,7 +105,8 @@ TEST(SchemaTest, MigratesThroughEachVersionAndNeverBack) {
   EXPECT_EQ(upgraded<Third>(Item{150}).history, std::deque{1.5});
   EXPECT_EQ(upgraded<Third>(Second{2.5}).history, std::deque{2.5});
   EXPECT_EQ(upgraded<Third>(Third{{3.5}}).history, std::deque{3.5});
-  expect_refused<Second>(Third{}, "Second has schema_version 2, but the stored state has 3");
+  EXPECT_TRUE(remote::printed(upgraded<WithMember>(Item{1})).starts_with("WithMember(1, 7, 0, 0"));
+  expect_refused<Second>(Third{}, "Second has durable_version 2, but the stored state has 3");
   expect_refused<Item>(Second{}, "upgrade this host");
   expect_refused<Third>(Base{1, 2}, "migrate() would lose a stored field that Item lacks");
 }

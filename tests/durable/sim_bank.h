@@ -61,7 +61,7 @@ struct InCents {
 // Only the version tells its bytes from those of InCents.
 struct InMills {
   static constexpr long unit = 10;
-  static constexpr int schema_version = 2;
+  static constexpr int durable_version = 2;
   static InMills migrate(InCents former) {
     return {former.balance * unit, std::move(former.books)};
   }
