@@ -6,6 +6,7 @@ import itertools
 import json
 import os
 import random
+import shutil
 import subprocess
 import tempfile
 import threading
@@ -162,15 +163,23 @@ class ProcessesTest(unittest.TestCase):
         key.write(b"the key of the test's tokens")
         etcd = self.stack.enter_context(
             EtcdCluster(1, flags=[f"--auth-token=jwt,sign-method=HS256,priv-key={key.name}"]))
-        etcd.bootstrap()
-        post(etcd, "auth/user/add", {"name": "root", "password": "sesame"})
-        post(etcd, "auth/user/grant", {"user": "root", "role": "root"})
-        post(etcd, "auth/enable", {})
+        start_with_root(etcd)
         bank = self.bank(store=etcd.client, user="root", password="sesame")
         self.assertEqual(bank.must("add", "k"), "1")
         token = post(etcd, "auth/authenticate", {"name": "root", "password": "sesame"})["token"]
         post(etcd, "auth/role/add", {"name": "unrelated"}, Authorization=token)
         self.assertEqual(bank.must("add", "k"), "2")
+
+    def test_logs_in_to_etcd_again_after_a_restore(self):
+        """etcd does not answer a simple token whose Raft index it has not reached."""
+        etcd = self.stack.enter_context(EtcdCluster(1))
+        start_with_root(etcd, writes=200)
+        bank = self.bank(store=etcd.client, user="root", password="sesame", role="proxy")
+        bank.must("put", "k")
+        etcd.kill(0)
+        shutil.rmtree(etcd.data_dir(0))
+        start_with_root(etcd)
+        wait_until(lambda: bank.ask("put", "k")[0] == "ok", "it has a new token", 120)
 
     def enable_auth(self, cluster, user):
         secret = os.path.join(cluster.dir, "password")
@@ -241,6 +250,15 @@ class ProcessesTest(unittest.TestCase):
         self.assertEqual((booking("list", "orders"), booking("free", "hamlet")), ("ann\nbob", "1"))
         printed = subprocess.check_output([program("store-client"), cluster.client[0]], text=True)
         self.assertEqual(printed, "/config/color = blue\n")
+
+
+def start_with_root(etcd, writes=0):
+    etcd.bootstrap()
+    for _ in range(writes):
+        etcd.put(0, "k", 60)
+    post(etcd, "auth/user/add", {"name": "root", "password": "sesame"})
+    post(etcd, "auth/user/grant", {"user": "root", "role": "root"})
+    post(etcd, "auth/enable", {})
 
 
 def post(cluster, path, body, **headers):

@@ -227,6 +227,8 @@ void CallLoop::expire(Instant now) {
       link.connection->forget(id, true);
       silent |= link.heard_at < call.sent_at && now - call.sent_at >= options_.timeout / 2;
       const auto* watch = std::get_if<store::Watch>(&call.request);
+      // After a restore, etcd does not refuse an old token: it waits for the token's Raft index.
+      if (call.login == logins_ && (silent || watch == nullptr)) token_until_ = {};
       if (watch == nullptr) call.done.fail(late);
       if (watch != nullptr) call.done.reply(store::Response{.revision = watch->after});
       link.calls.erase(GrpcConnection::CallId{id});
