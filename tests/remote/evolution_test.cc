@@ -3,7 +3,6 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -77,7 +76,7 @@ struct Pay {
 };
 }  // namespace v3
 struct Unsendable {
-  std::set<int> numbers;
+  int* number = nullptr;
 };
 
 namespace {
