@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "node/durable/mutants.h"
@@ -14,6 +15,9 @@ namespace {
 constexpr std::uint32_t positions_tag = remote::mark_of("#positions");
 constexpr std::uint32_t version_tag = remote::mark_of("#version");
 constexpr const char* migration_advice = ": declare durable_version and migrate()";
+constexpr const char* former_advice =
+    ": declare the former structs as they were stored, in a namespace to keep their names";
+constexpr std::size_t position_bytes = 5;
 
 std::uint32_t hash_of(const Schema::Field& field) noexcept {
   return remote::mix(field.tag, field.shape);
@@ -42,6 +46,30 @@ std::string check_positions(const Schema& schema, std::string_view stored) {
            std::to_string(former.front()) + ", but is number " + std::to_string(position.index);
   }
   return {};
+}
+
+void write_positions(std::string_view positions, remote::Encoder& out) {
+  if (positions.empty()) return;
+  out.number(positions_tag);
+  out.number(remote::Shape{'s'});
+  out.text(positions);
+}
+
+// The state may still hold a field or an enumerator that this release does not know.
+void carry_positions(const Schema& schema, std::string_view stored, std::string& unknown) {
+  const std::string_view own = schema.signature.positions;
+  if (stored == own) return;
+  std::set<std::string_view> seen;
+  for (std::size_t at = 0; at < own.size(); at += position_bytes) {
+    seen.insert(own.substr(at, position_bytes));
+  }
+  std::string others;
+  for (std::size_t at = 0; at + position_bytes <= stored.size(); at += position_bytes) {
+    const std::string_view position = stored.substr(at, position_bytes);
+    if (seen.insert(position).second) others.append(position);
+  }
+  remote::Encoder out(unknown);
+  write_positions(others, out);
 }
 
 std::string check_version(const Schema& schema, std::uint32_t stored) {
@@ -107,7 +135,7 @@ StoredState::StoredState(std::string_view bytes) {
     field.value = in.text();
     field.whole = from.substr(0, from.size() - in.rest().size());
     if (field.tag == positions_tag) {
-      positions = field.value;
+      positions.append(field.value);
     } else {
       fields.push_back(field);
     }
@@ -124,6 +152,7 @@ std::string check_state(const Schema& schema, const StoredState& stored, std::st
   const std::string& name = schema.signature.name;
   if (stored.damaged) return "the stored " + name + " is damaged";
   if (std::string why = check_version(schema, stored.version); !why.empty()) return why;
+  const char* const advice = unknown != nullptr ? migration_advice : former_advice;
   bool unexplained = false;
   for (const StoredState::Field& field : stored.fields) {
     const auto own = std::ranges::find(schema.fields, field.tag, &Schema::Field::tag);
@@ -132,29 +161,27 @@ std::string check_state(const Schema& schema, const StoredState& stored, std::st
       unexplained = true;
       if (unknown != nullptr) unknown->append(field.whole);
     } else if (own->shape != field.shape) {
-      return name + "." + own->name + " was stored with another type" + migration_advice;
+      return name + "." + own->name + " was stored with another type" + advice;
     }
   }
   // A field that is missing beside one that is unknown may be the same field under another name.
   for (const Schema::Field& field : schema.fields) {
     if (!unexplained || stored.find(field.tag) != nullptr) continue;
-    return name + "." + field.name + " is not stored, but an unknown field is, as after a rename" +
-           migration_advice + ", or list a deleted field in removed_fields";
+    return name + "." + field.name +
+           " is not stored, but an unknown field is, as after a rename or a change to fields()" +
+           advice + ", or list a deleted field in removed_fields";
   }
   if (unexplained && unknown == nullptr) {
     return "migrate() would lose a stored field that " + name +
            " lacks: declare it there, or list it in removed_fields";
   }
+  if (unknown != nullptr) carry_positions(schema, stored.positions, *unknown);
   const std::string moved = check_positions(schema, stored.positions);
-  return moved.empty() ? moved : moved + migration_advice;
+  return moved.empty() ? moved : moved + advice;
 }
 
 void write_state_trailer(const Schema& schema, remote::Encoder& out) {
-  if (!schema.positions.empty()) {
-    out.number(positions_tag);
-    out.number(remote::Shape{'s'});
-    out.text(schema.signature.positions);
-  }
+  write_positions(schema.signature.positions, out);
   if (schema.version == 1) return;
   out.number(version_tag);
   out.number(schema.version);

@@ -55,8 +55,8 @@ struct Schema {
 // ---- states
 
 // The stored form: for each field its tag, shape, length and value. Signature::positions is one
-// more field. A version above 1 follows as a tag and a number without a length, which release 0.3
-// refuses to read.
+// more field, which repeats for the positions that only other releases know. A version above 1
+// follows as a tag and a number without a length, which release 0.3 refuses to read.
 struct StoredState {
   struct Field {
     std::uint32_t tag = 0;
@@ -68,13 +68,13 @@ struct StoredState {
   [[nodiscard]] const Field* find(std::uint32_t tag) const noexcept;
 
   std::vector<Field> fields;
-  std::string_view positions;
+  std::string positions;
   std::uint32_t version = 1;
   bool damaged = false;
 };
 
-// Appends the fields that the type lacks to `unknown`, to be written again. Without `unknown` they
-// would be lost, and are refused.
+// Appends the fields and positions that the type lacks to `unknown`, to be written again. Without
+// `unknown` the state is read for a migration, which would lose such a field, and refuses it.
 [[nodiscard]] std::string check_state(const Schema& schema, const StoredState& stored,
                                       std::string* unknown);
 void write_state_trailer(const Schema& schema, remote::Encoder& out);

@@ -30,6 +30,8 @@ template <class T> struct Cart { std::vector<T> items; };
 enum class Status { open, paid };
 enum class Appended { open, settled, refunded };
 enum class Inserted { open, held, paid };
+enum class Shortened { open };
+template <class T> struct Order { long cents = 0; T status{}; };
 struct Open {};
 struct Paid {};
 struct Refunded {};
@@ -92,6 +94,22 @@ TEST(SchemaTest, RefusesWhatHasMovedToAnotherNumber) {
   expect_refused<Cart<Inserted>>(Cart<Status>{}, ".items::paid was stored as number 1");
   expect_refused<Cart<std::variant<Paid, Open>>>(Cart<std::variant<Open, Paid>>{}, ".items::Paid");
   EXPECT_EQ(upgraded<Cart<Appended>>(Cart<Status>{{Status::paid}}).items.at(0), Appended::settled);
+}
+
+TEST(SchemaTest, AnOlderReleaseKeepsTheNumbersThatItDoesNotKnow) {
+  const std::string once = Loaded<Item>(saved(Order<Status>{1, Status::paid})).save();
+  EXPECT_EQ(Loaded<Item>(once).save(), once);
+  EXPECT_EQ(Loaded<Order<Status>>(once).state.status, Status::paid);
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "status::paid", Loaded<Order<Inserted>>(once).refusal);
+
+  const std::string shortened = Loaded<Order<Shortened>>(saved(Order<Status>{})).save();
+  EXPECT_NE(Loaded<Order<Inserted>>(shortened).refusal, "");
+  EXPECT_EQ(Loaded<Order<Status>>(shortened).save(), saved(Order<Status>{}));
+}
+
+TEST(SchemaTest, TheAdviceOnAFormerStructIsNotToMigrate) {
+  expect_refused<Second>(Order<Status>{}, "list it in removed_fields");
+  expect_refused<Second>(Narrowed{}, "declare the former structs as they were stored");
 }
 
 TEST(SchemaTest, AnyClassWithFieldsCanBeStored) {
