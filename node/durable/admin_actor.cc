@@ -9,7 +9,6 @@ namespace aspen::durable {
 
 namespace {
 
-constexpr std::size_t admin_mailbox_capacity = 65'536;
 // A listing has to read values. So many fit into a cluster's reply, even if all have the largest
 // size.
 constexpr std::size_t large_values_max = 32;
@@ -264,7 +263,7 @@ class Admin final : public actor::Actor<Admin, AdminProtocol> {
 
 Result<AdminRef> spawn_admin(actor::System& system, const Setup& setup,
                              actor::Recipient<Send> router, HostRef host) {
-  return system.spawn<Admin>({.mailbox_capacity = admin_mailbox_capacity}, setup, router, host);
+  return system.spawn<Admin>({.mailbox_capacity = durable_mailbox_capacity}, setup, router, host);
 }
 
 }  // namespace aspen::durable

@@ -11,6 +11,8 @@
 
 #include <cstdint>
 #include <exception>
+#include <functional>
+#include <memory>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -92,6 +94,48 @@ Result<void> run_effects(remote::Node& node, actor::Ref<P> actor,
     actor.ask_from_outside(std::move(effect), std::move(answer));
   };
   return add_runner(node, {message_type<M>(), options, start});
+}
+
+// Looks the actor up for each attempt, because a remote ref ends with its process.
+template <class M, class P>
+class EffectRelay final : public actor::Actor<EffectRelay<M, P>, Effect<M>> {
+ public:
+  using Ctx = actor::Context<EffectRelay>;
+  using Responder = actor::Responder<typename Effect<M>::Reply>;
+  EffectRelay(remote::Node& node, std::string name, Duration timeout)
+      : node_(node), name_(std::move(name)), timeout_(timeout) {}
+
+  void on(Effect<M>&& effect, Responder&& responder, Ctx& context) {
+    const auto to = std::make_shared<Responder>(std::move(responder));
+    auto send = [effect = std::move(effect), to](EffectRelay&, Result<actor::Ref<P>>&& found,
+                                                 Ctx&) mutable {
+      const Result<void> sent = found.and_then(
+          [&](const actor::Ref<P>& actor) { return actor.request(effect, std::move(*to)); });
+      if (!sent) to->fail(sent.error());
+    };
+    const Result<void> asked = node_.find<P>(context, name_, timeout_, std::move(send));
+    if (!asked) to->fail(asked.error());
+  }
+
+ private:
+  remote::Node& node_;
+  std::string name_;
+  Duration timeout_;
+};
+
+// The same for the actor with protocol P that a node exposes under `name`, also after a restart.
+// An attempt waits half of its timeout for the actor to appear. Further errors: those of
+// System::spawn.
+template <class M, class P>
+Result<void> run_effects(remote::Node& node, const std::string& name,
+                         const EffectOptions& options = {}) {
+  static_assert(actor::AcceptedBy<Effect<M>, P>, "the actor must list Effect<M> as a message");
+  actor::System* const system = node.internals().system;
+  if (system == nullptr) return tl::unexpected(no_store);
+  const auto relay = system->spawn<EffectRelay<M, P>>(
+      {.mailbox_capacity = durable_mailbox_capacity}, std::ref(node), name, options.timeout / 2);
+  if (!relay) return tl::unexpected(relay.error());
+  return run_effects<M>(node, *relay, options);
 }
 
 }  // namespace aspen::durable

@@ -13,10 +13,7 @@ namespace aspen::durable {
 
 namespace {
 
-constexpr std::size_t durable_mailbox_capacity = 65'536;
 constexpr std::size_t effect_concurrency_max = 4096;
-constexpr Error no_store{Code::failed_precondition,
-                         "the node has no store: call use_store() first"};
 constexpr Duration handover_timeout = std::chrono::seconds(3);
 
 std::uint32_t fingerprint_of(const Authenticator& authenticator) {

@@ -118,6 +118,10 @@ Result<void> add_runner(remote::Node& node, EffectRunner runner);
 [[nodiscard]] Result<std::string> ask_router(actor::System& system,
                                              const actor::Recipient<Send>& router, Send send);
 
+inline constexpr std::size_t durable_mailbox_capacity = 65'536;
+
+inline constexpr Error no_store{Code::failed_precondition,
+                                "the node has no store: call use_store() first"};
 inline constexpr Error unknown_type{
     Code::failed_precondition,
     "this node does not know the entity's type: call host() or proxy() for it first"};

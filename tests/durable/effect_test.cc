@@ -151,6 +151,26 @@ TEST_F(EffectTest, WaitsForAHostThatHasItsActor) {
   EXPECT_EQ(text("k"), "$");
 }
 
+TEST_F(EffectTest, FindsANamedActorAgainAfterItsNodeHasRestarted) {
+  before_host = [](remote::SimNode& node) {
+    must(run_effects<Charge, actor::ProtocolOf<Cashier>>(node.node(), "cashier"));
+  };
+  start();
+  run("k", "pay");
+  const auto serve = [this](remote::SimNode& node) {
+    must(
+        node.node().expose("cashier", node.system().spawn<Cashier>({}, std::ref(service)).value()));
+  };
+  nodes.add("worker", {.program = serve, .secret = "secret"});
+  nodes.run_for(5s);
+  EXPECT_EQ(text("k"), "$");
+  nodes["worker"].crash();
+  run("k", "pay");
+  nodes.restart("worker");
+  nodes.run_for(1min);
+  EXPECT_EQ(text("k"), "$$");
+}
+
 TEST_F(EffectTest, EffectsThatHangDelayNoOtherEntityOrType) {
   service.hangs = true;
   script("notify", [](auto&, Ctx& context) { context.effect(Notify{}); });
