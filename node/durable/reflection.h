@@ -122,15 +122,16 @@ template <class T, std::size_t... I>
   if constexpr (count < 2 || count > remote::fields_max ||
                 (has_base_or_union_after<T>(make_index_sequence<I>()) || ...)) {
     return false;
-  } else if constexpr ((takes_braces_between<T>(make_index_sequence<I>(),
-                                                make_index_sequence<count - I - 1>()) &&
-                        ...) &&
-                       !takes_braces_between<T>(make_index_sequence<count>(),
-                                                make_index_sequence<0>())) {
-    return requires {
-      typename Constants<remote::member_address<T, I>()...>;  // no bit field
-    };
   } else {
+    constexpr bool flat =
+        (takes_braces_between<T>(make_index_sequence<I>(), make_index_sequence<count - I - 1>()) &&
+         ...) &&
+        !takes_braces_between<T>(make_index_sequence<count>(), make_index_sequence<0>());
+    if constexpr (flat) {
+      return requires {
+        typename Constants<remote::member_address<T, I>()...>;  // no bit field
+      };
+    }
     return false;
   }
 }

@@ -7,6 +7,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <cstdlib>
 #include <memory>
 #include <string_view>
 #include <tuple>
@@ -17,10 +18,13 @@ namespace aspen::remote {
 
 inline constexpr std::size_t fields_max = 32;
 
-// Stands for any field while they are counted.
+// Stands for any field while they are counted. It is never converted, but clang wants a definition
+// for an optional of a type with internal linkage.
 struct AnyField {
   template <class T>
-  operator T() const noexcept;
+  operator T() const noexcept {
+    std::abort();
+  }
 };
 
 template <class T, std::size_t... I>

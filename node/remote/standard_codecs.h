@@ -152,7 +152,7 @@ struct TableCodec {
   }
   // A key without an order of its own is sorted by its bytes.
   [[nodiscard]] static decltype(auto) sort_key(const Entry& entry) {
-    if constexpr (requires(const K& key) { key < key; }) {
+    if constexpr (requires(const K& one, const K& other) { one < other; }) {
       return key_of(entry);
     } else {
       std::string bytes;
