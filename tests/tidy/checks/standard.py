@@ -7,7 +7,7 @@ USED = re.compile(r"\bstd::(\w+)")
 # A name may stand in several lines: then any of their headers will do.
 DECLARES = {
     "algorithm": "all_of any_of clamp copy copy_n count_if equal find find_if lower_bound max min "
-                 "none_of ranges replace_if sort upper_bound",
+                 "none_of ranges replace_if sort stable_sort upper_bound",
     "array": "array get",
     "atomic": "atomic memory_order_acq_rel memory_order_acquire memory_order_relaxed "
               "memory_order_release memory_order_seq_cst",
@@ -31,6 +31,7 @@ DECLARES = {
     "future": "future promise",
     "initializer_list": "initializer_list",
     "iosfwd": "istream ostream",
+    "iterator": "next prev",
     "limits": "numeric_limits",
     "list": "list",
     "map": "erase_if less map multimap",
@@ -42,6 +43,7 @@ DECLARES = {
     "ostream": "ostream",
     "set": "erase_if less multiset set",
     "span": "as_bytes as_writable_bytes span",
+    "stdexcept": "runtime_error",
     "stop_token": "stop_callback stop_source stop_token",
     "streambuf": "streambuf streamsize",
     "string": "getline stoi string to_string",
@@ -49,14 +51,15 @@ DECLARES = {
     "system_error": "errc error_code generic_category",
     "thread": "jthread this_thread thread",
     "tuple": "apply get make_tuple tie tuple tuple_size",
-    "type_traits": "conditional_t decay_t invoke_result_t is_aggregate_v is_constructible_v "
+    "type_traits": "bool_constant conditional_t decay_t enable_if_t invoke_result_t "
+                   "is_aggregate_v is_base_of_v is_constructible_v is_pointer_v is_union_v "
                    "is_default_constructible_v is_empty_v is_enum_v is_lvalue_reference_v "
                    "is_nothrow_move_constructible_v is_same_v is_trivially_copyable_v is_void_v "
                    "remove_const_t remove_cvref_t remove_pointer_t underlying_type_t",
     "unordered_map": "erase_if unordered_map",
     "unordered_set": "erase_if unordered_set",
-    "utility": "declval exchange forward index_sequence index_sequence_for make_index_sequence "
-               "move pair swap",
+    "utility": "as_const declval exchange forward index_sequence index_sequence_for "
+               "make_index_sequence move pair swap",
     "variant": "get get_if holds_alternative monostate variant variant_size_v visit",
     "vector": "erase erase_if vector",
 }
