@@ -10,6 +10,7 @@ Exit status: 0 passed, 1 failed.
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -44,7 +45,7 @@ def build(folder, *options, targets=()):
     environment = dict(os.environ)
     environment.update(CCACHE_BASEDIR=str(folder.parent), CCACHE_NOHASHDIR="1")
     launcher = run("sh", "-c", "command -v ccache || true").strip()
-    run("cmake", "-S", EXAMPLES, "-B", folder, "-G", "Ninja",
+    run("cmake", "-S", folder.parent / "aspen/examples", "-B", folder, "-G", "Ninja",
         f"-DCMAKE_CXX_COMPILER_LAUNCHER={launcher}", "-DCMAKE_BUILD_TYPE=Debug",
         "-DCMAKE_CXX_FLAGS_DEBUG=-O0", *options, env=environment)
     run("nice", "cmake", "--build", folder, "--target", *(targets or ("all",)), env=environment)
@@ -123,6 +124,10 @@ def check_pages():
 def main(arguments):
     with tempfile.TemporaryDirectory(prefix="aspen-package-") as name:
         folder = pathlib.Path(name)
+        # The compiler cache then sees the same relative paths for every checkout.
+        for part in ("cmake", "examples", "node"):
+            shutil.copytree(SOURCE / part, folder / "aspen" / part)
+        shutil.copy2(SOURCE / "CMakeLists.txt", folder / "aspen")
         if arguments[0] == "installed":
             prefix = folder / "prefix"
             run("cmake", "--install", arguments[1], "--component", "actor-dev", "--prefix", prefix)
@@ -140,7 +145,7 @@ def main(arguments):
             check_pages()
         else:
             build(folder / "build", "-DASPEN_GIT=unused",
-                  f"-DFETCHCONTENT_SOURCE_DIR_ASPEN={SOURCE}",
+                  f"-DFETCHCONTENT_SOURCE_DIR_ASPEN={folder}/aspen",
                   targets=["counter", "child-node", "partition", "ractor-nodes", "account",
                            "booking", "booking-test"] + has_quic() * ["secure-nodes"])
             for name in ("counter", "remote/child_node", "remote/partition"):
