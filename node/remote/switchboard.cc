@@ -143,6 +143,18 @@ void Switchboard::revive_parted() {
   });
 }
 
+// Late gossip about a former incarnation makes the current one look replaced until it objects.
+void Switchboard::take_back(NodeId id) {
+  for (auto at = sessions_.lower_bound({id, {}}); at != sessions_.end() && at->first.id == id;
+       ++at) {
+    Session* const session = at->second.get();
+    const bool current = acquaintances_.list_of(at->first) != nullptr;
+    if (!current || std::ranges::find(live_, session) != live_.end()) continue;
+    live_.push_back(session);
+    parted_.push_back(session);
+  }
+}
+
 void Switchboard::part_with_gone() {
   using Why = Acquaintances::Gone::Why;
   for (const Acquaintances::Gone& gone : acquaintances_.take_gone()) {
@@ -160,6 +172,7 @@ void Switchboard::part_with_gone() {
       end_life(session, anew ? Session::End::gone : Session::End::silent, why);
       alive ? directory_.suspend(session) : directory_.forget(session);
     }
+    if (anew) take_back(gone.peer.id);
     if (!gone.told) emit({NodeEvent::Kind::gone, acquaintances_.name_of(gone.peer.id), {}, why});
   }
 }

@@ -354,5 +354,9 @@ TEST(RemoteWorld, KeepsItsPromisesWhateverFails) {
   }
 }
 
+TEST(RemoteWorld, ARestartedNodeReturnsAfterLateGossipAboutItsPredecessor) {
+  World(595937244).run();
+}
+
 }  // namespace
 }  // namespace aspen::remote
