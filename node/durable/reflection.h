@@ -258,7 +258,7 @@ struct StoredName {
 // A state is stored field by field, even if its type has a Codec of its own.
 template <class T, bool is_state = false>
 [[nodiscard]] const Schema& schema_of() {
-  static const Schema& kept = keep_schema([] {
+  static const Schema* const kept = &keep_schema([] {
     Schema schema{
         {StoredName<T>::get(), named_shape<T>}, version_of<T>, remote::is_removed_field<T>};
     if constexpr (is_state) {
@@ -268,7 +268,7 @@ template <class T, bool is_state = false>
     }
     return schema;
   }());
-  return kept;
+  return *kept;
 }
 
 // Decodes a stored value. The reason if that fails or would skip a field; else empty.
