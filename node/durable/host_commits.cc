@@ -103,7 +103,8 @@ void Host::fill(Lane& lane) {
     lane.batch.push_back(&entity);
   }
   guard(lane.batch, &lane, txn);
-  lane.serial = hex(++serials_);
+  // Unique among hosts, because a restored store may give a second one the same lease id.
+  lane.serial = hex(environment_.host + ++serials_);
   txn.then.emplace_back(store::Put{std::get<store::Get>(txn.otherwise.back()).key, lane.serial,
                                    mutant_active(Mutant::no_fence) ? 0 : session_.lease});
   if (mutant_active(Mutant::effect_before_commit)) start_uncommitted_effects(txn);

@@ -72,6 +72,15 @@ TEST_F(HostTest, DiscardsItsMemoryAfterARestore) {
   }
 }
 
+// A restored store may grant a lease id again, to a second host.
+TEST_F(HostTest, DoesNotTakeAnotherHostsCommitForItsOwn) {
+  start();
+  const store::LeaseId lease = store.contents().leases().begin()->first;
+  put({layout.lane(lease, 0), hex(1), lease});
+  run("k", "x");
+  EXPECT_EQ(stored("state/k"), 1);
+}
+
 TEST_F(HostTest, RefusesNodesWithAnotherSecretUntilTheHostsHaveStopped) {
   start();
   run("k", "ours");
