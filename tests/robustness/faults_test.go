@@ -134,8 +134,10 @@ func (in *injection) awaitSleep(m *member) {
 	in.disable(m, in.point)
 }
 
+// The sleep outlasts one request timeout of 200 ms. Each write that times out multiplies the search
+// for a linearization, which does not finish in time after a sleep of a second.
 func sleepAnyMember(in *injection) {
-	in.enable(in.members[0], in.point, sleepAction)
+	in.enable(in.members[0], in.point, "sleep(300)")
 	in.awaitSleep(in.members[0])
 }
 
