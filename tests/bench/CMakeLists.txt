@@ -28,3 +28,5 @@ find_library(CAF_IO caf_io)
 if(CAF_INCLUDE AND CAF_CORE AND CAF_IO)
   aspen_program(caf_bench SOURCES caf_bench.cc DEPS aspen_test_support ${CAF_IO} ${CAF_CORE})
 endif()
+# clang mangles a function of Debian's libfmt differently from gcc, which built it.
+target_compile_definitions(aspen-bench PRIVATE $<$<CXX_COMPILER_ID:Clang>:FMT_HEADER_ONLY>)

@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using Moment = std::chrono::steady_clock::time_point;
 
-constexpr milliseconds election_timeout{500};
+constexpr milliseconds cut_off_election_timeout{500};
 // A busy machine may make any leader lose its term; a node that disturbs it does so every time.
 constexpr int attempts = 3;
 
@@ -64,7 +64,7 @@ class CutOff : public testing::TestWithParam<Cut> {
  protected:
   // One cluster for all tests: each leaves it whole.
   static void SetUpTestSuite() {
-    shared = std::make_unique<TestCluster>(fmt::format("{}ms", election_timeout.count()));
+    shared = std::make_unique<TestCluster>(fmt::format("{}ms", cut_off_election_timeout.count()));
     between = std::make_unique<PeerNetwork>(*shared);
     shared->start();
   }
@@ -174,7 +174,7 @@ class CutOff : public testing::TestWithParam<Cut> {
           const View now = view(leader);
           return now.term != before.term || now.role != aspen::v1::RAFT_STATE_LEADER;
         },
-        3 * election_timeout);
+        3 * cut_off_election_timeout);
     const View after = view(healed);
     return !changed && after.term == before.term && after.leader == before.leader;
   }

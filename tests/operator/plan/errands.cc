@@ -220,7 +220,7 @@ void Errands::look_after_takeover(const api::Cluster& seen) {
 
 void Errands::take(TakeoverStep step, std::uint64_t version) {
   if (step == TakeoverStep::make_job && !import_) {  // otherwise the name is taken
-    import_.emplace();
+    import_ = Import();
     import_->version = ++last_uid_;
     import_->wish = cluster_.spec.etcd ? cluster_.spec.etcd->endpoints.front() : "gone";
   }

@@ -4,7 +4,7 @@ namespace aspen::sim::node {
 
 namespace {
 
-constexpr std::array<const char*, sites> names{
+constexpr std::array<const char*, sites> site_names{
     "write acknowledged",
     "write through a follower",
     "write refused",
@@ -94,7 +94,7 @@ constexpr std::array<const char*, sites> names{
 }  // namespace
 
 const char* to_string(Site site) {
-  return names[static_cast<std::size_t>(site)];
+  return site_names[static_cast<std::size_t>(site)];
 }
 
 void Counters::add(const Counters& other) {

@@ -14,7 +14,7 @@ namespace aspen::sim::node {
 
 namespace {
 constexpr std::size_t count = 3;
-constexpr Time pause = 200 * millisecond;  // mean, before a stream is opened anew
+constexpr Time reopen_pause = 200 * millisecond;  // mean, before a stream is opened anew
 constexpr Time read_time = 2 * millisecond;
 constexpr Time slow_read_time = 3 * second;
 }  // namespace
@@ -58,7 +58,7 @@ void Watchers::open_later(std::size_t watcher) {
   Dice dice(world_.stream("watchers", ++draws_));
   watchers_[watcher].node = dice.below(world_.nodes());
   const std::uint64_t turn = ++watchers_[watcher].turn;
-  world_.after(dice.exponential(pause) + 1, [this, watcher, turn] {
+  world_.after(dice.exponential(reopen_pause) + 1, [this, watcher, turn] {
     if (watchers_[watcher].turn == turn && !stopped_) open(watcher);
   });
 }
