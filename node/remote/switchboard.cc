@@ -144,7 +144,7 @@ void Switchboard::revive_parted() {
 }
 
 // Late gossip about a former incarnation makes the current one look replaced until it objects.
-void Switchboard::take_back(NodeId id) {
+void Switchboard::reinstate_current_session(NodeId id) {
   for (auto at = sessions_.lower_bound({id, {}}); at != sessions_.end() && at->first.id == id;
        ++at) {
     Session* const session = at->second.get();
@@ -158,9 +158,9 @@ void Switchboard::take_back(NodeId id) {
 void Switchboard::part_with_gone() {
   using Why = Acquaintances::Gone::Why;
   for (const Acquaintances::Gone& gone : acquaintances_.take_gone()) {
-    const bool anew = gone.why == Why::started_anew;
+    const bool restarted = gone.why == Why::started_anew;
     const char* why = "the actor's node was unreachable for silence_max";
-    if (anew) why = "the actor's node has restarted";
+    if (restarted) why = "the actor's node has restarted";
     if (gone.why == Why::stopped) why = "the actor's node was stopped";
     const bool alive = gone.why == Why::unreachable;
     // Its actors may still be gossiped, and must find the session given up.
@@ -169,10 +169,10 @@ void Switchboard::part_with_gone() {
     if (known != sessions_.end()) {
       Session& session = *known->second;
       session.on_unlinked();
-      end_life(session, anew ? Session::End::gone : Session::End::silent, why);
+      end_life(session, restarted ? Session::End::gone : Session::End::silent, why);
       alive ? directory_.suspend(session) : directory_.forget(session);
     }
-    if (anew) take_back(gone.peer.id);
+    if (restarted) reinstate_current_session(gone.peer.id);
     if (!gone.told) emit({NodeEvent::Kind::gone, acquaintances_.name_of(gone.peer.id), {}, why});
   }
 }

@@ -121,7 +121,7 @@ class Switchboard final : public SessionOwner, public RefPort {
   void check_session(Session& session, Duration silence_max);
   // Those whose node was heard of again need no link for that.
   void revive_parted();
-  void take_back(NodeId id);
+  void reinstate_current_session(NodeId id);
   // Nobody waits for those any longer that have ended or are silent.
   void part_with_gone();
   // To all that pass news on, but for the one that it came from.

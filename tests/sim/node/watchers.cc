@@ -14,7 +14,7 @@ namespace aspen::sim::node {
 
 namespace {
 constexpr std::size_t count = 3;
-constexpr Time reopen_pause = 200 * millisecond;  // mean, before a stream is opened anew
+constexpr Time reopen_pause = 200 * millisecond;  // mean delay before reopening a stream
 constexpr Time read_time = 2 * millisecond;
 constexpr Time slow_read_time = 3 * second;
 }  // namespace
