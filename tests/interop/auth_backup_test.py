@@ -47,19 +47,23 @@ def point_in_time(folder):
                                        "--interval", "1") as follow:
             follow.wait_for(lambda f: "created the base backup" in f.errors(), "a base backup")
 
-            def archived(change):
-                lines = follow.text().count("\n")
-                change()
-                follow.wait_for(lambda f: f.text().count("\n") > lines, "a change log")
+            def archived_put(user, key):
+                user.put(key)
+                at = int(root.must("maintenance/status")["header"]["revision"])
+                follow.wait_for(lambda f: f"\n{at} " in f.text(), f"a change log up to {at}")
+                return at
             early.put("early/key")
             late = root.add_tenant("late")
-            archived(lambda: late.put("late/key"))
-            revision = root.must("maintenance/status")["header"]["revision"]
+            archived_put(late, "late/key")
+            # Between two change logs the command samples the revision, which dates the first.
+            revision = archived_put(late, "late/key")
             before_deletion = next_second()
-            archived(lambda: root.must("auth/user/delete", name="late"))  # makes no revision
+            lines = follow.text().count("\n")
+            root.must("auth/user/delete", name="late")  # makes no revision
+            follow.wait_for(lambda f: f.text().count("\n") > lines, "a change log")
             expect(follow.end(), 0, "the exit status of backup follow")
     for point, users in ((["--until", before_deletion], ["early", "late", "root"]),
-                         (["--revision", revision], ["early", "root"]),
+                         (["--revision", str(revision)], ["early", "root"]),
                          ([], ["early", "root"])):
         with restored("backup", "restore", folder, *point) as cluster:
             expect(users_of(cluster), users, f"the users at {point}")
