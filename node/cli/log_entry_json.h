@@ -1,5 +1,5 @@
-// A Raft log entry as a line of JSON, without password hashes and token keys. docs/log-dump.md
-// describes the format. Pure.
+// A Raft log entry as a line of JSON, without password hashes and token keys.
+// docs/operations/log-dump.md describes the format. Pure.
 #pragma once
 
 #include <string>

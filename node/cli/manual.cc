@@ -51,7 +51,7 @@ constexpr auto pages = std::to_array<Page>({
      "      aspenctl --endpoints 10.0.0.1:2379 backup create s3://backups/shop --keep 30\n\n"
      "For an S3-compatible server, set AWS_ENDPOINT_URL=https://HOST:PORT. Credentials can also\n"
      "come from a profile (AWS_PROFILE), a web identity token or a container endpoint.\n"
-     "See docs/s3.md.",
+     "See docs/data-protection/s3.md.",
      "the keys of snapshot save, plus restorable_from, restorable_until, removed[] (names),\n"
      "removed_changes (files); only when they apply: damaged[], foreign[] (both skipped by\n"
      "retention), named_later, catalog_error, warning"},

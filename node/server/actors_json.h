@@ -1,4 +1,4 @@
-// What the page of the actors shows, as JSON: see docs/operating.md.
+// What the page of the actors shows, as JSON: see docs/operations/cluster.md.
 #pragma once
 
 #include <string>

@@ -18,7 +18,7 @@ constexpr Duration former_members_time = std::chrono::milliseconds(2500);
 
 constexpr const char* cluster_exists =
     "the cluster exists already, so this node does not form another. If it lost its data, remove "
-    "the member and add it again (docs/operating.md)";
+    "the member and add it again (docs/operations/cluster.md)";
 constexpr const char* conversion_exists =
     "members of a running cluster know this address, so etcd's data may be outdated and is not "
     "converted. To rejoin them, move member/ away and replace this member. To leave them behind, "

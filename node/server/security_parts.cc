@@ -69,7 +69,7 @@ void SecurityParts::warn_if_open() const {
     if (host.starts_with("127.") || host == "localhost" || host == "::1") continue;
     ports_.log.warn("auth",
                     "any client that can reach the client port can read and change everything: "
-                    "enable authentication, or set --client-tls-ca (docs/security.md)",
+                    "enable authentication, or set --client-tls-ca (docs/security/overview.md)",
                     {{"client", written}});
   }
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/crd-reference.md is what charts/crd-reference makes of the CRDs."""
+"""docs/kubernetes/crd-reference.md is what charts/crd-reference makes of the CRDs."""
 import pathlib
 import subprocess
 import sys
@@ -20,9 +20,9 @@ class Reference(unittest.TestCase):
         return [cell.strip() for cell in line.split("|")[2:5]]
 
     def test_the_page_is_up_to_date(self):
-        self.assertTrue(self.page == (SOURCE / "docs/crd-reference.md").read_text(),
-                        "docs/crd-reference.md is out of date; regenerate it with: "
-                        "charts/crd-reference > docs/crd-reference.md")
+        self.assertTrue(self.page == (SOURCE / "docs/kubernetes/crd-reference.md").read_text(),
+                        "docs/kubernetes/crd-reference.md is out of date; regenerate it with: "
+                        "charts/crd-reference > docs/kubernetes/crd-reference.md")
 
     def test_a_row_has_type_default_and_constraints(self):
         self.assertEqual(self.row("spec.replicas"), ["integer", "`3`", "1 to 64"])

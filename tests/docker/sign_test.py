@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docker/sign with the real cosign and a registry, verified as docs/verify.md describes.
+"""docker/sign with the real cosign and a registry, verified by docs/getting-started/verify.md.
 
 Needs root for its network namespace, cosign on the PATH, and `docker/install-packages test-images`.
 """

@@ -2,7 +2,7 @@
 """Sends the same random requests, of several users and under changing rights, to etcd and to Aspen,
 and compares the responses. `auth_differential_test.py [FIRST_SEED SEEDS]`. Exit 77: no etcd 3.7.
 
-The requests avoid the deliberate differences, which docs/authentication.md lists.
+The requests avoid the deliberate differences, which docs/security/authentication.md lists.
 """
 import os
 import random

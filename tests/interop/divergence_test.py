@@ -1,4 +1,4 @@
-"""A wrong value under a right checksum, and the procedures of docs/corruption.md for it."""
+"""A wrong value under a right checksum, and the remedies in docs/data-protection/corruption.md."""
 import base64
 import pathlib
 import random

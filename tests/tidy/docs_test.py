@@ -12,13 +12,13 @@ FILES = list(source.walk(ROOT))
 PAGES = {path: re.sub(r"^ *```.*?^ *```", "", path.read_text(), flags=re.M | re.S)
          for path in FILES if path.suffix == ".md"}
 SEARCHED = {
-    "point-in-time recovery": "point-in-time-recovery.md",
-    "disaster recovery": "disaster-recovery.md",
-    "quorum loss": "disaster-recovery.md",
-    "rolling upgrade": "upgrade.md",
-    "fencing token": "locks.md",
-    "migrate": "migration.md",
-    "troubleshooting": "troubleshooting.md",
+    "point-in-time recovery": "data-protection/point-in-time-recovery.md",
+    "disaster recovery": "data-protection/disaster-recovery.md",
+    "quorum loss": "data-protection/disaster-recovery.md",
+    "rolling upgrade": "operations/upgrade.md",
+    "fencing token": "usage/locks.md",
+    "migrate": "etcd/live-migration.md",
+    "troubleshooting": "operations/troubleshooting.md",
 }
 
 

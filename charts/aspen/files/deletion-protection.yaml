@@ -40,7 +40,8 @@ spec:
     reason: Forbidden
     message: >-
       this cluster is a Helm hook, so every Helm upgrade would delete it and its data. Make it a
-      regular template (see docs/gitops.md). To delete it, first remove its helm.sh/hook annotation
+      regular template (see docs/kubernetes/gitops.md). To delete it, first remove its
+      helm.sh/hook annotation
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,5 +1,5 @@
 // Authentication is enabled, disabled, or not known to this member. This is the one place that
-// decides on the third case. docs/authentication.md states the rule for users.
+// decides on the third case. docs/security/authentication.md states the rule for users.
 //
 // Thread: any.
 #pragma once

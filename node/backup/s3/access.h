@@ -1,5 +1,6 @@
 // How to reach a store and where its credentials come from, as the AWS environment variables and
-// the profile say (docs/s3.md). Nothing here sends a request. Errors are messages for the user.
+// the profile say (docs/data-protection/s3.md). Nothing here sends a request. Errors are messages
+// for the user.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // /livez, /readyz and /health, with etcd's checks and query parameters. They answer 200, or 503
-// with the reason in the body. docs/configuration.md lists the checks.
+// with the reason in the body. docs/operations/configuration.md lists the checks.
 //
 // Thread: pure functions.
 #pragma once

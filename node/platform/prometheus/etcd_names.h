@@ -1,5 +1,5 @@
 // Series whose meaning etcd has too, once more under etcd's names and labels, so that dashboards
-// and alerts that were made for etcd work as they are. docs/metrics.md has the table.
+// and alerts that were made for etcd work as they are. docs/operations/monitoring.md has the table.
 //
 // Thread: a pure function.
 #pragma once

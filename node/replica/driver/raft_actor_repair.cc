@@ -43,9 +43,9 @@ void RaftActor::give_up_repair() noexcept {
   const char* const text =
       consensus_.core->config().members.size() == 1
           ? "the only member of the cluster cannot repair its state: move the data directory "
-            "aside and restore a backup (docs/backup.md)"
+            "aside and restore a backup (docs/data-protection/backup.md)"
           : "no other member can provide an intact state: start the other members, then this one; "
-            "if all are damaged, restore a backup (docs/backup.md)";
+            "if all are damaged, restore a backup (docs/data-protection/backup.md)";
   ports_.log.error("repair", text, {{"damage", repair_.damage()}});
   ports_.fatal.fail("state", Error{Code::corrupt, "the state is damaged"});
 }

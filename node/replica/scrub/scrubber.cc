@@ -211,7 +211,8 @@ void Scrubber::condemn(const std::set<NodeId>& odd, bool majority, const Part& p
     const char* const text =
         majority ? "a member's data differs from the majority's: raising its CORRUPT alarm"
                  : "a member's data differs from the leader's, and there is no majority to decide "
-                   "which is correct: raising the member's CORRUPT alarm (docs/corruption.md)";
+                   "which is correct: raising the member's CORRUPT alarm "
+                   "(docs/data-protection/corruption.md)";
     parts_.log.error("scrub", text,
                      {{"member", member},
                       {"revision", static_cast<std::uint64_t>(part.revision)},

@@ -307,7 +307,7 @@ Result<void> SnapshotImporter::keep_disputed_state() {
     return tl::unexpected<Error>(kept.error());
   }
   if (*kept) {
-    parts_.log.warn("repair", "kept the outvoted state (docs/corruption.md)",
+    parts_.log.warn("repair", "kept the outvoted state (docs/data-protection/corruption.md)",
                     {{"directory", outvoted_directory(parts_.root)}});
   }
   return {};

@@ -257,8 +257,8 @@ std::string help_text() {
 std::string help_markdown() {
   std::string page =
       "# etcd flags\n\n"
-      "What [`aspen-etcd`](etcd.md) does with each flag of etcd 3.4 to 3.7. A flag may have the "
-      "prefix\n"
+      "What [`aspen-etcd`](aspen-etcd.md) does with each flag of etcd 3.4 to 3.7. A flag may have "
+      "the prefix\n"
       "`experimental-`. `aspen-etcd --help-markdown` generates this page.\n";
   for (const HelpSection& section : help_sections) {
     page.append("\n## ").append(section.title).append("\n\n").append(section.explanation);

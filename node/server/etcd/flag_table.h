@@ -29,7 +29,7 @@ struct Flag {
 [[nodiscard]] const Flag* find_flag(std::string_view name);
 
 [[nodiscard]] std::string help_text();
-// docs/etcd-flags.md.
+// docs/etcd/flags.md.
 [[nodiscard]] std::string help_markdown();
 
 }  // namespace aspen::etcd

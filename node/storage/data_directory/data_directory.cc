@@ -100,7 +100,7 @@ std::unique_ptr<StartFailure> DataDirectory::load_identity(const std::string& na
     if (loaded.error().code == Code::corrupt) {
       failed->text +=
           ": move the directory aside, then replace this member, or restore a backup if it is the "
-          "only member (docs/operating.md)";
+          "only member (docs/operations/cluster.md)";
     }
     return failed;
   }

@@ -173,7 +173,7 @@ TEST_F(Secrets, EachStageIssuesTheLeavesAnewOnce) {
   }
 }
 
-// Goal: docs/tls.md's three steps by hand win over an exchange that is under way.
+// Goal: docs/security/tls.md's three steps by hand win over an exchange that is under way.
 TEST_F(Secrets, AnAuthorityThatSomebodyPutsInPlaceEndsTheExchange) {
   issue();
   ca_ = maker().exchange(cluster_, ca_, announced).value();

@@ -174,8 +174,8 @@ def fill_in(server, version):
 
 
 def change_default_version(server, version):
-    """The table "The default version" of docs/kubernetes.md: which updates of a resource that never
-    named a version keep the one that an older CRD filled in."""
+    """The table "The default version" of docs/kubernetes/install.md: which updates of a
+    resource that never named a version keep the one that an older CRD filled in."""
     def set_default(value):
         path = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/version/default"
         server.kubectl("patch", "crd/aspenclusters.aspen.io", "--type=json", "-p",

@@ -194,8 +194,8 @@ def part_renewal(life):
 
 
 def part_authority(life):
-    """docs/tls.md's three steps, by the Secret of the CA, while clients write that take the new
-    credentials between them: no request fails."""
+    """docs/security/tls.md's three steps, by the Secret of the CA, while clients write that
+    take the new credentials between them: no request fails."""
     cluster, folder = life.cluster, life.folder
     secret = f"{cluster.name}-ca"
     def text_of(name, entry):

@@ -223,9 +223,9 @@ class OneMember(MembersTest):
 
 class Manual(unittest.TestCase):
     def test_the_table_of_flags_is_up_to_date(self):
-        with open(os.path.join(os.environ["ASPEN_SOURCE"], "docs", "etcd-flags.md")) as file:
+        with open(os.path.join(os.environ["ASPEN_SOURCE"], "docs/etcd/flags.md")) as file:
             self.assertEqual(file.read(), run_once("--help-markdown").stdout,
-                             "run: aspen-etcd --help-markdown > docs/etcd-flags.md")
+                             "run: aspen-etcd --help-markdown > docs/etcd/flags.md")
 
 
 if __name__ == "__main__":
