@@ -34,6 +34,7 @@ class KubernetesBench(unittest.TestCase):
                                capture_output=True, encoding="utf-8", timeout=200)
         self.assertEqual(ended.returncode, 0, ended.stderr)
         self.assertEqual(list(self.folder.iterdir()), [])
+        self.printed = ended.stdout
         header, _, *rows = ([cell.strip() for cell in line.split("|")[1:-1]]
                             for line in ended.stdout.splitlines() if line.startswith("|"))
         self.assertEqual({len(row) for row in rows}, {len(header)})
@@ -61,6 +62,13 @@ class KubernetesBench(unittest.TestCase):
                  "list-500": number("list-500", "etcd") / number("list-500", "aspen")}
         for phase, ratio in leads.items():
             self.assertAlmostEqual(number(phase, "aspen", "lead") / ratio, 1, delta=0.05)
+
+        chart = subprocess.check_output([pathlib.Path(__file__).with_name("chart"), *leads],
+                                        input=self.printed, encoding="utf-8")
+        bars = [int(width) for width in re.findall(r'<rect x=.* width="(\d+)"', chart)]
+        for aspen, etcd, ratio in zip(bars[::2], bars[1::2], leads.values(), strict=True):
+            self.assertAlmostEqual(aspen, min(400, 400 * ratio), delta=1)
+            self.assertAlmostEqual(etcd, min(400, 400 / ratio), delta=1)
 
     def test_a_refused_phase_is_reported(self):
         # Far more than fits, so that the node notices the quota before create ends.
