@@ -104,7 +104,8 @@ def check_pages():
     paths = [*sorted(EXAMPLES.rglob("*.cc")), *sorted(EXAMPLES.rglob("*.h")),
              SOURCE / "tests" / "ractor" / "echo_node.cc"]
     examples = "".join(path.read_text() for path in paths)
-    pages = "".join(path.read_text() for path in sorted((SOURCE / "docs" / "actors").glob("*.md")))
+    pages = "".join(path.read_text() for path in [*sorted((SOURCE / "docs/actors").glob("*.md")),
+                                                  *sorted(EXAMPLES.rglob("README.md"))])
     quoted = re.findall(r"^```cpp\n(.*?)^```$", pages, re.M | re.S)
     check(len(quoted) > 5, "docs/actors/ has examples")
     for block in quoted:
@@ -112,12 +113,10 @@ def check_pages():
     printed = "".join(re.findall(r"^// prints: (.*\n)", examples, re.M))
     for block in re.findall(r"^```text\n(.*?)^```$", pages, re.M | re.S):
         check(block in printed, f"docs/actors/ shows what no example prints: {block[:200]}")
-    laws = re.findall(r"`(\w+_test\.cc)`: (\w+)", pages)
+    laws = re.findall(r'\]\(\.\./\.\./(tests/\S+) "(\w+)"\)', pages)
     check(len(laws) > 5, "docs/actors/ names the tests of its guarantees")
     for path, law in laws:
-        folder = next(SOURCE / "tests" / module for module in ("actor", "remote", "durable")
-                      if (SOURCE / "tests" / module / path).exists())
-        tests = (folder / path).read_text()
+        tests = (SOURCE / path).read_text()
         check(re.search(rf"TEST(_F)?\(\w+, {law}\)", tests), f"{path} has no test {law}")
 
 

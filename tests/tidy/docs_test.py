@@ -17,7 +17,7 @@ SEARCHED = {
     "quorum loss": "data-protection/disaster-recovery.md",
     "rolling upgrade": "operations/upgrade.md",
     "fencing token": "usage/locks.md",
-    "migrate": "etcd/live-migration.md",
+    "migrate": "etcd/migration.md",
     "troubleshooting": "operations/troubleshooting.md",
 }
 
@@ -42,7 +42,8 @@ def resolves(folder, link):
 
 
 def links(page):
-    found = re.findall(r"\]\(([^)\s]+)\)", re.sub(r"`[^`\n]*`", "", PAGES[page]))
+    text = re.sub(r"`[^`\n]*`", "", PAGES[page])
+    found = re.findall(r"\]\(([^)\s]+)[) ]", text) + re.findall(r"^\[.+\]: (\S+)$", text, re.M)
     return [page.name + link if link.startswith("#") else link
             for link in found if not re.match(r"[a-z]+:", link)]
 
@@ -63,9 +64,9 @@ class Manual(unittest.TestCase):
 
     def test_every_page_is_in_an_index(self):
         indexed = {(index.parent / link.partition("#")[0]).resolve()
-                   for index in (ROOT / "README.md", ROOT / "docs/actors/README.md")
+                   for index in (ROOT / "docs/README.md", ROOT / "docs/actors/README.md")
                    for link in links(index)}
-        self.assertEqual(set((ROOT / "docs").rglob("*.md")) - indexed, set())
+        self.assertEqual(set((ROOT / "docs").rglob("*.md")) - indexed, {ROOT / "docs/README.md"})
 
     def test_standard_terms_are_headings(self):
         for term, page in SEARCHED.items():
