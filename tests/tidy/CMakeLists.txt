@@ -2,6 +2,7 @@
 set(tidy ${CMAKE_CURRENT_SOURCE_DIR}/tidy --build ${CMAKE_BINARY_DIR})
 aspen_script_test(tidy_rules LABEL tidy COMMAND ${tidy} --skip header-alone --skip format)
 aspen_python_test(docs_test LABEL tidy)
+aspen_python_test(site_test LABEL tidy EXTENDED)
 aspen_python_test(operator_docs_test LABEL tidy)
 aspen_script_test(tidy LABEL tidy EXTENDED TIMEOUT 1000 NEEDS aspen_proto aspen_test_service_proto
                   COMMAND nice ${tidy})
