@@ -48,6 +48,8 @@ def follow(page, **where):
             with subprocess.Popen(["bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                   stderr=subprocess.STDOUT, **where) as shell:
                 for command, shown in steps(page):
+                    if command.startswith("rm -r"):  # the restored cluster starts again, too
+                        subprocess.run(["node/quickstart", "--demo-only"], check=True, **where)
                     status, printed = type_into(shell, command)
                     if shown and shown[0].startswith("aspenctl: "):
                         assert status != 0, "the page shows an error"
