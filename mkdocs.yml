@@ -7,7 +7,8 @@ theme:
   name: material
   font: false  # the site loads nothing from other hosts
   palette: {primary: teal, accent: teal}
-plugins: [search]
+plugins:
+  - search: {separator: '[\s,:=/`()]+'}  # a flag is one word
 markdown_extensions:
   - sane_lists
   - pymdownx.highlight

@@ -8,6 +8,10 @@ from typing import Any
 DOCS = pathlib.Path(__file__).resolve().parent
 LINK = re.compile(r'\[([^\[\]]+)\]\(([^)\s]+)( "[^"]*")?\)')
 DEFINITION = re.compile(r"^\[(.+)\]: (\S+)\n", re.M)
+# Material 8 reads a dash or a colon in a query as an operator, and then finds no flag or message.
+PLAIN_SEARCH = r"""<script>var __search = {transform: query =>
+  (query.match(/\w[\w-]{2,}|\w\d/g) || []).map(word => word.replaceAll("-", "\\-") + "*").join(" ")}
+</script>"""
 
 
 def navigation() -> Iterator[dict[str, Any]]:
@@ -37,7 +41,8 @@ def with_source_links(markdown: str, folder: pathlib.Path) -> str:
         in_checkout = target.relative_to(DOCS.parent)
         if base := os.environ.get("ASPEN_SOURCE_URL"):
             return f"[{link[1]}]({base.rstrip('/')}/{in_checkout}{mark}{anchor}{link[3] or ''})"
-        return f'<abbr title="In the source tree: {in_checkout}">{link[1]}</abbr>'
+        title = (link[3] or "").replace('"', "")
+        return f'<abbr title="In the source tree: {in_checkout}{title}">{link[1]}</abbr>'
 
     for name, address in DEFINITION.findall(markdown):
         markdown = re.sub(rf"\[{re.escape(name)}\](?![:(])", f"[{name}]({address})", markdown)
@@ -72,3 +77,7 @@ def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
     parts[::2] = ["".join(with_wide_list_indents(with_source_links(text, folder).splitlines(True)))
                   for text in parts[::2]]
     return "".join(parts)
+
+
+def on_post_page(output: str, **_: Any) -> str:
+    return output.replace("</head>", PLAIN_SEARCH + "</head>", 1)
