@@ -290,3 +290,10 @@ class EtcdCluster(_BaseCluster):
 
     def init(self):
         """Does nothing: etcd takes its members from the command line."""
+
+    def ready(self, i):
+        self.must_live(i)
+        status = http_get(self.http[i], "/readyz", 2)[0]
+        if status == 404:  # Debian 12's etcd
+            status = http_get(self.http[i], "/health", 2)[0]
+        return status == 200

@@ -152,7 +152,11 @@ Result<std::int64_t> last_request_index(const File& file) {
     if (record->numbers[1] != entry_record) continue;
     const auto entry = fields_of(record->texts[3]);
     if (!entry) return tl::unexpected(damaged_wal);
-    if (!entry->texts[4].empty()) index = entry->numbers[3];
+    // A request to the v2 store, such as a health check of etcd 3.4, has a text in field 2. It
+    // changes no database, and 3.4 does not record its index there.
+    const auto request = fields_of(entry->texts[4]);
+    const bool to_v2_store = request && !request->texts[2].empty();
+    if (!entry->texts[4].empty() && !to_v2_store) index = entry->numbers[3];
   }
   return index;
 }

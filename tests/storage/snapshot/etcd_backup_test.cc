@@ -120,6 +120,8 @@ TEST(EtcdBackup, ADatabaseIsComparedWithItsWal) {
   const std::string unused(64, '\0');
   files.replace("wal/0-0.wal", applied + wal_entry(9, "") + unused);
   EXPECT_EQ(of("db"), Completeness::complete) << "a new leader's empty entry is no write";
+  files.replace("wal/0-0.wal", applied + wal_entry(9, "\x08\x01\x12\x04QGET") + unused);
+  EXPECT_EQ(of("db"), Completeness::complete) << "nor is a request to the v2 store";
   files.replace("wal/0-0.wal", applied + wal_entry(9, "put") + unused);
   EXPECT_EQ(of("db"), Completeness::behind_wal);
   files.replace("wal/1-a.wal", unused);
