@@ -661,6 +661,8 @@ void Host::note_link(NodeId peer) {
   if (!other || world_.host(*other).foreign() == foreign()) return;
   // Who stood still still reads what the other one said before its disk was exchanged.
   if (stood_still_lately()) return;
+  // What a machine sent just before it lost power arrives when its network is back.
+  if (world_.now() < world_.host(*other).started_at_ + 100 * millisecond && !foreign()) return;
   world_.violate("nodes of two clusters have nothing to say to each other",
                  fmt::format("{} has a link with {}", name_, world_.host(*other).name()));
 }

@@ -50,6 +50,7 @@ TEST(NodeSimulator, SeedsThatFoundSomethingAreClean) {
            120'004'221UL,  // who stood still ends a handshake with a node whose disk was exchanged
            120'013'158UL,  // a removed node's word on the members shut a voter out
            1'023UL,        // a watch met damage while it read a previous value
+           274UL,          // the end of a handshake arrived after its sender's disk was replaced
        }) {
     const Report report = run_seed(seed, {});
     EXPECT_FALSE(report.violation) << report.violation->check << ": " << report.violation->text;
