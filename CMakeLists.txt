@@ -7,7 +7,7 @@ if(PROJECT_IS_TOP_LEVEL)
 else()
   option(ASPEN_ACTORS_ONLY "build only the actor library, which has few dependencies" ON)
 endif()
-include(cmake/OldIncludes.cmake)
+include(cmake/ForwardingHeaders.cmake)
 if(ASPEN_ACTORS_ONLY)
   if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE)
     set(CMAKE_BUILD_TYPE Release)
@@ -40,14 +40,11 @@ enable_testing()
 
 # In the order of the layers.
 foreach(folder
-    proto node/base node/crypto node/port node/sim node/raft node/auth node/kv
-    node/storage/snapshot node/membership node/wire node/actor node/cluster node/remote
-    node/ractor node/store node/durable node/replica
+    proto node/base node/crypto node/port node/raft node/auth node/kv node/membership
     node/platform/posix node/platform/prometheus node/platform/log
-    node/storage/wal node/storage/rocksdb node/storage/data_directory node/storage/etcd_files
-    node/net/tcp node/net/tls node/net/quic node/net/http node/net/tcp_node
-    node/net/tls_node node/net/quic_node node/net/ractor_node
-    node/net/store_client node/storage/embedded
+    node/net/tcp node/net/tls node/net/quic node/net/http node/actors
+    node/storage/snapshot node/wire node/replica
+    node/storage/wal node/storage/rocksdb node/storage/etcd_files node/storage/data_directory
     node/api/pipeline node/api/security node/api/json node/api/rpc node/api/services node/api
     node/client node/backup/s3 node/backup/age node/backup node/cli
     node/server/config node/server node/server/etcd

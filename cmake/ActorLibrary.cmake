@@ -16,11 +16,11 @@ foreach(header tl/expected.hpp:libexpected-dev xxhash.h:libxxhash-dev)
 endforeach()
 
 # The rest of Aspen, if it is built, has compiled the actors already.
-if(TARGET aspen_actor)
-  set(sources $<TARGET_OBJECTS:aspen_actor>)
+if(TARGET aspen_runtime)
+  set(sources $<TARGET_OBJECTS:aspen_runtime>)
 else()
-  file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/node/actor/*.cc
-       ${PROJECT_SOURCE_DIR}/node/actor/detail/*.cc)
+  file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/node/actors/runtime/*.cc
+       ${PROJECT_SOURCE_DIR}/node/actors/runtime/detail/*.cc)
 endif()
 set(base assert checksum error prng)
 list(TRANSFORM base PREPEND ${PROJECT_SOURCE_DIR}/node/base/)
@@ -35,7 +35,8 @@ target_compile_features(aspen_actor_library PUBLIC cxx_std_20)
 target_link_libraries(aspen_actor_library PUBLIC Threads::Threads)
 target_include_directories(aspen_actor_library PUBLIC
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>
-  $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/node/actor/include>
+  $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/node/actors/include>
+  $<BUILD_INTERFACE:${ASPEN_FORWARDING_HEADERS}>
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/aspen>)
 
@@ -57,12 +58,22 @@ install(FILES ${PROJECT_BINARY_DIR}/aspen-actor.pc DESTINATION ${CMAKE_INSTALL_L
         COMPONENT actor-dev)
 
 set(headers ${CMAKE_INSTALL_INCLUDEDIR}/aspen)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/node/actor/include/aspen/ DESTINATION ${headers}
-        COMPONENT actor-dev)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/node/actor DESTINATION ${headers}/node COMPONENT actor-dev
-        FILES_MATCHING PATTERN *.h PATTERN include EXCLUDE)
-foreach(header base/assert base/error base/limits base/prng base/time port/clock port/poller)
-  get_filename_component(folder ${header} DIRECTORY)
-  install(FILES ${PROJECT_SOURCE_DIR}/node/${header}.h DESTINATION ${headers}/node/${folder}
-          COMPONENT actor-dev)
-endforeach()
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/node/actors/include/aspen/ ${ASPEN_FORWARDING_HEADERS}/
+        DESTINATION ${headers} COMPONENT actor-dev)
+
+# Installs internal headers that public ones include. Each argument is a folder below node/, or a
+# header without its ending.
+function(aspen_install_headers)
+  foreach(path IN LISTS ARGN)
+    get_filename_component(parent ${path} DIRECTORY)
+    set(source ${PROJECT_SOURCE_DIR}/node/${path})
+    set(to DESTINATION ${headers}/node/${parent} COMPONENT actor-dev)
+    if(IS_DIRECTORY ${source})
+      install(DIRECTORY ${source} ${to} FILES_MATCHING PATTERN *.h)
+    else()
+      install(FILES ${source}.h ${to})
+    endif()
+  endforeach()
+endfunction()
+
+aspen_install_headers(actors/runtime base port)

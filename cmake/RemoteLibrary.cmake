@@ -1,6 +1,6 @@
-# Actors on several nodes as a library for programs outside the checkout, aspen::remote: what
-# node/net/tcp_node holds, and the simulated nodes of node/remote, on top of aspen::actor
-# (ActorLibrary.cmake, which comes first). It needs OpenSSL, and is left out without it.
+# Actors on several nodes as a library for programs outside the checkout, aspen::remote: TCP nodes
+# and simulated nodes, on top of aspen::actor (ActorLibrary.cmake, which comes first). It needs
+# OpenSSL, and is left out without it.
 # aspen::tls, aspen::quic, aspen::ractor, aspen::durable and aspen::store_client are its optional
 # components.
 
@@ -10,18 +10,10 @@ if(NOT OPENSSL_FOUND)
   return()
 endif()
 
-foreach(header accept_loop acceptor address admission bound_socket descriptor_stream dialled_names
-               event_loop file resolver tcp_listener tcp_stream tcp_transport)
-  aspen_old_include(remote adapter/tcp/${header} net/tcp/${header})
-endforeach()
-aspen_old_include(remote adapter/tcp_node/tcp_node net/tcp_node/tcp_node)
-aspen_old_include(remote adapter/posix/entropy platform/posix/entropy)
-aspen_old_include(remote adapter/tls/hmac_authenticator net/tls/hmac_authenticator)
-
 # The rest of Aspen, if it is built, has compiled most of it already.
 set(sources "")
 set(together "")
-foreach(module crypto cluster remote net/tcp net/tcp_node)
+foreach(module crypto actors/links actors/remote net/tcp actors/tcp_node actors/compat)
   get_filename_component(name ${module} NAME)
   if(TARGET aspen_${name})
     list(APPEND sources $<TARGET_OBJECTS:aspen_${name}>)
@@ -31,8 +23,8 @@ foreach(module crypto cluster remote net/tcp net/tcp_node)
     list(APPEND together ${files})
   endif()
 endforeach()
-foreach(file sim/sim_transport wire/cluster_codec wire/frame platform/posix/entropy
-             platform/posix/written_file base/base64
+foreach(file actors/sim/sim_transport actors/wire/cluster_codec actors/wire/frame
+             platform/posix/entropy platform/posix/written_file base/base64
              base/bytes base/ids base/membership base/written_text)
   list(APPEND sources ${PROJECT_SOURCE_DIR}/node/${file}.cc)
   list(APPEND together ${PROJECT_SOURCE_DIR}/node/${file}.cc)
@@ -46,28 +38,20 @@ add_library(aspen::remote ALIAS aspen_remote_library)
 set_target_properties(aspen_remote_library PROPERTIES OUTPUT_NAME aspen-remote EXPORT_NAME remote
                       UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 target_link_libraries(aspen_remote_library PUBLIC aspen_actor_library OpenSSL::Crypto)
-target_include_directories(aspen_remote_library PUBLIC
-  $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/node/net/tcp_node/include>
-  $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/node/remote/include>
-  $<BUILD_INTERFACE:${ASPEN_OLD_INCLUDES}/remote>)
 
 # ---- the optional components of a node
 
 # All targets that must be built before the package can be installed.
 list(APPEND ASPEN_LIBRARIES aspen_actor_library aspen_remote_library)
 
-# aspen::NAME, from the FOLDERS of node/, whose include/ folders hold its public headers. HEADERS
-# are those that these include in turn. REQUIRES is for its pkg-config file.
+# aspen::NAME, from the FOLDERS of node/ and its single SOURCES. HEADERS are the internal headers
+# that its public ones include. REQUIRES is for its pkg-config file.
 function(aspen_node_component name)
-  cmake_parse_arguments(ARG "" "REQUIRES" "FOLDERS;HEADERS;LINKS" ${ARGN})
+  cmake_parse_arguments(ARG "" "REQUIRES" "FOLDERS;SOURCES;HEADERS;LINKS" ${ARGN})
   set(requires ${ARG_REQUIRES})
   set(target aspen_${name}_library)
-  set(sources "")
-  set(public "")
+  list(TRANSFORM ARG_SOURCES PREPEND ${PROJECT_SOURCE_DIR}/node/ OUTPUT_VARIABLE sources)
   foreach(folder ${ARG_FOLDERS})
-    if(EXISTS ${PROJECT_SOURCE_DIR}/node/${folder}/include)
-      list(APPEND public ${PROJECT_SOURCE_DIR}/node/${folder}/include)
-    endif()
     get_filename_component(part ${folder} NAME)
     if(TARGET aspen_${part})
       list(APPEND sources $<TARGET_OBJECTS:aspen_${part}>)
@@ -84,7 +68,6 @@ function(aspen_node_component name)
   set_target_properties(${target} PROPERTIES OUTPUT_NAME aspen-${name} EXPORT_NAME ${name}
                         UNITY_BUILD ON UNITY_BUILD_MODE GROUP LINKER_LANGUAGE CXX)
   target_link_libraries(${target} PUBLIC ${ARG_LINKS})
-  target_include_directories(${target} PUBLIC "$<BUILD_INTERFACE:${public}>")
   if(NOT PROJECT_IS_TOP_LEVEL)
     set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
     return()
@@ -96,24 +79,17 @@ function(aspen_node_component name)
                  ${PROJECT_BINARY_DIR}/aspen-${name}.pc @ONLY)
   install(FILES ${PROJECT_BINARY_DIR}/aspen-${name}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig
           COMPONENT actor-dev)
-  foreach(folder ${public})
-    install(DIRECTORY ${folder}/aspen/ DESTINATION ${headers} COMPONENT actor-dev)
-  endforeach()
-  foreach(header ${ARG_HEADERS})
-    get_filename_component(folder ${header} DIRECTORY)
-    install(FILES ${PROJECT_SOURCE_DIR}/node/${header}.h DESTINATION ${headers}/node/${folder}
-            COMPONENT actor-dev)
-  endforeach()
+  aspen_install_headers(${ARG_HEADERS})
 endfunction()
 
-aspen_node_component(tls FOLDERS net/tls net/tls_node HEADERS net/tls_node/tls_node
+aspen_node_component(tls FOLDERS net/tls actors/tls_node HEADERS actors/tls_node
                      REQUIRES "aspen-remote libssl" LINKS aspen_remote_library OpenSSL::SSL)
-aspen_node_component(ractor FOLDERS ractor net/ractor_node HEADERS net/ractor_node/ractor_node
+aspen_node_component(ractor FOLDERS actors/ractor actors/ractor_node HEADERS actors/ractor_node
                      REQUIRES aspen-remote LINKS aspen_remote_library)
 if(NOT DEFINED ASPEN_QUIC OR ASPEN_QUIC)
   include(${PROJECT_SOURCE_DIR}/cmake/package/aspen-quic-dependencies.cmake)
   if(ASPEN_QUIC_LIBRARIES_FOUND)
-    aspen_node_component(quic FOLDERS net/quic net/quic_node HEADERS net/quic_node/quic_node
+    aspen_node_component(quic FOLDERS net/quic actors/quic_node HEADERS actors/quic_node
                          REQUIRES "aspen-tls libngtcp2_crypto_gnutls libngtcp2 gnutls"
                          LINKS aspen_tls_library PkgConfig::ASPEN_QUIC_LIBRARIES)
   else()
@@ -121,20 +97,17 @@ if(NOT DEFINED ASPEN_QUIC OR ASPEN_QUIC)
   endif()
 endif()
 
-aspen_node_component(durable FOLDERS store durable storage/embedded
-  HEADERS store/store store/backend store/memory_store store/sim_store durable/durable
-          durable/handlers durable/options durable/runtime durable/sim durable/state_codec
-          durable/admin durable/effect durable/message durable/reflection durable/schema
-          storage/embedded/embedded_store
-  REQUIRES aspen-remote LINKS aspen_remote_library)
-target_sources(aspen_durable_library PRIVATE
-               ${PROJECT_SOURCE_DIR}/node/platform/posix/file_system.cc)
+aspen_node_component(durable FOLDERS actors/store actors/durable actors/embedded
+                     SOURCES platform/posix/file_system.cc
+                     HEADERS actors/store actors/durable actors/embedded/embedded_store
+                     REQUIRES aspen-remote LINKS aspen_remote_library)
 find_package(PkgConfig QUIET)
 if(PKG_CONFIG_FOUND)
   pkg_check_modules(ASPEN_NGHTTP2 QUIET IMPORTED_TARGET libnghttp2)
 endif()
 if(ASPEN_NGHTTP2_FOUND)
-  aspen_node_component(store_client FOLDERS net/store_client HEADERS net/store_client/store_client
+  aspen_node_component(store_client FOLDERS actors/store_client
+                       HEADERS actors/store_client/store_client
                        REQUIRES "aspen-durable aspen-tls libnghttp2"
                        LINKS aspen_durable_library aspen_tls_library PkgConfig::ASPEN_NGHTTP2)
 else()
@@ -156,19 +129,8 @@ configure_file(${PROJECT_SOURCE_DIR}/cmake/package/aspen-remote.pc.in
                ${PROJECT_BINARY_DIR}/aspen-remote.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/aspen-remote.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig
         COMPONENT actor-dev)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/node/net/tcp_node/include/aspen/
-                  ${PROJECT_SOURCE_DIR}/node/remote/include/aspen/
-        DESTINATION ${headers} COMPONENT actor-dev)
-install(DIRECTORY ${ASPEN_OLD_INCLUDES}/remote/ DESTINATION ${headers} COMPONENT actor-dev)
 install(FILES ${PROJECT_SOURCE_DIR}/cmake/package/aspen-quic-dependencies.cmake
         DESTINATION ${package} COMPONENT actor-dev)
-foreach(folder base port sim cluster remote ractor net/tcp net/tcp_node)
-  install(DIRECTORY ${PROJECT_SOURCE_DIR}/node/${folder}/ DESTINATION ${headers}/node/${folder}
-          COMPONENT actor-dev FILES_MATCHING PATTERN *.h PATTERN include EXCLUDE)
-endforeach()
-foreach(header crypto/sha256 wire/cluster_codec wire/frame platform/posix/entropy
-               net/tls/hmac_authenticator)
-  get_filename_component(folder ${header} DIRECTORY)
-  install(FILES ${PROJECT_SOURCE_DIR}/node/${header}.h DESTINATION ${headers}/node/${folder}
-          COMPONENT actor-dev)
-endforeach()
+aspen_install_headers(actors/sim actors/wire actors/links actors/remote actors/ractor
+                      actors/tcp_node actors/compat net/tcp net/tls/hmac_authenticator crypto
+                      platform/posix/entropy)

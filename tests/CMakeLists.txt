@@ -1,6 +1,7 @@
 set(folders
-    support released base crypto raft auth kv storage/snapshot membership wire actor cluster
-    remote ractor durable replica platform/posix platform/prometheus platform/log
+    support released base crypto raft auth kv storage/snapshot membership wire
+    actors/runtime actors/links actors/remote actors/ractor actors/durable actors/compat
+    replica platform/posix platform/prometheus platform/log
     storage/wal storage/rocksdb storage/data_directory storage/etcd_files
     net/tcp net/tls net/quic net/http
     api/pipeline api/security api/rpc api/services api/json api/grpc api/grpc_interop

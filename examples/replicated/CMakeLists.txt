@@ -2,6 +2,6 @@
 # the actor library does not include the node.
 if(TARGET aspen_assembly)
   add_executable(replicated-counter replicated_counter.cc)
-  target_include_directories(replicated-counter PRIVATE ${CMAKE_SOURCE_DIR}/node/actor/include)
+  target_include_directories(replicated-counter PRIVATE ${CMAKE_SOURCE_DIR}/node/actors/include)
   target_link_libraries(replicated-counter PRIVATE aspen_assembly)
 endif()

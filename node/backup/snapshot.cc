@@ -8,8 +8,8 @@
 #include "node/backup/file_system_decorator.h"
 #include "node/backup/scratch.h"
 #include "node/platform/posix/entropy.h"
+#include "node/storage/etcd_files/etcd_backup.h"
 #include "node/storage/snapshot/container.h"
-#include "node/storage/snapshot/etcd_backup.h"
 
 namespace aspen::backup {
 namespace {
@@ -114,13 +114,13 @@ Outcome<void> try_restore(BackupStore& store, const std::string& file,
 // A warning if `file` is the database of an etcd member, and its WAL does not show it to be
 // complete.
 std::optional<std::string> etcd_warning(BackupStore& store, const std::string& file) {
-  using Completeness = snapshot::EtcdBackup::Completeness;
-  if (!snapshot::EtcdBackup::is_one(store.files(), file).value_or(false)) return std::nullopt;
+  using Completeness = etcd_files::EtcdBackup::Completeness;
+  if (!etcd_files::EtcdBackup::is_one(store.files(), file).value_or(false)) return std::nullopt;
   // etcd keeps member/wal beside member/snap/db.
   const std::string folder = file.substr(0, file.rfind('/') + 1);
   const std::string wal = store.is_local() ? folder + "../wal" : "";
-  const Completeness found =
-      snapshot::EtcdBackup::completeness(store.files(), file, wal).value_or(Completeness::unknown);
+  const Completeness found = etcd_files::EtcdBackup::completeness(store.files(), file, wal)
+                                 .value_or(Completeness::unknown);
   if (found == Completeness::complete) return std::nullopt;
   const std::string problem =
       found == Completeness::behind_wal
@@ -133,11 +133,11 @@ std::optional<std::string> etcd_warning(BackupStore& store, const std::string& f
 
 // Every entry is read.
 Outcome<VerifiedSnapshot> verify_etcd(BackupStore& store, const std::string& file) {
-  const auto backup = snapshot::EtcdBackup::open(store.files(), file);
+  const auto backup = etcd_files::EtcdBackup::open(store.files(), file);
   if (!backup) return tl::unexpected(store.read_failure(file, backup.error()));
   std::int64_t revision = backup->compacted();
   std::uint64_t changes = 0;
-  const auto walked = backup->walk([&](const snapshot::EtcdBackup::Change& change) {
+  const auto walked = backup->walk([&](const etcd_files::EtcdBackup::Change& change) {
     revision = std::max(revision, change.revision);
     ++changes;
     return Result<void>();
@@ -155,7 +155,7 @@ Outcome<VerifiedSnapshot> verify_snapshot(const std::string& file, const std::st
   BackupStore& store = **opened;
   if (const auto sound = try_restore(store, file, stop); !sound)
     return tl::unexpected(sound.error());
-  const bool of_etcd = snapshot::EtcdBackup::is_one(store.files(), file).value_or(false);
+  const bool of_etcd = etcd_files::EtcdBackup::is_one(store.files(), file).value_or(false);
   if (of_etcd) return verify_etcd(store, file);
   const Result<snapshot::Manifest> manifest =
       snapshot::read_container_manifest(store.files(), file);

@@ -177,8 +177,9 @@ struct AuthRequest {
 };
 
 // The newest format that a command has. A member announces one number, and with it claims every
-// format up to that number, of commands and of the messages between nodes (node/wire/frame.h).
-// A new command therefore takes a number that no build has announced yet: the next one is 6.
+// format up to that number, of commands and of the messages between nodes
+// (node/actors/wire/frame.h). A new command therefore takes a number that no build has announced
+// yet: the next one is 6.
 inline constexpr std::uint8_t newest_command_format = 5;
 
 // The replicated commands. Each has a row in the table of command_table.cc.

@@ -16,7 +16,8 @@
 #include <variant>
 #include <vector>
 
-#include "node/actor/actor.h"
+#include "node/actors/runtime/actor.h"
+#include "node/actors/wire/cluster_codec.h"
 #include "node/base/entry.h"
 #include "node/base/identity.h"
 #include "node/base/ids.h"
@@ -36,7 +37,6 @@
 #include "node/replica/members/peer_formats.h"
 #include "node/replica/state/lease_clock.h"
 #include "node/storage/snapshot/message.h"
-#include "node/wire/cluster_codec.h"
 #include "node/wire/control_codec.h"
 #include "node/wire/digest_codec.h"
 #include "node/wire/forward_codec.h"

@@ -10,12 +10,12 @@
 #include <string>
 #include <vector>
 
+#include "node/actors/wire/cluster_codec.h"
 #include "node/base/bytes.h"
 #include "node/base/error.h"
 #include "node/base/ids.h"
 #include "node/base/membership.h"
 #include "node/base/time.h"
-#include "node/wire/cluster_codec.h"
 
 namespace aspen::replica {
 

@@ -4,7 +4,7 @@ target_include_directories(aspen_version INTERFACE ${CMAKE_BINARY_DIR}/generated
 
 add_library(aspen_node_peers STATIC cluster_peers.cc bootstrap_plan.cc)
 target_compile_options(aspen_node_peers PRIVATE ${ASPEN_WARNINGS})
-target_link_libraries(aspen_node_peers PUBLIC aspen_cluster aspen_crypto aspen_replica)
+target_link_libraries(aspen_node_peers PUBLIC aspen_links aspen_crypto aspen_replica)
 
 add_library(aspen_node_health STATIC health_board.cc disk_gauge.cc)
 target_compile_options(aspen_node_health PRIVATE ${ASPEN_WARNINGS})
@@ -16,10 +16,12 @@ add_library(aspen_assembly STATIC assembly.cc assembly_network.cc actors_json.cc
 target_compile_options(aspen_assembly PRIVATE ${ASPEN_WARNINGS})
 target_link_libraries(aspen_assembly PUBLIC
   aspen_config aspen_data_directory aspen_node_health aspen_node_peers aspen_pipeline aspen_replica
-  aspen_cluster aspen_client_port aspen_http aspen_prometheus aspen_log aspen_posix aspen_wal
+  aspen_links aspen_client_port aspen_http aspen_prometheus aspen_log aspen_posix aspen_wal
   aspen_rocksdb aspen_tcp aspen_tls aspen_quic aspen_security aspen_etcd_files)
-aspen_old_include(assembly assembly server/assembly)
-aspen_old_include(assembly adapter/log/log_sink platform/log/log_sink)
-target_include_directories(aspen_assembly INTERFACE ${ASPEN_OLD_INCLUDES}/assembly)
+# Such programs, if written for an earlier release, use these paths.
+aspen_forward_headers(${CMAKE_CURRENT_BINARY_DIR}/forwarding-headers ". server assembly"
+                      "adapter/log platform/log log_sink")
+target_include_directories(aspen_assembly INTERFACE ${CMAKE_CURRENT_BINARY_DIR}/forwarding-headers
+                           ${ASPEN_FORWARDING_HEADERS})
 
 aspen_program(aspen-node SOURCES main.cc DEPS aspen_assembly)

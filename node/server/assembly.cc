@@ -11,9 +11,9 @@
 #include <optional>
 #include <utility>
 
+#include "node/actors/links/node_server.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
-#include "node/cluster/node_server.h"
 #include "node/kv/auth_state.h"
 #include "node/platform/posix/resource_limits.h"
 #include "node/replica/driver/raft_actor.h"

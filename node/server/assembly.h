@@ -6,7 +6,7 @@
 
 #include <memory>
 
-#include "node/actor/system.h"
+#include "node/actors/runtime/system.h"
 #include "node/base/start_failure.h"
 #include "node/port/log.h"
 #include "node/replica/members/node_actor.h"

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "node/actor/thread_system.h"
+#include "node/actors/runtime/thread_system.h"
 #include "node/net/http/probe_server.h"
 #include "node/platform/posix/clock.h"
 #include "node/platform/posix/entropy.h"

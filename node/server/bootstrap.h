@@ -14,8 +14,8 @@
 #include <thread>
 #include <vector>
 
-#include "node/actor/system.h"
-#include "node/cluster/node_messages.h"
+#include "node/actors/links/node_messages.h"
+#include "node/actors/runtime/system.h"
 #include "node/port/clock.h"
 #include "node/port/log.h"
 #include "node/replica/members/node_protocol.h"

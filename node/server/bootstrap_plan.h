@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
+#include "node/actors/wire/cluster_codec.h"
 #include "node/server/config/initial_cluster.h"
-#include "node/wire/cluster_codec.h"
 
 namespace aspen {
 

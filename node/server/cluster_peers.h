@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "node/cluster/node_messages.h"
+#include "node/actors/links/node_messages.h"
 #include "node/port/log.h"
 #include "node/replica/members/node_actor.h"
 #include "node/replica/peers.h"

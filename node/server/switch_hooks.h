@@ -3,9 +3,9 @@
 // Owner: the program; it outlives the assembly. Calls from different threads may overlap.
 #pragma once
 
+#include "node/actors/wire/cluster_codec.h"
 #include "node/base/error.h"
 #include "node/base/ids.h"
-#include "node/wire/cluster_codec.h"
 
 namespace aspen {
 

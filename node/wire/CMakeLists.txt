@@ -1,4 +1,4 @@
-aspen_module(wire DEPS aspen_base aspen_raft aspen_membership aspen_snapshot)
+aspen_module(wire DEPS aspen_base aspen_link_wire aspen_raft aspen_membership aspen_snapshot)
 
 # The codec of etcd's messages is a library of its own, so that the cluster layer and the simulator
 # do not link protobuf.

@@ -18,7 +18,7 @@ aspen_python_test(kubernetes_bench_test LABEL interop EXTENDED NEEDS aspen-bench
 aspen_program(actor_bench
               SOURCES actor_bench.cc actor_contenders.cc actor_workloads.cc ref_workloads.cc
                       remote_workloads.cc
-              DEPS aspen_actor aspen_cluster aspen_posix aspen_tcp aspen_tcp_node
+              DEPS aspen_runtime aspen_links aspen_posix aspen_tcp aspen_tcp_node
                    aspen_test_support aspen_tls
                    CLI11::CLI11 fmt::fmt)
 # Who wants to see CAF beside Aspen installs Debian's libcaf-dev.

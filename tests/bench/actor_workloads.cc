@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "node/actor/thread_system.h"
+#include "node/actors/runtime/thread_system.h"
 
 namespace aspen::bench {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "node/net/tcp_node/tcp_node.h"
+#include "node/actors/tcp_node/tcp_node.h"
 #include "tests/support/ports.h"
 
 namespace aspen::bench {

@@ -8,9 +8,9 @@
 #include <string>
 #include <utility>
 
-#include "node/actor/thread_system.h"
-#include "node/cluster/node_server.h"
-#include "node/cluster/remote_ref.h"
+#include "node/actors/compat/remote_ref.h"
+#include "node/actors/links/node_server.h"
+#include "node/actors/runtime/thread_system.h"
 #include "node/net/tcp/tcp_transport.h"
 #include "node/net/tls/hmac_authenticator.h"
 #include "node/platform/posix/clock.h"

@@ -9,8 +9,8 @@
 #include <map>
 #include <utility>
 
+#include "node/actors/sim/sim_transport.h"
 #include "node/base/time.h"
-#include "node/sim/sim_transport.h"
 
 namespace aspen::sim {
 

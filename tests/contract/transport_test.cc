@@ -6,10 +6,10 @@
 #include "node/net/quic/dual_transport.h"
 #include "node/net/quic/quic_transport.h"
 #endif
+#include "node/actors/sim/sim_transport.h"
 #include "node/base/prng.h"
 #include "node/net/tcp/tcp_transport.h"
 #include "node/net/tls/tls_transport.h"
-#include "node/sim/sim_transport.h"
 #include "tests/contract/sim_events.h"
 #include "tests/support/certificates.h"
 

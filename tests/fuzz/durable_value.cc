@@ -3,10 +3,10 @@
 #include <map>
 #include <optional>
 
-#include "node/durable/layout.h"
-#include "node/durable/receipts.h"
-#include "node/durable/state_codec.h"
-#include "node/net/store_client/etcd_messages.h"
+#include "node/actors/durable/layout.h"
+#include "node/actors/durable/receipts.h"
+#include "node/actors/durable/state_codec.h"
+#include "node/actors/store_client/etcd_messages.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::durable_value {

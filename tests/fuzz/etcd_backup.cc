@@ -1,16 +1,16 @@
 // A backup of etcd. The choice: whether its sum and its meta pages are made right first, or no
 // mutation would get past them. The laws: a refusal says why, a tree has an end, and whoever has
 // read it once reads the same again.
-#include "node/storage/snapshot/etcd_backup.h"
+#include "node/storage/etcd_files/etcd_backup.h"
 
 #include "tests/contract/sim_file_system.h"
 #include "tests/fuzz/target.h"
-#include "tests/storage/snapshot/etcd_sample.h"
+#include "tests/storage/etcd_files/etcd_sample.h"
 
 namespace aspen::fuzz::etcd_backup {
 namespace {
 
-using namespace snapshot;
+using namespace etcd_files;
 
 constexpr int made = 1;
 

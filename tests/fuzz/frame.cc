@@ -3,9 +3,9 @@
 // one that its parts make.
 #include <cstring>
 
+#include "node/actors/links/frame_reader.h"
+#include "node/actors/wire/frame.h"
 #include "node/base/limits.h"
-#include "node/cluster/frame_reader.h"
-#include "node/wire/frame.h"
 #include "tests/fuzz/pieces.h"
 #include "tests/fuzz/target.h"
 

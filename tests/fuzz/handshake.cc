@@ -1,7 +1,7 @@
 // The handshake of a link, against a peer that says anything. Choices: who this side is, and what
 // the peer's certificate names; then frames follow. The laws: only a right proof ends it well, and
 // then the peer is a member as the membership has it; what this side says is well-formed.
-#include "node/cluster/handshake.h"
+#include "node/actors/links/handshake.h"
 
 #include <algorithm>
 

@@ -2,9 +2,9 @@
 // messages. The first byte chooses the decoder.
 #include <array>
 
+#include "node/actors/links/bulk_reader.h"
+#include "node/actors/wire/cluster_codec.h"
 #include "node/base/limits.h"
-#include "node/cluster/bulk_reader.h"
-#include "node/wire/cluster_codec.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::link_message {

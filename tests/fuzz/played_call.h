@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-#include "node/actor/sim_system.h"
+#include "node/actors/runtime/sim_system.h"
 #include "node/api/rpc/route.h"
 
 namespace aspen::fuzz {

@@ -4,11 +4,11 @@
 // stream is cut, the same frames come out; the arguments of a call come back.
 #include <algorithm>
 
+#include "node/actors/ractor/arguments.h"
+#include "node/actors/ractor/frame_reader.h"
+#include "node/actors/ractor/handshake.h"
+#include "node/actors/ractor/peer_actors.h"
 #include "node/base/limits.h"
-#include "node/ractor/arguments.h"
-#include "node/ractor/frame_reader.h"
-#include "node/ractor/handshake.h"
-#include "node/ractor/peer_actors.h"
 #include "tests/fuzz/pieces.h"
 #include "tests/fuzz/target.h"
 

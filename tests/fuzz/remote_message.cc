@@ -3,8 +3,8 @@
 // that hears anything at all goes on, and delivers nothing to an actor that does not exist.
 #include <algorithm>
 
-#include "node/remote/remote_ref.h"
-#include "node/remote/session.h"
+#include "node/actors/remote/remote_ref.h"
+#include "node/actors/remote/session.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::remote_message {

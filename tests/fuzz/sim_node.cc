@@ -5,14 +5,14 @@
 #include <optional>
 #include <utility>
 
+#include "node/actors/links/node_server.h"
+#include "node/actors/sim/toy_authenticator.h"
 #include "node/api/pipeline/replica_backend.h"
 #include "node/base/assert.h"
-#include "node/cluster/node_server.h"
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/members/node_actor.h"
 #include "node/server/cluster_peers.h"
 #include "node/server/health_board.h"
-#include "node/sim/toy_authenticator.h"
 #include "node/storage/data_directory/data_directory.h"
 #include "node/storage/wal/segment_log.h"
 

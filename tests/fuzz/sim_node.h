@@ -9,12 +9,12 @@
 #include <memory>
 #include <string>
 
-#include "node/actor/sim_system.h"
+#include "node/actors/runtime/sim_system.h"
+#include "node/actors/sim/sim_transport.h"
 #include "node/api/pipeline/pipeline.h"
 #include "node/api/services/client_services.h"
 #include "node/port/entropy.h"
 #include "node/port/fatal.h"
-#include "node/sim/sim_transport.h"
 #include "tests/contract/memory_state_store.h"
 #include "tests/contract/sim_file_system.h"
 

@@ -55,9 +55,7 @@ def check_headers(folder, prefix):
     run("c++", "-std=c++20", *flags, "-M", program)
     fetched = configure(SOURCE / "examples", folder / "fetched", "-DASPEN_GIT=unused",
                         f"-DFETCHCONTENT_SOURCE_DIR_ASPEN={SOURCE}")
-    # There each component brings its own folder of public headers.
-    folders = set(re.findall(r"-I\S+/include\b", (fetched / "compile_commands.json").read_text()))
-    run(*compiler_for(fetched, "two_nodes.cc"), *folders, "-M", program)
+    run(*compiler_for(fetched, "two_nodes.cc"), "-M", program)
 
 
 def check_examples(folder, prefix, archive, aspen_build):

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/actor/responder.h"
+#include "node/actors/runtime/responder.h"
 #include "node/replica/driver/consensus.h"
 #include "node/replica/members/place.h"
 

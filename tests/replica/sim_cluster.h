@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/actor/sim_system.h"
+#include "node/actors/runtime/sim_system.h"
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/members/node_actor.h"
 #include "tests/contract/memory_log_store.h"

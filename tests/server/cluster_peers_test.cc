@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "node/actor/sim_system.h"
+#include "node/actors/runtime/sim_system.h"
 #include "node/wire/forward_codec.h"
 
 namespace aspen {

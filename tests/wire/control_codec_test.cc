@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "node/actors/wire/cluster_codec.h"
 #include "node/base/limits.h"
 #include "node/base/prng.h"
-#include "node/wire/cluster_codec.h"
 
 namespace aspen::wire {
 namespace {

@@ -1,11 +1,11 @@
-#include "node/wire/frame.h"
+#include "node/actors/wire/frame.h"
 
 #include <gtest/gtest.h>
 
 #include <functional>
 
+#include "node/actors/wire/cluster_codec.h"
 #include "node/base/limits.h"
-#include "node/wire/cluster_codec.h"
 #include "tests/wire/random_messages.h"
 
 namespace aspen::wire {

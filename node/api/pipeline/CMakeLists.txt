@@ -1,3 +1,3 @@
 aspen_module(pipeline
-             DEPS aspen_base aspen_port aspen_actor aspen_raft aspen_kv aspen_replica
+             DEPS aspen_base aspen_port aspen_runtime aspen_raft aspen_kv aspen_replica
                   aspen_snapshot aspen_auth aspen_crypto)

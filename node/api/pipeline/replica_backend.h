@@ -9,7 +9,7 @@
 #include <functional>
 #include <memory>
 
-#include "node/actor/actor.h"
+#include "node/actors/runtime/actor.h"
 #include "node/api/pipeline/pipeline.h"
 #include "node/api/pipeline/range_parts.h"
 #include "node/base/limits.h"

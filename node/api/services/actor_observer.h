@@ -10,9 +10,9 @@
 #include <optional>
 #include <vector>
 
-#include "node/actor/actor.h"
-#include "node/actor/inspection.h"
-#include "node/actor/system.h"
+#include "node/actors/runtime/actor.h"
+#include "node/actors/runtime/inspection.h"
+#include "node/actors/runtime/system.h"
 
 namespace aspen::services {
 

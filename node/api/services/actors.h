@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "node/actor/system.h"
+#include "node/actors/runtime/system.h"
 #include "node/api/services/actor_observer.h"
 #include "node/base/error.h"
 

@@ -7,7 +7,7 @@
 #include <memory>
 #include <vector>
 
-#include "node/actor/actor.h"
+#include "node/actors/runtime/actor.h"
 #include "node/base/limits.h"
 #include "node/replica/driver/replica_ports.h"
 #include "node/replica/protocols.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/actors/wire/frame.h"
 #include "node/base/assert.h"
 #include "node/base/failpoint.h"
 #include "node/base/limits.h"
@@ -10,7 +11,6 @@
 #include "node/replica/errors.h"
 #include "node/replica/mutants.h"
 #include "node/replica/state/alarms.h"
-#include "node/wire/frame.h"
 #include "node/wire/raft_codec.h"
 
 namespace aspen::replica {

@@ -19,7 +19,7 @@
 #include <string>
 #include <vector>
 
-#include "node/actor/actor.h"
+#include "node/actors/runtime/actor.h"
 #include "node/replica/driver/children.h"
 #include "node/replica/driver/consensus.h"
 #include "node/replica/driver/parked.h"

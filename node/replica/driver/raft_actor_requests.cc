@@ -1,11 +1,11 @@
 // What clients of this node and other nodes ask for, on its way to the object that it concerns.
 #include <utility>
 
+#include "node/actors/wire/frame.h"
 #include "node/kv/command.h"
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/errors.h"
 #include "node/replica/requests/request_ids.h"
-#include "node/wire/frame.h"
 
 namespace aspen::replica {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "node/actor/actor.h"
+#include "node/actors/runtime/actor.h"
 #include "node/base/identity.h"
 #include "node/port/file_system.h"
 #include "node/port/log_store.h"

@@ -7,7 +7,7 @@
 
 #include <memory>
 
-#include "node/actor/actor.h"
+#include "node/actors/runtime/actor.h"
 #include "node/port/fatal.h"
 #include "node/port/log_store.h"
 #include "node/replica/protocols.h"

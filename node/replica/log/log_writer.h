@@ -10,7 +10,7 @@
 #include <deque>
 #include <memory>
 
-#include "node/actor/actor.h"
+#include "node/actors/runtime/actor.h"
 #include "node/port/clock.h"
 #include "node/port/fatal.h"
 #include "node/port/log_store.h"

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "node/actor/actor.h"
+#include "node/actors/runtime/actor.h"
 #include "node/membership/request.h"
 #include "node/port/clock.h"
 #include "node/port/entropy.h"

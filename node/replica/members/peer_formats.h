@@ -8,12 +8,12 @@
 #include <cstdint>
 #include <map>
 
+#include "node/actors/wire/frame.h"
 #include "node/base/ids.h"
 #include "node/base/limits.h"
 #include "node/base/membership.h"
 #include "node/kv/request.h"
 #include "node/wire/digest_codec.h"
-#include "node/wire/frame.h"
 
 namespace aspen::replica {
 

@@ -6,7 +6,7 @@
 
 #include <cstdint>
 
-#include "node/actor/actor.h"
+#include "node/actors/runtime/actor.h"
 #include "node/port/clock.h"
 #include "node/replica/peers.h"
 #include "node/replica/protocols.h"

@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "node/actor/actor.h"
+#include "node/actors/runtime/actor.h"
 #include "node/base/snapshot_progress.h"
 #include "node/kv/audit.h"
 #include "node/port/file_system.h"

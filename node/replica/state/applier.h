@@ -17,7 +17,7 @@
 #include <optional>
 #include <vector>
 
-#include "node/actor/actor.h"
+#include "node/actors/runtime/actor.h"
 #include "node/auth/policy_board.h"
 #include "node/kv/store.h"
 #include "node/port/clock.h"

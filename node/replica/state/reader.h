@@ -8,7 +8,7 @@
 #include <chrono>
 #include <memory>
 
-#include "node/actor/actor.h"
+#include "node/actors/runtime/actor.h"
 #include "node/kv/key_counts.h"
 #include "node/port/clock.h"
 #include "node/port/memory_budget.h"

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/actor/actor.h"
+#include "node/actors/runtime/actor.h"
 #include "node/port/clock.h"
 #include "node/port/fatal.h"
 #include "node/port/state_store.h"

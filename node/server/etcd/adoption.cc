@@ -9,12 +9,12 @@
 #include "node/net/tls/self_signed.h"
 #include "node/server/bootstrap_plan.h"
 #include "node/server/etcd/fence.h"
+#include "node/storage/data_directory/convert.h"
 #include "node/storage/data_directory/etcd_layout.h"
 #include "node/storage/data_directory/file_identity_store.h"
 #include "node/storage/data_directory/founding.h"
 #include "node/storage/data_directory/recover.h"
 #include "node/storage/data_directory/small_file.h"
-#include "node/storage/etcd_files/convert.h"
 
 namespace aspen::etcd {
 
@@ -172,7 +172,7 @@ bool Adoption::convert() {
 std::unique_ptr<StartFailure> Adoption::stage() {
   ASPEN_ASSERT(found_.etcd.has_value());
   const etcd_files::EtcdDirectory& etcd = *found_.etcd;
-  etcd_files::ConvertRequest request{paths_, staging(), {}};
+  data_directory::ConvertRequest request{paths_, staging(), {}};
   for (const etcd_files::EtcdMember& old : etcd.members) {
     // Others are unbound: each gets its place and the data when it answers at its address.
     Member member{{NodeId(old.id), {}},
@@ -190,7 +190,8 @@ std::unique_ptr<StartFailure> Adoption::stage() {
     request.member = std::move(member);
   }
   ports_.log.info("node", "converting etcd's data; its files stay unchanged");
-  if (const Result<void> done = etcd_files::convert(ports_.files, ports_.entropy, request); !done) {
+  if (const Result<void> done = data_directory::convert(ports_.files, ports_.entropy, request);
+      !done) {
     return failure("--data-dir " + paths_.data_directory + ": cannot convert etcd's data",
                    done.error());
   }

@@ -16,9 +16,9 @@
 #include "node/storage/data_directory/founding.h"
 #include "node/storage/data_directory/layout.h"
 #include "node/storage/data_directory/restored_users.h"
+#include "node/storage/etcd_files/etcd_backup.h"
 #include "node/storage/snapshot/changes_file.h"
 #include "node/storage/snapshot/container.h"
-#include "node/storage/snapshot/etcd_backup.h"
 
 namespace aspen::data_directory {
 
@@ -78,7 +78,7 @@ constexpr std::size_t later_logs_max = 2000;
 // Where the data comes from.
 struct Source {
   std::string checkpoint;  // a folder; empty: from the backup
-  std::optional<snapshot::EtcdBackup> etcd{};
+  std::optional<etcd_files::EtcdBackup> etcd{};
   ClusterId cluster{};
   ClusterId successor{};    // the new cluster
   std::string token_key{};  // of the new cluster
@@ -97,13 +97,13 @@ kv::StateCopy::Change copied(const snapshot::Change& change) {
   return {{change.revision, change.number}, change.deletes, change.key, meta, change.value};
 }
 
-Result<void> copy(const snapshot::EtcdBackup& backup, StateStore& store,
+Result<void> copy(const etcd_files::EtcdBackup& backup, StateStore& store,
                   const kv::AppliedConfig& config) {
   const auto floor = [](std::int64_t revision) {
     return revision == 0 ? kv::compact_revision_initial : revision;
   };
   kv::StateCopy state(store, {floor(backup.compacted()), floor(backup.cleaned())});
-  for (const snapshot::EtcdBackup::Lease& lease : backup.leases()) {
+  for (const etcd_files::EtcdBackup::Lease& lease : backup.leases()) {
     if (Result<void> added = state.add_lease(lease.id, lease.ttl_s); !added) return added;
   }
   const Result<void> walked =
@@ -325,10 +325,10 @@ Result<Restored> restore_to_empty(FileSystem& files, Entropy& entropy,
 
 // Possible errors: as restore(), of the file.
 Result<Source> verified_source(FileSystem& files, const std::string& file) {
-  const Result<bool> of_etcd = snapshot::EtcdBackup::is_one(files, file);
+  const Result<bool> of_etcd = etcd_files::EtcdBackup::is_one(files, file);
   if (!of_etcd) return tl::unexpected<Error>(of_etcd.error());
   if (*of_etcd) {
-    Result<snapshot::EtcdBackup> backup = snapshot::EtcdBackup::open(files, file);
+    Result<etcd_files::EtcdBackup> backup = etcd_files::EtcdBackup::open(files, file);
     if (!backup) return tl::unexpected<Error>(backup.error());
     return Source{"", std::move(*backup)};
   }

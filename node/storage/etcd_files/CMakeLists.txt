@@ -1,4 +1,4 @@
 aspen_module(etcd_files
              DEPS aspen_base aspen_port aspen_crypto aspen_auth aspen_kv aspen_snapshot
-                  aspen_data_directory aspen_etcd_codec aspen_proto
+                  aspen_etcd_codec aspen_proto
              SYSTEM_DEPS nlohmann_json::nlohmann_json)

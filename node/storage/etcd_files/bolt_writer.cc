@@ -4,7 +4,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/bytes.h"
-#include "node/storage/snapshot/bolt_file.h"
+#include "node/storage/etcd_files/bolt_file.h"
 
 namespace aspen::etcd_files {
 namespace {
@@ -35,9 +35,9 @@ std::string BoltWriter::head(std::uint64_t pages) {
   std::string text;
   for (std::uint64_t page = 0; page < free_list; ++page) {
     Writer meta;
-    meta.u32(snapshot::bolt_magic).u32(version).u32(page_bytes).u32(0);
+    meta.u32(bolt_magic).u32(version).u32(page_bytes).u32(0);
     meta.u64(pages - 1).u64(0).u64(free_list).u64(pages).u64(page);
-    meta.u64(snapshot::bolt_checksum(meta.view()));
+    meta.u64(bolt_checksum(meta.view()));
     text += Writer().u64(page).u16(meta_page).u16(0).u32(0).raw(meta.view()).view();
     text.resize((page + 1) * page_bytes);
   }

@@ -63,7 +63,7 @@ void set_attributes(const Json& from, EtcdMember& member) {
 
 class MemberList {
  public:
-  [[nodiscard]] Result<void> load_backend(const snapshot::BoltFile& database);
+  [[nodiscard]] Result<void> load_backend(const BoltFile& database);
   // False if the file is damaged.
   [[nodiscard]] bool load_v2_snapshot(std::string_view file);
   // False if the entry is malformed.
@@ -82,7 +82,7 @@ class MemberList {
   std::set<std::string> v2_keys_;  // that may exist
 };
 
-Result<void> MemberList::load_backend(const snapshot::BoltFile& database) {
+Result<void> MemberList::load_backend(const BoltFile& database) {
   const auto read = database.walk("members", [this](std::string_view id, std::string_view value) {
     const Json fields = parse_json(value);
     EtcdMember& member = members_[id_from_hex(id)];

@@ -146,7 +146,7 @@ class Replayer {
   Replayer(StateStore& state, kv::Store store, Entropy& entropy)
       : state_(state), store_(std::move(store)), entropy_(entropy) {}
 
-  [[nodiscard]] Result<void> load_alarms(const snapshot::BoltFile& database);
+  [[nodiscard]] Result<void> load_alarms(const BoltFile& database);
   [[nodiscard]] Result<void> apply(std::string_view entry);
   [[nodiscard]] bool has_alarm(kv::AlarmKind kind) const;
 
@@ -168,7 +168,7 @@ class Replayer {
 };
 
 // The keys are {1: member, 2: kind}.
-Result<void> Replayer::load_alarms(const snapshot::BoltFile& database) {
+Result<void> Replayer::load_alarms(const BoltFile& database) {
   return database.walk("alarm", [this](std::string_view key, std::string_view) -> Result<void> {
     const auto alarm = Fields::parse(key);
     if (!alarm) return tl::unexpected(errors::damaged_backend);

@@ -21,7 +21,7 @@ std::uint64_t from_big_endian(std::string_view text) {
 }
 
 Result<Backend> open_backend(FileSystem& files, const std::string& path) {
-  auto content = snapshot::EtcdBackup::open(files, path);
+  auto content = EtcdBackup::open(files, path);
   if (!content) return tl::unexpected(backend_error(content.error()));
   Backend backend{path, std::move(*content)};
   const auto read = backend.content.database().walk(
@@ -115,7 +115,7 @@ Result<EtcdDirectory> inspect(FileSystem& files, const EtcdPaths& paths) {
 Result<void> verify_backend(FileSystem& files, const EtcdPaths& paths) {
   const Result<Backend> backend = open_backend(files, paths.backend());
   if (!backend) return tl::unexpected(backend.error());
-  const snapshot::EtcdBackup& content = backend->content;
+  const EtcdBackup& content = backend->content;
   Result<void> read = content.database().walk("alarm", [](std::string_view key, std::string_view) {
     const auto alarm = Fields::parse(key);  // {1: member, 2: kind}
     const bool corrupt = alarm && alarm->number(2) == static_cast<unsigned>(kv::AlarmKind::corrupt);

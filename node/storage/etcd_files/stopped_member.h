@@ -8,15 +8,15 @@
 #include "node/base/error.h"
 #include "node/base/ids.h"
 #include "node/port/file_system.h"
+#include "node/storage/etcd_files/etcd_backup.h"
 #include "node/storage/etcd_files/etcd_directory.h"
 #include "node/storage/etcd_files/wal_reader.h"
-#include "node/storage/snapshot/etcd_backup.h"
 
 namespace aspen::etcd_files {
 
 struct Backend {
   std::string path;
-  snapshot::EtcdBackup content;
+  EtcdBackup content;
   Index applied{};                // etcd's consistent index
   Term term{};                    // of that entry; 0 in etcd 3.4
   std::string storage_version{};  // empty before etcd 3.6

@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include "node/actor/sim_system.h"
+#include "node/actors/runtime/sim_system.h"
 
 namespace aspen::services {
 namespace {

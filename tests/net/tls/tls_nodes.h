@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
+#include "node/actors/sim/sim_transport.h"
 #include "node/base/prng.h"
 #include "node/net/tls/tls_transport.h"
-#include "node/sim/sim_transport.h"
 #include "tests/contract/sim_events.h"
 #include "tests/support/certificates.h"
 

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <future>
 
-#include "node/actor/thread_system.h"
+#include "node/actors/runtime/thread_system.h"
 #include "node/kv/command.h"
 #include "node/replica/driver/raft_actor.h"
 #include "tests/replica/sim_cluster.h"

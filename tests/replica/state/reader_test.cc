@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "node/actor/sim_system.h"
+#include "node/actors/runtime/sim_system.h"
 #include "node/kv/command.h"
 #include "node/kv/store.h"
 #include "node/replica/log/log_reader.h"

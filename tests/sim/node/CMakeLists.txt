@@ -4,7 +4,7 @@ add_library(aspen_sim_node STATIC border.cc coverage.cc faults.cc history.cc hol
             watchers.cc workload.cc workload_checks.cc world.cc ../promises.cc)
 target_include_directories(aspen_sim_node PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(aspen_sim_node PUBLIC aspen_data_directory aspen_node_peers aspen_pipeline
-                      aspen_replica aspen_cluster aspen_wal aspen_posix aspen_log_contract
+                      aspen_replica aspen_links aspen_wal aspen_posix aspen_log_contract
                       aspen_state_contract aspen_sim_transport aspen_wgl aspen_batch fmt::fmt)
 # gcc 12 takes the unused members of a moved variant for uninitialised reads.
 target_compile_options(aspen_sim_node PRIVATE ${ASPEN_WARNINGS}
@@ -14,7 +14,7 @@ aspen_program(aspen-sim-node SOURCES main.cc DEPS aspen_sim_node aspen_sim_comma
 # The objects with mistakes come before the libraries without: the core, and of other modules the
 # sources that have any.
 get_target_property(replica_mutants aspen_replica ASPEN_MUTANTS)
-get_target_property(cluster_mutants aspen_cluster ASPEN_MUTANTS)
+get_target_property(cluster_mutants aspen_links ASPEN_MUTANTS)
 aspen_program(aspen-sim-node-mutants
               SOURCES main.cc ${replica_mutants} ${cluster_mutants}
                       $<TARGET_OBJECTS:aspen_raft_mutants>

@@ -8,13 +8,13 @@
 #include <memory>
 #include <string>
 
-#include "node/actor/sim_system.h"
+#include "node/actors/links/node_server.h"
+#include "node/actors/runtime/sim_system.h"
+#include "node/actors/sim/toy_authenticator.h"
 #include "node/api/pipeline/pipeline.h"
-#include "node/cluster/node_server.h"
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/members/node_actor.h"
 #include "node/server/cluster_peers.h"
-#include "node/sim/toy_authenticator.h"
 #include "node/storage/data_directory/file_identity_store.h"
 #include "tests/contract/memory_state_store.h"
 #include "tests/contract/sim_file_system.h"

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/cluster/mutants.h"
+#include "node/actors/links/mutants.h"
 #include "node/raft/mutants.h"
 #include "node/replica/mutants.h"
 #include "tests/sim/mistakes.h"

@@ -13,8 +13,8 @@
 #include <string_view>
 #include <vector>
 
-#include "node/actor/sim_system.h"
-#include "node/sim/sim_transport.h"
+#include "node/actors/runtime/sim_system.h"
+#include "node/actors/sim/sim_transport.h"
 #include "tests/sim/node/coverage.h"
 #include "tests/sim/node/history.h"
 #include "tests/sim/node/host.h"

@@ -15,7 +15,7 @@
 #include "node/storage/snapshot/container.h"
 #include "node/storage/snapshot/part_directory.h"
 #include "tests/kv/machine.h"
-#include "tests/storage/snapshot/etcd_sample.h"
+#include "tests/storage/etcd_files/etcd_sample.h"
 #include "tests/support/temporary_folder.h"
 
 namespace aspen::data_directory {
@@ -171,7 +171,7 @@ TEST_F(Restore, ChangesThatDoNotFitAreNamed) {
 
 TEST_F(Restore, ABackupOfEtcdBecomesAClusterWithItsRevisions) {
   const std::string file = folder_.path() + "/etcd.db";
-  std::ofstream(file, std::ios::binary) << snapshot::etcd_sample().backup();
+  std::ofstream(file, std::ios::binary) << etcd_files::etcd_sample().backup();
   const auto restored = restore_from(file, 0);
   ASSERT_TRUE(restored.has_value()) << restored.error().error.what;
   EXPECT_EQ(restored->revision, 6);
@@ -198,9 +198,9 @@ TEST_F(Restore, ABackupOfEtcdBecomesAClusterWithItsRevisions) {
 
 TEST_F(Restore, ABackupOfEtcdThatIsDamagedIsNamedAndNothingIsMade) {
   const std::string file = folder_.path() + "/etcd.db";
-  snapshot::EtcdSample sample;
-  const auto pair = snapshot::SamplePair{"a", 2, 2, 1, "x"}.encoded();
-  sample.add("key", {{snapshot::revision_key(2), pair}, {snapshot::revision_key(2), pair}});
+  etcd_files::EtcdSample sample;
+  const auto pair = etcd_files::SamplePair{"a", 2, 2, 1, "x"}.encoded();
+  sample.add("key", {{etcd_files::revision_key(2), pair}, {etcd_files::revision_key(2), pair}});
   std::ofstream(file, std::ios::binary) << sample.backup();
   const auto restored = restore_from(file);
   ASSERT_FALSE(restored.has_value());

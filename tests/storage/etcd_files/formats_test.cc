@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "node/storage/etcd_files/bolt_file.h"
 #include "node/storage/etcd_files/bolt_writer.h"
 #include "node/storage/etcd_files/errors.h"
-#include "node/storage/snapshot/bolt_file.h"
 #include "tests/contract/sim_file_system.h"
 #include "tests/storage/etcd_files/wal_sample.h"
 
@@ -92,7 +92,7 @@ TEST(BoltWriter, TheReaderFindsEveryPair) {
     files.replace("db", BoltWriter::head(writer.pages()) + writer.take());
     const auto file = files.open("db", OpenMode::existing);
     ASSERT_TRUE(file);
-    const auto bolt = snapshot::BoltFile::open(**file, writer.pages() * BoltWriter::page_bytes);
+    const auto bolt = BoltFile::open(**file, writer.pages() * BoltWriter::page_bytes);
     ASSERT_TRUE(bolt);
     std::map<std::string, std::string> found;
     EXPECT_TRUE(bolt->walk("pairs", [&found](std::string_view key, std::string_view value) {

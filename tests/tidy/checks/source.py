@@ -120,8 +120,8 @@ def in_adapter(module):
 
 
 PURE = {"node/base", "node/raft", "node/kv", "operator/api", "operator/plan"}
-DETERMINISTIC = PURE | {"node/actor", "node/wire", "node/replica", "node/cluster", "node/remote",
-                        "node/sim", "node/ractor", "node/api/pipeline", "node/storage/snapshot",
-                        "node/crypto", "node/auth", "node/store", "node/durable",
+DETERMINISTIC = PURE | {"node/actors/runtime", "node/wire", "node/replica", "node/actors/links", "node/actors/remote",
+                        "node/actors/sim", "node/actors/ractor", "node/api/pipeline", "node/storage/snapshot",
+                        "node/crypto", "node/auth", "node/actors/store", "node/actors/durable",
                         "operator/control"}
-DENSE = PURE | {"node/actor", "node/storage/snapshot"}   # where asserts are counted
+DENSE = PURE | {"node/actors/runtime", "node/storage/snapshot"}   # where asserts are counted

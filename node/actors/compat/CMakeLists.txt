@@ -1,0 +1,1 @@
+aspen_module(compat DEPS aspen_tcp)

@@ -1,0 +1,174 @@
+#include "node/actors/durable/layout.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "node/actors/remote/codec.h"
+#include "node/actors/remote/words.h"
+#include "node/base/checksum.h"
+
+namespace aspen::durable {
+
+std::optional<std::uint64_t> take_hex(std::string_view& text, std::string_view before) {
+  if (!text.starts_with(before)) return std::nullopt;
+  std::uint64_t number = 0;
+  const char* const end = text.data() + text.size();
+  const auto read = std::from_chars(text.data() + before.size(), end, number, 16);
+  if (read.ec != std::errc()) return std::nullopt;
+  text = {read.ptr, end};
+  return number;
+}
+
+MailKind mail_kind(const Mail& mail) noexcept {
+  if (mail.effect) return MailKind::effect;
+  return mail.reminder ? MailKind::reminder : MailKind::post;
+}
+
+std::string encode(const Record& record) {
+  return remote::encoded(record, nullptr, remote::Format::named);
+}
+std::string encode(const Mail& mail) {
+  return remote::encoded(mail, nullptr, remote::Format::named);
+}
+std::string encode(const std::vector<Receipt>& segment) {
+  return remote::encoded(segment, nullptr, remote::Format::named);
+}
+std::string encode(const Application& application) {
+  return remote::encoded(application, nullptr, remote::Format::named);
+}
+Result<std::vector<Receipt>> decode_segment(std::string_view bytes) {
+  return remote::decoded<std::vector<Receipt>>(bytes, nullptr, remote::Format::named);
+}
+Result<Record> decode_record(std::string_view bytes) {
+  return remote::decoded<Record>(bytes, nullptr, remote::Format::named);
+}
+Result<Mail> decode_mail(std::string_view bytes) {
+  return remote::decoded<Mail>(bytes, nullptr, remote::Format::named);
+}
+
+// An application may change its secret while no host runs, and may take a name in a rolling
+// upgrade.
+Result<void> View::admits(const Application& own) const {
+  if (!application) return {};
+  const auto refuse = [](const std::string& whose) {
+    return fail(Code::failed_precondition,
+                remote::kept_words(
+                    "these entities belong to " + whose +
+                    "; if this is another application, give it its own DurableOptions::prefix"));
+  };
+  const bool same_secret = application->secret == own.secret;
+  if (!same_secret && !hosts.empty()) {
+    return refuse("running hosts with another secret: to change the secret, stop them");
+  }
+  const bool named = !application->name.empty();
+  if (named && application->name == own.name) return {};
+  if (named && !(own.name.empty() && same_secret)) {
+    return refuse("the application '" + application->name + "'");
+  }
+  if (same_secret && own.secret != 0) return {};
+  const auto shared = std::ranges::count_if(application->messages, [&own](const std::string& name) {
+    return std::ranges::count(own.messages, name) > 0;
+  });
+  const bool alike = same_secret ? shared > 0 : 2 * shared > std::ssize(application->messages);
+  if (alike) return {};
+  return refuse("an application whose type of this name has other messages");
+}
+
+HostId View::preferred(std::size_t shard) const noexcept {
+  std::pair<std::uint64_t, HostId> best;
+  for (const auto& [lease, host] : hosts) {
+    best = std::max(best, {checksum64(&host, sizeof(host), shard), host});
+  }
+  return best.second;
+}
+
+std::size_t shard_of(std::string_view key) noexcept {
+  return checksum64(key) % shard_count;
+}
+
+std::string hex(std::uint64_t number, std::size_t digits) {
+  std::string text(digits, '0');
+  for (; digits > 0; number >>= 4U) text[--digits] = "0123456789abcdef"[number & 15U];
+  return text;
+}
+
+std::string exposed_name(HostId host) {
+  return "durable-" + hex(host);
+}
+
+std::string Layout::host(store::LeaseId lease) const {
+  return root_ + "control/hosts/" + hex(static_cast<std::uint64_t>(lease));
+}
+std::string Layout::owner(std::size_t shard) const {
+  return root_ + "control/shards/" + hex(shard, 2);
+}
+std::string Layout::lane(store::LeaseId lease, std::size_t number) const {
+  return root_ + "commits/" + hex(static_cast<std::uint64_t>(lease)) + "/" + hex(number, 1);
+}
+std::string Layout::receipts(const std::string& key) const {
+  return root_ + "ids/" + hex(key.size(), 3) + key;
+}
+std::string Layout::inbox(Slot slot) const {
+  return inbox() + hex(slot.shard, 2) + (slot.effect ? ".effects/" : "/") +
+         hex(static_cast<std::uint64_t>(slot.due.ns));
+}
+store::Get Layout::queue(std::size_t shard, MailKind kind) const {
+  const bool effect = kind == MailKind::effect;
+  return {inbox({shard, {kind == MailKind::reminder ? 1 : 0}, effect}),
+          inbox({shard, {kind == MailKind::post ? 1 : INT64_MAX}, effect})};
+}
+std::string Layout::mail(Slot slot, std::int64_t stamp, const std::string& id) const {
+  return inbox(slot) + "/" + hex(static_cast<std::uint64_t>(stamp)) + "/" + id;
+}
+
+View Layout::view_of(const store::Range& control) const {
+  View view;
+  view.revision = control.revision;
+  for (const store::KeyValue& item : control.items) {
+    if (!item.key.starts_with(root_)) continue;
+    std::string_view key = std::string_view(item.key).substr(root_.size());
+    std::string_view value = item.value;
+    if (key == "control/application") {
+      view.application_revision = item.mod_revision;
+      const auto stored = remote::decoded<Application>(value, nullptr, remote::Format::named);
+      if (stored) view.application = *stored;
+    }
+    const HostId host = take_hex(value, "").value_or(0);
+    if (host == 0 || item.lease == 0) continue;
+    if (key.starts_with("control/hosts/")) {
+      view.hosts[item.lease] = host;
+      view.has_old_host |= value.empty();
+    }
+    const std::size_t shard = take_hex(key, "control/shards/").value_or(shard_count);
+    if (shard < shard_count) view.owners[shard] = {host, item.lease, item.mod_revision};
+  }
+  return view;
+}
+
+std::optional<Layout::Slot> Layout::slot_of(std::string_view mail) const {
+  const std::size_t shard = take_hex(mail, inbox()).value_or(shard_count);
+  const bool effect = mail.starts_with('.');
+  const std::optional<std::uint64_t> due = take_hex(mail, effect ? ".effects/" : "/");
+  if (shard >= shard_count || !due) return std::nullopt;
+  return Slot{shard, {static_cast<std::int64_t>(*due)}, effect};
+}
+
+MailKind Layout::Slot::kind() const noexcept {
+  if (effect) return MailKind::effect;
+  return due == WallTime{} ? MailKind::post : MailKind::reminder;
+}
+
+DeadLetter Layout::dead_letter(const std::string& id, const Mail& mail) const {
+  const Mail::Death death = mail.death.value_or(Mail::Death{{}, {}, "it cannot be decoded", {}});
+  return {id,
+          name_,
+          mail.to,
+          mail_kind(mail),
+          death.message,
+          death.text,
+          death.reason,
+          mail.failures.value_or(0),
+          death.at};
+}
+
+}  // namespace aspen::durable

@@ -1,0 +1,19 @@
+// Durable actors, addressed by key. How to write one stands in node/actors/durable/durable.h.
+#pragma once
+
+#include "node/actors/durable/durable.h"
+#include "node/actors/runtime/names.h"
+
+namespace aspen {
+
+using durable::admin;
+using durable::DeadLetter;
+using durable::Durable;
+using durable::DurableOptions;
+using durable::Effect;
+using durable::EffectFailed;
+using durable::EntityRef;
+using durable::run_effects;
+using durable::use_store;
+
+}  // namespace aspen

@@ -1,0 +1,20 @@
+// Several nodes of actors in one thread, with a network that breaks when a test wants it: for
+// tests, replayed from a seed. How to use them stands in node/actors/remote/sim_nodes.h.
+#pragma once
+
+#include "node/actors/remote/sim_nodes.h"
+#include "node/actors/runtime/names.h"
+
+namespace aspen {
+
+using remote::Meeting;
+using remote::NodeEvent;
+using remote::NodeInfo;
+using remote::serializable;
+using remote::SimNode;
+using remote::SimNodeOptions;
+using remote::SimNodes;
+using remote::Subscription;
+using remote::UndeliveredNote;
+
+}  // namespace aspen

@@ -1,0 +1,108 @@
+#include "node/actors/quic_node/quic_node.h"
+
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "node/actors/remote/words.h"
+#include "node/base/limits.h"
+#include "node/net/quic/node_key.h"
+#include "node/net/quic/quic_transport.h"
+#include "node/platform/posix/entropy.h"
+#include "node/platform/posix/written_file.h"
+
+namespace aspen::net {
+
+namespace {
+
+Result<quic::NodeKey> read_key(const std::string& path) {
+  const Result<std::string> pem =
+      platform::posix::read_written_text(path, limits::certificate_file_bytes_max);
+  return pem.and_then(quic::NodeKey::parse).map_error([&path](const Error& error) {
+    return Error{error.code, remote::kept_words("key_file " + path + ": " + error.what),
+                 error.detail};
+  });
+}
+
+quic::NodeKey new_key() {
+  quic::NodeKey::Seed seed;
+  platform::posix::PosixEntropy().fill(seed);
+  return quic::NodeKey(seed);
+}
+
+class OwningQuicTransport final : public Transport {
+ public:
+  explicit OwningQuicTransport(const quic::NodeKey& key) : key_(key) {}
+
+  Result<void> open(tcp::EventLoop& events, const TlsFiles* files, TcpNodeOptions& node) {
+    if (files != nullptr) {
+      auto certificates = load_certificates(*files, node);
+      if (!certificates) return tl::unexpected<Error>(certificates.error());
+      certificates_ = std::move(*certificates);
+    }
+    auto quic = quic::QuicTransport::create({events, key_, certificates_.get()});
+    if (!quic) return tl::unexpected<Error>(quic.error());
+    quic_ = std::move(*quic);
+    return take_pins(node.peers);
+  }
+
+  Result<std::unique_ptr<Listener>> listen(const std::string& address,
+                                           ListenerSink& sink) override {
+    return quic_->listen(address, sink);
+  }
+  Result<std::unique_ptr<Stream>> connect(const std::string& address) override {
+    const auto pinned = pinned_.find(address);
+    return quic_->connect(pinned == pinned_.end() ? address : pinned->second);
+  }
+
+ private:
+  // The node identifies and gossips its peers by their plain addresses.
+  Result<void> take_pins(std::vector<std::string>& peers) {
+    for (std::string& peer : peers) {
+      const std::size_t mark = peer.find('@');
+      if (mark == std::string::npos) continue;
+      if (certificates_ != nullptr) {
+        return fail(Code::invalid_argument, "a peer's key cannot be pinned with certificates");
+      }
+      const Result<quic::PublicKey> key = quic::parse_public_key(peer.substr(0, mark));
+      if (!key) return tl::unexpected<Error>(key.error());
+      pinned_.emplace(peer.substr(mark + 1), peer);
+      peer.erase(0, mark + 1);
+    }
+    return {};
+  }
+
+  const quic::NodeKey key_;
+  std::unique_ptr<CertificateSource> certificates_;
+  std::unique_ptr<quic::QuicTransport> quic_;
+  std::map<std::string, std::string> pinned_;  // "host:port" to "key@host:port"
+};
+
+}  // namespace
+
+TransportOption quic_transport(QuicIdentity identity) {
+  const TlsFiles& files = identity.tls;
+  const bool certified = !files.cert.empty() || !files.key.empty() || !files.ca.empty();
+  auto open = [identity = std::move(identity), certified](
+                  tcp::TcpTransport& tcp,
+                  TcpNodeOptions& node) -> Result<std::unique_ptr<Transport>> {
+    const Result<quic::NodeKey> key =
+        identity.key_file.empty() ? new_key() : read_key(identity.key_file);
+    if (!key) return tl::unexpected<Error>(key.error());
+    auto transport = std::make_unique<OwningQuicTransport>(*key);
+    const Result<void> opened =
+        transport->open(tcp.events(), certified ? &identity.tls : nullptr, node);
+    if (!opened) return tl::unexpected<Error>(opened.error());
+    return transport;
+  };
+  return {.open = std::move(open), .authenticates = certified};
+}
+
+Result<std::string> quic_public_key(const std::string& key_file) {
+  const Result<quic::NodeKey> key = read_key(key_file);
+  if (!key) return tl::unexpected<Error>(key.error());
+  return quic::to_hex(key->public_key());
+}
+
+}  // namespace aspen::net

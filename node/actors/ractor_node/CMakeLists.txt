@@ -1,0 +1,1 @@
+aspen_module(ractor_node DEPS aspen_base aspen_runtime aspen_ractor aspen_tcp_node)

@@ -1,0 +1,151 @@
+// A type of message without its type: what a session needs to send one, and to recognise one that
+// arrives. The key of a message is made of its name and of the shape of its fields and answer, so
+// that a node which knows it with other fields says so instead of reading nonsense. In the named
+// format the name includes enclosing classes, and the shape the names of the required fields.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <type_traits>
+
+#include "node/actors/remote/codec.h"
+#include "node/actors/remote/words.h"
+#include "node/actors/runtime/protocol.h"
+#include "node/base/error.h"
+
+namespace aspen::remote {
+
+struct MessageKind {
+  std::string_view name;
+  std::uint32_t name_mark = 0;
+  Shape shape = 0;  // 0: it does not travel
+  void (*write)(Encoder& out, const void* message) = nullptr;
+  void (*print)(std::string& out, Decoder& in) = nullptr;
+  std::uint64_t named_key = 0;
+  // Of the name with its namespaces. It tells apart the messages of a protocol that share a key.
+  std::uint32_t full_name_mark = 0;
+  // Another message of the protocol has the same key in that format.
+  bool shares_positional_key = false;
+  bool shares_named_key = false;
+
+  [[nodiscard]] constexpr std::uint64_t key(Format format = Format::positional) const noexcept {
+    return format == Format::named ? named_key : std::uint64_t{name_mark} << 32U | shape;
+  }
+  [[nodiscard]] constexpr bool shares_key(Format format) const noexcept {
+    return format == Format::named ? shares_named_key : shares_positional_key;
+  }
+  // What precedes a message in the named format. An odd one matches only the same full name.
+  [[nodiscard]] constexpr std::uint32_t qualifier() const noexcept {
+    return (full_name_mark & ~1U) | (shares_named_key ? 1U : 0U);
+  }
+};
+[[nodiscard]] constexpr std::uint32_t name_mark_of(std::uint64_t key) noexcept {
+  return static_cast<std::uint32_t>(key >> 32U);
+}
+
+// "bank::Deposit::Request" without its namespaces. C++ cannot tell a class from a namespace here,
+// so a scope that begins with a capital letter counts as a class.
+[[nodiscard]] constexpr std::string_view without_namespaces(std::string_view name) noexcept {
+  std::size_t begin = name.size();  // of what is kept
+  int depth = 0;
+  for (std::size_t i = name.size(); i-- > 0;) {
+    if (name[i] == '>' || name[i] == ')') ++depth;
+    if (name[i] == '<' || name[i] == '(') --depth;
+    if (i > 0 && (depth != 0 || name[i - 1] != ':' || name[i] == ':')) continue;
+    const std::string_view part = name.substr(i, begin - i);
+    const bool is_class = name[i] >= 'A' && name[i] <= 'Z' && part.find('(') == part.npos;
+    if (begin != name.size() && !is_class) break;
+    begin = i;
+  }
+  return name.substr(begin);
+}
+
+template <class T, class... Tag>
+[[nodiscard]] constexpr Shape shape_of_answer() noexcept {
+  if constexpr (std::is_void_v<T>) {
+    return 'v';
+  } else {
+    return Codec<T>::template shape<Tag...>();
+  }
+}
+template <class M, class... Tag>
+[[nodiscard]] constexpr Shape shape_of_message() noexcept {
+  constexpr Shape own = Codec<M>::template shape<Tag...>();
+  if constexpr (actor::Request<M>) {
+    return shape_of_parts('>', own, shape_of_answer<typename M::Reply, Tag...>());
+  } else {
+    return own;
+  }
+}
+// Whether a message, and its reply if it has one, can be sent to another node.
+template <class M>
+inline constexpr bool serializable = shape_of_message<M>() != 0;
+
+template <class M>
+[[nodiscard]] constexpr MessageKind make_kind() noexcept {
+  MessageKind kind{name_of<M>(), mark_of(name_of<M>()), shape_of_message<M>(), nullptr, nullptr};
+  if constexpr (serializable<M>) {
+    const std::uint64_t name = mark_of(without_namespaces(actor::type_name<M>()));
+    kind.named_key = name << 32U | shape_of_message<M, Named>();
+    kind.full_name_mark = mark_of(actor::type_name<M>());
+    kind.write = [](Encoder& out, const void* message) {
+      remote::write(out, *static_cast<const M*>(message));
+    };
+    kind.print = [](std::string& out, Decoder& in) {
+      auto message = M();
+      remote::read(in, message);
+      if (in.ok()) remote::print(out, message);
+    };
+  }
+  return kind;
+}
+template <class M>
+inline constexpr MessageKind kind_of = make_kind<M>();
+
+// The same as one of the messages of protocol P.
+template <class M, class... All>
+[[nodiscard]] constexpr MessageKind make_kind_in(actor::Protocol<All...>) noexcept {
+  const auto shared = [](Format format) {
+    return (0 + ... + (kind_of<All>.key(format) == kind_of<M>.key(format) ? 1 : 0)) > 1;
+  };
+  MessageKind kind = kind_of<M>;
+  kind.shares_positional_key = shared(Format::positional);
+  kind.shares_named_key = shared(Format::named);
+  return kind;
+}
+template <class P, class M>
+inline constexpr MessageKind kind_in = make_kind_in<M>(P());
+
+// unsupported, with the name of the type. Precondition: it does not travel.
+[[nodiscard]] Error not_serializable(const MessageKind& kind);
+
+// ---- answers: a value or an error
+
+void write_error(Encoder& out, const Error& error);
+// After its first byte. Any bytes give some error.
+[[nodiscard]] Error read_error(Decoder& in, std::uint8_t code);
+
+template <class T>
+void write_answer(Encoder& out, const void* answer) {
+  const Result<T>& result = *static_cast<const Result<T>*>(answer);
+  if (!result) return write_error(out, result.error());
+  out.number(std::uint8_t{0});
+  if constexpr (!std::is_void_v<T>) remote::write(out, *result);
+}
+template <class T>
+[[nodiscard]] Result<T> read_answer(Decoder& in) {
+  const auto code = in.number<std::uint8_t>();
+  if (code != 0) return tl::unexpected<Error>(read_error(in, code));
+  if constexpr (std::is_void_v<T>) {
+    if (in.done()) return {};
+  } else {
+    auto value = T();
+    remote::read(in, value);
+    if (in.done()) return value;
+  }
+  return fail(Code::connection_lost, "the answer was malformed");
+}
+
+}  // namespace aspen::remote

@@ -1,0 +1,68 @@
+#include "node/actors/remote/speaker.h"
+
+#include <algorithm>
+
+namespace aspen::remote {
+
+namespace {
+
+// Why no message of `speaker` matches.
+Error mismatch_of(const Speaker& speaker, std::uint64_t key, Format format) noexcept {
+  if (!speaker.name_of(key, format).empty()) {
+    return {Code::unsupported,
+            "several messages of the protocol have this name and these fields: rename one, or "
+            "declare it in the same namespace in both programs and upgrade both"};
+  }
+  const bool named = std::ranges::any_of(speaker.messages, [&](const Speaker::Message& message) {
+    return name_mark_of(message.kind->key(format)) == name_mark_of(key);
+  });
+  if (!named) return {Code::unsupported, "the actor accepts no message of this name"};
+  return {Code::unsupported,
+          "the receiver declares this message with other fields: "
+          "build both programs with the same declaration"};
+}
+
+}  // namespace
+
+Result<const Speaker::Message*> Speaker::find(std::uint64_t key, Format format,
+                                              std::uint32_t qualifier) const noexcept {
+  for (const Message& message : messages) {
+    const MessageKind& kind = *message.kind;
+    if (kind.key(format) != key || kind.shape == 0) continue;
+    const bool unique = !kind.shares_key(format) && qualifier % 2 == 0;
+    const bool same_full_name = format == Format::named && kind.qualifier() / 2 == qualifier / 2;
+    if (unique || same_full_name) return &message;
+  }
+  return tl::unexpected<Error>(mismatch_of(*this, key, format));
+}
+
+std::string_view Speaker::name_of(std::uint64_t key, Format format) const noexcept {
+  for (const Message& message : messages) {
+    if (message.kind->key(format) == key && message.kind->shape != 0) return message.kind->name;
+  }
+  return {};
+}
+
+Result<void> Speaker::check_serializable() const {
+  const auto travels = [](const Message& message) { return message.kind->shape != 0; };
+  if (messages.empty() || std::ranges::any_of(messages, travels)) return {};
+  return tl::unexpected<Error>(not_serializable(*messages.front().kind));
+}
+
+std::vector<std::uint64_t> Speaker::keys() const {
+  std::vector<std::uint64_t> all;
+  for (const Message& message : messages) {
+    if (message.kind->shape == 0) continue;
+    all.push_back(message.kind->key(Format::positional));
+    all.push_back(message.kind->key(Format::named));
+  }
+  return all;
+}
+
+bool Speaker::understands(const std::vector<std::uint64_t>& keys, Format format) const noexcept {
+  if (messages.empty() && keys.empty()) return true;
+  return std::ranges::any_of(keys,
+                             [&](std::uint64_t key) { return !name_of(key, format).empty(); });
+}
+
+}  // namespace aspen::remote

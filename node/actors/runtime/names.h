@@ -1,0 +1,39 @@
+// What programs outside this checkout call by its short name: aspen::Actor. The headers that they
+// include are those of include/aspen.
+#pragma once
+
+#include "node/actors/runtime/actor.h"
+#include "node/actors/runtime/system.h"
+
+namespace aspen {
+
+using actor::Actor;
+using actor::ActorStats;
+using actor::ChildEnd;
+using actor::ChildOptions;
+using actor::Context;
+using actor::Description;
+using actor::EndReason;
+using actor::FailureNote;
+using actor::home_of_parent;
+using actor::Inspection;
+using actor::next_worker;
+using actor::own_thread;
+using actor::Priority;
+using actor::Protocol;
+using actor::ProtocolOf;
+using actor::Recipient;
+using actor::Ref;
+using actor::RefTo;
+using actor::Registry;
+using actor::Remedy;
+using actor::Responder;
+using actor::Restart;
+using actor::System;
+using actor::SystemOptions;
+using actor::TimerHandle;
+using actor::Together;
+using actor::UnhandledNote;
+using actor::WhenFull;
+
+}  // namespace aspen

@@ -1,0 +1,1 @@
+aspen_module(link_wire DEPS aspen_base)

@@ -1,1 +1,0 @@
-aspen_module(ractor_node DEPS aspen_base aspen_actor aspen_ractor aspen_tcp_node)

@@ -1,1 +1,0 @@
-aspen_module(tls_node DEPS aspen_base aspen_port aspen_actor aspen_remote aspen_tcp_node aspen_tls)

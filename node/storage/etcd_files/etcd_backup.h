@@ -1,0 +1,68 @@
+// A backup of etcd: the file that `etcdctl snapshot save` writes, or `member/snap/db` of an etcd
+// that has stopped. It has the changes since the last compaction, and the newest ones of all keys
+// before it. Members are left out.
+//
+// Owner: the caller. Thread: any; it blocks.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/auth/types.h"
+#include "node/base/error.h"
+#include "node/port/file_system.h"
+#include "node/storage/etcd_files/bolt_file.h"
+#include "node/storage/snapshot/change.h"
+
+namespace aspen::etcd_files {
+
+class EtcdBackup {
+ public:
+  using Change = snapshot::Change;
+  using Lease = snapshot::Lease;
+
+  // Whether the file begins as one. Possible errors: not_found, io_error.
+  [[nodiscard]] static Result<bool> is_one(FileSystem& files, const std::string& path);
+  // Checks the sum at its end, if it has one: the database of a member has none. Possible errors:
+  // corrupt, not_found, io_error.
+  [[nodiscard]] static Result<EtcdBackup> open(FileSystem& files, const std::string& path);
+
+  // etcd writes to its WAL first and to `member/snap/db` later, so that file may lack writes.
+  enum class Completeness : std::uint8_t {
+    complete,    // a saved snapshot, or a database that has every entry of its WAL
+    behind_wal,  // the WAL has entries that the database lacks
+    unknown,     // a database whose WAL cannot be read
+  };
+  // `wal_directory` is empty if there is none. Possible errors: as open().
+  [[nodiscard]] static Result<Completeness> completeness(FileSystem& files, const std::string& path,
+                                                         const std::string& wal_directory);
+
+  // 0: there was none. What it removes is gone up to cleaned().
+  [[nodiscard]] std::int64_t compacted() const noexcept { return compacted_; }
+  [[nodiscard]] std::int64_t cleaned() const noexcept { return cleaned_; }
+  [[nodiscard]] const std::vector<Lease>& leases() const noexcept { return leases_; }
+  // In the order of their revisions. Possible errors: corrupt, io_error, those of `see`.
+  [[nodiscard]] Result<void> walk(const std::function<Result<void>(const Change&)>& see) const;
+  // Users and roles, without a token key. Possible errors: corrupt, io_error.
+  [[nodiscard]] Result<auth::Update> policy() const;
+  // For the other buckets.
+  [[nodiscard]] const BoltFile& database() const noexcept { return database_; }
+
+ private:
+  EtcdBackup(std::unique_ptr<File> file, BoltFile database)
+      : file_(std::move(file)), database_(database) {}
+  [[nodiscard]] Result<void> read_leases();
+  [[nodiscard]] Result<void> read_compaction();
+
+  std::unique_ptr<File> file_;
+  BoltFile database_;
+  std::int64_t compacted_ = 0;
+  std::int64_t cleaned_ = 0;
+  std::vector<Lease> leases_;
+};
+
+}  // namespace aspen::etcd_files

@@ -1,1 +1,0 @@
-aspen_module(store DEPS aspen_base aspen_port aspen_actor)

@@ -1,0 +1,1 @@
+aspen_test(compat_test LABEL unit DEPS aspen_compat)

@@ -1,0 +1,41 @@
+#!/usr/bin/env python3
+"""The compiler names a field that cannot be stored, and a migration that would not run."""
+import os
+import subprocess
+import unittest
+
+PROGRAM = """
+#include "node/actors/durable/state_codec.h"
+struct Flat { int fine; std::chrono::steady_clock::time_point deadline; };
+struct Inner { std::string fine; std::vector<char*> cursors; };
+struct Outer { std::set<int> fine; std::map<int, std::optional<Inner>> inner; };
+aspen::durable::StateCodec<Flat> flat;
+aspen::durable::StateCodec<Outer> outer;
+
+struct Old { int cents; };
+struct Unversioned { static Unversioned migrate(Old); int cents; };
+struct Part { static constexpr int durable_version = 2; static Part migrate(Old); int cents; };
+struct Whole { Part part; };
+bool load(Unversioned& a, Whole& b, std::string& bytes) {
+  return aspen::durable::StateCodec<Unversioned>::read(bytes, a, bytes) &&
+         aspen::durable::StateCodec<Whole>::read(bytes, b, bytes);
+}
+"""
+
+
+class DiagnosticsTest(unittest.TestCase):
+    def test_names_the_field(self):
+        done = subprocess.run(
+            ["c++", "-std=c++20", "-fsyntax-only", "-I", os.environ["ASPEN_SOURCE"], "-xc++", "-"],
+            input=PROGRAM, text=True, capture_output=True, env=dict(os.environ, LC_ALL="C"))
+        errors = [line for line in done.stderr.splitlines() if "error:" in line]
+        self.assertEqual(len(errors), 4, done.stderr)
+        for text, count in (("this field cannot be stored", 2), ("a higher durable_version", 1),
+                            ("only in an entity's State", 1)):
+            self.assertEqual(sum(text in error for error in errors), count, errors)
+        for name in ("deadline", "cursors"):
+            self.assertRegex(done.stderr, "UnstorableField<.*" + name)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,200 @@
+// Effects: retries, results, dead letters and concurrency.
+#include "tests/actors/durable/scripted.h"
+
+namespace aspen::durable::test {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Notify {};
+namespace sms {
+struct Notify {};
+}  // namespace sms
+
+struct Service {
+  bool hangs = false;
+  std::uint32_t failures = 0;  // of each effect
+  std::vector<std::pair<Instant, Effect<Charge>>> attempts;
+  int notified = 0;
+  std::function<void()> first;  // of each attempt
+  std::deque<actor::Responder<Do>>* unanswered = nullptr;
+};
+
+class Cashier final
+    : public actor::Actor<Cashier, Effect<Charge>, Effect<Notify>, Effect<sms::Notify>> {
+ public:
+  explicit Cashier(Service& service) : service_(service) { service.unanswered = &unanswered_; }
+  void on(Effect<Charge>&& effect, actor::Responder<Do>&& to, actor::Context<Cashier>& context) {
+    service_.attempts.emplace_back(context.now(), effect);
+    if (service_.first) service_.first();
+    if (service_.hangs) return unanswered_.push_back(std::move(to));
+    if (effect.attempt <= service_.failures) return to.fail({Code::unavailable, "down"});
+    to.reply(Do{"$"});
+  }
+  void on(const Effect<Notify>&) { ++service_.notified; }
+  void on(const Effect<sms::Notify>&) {}
+
+ private:
+  Service& service_;
+  std::deque<actor::Responder<Do>> unanswered_;
+};
+
+class EffectTest : public ScriptedTest {
+ protected:
+  EffectTest() {
+    script("pay", [](auto&, Ctx& context) { context.effect(Charge{7}); });
+    before_host = [this](remote::SimNode& node) {
+      const auto cashier = node.system().spawn<Cashier>({}, std::ref(service)).value();
+      EXPECT_EQ(code_of(run_effects<Charge>(node.node(), cashier, {.retry = {0}})),
+                Code::invalid_argument);
+      must(run_effects<Charge>(node.node(), cashier, {{4, 1s, 1min}, 10s, 8}));
+      must(run_effects<Notify>(node.node(), cashier));
+      EXPECT_EQ(code_of(run_effects<sms::Notify>(node.node(), cashier)), Code::already_exists);
+    };
+  }
+  Service service;
+};
+
+TEST_F(EffectTest, IsRetriedWithBackoffUnderOneKeyAndItsResultComesBack) {
+  service.failures = 3;
+  start();
+  run("k", "pay");
+  nodes.run_for(1min);
+  ASSERT_EQ(service.attempts.size(), 4U);
+  EXPECT_LT(service.attempts[1].first - service.attempts[0].first, 1200ms);
+  EXPECT_GE(service.attempts[3].first - service.attempts[2].first, 2s);
+  const Effect<Charge>& last = service.attempts[3].second;
+  EXPECT_EQ(last.idempotency_key, service.attempts[0].second.idempotency_key);
+  EXPECT_EQ(last.entity, "k");
+  EXPECT_EQ(last.request.cents, 7);
+  EXPECT_EQ(text("k"), "$");
+  EXPECT_EQ(stored("inbox/"), 0);
+}
+
+TEST_F(EffectTest, DoesNotRunWithoutItsCommit) {
+  script("regret", [](auto&, Ctx& context) { context.effect(Charge{}), throw 0; });
+  start();
+  EXPECT_FALSE(ask("k", Do{"regret"}));
+  store.faults().full = true;
+  EXPECT_FALSE(ask("k", Do{"pay"}));
+  store.faults().full = false;
+  nodes.run_for(5s);
+  EXPECT_TRUE(service.attempts.empty());
+}
+
+TEST_F(EffectTest, EndsAsADeadLetterOfWhichTheEntityIsTold) {
+  service.failures = 4;
+  start();
+  run("k", "pay");
+  nodes.run_for(1min);
+  EXPECT_EQ(text("k"), "7: down");
+  const DeadLetter letter = dead_letters().at(0);
+  EXPECT_EQ(letter.kind, MailKind::effect);
+  EXPECT_EQ(letter.text, "Charge(7)");
+  service.failures = 0;
+  must(manage(RetryDeadLetter{letter.id}));
+  nodes.run_for(1s);
+  EXPECT_EQ(text("k"), "7: down$");
+  EXPECT_EQ(service.attempts.back().second.idempotency_key,
+            service.attempts[0].second.idempotency_key);
+}
+
+TEST_F(EffectTest, WhateverItsActorThrowsFailsOnlyTheAttempt) {
+  service.first = [this] {
+    if (service.attempts.back().second.attempt == 1) throw 0;
+    throw std::runtime_error("status 500");
+  };
+  start();
+  post("k", "pay", 10);
+  nodes.run_for(1min);
+  EXPECT_EQ(dead_letters().at(9).reason, "the effect's actor threw an exception: status 500");
+}
+
+TEST_F(EffectTest, DoesNotTimeOutWhileItsActorAnswersEarlierOnes) {
+  service.hangs = true;
+  start();
+  post("k", "pay", 10);
+  for (std::size_t i = 0; i < 10; ++i) {
+    nodes.run_for(8s);
+    service.unanswered->at(i).reply(Do{"$"});
+  }
+  nodes.run_for(1s);
+  EXPECT_EQ(service.attempts.size(), 10U);
+  EXPECT_EQ(text("k"), std::string(10, '$'));
+}
+
+// So many that the host has to stop starting them.
+TEST_F(EffectTest, IsNotRepeatedWhileItsResultCannotBeCommitted) {
+  service.hangs = true;
+  start();
+  for (int i = 0; i < 200; ++i) post(std::to_string(i), "pay", 32);
+  nodes.run_for(1s);
+  store.faults().full = true;
+  service.hangs = false;
+  for (actor::Responder<Do>& each : *service.unanswered) each.reply(Do{"$"});
+  nodes.run_for(3s);
+  EXPECT_LT(service.attempts.size(), 6400U);
+  store.faults().full = false;
+  nodes.run_for(20s);
+  EXPECT_EQ(service.attempts.size(), 6400U);
+  EXPECT_EQ(stored("inbox/"), 0);
+}
+
+TEST_F(EffectTest, WaitsForAHostThatHasItsActor) {
+  const auto with_actor = std::exchange(before_host, {});
+  start();
+  run("k", "pay");
+  nodes.run_for(1s);
+  EXPECT_EQ(logged("call run_effects<Charge>()"), 1);
+  with_actor(nodes["a"]);
+  nodes.run_for(10s);
+  EXPECT_EQ(text("k"), "$");
+}
+
+TEST_F(EffectTest, FindsANamedActorAgainAfterItsNodeHasRestarted) {
+  before_host = [](remote::SimNode& node) {
+    must(run_effects<Charge, actor::ProtocolOf<Cashier>>(node.node(), "cashier"));
+  };
+  start();
+  run("k", "pay");
+  const auto serve = [this](remote::SimNode& node) {
+    must(
+        node.node().expose("cashier", node.system().spawn<Cashier>({}, std::ref(service)).value()));
+  };
+  nodes.add("worker", {.program = serve, .secret = "secret"});
+  nodes.run_for(5s);
+  EXPECT_EQ(text("k"), "$");
+  nodes["worker"].crash();
+  run("k", "pay");
+  nodes.restart("worker");
+  nodes.run_for(1min);
+  EXPECT_EQ(text("k"), "$$");
+}
+
+TEST_F(EffectTest, EffectsThatHangDelayNoOtherEntityOrType) {
+  service.hangs = true;
+  script("notify", [](auto&, Ctx& context) { context.effect(Notify{}); });
+  start();
+  post("k", "pay", 1500);
+  nodes.run_for(1s);
+  EXPECT_EQ(service.attempts.size(), 4U);
+  service.hangs = false;
+  run(neighbour_of("k"), "pay");
+  nodes.run_for(100ms);
+  EXPECT_EQ(text(neighbour_of("k")), "$");
+
+  service.hangs = true;
+  for (int i = 0; i < 50; ++i) post("many-" + std::to_string(i), "pay", 30);
+  post("k", "notify");
+  nodes.run_for(1s);
+  EXPECT_EQ(service.notified, 1);
+  EXPECT_EQ(service.attempts.size(), 9U);
+  EXPECT_EQ(metrics().effects, 3000U);
+  service.hangs = false;
+  nodes.run_for(20s);
+  EXPECT_EQ(service.attempts.size(), 3009U);
+  EXPECT_EQ(text("k"), std::string(1500, '$'));
+}
+
+}  // namespace
+}  // namespace aspen::durable::test

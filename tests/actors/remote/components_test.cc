@@ -1,0 +1,124 @@
+// TcpNode with its optional components: whom each transport refuses, and what a start reports. The
+// package tests run the examples that use them.
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <memory>
+#include <string>
+
+#include "node/actors/ractor_node/ractor_node.h"
+#include "node/actors/tls_node/tls_node.h"
+#include "tests/actors/remote/counter.h"
+#include "tests/support/certificates.h"
+#include "tests/support/ports.h"
+#include "tests/support/temporary_folder.h"
+#ifndef ASPEN_WITHOUT_QUIC
+#include "node/actors/quic_node/quic_node.h"
+#endif
+
+namespace aspen::remote::components {
+namespace {
+
+using net::TcpNode;
+using net::TransportOption;
+
+struct Components : testing::Test {
+  support::TemporaryFolder folder;
+  support::CertificateAuthority authority{"ours"};
+  std::string address = "127.0.0.1:" + std::to_string(support::free_port());
+  std::string secret;
+  std::unique_ptr<TcpNode> server;
+
+  std::string file(const std::string& name, const std::string& text) {
+    std::string path = folder.path() + "/" + name;
+    support::replace_file(path, text);
+    return path;
+  }
+  net::TlsFiles issue(support::CertificateAuthority& issuer, const std::string& name) {
+    const support::Issued issued = issuer.issue({.hosts = {name}, .addresses = {}});
+    return {file(name + ".crt", issued.certificate), file(name + ".key", issued.key),
+            file(name + ".ca", issuer.certificate() + authority.certificate())};
+  }
+  void serve(const TransportOption& transport) {
+    server = TcpNode::start(
+                 {.name = "server", .address = address, .secret = secret, .transport = transport})
+                 .value();
+    ASSERT_TRUE(server->expose("counter", server->system().spawn<Counter>().value()));
+  }
+  // The outcome of a request by a new node.
+  Code ask(const TransportOption& transport, const std::string& peer) {
+    const auto client = TcpNode::start(
+        {.name = "client", .secret = secret, .peers = {peer}, .transport = transport});
+    if (!client) return client.error().code;
+    const auto sum = (*client)
+                         ->find<CounterProtocol>("counter", std::chrono::seconds(20))
+                         .and_then([&](const CounterRef& counter) {
+                           return (*client)->system().ask(counter, Sum{});
+                         });
+    return sum ? Code::ok : sum.error().code;
+  }
+};
+
+TEST_F(Components, TlsAdmitsOnlyCertificatesOfItsAuthority) {
+  serve(net::mutual_tls(issue(authority, "server")));
+  EXPECT_EQ(ask(net::mutual_tls(issue(authority, "client")), address), Code::ok);
+  support::CertificateAuthority foreign("foreign");
+  EXPECT_EQ(ask(net::mutual_tls(issue(foreign, "stranger")), address), Code::unauthenticated);
+}
+
+TEST_F(Components, TlsRefusesAServerWhoseCertificateNamesAnotherNode) {
+  serve(net::mutual_tls(issue(authority, "other")));
+  EXPECT_EQ(ask(net::mutual_tls(issue(authority, "client")), address), Code::unauthenticated);
+}
+
+TEST_F(Components, AMissingFileIsNamed) {
+  net::TlsFiles files = issue(authority, "server");
+  files.key += ".missing";
+  const auto node = TcpNode::start({.name = "server", .transport = net::mutual_tls(files)});
+  EXPECT_TRUE(std::string(node.error().what).starts_with("tls.key " + files.key))
+      << node.error().what;
+  EXPECT_EQ(ask(net::mutual_tls({}), address), Code::invalid_argument);
+}
+
+TEST_F(Components, RactorOptionsAndItsPortAreCheckedAtTheStart) {
+  ractor::NodeOptions options{
+      .name = "a", .host = "127.0.0.1", .cookie = "", .listen_address = address};
+  const auto start = [&] {
+    return TcpNode::start({.name = "a", .ractor = net::ractor_protocol(options)});
+  };
+  EXPECT_EQ(start().error().code, Code::invalid_argument);
+  options.cookie = "cookie";
+  server = start().value();
+  EXPECT_TRUE(server->system().ask(net::ractor_node(*server), ractor::Find{}));
+  EXPECT_EQ(start().error().code, Code::unavailable);
+}
+
+#ifndef ASPEN_WITHOUT_QUIC
+TEST_F(Components, QuicChecksAPinnedKeyAndTheSecret) {
+  EXPECT_EQ(ask(net::quic_transport(), address), Code::invalid_argument) << "a key is no secret";
+  secret = "0123456789abcdef";
+  const auto new_key = [this](const std::string& name) {
+    return file(
+        name,
+        authority.issue({.hosts = {}, .addresses = {}, .key = support::KeyKind::ed25519}).key);
+  };
+  const std::string key = new_key("own");
+  serve(net::quic_transport({.key_file = key}));
+  EXPECT_EQ(ask(net::quic_transport(), net::quic_public_key(key).value() + "@" + address),
+            Code::ok);
+  EXPECT_EQ(
+      ask(net::quic_transport(), net::quic_public_key(new_key("other")).value() + "@" + address),
+      Code::unauthenticated);
+  EXPECT_EQ(ask(net::quic_transport(), "abc@" + address), Code::invalid_argument);
+  secret = "fedcba9876543210";
+  EXPECT_EQ(ask(net::quic_transport(), address), Code::unauthenticated);
+}
+
+TEST_F(Components, QuicWithCertificatesNeedsNoSecret) {
+  serve(net::quic_transport({.tls = issue(authority, "server")}));
+  EXPECT_EQ(ask(net::quic_transport({.tls = issue(authority, "client")}), address), Code::ok);
+}
+#endif
+
+}  // namespace
+}  // namespace aspen::remote::components

@@ -1,0 +1,21 @@
+// The installed header gives the names of every release.
+#include <gtest/gtest.h>
+
+#include <type_traits>
+
+#include "node/actors/include/aspen/quic.h"
+#include "node/actors/include/aspen/ractor.h"
+#include "node/actors/include/aspen/remote.h"
+#include "node/actors/include/aspen/remote_sim.h"
+#include "node/actors/include/aspen/tls.h"
+
+namespace aspen {
+namespace {
+
+TEST(PublicHeader, TheOldNamespaceNamesTheSameClasses) {
+  EXPECT_TRUE((std::is_same_v<adapter::TcpNode, TcpNode>));
+  EXPECT_TRUE((std::is_same_v<adapter::TcpNodeOptions, TcpNodeOptions>));
+}
+
+}  // namespace
+}  // namespace aspen
