@@ -84,8 +84,6 @@ endfunction()
 
 aspen_node_component(tls FOLDERS net/tls actors/tls_node HEADERS actors/tls_node
                      REQUIRES "aspen-remote libssl" LINKS aspen_remote_library OpenSSL::SSL)
-aspen_node_component(ractor FOLDERS actors/ractor actors/ractor_node HEADERS actors/ractor_node
-                     REQUIRES aspen-remote LINKS aspen_remote_library)
 if(NOT DEFINED ASPEN_QUIC OR ASPEN_QUIC)
   include(${PROJECT_SOURCE_DIR}/cmake/package/aspen-quic-dependencies.cmake)
   if(ASPEN_QUIC_LIBRARIES_FOUND)
@@ -101,16 +99,24 @@ aspen_node_component(durable FOLDERS actors/store actors/durable actors/embedded
                      SOURCES platform/posix/file_system.cc
                      HEADERS actors/store actors/durable actors/embedded/embedded_store
                      REQUIRES aspen-remote LINKS aspen_remote_library)
+find_path(ASPEN_PROTOZERO protozero/buffer_fixed.hpp)
+if(ASPEN_PROTOZERO)
+  aspen_node_component(ractor FOLDERS actors/ractor actors/ractor_node SOURCES base/protobuf.cc
+                       HEADERS actors/ractor_node REQUIRES aspen-remote LINKS aspen_remote_library)
+else()
+  message(STATUS "aspen::ractor and aspen::store_client are left out: they are built with "
+                 "protozero (on Debian, libprotozero-dev)")
+endif()
 find_package(PkgConfig QUIET)
 if(PKG_CONFIG_FOUND)
   pkg_check_modules(ASPEN_NGHTTP2 QUIET IMPORTED_TARGET libnghttp2)
 endif()
-if(ASPEN_NGHTTP2_FOUND)
-  aspen_node_component(store_client FOLDERS actors/store_client
+if(ASPEN_NGHTTP2_FOUND AND ASPEN_PROTOZERO)
+  aspen_node_component(store_client FOLDERS actors/store_client SOURCES base/protobuf.cc
                        HEADERS actors/store_client/store_client
                        REQUIRES "aspen-durable aspen-tls libnghttp2"
                        LINKS aspen_durable_library aspen_tls_library PkgConfig::ASPEN_NGHTTP2)
-else()
+elseif(ASPEN_PROTOZERO)
   message(STATUS "aspen::store_client is left out: it needs pkg-config and nghttp2 (on Debian, "
                  "pkgconf and libnghttp2-dev)")
 endif()

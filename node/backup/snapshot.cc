@@ -8,7 +8,9 @@
 #include "node/backup/file_system_decorator.h"
 #include "node/backup/scratch.h"
 #include "node/platform/posix/entropy.h"
+#include "node/port/files.h"
 #include "node/storage/etcd_files/etcd_backup.h"
+#include "node/storage/etcd_files/replay.h"
 #include "node/storage/snapshot/container.h"
 
 namespace aspen::backup {
@@ -88,9 +90,33 @@ bool is_of_content(const Error& error) {
   return error.code == Code::corrupt || error.code == Code::unsupported;
 }
 
+// Also replays the WAL, if the file is the database of an etcd member.
+tl::expected<RestoredSnapshot, data_directory::RestoreFailure> restore_file(
+    const BackupStore& store, FileSystem& files, data_directory::RestoreRequest request) {
+  platform::posix::PosixEntropy entropy;
+  etcd_files::Replayed replayed;
+  request.catch_up = [&](const etcd_files::EtcdBackup& database, StateStore& state) {
+    if (database.is_snapshot()) return Result<void>();
+    // etcd keeps member/wal beside member/snap/db.
+    const auto wal = store.is_local() ? etcd_files::WalReader::open(
+                                            files, directory_of(request.file) + "/../wal")
+                                      : Result<etcd_files::WalReader>(fail(Code::not_found, ""));
+    return etcd_files::replay_available(database, wal, state, entropy)
+        .map([&replayed](const etcd_files::Replayed& result) { replayed = result; });
+  };
+  const auto restored = data_directory::restore(files, entropy, request);
+  if (!restored) return tl::unexpected(restored.error());
+  RestoredSnapshot out{*restored, std::nullopt, replayed.requests};
+  if (replayed.gap == nullptr) return out;
+  out.warning = std::string("this file is a member's database, and ") + replayed.gap +
+                ": if etcd was killed or still running, acknowledged writes may be missing. Start "
+                "etcd on its data directory and use `etcdctl snapshot save`";
+  return out;
+}
+
 // A trial restore, which reads every row: what passes here can be restored.
-Outcome<void> try_restore(BackupStore& store, const std::string& file,
-                          const std::stop_token& stop) {
+Outcome<RestoredSnapshot> try_restore(BackupStore& store, const std::string& file,
+                                      const std::stop_token& stop) {
   const auto size_bytes =
       store.files()
           .open(file, OpenMode::existing)
@@ -102,37 +128,17 @@ Outcome<void> try_restore(BackupStore& store, const std::string& file,
   request.member.name = "verify";
   request.member.peer_address = "localhost:2380";
   request.member.client_addresses = {"localhost:2379"};
-  platform::posix::PosixEntropy entropy;
-  const auto restored = data_directory::restore(store.files(), entropy, request);
-  if (restored) return {};
+  const auto restored = restore_file(store, store.files(), request);
+  if (restored) return *restored;
   const data_directory::RestoreFailure& failure = restored.error();
   return tl::unexpected(failure.path == file || is_of_content(failure.error)
                             ? store.read_failure(file, failure.error)
                             : (*scratch)->failure(failure.error));
 }
 
-// A warning if `file` is the database of an etcd member, and its WAL does not show it to be
-// complete.
-std::optional<std::string> etcd_warning(BackupStore& store, const std::string& file) {
-  using Completeness = etcd_files::EtcdBackup::Completeness;
-  if (!etcd_files::EtcdBackup::is_one(store.files(), file).value_or(false)) return std::nullopt;
-  // etcd keeps member/wal beside member/snap/db.
-  const std::string folder = file.substr(0, file.rfind('/') + 1);
-  const std::string wal = store.is_local() ? folder + "../wal" : "";
-  const Completeness found = etcd_files::EtcdBackup::completeness(store.files(), file, wal)
-                                 .value_or(Completeness::unknown);
-  if (found == Completeness::complete) return std::nullopt;
-  const std::string problem =
-      found == Completeness::behind_wal
-          ? "this database lacks the last entries of etcd's WAL in " + wal +
-                ", so acknowledged writes may be missing: etcd was killed or is still running"
-          : "this file is a member's database, and its WAL could not be read: if etcd was killed "
-            "or still running, acknowledged writes may be missing";
-  return problem + ". Start etcd on its data directory and use `etcdctl snapshot save`";
-}
-
 // Every entry is read.
-Outcome<VerifiedSnapshot> verify_etcd(BackupStore& store, const std::string& file) {
+Outcome<VerifiedSnapshot> verify_etcd(BackupStore& store, const std::string& file,
+                                      const RestoredSnapshot& trial) {
   const auto backup = etcd_files::EtcdBackup::open(store.files(), file);
   if (!backup) return tl::unexpected(store.read_failure(file, backup.error()));
   std::int64_t revision = backup->compacted();
@@ -143,8 +149,15 @@ Outcome<VerifiedSnapshot> verify_etcd(BackupStore& store, const std::string& fil
     return Result<void>();
   });
   if (!walked) return tl::unexpected(store.read_failure(file, walked.error()));
-  return EtcdSnapshot{revision, backup->compacted(), changes, backup->leases().size(),
-                      etcd_warning(store, file)};
+  EtcdSnapshot found{revision, backup->compacted(), changes, backup->leases().size(),
+                     trial.warning};
+  if (found.warning || trial.replayed == 0) return found;
+  found.warning =
+      "this database lacks the last entries of etcd's WAL: a restore replays them, up to "
+      "revision " +
+      std::to_string(trial.state.source_revision) +
+      ", only while member/wal lies beside member/snap";
+  return found;
 }
 
 }  // namespace
@@ -153,10 +166,10 @@ Outcome<VerifiedSnapshot> verify_snapshot(const std::string& file, const std::st
   const auto opened = open_store(file);
   if (!opened) return tl::unexpected(opened.error());
   BackupStore& store = **opened;
-  if (const auto sound = try_restore(store, file, stop); !sound)
-    return tl::unexpected(sound.error());
+  const auto trial = try_restore(store, file, stop);
+  if (!trial) return tl::unexpected(trial.error());
   const bool of_etcd = etcd_files::EtcdBackup::is_one(store.files(), file).value_or(false);
-  if (of_etcd) return verify_etcd(store, file);
+  if (of_etcd) return verify_etcd(store, file, *trial);
   const Result<snapshot::Manifest> manifest =
       snapshot::read_container_manifest(store.files(), file);
   if (!manifest) return tl::unexpected(store.read_failure(file, manifest.error()));
@@ -168,9 +181,8 @@ Outcome<RestoredSnapshot> restore_snapshot(const data_directory::RestoreRequest&
   const auto opened = open_store(request.file);
   if (!opened) return tl::unexpected(opened.error());
   BackupStore& store = **opened;
-  platform::posix::PosixEntropy entropy;
   MeteredFiles files(store.files(), request.file, meter);
-  const auto restored = data_directory::restore(files, entropy, request);
+  const auto restored = restore_file(store, files, request);
   if (!restored) {
     const auto& [path, error, reached] = restored.error();
     if (reached > 0) return tl::unexpected(changes_failure(store, restored.error()));
@@ -178,7 +190,7 @@ Outcome<RestoredSnapshot> restore_snapshot(const data_directory::RestoreRequest&
     return tl::unexpected(path == request.data_directory ? directory_failure(path, error)
                                                          : store.read_failure(path, error));
   }
-  return RestoredSnapshot{*restored, etcd_warning(store, request.file)};
+  return *restored;
 }
 
 }  // namespace aspen::backup

@@ -69,6 +69,7 @@ using VerifiedSnapshot = std::variant<snapshot::Manifest, EtcdSnapshot>;
 struct RestoredSnapshot {
   data_directory::Restored state;
   std::optional<std::string> warning{};  // as in EtcdSnapshot
+  std::uint64_t replayed = 0;            // requests of etcd's WAL
 };
 // Creates the data directory of a new single-member cluster.
 [[nodiscard]] Outcome<RestoredSnapshot> restore_snapshot(

@@ -157,6 +157,19 @@ std::string_view Reader::raw(std::size_t size_bytes) noexcept {
   return part;
 }
 
+std::string to_big_endian(std::uint64_t value, std::size_t size_bytes) {
+  ASPEN_ASSERT(size_bytes <= sizeof(value));
+  std::string bytes(size_bytes, '\0');
+  for (; size_bytes > 0; value >>= 8U) bytes[--size_bytes] = static_cast<char>(value);
+  return bytes;
+}
+
+std::uint64_t from_big_endian(std::string_view bytes) noexcept {
+  std::uint64_t value = 0;
+  for (const char byte : bytes) value = value << 8U | static_cast<std::uint8_t>(byte);
+  return value;
+}
+
 std::uint64_t Reader::long_varint() noexcept {
   std::uint64_t v = 0;
   for (unsigned shift = 0; shift < 64; shift += 7) {

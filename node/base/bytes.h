@@ -75,6 +75,10 @@ class BytesBuilder {
   std::size_t capacity_bytes_ = 0;
 };
 
+// For the formats of others, of at most 8 bytes.
+[[nodiscard]] std::string to_big_endian(std::uint64_t value, std::size_t size_bytes = 8);
+[[nodiscard]] std::uint64_t from_big_endian(std::string_view bytes) noexcept;
+
 // Appends to a string that it owns. Integers are little-endian; a varint is LEB128; `bytes` is a
 // varint length followed by the bytes.
 class Writer {

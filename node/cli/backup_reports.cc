@@ -82,6 +82,7 @@ Report restore_report(const std::string& member, const backup::RestoredSnapshot&
                                {"name", member},
                                {"revision", restored.state.revision},
                                {"old_revision", restored.state.source_revision}});
+  if (restored.replayed > 0) report.facts.emplace_back("replayed_from_wal", restored.replayed);
   if (restored.warning) report.facts.emplace_back("warning", *restored.warning);
   const data_directory::RestoredAuth& users = restored.state.auth;
   if (users.in_use) {

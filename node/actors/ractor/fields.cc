@@ -1,42 +1,28 @@
 #include "node/actors/ractor/fields.h"
 
+#include <protozero/buffer_string.hpp>
+#include <protozero/varint.hpp>
+
 #include "node/base/bytes.h"
-#include "node/base/written_text.h"
+#include "node/base/protobuf.h"
+#include "node/base/utf8.h"
 
 namespace aspen::ractor {
 
 void Output::varint(std::uint64_t v) {
-  while (v >= 0x80U) {
-    out_.push_back(static_cast<char>(v | 0x80U));
-    v >>= 7U;
-  }
-  out_.push_back(static_cast<char>(v));
+  protozero::add_varint_to_buffer(&out_, v);
 }
 
 Input::Input(std::string_view& text) noexcept {
-  Reader in(text);
-  const std::uint64_t tag = in.varint();
-  field_ = static_cast<unsigned>(tag >> 3U);
-  kind_ = static_cast<Kind>(tag & 7U);
-  if (field_ == 0 || tag > UINT32_MAX) in.fail();
-  switch (kind_) {
-    case Kind::varint:
-      number_ = in.varint();
-      break;
-    case Kind::fixed64:
-      number_ = in.u64();
-      break;
-    case Kind::bytes:
-      bytes_ = in.bytes();
-      break;
-    case Kind::fixed32:
-      number_ = in.u32();
-      break;
-    default:  // groups, which nobody sends
-      in.fail();
+  const std::optional<ProtoField> field = take_field(text);
+  if (!field) {
+    fault_ = "malformed protobuf";
+    return;
   }
-  if (!in.ok()) fault_ = "malformed protobuf";
-  text = in.rest();
+  field_ = field->tag;
+  kind_ = static_cast<Kind>(field->wire_type);
+  number_ = field->number;
+  bytes_ = field->text;
 }
 
 bool Input::is(unsigned field, Kind kind) noexcept {
@@ -68,12 +54,7 @@ void Input::numbers(unsigned field, std::vector<std::uint64_t>& all) {
 }
 
 bool is_utf8(std::string_view text) noexcept {
-  while (!text.empty()) {
-    const std::size_t size_bytes = utf8_bytes(text);
-    if (size_bytes == 0) return false;
-    text.remove_prefix(size_bytes);
-  }
-  return true;
+  return is_valid_utf8(text);
 }
 
 }  // namespace aspen::ractor

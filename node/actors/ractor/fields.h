@@ -1,4 +1,4 @@
-// Protobuf by hand, for the few small messages of ractor's schemas. A message names its fields
+// The schemas of ractor's few small protobuf messages. A message names its fields
 // once, in the order of their numbers:
 //
 //   struct Actor {

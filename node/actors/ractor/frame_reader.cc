@@ -7,6 +7,7 @@
 
 #include "node/actors/ractor/wire.h"
 #include "node/base/assert.h"
+#include "node/base/bytes.h"
 #include "node/base/limits.h"
 
 namespace aspen::ractor {
@@ -14,11 +15,7 @@ namespace aspen::ractor {
 namespace {
 
 std::uint64_t length_of(const char* head) {
-  std::uint64_t length = 0;
-  for (std::size_t i = 0; i < wire::frame_head_bytes; ++i) {
-    length = (length << 8U) | static_cast<unsigned char>(head[i]);
-  }
-  return length;
+  return from_big_endian({head, wire::frame_head_bytes});
 }
 
 }  // namespace

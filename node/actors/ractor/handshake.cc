@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/bytes.h"
 #include "node/crypto/sha256.h"
 
 namespace aspen::ractor {
@@ -12,11 +13,7 @@ namespace {
 using crypto::Digest;
 
 Digest digest_of(std::uint32_t challenge, std::string_view cookie) {
-  std::string text;
-  for (unsigned shift = 32; shift > 0; shift -= 8) {
-    text.push_back(static_cast<char>(challenge >> (shift - 8)));
-  }
-  return crypto::sha256(text.append(cookie));
+  return crypto::sha256(to_big_endian(challenge, 4).append(cookie));
 }
 
 // Takes the same time whatever the digests hold.

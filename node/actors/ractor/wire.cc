@@ -2,6 +2,8 @@
 
 #include <type_traits>
 
+#include "node/base/bytes.h"
+
 namespace aspen::ractor::wire {
 
 namespace {
@@ -47,9 +49,7 @@ Result<Message> decode(std::string_view body) {
 }
 
 void append_length(std::uint64_t size_bytes, std::string& out) {
-  for (unsigned shift = 64; shift > 0; shift -= 8) {
-    out.push_back(static_cast<char>(size_bytes >> (shift - 8)));
-  }
+  out += to_big_endian(size_bytes);
 }
 
 }  // namespace aspen::ractor::wire

@@ -1,15 +1,13 @@
 #include "node/actors/store_client/etcd_messages.h"
 
-#include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <utility>
-#include <vector>
 
-#include "node/actors/remote/codec.h"
 #include "node/actors/remote/words.h"
 #include "node/base/bytes.h"
+#include "node/base/protobuf.h"
+#include "node/base/text.h"
 
 namespace aspen::net {
 
@@ -19,35 +17,10 @@ constexpr Error malformed_reply{Code::connection_lost, "the store's reply is mal
 
 // ---- requests
 
-class ProtoWriter {
- public:
-  ProtoWriter& number(std::size_t field, std::int64_t value) {
-    remote::Encoder out(bytes_);
-    out.length(field << 3U);
-    out.length(static_cast<std::uint64_t>(value));
-    return *this;
-  }
-  ProtoWriter& text(std::size_t field, std::string_view value) {
-    remote::Encoder out(bytes_);
-    out.length(field << 3U | 2U);
-    out.text(value);
-    return *this;
-  }
-  ProtoWriter& nested(std::size_t field, const ProtoWriter& inner) {
-    return text(field, inner.bytes_);
-  }
-  // Not compressed, and behind its length in big-endian order.
-  [[nodiscard]] std::string framed() const {
-    std::string frame(1, '\0');
-    for (const unsigned shift : {24U, 16U, 8U, 0U}) {
-      frame.push_back(static_cast<char>(bytes_.size() >> shift));
-    }
-    return frame.append(bytes_);
-  }
-
- private:
-  std::string bytes_;
-};
+// Not compressed, and behind its length.
+std::string framed(const ProtoWriter& message) {
+  return to_big_endian(message.view().size(), 5).append(message.view());
+}
 
 ProtoWriter proto_of(const store::Compare& compare) {
   // Both enumerations have the order of the protocol, and so have the fields of the operand.
@@ -55,9 +28,9 @@ ProtoWriter proto_of(const store::Compare& compare) {
   ProtoWriter out;
   out.number(1, static_cast<std::uint8_t>(compare.relation)).number(2, target).text(3, compare.key);
   if (compare.target == store::Compare::Target::value) {
-    out.text(4U + target, compare.value);
+    out.bytes(4U + target, compare.value);
   } else {
-    out.number(4U + target, compare.number);
+    out.varint(4U + target, static_cast<std::uint64_t>(compare.number));
   }
   return out;
 }
@@ -74,37 +47,36 @@ ProtoWriter proto_of(const store::Operation& operation) {
     inner.text(1, range->key).text(2, range->end);
   }
   ProtoWriter out;
-  out.nested(operation.index() + 1, inner);
+  out.bytes(static_cast<std::uint32_t>(operation.index()) + 1, inner.view());
   return out;
 }
 
 GrpcRequest grpc_of(const store::Txn& txn) {
   ProtoWriter out;
-  for (const store::Compare& each : txn.when) out.nested(1, proto_of(each));
-  for (const store::Operation& each : txn.then) out.nested(2, proto_of(each));
-  for (const store::Operation& each : txn.otherwise) out.nested(3, proto_of(each));
+  for (const store::Compare& each : txn.when) out.bytes(1, proto_of(each).view());
+  for (const store::Operation& each : txn.then) out.bytes(2, proto_of(each).view());
+  for (const store::Operation& each : txn.otherwise) out.bytes(3, proto_of(each).view());
   // A member would answer a transaction without operations from its own, possibly stale, state.
   if (txn.then.empty() && txn.otherwise.empty() && !txn.when.empty()) {
-    out.nested(2, proto_of(store::Get{txn.when.front().key}));
+    out.bytes(2, proto_of(store::Get{txn.when.front().key}).view());
   }
-  return {"/etcdserverpb.KV/Txn", out.framed()};
+  return {"/etcdserverpb.KV/Txn", framed(out)};
 }
 GrpcRequest grpc_of(const store::Grant& grant) {
-  return {"/etcdserverpb.Lease/LeaseGrant", ProtoWriter().number(1, grant.ttl.count()).framed()};
+  return {"/etcdserverpb.Lease/LeaseGrant", framed(ProtoWriter().number(1, grant.ttl.count()))};
 }
 GrpcRequest grpc_of(const store::Renew& renew) {
-  return {"/etcdserverpb.Lease/LeaseKeepAlive", ProtoWriter().number(1, renew.lease).framed(),
-          true};
+  return {"/etcdserverpb.Lease/LeaseKeepAlive", framed(ProtoWriter().number(1, renew.lease)), true};
 }
 GrpcRequest grpc_of(const store::Revoke& revoke) {
-  return {"/etcdserverpb.Lease/LeaseRevoke", ProtoWriter().number(1, revoke.lease).framed()};
+  return {"/etcdserverpb.Lease/LeaseRevoke", framed(ProtoWriter().number(1, revoke.lease))};
 }
 // The progress request moves a quiet watch forward, ahead of compactions.
 GrpcRequest grpc_of(const store::Watch& watch) {
   ProtoWriter create;
   create.text(1, watch.key).text(2, watch.end).number(3, watch.after + 1);
   return {"/etcdserverpb.Watch/Watch",
-          ProtoWriter().nested(1, create).framed() + ProtoWriter().text(3, {}).framed(), true};
+          framed(ProtoWriter().bytes(1, create.view())) + framed(ProtoWriter().bytes(3, "")), true};
 }
 
 // ---- replies
@@ -113,46 +85,24 @@ GrpcRequest grpc_of(const store::Watch& watch) {
 class ProtoReader {
  public:
   ProtoReader(std::string_view message, bool& sound) : sound_(sound) {
-    Reader in(message);
-    while (in.ok() && !in.done()) {
-      const std::uint64_t tag = in.varint();
-      Field field{tag >> 3U};
-      const std::uint64_t type = tag & 7U;
-      if (type == 0) field.number = static_cast<std::int64_t>(in.varint());
-      if (type == 2) field.text = in.bytes();
-      if (type == 1 || type == 5) static_cast<void>(in.raw(type == 1 ? 8 : 4));
-      if (type > 2 && type != 5) in.fail();
-      fields_.push_back(field);
-    }
-    sound_ = sound_ && in.ok();
+    const std::optional<ProtoFields> fields = ProtoFields::parse(message);
+    sound_ = sound_ && fields.has_value();
+    fields_ = fields.value_or(ProtoFields());
   }
 
-  [[nodiscard]] bool has(std::uint64_t id) const {
-    return std::ranges::find(fields_, id, &Field::id) != fields_.end();
-  }
-  [[nodiscard]] std::int64_t number(std::uint64_t id) const { return find(id).number; }
-  [[nodiscard]] std::string text(std::uint64_t id) const { return std::string(find(id).text); }
-  [[nodiscard]] ProtoReader nested(std::uint64_t id) const { return {find(id).text, sound_}; }
-  template <class F>
-  void each(std::uint64_t id, const F& use) const {
-    for (const Field& field : fields_) {
-      if (field.id == id) use(ProtoReader(field.text, sound_));
-    }
+  [[nodiscard]] bool has(std::uint32_t tag) const { return fields_.has(tag); }
+  [[nodiscard]] std::int64_t number(std::uint32_t tag) const { return fields_.integer(tag); }
+  [[nodiscard]] std::string text(std::uint32_t tag) const { return std::string(fields_.text(tag)); }
+  [[nodiscard]] ProtoReader nested(std::uint32_t tag) const { return {fields_.text(tag), sound_}; }
+  void each(std::uint32_t tag, const auto& use) const {
+    fields_.each([&](const ProtoField& field) {
+      if (field.tag == tag) use(ProtoReader(field.text, sound_));
+    });
   }
 
  private:
-  struct Field {
-    std::uint64_t id = 0;
-    std::int64_t number = 0;
-    std::string_view text = {};
-  };
-  [[nodiscard]] Field find(std::uint64_t id) const {
-    const auto found = std::ranges::find(fields_, id, &Field::id);
-    return found == fields_.end() ? Field() : *found;
-  }
-
   bool& sound_;
-  std::vector<Field> fields_;
+  ProtoFields fields_;
 };
 
 store::KeyValue item_of(const ProtoReader& in) {
@@ -200,19 +150,6 @@ Result<void> read_reply(const store::Watch&, const ProtoReader& in, store::Respo
   return {};
 }
 
-std::string percent_decoded(std::string_view text) {
-  std::string plain;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    unsigned byte = static_cast<unsigned char>(text[i]);
-    if (text[i] == '%' && i + 2 < text.size()) {
-      std::from_chars(text.data() + i + 1, text.data() + i + 3, byte, 16);
-      i += 2;
-    }
-    plain.push_back(static_cast<char>(byte));
-  }
-  return plain;
-}
-
 }  // namespace
 
 GrpcRequest grpc_request(const store::Request& request) {
@@ -220,8 +157,7 @@ GrpcRequest grpc_request(const store::Request& request) {
 }
 
 GrpcRequest login_request(const std::string& user, const std::string& password) {
-  return {"/etcdserverpb.Auth/Authenticate",
-          ProtoWriter().text(1, user).text(2, password).framed()};
+  return {"/etcdserverpb.Auth/Authenticate", framed(ProtoWriter().text(1, user).text(2, password))};
 }
 
 Result<store::Response> decode_response(const store::Request& request, std::string_view message) {

@@ -1,5 +1,5 @@
-// The few protobuf messages of proto/etcd that the client needs, written by hand so that the
-// library depends on neither protobuf nor gRPC. Pure. Replies are foreign input.
+// The few protobuf messages of proto/etcd that the client needs, without generated classes, so that
+// the library depends on neither libprotobuf nor gRPC. Pure. Replies are foreign input.
 #pragma once
 
 #include <optional>

@@ -1,6 +1,5 @@
 #include "node/api/json/json_reader.h"
 
-#include <charconv>
 #include <cstdint>
 #include <limits>
 #include <nlohmann/json.hpp>
@@ -10,7 +9,8 @@
 
 #include "node/base/assert.h"
 #include "node/base/base64.h"
-#include "node/base/bytes.h"
+#include "node/base/protobuf.h"
+#include "node/base/text.h"
 
 namespace aspen::api::json {
 
@@ -23,15 +23,13 @@ constexpr std::size_t depth_max = 100;  // as protobuf reads messages
 constexpr std::size_t shown_bytes_max = 64;
 constexpr std::int64_t integer_digits_max = 20;
 
-enum class WireKind : std::uint8_t { varint = 0, length_delimited = 2 };
-
 // Takes what the parser of JSON finds, and writes it as the wire has it. Each function returns
 // false to stop the parser.
 class MessageWriter {
  public:
   explicit MessageWriter(const Descriptor& type) : type_(type) {}
 
-  [[nodiscard]] std::string take() { return message_.take(); }
+  [[nodiscard]] std::string take() { return std::move(message_); }
   [[nodiscard]] const std::string& refusal() const noexcept { return refusal_; }
 
   // ---- as the parser calls them
@@ -66,7 +64,7 @@ class MessageWriter {
     const Descriptor* type = nullptr;
     const FieldDescriptor* field = nullptr;  // whose value comes next; null: nobody knows it
     bool list = false;                       // of the field, which is open
-    Writer bytes = {};
+    ProtoWriter message = {};
   };
 
   [[nodiscard]] bool skips() const noexcept {
@@ -75,8 +73,11 @@ class MessageWriter {
   [[nodiscard]] const FieldDescriptor* scalar();
   bool number(const std::string& text);
   bool enumerator(const std::string& name);
-  void put(std::uint64_t value) { tag(WireKind::varint).varint(value); }
-  Writer& tag(WireKind kind);
+  [[nodiscard]] std::uint32_t tag() const {
+    return static_cast<std::uint32_t>(levels_.back().field->number());
+  }
+  void put(std::uint64_t value) { levels_.back().message.varint(tag(), value); }
+  void put_bytes(std::string_view value) { levels_.back().message.bytes(tag(), value); }
   bool refuse(std::string why) {
     refusal_ = std::move(why);
     return false;
@@ -86,17 +87,9 @@ class MessageWriter {
   const Descriptor& type_;
   std::vector<Level> levels_;
   std::size_t skipped_ = 0;  // levels of what nobody knows
-  Writer message_;
+  std::string message_;
   std::string refusal_;
 };
-
-Writer& MessageWriter::tag(WireKind kind) {
-  Level& level = levels_.back();
-  ASPEN_ASSERT(level.field != nullptr);
-  constexpr unsigned kind_bits = 3;
-  const auto number = static_cast<std::uint64_t>(level.field->number());
-  return level.bytes.varint(number << kind_bits | static_cast<std::uint64_t>(kind));
-}
 
 bool MessageWriter::misfit(std::string_view value) {
   const FieldDescriptor& field = *levels_.back().field;
@@ -117,14 +110,6 @@ const FieldDescriptor* MessageWriter::scalar() {
   if (fits) return level.field;
   misfit("a single value");
   return nullptr;
-}
-
-template <class T>
-std::optional<T> number_in(std::string_view text) {
-  T value{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
 }
 
 // A number such as 10.0 or 7.5e+18 in plain digits; empty if it is not an integer. It works on the
@@ -148,7 +133,7 @@ std::string plain_integer(std::string_view text) {
   if (take('.')) digits.append(take_digits());
   if (take('e') || take('E')) {
     const bool negative = !take('+') && take('-');
-    const std::int64_t exponent = number_in<std::int32_t>(take_digits()).value_or(INT32_MAX);
+    const std::int64_t exponent = parse_number<std::int32_t>(take_digits()).value_or(INT32_MAX);
     point += negative ? -exponent : exponent;
   }
   if (digits_missing || !text.empty()) return {};
@@ -164,8 +149,8 @@ std::string plain_integer(std::string_view text) {
 // Negative numbers take ten bytes on the wire, whatever their type.
 std::optional<std::uint64_t> wire_number(const FieldDescriptor& field, std::string_view text) {
   const auto of = [text]<class T>(T) -> std::optional<std::uint64_t> {
-    std::optional<T> value = number_in<T>(text);
-    if (!value) value = number_in<T>(plain_integer(text));
+    std::optional<T> value = parse_number<T>(text);
+    if (!value) value = parse_number<T>(plain_integer(text));
     if (!value) return std::nullopt;
     return static_cast<std::uint64_t>(*value);
   };
@@ -211,13 +196,13 @@ bool MessageWriter::string(std::string& value) {
   const FieldDescriptor* field = scalar();
   if (field == nullptr) return false;
   if (field->type() == FieldDescriptor::TYPE_STRING) {
-    tag(WireKind::length_delimited).bytes(value);
+    put_bytes(value);
     return true;
   }
   if (field->type() == FieldDescriptor::TYPE_BYTES) {
     const std::optional<std::string> bytes = decode_base64(value, Base64Syntax::lenient);
     if (!bytes) return misfit("\"" + value.substr(0, shown_bytes_max) + "\"");
-    tag(WireKind::length_delimited).bytes(*bytes);
+    put_bytes(*bytes);
     return true;
   }
   if (field->cpp_type() == FieldDescriptor::CPPTYPE_ENUM) return enumerator(value);
@@ -258,12 +243,12 @@ bool MessageWriter::end_object() {
     --skipped_;
     return true;
   }
-  const std::string bytes = levels_.back().bytes.take();
+  std::string bytes = levels_.back().message.take();
   levels_.pop_back();
   if (levels_.empty()) {
-    message_.raw(bytes);
+    message_ = std::move(bytes);
   } else {
-    tag(WireKind::length_delimited).bytes(bytes);
+    put_bytes(bytes);
   }
   return true;
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "node/base/assert.h"
+#include "node/base/bytes.h"
 
 namespace aspen::rpc {
 namespace {
@@ -24,11 +25,7 @@ void MessageReader::append(std::string_view bytes) {
 
 // Precondition: the prefix is there.
 std::size_t MessageReader::length() const noexcept {
-  std::size_t length = 0;
-  for (std::size_t i = 1; i < message_prefix_bytes; ++i) {
-    length = length << 8U | static_cast<unsigned char>(bytes_[read_bytes_ + i]);
-  }
-  return length;
+  return from_big_endian({&bytes_[read_bytes_ + 1], message_prefix_bytes - 1});
 }
 
 std::optional<Status> MessageReader::refusal() const {

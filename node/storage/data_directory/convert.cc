@@ -14,11 +14,12 @@ Result<void> convert(FileSystem& files, Entropy& entropy, const ConvertRequest& 
   if (!etcd.last.index) return tl::unexpected(etcd_files::errors::mismatch);
   bool replaying = false;
   RestoreRequest restore{member->backend.path, request.data_directory, request.member, 0};
-  restore.in_place = {ClusterId(etcd.cluster_id), NodeId(etcd.member_id), etcd.last, request.others,
-                      [&](StateStore& state) {
-                        replaying = true;
-                        return etcd_files::replay(*member, state, entropy);
-                      }};
+  restore.in_place = {ClusterId(etcd.cluster_id), NodeId(etcd.member_id), etcd.last,
+                      request.others};
+  restore.catch_up = [&](const etcd_files::EtcdBackup& database, StateStore& state) {
+    replaying = true;
+    return etcd_files::replay(database, member->wal, state, entropy);
+  };
   const auto restored = data_directory::restore(files, entropy, restore);
   if (restored) return {};
   const Error& error = restored.error().error;

@@ -201,8 +201,6 @@ Result<void> restore_policy(FileSystem& files, const RestoreRequest& request, St
   if (source.later_policy.settings.version() > policy.settings.version()) {
     source.report.undone = describe_changes(policy, source.later_policy);
   }
-  source.report.in_use = policy.settings.in_use() || !source.report.undone.empty();
-  source.report.enabled = policy.settings.enabled;
   if (!policy.settings.in_use()) return {};
   if (auto charged = charge_leases(store, policy, source.new_leases); !charged) return charged;
   policy.settings.token_key = policy.settings.enabled ? source.token_key : "";
@@ -254,9 +252,9 @@ Result<void> fill(FileSystem& files, const RestoreRequest& request, Source& sour
     if (Result<void> taken = take_on(files, request, **store, source); !taken) return taken;
   }
   if (Result<void> kept = restore_policy(files, request, **store, source); !kept) return kept;
-  if (request.in_place) {
+  if (source.etcd && request.catch_up) {
     const Result<void> caught_up =
-        request.in_place->catch_up(**store)
+        request.catch_up(*source.etcd, **store)
             .and_then([&store] { return kv::StateCopy::behind(**store); })
             .and_then([&config](kv::StateCopy&& copy) { return copy.finish(config); });
     if (!caught_up) return caught_up;
@@ -271,6 +269,9 @@ Result<void> fill(FileSystem& files, const RestoreRequest& request, Source& sour
     return noted;
   }
   source.reached = state->revision();
+  const auth::Settings& settings = state->auth().policy->settings();
+  source.report.in_use = settings.in_use() || !source.report.undone.empty();
+  source.report.enabled = settings.enabled;
   if (request.revision_bump == 0) return {};
   const auto raised = kv::raise_revision(**store, request.revision_bump);
   return raised ? Result<void>() : tl::unexpected<Error>(raised.error());

@@ -25,6 +25,10 @@
 #include "node/port/file_system.h"
 #include "node/port/state_store.h"
 
+namespace aspen::etcd_files {
+class EtcdBackup;
+}
+
 namespace aspen::data_directory {
 
 // More than a cluster can have given out since its snapshot: 300,000 a second for a year. And 900
@@ -39,7 +43,6 @@ struct InPlace {
   NodeId member;
   LogId id;
   std::vector<Member> others;  // not bound to a data directory; the leader sends them the state
-  std::function<Result<void>(StateStore&)> catch_up;  // applies the commands that the file lacks
 };
 
 struct RestoreRequest {
@@ -59,6 +62,8 @@ struct RestoreRequest {
   // The change logs that reach or pass `last_revision`, oldest first. They show which changes of
   // users the restore undoes. It succeeds without them.
   std::vector<std::string> later_logs{};
+  // If set, it is called on the copy of a database of etcd, to apply the commands that this lacks.
+  std::function<Result<void>(const etcd_files::EtcdBackup&, StateStore&)> catch_up{};
 };
 
 struct RestoredAuth {

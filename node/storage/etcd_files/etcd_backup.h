@@ -14,6 +14,7 @@
 
 #include "node/auth/types.h"
 #include "node/base/error.h"
+#include "node/base/ids.h"
 #include "node/port/file_system.h"
 #include "node/storage/etcd_files/bolt_file.h"
 #include "node/storage/snapshot/change.h"
@@ -31,16 +32,13 @@ class EtcdBackup {
   // corrupt, not_found, io_error.
   [[nodiscard]] static Result<EtcdBackup> open(FileSystem& files, const std::string& path);
 
-  // etcd writes to its WAL first and to `member/snap/db` later, so that file may lack writes.
-  enum class Completeness : std::uint8_t {
-    complete,    // a saved snapshot, or a database that has every entry of its WAL
-    behind_wal,  // the WAL has entries that the database lacks
-    unknown,     // a database whose WAL cannot be read
-  };
-  // `wal_directory` is empty if there is none. Possible errors: as open().
-  [[nodiscard]] static Result<Completeness> completeness(FileSystem& files, const std::string& path,
-                                                         const std::string& wal_directory);
-
+  // Saved by `etcdctl snapshot save`. Otherwise it is a member's database, which may lack writes
+  // that only the member's WAL has.
+  [[nodiscard]] bool is_snapshot() const noexcept { return is_snapshot_; }
+  // etcd's consistent index, and the term of that entry: 0 in etcd 3.4.
+  [[nodiscard]] LogId applied() const noexcept { return {term_, applied_}; }
+  // Empty before etcd 3.6.
+  [[nodiscard]] const std::string& storage_version() const noexcept { return storage_version_; }
   // 0: there was none. What it removes is gone up to cleaned().
   [[nodiscard]] std::int64_t compacted() const noexcept { return compacted_; }
   [[nodiscard]] std::int64_t cleaned() const noexcept { return cleaned_; }
@@ -56,10 +54,14 @@ class EtcdBackup {
   EtcdBackup(std::unique_ptr<File> file, BoltFile database)
       : file_(std::move(file)), database_(database) {}
   [[nodiscard]] Result<void> read_leases();
-  [[nodiscard]] Result<void> read_compaction();
+  [[nodiscard]] Result<void> read_meta();
 
   std::unique_ptr<File> file_;
   BoltFile database_;
+  bool is_snapshot_ = false;
+  Index applied_;
+  Term term_;
+  std::string storage_version_;
   std::int64_t compacted_ = 0;
   std::int64_t cleaned_ = 0;
   std::vector<Lease> leases_;

@@ -9,6 +9,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/bytes.h"
+#include "node/base/protobuf.h"
 #include "node/kv/auth_state.h"
 #include "node/kv/history.h"
 #include "node/kv/layout.h"
@@ -20,36 +21,9 @@ namespace {
 
 constexpr std::size_t piece_bytes = 1024 * 1024;
 
-template <class Integer>
-std::string to_big_endian(Integer value) {
-  std::string text = Writer().u64(static_cast<std::uint64_t>(value)).take();
-  std::ranges::reverse(text);
-  return text;
-}
-
 std::string revision_key(kv::Revision main, std::uint64_t sub) {
-  return to_big_endian(main) + "_" + to_big_endian(sub);
+  return to_big_endian(static_cast<std::uint64_t>(main)) + "_" + to_big_endian(sub);
 }
-
-// Omits zero and empty fields, as etcd does.
-class MessageWriter {
- public:
-  MessageWriter& number(std::uint64_t tag, std::int64_t value) {
-    if (value != 0) out_.varint(tag << 3U).varint(static_cast<std::uint64_t>(value));
-    return *this;
-  }
-  MessageWriter& text(std::uint64_t tag, std::string_view value) {
-    return value.empty() ? *this : part(tag, value);
-  }
-  MessageWriter& part(std::uint64_t tag, std::string_view value) {
-    out_.varint(tag << 3U | 2U).bytes(value);
-    return *this;
-  }
-  [[nodiscard]] std::string_view view() const noexcept { return out_.view(); }
-
- private:
-  Writer out_;
-};
 
 // The versions that were written before the compaction revision and were still current at it, in
 // the order of their revisions.
@@ -164,7 +138,7 @@ Result<void> write_leases(const StateView& view, const kv::State& state, BoltWri
   }
   for (const auto& [id, ttl_s] : ttls_s) {
     out.add(to_big_endian(id),
-            MessageWriter().number(1, static_cast<std::int64_t>(id)).number(2, ttl_s).view());
+            ProtoWriter().number(1, static_cast<std::int64_t>(id)).number(2, ttl_s).view());
   }
   out.end_bucket("lease");
   return rows->status();
@@ -175,20 +149,20 @@ void write_auth(const auth::Policy& policy, BoltWriter& out) {
   out.add("authRevision", to_big_endian(policy.settings().revision));
   out.end_bucket("auth");
   for (const auth::User* user : policy.users()) {
-    MessageWriter message;
+    ProtoWriter message;
     message.text(1, user->name).text(2, user->password_hash);
-    for (const std::string& role : user->roles) message.part(3, role);
-    message.part(4, MessageWriter().number(1, user->no_password ? 1 : 0).view());
+    for (const std::string& role : user->roles) message.bytes(3, role);
+    message.bytes(4, ProtoWriter().number(1, user->no_password ? 1 : 0).view());
     out.add(user->name, message.view());
   }
   out.end_bucket("authUsers");
   for (const auth::Role* role : policy.roles()) {
-    MessageWriter message;
+    ProtoWriter message;
     message.text(1, role->name);
     for (const auth::Permission& each : role->permissions) {
-      MessageWriter permission;
+      ProtoWriter permission;
       permission.number(1, static_cast<int>(each.mode)).text(2, each.key).text(3, each.range_end);
-      message.part(2, permission.view());
+      message.bytes(2, permission.view());
     }
     out.add(role->name, message.view());
   }
@@ -267,7 +241,7 @@ class EtcdExport::Pass {
     const kv::layout::Meta& meta = event.meta;
     sub_ = meta.mod == revision_ ? sub_ + 1 : 0;
     revision_ = meta.mod;
-    MessageWriter pair;
+    ProtoWriter pair;
     pair.text(1, event.key);
     if (!event.erased) {
       pair.number(2, meta.create).number(3, meta.mod).number(4, meta.version);

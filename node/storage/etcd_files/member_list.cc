@@ -11,8 +11,8 @@
 #include <string_view>
 #include <utility>
 
+#include "node/base/protobuf.h"
 #include "node/storage/etcd_files/errors.h"
-#include "node/storage/etcd_files/fields.h"
 
 namespace aspen::etcd_files {
 namespace {
@@ -72,8 +72,8 @@ class MemberList {
 
  private:
   void load_v2_key(const std::string& path, const std::string& value);
-  void change_members(const Fields& change);
-  void apply_v2(const Fields& request);
+  void change_members(const ProtoFields& change);
+  void apply_v2(const ProtoFields& request);
   [[nodiscard]] bool apply_attributes(std::string_view message);
   [[nodiscard]] bool url_is_taken(const EtcdMember& member) const;
 
@@ -99,9 +99,9 @@ Result<void> MemberList::load_backend(const BoltFile& database) {
 
 // {1: CRC, 2: {1: the v2 store as JSON}}
 bool MemberList::load_v2_snapshot(std::string_view file) {
-  const auto outer = Fields::parse(file);
+  const auto outer = ProtoFields::parse(file);
   if (!outer || outer->number(1) != crc32c(0, outer->text(2))) return false;
-  const auto inner = Fields::parse(outer->text(2));
+  const auto inner = ProtoFields::parse(outer->text(2));
   if (!inner) return false;
   const Json store = parse_json(inner->text(1));
   std::vector<const Json*> nodes{&field_of(store, "Root")};
@@ -130,8 +130,8 @@ void MemberList::load_v2_key(const std::string& path, const std::string& value) 
 }
 
 bool MemberList::apply(const WalEntry& entry) {
-  constexpr std::uint64_t attributes_tag = 1301;
-  const auto fields = Fields::parse(entry.data);
+  constexpr std::uint32_t attributes_tag = 1301;
+  const auto fields = ProtoFields::parse(entry.data);
   if (!fields) return false;
   if (entry.changes_members) {
     change_members(*fields);
@@ -139,7 +139,7 @@ bool MemberList::apply(const WalEntry& entry) {
     return apply_attributes(fields->text(attributes_tag));
   } else if (fields->has(2)) {
     // A v2 request is the entry itself, with a method and a path, or the entry's second field.
-    const auto request = fields->has(3) ? fields : Fields::parse(fields->text(2));
+    const auto request = fields->has(3) ? fields : ProtoFields::parse(fields->text(2));
     if (!request) return false;
     apply_v2(*request);
   }
@@ -148,22 +148,22 @@ bool MemberList::apply(const WalEntry& entry) {
 
 // {1: member, 2: {1: name, 2: client URLs}}
 bool MemberList::apply_attributes(std::string_view message) {
-  const auto request = Fields::parse(message);
-  const auto attributes = request ? Fields::parse(request->text(2)) : std::nullopt;
+  const auto request = ProtoFields::parse(message);
+  const auto attributes = request ? ProtoFields::parse(request->text(2)) : std::nullopt;
   if (!request || !attributes) return false;
   const auto member = members_.find(request->number(1));
   if (member == members_.end()) return true;
   member->second.name = attributes->text(1);
   member->second.client_urls.clear();
-  for (const Fields::Field& field : attributes->all()) {
+  attributes->each([&member](const ProtoField& field) {
     if (field.tag == 2) member->second.client_urls.emplace_back(field.text);
-  }
+  });
   return true;
 }
 
 // {2: method, 3: path, 4: value, 5: is a directory, 6: previous value, 7: previous index,
 // 11: recursive}. A put counts whether or not it succeeded, a delete only if it must have.
-void MemberList::apply_v2(const Fields& request) {
+void MemberList::apply_v2(const ProtoFields& request) {
   const std::string_view method = request.text(2);
   const std::string path(request.text(3));
   if (method == "PUT" && path.starts_with(members_path) && path.ends_with("/attributes")) {
@@ -189,7 +189,7 @@ bool MemberList::url_is_taken(const EtcdMember& member) const {
 
 // {2: type, 3: member, 4: the member as JSON}. The log also has the changes that etcd rejected, so
 // this repeats RaftCluster.ValidateConfigurationChange, with the default of one learner.
-void MemberList::change_members(const Fields& change) {
+void MemberList::change_members(const ProtoFields& change) {
   constexpr std::uint64_t remove_node = 1;
   constexpr std::uint64_t update_node = 2;
   const Json context = parse_json(change.text(4));
@@ -244,9 +244,9 @@ Result<Index> load_members(FileSystem& files, const StoppedMember& member, Membe
   const auto from_backend = [&]() -> Result<Index> {
     const auto loaded = list.load_backend(member.backend.content.database());
     if (!loaded) return tl::unexpected(backend_error(loaded.error()));
-    return member.backend.applied;
+    return member.backend.content.applied().index;
   };
-  if (!member.backend.storage_version.empty()) return from_backend();
+  if (!member.backend.content.storage_version().empty()) return from_backend();
   for (auto id = wal.snapshots().rbegin(); id != wal.snapshots().rend(); ++id) {
     if (!wal.continues(id->index)) continue;
     const auto file = read_whole_file(files, member.snap_directory + "/" + to_hex(id->term.value) +

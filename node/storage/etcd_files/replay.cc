@@ -14,11 +14,12 @@
 #include "node/auth/rights.h"
 #include "node/base/base64.h"
 #include "node/base/limits.h"
+#include "node/base/protobuf.h"
+#include "node/base/text.h"
 #include "node/kv/footprint.h"
 #include "node/kv/layout.h"
 #include "node/kv/store.h"
 #include "node/storage/etcd_files/errors.h"
-#include "node/storage/etcd_files/fields.h"
 #include "node/wire/etcd_codec.h"
 
 namespace aspen::etcd_files {
@@ -26,23 +27,23 @@ namespace {
 
 // The fields of InternalRaftRequest.
 namespace tags {
-constexpr std::uint64_t id = 1;
-constexpr std::uint64_t v2 = 2;
-constexpr std::uint64_t put = 4;
-constexpr std::uint64_t delete_range = 5;
-constexpr std::uint64_t txn = 6;
-constexpr std::uint64_t compaction = 7;
-constexpr std::uint64_t lease_grant = 8;
-constexpr std::uint64_t lease_revoke = 9;
-constexpr std::uint64_t alarm = 10;
-constexpr std::uint64_t header = 100;
+constexpr std::uint32_t id = 1;
+constexpr std::uint32_t v2 = 2;
+constexpr std::uint32_t put = 4;
+constexpr std::uint32_t delete_range = 5;
+constexpr std::uint32_t txn = 6;
+constexpr std::uint32_t compaction = 7;
+constexpr std::uint32_t lease_grant = 8;
+constexpr std::uint32_t lease_revoke = 9;
+constexpr std::uint32_t alarm = 10;
+constexpr std::uint32_t header = 100;
 // Reads, logins, lease checkpoints, and the cluster's version and attributes.
-constexpr std::uint64_t without_effect[] = {3,    11,   1012, 1013, 1102, 1106,
+constexpr std::uint32_t without_effect[] = {3,    11,   1012, 1013, 1102, 1106,
                                             1107, 1202, 1300, 1301, 1302, 9900};
 }  // namespace tags
 
 using AuthKind = auth::Change::Kind;
-constexpr std::pair<std::uint64_t, AuthKind> auth_tags[] = {
+constexpr std::pair<std::uint32_t, AuthKind> auth_tags[] = {
     {1000, AuthKind::enable},           {1011, AuthKind::disable},
     {1100, AuthKind::add_user},         {1101, AuthKind::delete_user},
     {1103, AuthKind::change_password},  {1104, AuthKind::grant_role},
@@ -66,25 +67,24 @@ std::optional<kv::Request> decode_as(std::string_view text) {
 }
 
 // Nothing if it is malformed or unknown.
-std::optional<kv::Request> decode_kv(const Fields::Field& field) {
+std::optional<kv::Request> decode_kv(const ProtoField& field) {
   if (field.tag == tags::put) return decode_as<etcdserverpb::PutRequest>(field.text);
   if (field.tag == tags::txn) return decode_as<etcdserverpb::TxnRequest>(field.text);
   if (field.tag == tags::compaction) return decode_as<etcdserverpb::CompactionRequest>(field.text);
   if (field.tag == tags::delete_range) {
     return decode_as<etcdserverpb::DeleteRangeRequest>(field.text);
   }
-  const auto lease = Fields::parse(field.text);
+  const auto lease = ProtoFields::parse(field.text);
   if (!lease) return std::nullopt;
-  const auto first = static_cast<std::int64_t>(lease->number(1));
+  const auto first = lease->integer(1);
   if (field.tag == tags::lease_revoke) return kv::LeaseRevokeRequest{first};
   if (field.tag != tags::lease_grant) return std::nullopt;
   // etcd raises a short TTL to 1.5 election timeouts, which is 2 s by default.
-  return kv::LeaseGrantRequest{static_cast<std::int64_t>(lease->number(2)),
-                               std::max<std::int64_t>(first, 2)};
+  return kv::LeaseGrantRequest{lease->integer(2), std::max<std::int64_t>(first, 2)};
 }
 
 // The password of a new user or of a change is left to the caller.
-std::optional<auth::Change> decode_auth(AuthKind kind, const Fields& request) {
+std::optional<auth::Change> decode_auth(AuthKind kind, const ProtoFields& request) {
   auth::Change change{kind};
   const bool of_role = kind >= AuthKind::add_role;
   (of_role ? change.role : change.user) = request.text(1);
@@ -94,12 +94,12 @@ std::optional<auth::Change> decode_auth(AuthKind kind, const Fields& request) {
                          std::string(request.text(3))};
   }
   if (kind == AuthKind::add_user) {
-    const auto options = Fields::parse(request.text(3));
+    const auto options = ProtoFields::parse(request.text(3));
     if (!options) return std::nullopt;
     change.no_password = options->number(1) != 0;
   }
   if (kind == AuthKind::grant_permission) {
-    const auto given = Fields::parse(request.text(2));
+    const auto given = ProtoFields::parse(request.text(2));
     if (!given || given->number(1) > 2) return std::nullopt;
     change.permission = {static_cast<auth::Mode>(given->number(1)), std::string(given->text(2)),
                          std::string(given->text(3))};
@@ -146,11 +146,13 @@ class Replayer {
   Replayer(StateStore& state, kv::Store store, Entropy& entropy)
       : state_(state), store_(std::move(store)), entropy_(entropy) {}
 
-  [[nodiscard]] Result<void> load_alarms(const BoltFile& database);
-  [[nodiscard]] Result<void> apply(std::string_view entry);
+  [[nodiscard]] Result<void> run(const EtcdBackup& database, const WalReader& wal);
   [[nodiscard]] bool has_alarm(kv::AlarmKind kind) const;
+  [[nodiscard]] std::uint64_t executed() const noexcept { return executed_; }
 
  private:
+  [[nodiscard]] Result<void> load_alarms(const BoltFile& database);
+  [[nodiscard]] Result<void> apply(std::string_view entry);
   [[nodiscard]] Result<void> apply_alarm(std::string_view message);
   [[nodiscard]] Result<void> apply_auth(AuthKind kind, std::string_view message, const Sender& by);
   [[nodiscard]] Result<void> apply_kv(kv::Request request, const Sender& by);
@@ -163,6 +165,7 @@ class Replayer {
   StateStore& state_;
   kv::Store store_;
   Entropy& entropy_;
+  std::uint64_t executed_ = 0;
   // Kind and member. They decide what is applied, and stay behind: Aspen raises its own.
   std::set<std::pair<std::uint64_t, std::uint64_t>> alarms_;
 };
@@ -170,7 +173,7 @@ class Replayer {
 // The keys are {1: member, 2: kind}.
 Result<void> Replayer::load_alarms(const BoltFile& database) {
   return database.walk("alarm", [this](std::string_view key, std::string_view) -> Result<void> {
-    const auto alarm = Fields::parse(key);
+    const auto alarm = ProtoFields::parse(key);
     if (!alarm) return tl::unexpected(errors::damaged_backend);
     alarms_.emplace(alarm->number(2), alarm->number(1));
     return {};
@@ -183,17 +186,16 @@ bool Replayer::has_alarm(kv::AlarmKind kind) const {
 }
 
 Result<void> Replayer::apply(std::string_view entry) {
-  const auto fields = Fields::parse(entry);
-  const auto header = fields ? Fields::parse(fields->text(tags::header)) : std::nullopt;
+  const auto fields = ProtoFields::parse(entry);
+  const auto header = fields ? ProtoFields::parse(fields->text(tags::header)) : std::nullopt;
   if (!fields || !header) return tl::unexpected(errors::damaged_wal);
   if (fields->has(tags::v2)) return {};
   const Sender by{std::string(header->text(2)), header->number(3)};
-  const auto field = std::ranges::find_if(fields->all(), [](const Fields::Field& each) {
-    return each.tag != tags::id && each.tag != tags::header;
+  std::optional<ProtoField> field;
+  fields->each([&field](const ProtoField& each) {
+    if (!field && each.tag != tags::id && each.tag != tags::header) field = each;
   });
-  if (field == fields->all().end() || std::ranges::count(tags::without_effect, field->tag) > 0) {
-    return {};
-  }
+  if (!field || std::ranges::count(tags::without_effect, field->tag) > 0) return {};
   if (field->tag == tags::alarm) return apply_alarm(field->text);
   for (const auto& [tag, kind] : auth_tags) {
     if (tag == field->tag) return apply_auth(kind, field->text, by);
@@ -205,7 +207,7 @@ Result<void> Replayer::apply(std::string_view entry) {
 
 // {1: action, 2: member, 3: kind}
 Result<void> Replayer::apply_alarm(std::string_view message) {
-  const auto request = Fields::parse(message);
+  const auto request = ProtoFields::parse(message);
   if (!request) return tl::unexpected(errors::damaged_wal);
   const std::pair alarm(request->number(3), request->number(2));
   if (request->number(1) == etcdserverpb::AlarmRequest::ACTIVATE) alarms_.insert(alarm);
@@ -217,7 +219,7 @@ Result<void> Replayer::apply_auth(AuthKind kind, std::string_view message, const
   const auth::Caller caller{false, by.name};
   const auto rights = auth::Rights::of(*store_.auth().policy, &caller);
   if (!rights || !rights->admin()) return {};
-  const auto request = Fields::parse(message);
+  const auto request = ProtoFields::parse(message);
   std::optional<auth::Change> change = request ? decode_auth(kind, *request) : std::nullopt;
   if (!request || !change) return tl::unexpected(errors::uncertain);
   bool unhashed = false;  // etcd 3.4 logs the password itself
@@ -236,9 +238,10 @@ Result<void> Replayer::apply_auth(AuthKind kind, std::string_view message, const
   if (kind == AuthKind::grant_permission && !auth::validate(*change)) {
     return tl::unexpected(errors::uncertain);
   }
+  if (unhashed && store_.auth().policy->plan(*change)) return tl::unexpected(errors::uncertain);
   const auto outcome = execute(kv::AuthRequest{std::move(*change)});
   if (!outcome) return tl::unexpected(outcome.error());
-  if (outcome->has_value()) return unhashed ? tl::unexpected(errors::uncertain) : Result<void>();
+  if (outcome->has_value()) return {};
   for (const Error& own_limit : {auth::errors::name_too_long, auth::errors::too_many_roles,
                                  auth::errors::too_many_permissions}) {
     if (outcome->error() == own_limit) return tl::unexpected(errors::uncertain);
@@ -329,6 +332,7 @@ Result<Result<kv::Response>> Replayer::execute(const kv::Request& request) {
                     kv::encode_command({}, kv::encode_request(request, &trusted))};
   // A request beyond Aspen's bounds does not decode.
   if (!kv::decode_command(entry.payload)) return tl::unexpected(errors::uncertain);
+  ++executed_;
   for (;;) {  // a large delete takes several steps
     auto applied = store_.apply({&entry, 1});
     if (!applied) return tl::unexpected(applied.error());
@@ -337,27 +341,61 @@ Result<Result<kv::Response>> Replayer::execute(const kv::Request& request) {
   }
 }
 
-}  // namespace
-
-Result<void> replay(const StoppedMember& member, StateStore& state, Entropy& entropy) {
-  auto store = kv::Store::open(state);
-  if (!store) return tl::unexpected(store.error());
-  Replayer replayer(state, std::move(*store), entropy);
-  if (const auto loaded = replayer.load_alarms(member.backend.content.database()); !loaded) {
+Result<void> Replayer::run(const EtcdBackup& database, const WalReader& wal) {
+  if (const auto loaded = load_alarms(database.database()); !loaded) {
     return tl::unexpected(backend_error(loaded.error()));
   }
-  const Index last = member.wal.last().index;
-  for (Index index = member.backend.applied + 1; index <= last; index = index + 1) {
-    const auto entry = member.wal.read(index);
+  for (Index index = database.applied().index + 1; index <= wal.last().index; index = index + 1) {
+    const auto entry = wal.read(index);
     if (!entry) return tl::unexpected(entry.error());
     if (entry->changes_members) continue;
-    const Result<void> applied = replayer.apply(entry->data);
+    const Result<void> applied = apply(entry->data);
     if (applied) continue;
     const Error& error = applied.error();
     return fail(error.code, error.what, error == errors::uncertain ? index.value : error.detail);
   }
+  return {};
+}
+
+// etcd lists its members in the database too. A database that it has never committed lists none.
+bool is_of_one_cluster(const EtcdBackup& database, const WalReader& wal) {
+  bool any = false;
+  bool listed = false;
+  const auto read = database.database().walk("members", [&](std::string_view id, std::string_view) {
+    any = true;
+    listed = listed || parse_number<std::uint64_t>(id, 16) == wal.member_id();
+    return Result<void>();
+  });
+  return read && (listed || (!any && !database.applied().index));
+}
+
+}  // namespace
+
+Result<void> replay(const EtcdBackup& database, const WalReader& wal, StateStore& state,
+                    Entropy& entropy) {
+  auto store = kv::Store::open(state);
+  if (!store) return tl::unexpected(store.error());
+  Replayer replayer(state, std::move(*store), entropy);
+  if (Result<void> done = replayer.run(database, wal); !done) return done;
   if (replayer.has_alarm(kv::AlarmKind::corrupt)) return tl::unexpected(errors::corrupt_alarm);
   return {};
+}
+
+Result<Replayed> replay_available(const EtcdBackup& database, const Result<WalReader>& wal,
+                                  StateStore& state, Entropy& entropy) {
+  if (!wal) return Replayed{0, "its WAL could not be read"};
+  if (!continues(*wal, database) || !is_of_one_cluster(database, *wal)) {
+    return Replayed{0, "the WAL beside it does not belong to it"};
+  }
+  auto store = kv::Store::open(state);
+  if (!store) return tl::unexpected(store.error());
+  Replayer replayer(state, std::move(*store), entropy);
+  const Result<void> done = replayer.run(database, *wal);
+  if (done) return Replayed{replayer.executed()};
+  const bool of_wal =
+      done.error().code == errors::uncertain.code || done.error() == errors::damaged_wal;
+  if (!of_wal) return tl::unexpected(done.error());
+  return Replayed{replayer.executed(), "its WAL has a request that only etcd can apply"};
 }
 
 }  // namespace aspen::etcd_files

@@ -6,37 +6,22 @@
 #include <utility>
 #include <vector>
 
+#include "node/base/protobuf.h"
 #include "node/kv/request.h"
 #include "node/storage/etcd_files/errors.h"
-#include "node/storage/etcd_files/fields.h"
 #include "node/storage/etcd_files/member_list.h"
 
 namespace aspen::etcd_files {
 namespace {
 
-std::uint64_t from_big_endian(std::string_view text) {
-  std::uint64_t value = 0;
-  for (const char c : text) value = value << 8U | static_cast<std::uint8_t>(c);
-  return value;
-}
-
 Result<Backend> open_backend(FileSystem& files, const std::string& path) {
   auto content = EtcdBackup::open(files, path);
   if (!content) return tl::unexpected(backend_error(content.error()));
-  Backend backend{path, std::move(*content)};
-  const auto read = backend.content.database().walk(
-      "meta", [&backend](std::string_view name, std::string_view value) {
-        if (name == "consistent_index") backend.applied = Index(from_big_endian(value));
-        if (name == "term") backend.term = Term(from_big_endian(value));
-        if (name == "storageVersion") backend.storage_version = value;
-        return Result<void>();
-      });
-  if (!read) return tl::unexpected(backend_error(read.error()));
-  const std::string& version = backend.storage_version;
+  const std::string& version = content->storage_version();
   const bool known = version.empty() || version.starts_with("3.5.") ||
                      version.starts_with("3.6.") || version.starts_with("3.7.");
   if (!known) return tl::unexpected(errors::newer_etcd);
-  return backend;
+  return Backend{path, std::move(*content)};
 }
 
 // A follower logs a snapshot from its leader first, and then renames INDEX.snap.db to db.
@@ -44,7 +29,7 @@ Result<Backend> newest_backend(FileSystem& files, const std::string& folder, con
   Result<Backend> backend = open_backend(files, folder + "/db");
   if (!backend || wal.snapshots().empty()) return backend;
   const Index snapshot = wal.snapshots().back().index;
-  if (snapshot <= backend->applied) return backend;
+  if (snapshot <= backend->content.applied().index) return backend;
   Result<Backend> received =
       open_backend(files, folder + "/" + to_hex(snapshot.value) + ".snap.db");
   if (!received && received.error().code == Code::not_found) return backend;
@@ -65,6 +50,13 @@ Error backend_error(const Error& error) noexcept {
   return error.code == Code::corrupt ? errors::damaged_backend : error;
 }
 
+bool continues(const WalReader& wal, const EtcdBackup& database) {
+  const auto [term, index] = database.applied();
+  // Before 3.6 the stored term may be stale.
+  const bool knows_term = !database.storage_version().empty() && term;
+  return wal.continues(index) && (!knows_term || wal.term_at(index).value_or(term) == term);
+}
+
 // bbolt holds an flock on the backend for as long as etcd runs.
 Result<std::unique_ptr<FileLock>> lock_backend(FileSystem& files, const EtcdPaths& paths) {
   auto lock = files.lock(paths.backend());
@@ -81,13 +73,8 @@ Result<StoppedMember> open_member(FileSystem& files, const EtcdPaths& paths) {
   if (!wal) return tl::unexpected(wal.error());
   auto backend = newest_backend(files, folder, *wal);
   if (!backend) return tl::unexpected(backend.error());
-  // Before 3.6 the stored term may be stale.
-  const bool other_term = !backend->storage_version.empty() && backend->term &&
-                          wal->term_at(backend->applied).value_or(backend->term) != backend->term;
-  const bool overtaken = paths.running && backend->applied > wal->last().index;
-  if (!overtaken && (!wal->continues(backend->applied) || other_term)) {
-    return tl::unexpected(errors::mismatch);
-  }
+  const bool overtaken = paths.running && backend->content.applied().index > wal->last().index;
+  if (!overtaken && !continues(*wal, backend->content)) return tl::unexpected(errors::mismatch);
   // A new cluster that has had no leader is in term 1 too, but it has no snapshot.
   const bool restored = wal->last().term == Term(1) && !wal->snapshots().empty() &&
                         wal->snapshots().back() == wal->last();
@@ -117,7 +104,7 @@ Result<void> verify_backend(FileSystem& files, const EtcdPaths& paths) {
   if (!backend) return tl::unexpected(backend.error());
   const EtcdBackup& content = backend->content;
   Result<void> read = content.database().walk("alarm", [](std::string_view key, std::string_view) {
-    const auto alarm = Fields::parse(key);  // {1: member, 2: kind}
+    const auto alarm = ProtoFields::parse(key);  // {1: member, 2: kind}
     const bool corrupt = alarm && alarm->number(2) == static_cast<unsigned>(kv::AlarmKind::corrupt);
     return corrupt ? tl::unexpected(errors::corrupt_alarm) : Result<void>();
   });

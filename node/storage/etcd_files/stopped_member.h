@@ -17,20 +17,20 @@ namespace aspen::etcd_files {
 struct Backend {
   std::string path;
   EtcdBackup content;
-  Index applied{};                // etcd's consistent index
-  Term term{};                    // of that entry; 0 in etcd 3.4
-  std::string storage_version{};  // empty before etcd 3.6
 };
 
 struct StoppedMember {
   std::string snap_directory;
   WalReader wal;
-  Backend backend;  // the WAL has every entry after `backend.applied`
+  Backend backend;  // the WAL has every entry that it lacks
   EtcdDirectory summary{};
 };
 
 // Possible errors: as inspect().
 [[nodiscard]] Result<StoppedMember> open_member(FileSystem& files, const EtcdPaths& paths);
+
+// Whether the WAL has every entry after the last one of the database, and agrees on that one.
+[[nodiscard]] bool continues(const WalReader& wal, const EtcdBackup& database);
 
 // Gives damage that the backend's reader found the text that says what to do.
 [[nodiscard]] Error backend_error(const Error& error) noexcept;

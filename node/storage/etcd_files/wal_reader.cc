@@ -6,9 +6,9 @@
 
 #include "node/base/assert.h"
 #include "node/base/bytes.h"
+#include "node/base/protobuf.h"
 #include "node/storage/etcd_files/errors.h"
 #include "node/storage/etcd_files/etcd_directory.h"
-#include "node/storage/etcd_files/fields.h"
 
 namespace aspen::etcd_files {
 namespace {
@@ -152,7 +152,7 @@ Result<void> WalReader::scan(const File& file, bool is_last) {
 
 // {1: type, 2: CRC, 3: data}
 std::optional<WalReader::Record> WalReader::unframe(std::string_view frame, std::uint64_t offset) {
-  const auto fields = Fields::parse(frame);
+  const auto fields = ProtoFields::parse(frame);
   if (!fields) return std::nullopt;
   Record record{fields->number(1), fields->text(3), offset};
   if (!record.data.empty()) {
@@ -167,7 +167,7 @@ std::optional<WalReader::Record> WalReader::unframe(std::string_view frame, std:
 }
 
 bool WalReader::take(const Record& record) {
-  const auto fields = Fields::parse(record.data);
+  const auto fields = ProtoFields::parse(record.data);
   if (!fields) return false;
   switch (record.type) {
     case metadata_record:
@@ -236,7 +236,7 @@ Result<WalEntry> WalReader::read(Index index) const {
   std::string text(place.size_bytes, '\0');
   const auto got = files_[place.file]->read(place.offset, text);
   if (!got) return tl::unexpected(got.error());
-  const auto fields = Fields::parse(text);
+  const auto fields = ProtoFields::parse(text);
   if (!fields || fields->number(3) != index.value) return tl::unexpected(errors::damaged_wal);
   return WalEntry{fields->number(1) != 0, std::string(fields->text(4))};
 }

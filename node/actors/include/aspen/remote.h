@@ -2,6 +2,7 @@
 // in node/actors/tcp_node/tcp_node.h and node/actors/remote/node.h.
 #pragma once
 
+#include "node/actors/compat/backoff.h"
 #include "node/actors/compat/old_namespaces.h"
 #include "node/actors/runtime/names.h"
 #include "node/actors/tcp_node/tcp_node.h"
