@@ -8,13 +8,6 @@
 
 namespace aspen::auth {
 
-std::string prefix_end(std::string prefix) {
-  while (!prefix.empty() && prefix.back() == '\xff') prefix.pop_back();
-  if (prefix.empty()) return std::string(1, '\0');
-  prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
-  return prefix;
-}
-
 KeySet::KeySet(std::span<const Permission> permissions, Mode mode) {
   ASPEN_ASSERT(mode != Mode::read_write);
   std::vector<Interval> all;

@@ -12,9 +12,6 @@
 
 namespace aspen::auth {
 
-// The range_end of all keys that begin with `prefix`.
-[[nodiscard]] std::string prefix_end(std::string prefix);
-
 class KeySet {
  public:
   // `mode` is read or write.

@@ -39,7 +39,6 @@ class Policy {
   [[nodiscard]] std::vector<const IndexedRole*> roles() const { return roles_.all(); }
 
   [[nodiscard]] bool has_rate_limits() const noexcept { return has_rate_limits_; }
-  [[nodiscard]] bool has_quotas() const noexcept { return quotas_ != nullptr; }
   // The roles whose quota counts this key.
   [[nodiscard]] std::vector<const Role*> quotas_of(std::string_view key) const;
 

@@ -3,9 +3,9 @@
 
 #include <chrono>
 #include <string>
-#include <thread>
 
 #include "node/backup/failure.h"
+#include "node/client/retry.h"
 
 namespace aspen::backup {
 
@@ -20,15 +20,10 @@ namespace aspen::backup {
 // may have taken effect, so the call must be idempotent.
 template <class Call, class IsTransient = bool (*)(const Failure&)>
 [[nodiscard]] auto retry_transient(const Call& call, IsTransient is_transient = client::may_pass) {
-  constexpr auto pause = std::chrono::milliseconds(200);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
-  while (true) {
-    auto outcome = call();
-    if (outcome || !is_transient(outcome.error()) || std::chrono::steady_clock::now() >= deadline) {
-      return outcome;
-    }
-    std::this_thread::sleep_for(pause);
-  }
+  return client::retry(std::chrono::milliseconds(200), call, [&](const Failure& failure) {
+    return is_transient(failure) && std::chrono::steady_clock::now() < deadline;
+  });
 }
 
 }  // namespace aspen::backup

@@ -17,10 +17,10 @@
 #include "node/backup/log_chain.h"
 #include "node/backup/sightings.h"
 #include "node/base/assert.h"
-#include "node/client/prefix.h"
-#include "node/client/wait.h"
+#include "node/base/key_prefix.h"
 #include "node/client/watch.h"
 #include "node/platform/posix/clock.h"
+#include "node/port/sleep.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::backup {
@@ -115,6 +115,7 @@ class BaseBackup {
         options_.progress("created the base backup that the changes follow");
       } else {
         options_.progress(made.error().message + ": trying again in 30 s");
+        options_.on_retry(made.error());
         wanted_ = true;
         next_ = now + pause;
       }
@@ -225,10 +226,12 @@ Outcome<bool> ContinuousBackup::resume_after(const ChangeLog& last, const Sample
   }
   const bool own = file && file->head().cluster == cluster_;
   if (own && last.last > now.sighting.revision) {
-    return tl::unexpected(refusal(
+    Failure failure = refusal(
         path + " belongs to another cluster with the same id: this cluster is only at revision " +
         std::to_string(now.sighting.revision) +
-        ". Restore with `aspenctl backup restore`, or choose another path"));
+        ". Restore with `aspenctl backup restore`, or choose another path");
+    failure.reason = Reason::foreign_location;
+    return tl::unexpected(failure);
   }
   const bool others = file ? !own : location_.is_shared() || last.last > now.sighting.revision;
   name_suffix_ = others ? cluster_ : last.cluster;
@@ -307,8 +310,8 @@ Outcome<void> ContinuousBackup::run() {
 
 Outcome<bool> ContinuousBackup::archive() {
   etcdserverpb::WatchCreateRequest range;
-  range.set_key(client::prefix_start(""));
-  range.set_range_end(client::prefix_end(""));
+  range.set_key(prefix_start(""));
+  range.set_range_end(prefix_end(""));
   range.set_start_revision(position_ + 1);
   client::Watch watch(client_, range, cluster_.value);
   watch.when_lost([this](const Failure& why) {
@@ -380,7 +383,8 @@ Outcome<void> ContinuousBackup::flush() {
     if (stop_.stop_requested() || stored.error().code == Code::unauthenticated) return stored;
     options_.progress(stored.error().message + ": trying again every " + std::to_string(pause_s) +
                       " s");
-    for (int s = 0; s < pause_s && client::wait(stop_, std::chrono::seconds(1)); ++s) {
+    options_.on_retry(stored.error());
+    for (int s = 0; s < pause_s && sleep_unless_stopped(stop_, std::chrono::seconds(1)); ++s) {
       note_revision();
     }
   }

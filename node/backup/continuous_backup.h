@@ -29,6 +29,7 @@ struct ContinuousBackupOptions {
   std::stop_token stop{};
   Progress progress = [](const std::string&) {};
   std::function<void(const ArchivedLog&)> on_archived = [](const ArchivedLog&) {};
+  std::function<void(const Failure&)> on_retry = [](const Failure&) {};
 };
 
 // Runs until a stop request, and then writes the last change log. Resumes after the newest change

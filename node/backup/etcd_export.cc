@@ -8,6 +8,7 @@
 #include "node/backup/store.h"
 #include "node/backup/unpacked_snapshot.h"
 #include "node/base/assert.h"
+#include "node/port/files.h"
 #include "node/storage/etcd_files/export.h"
 
 namespace aspen::backup {
@@ -118,7 +119,7 @@ Outcome<ExportedSnapshot> export_for_etcd(const client::Options& options,
   const auto size_bytes = write_etcd_file((*source)->state().view(), **file, request.meter);
   const Result<void> named =
       size_bytes.and_then([&](std::uint64_t) { return files.rename(part, path); }).and_then([&] {
-        return files.sync_directory(snapshot::directory_of(path));
+        return files.sync_directory(directory_of(path));
       });
   if (!named) {
     discard();

@@ -14,6 +14,7 @@
 #include "node/base/ids.h"
 #include "node/platform/posix/entropy.h"
 #include "node/platform/posix/file_system.h"
+#include "node/port/files.h"
 #include "node/storage/snapshot/container.h"
 
 namespace aspen::backup {
@@ -82,7 +83,7 @@ class FileWriter final : public SnapshotWriter {
     ASPEN_ASSERT(file_);
     if (Result<void> named = take_name(); !named) return named;
     file_.reset();
-    return sync_names(files_, snapshot::directory_of(path_));
+    return sync_names(files_, directory_of(path_));
   }
 
   [[nodiscard]] Failure failure(const Error& error) const override {
@@ -198,10 +199,7 @@ std::unique_ptr<BackupStore> open_folder_store(const std::string& path,
 
 Result<void> write_new_file(const std::string& path, std::string_view content) {
   platform::posix::PosixFileSystem files;
-  const auto file = files.open(path, OpenMode::create_new);
-  if (!file) return tl::unexpected<Error>(file.error());
-  if (Result<void> written = (*file)->write(0, std::span(&content, 1)); !written) return written;
-  return (*file)->sync();
+  return create_file(files, path, content);
 }
 
 }  // namespace aspen::backup

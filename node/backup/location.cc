@@ -7,6 +7,7 @@
 #include "node/backup/log_chain.h"
 #include "node/backup/unpacked_snapshot.h"
 #include "node/base/assert.h"
+#include "node/port/files.h"
 #include "node/storage/snapshot/changes_file.h"
 #include "node/storage/snapshot/container.h"
 
@@ -16,17 +17,6 @@ namespace {
 // Without the right to list, nothing tells which entries have lost their files.
 constexpr std::size_t catalog_backups_max = 100'000;
 constexpr std::size_t catalog_bytes_max = 16 * 1024 * 1024;
-
-Result<std::string> read_catalog_file(FileSystem& files, const std::string& path) {
-  const auto file = files.open(path, OpenMode::existing);
-  if (!file) return tl::unexpected<Error>(file.error());
-  const auto size = (*file)->size_bytes();
-  if (!size) return tl::unexpected<Error>(size.error());
-  std::string text(std::min<std::uint64_t>(*size, catalog_bytes_max), '\0');
-  const auto got = (*file)->read(0, text);
-  if (!got) return tl::unexpected<Error>(got.error());
-  return text;
-}
 
 bool overlap(const std::set<ClusterId>& some, const std::set<ClusterId>& others) {
   return std::ranges::any_of(some, [&others](ClusterId id) { return others.contains(id); });
@@ -65,7 +55,7 @@ Outcome<void> Location::read() {
 
 Outcome<std::string> Location::read_text(const char* name) {
   const std::string path = store_->path_of(name);
-  auto text = read_catalog_file(store_->files(), path);
+  auto text = read_content(store_->files(), path, catalog_bytes_max);
   if (text) return *std::move(text);
   // Without the right to list, S3 answers 403 for a missing object.
   const Code code = text.error().code;
@@ -260,6 +250,7 @@ Failure Location::refuse(const SourceCluster& source, const std::string& why) co
       "` (on Kubernetes: spec.bootstrap.backup). To back up this cluster, choose another "
       "path");
   failure.code = Code::wrong_cluster;
+  failure.reason = Reason::foreign_location;
   return failure;
 }
 

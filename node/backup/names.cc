@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 
 namespace aspen::backup {
 namespace {
@@ -25,12 +26,8 @@ std::string padded(std::int64_t revision) {
 }
 
 std::optional<std::int64_t> revision_at(std::string_view name, std::size_t at) {
-  std::int64_t revision = 0;
-  const char* const last = name.data() + at + revision_digits;
-  const auto parsed = std::from_chars(name.data() + at, last, revision);
-  const bool whole = parsed.ec == std::errc() && parsed.ptr == last && *last == '-';
-  if (!whole || revision < 0) return std::nullopt;
-  return revision;
+  const auto revision = parse_number<std::int64_t>(name.substr(at, revision_digits));
+  return revision >= 0 && name[at + revision_digits] == '-' ? revision : std::nullopt;
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "node/backup/failure.h"
 #include "node/platform/posix/file_system.h"
+#include "node/port/files.h"
 #include "node/storage/snapshot/container.h"
 
 namespace aspen::backup {
@@ -64,8 +65,7 @@ Outcome<std::unique_ptr<Scratch>> Scratch::make(const BackupStore& store, const 
     // The backup that is being saved needs the same space again.
     std::error_code ignored;
     const bool saved = std::filesystem::exists(backup, ignored);
-    auto beside =
-        scratch_in(snapshot::directory_of(backup), saved ? size_bytes : 2 * size_bytes, stop);
+    auto beside = scratch_in(directory_of(backup), saved ? size_bytes : 2 * size_bytes, stop);
     if (beside) return std::move(*beside);
   }
   const char* const variable = std::getenv("TMPDIR");
@@ -84,7 +84,7 @@ Outcome<std::unique_ptr<Scratch>> Scratch::make(const BackupStore& store, const 
 }
 
 Failure Scratch::failure(const Error& error) const {
-  Failure failure = file_failure(snapshot::directory_of(path_), error);
+  Failure failure = file_failure(directory_of(path_), error);
   failure.message += std::string(": cannot verify the backup in this folder; ") + scratch_advice;
   return failure;
 }

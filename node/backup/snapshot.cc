@@ -17,14 +17,14 @@ namespace aspen::backup {
 namespace {
 
 // A restore reads its file twice: first for the checksum, then for the content.
-class MeteredFile final : public File {
+class MeteredFile final : public ReadOnlyFile {
  public:
   MeteredFile(std::unique_ptr<File> file, const Meter& meter,
               std::atomic<std::uint64_t>& read_bytes)
-      : file_(std::move(file)),
+      : ReadOnlyFile(file->size_bytes().value_or(0), {Code::unsupported, "the file is read-only"}),
+        file_(std::move(file)),
         meter_(meter),
-        read_bytes_(read_bytes),
-        size_bytes_(file_->size_bytes().value_or(0)) {}
+        read_bytes_(read_bytes) {}
 
   Result<std::size_t> read(std::uint64_t offset, std::span<char> space) const override {
     Result<std::size_t> got = file_->read(offset, space);
@@ -33,20 +33,11 @@ class MeteredFile final : public File {
                              : Measure{"restoring", sum - size_bytes_, size_bytes_});
     return got;
   }
-  Result<void> write(std::uint64_t offset, std::span<const std::string_view> parts) override {
-    return file_->write(offset, parts);
-  }
-  Result<void> sync() override { return file_->sync(); }
-  Result<void> allocate_zeroed(std::uint64_t bytes) override {
-    return file_->allocate_zeroed(bytes);
-  }
-  Result<std::uint64_t> size_bytes() const override { return file_->size_bytes(); }
 
  private:
   const std::unique_ptr<File> file_;
   const Meter& meter_;
   std::atomic<std::uint64_t>& read_bytes_;
-  const std::uint64_t size_bytes_;
 };
 
 // Measures the reads of one file.

@@ -12,6 +12,7 @@
 #include "node/backup/unpacked_snapshot.h"
 #include "node/base/assert.h"
 #include "node/base/ids.h"
+#include "node/port/files.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::backup {
@@ -231,8 +232,8 @@ Outcome<std::unique_ptr<UnpackedSnapshot>> fetch_snapshot(const SourceCluster& c
     if (stop.stop_requested()) break;
   }
   last.conclusion = client::Conclusion::refused;
-  last.message = "cannot check whether this cluster owns " + snapshot::directory_of(backup) + ": " +
-                 last.message;
+  last.message =
+      "cannot check whether this cluster owns " + directory_of(backup) + ": " + last.message;
   return tl::unexpected(std::move(last));
 }
 

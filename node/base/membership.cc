@@ -3,6 +3,7 @@
 #include "node/base/assert.h"
 #include "node/base/bytes.h"
 #include "node/base/limits.h"
+#include "node/base/text.h"
 #include "node/base/written_text.h"
 
 namespace aspen {
@@ -72,13 +73,7 @@ bool valid_address(std::string_view address) noexcept {
   const std::string_view port = address.substr(colon + 1);
   const bool bracketed = host.size() > 2 && host.front() == '[' && host.back() == ']';
   if (host.empty() || (host.find(':') != std::string_view::npos && !bracketed)) return false;
-  if (port.empty() || port.size() > 5) return false;
-  unsigned number = 0;
-  for (const char digit : port) {
-    if (digit < '0' || digit > '9') return false;
-    number = number * 10 + static_cast<unsigned>(digit - '0');
-  }
-  return number >= 1 && number <= 65'535;
+  return port.size() <= 5 && parse_number<std::uint16_t>(port) > 0;
 }
 
 const Member* Config::find(NodeId id) const noexcept {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 
 namespace aspen {
 
@@ -82,14 +83,6 @@ std::optional<double> factor_of(std::string_view unit, const Unit (&units)[count
   return std::nullopt;
 }
 
-std::string lower(std::string_view text) {
-  std::string result(text);
-  for (char& c : result) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return result;
-}
-
 Result<Duration> duration_of_nanoseconds(double nanoseconds) {
   ASPEN_ASSERT(nanoseconds >= 0);
   if (nanoseconds <= value_max) return Duration(std::llround(nanoseconds));
@@ -99,8 +92,8 @@ Result<Duration> duration_of_nanoseconds(double nanoseconds) {
 }  // namespace
 
 Result<Duration> parse_duration(std::string_view text) {
-  const std::string lower_case = lower(text);
-  text = lower_case;
+  const std::string lowered = lower_case(text);
+  text = lowered;
   double sum = 0;
   do {
     const std::optional<Part> part = take_part(text);
@@ -119,20 +112,20 @@ Result<Duration> parse_duration(std::string_view text) {
 }
 
 Result<Duration> parse_duration_or_number(std::string_view text, Duration unit) {
-  const std::string lower_case = lower(text);
+  const std::string lowered = lower_case(text);
   // Released versions of aspenctl read these units without a number as one unit.
   for (const char* const alone : {"ms", "s", "m", "h"}) {
-    if (lower_case == alone) return parse_duration("1" + lower_case);
+    if (lowered == alone) return parse_duration("1" + lowered);
   }
-  std::string_view rest = lower_case;
+  std::string_view rest = lowered;
   const std::optional<Part> part = take_part(rest);
   if (!part || !part->unit.empty() || !rest.empty()) return parse_duration(text);
   return duration_of_nanoseconds(part->number * static_cast<double>(unit.count()));
 }
 
 Result<std::uint64_t> parse_size(std::string_view text) {
-  const std::string lower_case = lower(text);
-  text = lower_case;
+  const std::string lowered = lower_case(text);
+  text = lowered;
   const std::optional<Part> part = take_part(text);
   if (!part || !text.empty()) {
     return fail(Code::invalid_argument, "expected a size, such as 64MiB");

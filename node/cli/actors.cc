@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <map>
 #include <string_view>
 
 #include "node/base/ids.h"
+#include "node/base/text.h"
 
 namespace aspen::cli {
 namespace {
@@ -31,11 +31,8 @@ std::string short_kind(const std::string& kind) {
 
 // `who` is a name or an id.
 void set_ref(const std::string& who, aspen::v1::ActorRef& ref) {
-  std::uint64_t id = 0;
-  const char* const end = who.data() + who.size();
-  const auto parsed = std::from_chars(who.data(), end, id);
-  if (parsed.ec == std::errc() && parsed.ptr == end) {
-    ref.set_id(id);
+  if (const auto id = parse_number<std::uint64_t>(who)) {
+    ref.set_id(*id);
   } else {
     ref.set_name(who);
   }

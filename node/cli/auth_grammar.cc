@@ -2,9 +2,9 @@
 #include <utility>
 
 #include "node/base/flag_words.h"
+#include "node/base/key_prefix.h"
 #include "node/cli/grammar.h"
 #include "node/cli/password.h"
-#include "node/client/prefix.h"
 
 namespace aspen::cli {
 namespace {
@@ -87,8 +87,8 @@ AuthVerb with_permission(Parsed& parsed, ChangeKind kind) {
     permission.mode = parsed.access == "read" ? auth::Mode::read : auth::Mode::read_write;
     if (parsed.access == "write") permission.mode = auth::Mode::write;
     if (parsed.prefix || parsed.from_key) {
-      permission.range_end = client::prefix_end(parsed.prefix ? permission.key : "");
-      permission.key = client::prefix_start(permission.key);
+      permission.range_end = prefix_end(parsed.prefix ? permission.key : "");
+      permission.key = prefix_start(permission.key);
     }
     return changing(parsed, kind)(client);
   };

@@ -60,9 +60,14 @@ void add_follow_command(CLI::App& backup, Parsed& parsed) {
       const auto show = [&parsed](const backup::ArchivedLog& log) {
         parsed.feed->show(row_of(log));
       };
+      const auto retrying = [&parsed](const backup::Failure& failure) {
+        if (parsed.flags.format != "json") return;  // people get it as progress
+        *parsed.err << render_line(
+            {{"reason", std::string(to_string(Reason::retrying))}, {"error", failure.message}});
+      };
       return backup::run_continuous_backup(
                  parsed.options, {parsed.backup.location, duration_of(parsed.interval_seconds),
-                                  interruption.token(), parsed.progress, show})
+                                  interruption.token(), parsed.progress, show, retrying})
           .map([] { return Report{}; });
     };
   });

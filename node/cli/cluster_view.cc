@@ -90,7 +90,8 @@ std::string condition_of(const Answer& answer) {
   }
   const auto& state = *answer.state;
   const bool uninitialised = state.state() == aspen::v1::NODE_STATE_UNINITIALISED;
-  const bool ordinary = state.reason().empty() || state.reason().rfind("uninitialised", 0) == 0;
+  const bool ordinary = state.awaits_init() || state.reason().empty() ||
+                        legacy_reason(state.reason()) == Reason::awaits_init;
   if (uninitialised && ordinary) return "not initialised, run `aspenctl cluster init`";
   if (!state.reason().empty()) return "not ready: " + state.reason();
   if (!state.warning().empty()) return "ready, but " + state.warning();

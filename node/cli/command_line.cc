@@ -7,7 +7,6 @@
 #include <optional>
 #include <ostream>
 
-#include "node/auth/errors.h"
 #include "node/base/assert.h"
 #include "node/base/utf8.h"
 #include "node/cli/checked_output.h"
@@ -33,11 +32,10 @@ constexpr const char* default_endpoint = "127.0.0.1:2379";
 
 // What to do where the server's words, which are etcd's, do not say it.
 std::string next_step(const client::Failure& failure) {
-  if (failure.message.ends_with(auth::errors::user_empty.what)) {
+  if (failure.reason == Reason::login_required) {
     return "with authentication enabled, log in with --user, --token-file or a client certificate";
   }
-  const bool said = failure.message.find("majority") != std::string::npos;
-  if (failure.code != Code::no_leader || said) return "";
+  if (failure.code != Code::no_leader || failure.reason == Reason::quorum_loss) return "";
   return "a majority of the voters must be running and able to reach each other; check `aspenctl "
          "cluster status`";
 }
@@ -232,6 +230,10 @@ int run_command(Parsed& parsed, const Environment& environment, CheckedOutput& o
     const bool met = report.error().conclusion != client::Conclusion::unreachable;
     for (const std::string& doubt : doubts) {
       if (!met) environment.err << doubt << "\n";
+    }
+    const Reason reason = report.error().reason;
+    if (reason != Reason::none && (format == Format::json || !parsed.report_file.empty())) {
+      environment.err << render_line({{"reason", std::string(to_string(reason))}});
     }
     return status;
   }

@@ -1,8 +1,8 @@
 #include "node/cli/commands.h"
 
 #include "node/base/ids.h"
+#include "node/base/key_prefix.h"
 #include "node/base/printable.h"
-#include "node/client/prefix.h"
 
 namespace aspen::cli {
 namespace {
@@ -19,8 +19,8 @@ std::vector<std::string> without_scheme(
 
 template <class Request>
 void set_range(Request& request, const std::string& key, Extent extent) {
-  request.set_key(extent == Extent::prefix ? client::prefix_start(key) : key);
-  if (extent == Extent::prefix) request.set_range_end(client::prefix_end(key));
+  request.set_key(extent == Extent::prefix ? prefix_start(key) : key);
+  if (extent == Extent::prefix) request.set_range_end(prefix_end(key));
 }
 
 void add_pair(Report& report, const mvccpb::KeyValue& kv) {

@@ -1,6 +1,7 @@
 #include "node/cli/control_socket.h"
 
 #include <sys/un.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <system_error>
@@ -30,6 +31,7 @@ client::Outcome<std::string> control_endpoint(const std::string& data_dir) {
   if (failed) return wrong(failed.message());
   if (!fs::is_directory(directory)) return wrong("not a directory");
   const auto found = fs::status(socket, failed);
+  if (fs::is_socket(found) && ::access(socket.c_str(), W_OK) != 0) return wrong(denied);
   if (fs::is_socket(found)) return "unix:" + socket;
   if (failed == std::errc::permission_denied) return wrong(denied);
   if (found.type() != fs::file_type::not_found) return wrong("control.sock is not a socket");

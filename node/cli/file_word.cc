@@ -5,7 +5,7 @@
 #include <fstream>
 #include <utility>
 
-#include "node/client/wait.h"
+#include "node/port/sleep.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::cli {
@@ -24,7 +24,7 @@ FileWord::FileWord(std::string path) {
     name_this_thread("file-word");
     constexpr auto pause = std::chrono::milliseconds(100);
     while (!has_content(path)) {
-      if (!client::wait(stop, pause)) return;
+      if (!sleep_unless_stopped(stop, pause)) return;
     }
     said_.request_stop();
   });

@@ -238,12 +238,8 @@ Command with_control_socket(Parsed& parsed,
     if (!client) return tl::unexpected(client.error());
     auto outcome = verb(**client);
     if (!outcome && outcome.error().conclusion == client::Conclusion::unreachable) {
-      const std::string& why = outcome.error().message;
-      const bool denied = why.find("permission denied") != std::string::npos;
-      outcome.error().message =
-          "--data-dir " + parsed.data_directory +
-          (denied ? ": permission denied: run this command as the node's user"
-                  : ": the node is not running: its control socket does not respond");
+      outcome.error().message = "--data-dir " + parsed.data_directory +
+                                ": the node is not running: its control socket does not respond";
     }
     return outcome;
   };

@@ -1,9 +1,8 @@
 #include "node/cli/lease.h"
 
-#include <charconv>
-
 #include "node/base/ids.h"
-#include "node/client/wait.h"
+#include "node/base/text.h"
+#include "node/port/sleep.h"
 
 namespace aspen::cli {
 namespace {
@@ -24,11 +23,8 @@ tl::unexpected<client::Failure> no_lease(std::int64_t id) {
 }  // namespace
 
 std::optional<std::int64_t> parse_lease(const std::string& text) {
-  std::int64_t id = 0;
-  const char* const end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, id, 16);
-  if (parsed.ec != std::errc() || parsed.ptr != end || id <= 0) return std::nullopt;
-  return id;
+  const auto id = parse_number<std::int64_t>(text, 16);
+  return id > 0 ? id : std::nullopt;
 }
 
 client::Outcome<Report> lease_grant(client::Client& client, std::int64_t ttl_seconds) {
@@ -84,7 +80,7 @@ client::Outcome<int> lease_keep_alive(client::Client& client, std::int64_t id, R
   const std::stop_token stop = live.interruption.token();
   Duration pause{};
   bool renewed = false;
-  while (client::wait(stop, pause)) {
+  while (sleep_unless_stopped(stop, pause)) {
     const auto lease = client.renew_lease(id);
     if (!lease) {
       // Before the first renewal its user had better know.

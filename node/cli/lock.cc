@@ -8,7 +8,7 @@
 #include "node/client/held_lease.h"
 #include "node/client/observer.h"
 #include "node/client/place.h"
-#include "node/client/wait.h"
+#include "node/port/sleep.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::cli {
@@ -90,7 +90,7 @@ client::Outcome<std::int64_t> wait_in_line(client::Client& client, const client:
   if (waiting.limit) {
     clock = std::jthread([&stop, limit = *waiting.limit](const std::stop_token& answered) {
       name_this_thread("lock-wait");
-      if (client::wait(answered, limit)) stop.request_stop();
+      if (sleep_unless_stopped(answered, limit)) stop.request_stop();
     });
   }
   auto turn = client::wait_for_turn(client, place, stop.token());
@@ -160,7 +160,7 @@ client::Outcome<int> hold_with(client::Client& client, const client::HeldLease& 
                        {live, lease, *place, guard.lost()});
   }
   const AnyOf end(guard.lost(), live.interruption.token());
-  if (show(lease, *place, arguments.value, live.feed)) client::wait_until_stopped(end.token());
+  if (show(lease, *place, arguments.value, live.feed)) wait_until_stopped(end.token());
   if (guard.lost().stop_requested()) return tl::unexpected(loss_of(*place, lease));
   return 0;
 }

@@ -1,5 +1,5 @@
-#include <charconv>
 
+#include "node/base/text.h"
 #include "node/cli/grammar.h"
 
 namespace aspen::cli {
@@ -7,9 +7,7 @@ namespace {
 
 // CLI11 would read 010 as octal. 0: it is no index.
 std::uint64_t parse_log_index(std::string_view text) {
-  std::uint64_t index = 0;
-  const auto [rest, error] = std::from_chars(text.begin(), text.end(), index);
-  return rest == text.end() && error == std::errc() ? index : 0;
+  return parse_number<std::uint64_t>(text).value_or(0);
 }
 
 void add_log_index(CLI::App& app, const char* flag, std::uint64_t& index, const char* help) {

@@ -3,9 +3,10 @@
 #include <grpcpp/support/status_code_enum.h>
 
 #include <chrono>
-#include <thread>
+#include <utility>
 
 #include "node/base/ids.h"
+#include "node/client/retry.h"
 
 namespace aspen::cli {
 namespace {
@@ -13,9 +14,6 @@ namespace {
 // What passes by itself is tried again so often, and after so long.
 constexpr int attempts_max = 20;
 constexpr Duration pause = std::chrono::milliseconds(500);
-
-constexpr const char* lags =
-    "etcdserver: can only promote a learner member which is in sync with leader";
 
 // Nothing took effect, and the same request may succeed soon: the node asked knew an older
 // membership, another change is under way, or a leader is being elected.
@@ -67,15 +65,15 @@ template <class Response, class Attempt>
 client::Outcome<Response> on_newest_state(client::Client& client, const Progress& progress,
                                           const Attempt& attempt) {
   std::string told;
-  for (int attempts = 1;; ++attempts) {
-    const auto state = known_state(client);
-    client::Outcome<Response> outcome =
-        state ? attempt(*state) : client::Outcome<Response>(tl::unexpected(state.error()));
-    if (outcome || !passes(outcome.error()) || attempts == attempts_max) return outcome;
-    if (outcome.error().message != told) progress("waiting: " + outcome.error().message);
-    told = outcome.error().message;
-    std::this_thread::sleep_for(pause);
-  }
+  int attempts = 0;
+  const auto call = [&]() -> client::Outcome<Response> {
+    return known_state(client).and_then(attempt);
+  };
+  return client::retry(pause, call, [&](const client::Failure& failure) {
+    if (!passes(failure) || ++attempts == attempts_max) return false;
+    if (std::exchange(told, failure.message) != failure.message) progress("waiting: " + told);
+    return true;
+  });
 }
 
 // A learner that lags is waited for.
@@ -85,31 +83,21 @@ client::Outcome<etcdserverpb::MemberPromoteResponse> promote(client::Client& cli
                                                              const Progress& progress) {
   const auto until = std::chrono::steady_clock::now() + catch_up.wait;
   std::string told;
-  for (;;) {
-    auto outcome = client.promote(member.node_id());
-    if (outcome) return outcome;
-    const bool waits = outcome.error().message == lags;
-    if (!waits && !passes(outcome.error())) return outcome;
+  const auto call = [&] { return client.promote(member.node_id()); };
+  return client::retry(pause, call, [&](client::Failure& failure) {
+    const bool waits = failure.reason == Reason::learner_behind;
+    if (!waits && !passes(failure)) return false;
     if (std::chrono::steady_clock::now() >= until) {
-      outcome.error().message = called(member) +
-                                " did not catch up in time and remains a learner; " +
-                                "run `aspenctl member promote " + called(member) + "` later";
-      return outcome;
+      failure.message = called(member) + " did not catch up in time and remains a learner; " +
+                        "run `aspenctl member promote " + called(member) + "` later";
+      return false;
     }
-    const std::string line = waits ? "waiting for " + called(member) + " to catch up"
-                                   : "waiting: " + outcome.error().message;
-    if (line != told) progress(line);
-    told = line;
+    const std::string line =
+        waits ? "waiting for " + called(member) + " to catch up" : "waiting: " + failure.message;
+    if (std::exchange(told, line) != line) progress(line);
     catch_up.observe(client, member);
-    std::this_thread::sleep_for(pause);
-  }
-}
-
-// Learners that lag, as the refusal of a change of several members says it.
-bool not_caught_up(const client::Failure& failure) {
-  return failure.conclusion == client::Conclusion::refused &&
-         failure.status == ::grpc::StatusCode::FAILED_PRECONDITION &&
-         failure.message.find("catch up") != std::string::npos;
+    return true;
+  });
 }
 
 // The member that `who` stands for beside `fresh`, which may have the same name.
@@ -149,10 +137,6 @@ Report report_of(std::uint64_t node_id, const std::string& name, const std::stri
   return report;
 }
 
-}  // namespace
-
-namespace {
-
 // A learner whose place is taken has no vote to hand on: it is removed, and the new one learns.
 client::Outcome<Report> finish_replacing(client::Client& client, const aspen::v1::Member& fresh,
                                          const AddArguments& arguments, const Progress& progress) {
@@ -166,19 +150,20 @@ client::Outcome<Report> finish_replacing(client::Client& client, const aspen::v1
     return report_of(fresh.node_id(), fresh.name(), "learner");
   }
   const auto until = std::chrono::steady_clock::now() + arguments.catch_up.wait;
-  for (bool told = false;; told = true) {
-    auto exchanged = exchange(client, *lost, fresh, progress);
-    if (exchanged) break;
-    if (!not_caught_up(exchanged.error())) return tl::unexpected(exchanged.error());
+  bool told = false;
+  const auto call = [&] { return exchange(client, *lost, fresh, progress); };
+  const auto exchanged = client::retry(pause, call, [&](client::Failure& failure) {
+    if (failure.reason != Reason::learner_behind) return false;
     if (std::chrono::steady_clock::now() >= until) {
-      exchanged.error().message =
+      failure.message =
           called(fresh) + " did not catch up in time: run the same command again later";
-      return tl::unexpected(exchanged.error());
+      return false;
     }
-    if (!told) progress("waiting for " + called(fresh) + " to catch up");
+    if (!std::exchange(told, true)) progress("waiting for " + called(fresh) + " to catch up");
     arguments.catch_up.observe(client, fresh);
-    std::this_thread::sleep_for(pause);
-  }
+    return true;
+  });
+  if (!exchanged) return tl::unexpected(exchanged.error());
   progress(called(fresh) + " replaced " + to_hex(lost->node_id()) + " as a voter");
   return report_of(fresh.node_id(), fresh.name(), "voter");
 }

@@ -1,5 +1,5 @@
-#include <charconv>
 
+#include "node/base/text.h"
 #include "node/cli/grammar.h"
 
 namespace aspen::cli {
@@ -8,10 +8,7 @@ namespace {
 
 // As every command shows it: 16 hex digits. 0: it is none.
 std::uint64_t cluster_id_of(const std::string& text) {
-  std::uint64_t id = 0;
-  const char* const end = text.data() + text.size();
-  const auto [rest, error] = std::from_chars(text.data(), end, id, 16);
-  return text.size() == 16 && rest == end && error == std::errc() ? id : 0;
+  return text.size() == 16 ? parse_number<std::uint64_t>(text, 16).value_or(0) : 0;
 }
 
 }  // namespace

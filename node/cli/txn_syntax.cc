@@ -1,15 +1,15 @@
 #include "node/cli/txn_syntax.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "node/base/key_prefix.h"
 #include "node/base/printable.h"
-#include "node/client/prefix.h"
+#include "node/base/text.h"
 
 namespace aspen::cli {
 namespace {
@@ -37,14 +37,6 @@ std::string_view take_until(std::string_view& text, std::string_view stops) {
   return taken;
 }
 
-template <class Number>
-std::optional<Number> number_in(std::string_view text, int base) {
-  Number number = 0;
-  const char* const end = text.data() + text.size();
-  const auto [rest, error] = std::from_chars(text.data(), end, number, base);
-  return error == std::errc() && rest == end ? std::optional(number) : std::nullopt;
-}
-
 std::string utf8_of(std::uint32_t point) {
   if (point < 0x80) return {static_cast<char>(point)};
   const std::uint32_t more = point < 0x800 ? 1 : (point < 0x10000 ? 2 : 3);
@@ -69,7 +61,7 @@ std::optional<std::string> take_escape(std::string_view& text) {
   if (!octal && form == std::string_view::npos) return std::nullopt;
   const std::size_t digits = octal ? 3 : std::size_t{2} << form;
   if (text.size() < digits) return std::nullopt;
-  const auto number = number_in<std::uint32_t>(text.substr(0, digits), octal ? 8 : 16);
+  const auto number = parse_number<std::uint32_t>(text.substr(0, digits), octal ? 8 : 16);
   text.remove_prefix(digits);
   const bool is_byte = digits < 4;
   if (!number || *number > (is_byte ? 0xFFU : 0x10FFFFU)) return std::nullopt;
@@ -99,7 +91,7 @@ Syntax<std::string> take_quoted(std::string_view& text) {
 
 Syntax<void> set_compare_target(Compare& compare, std::string_view target,
                                 const std::string& operand) {
-  const auto number = number_in<std::int64_t>(operand, target == "lease" ? 16 : 10);
+  const auto number = parse_number<std::int64_t>(operand, target == "lease" ? 16 : 10);
   if (target == "value" || target == "val") {
     compare.set_target(Compare::VALUE);
     compare.set_value(operand);
@@ -196,7 +188,7 @@ class RequestLine {
 
   std::int64_t number(const std::string& name, int base) {
     const auto found = flags_.extract(name);
-    const auto value = found ? number_in<std::int64_t>(found.mapped(), base) : 0;
+    const auto value = found ? parse_number<std::int64_t>(found.mapped(), base) : 0;
     if (value.value_or(-1) < 0) error = name + ": expected a number that is not negative";
     return value.value_or(0);
   }
@@ -210,9 +202,9 @@ class RequestLine {
     if ((prefix && from_key) || (has_end && (prefix || from_key))) {
       error = "--prefix, --from-key and the end of a range exclude each other";
     }
-    request.set_key(prefix || from_key ? client::prefix_start(arguments[1]) : arguments[1]);
+    request.set_key(prefix || from_key ? prefix_start(arguments[1]) : arguments[1]);
     if (has_end) request.set_range_end(arguments[2]);
-    if (prefix || from_key) request.set_range_end(client::prefix_end(prefix ? arguments[1] : ""));
+    if (prefix || from_key) request.set_range_end(prefix_end(prefix ? arguments[1] : ""));
   }
 
   [[nodiscard]] Syntax<void> finish(const std::string& known_flags) const {

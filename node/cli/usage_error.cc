@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/base/nearest.h"
+#include "node/base/text.h"
 
 namespace aspen::cli {
 namespace {
@@ -38,12 +39,6 @@ std::vector<std::string> flags_of(const CLI::App* command) {
   return names;
 }
 
-std::string joined(const std::vector<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) text.append(text.empty() ? "" : ", ").append(word);
-  return text;
-}
-
 std::string guess(const std::string& word, const std::vector<std::string>& known) {
   const std::string meant = nearest(word, known);
   return meant.empty() ? "" : ", did you mean " + meant + "?";
@@ -76,7 +71,7 @@ std::string about_unused(const Meant& meant, const std::string& word) {
   }
   if (!below.empty()) {
     return "`" + meant.name + "` has no command '" + word + "'" + guess(word, below) +
-           "\navailable commands: " + joined(below);
+           "\navailable commands: " + join_list(below, ", ");
   }
   if (meant.command->get_name() == "lock") {
     return "unexpected argument '" + word + "': put the command after --, as in `" + meant.name +
@@ -98,7 +93,7 @@ std::string usage_error(const CLI::App& app, const CLI::Error& error,
   if (!unused.empty()) {
     text = about_unused(meant, unused.front());
   } else if (!below.empty()) {
-    text = "`" + meant.name + "` needs a command: " + joined(below);
+    text = "`" + meant.name + "` needs a command: " + join_list(below, ", ");
   }
   if (takes_any_text(meant) && looks_like_flags(arguments, unused)) {
     text +=

@@ -6,10 +6,9 @@
 #include <vector>
 
 #include "node/auth/codec.h"
-#include "node/auth/errors.h"
 #include "node/base/utf8.h"
 #include "node/cli/password.h"
-#include "node/client/wait.h"
+#include "node/port/sleep.h"
 
 namespace aspen::cli {
 namespace {
@@ -141,13 +140,13 @@ client::Outcome<Report> change_auth(client::Client& client, const auth::Change& 
 client::Outcome<Report> auth_enable(client::Client& client) {
   auto enabled = change_auth(client, {AuthKind::enable});
   if (enabled) return enabled;
-  if (enabled.error().message == auth::errors::no_root_user.what) {
+  if (enabled.error().reason == Reason::no_root_user) {
     enabled.error().message += ": create it with `aspenctl user add root`";
   }
-  if (enabled.error().message != auth::errors::no_root_role.what) return enabled;
+  if (enabled.error().reason != Reason::no_root_role) return enabled;
   const std::string root(auth::root);
   auto added = change_auth(client, {AuthKind::add_role, {}, root});
-  if (!added && added.error().message != auth::errors::role_exists.what) return added;
+  if (!added && added.error().reason != Reason::role_exists) return added;
   return change_auth(client, {AuthKind::grant_role, root, root}).and_then([&client](const Report&) {
     return change_auth(client, {AuthKind::enable});
   });
@@ -227,7 +226,7 @@ client::Outcome<Report> top(client::Client& client, Duration interval) {
     if (!usage) return tl::unexpected(usage.error());
     before.push_back(std::move(*usage));
   }
-  static_cast<void>(client::wait({}, interval));
+  static_cast<void>(sleep_unless_stopped({}, interval));
   std::map<ClientName, ClientLoad> loads;
   Report roles;
   for (std::size_t i = 0; i < before.size(); ++i) {

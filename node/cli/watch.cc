@@ -1,6 +1,6 @@
 #include "node/cli/watch.h"
 
-#include "node/client/prefix.h"
+#include "node/base/key_prefix.h"
 #include "node/client/watch.h"
 
 namespace aspen::cli {
@@ -11,8 +11,8 @@ etcdserverpb::WatchCreateRequest range_of(const WatchArguments& arguments) {
   range.set_key(arguments.key);
   range.set_range_end(arguments.range_end);
   if (arguments.extent == Extent::prefix) {
-    range.set_key(client::prefix_start(arguments.key));
-    range.set_range_end(client::prefix_end(arguments.key));
+    range.set_key(prefix_start(arguments.key));
+    range.set_range_end(prefix_end(arguments.key));
   }
   range.set_start_revision(arguments.revision);
   range.set_prev_kv(arguments.previous == Previous::shown);

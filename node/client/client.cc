@@ -18,6 +18,28 @@ struct Limits {
       : repeat(how), within(time) {}
 };
 
+using KvStub = etcdserverpb::KV::Stub;
+using LeaseStub = etcdserverpb::Lease::Stub;
+using MaintenanceStub = etcdserverpb::Maintenance::Stub;
+using EtcdClusterStub = etcdserverpb::Cluster::Stub;
+using AuthStub = etcdserverpb::Auth::Stub;
+using AccessStub = aspen::v1::Access::Stub;
+using ClusterStub = aspen::v1::Cluster::Stub;
+using ActorsStub = aspen::v1::Actors::Stub;
+
+template <class Response>
+using Invoke = std::function<::grpc::Status(Server&, ::grpc::ClientContext&, Response&)>;
+
+template <class Stub, class Request, class Response>
+Invoke<Response> unary(std::unique_ptr<Stub> Server::*stub,
+                       ::grpc::Status (Stub::*method)(::grpc::ClientContext*, const Request&,
+                                                      Response*),
+                       const Request& request = Request::default_instance()) {
+  return [stub, method, &request](Server& to, ::grpc::ClientContext& context, Response& response) {
+    return (*(to.*stub).*method)(&context, request, &response);
+  };
+}
+
 }  // namespace
 
 struct Client::State {
@@ -25,8 +47,8 @@ struct Client::State {
   std::vector<std::string> names;
 
   // One attempt at one endpoint. `invoke(endpoint, context, response)` makes the call.
-  template <class Response, class Invoke>
-  Outcome<Response> attempt(std::size_t i, SystemTime deadline, const Invoke& invoke) {
+  template <class Response>
+  Outcome<Response> attempt(std::size_t i, SystemTime deadline, const Invoke<Response>& invoke) {
     ASPEN_ASSERT(i < servers->all.size());
     Server& endpoint = servers->all[i];
     if (const auto failure = connect(endpoint, deadline)) return tl::unexpected(*failure);
@@ -44,8 +66,8 @@ struct Client::State {
     }
   }
 
-  template <class Response, class Invoke>
-  Outcome<Response> at(std::size_t i, Limits limits, const Invoke& invoke) {
+  template <class Response>
+  Outcome<Response> at(std::size_t i, Limits limits, const Invoke<Response>& invoke) {
     return concluded(attempt<Response>(i, deadline_of(limits), invoke), limits.repeat);
   }
 
@@ -64,8 +86,8 @@ struct Client::State {
   }
 
   // Each endpoint once, beginning with the next in turn.
-  template <class Response, class Invoke>
-  Outcome<Response> anywhere(Limits limits, const Invoke& invoke) {
+  template <class Response>
+  Outcome<Response> anywhere(Limits limits, const Invoke<Response>& invoke) {
     const SystemTime deadline = deadline_of(limits);
     const Repeat repeat = limits.repeat;
     const std::size_t first = servers->next.load();
@@ -151,58 +173,39 @@ Client::Client(std::unique_ptr<State> state) : state_(std::move(state)) {
 Client::~Client() = default;
 
 Outcome<etcdserverpb::RangeResponse> Client::range(const etcdserverpb::RangeRequest& request) {
-  return state_->anywhere<etcdserverpb::RangeResponse>(
-      Repeat::freely, [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.kv->Range(&context, request, &response);
-      });
+  return state_->anywhere(Repeat::freely, unary(&Server::kv, &KvStub::Range, request));
 }
 
 Outcome<etcdserverpb::PutResponse> Client::put(const etcdserverpb::PutRequest& request) {
-  return state_->anywhere<etcdserverpb::PutResponse>(
-      Repeat::if_not_applied, [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.kv->Put(&context, request, &response);
-      });
+  return state_->anywhere(Repeat::if_not_applied, unary(&Server::kv, &KvStub::Put, request));
 }
 
 Outcome<etcdserverpb::DeleteRangeResponse> Client::delete_range(
     const etcdserverpb::DeleteRangeRequest& request) {
-  return state_->anywhere<etcdserverpb::DeleteRangeResponse>(
-      Repeat::if_not_applied, [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.kv->DeleteRange(&context, request, &response);
-      });
+  return state_->anywhere(Repeat::if_not_applied,
+                          unary(&Server::kv, &KvStub::DeleteRange, request));
 }
 
 Outcome<etcdserverpb::TxnResponse> Client::txn(const etcdserverpb::TxnRequest& request,
                                                Repeat repeat) {
-  return state_->anywhere<etcdserverpb::TxnResponse>(
-      repeat, [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.kv->Txn(&context, request, &response);
-      });
+  return state_->anywhere(repeat, unary(&Server::kv, &KvStub::Txn, request));
 }
 
 Outcome<etcdserverpb::CompactionResponse> Client::compact(
     const etcdserverpb::CompactionRequest& request) {
-  return state_->anywhere<etcdserverpb::CompactionResponse>(
-      Repeat::if_not_applied, [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.kv->Compact(&context, request, &response);
-      });
+  return state_->anywhere(Repeat::if_not_applied, unary(&Server::kv, &KvStub::Compact, request));
 }
 
 Outcome<etcdserverpb::LeaseGrantResponse> Client::grant_lease(
     const etcdserverpb::LeaseGrantRequest& request, Repeat repeat) {
-  return state_->anywhere<etcdserverpb::LeaseGrantResponse>(
-      repeat, [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.lease->LeaseGrant(&context, request, &response);
-      });
+  return state_->anywhere(repeat, unary(&Server::lease, &LeaseStub::LeaseGrant, request));
 }
 
 Outcome<etcdserverpb::LeaseRevokeResponse> Client::revoke_lease(std::int64_t id) {
   etcdserverpb::LeaseRevokeRequest request;
   request.set_id(id);
-  return state_->anywhere<etcdserverpb::LeaseRevokeResponse>(
-      Repeat::if_not_applied, [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.lease->LeaseRevoke(&context, request, &response);
-      });
+  return state_->anywhere(Repeat::if_not_applied,
+                          unary(&Server::lease, &LeaseStub::LeaseRevoke, request));
 }
 
 Outcome<etcdserverpb::LeaseKeepAliveResponse> Client::renew_lease(std::int64_t id, Within within) {
@@ -223,33 +226,24 @@ Outcome<etcdserverpb::LeaseKeepAliveResponse> Client::renew_lease(std::int64_t i
 
 Outcome<etcdserverpb::LeaseTimeToLiveResponse> Client::lease_time_to_live(
     const etcdserverpb::LeaseTimeToLiveRequest& request) {
-  return state_->anywhere<etcdserverpb::LeaseTimeToLiveResponse>(
-      Repeat::freely, [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.lease->LeaseTimeToLive(&context, request, &response);
-      });
+  return state_->anywhere(Repeat::freely,
+                          unary(&Server::lease, &LeaseStub::LeaseTimeToLive, request));
 }
 
 Outcome<etcdserverpb::LeaseLeasesResponse> Client::leases() {
-  return state_->anywhere<etcdserverpb::LeaseLeasesResponse>(
-      Repeat::freely, [](Server& endpoint, auto& context, auto& response) {
-        return endpoint.lease->LeaseLeases(&context, {}, &response);
-      });
+  return state_->anywhere(Repeat::freely, unary(&Server::lease, &LeaseStub::LeaseLeases));
 }
 
 Outcome<etcdserverpb::AlarmResponse> Client::alarm(const etcdserverpb::AlarmRequest& request) {
-  return state_->anywhere<etcdserverpb::AlarmResponse>(
-      Repeat::freely, [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.maintenance->Alarm(&context, request, &response);
-      });
+  return state_->anywhere(Repeat::freely,
+                          unary(&Server::maintenance, &MaintenanceStub::Alarm, request));
 }
 
 Outcome<etcdserverpb::MemberListResponse> Client::member_list() {
   etcdserverpb::MemberListRequest request;
   request.set_linearizable(true);
-  return state_->anywhere<etcdserverpb::MemberListResponse>(
-      Repeat::freely, [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.etcd_cluster->MemberList(&context, request, &response);
-      });
+  return state_->anywhere(Repeat::freely,
+                          unary(&Server::etcd_cluster, &EtcdClusterStub::MemberList, request));
 }
 
 Outcome<void> Client::change_auth(const auth::Change& change) {
@@ -261,67 +255,44 @@ Outcome<void> Client::change_auth(const auth::Change& change) {
 }
 
 Outcome<etcdserverpb::AuthStatusResponse> Client::auth_status(Within within) {
-  return state_->anywhere<etcdserverpb::AuthStatusResponse>(
-      {Repeat::freely, within}, [](Server& to, auto& context, auto& response) {
-        return to.auth->AuthStatus(&context, {}, &response);
-      });
+  return state_->anywhere({Repeat::freely, within}, unary(&Server::auth, &AuthStub::AuthStatus));
 }
 
 Outcome<etcdserverpb::AuthUserGetResponse> Client::user(const std::string& name) {
   etcdserverpb::AuthUserGetRequest request;
   request.set_name(name);
-  return state_->anywhere<etcdserverpb::AuthUserGetResponse>(
-      Repeat::freely, [&request](Server& to, auto& context, auto& response) {
-        return to.auth->UserGet(&context, request, &response);
-      });
+  return state_->anywhere(Repeat::freely, unary(&Server::auth, &AuthStub::UserGet, request));
 }
 
 Outcome<etcdserverpb::AuthUserListResponse> Client::users() {
-  return state_->anywhere<etcdserverpb::AuthUserListResponse>(
-      Repeat::freely, [](Server& to, auto& context, auto& response) {
-        return to.auth->UserList(&context, {}, &response);
-      });
+  return state_->anywhere(Repeat::freely, unary(&Server::auth, &AuthStub::UserList));
 }
 
 Outcome<etcdserverpb::AuthRoleGetResponse> Client::role(const std::string& name) {
   etcdserverpb::AuthRoleGetRequest request;
   request.set_role(name);
-  return state_->anywhere<etcdserverpb::AuthRoleGetResponse>(
-      Repeat::freely, [&request](Server& to, auto& context, auto& response) {
-        return to.auth->RoleGet(&context, request, &response);
-      });
+  return state_->anywhere(Repeat::freely, unary(&Server::auth, &AuthStub::RoleGet, request));
 }
 
 Outcome<etcdserverpb::AuthRoleListResponse> Client::roles() {
-  return state_->anywhere<etcdserverpb::AuthRoleListResponse>(
-      Repeat::freely, [](Server& to, auto& context, auto& response) {
-        return to.auth->RoleList(&context, {}, &response);
-      });
+  return state_->anywhere(Repeat::freely, unary(&Server::auth, &AuthStub::RoleList));
 }
 
 Outcome<aspen::v1::RoleUsage> Client::role_limits(const std::string& name) {
   aspen::v1::GetLimitsRequest request;
   request.set_role(name);
-  return state_->anywhere<aspen::v1::RoleUsage>(
-      Repeat::freely, [&request](Server& to, auto& context, auto& response) {
-        return to.access->GetLimits(&context, request, &response);
-      });
+  return state_->anywhere(Repeat::freely, unary(&Server::access, &AccessStub::GetLimits, request));
 }
 
 Outcome<aspen::v1::ExportResponse> Client::export_auth(std::uint64_t known_version, Within within) {
   aspen::v1::ExportRequest request;
   request.set_known_version(known_version);
-  return state_->anywhere<aspen::v1::ExportResponse>(
-      {Repeat::freely, within}, [&request](Server& to, auto& context, auto& response) {
-        return to.access->Export(&context, request, &response);
-      });
+  return state_->anywhere({Repeat::freely, within},
+                          unary(&Server::access, &AccessStub::Export, request));
 }
 
 Outcome<aspen::v1::UsageResponse> Client::usage(std::size_t endpoint) {
-  return state_->at<aspen::v1::UsageResponse>(endpoint, Repeat::freely,
-                                              [](Server& to, auto& context, auto& response) {
-                                                return to.access->Usage(&context, {}, &response);
-                                              });
+  return state_->at(endpoint, Repeat::freely, unary(&Server::access, &AccessStub::Usage));
 }
 
 Outcome<aspen::v1::StateResponse> Client::any_state() {
@@ -340,120 +311,85 @@ Outcome<aspen::v1::StateResponse> Client::any_state() {
 
 Outcome<aspen::v1::AddLearnerResponse> Client::add_learner(
     const aspen::v1::AddLearnerRequest& request, Within within) {
-  return state_->anywhere<aspen::v1::AddLearnerResponse>(
-      {Repeat::if_not_applied, within},
-      [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.cluster->AddLearner(&context, request, &response);
-      });
+  return state_->anywhere({Repeat::if_not_applied, within},
+                          unary(&Server::cluster, &ClusterStub::AddLearner, request));
 }
 
 Outcome<aspen::v1::ChangeMembershipResponse> Client::change_membership(
     const aspen::v1::ChangeMembershipRequest& request, Within within) {
-  return state_->anywhere<aspen::v1::ChangeMembershipResponse>(
-      {Repeat::if_not_applied, within},
-      [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.cluster->ChangeMembership(&context, request, &response);
-      });
+  return state_->anywhere({Repeat::if_not_applied, within},
+                          unary(&Server::cluster, &ClusterStub::ChangeMembership, request));
 }
 
 Outcome<aspen::v1::RemoveNodeResponse> Client::remove_node(
     const aspen::v1::RemoveNodeRequest& request, Within within) {
-  return state_->anywhere<aspen::v1::RemoveNodeResponse>(
-      {Repeat::if_not_applied, within},
-      [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.cluster->RemoveNode(&context, request, &response);
-      });
+  return state_->anywhere({Repeat::if_not_applied, within},
+                          unary(&Server::cluster, &ClusterStub::RemoveNode, request));
 }
 
 Outcome<etcdserverpb::MemberPromoteResponse> Client::promote(std::uint64_t node_id) {
   etcdserverpb::MemberPromoteRequest request;
   request.set_id(node_id);
-  return state_->anywhere<etcdserverpb::MemberPromoteResponse>(
-      Repeat::if_not_applied, [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.etcd_cluster->MemberPromote(&context, request, &response);
-      });
+  return state_->anywhere(Repeat::if_not_applied,
+                          unary(&Server::etcd_cluster, &EtcdClusterStub::MemberPromote, request));
 }
 
 Outcome<aspen::v1::TransferLeadershipResponse> Client::transfer_leadership(std::uint64_t node_id,
                                                                            Within within) {
   aspen::v1::TransferLeadershipRequest request;
   request.set_node_id(node_id);
-  return state_->anywhere<aspen::v1::TransferLeadershipResponse>(
-      {Repeat::if_not_applied, within},
-      [&request](Server& endpoint, auto& context, auto& response) {
-        return endpoint.cluster->TransferLeadership(&context, request, &response);
-      });
+  return state_->anywhere({Repeat::if_not_applied, within},
+                          unary(&Server::cluster, &ClusterStub::TransferLeadership, request));
 }
 
 Outcome<aspen::v1::DrainResponse> Client::drain(std::size_t endpoint) {
-  return state_->at<aspen::v1::DrainResponse>(endpoint, Repeat::if_not_applied,
-                                              [](Server& to, auto& context, auto& response) {
-                                                return to.cluster->Drain(&context, {}, &response);
-                                              });
+  return state_->at(endpoint, Repeat::if_not_applied, unary(&Server::cluster, &ClusterStub::Drain));
 }
 
 Outcome<aspen::v1::TreeResponse> Client::actors(std::size_t endpoint) {
-  return state_->at<aspen::v1::TreeResponse>(endpoint, Repeat::freely,
-                                             [](Server& to, auto& context, auto& response) {
-                                               return to.actors->Tree(&context, {}, &response);
-                                             });
+  return state_->at(endpoint, Repeat::freely, unary(&Server::actors, &ActorsStub::Tree));
 }
 
 Outcome<aspen::v1::TopResponse> Client::busiest_actors(std::size_t endpoint,
                                                        const aspen::v1::TopRequest& request) {
   const Duration within =
       state_->servers->timeout + std::chrono::milliseconds(request.interval_milliseconds());
-  return state_->at<aspen::v1::TopResponse>(endpoint, {Repeat::freely, within},
-                                            [&request](Server& to, auto& context, auto& response) {
-                                              return to.actors->Top(&context, request, &response);
-                                            });
+  return state_->at(endpoint, {Repeat::freely, within},
+                    unary(&Server::actors, &ActorsStub::Top, request));
 }
 
 Outcome<aspen::v1::InspectResponse> Client::inspect_actor(
     std::size_t endpoint, const aspen::v1::InspectRequest& request) {
-  return state_->at<aspen::v1::InspectResponse>(
-      endpoint, Repeat::freely, [&request](Server& to, auto& context, auto& response) {
-        return to.actors->Inspect(&context, request, &response);
-      });
+  return state_->at(endpoint, Repeat::freely,
+                    unary(&Server::actors, &ActorsStub::Inspect, request));
 }
 
 Outcome<aspen::v1::KillResponse> Client::kill_actor(std::size_t endpoint,
                                                     const aspen::v1::KillRequest& request) {
-  return state_->at<aspen::v1::KillResponse>(endpoint, Repeat::if_not_applied,
-                                             [&request](Server& to, auto& context, auto& response) {
-                                               return to.actors->Kill(&context, request, &response);
-                                             });
+  return state_->at(endpoint, Repeat::if_not_applied,
+                    unary(&Server::actors, &ActorsStub::Kill, request));
 }
 
 Outcome<aspen::v1::InitResponse> Client::init(std::size_t endpoint,
                                               const aspen::v1::InitRequest& request,
                                               Within within) {
-  return state_->at<aspen::v1::InitResponse>(endpoint, {Repeat::if_not_applied, within},
-                                             [&request](Server& to, auto& context, auto& response) {
-                                               return to.cluster->Init(&context, request,
-                                                                       &response);
-                                             });
+  return state_->at(endpoint, {Repeat::if_not_applied, within},
+                    unary(&Server::cluster, &ClusterStub::Init, request));
 }
 
 Outcome<aspen::v1::StateResponse> Client::state(std::size_t endpoint, Within within) {
-  return state_->at<aspen::v1::StateResponse>(endpoint, {Repeat::freely, within},
-                                              [](Server& to, auto& context, auto& response) {
-                                                return to.cluster->State(&context, {}, &response);
-                                              });
+  return state_->at(endpoint, {Repeat::freely, within},
+                    unary(&Server::cluster, &ClusterStub::State));
 }
 
 Outcome<aspen::v1::MetricsResponse> Client::metrics(std::size_t endpoint, Within within) {
-  return state_->at<aspen::v1::MetricsResponse>(
-      endpoint, {Repeat::freely, within}, [](Server& to, auto& context, auto& response) {
-        return to.cluster->Metrics(&context, {}, &response);
-      });
+  return state_->at(endpoint, {Repeat::freely, within},
+                    unary(&Server::cluster, &ClusterStub::Metrics));
 }
 
 Outcome<etcdserverpb::StatusResponse> Client::status(std::size_t endpoint) {
-  return state_->at<etcdserverpb::StatusResponse>(
-      endpoint, Repeat::freely, [](Server& to, auto& context, auto& response) {
-        return to.maintenance->Status(&context, {}, &response);
-      });
+  return state_->at(endpoint, Repeat::freely,
+                    unary(&Server::maintenance, &MaintenanceStub::Status));
 }
 
 Outcome<etcdserverpb::SnapshotResponse> Client::snapshot(std::size_t endpoint,

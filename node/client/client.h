@@ -21,6 +21,7 @@
 #include "etcd/rpc.pb.h"
 #include "node/auth/types.h"
 #include "node/base/error.h"
+#include "node/base/reason.h"
 #include "node/base/time.h"
 #include "node/client/endpoint.h"
 
@@ -64,6 +65,7 @@ struct Failure {
   std::string endpoint;  // the last one tried
   Code code = Code::ok;  // as the server named it; ok if it did not
   int status = 0;        // gRPC's code; 0 if there was no answer
+  Reason reason = Reason::none;
 };
 
 template <class T>

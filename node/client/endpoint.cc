@@ -2,25 +2,15 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 
 #include "node/base/membership.h"
+#include "node/base/text.h"
 
 namespace aspen::client {
 namespace {
 
 constexpr std::array<std::string_view, 5> grpc_schemes{
     "dns:", "ipv4:", "ipv6:", "unix:", "unix-abstract:"};
-
-bool is_blank(char c) {
-  return std::isspace(static_cast<unsigned char>(c)) != 0;
-}
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
-  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
-  return text;
-}
 
 // A host may be called as one of the schemes: dns:2379 is a host and its port.
 bool is_grpc_name(std::string_view text) {
@@ -68,14 +58,7 @@ tl::expected<Endpoint, std::string> parse_endpoint(std::string_view text) {
 }
 
 std::vector<std::string> split_endpoints(std::string_view list) {
-  std::vector<std::string> parts;
-  while (!list.empty()) {
-    const std::size_t end = list.find_first_of(",\n");
-    const std::string_view part = trimmed(list.substr(0, end));
-    if (!part.empty()) parts.emplace_back(part);
-    list = end == std::string_view::npos ? std::string_view() : list.substr(end + 1);
-  }
-  return parts;
+  return split_list(list, ",\n");
 }
 
 tl::expected<std::vector<std::string>, std::string> read_endpoints(std::string_view list) {

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "node/base/assert.h"
-#include "node/client/wait.h"
+#include "node/port/sleep.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::client {
@@ -40,7 +40,7 @@ HeldLease::HeldLease(Client& client, const etcdserverpb::LeaseGrantResponse& gra
 // The lease's end is reckoned from when a renewal was sent: the cluster counts from later on.
 void HeldLease::renew_until(const std::stop_token& stop) {
   Duration pause = ttl_ / parts;
-  while (wait(stop, pause)) {
+  while (sleep_unless_stopped(stop, pause)) {
     const auto sent = Clock::now();
     const Duration left = renewed_.load() + ttl_ - grace() - sent;
     if (left <= Duration::zero()) break;

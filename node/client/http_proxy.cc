@@ -5,9 +5,10 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 #include <cstdlib>
 #include <initializer_list>
+
+#include "node/base/text.h"
 
 namespace aspen::client {
 namespace {
@@ -28,18 +29,6 @@ Variable first_set(std::initializer_list<const char*> names) {
   return {};
 }
 
-std::string lower_case(std::string text) {
-  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return text;
-}
-
-std::optional<unsigned> unsigned_in(std::string_view text, int base) {
-  unsigned value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, base);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
-
 std::optional<IpAddress> ip_address_of(const std::string& host) {
   const std::string text = host.find(':') == std::string::npos ? "::ffff:" + host : host;
   IpAddress address{};
@@ -50,7 +39,7 @@ std::optional<IpAddress> ip_address_of(const std::string& host) {
 bool in_network(const IpAddress& address, const std::string& cidr) {
   const std::size_t slash = cidr.find('/');
   const auto network = ip_address_of(cidr.substr(0, slash));
-  const auto length = unsigned_in(cidr.substr(slash + 1), 10);
+  const auto length = parse_number<unsigned>(cidr.substr(slash + 1), 10);
   const unsigned mapped_bits = cidr.find(':') == std::string::npos ? 96 : 0;
   if (!network || !length || *length > 128 - mapped_bits) return false;
   for (unsigned bit = 0; bit < mapped_bits + *length; ++bit) {
@@ -81,15 +70,6 @@ bool bypasses_proxy(const WrittenAddress& address) {
   return std::ranges::any_of(split_endpoints(list), [&address](const std::string& entry) {
     return covers(entry, address);
   });
-}
-
-std::string percent_decoded(std::string text) {
-  for (std::size_t at = 0; at + 2 < text.size(); ++at) {
-    if (text[at] != '%') continue;
-    const auto byte = unsigned_in(text.substr(at + 1, 2), 16);
-    if (byte) text.replace(at, 3, 1, static_cast<char>(*byte));
-  }
-  return text;
 }
 
 // Nothing for a unix socket.

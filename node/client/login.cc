@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <fstream>
-#include <string_view>
 
-#include "node/auth/errors.h"
 #include "node/client/server.h"
 
 namespace aspen::client {
@@ -34,10 +32,9 @@ Outcome<std::string> Login::token(Server& server, SystemTime by) {
   ::grpc::ClientContext context;
   context.set_deadline(by);
   const ::grpc::Status status = server.auth->Authenticate(&context, request, &response);
-  if (status.ok() || status.error_message() == auth::errors::not_enabled.what) {
-    return token_.emplace(response.token());
-  }
+  if (status.ok()) return token_.emplace(response.token());
   Failure failure = failure_of(server, context, status);
+  if (failure.reason == Reason::auth_disabled) return token_.emplace();
   // The member cannot tell whether a login is needed. If one is, it refuses the call too.
   if (failure.code == Code::uninitialised || failure.code == Code::no_leader) return {};
   if (failure.conclusion == Conclusion::unknown) failure.conclusion = Conclusion::unreachable;
@@ -45,12 +42,9 @@ Outcome<std::string> Login::token(Server& server, SystemTime by) {
 }
 
 bool Login::renews_after(const Failure& failure) {
-  // etcd sends the last one after any change of users or roles.
-  constexpr std::string_view reasons[] = {auth::errors::invalid_token.what,
-                                          auth::errors::user_empty.what,
-                                          "etcdserver: revision of auth store is old"};
-  const auto is_given = [&failure](std::string_view why) { return failure.message.ends_with(why); };
-  if (user_.empty() || std::ranges::none_of(reasons, is_given)) return false;
+  const bool helps =
+      failure.reason == Reason::token_invalid || failure.reason == Reason::login_required;
+  if (user_.empty() || !helps) return false;
   const std::lock_guard lock(mutex_);
   token_.reset();
   return true;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "node/client/prefix.h"
+#include "node/base/key_prefix.h"
 
 namespace aspen::client {
 

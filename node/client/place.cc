@@ -2,9 +2,9 @@
 
 #include "node/base/assert.h"
 #include "node/base/ids.h"
-#include "node/client/prefix.h"
-#include "node/client/wait.h"
+#include "node/base/key_prefix.h"
 #include "node/client/watch.h"
+#include "node/port/sleep.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::client {
@@ -90,7 +90,7 @@ Outcome<std::int64_t> wait_for_turn(Client& client, const Place& place,
     // Whatever keeps the watch from telling, such as a compaction: the keys are read again.
     const bool told =
         ahead && wait_for_delete(client, ahead->next->key(), ahead->revision, stop).has_value();
-    if (!told) static_cast<void>(wait(stop, look_again_wait));
+    if (!told) static_cast<void>(sleep_unless_stopped(stop, look_again_wait));
   }
   return 0;
 }
@@ -114,7 +114,7 @@ void PlaceGuard::watch_until(const std::stop_token& stop) {
     // Without an answer the lease decides.
     const bool watched =
         ahead && wait_for_delete(client_, place_.key, ahead->revision, stop).has_value();
-    if (!watched) static_cast<void>(wait(stop, look_again_wait));
+    if (!watched) static_cast<void>(sleep_unless_stopped(stop, look_again_wait));
   }
 }
 

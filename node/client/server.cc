@@ -27,12 +27,16 @@ constexpr int reconnect_max_ms = 2'000;
 constexpr int ping_interval_ms = 10'000;
 constexpr int silence_max_ms = 2'000;
 
+std::string_view trailer(const ::grpc::ClientContext& context, const char* name) {
+  const auto& metadata = context.GetServerTrailingMetadata();
+  const auto found = metadata.find(name);
+  return found == metadata.end() ? ""
+                                 : std::string_view(found->second.data(), found->second.size());
+}
+
 // Code::ok if the answer is not from one of our servers.
 Code code_of(const ::grpc::ClientContext& context) {
-  const auto& metadata = context.GetServerTrailingMetadata();
-  const auto found = metadata.find(wire::code_metadata);
-  if (found == metadata.end()) return Code::ok;
-  const std::string_view name(found->second.data(), found->second.size());
+  const std::string_view name = trailer(context, wire::code_metadata);
   for (int number = 1; number <= static_cast<int>(Code::corrupt); ++number) {
     if (to_string(static_cast<Code>(number)) == name) return static_cast<Code>(number);
   }
@@ -219,8 +223,13 @@ Failure failure_of(const Server& server, const ::grpc::ClientContext& context,
                    const ::grpc::Status& status) {
   ASPEN_ASSERT(!status.ok());
   const Code code = code_of(context);
-  return {conclusion_of(status, code), words_of(status, code), server.name, code,
-          static_cast<int>(status.error_code())};
+  const std::string_view reason = trailer(context, wire::reason_metadata);
+  return {conclusion_of(status, code),
+          words_of(status, code),
+          server.name,
+          code,
+          static_cast<int>(status.error_code()),
+          reason.empty() ? legacy_reason(status.error_message()) : parse_reason(reason)};
 }
 
 }  // namespace aspen::client

@@ -7,7 +7,7 @@
 
 #include "node/base/assert.h"
 #include "node/client/server.h"
-#include "node/client/wait.h"
+#include "node/port/sleep.h"
 
 namespace aspen::client {
 namespace {
@@ -160,7 +160,7 @@ Outcome<void> Watch::start(const std::stop_token& stop) {
     });
     const bool waits = cluster_ != 0 || (!all_silent && from_now({}) < patience_ends);
     if (!waits) return tl::unexpected(joined(refusals));
-    static_cast<void>(wait(stop, next_round_wait));
+    static_cast<void>(sleep_unless_stopped(stop, next_round_wait));
   }
   return {};
 }

@@ -8,6 +8,7 @@
 #include <openssl/sha.h>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 
 namespace aspen::crypto {
 
@@ -49,13 +50,7 @@ bool equal(std::string_view a, std::string_view b) noexcept {
 }
 
 std::string to_hex(const Digest& digest) {
-  static constexpr std::string_view digits = "0123456789abcdef";
-  std::string text;
-  for (const std::uint8_t byte : digest) {
-    text.push_back(digits[byte >> 4U]);
-    text.push_back(digits[byte & 15U]);
-  }
-  return text;
+  return hex_digits(digest);
 }
 
 }  // namespace aspen::crypto

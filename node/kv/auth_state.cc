@@ -7,6 +7,7 @@
 #include "node/auth/codec.h"
 #include "node/base/assert.h"
 #include "node/base/bytes.h"
+#include "node/base/key_prefix.h"
 #include "node/kv/cursor.h"
 #include "node/kv/layout.h"
 #include "node/kv/read_state.h"
@@ -177,7 +178,7 @@ Result<std::vector<auth::RoleId>> decode_role_ids(std::string_view text) {
 Result<auth::Usage> measure_usage(const StateView& view, const std::string& prefix,
                                   auth::KeyRange within) {
   ASPEN_ASSERT(!within.key.empty());
-  const std::string end = auth::prefix_end(prefix);
+  const std::string end = prefix_end(prefix);
   const std::string within_end(within.end.empty() ? std::string(within.key) + '\0' : within.end);
   KeyInterval interval = interval_of(std::max<std::string_view>(prefix, within.key), end);
   const std::string_view upper = interval_of(within.key, within_end).upper;

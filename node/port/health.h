@@ -17,8 +17,9 @@ struct MemberHealth {
   bool serializable = false;  // the state has caught up since the start, and serves local reads
   bool linearizable = false;  // a leader is known, and the state keeps up with it
   bool learner = false;
-  bool corrupt = false;   // a CORRUPT alarm names this member
-  bool no_space = false;  // a NOSPACE alarm makes this member refuse writes
+  bool corrupt = false;      // a CORRUPT alarm names this member
+  bool no_space = false;     // a NOSPACE alarm makes this member refuse writes
+  bool awaits_init = false;  // the node has no cluster yet, and nothing else is wrong
 };
 
 struct Health {

@@ -14,6 +14,7 @@
 #include "node/actors/links/node_server.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/base/text.h"
 #include "node/kv/auth_state.h"
 #include "node/platform/posix/resource_limits.h"
 #include "node/replica/driver/raft_actor.h"
@@ -41,12 +42,6 @@ std::vector<std::string> all_worker_names(std::size_t readers) {
   std::vector<std::string> names(std::begin(worker_names), std::end(worker_names));
   for (std::size_t i = 2; i <= readers; ++i) names.push_back("reads-" + std::to_string(i));
   return names;
-}
-
-std::string joined(const std::vector<std::string>& addresses) {
-  std::string text;
-  for (const std::string& address : addresses) text += (text.empty() ? "" : ",") + address;
-  return text;
 }
 
 // For the log.
@@ -372,13 +367,13 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
   if (!listeners.http.empty()) {
     Result<std::unique_ptr<net::http::ProbeServer>> shown = net::http::ProbeServer::start(
         listeners.http, pages, clock, {http_admission.get(), http_certificates.get()});
-    if (!shown) return failure("--listen-http " + joined(listeners.http), shown.error());
+    if (!shown) return failure("--listen-http " + join_list(listeners.http, ","), shown.error());
     http = std::move(*shown);
   }
   log.info("node", "serving",
-           {{"client", joined(listeners.client)},
-            {"peer", joined(listeners.peer)},
-            {"http", joined(listeners.http)},
+           {{"client", join_list(listeners.client, ",")},
+            {"peer", join_list(listeners.peer, ",")},
+            {"http", join_list(listeners.http, ",")},
             {"client_tls", tls_mode(config.client_tls)},
             {"peer_tls", tls_mode(config.peer_tls)},
             {"initialised",

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/port/sleep.h"
 #include "node/server/bootstrap_plan.h"
 
 namespace aspen {
@@ -29,16 +30,11 @@ constexpr const char* conversion_exists =
 Bootstrap::Bootstrap(const Parts& parts, std::size_t self)
     : parts_(parts), self_(self), thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
-bool Bootstrap::pause(const std::stop_token& stop, Duration time) {
-  std::unique_lock lock(mutex_);
-  return !wake_.wait_for(lock, stop, time, [&stop] { return stop.stop_requested(); });
-}
-
 void Bootstrap::run(const std::stop_token& stop) {
   const config::InitialCluster& initial = parts_.config.initial_cluster;
   const auto awaited = [](const config::InitialMember& member) { return !member.name.empty(); };
   const bool alone = std::ranges::count_if(initial.members, awaited) == 1 && !initial.implied;
-  if (alone && !pause(stop, former_members_time)) return;
+  if (alone && !sleep_unless_stopped(stop, former_members_time)) return;
   bool converted = false;
   do {
     const Result<replica::NodeState> state = parts_.system.ask(parts_.node, replica::GetNode{});
@@ -56,7 +52,7 @@ void Bootstrap::run(const std::stop_token& stop) {
     if (step.kind != BootstrapStep::Kind::convert) continue;
     // A conversion takes long. The next round shows whether the others have gone back to etcd.
     chosen_ = std::exchange(converted, true) || !parts_.hooks->convert();
-  } while (!chosen_ && pause(stop, bootstrap_interval));
+  } while (!chosen_ && sleep_unless_stopped(stop, bootstrap_interval));
 }
 
 Bootstrap::Replies Bootstrap::probe_members(const std::stop_token& stop) {

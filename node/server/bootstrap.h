@@ -5,9 +5,7 @@
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <cstddef>
-#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -46,8 +44,6 @@ class Bootstrap {
  private:
   using Replies = std::vector<std::optional<wire::ProbeReply>>;
   void run(const std::stop_token& stop);
-  // False if it was stopped meanwhile.
-  [[nodiscard]] bool pause(const std::stop_token& stop, Duration time);
   [[nodiscard]] Replies probe_members(const std::stop_token& stop);
   void found(const Replies& replies);
   void report(const std::string& reason);
@@ -56,8 +52,6 @@ class Bootstrap {
   const std::size_t self_;
   std::atomic<bool> chosen_ = false;
   std::string reported_;
-  std::mutex mutex_;
-  std::condition_variable_any wake_;
   std::jthread thread_;  // last: it ends first
 };
 

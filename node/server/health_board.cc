@@ -25,6 +25,7 @@ Health LockedHealthBoard::current(Instant now) const {
     health.ready = false;
     health.reason = "the node is stopping";
     health.member.in_service = false;
+    health.member.awaits_init = false;
   }
   return health;
 }

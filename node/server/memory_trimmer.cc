@@ -4,10 +4,9 @@
 
 #include <algorithm>
 #include <chrono>
-#include <condition_variable>
 #include <fstream>
-#include <mutex>
 
+#include "node/port/sleep.h"
 #include "node/port/thread_name.h"
 
 // Null unless the program is linked with jemalloc.
@@ -27,15 +26,12 @@ void trim_until(const std::stop_token& stop, std::uint64_t limit_bytes) {
   name_this_thread("memory");
   constexpr std::uint64_t growth_bytes_per_ms = std::uint64_t{2} * 1024 * 1024;  // at most
   constexpr const char* purge_all_arenas = "arena.4096.purge";
-  std::mutex mutex;
-  std::condition_variable_any timer;
-  std::unique_lock lock(mutex);
-  while (!stop.stop_requested()) {
+  for (;;) {
     const std::uint64_t left = limit_bytes - std::min(limit_bytes, resident_bytes());
     if (left < limit_bytes / 4) mallctl(purge_all_arenas, nullptr, nullptr, nullptr, 0);
     const std::chrono::milliseconds pause(
         std::clamp<std::uint64_t>(left / growth_bytes_per_ms, 5, 1000));
-    timer.wait_for(lock, stop, pause, [] { return false; });
+    if (!sleep_unless_stopped(stop, pause)) return;
   }
 }
 

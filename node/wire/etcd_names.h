@@ -8,5 +8,7 @@ inline constexpr const char* etcd_api_version = "3.6.0";
 
 // Trailing metadata of a refusal: the name of its Code.
 inline constexpr const char* code_metadata = "aspen-code";
+// And the name of its Reason, if it has one.
+inline constexpr const char* reason_metadata = "aspen-reason";
 
 }  // namespace aspen::wire

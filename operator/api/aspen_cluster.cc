@@ -1,14 +1,15 @@
 #include "operator/api/aspen_cluster.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 
 #include "node/base/assert.h"
 #include "node/base/ids.h"
 #include "node/base/limits.h"
 #include "node/base/quantity.h"
+#include "node/base/text.h"
 #include "node/base/timestamp.h"
+#include "operator/api/json_text.h"
 #include "operator/api/node_settings.h"
 
 namespace aspen::api {
@@ -18,42 +19,10 @@ static_assert(voters_max == static_cast<int>(limits::voters_max));
 
 namespace {
 
-// The text at a path of names, or "".
-std::string text_of(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
-}
-
-const Json& child_of(const Json& object, const char* name) {
-  static const Json none = Json::object();
-  const auto found = object.find(name);
-  return found != object.end() && found->is_object() ? *found : none;
-}
-
-std::int64_t number_of(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_number_integer() ? found->get<std::int64_t>() : 0;
-}
-
-bool flag_of(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_boolean() && found->get<bool>();
-}
-
 std::map<std::string, std::string> texts_of(const Json& object) {
   std::map<std::string, std::string> texts;
   for (const auto& [key, value] : object.items()) {
     if (value.is_string()) texts[key] = value.get<std::string>();
-  }
-  return texts;
-}
-
-std::vector<std::string> list_of_texts(const Json& object, const char* name) {
-  std::vector<std::string> texts;
-  const auto found = object.find(name);
-  if (found == object.end() || !found->is_array()) return texts;
-  for (const Json& each : *found) {
-    if (each.is_string()) texts.push_back(each.get<std::string>());
   }
   return texts;
 }
@@ -335,21 +304,9 @@ constexpr std::size_t member_message_max = 1'024;
 constexpr std::size_t version_max = 64;
 constexpr std::size_t text_max = 253;
 
-// Of a text that is too long the beginning, in whole characters. Counting bytes for characters errs
-// to the safe side.
-std::string cut(const std::string& text, std::size_t max) {
-  constexpr unsigned char continues = 0x80;
-  if (text.size() <= max) return text;
-  std::size_t end = max;
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == continues) --end;
-  ASPEN_ASSERT(end <= max);
-  ASPEN_ASSERT(max - end < 4 || end == 0);
-  return text.substr(0, end);
-}
-
 // Omits what is empty, so that a status has no fields that say nothing.
 void put(Json& object, const char* name, const std::string& text, std::size_t max = text_max) {
-  if (!text.empty()) object[name] = cut(text, max);
+  if (!text.empty()) object[name] = truncated(text, max);
 }
 
 Json encode(const Condition& condition) {
@@ -358,7 +315,7 @@ Json encode(const Condition& condition) {
   return Json{{"type", condition.type},
               {"status", to_string(condition.status)},
               {"reason", condition.reason},
-              {"message", cut(condition.message, condition_message_max)},
+              {"message", truncated(condition.message, condition_message_max)},
               {"observedGeneration", condition.observed_generation},
               {"lastTransitionTime", to_timestamp(condition.transition)}};
 }
@@ -466,10 +423,7 @@ std::optional<std::int64_t> from_timestamp(std::string_view text) {
 }
 
 std::uint64_t parse_id(std::string_view hex) noexcept {
-  if (hex.size() != 16) return 0;
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(hex.data(), hex.data() + hex.size(), value, 16);
-  return error == std::errc() && end == hex.data() + hex.size() ? value : 0;
+  return hex.size() == 16 ? parse_number<std::uint64_t>(hex, 16).value_or(0) : 0;
 }
 
 }  // namespace aspen::api

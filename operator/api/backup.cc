@@ -25,49 +25,28 @@ constexpr std::array<std::pair<BackupPhase, std::string_view>, 4> phases{{
     {BackupPhase::failed, "Failed"},
 }};
 
-const Json& part_of(const Json& object, const char* name) {
-  static const Json none = Json::object();
-  const auto found = object.find(name);
-  return found != object.end() && found->is_object() ? *found : none;
-}
-
-std::string word_of(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
-}
-
-bool is_set(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_boolean() && found->get<bool>();
-}
-
-std::int64_t count_of(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_number_integer() ? found->get<std::int64_t>() : 0;
-}
-
 std::int64_t time_of(const Json& object, const char* name) {
-  return from_timestamp(word_of(object, name)).value_or(0);
+  return from_timestamp(text_of(object, name)).value_or(0);
 }
 
 tl::expected<BackupPlace, std::string> read_place(const Json& place, const std::string& path) {
   BackupPlace out;
-  const Json& s3 = part_of(place, "s3");
-  out.service_account = word_of(place, "serviceAccountName");
+  const Json& s3 = child_of(place, "s3");
+  out.service_account = text_of(place, "serviceAccountName");
   if (!s3.empty()) {
     out.bucket =
-        BackupPlace::Bucket{word_of(s3, "bucket"), word_of(s3, "endpoint"), word_of(s3, "region"),
-                            word_of(s3, "secret"), word_of(s3, "caSecret")};
-    const std::string style = word_of(s3, "addressingStyle");
+        BackupPlace::Bucket{text_of(s3, "bucket"), text_of(s3, "endpoint"), text_of(s3, "region"),
+                            text_of(s3, "secret"), text_of(s3, "caSecret")};
+    const std::string style = text_of(s3, "addressingStyle");
     if (!style.empty()) out.bucket->addressing = style == "Virtual" ? "virtual" : "path";
     if (out.bucket->name.empty() || (out.bucket->secret.empty() && out.service_account.empty())) {
       return tl::unexpected(path +
                             ": s3.bucket is required, with either s3.secret or serviceAccountName");
     }
   }
-  out.claim = word_of(place, "claim");
-  out.path = word_of(place, "path");
-  out.encryption_secret = word_of(place, "encryptionSecret");
+  out.claim = text_of(place, "claim");
+  out.path = text_of(place, "path");
+  out.encryption_secret = text_of(place, "encryptionSecret");
   ASPEN_ASSERT(!out.bucket || !out.bucket->name.empty());
   ASPEN_ASSERT(!out.bucket || !out.bucket->secret.empty() || !out.service_account.empty());
   if (out.bucket.has_value() == out.claim.empty()) return out;
@@ -76,18 +55,18 @@ tl::expected<BackupPlace, std::string> read_place(const Json& place, const std::
 
 Backup::Status read_backup_status(const Json& status) {
   Backup::Status out;
-  const std::string phase = word_of(status, "phase");
+  const std::string phase = text_of(status, "phase");
   for (const auto& [value, name] : phases) {
     if (phase == name) out.phase = value;
   }
   out.started_at = time_of(status, "startedAt");
   out.completed_at = time_of(status, "completedAt");
-  out.file = word_of(status, "file");
-  out.revision = count_of(status, "revision");
-  out.size_bytes = count_of(status, "sizeBytes");
-  out.member = word_of(status, "member");
-  out.message = word_of(status, "message");
-  out.cluster_id = word_of(status, "clusterId");
+  out.file = text_of(status, "file");
+  out.revision = number_of(status, "revision");
+  out.size_bytes = number_of(status, "sizeBytes");
+  out.member = text_of(status, "member");
+  out.message = text_of(status, "message");
+  out.cluster_id = text_of(status, "clusterId");
   out.restorable_from = time_of(status, "restorableFrom");
   out.restorable_until = time_of(status, "restorableUntil");
   return out;
@@ -95,9 +74,9 @@ Backup::Status read_backup_status(const Json& status) {
 
 // A copy under another name is a new request.
 std::optional<Backup::Status> read_result(const Json& metadata) {
-  const std::string text = word_of(part_of(metadata, "annotations"), result_annotation);
+  const std::string text = text_of(child_of(metadata, "annotations"), result_annotation);
   const Json result = parse_json(text).value_or(Json());
-  if (word_of(result, "name") != word_of(metadata, "name")) return std::nullopt;
+  if (text_of(result, "name") != text_of(metadata, "name")) return std::nullopt;
   Backup backup;
   backup.status = read_backup_status(result);
   return backup.finished() ? std::optional(backup.status) : std::nullopt;
@@ -109,8 +88,8 @@ bool is_declared(const Json& metadata) {
                              "app.kubernetes.io/instance", "kustomize.toolkit.fluxcd.io/name",
                              "meta.helm.sh/release-name"};
   return std::ranges::any_of(marks, [&metadata](const char* mark) {
-    return part_of(metadata, "labels").contains(mark) ||
-           part_of(metadata, "annotations").contains(mark);
+    return child_of(metadata, "labels").contains(mark) ||
+           child_of(metadata, "annotations").contains(mark);
   });
 }
 
@@ -130,15 +109,15 @@ void put_time(Json& object, const char* name, std::int64_t time) {
 }  // namespace
 
 tl::expected<BackupWish, std::string> decode_backup_wish(const Json& wish) {
-  auto to = read_place(part_of(wish, "to"), "spec.backup.to");
+  auto to = read_place(child_of(wish, "to"), "spec.backup.to");
   if (!to) return tl::unexpected(to.error());
-  BackupWish out{word_of(wish, "schedule"), backups_kept, *std::move(to), is_set(wish, "changes")};
-  const std::int64_t keep = count_of(wish, "keep");
+  BackupWish out{text_of(wish, "schedule"), backups_kept, *std::move(to), flag_of(wish, "changes")};
+  const std::int64_t keep = number_of(wish, "keep");
   if (keep > 0 && keep <= 100'000) out.keep = static_cast<int>(keep);
-  out.take_over = word_of(wish, "takeOver");
-  out.time_zone = word_of(wish, "timeZone");
+  out.take_over = text_of(wish, "takeOver");
+  out.time_zone = text_of(wish, "timeZone");
   if (wish.contains("keepFor")) {
-    const Duration age = parse_duration(word_of(wish, "keepFor")).value_or(Duration());
+    const Duration age = parse_duration(text_of(wish, "keepFor")).value_or(Duration());
     out.keep_for_seconds = std::chrono::ceil<std::chrono::seconds>(age).count();
     if (out.keep_for_seconds == 0) {
       return tl::unexpected(std::string("spec.backup.keepFor: expected a duration such as 30d"));
@@ -150,11 +129,11 @@ tl::expected<BackupWish, std::string> decode_backup_wish(const Json& wish) {
 }
 
 tl::expected<RestoreWish, std::string> decode_restore_wish(const Json& wish) {
-  auto from = read_place(part_of(wish, "from"), "spec.bootstrap.backup.from");
+  auto from = read_place(child_of(wish, "from"), "spec.bootstrap.backup.from");
   if (!from) return tl::unexpected(from.error());
   ASPEN_ASSERT(from->bucket.has_value() == from->claim.empty());
-  RestoreWish out{*std::move(from), word_of(wish, "name"), word_of(wish, "until"),
-                  count_of(wish, "revision"), word_of(wish, "clusterId")};
+  RestoreWish out{*std::move(from), text_of(wish, "name"), text_of(wish, "until"),
+                  number_of(wish, "revision"), text_of(wish, "clusterId")};
   if (!out.until.empty() && !from_timestamp(out.until)) {
     return tl::unexpected(
         std::string("spec.bootstrap.backup.until: expected a time such as 2031-04-01T12:30:00Z"));
@@ -167,23 +146,23 @@ tl::expected<RestoreWish, std::string> decode_restore_wish(const Json& wish) {
 
 tl::expected<Backup, std::string> decode_backup(const Json& object) {
   if (!object.is_object()) return tl::unexpected(std::string("not an object"));
-  const Json& metadata = part_of(object, "metadata");
-  const Json& spec = part_of(object, "spec");
+  const Json& metadata = child_of(object, "metadata");
+  const Json& spec = child_of(object, "spec");
   Backup out;
-  out.name = word_of(metadata, "name");
-  out.space = word_of(metadata, "namespace");
-  out.uid = word_of(metadata, "uid");
-  out.cluster = word_of(spec, "cluster");
+  out.name = text_of(metadata, "name");
+  out.space = text_of(metadata, "namespace");
+  out.uid = text_of(metadata, "uid");
+  out.cluster = text_of(spec, "cluster");
   if (out.name.empty() || out.space.empty() || out.uid.empty() || out.cluster.empty()) {
     return tl::unexpected(
         std::string("metadata.name, .namespace, .uid or spec.cluster is missing"));
   }
   if (spec.contains("to")) {
-    auto to = read_place(part_of(spec, "to"), "spec.to");
+    auto to = read_place(child_of(spec, "to"), "spec.to");
     if (!to) return tl::unexpected(to.error());
     out.to = *std::move(to);
   }
-  out.status = read_backup_status(part_of(object, "status"));
+  out.status = read_backup_status(child_of(object, "status"));
   out.created_at = time_of(metadata, "creationTimestamp");
   out.result = read_result(metadata);
   out.declared = is_declared(metadata);
@@ -195,10 +174,10 @@ tl::expected<Backup, std::string> decode_backup(const Json& object) {
 void read_report(const std::string& text, Backup::Status& status) {
   const Json report = Json::parse(text, nullptr, false);
   if (!report.is_object()) return;
-  status.file = word_of(report, "file");
-  status.member = word_of(report, "member");
-  status.revision = count_of(report, "revision");
-  status.size_bytes = count_of(report, "state_bytes");
+  status.file = text_of(report, "file");
+  status.member = text_of(report, "member");
+  status.revision = number_of(report, "revision");
+  status.size_bytes = number_of(report, "state_bytes");
   status.restorable_from = time_of(report, "restorable_from");
   status.restorable_until = time_of(report, "restorable_until");
 }
@@ -206,8 +185,8 @@ void read_report(const std::string& text, Backup::Status& status) {
 BackupRecord decode_backup_record(const Json& record) {
   if (!record.is_object()) return {};
   return {time_of(record, "scheduledAt"),    time_of(record, "succeededAt"),
-          word_of(record, "file"),           count_of(record, "revision"),
-          word_of(record, "message"),        time_of(record, "restorableFrom"),
+          text_of(record, "file"),           number_of(record, "revision"),
+          text_of(record, "message"),        time_of(record, "restorableFrom"),
           time_of(record, "restorableUntil")};
 }
 

@@ -5,10 +5,9 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "operator/api/json_text.h"
 
 namespace aspen::api {
-
-using Json = nlohmann::json;
 
 namespace {
 
@@ -23,48 +22,33 @@ constexpr std::array<std::pair<TakeoverPhase, std::string_view>, 6> takeover_pha
     {TakeoverPhase::stopped, "Stopped"},
 }};
 
-std::string text_in(const Json& object, const char* name) {
-  const auto found = object.is_object() ? object.find(name) : object.end();
-  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
-}
-
 }  // namespace
 
 tl::expected<TakeoverWish, std::string> decode_takeover_wish(const Json& wish) {
   TakeoverWish out;
-  const auto endpoints = wish.find("endpoints");
-  if (endpoints != wish.end() && endpoints->is_array()) {
-    for (const Json& each : *endpoints) {
-      if (each.is_string() && !each.get_ref<const std::string&>().empty()) {
-        out.endpoints.push_back(each.get<std::string>());
-      }
-    }
-  }
+  out.endpoints = list_of_texts(wish, "endpoints");
+  std::erase(out.endpoints, "");
   if (out.endpoints.empty()) {
     return tl::unexpected(std::string(
         "spec.bootstrap.etcd.endpoints: expected addresses such as https://etcd.example.com:2379"));
   }
   ASPEN_ASSERT(!out.endpoints.front().empty());
-  out.secret = text_in(wish, "secret");
-  out.login_secret = text_in(wish, "loginSecret");
-  const auto switches = wish.find("switch");
-  out.switches = switches != wish.end() && switches->is_boolean() && switches->get<bool>();
+  out.secret = text_of(wish, "secret");
+  out.login_secret = text_of(wish, "loginSecret");
+  out.switches = flag_of(wish, "switch");
   return out;
 }
 
 TakeoverRecord decode_takeover_record(const Json& record) {
   TakeoverRecord out;
-  const std::string phase = text_in(record, "phase");
+  const std::string phase = text_of(record, "phase");
   for (const auto& [value, name] : takeover_phases) {
     if (phase == name) out.phase = value;
   }
   if (out.phase == TakeoverPhase::none) return out;
   ASPEN_ASSERT(!phase.empty());
-  const auto revision = record.find("revision");
-  if (revision != record.end() && revision->is_number_integer()) {
-    out.revision = revision->get<std::int64_t>();
-  }
-  out.message = text_in(record, "message");
+  out.revision = number_of(record, "revision");
+  out.message = text_of(record, "message");
   return out;
 }
 

@@ -314,11 +314,13 @@ plan::ChangeLog BackupReconciler::observe_follower(const api::Cluster& cluster,
   } else if (const Json* const refused = condition_that_holds(deployment, "ReplicaFailure")) {
     log.error = text_field(*refused, {"message"});
   } else {
-    log.error = newest_message(pods);
+    const JobMessage message = newest_message(pods);
+    log.error = message.text;
+    log.reason = message.reason;
   }
   if (log.error.empty()) return log;
   const std::int64_t saved = cluster.backups.restorable_until;
-  return {saved != 0 ? saved : creation_time(deployment), 0, log.error};
+  return {saved != 0 ? saved : creation_time(deployment), 0, log.error, log.reason};
 }
 
 ApiResult<void> BackupReconciler::patch_status(const ApiResource& resource,
@@ -476,7 +478,8 @@ void BackupReconciler::run_volume_job(const VolumeJob& work, const Listing& list
   const bool runs = seen->state == plan::BackupJob::State::running;
   const bool succeeded = own && seen->state == plan::BackupJob::State::succeeded;
   // The first failed attempt is reported while the Job still retries.
-  const std::string why = plan::in_field_names(seen->trouble(now()), "spec.bootstrap.backup.from");
+  const std::string why =
+      plan::in_field_names(seen->trouble(now()), seen->reason, "spec.bootstrap.backup.from");
   const std::string after =
       succeeded ? plan::restore_done + (": " + seen->report) : "failed: " + why;
   // What a Job has written stays on the volume, even if the specification has changed since.

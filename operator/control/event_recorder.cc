@@ -6,6 +6,7 @@
 #include "node/base/assert.h"
 #include "node/base/ids.h"
 #include "node/base/limits.h"
+#include "node/base/text.h"
 #include "operator/control/fields.h"
 #include "operator/control/timestamps.h"
 
@@ -20,15 +21,6 @@ constexpr TokenBucket::Rate burst_rate{1.0 / 10, 100};
 constexpr std::size_t field_bytes_max = 128;
 // A name of an object may have 253, of which a point and sixteen digits are ours.
 constexpr std::size_t name_bytes_max = 236;
-
-// Cut between characters.
-std::string cut(std::string text, std::size_t bytes_max) {
-  if (text.size() <= bytes_max) return text;
-  std::size_t end = bytes_max;
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U) --end;
-  text.resize(end);
-  return text;
-}
 
 template <class Map, class Used>
 void evict_oldest(Map& map, Used used) {
@@ -51,7 +43,7 @@ ObjectReference ObjectReference::of(const Json& object) {
 
 EventRecorder::EventRecorder(const Ports& ports, std::string instance)
     : ports_(ports),
-      instance_(cut(std::move(instance), field_bytes_max)),
+      instance_(truncated(instance, field_bytes_max)),
       written_(ports.telemetry.counter(
           {"aspen_operator_events_written_total", "Kubernetes Events created or updated.", {}})),
       dropped_(ports.telemetry.counter(
@@ -65,15 +57,16 @@ EventRecorder::EventRecorder(const Ports& ports, std::string instance)
 void EventRecorder::record(Event event) {
   ASPEN_ASSERT(!event.reason.empty() && event.reason.size() <= field_bytes_max);
   ASPEN_ASSERT(!event.action.empty() && event.action.size() <= field_bytes_max);
-  event.note = cut(std::move(event.note), limits::event_note_bytes_max);
+  event.note = truncated(event.note, limits::event_note_bytes_max);
   const std::lock_guard lock(mutex_);
   if (queue_.size() >= limits::events_queued_max) {
     dropped_.add(1);
     return;
   }
   const NamespacedName& about = event.regarding.name;
-  const NamespacedName name{about.space.empty() ? "default" : about.space,
-                            cut(about.name, name_bytes_max) + "." + to_hex(ports_.prng.next())};
+  const NamespacedName name{
+      about.space.empty() ? "default" : about.space,
+      truncated(about.name, name_bytes_max) + "." + to_hex(ports_.prng.next())};
   queue_.push_back({std::move(event), ports_.clock.wall(), ports_.clock.now(), name, false});
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/base/text.h"
 #include "operator/control/observe.h"
 #include "operator/plan/client_pod.h"
 
@@ -71,14 +72,18 @@ bool is_held_by_sidecar(const Json& pod) {
 
 }  // namespace
 
-std::string newest_message(const std::vector<Json>& pods) {
+JobMessage newest_message(const std::vector<Json>& pods) {
   LastWords newest;
   for (const Json& pod : pods) {
     LastWords words = last_words_of(client_status(pod));
     if (!words.at.empty() && words.at >= newest.at) newest = std::move(words);
   }
   while (newest.message.ends_with('\n')) newest.message.pop_back();
-  return newest.message;
+  const std::size_t last_line = newest.message.rfind('\n') + 1;
+  const Json line = parse_json(newest.message.substr(last_line)).value_or(Json());
+  if (last_line == 0 || !line.contains("reason"))
+    return {newest.message, legacy_reason(newest.message)};
+  return {newest.message.substr(0, last_line - 1), parse_reason(text_field(line, {"reason"}))};
 }
 
 bool has_succeeded(const Json& pod) {
@@ -107,7 +112,8 @@ plan::BackupJob observe_backup_job(const Json& job, const std::vector<Json>& pod
   plan::BackupJob out;
   out.uid = text_field(job, {"metadata", "uid"});
   out.created_at = creation_time(job);
-  out.report = newest_message(pods);
+  const JobMessage message = newest_message(pods);
+  out.report = message.text;
   const Json* const failed = condition_that_holds(job, "Failed");
   if (condition_that_holds(job, "Complete") != nullptr ||
       std::ranges::any_of(pods, has_succeeded)) {
@@ -121,25 +127,22 @@ plan::BackupJob observe_backup_job(const Json& job, const std::vector<Json>& pod
   } else if (pods.empty()) {
     out.waiting_since = out.created_at;
   }
+  if (out.state != plan::BackupJob::State::succeeded) out.reason = message.reason;
   return out;
 }
 
 plan::ChangeLog read_change_log(std::string_view log, std::int64_t now) {
   constexpr std::int64_t retry_seconds_max = 60;  // aspenctl reports each attempt
   plan::ChangeLog out;
-  while (!log.empty()) {
-    const std::string_view line = log.substr(0, log.find('\n'));
-    log.remove_prefix(std::min(line.size() + 1, log.size()));
+  for (const std::string_view line : split_at(log, "\n")) {
     const std::size_t blank = line.find(' ');
     if (blank == std::string_view::npos) continue;
-    const std::string text(line.substr(blank + 1));
-    const auto until =
-        api::from_timestamp(text_field(parse_json(text).value_or(Json()), {"until"}));
-    if (until) out.saved_until = *until;
-    const std::size_t retry = text.rfind(": trying again");
+    const Json row = parse_json(line.substr(blank + 1)).value_or(Json());
+    if (const auto until = api::from_timestamp(text_field(row, {"until"})))
+      out.saved_until = *until;
     const std::int64_t at = api::from_timestamp(line.substr(0, blank)).value_or(0);
-    if (retry != std::string::npos && now - at <= retry_seconds_max)
-      out.error = text.substr(0, retry);
+    const bool retrying = parse_reason(text_field(row, {"reason"})) == Reason::retrying;
+    if (retrying && now - at <= retry_seconds_max) out.error = text_field(row, {"error"});
   }
   return out;
 }

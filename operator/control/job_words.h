@@ -16,9 +16,12 @@ namespace aspen::control {
 [[nodiscard]] const Json* condition_in(const Json& object, const char* type);
 // Null if there is none, or it is not True.
 [[nodiscard]] const Json* condition_that_holds(const Json& object, const char* type);
-// The termination message of the container that ended last, in pods of one Job, without its line's
-// end.
-[[nodiscard]] std::string newest_message(const std::vector<Json>& pods);
+struct JobMessage {
+  std::string text;  // without the line that names the reason, and without its last newline
+  Reason reason = Reason::none;
+};
+// The termination message of the container that ended last, in pods of one Job.
+[[nodiscard]] JobMessage newest_message(const std::vector<Json>& pods);
 // Whether aspenctl exited with 0 in this pod. An injected sidecar may keep the pod running.
 [[nodiscard]] bool has_succeeded(const Json& pod);
 [[nodiscard]] std::int64_t creation_time(const Json& object);

@@ -17,22 +17,6 @@ constexpr std::size_t pages_max = limits::kube_objects_max / 10;
 constexpr const char* json_type = "application/json";
 constexpr const char* apply_type = "application/apply-patch+yaml";
 
-const char* name_of(KubeMethod method) {
-  switch (method) {
-    case KubeMethod::get:
-      return "GET";
-    case KubeMethod::post:
-      return "POST";
-    case KubeMethod::put:
-      return "PUT";
-    case KubeMethod::patch:
-      return "PATCH";
-    case KubeMethod::remove:
-      return "DELETE";
-  }
-  ASPEN_UNREACHABLE();
-}
-
 const char* name_of(Propagation propagation) {
   switch (propagation) {
     case Propagation::background:

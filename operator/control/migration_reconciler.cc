@@ -58,7 +58,7 @@ plan::TakeoverJob observe_import(const Json& job, const std::vector<Json>& pods)
   using State = plan::TakeoverJob::State;
   plan::TakeoverJob out;
   out.runs = !std::ranges::all_of(pods, has_ended);
-  out.report = newest_message(pods);
+  out.report = newest_message(pods).text;
   const Json* const failed = condition_that_holds(job, "Failed");
   out.suspended = is_true(job, {"spec", "suspend"});
   out.over = !text_field(job, {"metadata", "annotations", plan::over_annotation}).empty();

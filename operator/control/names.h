@@ -54,8 +54,6 @@ inline constexpr ApiResource storage_classes{"storage.k8s.io", "v1", "storagecla
 inline constexpr ApiResource nodes{"", "v1", "nodes", "Node", ResourceScope::cluster};
 inline constexpr ApiResource disruption_budgets{"policy", "v1", "poddisruptionbudgets",
                                                 "PodDisruptionBudget"};
-inline constexpr ApiResource network_policies{"networking.k8s.io", "v1", "networkpolicies",
-                                              "NetworkPolicy"};
 inline constexpr ApiResource jobs{"batch", "v1", "jobs", "Job"};
 inline constexpr ApiResource events{"events.k8s.io", "v1", "events", "Event"};
 // Of cert-manager, which may not be there: no cache follows them.

@@ -1,11 +1,11 @@
 #include "operator/control/store.h"
 
-#include <charconv>
 #include <iterator>
 #include <utility>
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/base/text.h"
 #include "operator/control/fields.h"
 
 namespace aspen::control {
@@ -33,10 +33,7 @@ void strip(const ApiResource& resource, Json& object) {
 }  // namespace
 
 std::optional<std::uint64_t> parse_resource_version(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
+  return parse_number<std::uint64_t>(text);
 }
 
 Object Store::find(const NamespacedName& name) const {

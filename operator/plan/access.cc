@@ -8,6 +8,7 @@
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
+#include "node/base/key_prefix.h"
 #include "operator/plan/prefix_rules.h"
 
 namespace aspen::plan {
@@ -25,8 +26,7 @@ auth::Permission permission_for(const api::PrefixAccess& access) {
   ASPEN_ASSERT(access.read || access.write);
   const auth::Mode one = access.read ? auth::Mode::read : auth::Mode::write;
   return {access.read && access.write ? auth::Mode::read_write : one,
-          access.prefix.empty() ? std::string(1, '\0') : access.prefix,
-          auth::prefix_end(access.prefix)};
+          access.prefix.empty() ? std::string(1, '\0') : access.prefix, prefix_end(access.prefix)};
 }
 
 // Whether `to` is reading or writing alone, on keys where `from` is both.

@@ -111,13 +111,9 @@ bool applies_retention(const api::Cluster& cluster) {
          place_of(cluster, spec.restore->from) != place_of(cluster, spec.backup->to);
 }
 
-bool is_foreign_location(const std::string& message) {
-  return message.find("belongs to another cluster") != std::string::npos;
-}
-
-std::string in_field_names(std::string message, const std::string& location) {
+std::string in_field_names(std::string message, Reason reason, const std::string& location) {
   ASPEN_ASSERT(location.starts_with("spec."));
-  if (is_foreign_location(message)) {
+  if (reason == Reason::foreign_location) {
     return "the location in " + location +
            " belongs to another cluster, so nothing was written or deleted there. To restore from "
            "it, create the AspenCluster again with that location as spec.bootstrap.backup.from. To "

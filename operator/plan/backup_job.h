@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "node/base/reason.h"
 #include "operator/plan/client_pod.h"
 #include "operator/plan/pods.h"
 
@@ -29,9 +30,8 @@ inline constexpr const char* recovery_job_stage = "Recovering";
 
 // An error of aspenctl in the resource's field names. `location` is the field of the location that
 // it worked on, such as spec.backup.to.
-[[nodiscard]] std::string in_field_names(std::string message, const std::string& location);
-// Whether aspenctl refused a location that holds the backups of another cluster.
-[[nodiscard]] bool is_foreign_location(const std::string& message);
+[[nodiscard]] std::string in_field_names(std::string message, Reason reason,
+                                         const std::string& location);
 
 // Its pod leaves aspenctl's report, or its last words, as its termination message.
 [[nodiscard]] api::Json backup_job(const api::Cluster& cluster, const api::Backup& backup,

@@ -165,7 +165,7 @@ class Planner {
       status.phase = BackupPhase::succeeded;
       status.message.clear();
       api::read_report(job.report, status);
-    } else if (job.state == BackupJob::State::failed || is_foreign_location(job.report)) {
+    } else if (job.state == BackupJob::State::failed || job.reason == Reason::foreign_location) {
       status.message = job.report.empty() ? "the Job failed, see its log" : job.report;
     } else if (job.stuck(facts_.now) && facts_.now - job.waiting_since >= job_start_seconds_max) {
       status.message = "gave up after " + std::to_string(job_start_seconds_max / 60) +
@@ -174,7 +174,7 @@ class Planner {
       status.phase = BackupPhase::running;
       status.message = job.trouble(facts_.now);
     }
-    status.message = in_field_names(status.message, location_field(backup));
+    status.message = in_field_names(status.message, job.reason, location_field(backup));
     if (status.phase == BackupPhase::running) return status;
     ASPEN_ASSERT(status.phase == BackupPhase::succeeded || !status.message.empty());
     status.completed_at = facts_.now;
@@ -325,9 +325,11 @@ BackupPlan plan_backups(const BackupFacts& facts) {
   if (plan.late_since == 0 || lost < plan.late_since) plan.late_since = lost;
   if (plan.record.message.empty()) {
     const std::string& error = facts.changes.error;
-    plan.record.message = "continuous backup (Deployment " + changes_name(facts.cluster) +
-                          ") has saved nothing since " + api::to_timestamp(lost) + ": " +
-                          (error.empty() ? "see its pod" : in_field_names(error, "spec.backup.to"));
+    plan.record.message =
+        "continuous backup (Deployment " + changes_name(facts.cluster) +
+        ") has saved nothing since " + api::to_timestamp(lost) + ": " +
+        (error.empty() ? "see its pod"
+                       : in_field_names(error, facts.changes.reason, "spec.backup.to"));
   }
   ASPEN_ASSERT(!plan.record.message.empty());
   return plan;

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "node/base/reason.h"
 #include "operator/api/aspen_cluster.h"
 #include "operator/plan/schedule.h"
 
@@ -28,7 +29,8 @@ struct BackupJob {
   // Since when its pod waits to start, and why, as Kubernetes says; 0: it does not wait.
   std::int64_t waiting_since = 0;
   std::string obstacle{};
-  bool outdated = false;  // the specification asks for another pod
+  bool outdated = false;         // the specification asks for another pod
+  Reason reason = Reason::none;  // of the failure in `report`
 
   [[nodiscard]] bool stuck(std::int64_t now) const noexcept {
     return state == State::running && waiting_since != 0 &&
@@ -43,6 +45,7 @@ struct ChangeLog {
   std::int64_t lost_since = 0;   // changes are not saved since then; 0: they are, or are not wanted
   std::int64_t saved_until = 0;  // 0: unknown
   std::string error{};           // why they are not saved; may be empty
+  Reason reason = Reason::none;
 };
 
 struct BackupFacts {

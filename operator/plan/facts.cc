@@ -1,9 +1,9 @@
 #include "operator/plan/facts.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 
 namespace aspen::plan {
 
@@ -38,13 +38,9 @@ std::string client_address(const api::Cluster& cluster, int ordinal) {
 std::optional<int> ordinal_of(const api::Cluster& cluster, const std::string& name) {
   const std::string front = cluster.name + "-";
   if (name.size() <= front.size() || name.compare(0, front.size(), front) != 0) return std::nullopt;
-  int ordinal = 0;
-  const char* const begin = name.data() + front.size();
-  const char* const end = name.data() + name.size();
-  const auto [at, error] = std::from_chars(begin, end, ordinal);
-  if (error != std::errc() || at != end || ordinal < 0) return std::nullopt;
+  const int ordinal = parse_number<int>(name.substr(front.size())).value_or(-1);
   // c-01 is no pod of c.
-  if (std::to_string(ordinal) != std::string(begin, end)) return std::nullopt;
+  if (ordinal < 0 || front + std::to_string(ordinal) != name) return std::nullopt;
   if (ordinal >= api::replicas_max) return std::nullopt;
   return ordinal;
 }

@@ -10,12 +10,7 @@ constexpr const char* hibernating = "Hibernate";
 constexpr std::int64_t order_seconds = 30;  // then pods end in whatever order
 
 Decision falling_asleep(const char* stage, std::string message) {
-  Decision decision;
-  decision.operation = hibernating;
-  decision.stage = stage;
-  decision.message = std::move(message);
-  decision.again_seconds = 2;
-  return decision;
+  return under_way(hibernating, stage, "", std::move(message));
 }
 
 // The first pod ends last, so it is to lead; and a change of the members comes to its end.

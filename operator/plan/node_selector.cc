@@ -1,11 +1,11 @@
 #include "operator/plan/node_selector.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <string_view>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 
 namespace aspen::plan {
 
@@ -13,19 +13,11 @@ namespace {
 
 constexpr const char* name_field = "metadata.name";
 
-std::optional<std::int64_t> number_of(const std::string& text) {
-  std::int64_t value = 0;
-  const char* const end = text.data() + text.size();
-  const auto [at, error] = std::from_chars(text.data(), end, value);
-  if (error != std::errc() || at != end) return std::nullopt;
-  return value;
-}
-
 // What is no number is neither greater nor less.
 bool compares(const std::string& value, const Requirement& requirement) {
   if (requirement.values.size() != 1) return false;
-  const auto have = number_of(value);
-  const auto limit = number_of(requirement.values.front());
+  const auto have = parse_number<std::int64_t>(value);
+  const auto limit = parse_number<std::int64_t>(requirement.values.front());
   if (!have || !limit) return false;
   const bool greater = requirement.is == Requirement::Operator::greater;
   return greater ? *have > *limit : *have < *limit;

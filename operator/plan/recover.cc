@@ -50,13 +50,7 @@ std::string newer_than(const View& view, const api::NodeReport& survivor) {
 }
 
 Decision recovery(const api::RecoveryWish& wish, const char* stage, std::string message) {
-  Decision decision;
-  decision.operation = recovering;
-  decision.stage = stage;
-  decision.subject = wish.survivor;
-  decision.message = std::move(message);
-  decision.again_seconds = 2;
-  return decision;
+  return under_way(recovering, stage, wish.survivor, std::move(message));
 }
 
 // Seen twice: disks are not lost between two looks.

@@ -7,13 +7,7 @@ namespace aspen::plan {
 namespace {
 
 Decision rolling(const char* stage, std::string subject, std::string message) {
-  Decision decision;
-  decision.operation = "Roll";
-  decision.stage = stage;
-  decision.subject = std::move(subject);
-  decision.message = std::move(message);
-  decision.again_seconds = 2;
-  return decision;
+  return under_way("Roll", stage, std::move(subject), std::move(message));
 }
 
 // Which pods are outdated is known once the StatefulSet's controller has seen the present template:

@@ -26,6 +26,12 @@ struct Decision {
   int again_seconds = 5;
 };
 
+// A stage of an operation that is under way, and is looked at again soon.
+[[nodiscard]] inline Decision under_way(const char* operation, const char* stage,
+                                        std::string subject, std::string message) {
+  return {{}, operation, stage, std::move(subject), std::move(message), "", "", 2};
+}
+
 using Ruling = std::optional<Decision>;
 
 // The end of a pod, so that another one of the present template, or with another disk, is made.

@@ -7,17 +7,6 @@ namespace aspen::plan {
 
 namespace {
 
-Decision scaling(const char* operation, const char* stage, std::string subject,
-                 std::string message) {
-  Decision decision;
-  decision.operation = operation;
-  decision.stage = stage;
-  decision.subject = std::move(subject);
-  decision.message = std::move(message);
-  decision.again_seconds = 2;
-  return decision;
-}
-
 // The members that vote once the specification is met, and those that no pod of ours is: somebody
 // added them by hand, and only they take them away.
 Ids wanted(const View& view) {
@@ -34,7 +23,7 @@ Ids wanted(const View& view) {
 Decision begin_anew(const View& view, int ordinal) {
   const Pod& pod = *view.pod(ordinal);
   const Claim* const claim = view.claim(ordinal);
-  Decision decision = scaling(
+  Decision decision = under_way(
       "ScaleUp", "BeginningAnew", pod.name,
       pod.name + " restarts with an empty data directory: its disk belongs to a removed member");
   const bool keep = view.spec().storage.retention == api::Retention::retain;
@@ -52,7 +41,7 @@ Ruling join(const View& view, int ordinal) {
   const std::string name = pod_name(view.cluster(), ordinal);
   const Pod* const pod = view.pod(ordinal);
   const api::NodeReport* const report = view.report(ordinal);
-  Decision decision = scaling("ScaleUp", "WaitingForPod", name, name + " is not responding yet");
+  Decision decision = under_way("ScaleUp", "WaitingForPod", name, name + " is not responding yet");
   if (const std::string why = view.obstruction(ordinal); !why.empty()) {
     decision.message = name + ": " + why;
   }
@@ -71,7 +60,7 @@ Ruling join(const View& view, int ordinal) {
   }
   if (report->condition == api::NodeCondition::uninitialised ||
       report->condition == api::NodeCondition::identity_lost) {
-    decision = scaling("ScaleUp", "Adding", name, name + " is joining as a learner");
+    decision = under_way("ScaleUp", "Adding", name, name + " is joining as a learner");
     decision.step = AddLearner{ordinal, view.leader()->config_id, 0};
   }
   return decision;
@@ -106,8 +95,8 @@ Ruling promote(const View& view) {
   for (const std::uint64_t id : missing) {
     const std::string name = view.find(id)->name;
     if (view.caught_up(id)) continue;
-    Decision decision = scaling("ScaleUp", "CatchingUp", name,
-                                name + " is catching up before its promotion to voter");
+    Decision decision = under_way("ScaleUp", "CatchingUp", name,
+                                  name + " is catching up before its promotion to voter");
     // The present template may be what lets it keep up.
     const auto ordinal = view.ordinal(*view.find(id));
     const Pod* const pod = ordinal ? view.pod(*ordinal) : nullptr;
@@ -116,7 +105,8 @@ Ruling promote(const View& view) {
     }
     return decision;
   }
-  Decision decision = scaling("ScaleUp", "Promoting", "", "Promoting caught-up learners to voters");
+  Decision decision =
+      under_way("ScaleUp", "Promoting", "", "Promoting caught-up learners to voters");
   if (!view.safe(target, 0) || !view.safe(now, 0)) {
     decision.trouble = "QuorumAtRisk";
     decision.message = "Cannot change the voters until a majority of them has caught up";
@@ -161,7 +151,7 @@ Ruling demote(const View& view) {
   ASPEN_ASSERT(std::ranges::includes(now, target));  // the others were promoted before
   if (target == now) return std::nullopt;
   keep_data(view, target);
-  Decision decision = scaling("ScaleDown", "Demoting", "", "Demoting voters to learners");
+  Decision decision = under_way("ScaleDown", "Demoting", "", "Demoting voters to learners");
   // Both halves of the joint change have to agree to it.
   if (target.empty() || !view.safe(target, 0) || !view.safe(now, 0)) {
     decision.trouble = "QuorumAtRisk";
@@ -197,7 +187,7 @@ Ruling remove_learner(const View& view) {
     const auto ordinal = view.ordinal(member);
     if (!ordinal || *ordinal < view.spec().replicas || member.voter) continue;
     Decision decision =
-        scaling("ScaleDown", "Removing", member.name, member.name + " is being removed");
+        under_way("ScaleDown", "Removing", member.name, member.name + " is being removed");
     decision.step = RemoveMember{view.leader()->config_id, member.node_id, member.name};
     return decision;
   }
@@ -216,7 +206,7 @@ Ruling drop_pods(const View& view) {
   }
   if (workload->replicas <= kept) return std::nullopt;
   Decision decision =
-      scaling("ScaleDown", "RemovingPods", "", "Stopping the pods of removed members");
+      under_way("ScaleDown", "RemovingPods", "", "Stopping the pods of removed members");
   decision.step = view.scaled(kept);
   return decision;
 }
@@ -227,8 +217,8 @@ Ruling drop_claim(const View& view) {
   for (const auto& [ordinal, claim] : view.facts().claims) {
     if (ordinal < view.spec().replicas || claim.terminating) continue;
     if (view.pod(ordinal) != nullptr || !view.members_of(ordinal).empty()) continue;
-    Decision decision = scaling("ScaleDown", "DeletingClaim", claim.name,
-                                "Deleting the PVC " + claim.name + " of a removed member");
+    Decision decision = under_way("ScaleDown", "DeletingClaim", claim.name,
+                                  "Deleting the PVC " + claim.name + " of a removed member");
     decision.step = DeleteClaim{claim.name, claim.uid, claim.version, decision.message};
     return decision;
   }
@@ -240,7 +230,7 @@ Ruling enlarge(const View& view) {
   const int replicas = view.spec().replicas;
   ASPEN_ASSERT(view.facts().workload.has_value());  // its pods were restored
   if (view.facts().workload->replicas < replicas) {
-    Decision decision = scaling("ScaleUp", "Creating", "", "Creating pods");
+    Decision decision = under_way("ScaleUp", "Creating", "", "Creating pods");
     decision.step = view.scaled(replicas);
     return decision;
   }
@@ -289,7 +279,8 @@ Ruling restore_pods(const View& view) {
     if (voted || *ordinal < view.spec().replicas) needed = std::max(needed, *ordinal + 1);
   }
   if (workload && workload->replicas >= needed) return std::nullopt;
-  Decision decision = scaling("ScaleUp", "Creating", "", "Recreating the pods of existing members");
+  Decision decision =
+      under_way("ScaleUp", "Creating", "", "Recreating the pods of existing members");
   decision.step = view.scaled(workload ? needed : view.pods_needed());
   return decision;
 }

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <utility>
 #include <vector>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 
 namespace aspen::plan {
 
@@ -42,27 +42,13 @@ constexpr std::array<CronField, 5> fields{{
 }};
 
 std::optional<unsigned> read_value(const CronField& field, std::string_view text) {
-  unsigned value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error == std::errc() && end == text.data() + text.size()) {
-    return value >= field.first && value <= field.last ? std::optional(value) : std::nullopt;
+  if (const auto value = parse_number<unsigned>(text)) {
+    return *value >= field.first && *value <= field.last ? value : std::nullopt;
   }
   if (text.size() != 3) return std::nullopt;
-  std::string upper(text);
-  for (char& c : upper) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  const std::size_t at = field.names.find(upper);
+  const std::size_t at = field.names.find(upper_case(text));
   if (at == std::string_view::npos || at % 3 != 0) return std::nullopt;
   return field.first + static_cast<unsigned>(at / 3);
-}
-
-std::vector<std::string_view> parts_of(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  for (std::size_t begin = 0; begin <= text.size();) {
-    const std::size_t end = std::min(text.find(separator, begin), text.size());
-    parts.push_back(text.substr(begin, end - begin));
-    begin = end + 1;
-  }
-  return parts;
 }
 
 // "*", "5", "1-5", each also as "…/2".
@@ -78,15 +64,10 @@ std::optional<std::vector<unsigned>> read_range(const CronField& field, std::str
     if (!open)
       last = dash == std::string_view::npos ? first : read_value(field, range.substr(dash + 1));
   }
-  unsigned step = 1;
-  if (slash != std::string_view::npos) {
-    const std::string_view digits = text.substr(slash + 1);
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), step);
-    if (error != std::errc() || end != digits.data() + digits.size() || step == 0) {
-      return std::nullopt;
-    }
-  }
-  if (!first || !last) return std::nullopt;
+  const unsigned step = slash == std::string_view::npos
+                            ? 1
+                            : parse_number<unsigned>(text.substr(slash + 1)).value_or(0);
+  if (!first || !last || step == 0) return std::nullopt;
   ASPEN_ASSERT(step > 0);
   ASPEN_ASSERT(*last <= field.last);
   std::vector<unsigned> values;
@@ -100,7 +81,7 @@ std::optional<std::vector<unsigned>> read_range(const CronField& field, std::str
 
 template <std::size_t Size>
 bool read_field(const CronField& field, std::string_view text, std::bitset<Size>& out) {
-  for (const std::string_view part : parts_of(text, ',')) {
+  for (const std::string_view part : split_at(text, ",")) {
     const auto values = read_range(field, part);
     if (!values) return false;
     for (const unsigned value : *values) out.set(value);
@@ -118,7 +99,7 @@ tl::expected<Schedule, std::string> Schedule::parse(std::string_view text, UtcOf
   const std::string wrong = "'" + std::string(text) + "': ";
   const auto shorthand = std::ranges::find(shorthands, text, [](const auto& e) { return e.first; });
   if (shorthand != shorthands.end()) text = shorthand->second;
-  std::vector<std::string_view> words = parts_of(text, ' ');
+  std::vector<std::string_view> words = split_at(text, " ");
   std::erase(words, std::string_view());
   if (words.size() != fields.size()) {
     return tl::unexpected(wrong +

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
+#include "operator/api/json_text.h"
 #include "operator/plan/rules.h"
 
 namespace aspen::plan {
@@ -22,8 +24,7 @@ constexpr const char* copied_file = "/dev/shm/copied";  // outlives a container,
 
 std::vector<std::string> arguments_of(const api::Cluster& cluster) {
   const api::TakeoverWish& wish = *cluster.spec.etcd;
-  std::string endpoints;
-  for (const std::string& each : wish.endpoints) endpoints += (endpoints.empty() ? "" : ",") + each;
+  const std::string endpoints = join_list(wish.endpoints, ",");
   std::vector<std::string> arguments = connection_to(cluster, all_endpoints(cluster));
   // The cluster began with this, so what the etcd does not have was deleted there.
   arguments.insert(arguments.end(),
@@ -67,9 +68,7 @@ bool has_begun(const api::Cluster& cluster) {
 
 // Of aspenctl's report; 0: there is none.
 std::int64_t revision_in(const std::string& report) {
-  const Json facts = Json::parse(report, nullptr, false);
-  const auto found = facts.is_object() ? facts.find("revision") : facts.end();
-  return found != facts.end() && found->is_number_integer() ? found->get<std::int64_t>() : 0;
+  return api::number_of(api::parse_json(report).value_or(Json()), "revision");
 }
 
 // The status has no record of a migration. Safety: only a cluster without data begins one.

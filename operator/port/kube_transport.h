@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/base/assert.h"
 #include "node/base/error.h"
 #include "node/base/time.h"
 
@@ -56,5 +57,21 @@ class KubeTransport {
       const KubeRequest& request, const std::stop_token& stop,
       const std::function<bool(std::string_view line)>& take) = 0;
 };
+
+[[nodiscard]] inline const char* name_of(KubeMethod method) {
+  switch (method) {
+    case KubeMethod::get:
+      return "GET";
+    case KubeMethod::post:
+      return "POST";
+    case KubeMethod::put:
+      return "PUT";
+    case KubeMethod::patch:
+      return "PATCH";
+    case KubeMethod::remove:
+      return "DELETE";
+  }
+  ASPEN_UNREACHABLE();
+}
 
 }  // namespace aspen

@@ -8,7 +8,7 @@
 #include <array>
 #include <future>
 
-#include "node/client/wait.h"
+#include "node/port/sleep.h"
 
 namespace aspen::cli {
 namespace {
@@ -22,7 +22,7 @@ void in_own_process(bool (*body)()) {
 }
 
 bool is_interrupted(const Interruption& interruption) {
-  return !client::wait(interruption.token(), patience);
+  return !sleep_unless_stopped(interruption.token(), patience);
 }
 
 TEST(Interruption, ASignalIsOne) {

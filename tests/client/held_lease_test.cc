@@ -6,7 +6,7 @@
 #include <atomic>
 
 #include "etcd/rpc.grpc.pb.h"
-#include "node/client/wait.h"
+#include "node/port/sleep.h"
 #include "tests/client/fake_member.h"
 
 namespace aspen::client {

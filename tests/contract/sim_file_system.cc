@@ -10,7 +10,7 @@
 namespace aspen::contract {
 namespace {
 
-std::string directory_of(const std::string& path) {
+std::string folder_of(const std::string& path) {
   const std::size_t slash = path.rfind('/');
   return slash == std::string::npos ? "." : path.substr(0, slash);
 }
@@ -257,7 +257,7 @@ Result<std::vector<std::string>> SimFileSystem::list(const std::string& path) {
   if (crashed_) return dead();
   std::vector<std::string> found;
   for (const auto& [name, inode] : names_) {
-    if (directory_of(name) == path) found.push_back(name.substr(path.size() + 1));
+    if (folder_of(name) == path) found.push_back(name.substr(path.size() + 1));
   }
   return found;
 }
@@ -290,7 +290,7 @@ Result<void> SimFileSystem::sync_directory(const std::string& path) {
   if (auto begun = begin(); !begun) return begun;
   if (auto ended = end(); !ended) return ended;
   std::erase_if(pending_names_, [&](const NameChange& change) {
-    if (directory_of(change.front().first) != path) return false;
+    if (folder_of(change.front().first) != path) return false;
     apply(durable_names_, change);
     return true;
   });

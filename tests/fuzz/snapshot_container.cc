@@ -11,6 +11,7 @@
 #include "tests/contract/sim_file_system.h"
 #include "tests/fuzz/snapshot_seal.h"
 #include "tests/fuzz/target.h"
+#include "tests/storage/snapshot/container_files.h"
 
 namespace aspen::fuzz::snapshot_container {
 namespace {

@@ -6,6 +6,7 @@
 #include "node/actors/remote/codec.h"
 #include "node/actors/remote/words.h"
 #include "node/base/checksum.h"
+#include "node/base/ids.h"
 
 namespace aspen::durable {
 
@@ -87,9 +88,7 @@ std::size_t shard_of(std::string_view key) noexcept {
 }
 
 std::string hex(std::uint64_t number, std::size_t digits) {
-  std::string text(digits, '0');
-  for (; digits > 0; number >>= 4U) text[--digits] = "0123456789abcdef"[number & 15U];
-  return text;
+  return to_hex(number).substr(16 - digits);
 }
 
 std::string exposed_name(HostId host) {

@@ -8,6 +8,7 @@
 #include "node/actors/remote/codec.h"
 #include "node/base/bytes.h"
 #include "node/base/checksum.h"
+#include "node/port/files.h"
 
 namespace aspen::storage {
 
@@ -36,16 +37,6 @@ bool has_record_after(std::string_view file, std::size_t offset) noexcept {
   return false;
 }
 
-Result<std::string> read_whole(const File& file) {
-  const Result<std::uint64_t> size = file.size_bytes();
-  if (!size) return tl::unexpected(size.error());
-  std::string bytes(*size, '\0');
-  const Result<std::size_t> read = file.read(0, bytes);
-  if (!read) return tl::unexpected(read.error());
-  bytes.resize(*read);
-  return bytes;
-}
-
 }  // namespace
 
 Result<Journal> Journal::create(FileSystem& files, const std::string& path) {
@@ -66,7 +57,7 @@ Result<Journal> Journal::open(FileSystem& files, const std::string& path,
   constexpr const char* damaged = "the embedded store's journal is damaged: restore a copy of it";
   Result<std::unique_ptr<File>> file = files.open(path, OpenMode::existing);
   if (!file) return tl::unexpected(file.error());
-  const Result<std::string> bytes = read_whole(**file);
+  const Result<std::string> bytes = read_content(**file);
   if (!bytes) return tl::unexpected(bytes.error());
   if (!bytes->starts_with(journal_family)) return fail(Code::corrupt, damaged);
   if (!bytes->starts_with(journal_header)) {

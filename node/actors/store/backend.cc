@@ -98,13 +98,6 @@ class StoreActor final : public actor::Actor<StoreActor, StoreProtocol> {
 
 }  // namespace
 
-std::string prefix_end(std::string prefix) {
-  while (!prefix.empty() && prefix.back() == '\xff') prefix.pop_back();
-  if (prefix.empty()) return std::string(1, '\0');
-  prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
-  return prefix;
-}
-
 std::size_t size_bytes(const Operation& operation) noexcept {
   constexpr std::size_t framing_bytes = 24;
   const auto size = [](const auto& each) {

@@ -20,6 +20,7 @@
 
 #include "node/actors/runtime/protocol.h"
 #include "node/actors/runtime/ref.h"
+#include "node/base/key_prefix.h"
 #include "node/base/time.h"
 
 namespace aspen::store {
@@ -37,7 +38,7 @@ struct KeyValue {
 };
 
 // The `end` of the range of all keys that begin with `prefix`.
-[[nodiscard]] std::string prefix_end(std::string prefix);
+using aspen::prefix_end;
 
 // ---- keys. A range is [key, end). An empty `end` means the one key, and "\0" means no bound.
 

@@ -287,6 +287,9 @@ void Call::finish() {
   // A status alone does not tell Aspen's own clients whether the request may have taken effect.
   if (!unary_ || !response_) {
     status_.metadata.emplace_back(wire::code_metadata, to_string(end_->code));
+    const Reason reason = status_.reason != Reason::none ? status_.reason : reason_of(*end_);
+    if (reason != Reason::none)
+      status_.metadata.emplace_back(wire::reason_metadata, to_string(reason));
   }
   const Instant now = route_.shared.clock.now();
   route_.metrics.on_handled(status_.code, now - started_);

@@ -1,10 +1,11 @@
 #include "node/api/rpc/call_handler.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <memory>
+
+#include "node/base/text.h"
 
 namespace aspen::rpc {
 namespace {
@@ -36,12 +37,8 @@ std::optional<Duration> parse_timeout(std::string_view text) noexcept {
   constexpr std::size_t digits_max = 8;
   if (text.size() < 2 || text.size() > digits_max + 1) return std::nullopt;
   const Duration unit = unit_of(text.back());
-  std::int64_t count = 0;
-  const char* end = text.data() + text.size() - 1;
-  const auto [stopped, error] = std::from_chars(text.data(), end, count);
-  if (unit == Duration::zero() || error != std::errc() || stopped != end || count < 0) {
-    return std::nullopt;
-  }
+  const auto count = parse_number<std::int64_t>(text.substr(0, text.size() - 1)).value_or(-1);
+  if (unit == Duration::zero() || count < 0) return std::nullopt;
   return unit * std::min(count, timeout_max / unit);
 }
 

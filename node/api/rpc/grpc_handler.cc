@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 
 namespace aspen::rpc {
 namespace {
@@ -12,18 +13,7 @@ constexpr std::string_view grpc_type = "application/grpc";
 
 // For grpc-message: the percent sign and everything but printable ASCII become %XX.
 std::string percent_encoded(std::string_view text) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string encoded;
-  encoded.reserve(text.size());
-  for (const char c : text) {
-    if (c >= ' ' && c <= '~' && c != '%') {
-      encoded.push_back(c);
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    encoded.append({'%', digits[byte >> 4U], digits[byte & 15U]});
-  }
-  return encoded;
+  return percent_encode(text, [](char c) { return c >= ' ' && c <= '~' && c != '%'; });
 }
 
 }  // namespace

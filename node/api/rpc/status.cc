@@ -4,7 +4,10 @@
 #include <array>
 #include <string_view>
 
+#include "node/api/pipeline/known_policy.h"
+#include "node/auth/errors.h"
 #include "node/base/assert.h"
+#include "node/replica/errors.h"
 #include "node/wire/etcd_names.h"
 
 namespace aspen::rpc {
@@ -105,6 +108,24 @@ Status aspen_status(const Error& error) {
   const std::string_view what(error.what);
   if (!what.empty()) return {code, error.what};
   return {code, mapping.text != nullptr ? mapping.text : to_string(error.code)};
+}
+
+Reason reason_of(const Error& error) noexcept {
+  static constexpr std::pair<Error, Reason> reasons[] = {
+      {replica::error_no_majority, Reason::quorum_loss},
+      {replica::error_stale_without_leader, Reason::quorum_loss},
+      {pipeline::policy_unknown, Reason::quorum_loss},
+      {pipeline::policy_unknown_without_leader, Reason::quorum_loss},
+      {auth::errors::user_empty, Reason::login_required},
+      {auth::errors::invalid_token, Reason::token_invalid},
+      {auth::errors::not_enabled, Reason::auth_disabled},
+      {auth::errors::no_root_user, Reason::no_root_user},
+      {auth::errors::no_root_role, Reason::no_root_role},
+      {auth::errors::role_exists, Reason::role_exists}};
+  for (const auto& [known, reason] : reasons) {
+    if (error == known) return reason;
+  }
+  return Reason::none;
 }
 
 bool is_shutdown(const Status& status) noexcept {

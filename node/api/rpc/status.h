@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "node/base/error.h"
+#include "node/base/reason.h"
 
 namespace aspen::rpc {
 
@@ -43,6 +44,7 @@ struct Status {
   std::string text;
   // Trailing metadata, with names in lower case.
   std::vector<std::pair<std::string, std::string>> metadata = {};
+  Reason reason = Reason::none;  // none: that of the error, by reason_of()
 };
 
 using StatusOf = std::function<Status(const Error&)>;
@@ -62,6 +64,8 @@ using StatusOf = std::function<Status(const Error&)>;
 // it for a refusal; the text is the error's own.
 // Precondition: error.code is not ok.
 [[nodiscard]] Status aspen_status(const Error& error);
+
+[[nodiscard]] Reason reason_of(const Error& error) noexcept;
 
 // Whether the refusal says that this node serves nobody any more: it stops, or was removed.
 [[nodiscard]] bool is_shutdown(const Status& status) noexcept;

@@ -55,6 +55,7 @@ void node_state(const Environment& environment, const CallPtr& call, const v1::S
     out.set_version(environment.options.version);
     const Health health = ports.pipeline.health();
     if (!health.ready) out.set_reason(health.reason);
+    out.set_awaits_init(health.member.awaits_init && health.live);
     const DiskSpace disk = ports.disk ? ports.disk() : DiskSpace();
     out.set_disk_size_bytes(disk.size_bytes);
     out.set_disk_free_bytes(disk.free_bytes);

@@ -29,6 +29,7 @@ raft::Refusal refusal_of(const Error& error) {
 
 Status change_status(const Error& error) {
   Status status = aspen_status(error);
+  if (refusal_of(error) == raft::Refusal::not_caught_up) status.reason = Reason::learner_behind;
   if (refusal_of(error) != raft::Refusal::stale_expect) return status;
   return {StatusCode::aborted, status.text};
 }
@@ -44,7 +45,9 @@ Status etcd_member_status(const Error& error) {
   }
   if (refusal == raft::Refusal::not_caught_up) {
     return {StatusCode::failed_precondition,
-            "etcdserver: can only promote a learner member which is in sync with leader"};
+            "etcdserver: can only promote a learner member which is in sync with leader",
+            {},
+            Reason::learner_behind};
   }
   if (is(Objection::not_learner)) {
     return {StatusCode::failed_precondition, "etcdserver: can only promote a learner member"};

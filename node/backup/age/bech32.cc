@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 
 namespace aspen::backup::age {
 namespace {
@@ -77,15 +78,8 @@ std::string encode_bech32(std::string_view word, std::string_view bytes) {
 }
 
 std::optional<std::string> decode_bech32(std::string_view word, std::string_view text) {
-  std::string lower(text);
-  const auto is_upper = [](char c) { return c >= 'A' && c <= 'Z'; };
-  const auto is_lower = [](char c) { return c >= 'a' && c <= 'z'; };
-  if (std::ranges::any_of(text, is_upper)) {
-    if (std::ranges::any_of(text, is_lower)) return std::nullopt;
-    std::ranges::transform(lower, lower.begin(), [&is_upper](char c) {
-      return is_upper(c) ? static_cast<char>(c + ('a' - 'A')) : c;
-    });
-  }
+  const std::string lower = lower_case(text);
+  if (text != lower && text != upper_case(text)) return std::nullopt;
   const std::size_t front = word.size() + 1;
   const bool starts = lower.starts_with(word) && lower.size() >= front + checksum_digits &&
                       lower[word.size()] == '1';

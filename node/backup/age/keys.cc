@@ -4,25 +4,19 @@
 
 #include "node/backup/age/bech32.h"
 #include "node/base/assert.h"
+#include "node/base/text.h"
 
 namespace aspen::backup::age {
 namespace {
 
 constexpr std::string_view secret_word = "age-secret-key-";
 constexpr std::string_view public_word = "age";
-constexpr std::string_view blanks = " \t\r";
 constexpr std::size_t readers_max = 256;  // each has a part of every file's header
 
 // Whether somebody can have the secret one to it.
 bool is_public_key(const Key& key) {
   constexpr Key any{1};
   return agree(any, key).has_value();
-}
-
-std::string_view trimmed(std::string_view line) {
-  const std::size_t begin = line.find_first_not_of(blanks);
-  if (begin == std::string_view::npos) return {};
-  return line.substr(begin, line.find_last_not_of(blanks) + 1 - begin);
 }
 
 // False: the line is no key.

@@ -6,6 +6,7 @@
 
 #include "node/backup/age/payload.h"
 #include "node/base/assert.h"
+#include "node/port/files.h"
 
 namespace aspen::backup::age {
 namespace {
@@ -22,20 +23,14 @@ Result<std::string> read_some(const File& file, std::uint64_t offset, std::size_
   return text;
 }
 
-class SealedFile final : public File {
+class SealedFile final : public ReadOnlyFile {
  public:
   SealedFile(std::unique_ptr<File> file, const Payload& payload, std::uint64_t begin,
              std::uint64_t size_bytes)
-      : file_(std::move(file)), payload_(payload), begin_(begin), size_bytes_(size_bytes) {}
-
-  [[nodiscard]] Result<void> write(std::uint64_t, std::span<const std::string_view>) override {
-    return tl::unexpected<Error>(read_only);
-  }
-  [[nodiscard]] Result<void> sync() override { return {}; }
-  [[nodiscard]] Result<void> allocate_zeroed(std::uint64_t) override {
-    return tl::unexpected<Error>(read_only);
-  }
-  [[nodiscard]] Result<std::uint64_t> size_bytes() const override { return size_bytes_; }
+      : ReadOnlyFile(size_bytes, read_only),
+        file_(std::move(file)),
+        payload_(payload),
+        begin_(begin) {}
 
   [[nodiscard]] Result<std::size_t> read(std::uint64_t offset,
                                          std::span<char> space) const override {
@@ -70,7 +65,6 @@ class SealedFile final : public File {
   const std::unique_ptr<File> file_;
   const Payload payload_;
   const std::uint64_t begin_;  // of the first piece
-  const std::uint64_t size_bytes_;
   mutable std::string piece_;  // the one that was read last
   mutable std::uint64_t number_ = 0;
 };

@@ -11,8 +11,8 @@
 #include "node/backup/migration/lease_replicator.h"
 #include "node/backup/migration/write_batcher.h"
 #include "node/base/assert.h"
+#include "node/base/key_prefix.h"
 #include "node/base/printable.h"
-#include "node/client/prefix.h"
 #include "node/client/range_walk.h"
 #include "node/client/watch.h"
 
@@ -49,8 +49,8 @@ class Importer {
   Importer(client::Client& from, client::Client& to, const ImportOptions& options)
       : from_(from),
         to_(to),
-        begin_(client::prefix_start(options.prefix)),
-        end_(client::prefix_end(options.prefix)),
+        begin_(prefix_start(options.prefix)),
+        end_(prefix_end(options.prefix)),
         meter_(options.meter),
         writes_(to),
         leases_(from, to),

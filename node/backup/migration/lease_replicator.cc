@@ -6,7 +6,7 @@
 
 #include "node/backup/cluster_calls.h"
 #include "node/base/assert.h"
-#include "node/client/wait.h"
+#include "node/port/sleep.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::backup {
@@ -100,7 +100,7 @@ std::stop_token LeaseReplicator::next_lapse() {
 void LeaseReplicator::repeat(Step step, const std::stop_token& stop) {
   constexpr Duration check_interval = std::chrono::milliseconds(300);
   auto taken = std::chrono::steady_clock::now();
-  while (client::wait(stop, check_interval)) {
+  while (sleep_unless_stopped(stop, check_interval)) {
     const auto now = std::chrono::steady_clock::now();
     std::int64_t ttl_s = 0;
     {

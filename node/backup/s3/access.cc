@@ -4,11 +4,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 #include "node/backup/s3/credentials.h"
 #include "node/backup/s3/profile.h"
+#include "node/base/text.h"
 
 namespace aspen::backup::s3 {
 namespace {
@@ -133,10 +133,8 @@ OrMessage<Addressing> addressing_of(const Setting& style) {
 
 OrMessage<int> attempts_of(const Setting& attempts) {
   if (attempts.value.empty()) return Access().attempts_max;
-  int number = 0;
-  const char* const end = attempts.value.data() + attempts.value.size();
-  const bool whole = std::from_chars(attempts.value.data(), end, number).ptr == end;
-  if (whole && number >= 1) return std::min(number, attempts_limit);
+  const int number = parse_number<int>(attempts.value).value_or(0);
+  if (number >= 1) return std::min(number, attempts_limit);
   return tl::unexpected(attempts.name + ": expected a number from 1 up, not " + attempts.value);
 }
 

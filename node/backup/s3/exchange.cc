@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <array>
-#include <condition_variable>
 #include <mutex>
 #include <pugixml.hpp>
 #include <random>
@@ -16,6 +15,7 @@
 #include "node/base/assert.h"
 #include "node/base/backoff.h"
 #include "node/base/written_text.h"
+#include "node/port/sleep.h"
 
 namespace aspen::backup::s3 {
 namespace {
@@ -105,14 +105,6 @@ void read_error(Answer& answer) {
     message = without_trailing_blanks(answer.body);
   }
   if (!message.empty()) answer.trouble.append(": ").append(message);
-}
-
-// False if the stop came first.
-bool pause_for(std::chrono::milliseconds pause, const std::stop_token& stop) {
-  std::mutex mutex;
-  std::unique_lock lock(mutex);
-  std::condition_variable_any().wait_for(lock, stop, pause, [] { return false; });
-  return !stop.stop_requested();
 }
 
 }  // namespace
@@ -213,7 +205,7 @@ Answer Exchange::send(const Request& request) {
     if (attempt >= access_.attempts_max || !is_transient(answer)) return answer;
     std::random_device entropy;
     const double jitter = std::uniform_real_distribution<double>()(entropy);
-    if (!pause_for(retry_pause(answer, attempt, jitter), access_.stop)) return answer;
+    if (!sleep_unless_stopped(access_.stop, retry_pause(answer, attempt, jitter))) return answer;
   }
 }
 

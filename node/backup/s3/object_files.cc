@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/port/files.h"
 
 namespace aspen::backup::s3 {
 namespace {
@@ -14,19 +15,10 @@ constexpr Error read_only{Code::unsupported, "S3 objects are read-only"};
 constexpr std::size_t ahead_bytes_min = 256 * 1024;
 constexpr std::size_t ahead_bytes_max = 16 * 1024 * 1024;
 
-class ObjectFile final : public File {
+class ObjectFile final : public ReadOnlyFile {
  public:
   ObjectFile(std::shared_ptr<Bucket> bucket, std::string key, std::uint64_t size_bytes)
-      : bucket_(std::move(bucket)), key_(std::move(key)), size_bytes_(size_bytes) {}
-
-  [[nodiscard]] Result<void> write(std::uint64_t, std::span<const std::string_view>) override {
-    return tl::unexpected<Error>(read_only);
-  }
-  [[nodiscard]] Result<void> sync() override { return {}; }
-  [[nodiscard]] Result<void> allocate_zeroed(std::uint64_t) override {
-    return tl::unexpected<Error>(read_only);
-  }
-  [[nodiscard]] Result<std::uint64_t> size_bytes() const override { return size_bytes_; }
+      : ReadOnlyFile(size_bytes, read_only), bucket_(std::move(bucket)), key_(std::move(key)) {}
 
   [[nodiscard]] Result<std::size_t> read(std::uint64_t offset,
                                          std::span<char> space) const override {
@@ -62,7 +54,6 @@ class ObjectFile final : public File {
 
   const std::shared_ptr<Bucket> bucket_;
   const std::string key_;
-  const std::uint64_t size_bytes_;
   mutable std::string ahead_;
   mutable std::uint64_t ahead_at_ = 0;
   mutable std::size_t window_ = ahead_bytes_min;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 
 namespace aspen::backup::s3 {
 namespace {
@@ -47,21 +48,10 @@ tl::expected<Place, std::string> parse_place(std::string_view url) {
 }
 
 std::string percent_encoded(std::string_view text, Slashes slashes) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : text) {
-    const bool plain = is_lower_or_digit(c) || (c >= 'A' && c <= 'Z') || c == '-' || c == '.' ||
-                       c == '_' || c == '~' || (c == '/' && slashes == Slashes::kept);
-    if (plain) {
-      out += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    out += '%';
-    out += digits[byte >> 4U];
-    out += digits[byte & 15U];
-  }
-  return out;
+  return percent_encode(text, [slashes](char c) {
+    return is_lower_or_digit(c) || (c >= 'A' && c <= 'Z') || c == '-' || c == '.' || c == '_' ||
+           c == '~' || (c == '/' && slashes == Slashes::kept);
+  });
 }
 
 }  // namespace aspen::backup::s3

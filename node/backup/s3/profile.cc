@@ -7,6 +7,7 @@
 #include <system_error>
 #include <utility>
 
+#include "node/base/text.h"
 #include "node/base/written_text.h"
 
 namespace aspen::backup::s3 {
@@ -14,12 +15,6 @@ namespace {
 
 constexpr std::size_t file_bytes_max = std::size_t{4} * 1024 * 1024;
 constexpr std::string_view blanks = " \t\r\n";
-
-std::string_view trimmed(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(blanks);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(blanks) - first + 1);
-}
 
 std::string_view without_comment(std::string_view line) {
   for (std::size_t i = 0; i < line.size(); ++i) {

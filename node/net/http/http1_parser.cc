@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 
 namespace aspen::net::http {
 
@@ -21,14 +22,6 @@ std::string_view std_view(string_view text) {
   return {text.data(), text.size()};
 }
 
-std::string lower_case(string_view text) {
-  std::string lower(text);
-  std::ranges::transform(lower, lower.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
-  return lower;
-}
-
 }  // namespace
 
 struct Http1Parser::Parser final : beast::basic_parser<true> {
@@ -40,7 +33,7 @@ struct Http1Parser::Parser final : beast::basic_parser<true> {
   }
   void on_response_impl(int, string_view, int, error_code&) override {}
   void on_field_impl(beast::field, string_view name, string_view value, error_code&) override {
-    head.add(lower_case(name), std_view(value));
+    head.add(lower_case({name.data(), name.size()}), std_view(value));
   }
   void on_header_impl(error_code&) override {}
   void on_body_init_impl(const boost::optional<std::uint64_t>&, error_code&) override {}

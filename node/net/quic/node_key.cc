@@ -1,10 +1,10 @@
 #include "node/net/quic/node_key.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstring>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 #include "node/net/quic/gnutls.h"
 
 namespace aspen::net::quic {
@@ -117,22 +117,16 @@ Digest NodeKey::derive(std::string_view use) const {
 }
 
 std::string to_hex(const PublicKey& key) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string hex;
-  for (const std::uint8_t byte : key) {
-    hex += digits[byte >> 4U];
-    hex += digits[byte & 15U];
-  }
-  return hex;
+  return hex_digits(key);
 }
 
 Result<PublicKey> parse_public_key(std::string_view hex) {
   PublicKey key{};
   bool good = hex.size() == 2 * key.size();
   for (std::size_t i = 0; good && i < key.size(); ++i) {
-    const char* digits = hex.data() + 2 * i;
-    const auto [end, error] = std::from_chars(digits, digits + 2, key[i], 16);
-    good = error == std::errc() && end == digits + 2;
+    const auto byte = parse_number<std::uint8_t>(hex.substr(2 * i, 2), 16);
+    good = byte.has_value();
+    key[i] = byte.value_or(0);
   }
   if (!good) return fail(Code::invalid_argument, "expected a public key of 64 hex digits");
   return key;

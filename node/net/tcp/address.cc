@@ -4,18 +4,16 @@
 #include <netdb.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "node/base/limits.h"
+#include "node/base/text.h"
 
 namespace aspen::net::tcp {
 
 namespace {
 
 bool is_port(std::string_view text) {
-  unsigned int value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc() && end == text.data() + text.size() && value <= 65535;
+  return parse_number<std::uint16_t>(text).has_value();
 }
 
 }  // namespace

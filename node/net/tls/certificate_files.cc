@@ -8,6 +8,7 @@
 #include "node/crypto/sha256.h"
 #include "node/net/tls/pem.h"
 #include "node/net/tls/policy.h"
+#include "node/port/sleep.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::net::tls {
@@ -114,13 +115,7 @@ Checked<std::unique_ptr<FileCertificates>> FileCertificates::load(Options option
 
 void FileCertificates::run(const std::stop_token& stop) {
   name_this_thread("tls-" + std::string(name_of(options_.use)));
-  while (!stop.stop_requested()) {
-    {
-      std::unique_lock lock(sleep_mutex_);
-      sleep_.wait_for(lock, stop, options_.poll_interval, [] { return false; });
-    }
-    if (!stop.stop_requested()) poll();
-  }
+  while (sleep_unless_stopped(stop, options_.poll_interval)) poll();
 }
 
 FileCertificates::Read FileCertificates::read() const {

@@ -10,7 +10,6 @@
 // Owner: the assembly. Any thread. Bound: limits::certificate_file_bytes_max a file.
 #pragma once
 
-#include <condition_variable>
 #include <memory>
 #include <mutex>
 #include <stop_token>
@@ -97,8 +96,6 @@ class FileCertificates final : public CertificateSource {
   std::mutex listener_mutex_;
   std::function<void()> listener_;
 
-  std::mutex sleep_mutex_;
-  std::condition_variable_any sleep_;
   std::jthread thread_;  // last: it ends first
 };
 

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <vector>
 
 namespace aspen::net::tls {
@@ -32,6 +33,13 @@ using SslContextPtr = std::unique_ptr<SSL_CTX, FreedBy<&::SSL_CTX_free>>;
 using SslPtr = std::unique_ptr<SSL, FreedBy<&::SSL_free>>;
 
 using Chain = std::vector<CertificatePtr>;
+
+// What was written to a memory BIO.
+inline std::string text_of(BIO* bio) {
+  char* text = nullptr;
+  const long size_bytes = ::BIO_get_mem_data(bio, &text);
+  return std::string(text, static_cast<std::size_t>(size_bytes));
+}
 
 // OpenSSL counts time in whole seconds.
 inline constexpr std::int64_t ns_per_second = 1'000'000'000;

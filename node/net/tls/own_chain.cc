@@ -84,9 +84,7 @@ bool is_past(const ASN1_TIME* at, WallTime now) {
 std::string text_of(const ASN1_TIME* at) {
   const BioPtr bio(::BIO_new(::BIO_s_mem()));
   if (bio == nullptr || ::ASN1_TIME_print(bio.get(), at) != 1) return "(malformed time)";
-  char* text = nullptr;
-  const long size_bytes = ::BIO_get_mem_data(bio.get(), &text);
-  return std::string(text, static_cast<std::size_t>(size_bytes));
+  return tls::text_of(bio.get());
 }
 
 Checked<OwnChain> pick_own_chain(const NamedContent& certificates, const NamedContent& key,

@@ -177,12 +177,6 @@ void take_blocks(std::string_view text, PemContent& content) {
   }
 }
 
-std::string text_of(BIO* bio) {
-  char* text = nullptr;
-  const long size_bytes = ::BIO_get_mem_data(bio, &text);
-  return std::string(text, static_cast<std::size_t>(size_bytes));
-}
-
 }  // namespace
 
 PemContent parse_pem(std::string_view content) {
@@ -204,7 +198,7 @@ std::string pem_of(const Chain& certificates) {
   for (const CertificatePtr& certificate : certificates) {
     ASPEN_ASSERT(::PEM_write_bio_X509(bio.get(), certificate.get()) == 1);
   }
-  return text_of(bio.get());
+  return tls::text_of(bio.get());
 }
 
 std::string pem_of(const EVP_PKEY* key) {
@@ -213,7 +207,7 @@ std::string pem_of(const EVP_PKEY* key) {
   const int written =
       ::PEM_write_bio_PrivateKey(bio.get(), key, nullptr, nullptr, 0, nullptr, nullptr);
   ::ERR_clear_error();
-  return written == 1 ? text_of(bio.get()) : std::string();
+  return written == 1 ? tls::text_of(bio.get()) : std::string();
 }
 
 Chain parse_chain(std::string_view content) {

@@ -1,6 +1,7 @@
 #include "node/platform/log/line.h"
 
 #include "node/base/limits.h"
+#include "node/base/text.h"
 
 namespace aspen::platform {
 
@@ -12,7 +13,6 @@ std::string_view cut(std::string_view text) {
 
 // Escapes as JSON does; bytes that are no ASCII pass as they are (names are UTF-8 by convention).
 void put_escaped(std::string& out, std::string_view text) {
-  static constexpr char digits[] = "0123456789abcdef";
   for (const char c : cut(text)) {
     const auto byte = static_cast<unsigned char>(c);
     if (c == '"' || c == '\\') {
@@ -21,9 +21,7 @@ void put_escaped(std::string& out, std::string_view text) {
     } else if (c == '\n') {
       out.append("\\n");
     } else if (byte < 0x20U) {
-      out.append("\\u00");
-      out.push_back(digits[byte >> 4U]);
-      out.push_back(digits[byte & 15U]);
+      out.append("\\u00").append(hex_digits(std::string_view(&c, 1)));
     } else {
       out.push_back(c);
     }

@@ -454,7 +454,8 @@ void RaftActor::publish_health() noexcept {
       .linearizable = now.current && !repair_.active(),
       .learner = own != nullptr && own->role == Role::learner,
       .corrupt = place_.corrupt(),
-      .no_space = full() || any_raised(place_.alarms, kv::AlarmKind::no_space)};
+      .no_space = full() || any_raised(place_.alarms, kv::AlarmKind::no_space),
+      .awaits_init = now.phase == NodePhase::uninitialised};
   ports_.health.publish(Health{true, now.ready, std::move(now.reason), member}, consensus_.now());
 }
 

@@ -49,16 +49,6 @@ Result<Bytes> Checkpoint::read(std::uint32_t number) const {
   return chunk;
 }
 
-Result<void> remove_with_files(FileSystem& files, const std::string& directory) {
-  const auto names = files.list(directory);
-  if (!names && names.error().code == Code::not_found) return {};
-  if (!names) return tl::unexpected<Error>(names.error());
-  for (const std::string& name : *names) {
-    if (auto removed = files.remove(directory + "/" + name); !removed) return removed;
-  }
-  return files.remove_directory(directory);
-}
-
 Result<void> remove_checkpoints(FileSystem& files, const std::string& root) {
   const auto names = files.list_directories(root);
   if (!names) return tl::unexpected<Error>(names.error());

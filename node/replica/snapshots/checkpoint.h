@@ -11,6 +11,7 @@
 #include "node/base/bytes.h"
 #include "node/base/error.h"
 #include "node/port/file_system.h"
+#include "node/port/files.h"
 #include "node/storage/snapshot/manifest.h"
 
 namespace aspen::replica {
@@ -42,8 +43,6 @@ class Checkpoint {
   const snapshot::ChunkMap chunks_;
 };
 
-// Removes a directory that holds files only. Possible errors: io_error.
-[[nodiscard]] Result<void> remove_with_files(FileSystem& files, const std::string& directory);
 // Removes what an earlier process has left under `root`. Possible errors: io_error.
 [[nodiscard]] Result<void> remove_checkpoints(FileSystem& files, const std::string& root);
 // A name that no other boot of the replica gives, as somebody may still read what that one made.

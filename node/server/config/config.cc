@@ -7,6 +7,7 @@
 #include "node/base/limits.h"
 #include "node/base/membership.h"
 #include "node/base/quantity.h"
+#include "node/base/text.h"
 #include "node/base/written_address.h"
 #include "node/server/config/config_flags.h"
 #include "node/server/config/foreign_flags.h"
@@ -264,12 +265,6 @@ Wrong check_history(const Settings& settings, NodeConfig& config) {
   return std::nullopt;
 }
 
-// INFO is info.
-std::string lower(std::string word) {
-  for (char& c : word) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return word;
-}
-
 Wrong check_keepalive(const Settings& settings, NodeConfig& config) {
   constexpr Duration longest = std::chrono::hours(24 * 365);  // so that no deadline overflows
   Duration interval{};
@@ -289,12 +284,12 @@ Wrong check_keepalive(const Settings& settings, NodeConfig& config) {
 }
 
 Wrong check_log(const Settings& settings, NodeConfig& config) {
-  const std::string format = lower(settings["log-format"]);
+  const std::string format = lower_case(settings["log-format"]);
   if (format != "text" && format != "json") {
     return settings.refuse("log-format", "expected text or json");
   }
   config.log_format = format == "json" ? LogFormat::json : LogFormat::text;
-  config.log_level = lower(settings["log-level"]);
+  config.log_level = lower_case(settings["log-level"]);
   for (const char* level : {"debug", "info", "warn", "error"}) {
     if (config.log_level == level) return std::nullopt;
   }
@@ -302,7 +297,7 @@ Wrong check_log(const Settings& settings, NodeConfig& config) {
 }
 
 Wrong check_peer_transport(const Settings& settings, NodeConfig& config) {
-  const std::string transport = lower(settings["peer-transport"]);
+  const std::string transport = lower_case(settings["peer-transport"]);
   if (transport != "tcp" && transport != "quic") {
     return settings.refuse("peer-transport", "expected tcp or quic");
   }
@@ -320,7 +315,7 @@ Wrong check(const Settings& settings, NodeConfig& config) {
     return "--name: expected at most 255 bytes of UTF-8 without control characters";
   }
   if (config.data_dir.empty()) return "--data-dir: expected a directory, such as /var/lib/aspen";
-  const std::string reflection = lower(settings[reflection_key]);
+  const std::string reflection = lower_case(settings[reflection_key]);
   if (reflection != "true" && reflection != "false") {
     return settings.refuse(reflection_key, switch_values);
   }

@@ -26,6 +26,7 @@ static_assert(!toml::impl::is_non_ascii_horizontal_whitespace(U'\u0300'));
 #include <map>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 #include "node/base/written_text.h"
 
 namespace aspen::config {
@@ -37,13 +38,6 @@ using Failure = tl::unexpected<std::string>;
 std::string at(const toml::source_position& position) {
   return "line " + std::to_string(position.line) + ", column " + std::to_string(position.column) +
          ": ";
-}
-
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view blanks = " \t";
-  const std::size_t begin = std::min(text.find_first_not_of(blanks), text.size());
-  const std::size_t end = text.find_last_not_of(blanks);
-  return end == std::string_view::npos ? std::string_view() : text.substr(begin, end + 1 - begin);
 }
 
 std::vector<std::string> lines_of(std::string_view text) {

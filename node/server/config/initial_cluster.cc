@@ -4,24 +4,10 @@
 
 #include "node/base/limits.h"
 #include "node/base/membership.h"
+#include "node/base/text.h"
 #include "node/base/written_address.h"
 
 namespace aspen::config {
-
-std::vector<std::string> split_list(std::string_view text) {
-  constexpr std::string_view blanks = " \t\r\n";
-  std::vector<std::string> items;
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t end = std::min(text.find(',', at), text.size());
-    const std::string_view item = text.substr(at, end - at);
-    const std::size_t first = item.find_first_not_of(blanks);
-    if (first != std::string_view::npos) {
-      items.emplace_back(item.substr(first, item.find_last_not_of(blanks) - first + 1));
-    }
-    at = end + 1;
-  }
-  return items;
-}
 
 Result<std::vector<InitialMember>> parse_initial_cluster(std::string_view text) {
   std::vector<InitialMember> members;

@@ -36,7 +36,4 @@ struct InitialCluster {
 // Possible errors: invalid_argument, with words that go behind the value.
 [[nodiscard]] Result<std::vector<InitialMember>> parse_initial_cluster(std::string_view text);
 
-// The items of a comma-separated list, without surrounding blanks and without empty ones.
-[[nodiscard]] std::vector<std::string> split_list(std::string_view text);
-
 }  // namespace aspen::config

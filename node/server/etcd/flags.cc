@@ -11,6 +11,7 @@
 #include "node/base/assert.h"
 #include "node/base/nearest.h"
 #include "node/base/quantity.h"
+#include "node/base/text.h"
 #include "node/platform/posix/written_file.h"
 #include "node/server/etcd/flag_table.h"
 #include "node/version.h"
@@ -29,7 +30,7 @@ constexpr int yaml_merges_max = 256;  // aliases can form a cycle
 // As Go's flag package reads one: with underscores, and the prefixes 0x, 0o, 0b and 0. Unsigned
 // values beyond the range saturate.
 std::optional<std::int64_t> integer_of(std::string text) {
-  text = lower_case(std::move(text));
+  text = lower_case(text);
   std::erase(text, '_');
   std::string_view digits = text;
   const bool negative = digits.starts_with('-');
@@ -41,10 +42,9 @@ std::optional<std::int64_t> integer_of(std::string text) {
     base = its_base;
     break;
   }
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(digits.begin(), digits.end(), value, base);
-  if (error != std::errc() || end != digits.end()) return std::nullopt;
-  const auto magnitude = static_cast<std::int64_t>(std::min<std::uint64_t>(value, INT64_MAX));
+  const auto value = parse_number<std::uint64_t>(digits, base);
+  if (!value) return std::nullopt;
+  const auto magnitude = static_cast<std::int64_t>(std::min<std::uint64_t>(*value, INT64_MAX));
   return negative ? -magnitude : magnitude;
 }
 
@@ -297,11 +297,6 @@ Problem apply_treatments(Flags& flags) {
 }
 
 }  // namespace
-
-std::string lower_case(std::string text) {
-  for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return text;
-}
 
 std::optional<Duration> duration_of(std::string_view text) {
   const bool negative = text.starts_with('-');

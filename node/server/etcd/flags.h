@@ -16,7 +16,6 @@
 
 namespace aspen::etcd {
 
-[[nodiscard]] std::string lower_case(std::string text);
 // In Go's syntax. A negative duration is 0.
 [[nodiscard]] std::optional<Duration> duration_of(std::string_view text);
 

@@ -8,6 +8,7 @@
 
 #include "node/base/limits.h"
 #include "node/base/membership.h"
+#include "node/base/text.h"
 #include "node/net/tls/policy.h"
 #include "node/server/etcd/flag_table.h"
 #include "node/server/etcd/urls.h"
@@ -24,7 +25,7 @@ constexpr std::uint64_t etcd_quota_bytes = std::uint64_t{2} << 30U;
 Refusal read_urls(const Flags& flags, const char* name, Urls& into) {
   const std::string list =
       flags[name].empty() ? std::string(find_flag(name)->fallback) : flags[name];
-  for (const std::string& text : config::split_list(list)) {
+  for (const std::string& text : split_list(list)) {
     Result<Url> url = parse_url(text);
     if (!url) return flags.refuse(name, url.error().what);
     if (std::ranges::count(into, *url) == 0) into.push_back(std::move(*url));
@@ -243,7 +244,7 @@ class Translation {
     std::string list;
     bool alone = true;
     std::vector<std::pair<std::string, std::string>> unusable;
-    for (const std::string& item : config::split_list(flags_["initial-cluster"])) {
+    for (const std::string& item : split_list(flags_["initial-cluster"])) {
       const std::string name = item.substr(0, item.find('=') + 1);
       const Result<Url> url = parse_url(item.substr(name.size()));
       alone = alone && name == flags_["name"] + "=";
@@ -345,7 +346,7 @@ class Translation {
     }
     offer("log-format", "log-format", format == "console" ? "text" : "json");
     const char* flag = flags_["log-outputs"] == "default" ? "log-output" : "log-outputs";
-    const std::vector<std::string> outputs = config::split_list(flags_[flag]);
+    const std::vector<std::string> outputs = split_list(flags_[flag]);
     if (outputs.empty()) return std::nullopt;
     if (outputs.size() > 1) out_.notes.push_back("logging only to " + outputs.front());
     const std::string& first = outputs.front();
@@ -362,7 +363,7 @@ class Translation {
     for (const Url& url : metrics_) listeners.http.push_back(url.text());
     for (const Url& url : listeners_of(peer_)) listeners.peer.push_back(url.place);
     node.json_gateway = flags_.on("enable-grpc-gateway");
-    node.http_hosts = config::split_list(flags_["host-whitelist"]);
+    node.http_hosts = split_list(flags_["host-whitelist"]);
     if (std::ranges::count(node.http_hosts, "*") > 0) node.http_hosts.clear();
     if (!node.initial_cluster.existing) node.initial_cluster.error = cluster_error_;
     node.advertise_more_clients.assign(published_.begin() + 1, published_.end());
@@ -392,22 +393,22 @@ class Translation {
     if (!client.allows_tls12 && !client.allows_tls13) {
       return flags_.refuse("tls-max-version", "it is below --tls-min-version");
     }
-    const std::vector<std::string> suites = config::split_list(flags_["cipher-suites"]);
+    const std::vector<std::string> suites = split_list(flags_["cipher-suites"]);
     if (!suites.empty()) {
       const Result<std::string> list = net::tls::openssl_cipher_list(suites);
       if (!list) return flags_.refuse("cipher-suites", list.error().what);
       client.cipher_list = *list;
     }
     if (!out_.node.client_tls.ca.empty()) {
-      client.allowed_hostnames = config::split_list(flags_["client-cert-allowed-hostname"]);
+      client.allowed_hostnames = split_list(flags_["client-cert-allowed-hostname"]);
     }
     out_.node.client_tls.tolerant = true;
     // With peers, a certificate that they reject would show only as a cluster without a quorum.
     out_.node.peer_tls.tolerant = out_.node.initial_cluster.members.size() == 1;
     peer.unverified = unverified_peers_;
     if (unverified_peers_) return std::nullopt;
-    peer.allowed_hostnames = config::split_list(flags_["peer-cert-allowed-hostname"]);
-    peer.allowed_common_names = config::split_list(flags_["peer-cert-allowed-cn"]);
+    peer.allowed_hostnames = split_list(flags_["peer-cert-allowed-hostname"]);
+    peer.allowed_common_names = split_list(flags_["peer-cert-allowed-cn"]);
     return std::nullopt;
   }
 
@@ -440,7 +441,7 @@ class Translation {
     if (kind.empty()) note("auth-token", "no tokens are issued, so passwords cannot log in");
     if (kind != "jwt") return std::nullopt;
     auth.etcd_jwt = kind;
-    for (const std::string& option : config::split_list(tokens.substr(kind.size()))) {
+    for (const std::string& option : split_list(tokens.substr(kind.size()))) {
       const std::string name = option.substr(0, option.find('='));
       if (option.starts_with("ttl=") && duration_of(option.substr(4)) == Duration::zero()) {
         note("auth-token", "ttl is out of range; using 1s");

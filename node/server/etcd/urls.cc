@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/base/text.h"
 #include "node/base/written_address.h"
 #include "node/server/etcd/flags.h"
 

@@ -3,12 +3,12 @@
 #pragma once
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "node/base/text.h"
 #include "node/port/file_system.h"
 #include "node/storage/data_directory/layout.h"
 
@@ -19,9 +19,7 @@ inline constexpr const char* legacy_etcd_root = "/aspen";  // of release 0.3.0
 
 // 0 if it is no number.
 [[nodiscard]] inline std::uint64_t generation_of(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
-  return error == std::errc() && end == text.end() ? number : 0;
+  return parse_number<std::uint64_t>(text).value_or(0);
 }
 
 // 0 if there is none.

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "node/base/protobuf.h"
+#include "node/port/files.h"
 #include "node/storage/etcd_files/errors.h"
 
 namespace aspen::etcd_files {
@@ -228,16 +229,6 @@ Result<std::vector<EtcdMember>> MemberList::finish() const {
   return members;
 }
 
-Result<std::string> read_whole_file(FileSystem& files, const std::string& path) {
-  const auto file = files.open(path, OpenMode::existing);
-  if (!file) return tl::unexpected(file.error());
-  const auto size_bytes = (*file)->size_bytes();
-  if (!size_bytes) return tl::unexpected(size_bytes.error());
-  std::string text(*size_bytes, '\0');
-  if (const auto got = (*file)->read(0, text); !got) return tl::unexpected(got.error());
-  return text;
-}
-
 // Returns the index that `list` is at.
 Result<Index> load_members(FileSystem& files, const StoppedMember& member, MemberList& list) {
   const WalReader& wal = member.wal;
@@ -249,8 +240,8 @@ Result<Index> load_members(FileSystem& files, const StoppedMember& member, Membe
   if (!member.backend.content.storage_version().empty()) return from_backend();
   for (auto id = wal.snapshots().rbegin(); id != wal.snapshots().rend(); ++id) {
     if (!wal.continues(id->index)) continue;
-    const auto file = read_whole_file(files, member.snap_directory + "/" + to_hex(id->term.value) +
-                                                 "-" + to_hex(id->index.value) + ".snap");
+    const auto file = read_content(files, member.snap_directory + "/" + to_hex(id->term.value) +
+                                              "-" + to_hex(id->index.value) + ".snap");
     if (!file && file.error().code != Code::not_found) return tl::unexpected(file.error());
     if (file && list.load_v2_snapshot(*file)) return id->index;
   }

@@ -1,7 +1,6 @@
 #include "node/storage/rocksdb/format_file.h"
 
 #include <cerrno>
-#include <charconv>
 #include <memory>
 #include <string_view>
 #include <system_error>
@@ -10,6 +9,7 @@
 #include <rocksdb/status.h>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 
 namespace aspen::storage::rocksdb {
 namespace {
@@ -17,16 +17,11 @@ namespace {
 constexpr std::string_view prefix = "aspen-state ";
 
 Result<std::uint64_t> parse(std::string_view text) {
-  std::uint64_t number = 0;
-  if (!text.starts_with(prefix) || !text.ends_with('\n')) {
-    return fail(Code::corrupt, "state directory: malformed FORMAT file");
-  }
-  text.remove_prefix(prefix.size());
-  text.remove_suffix(1);
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size() || number == 0) {
-    return fail(Code::corrupt, "state directory: malformed FORMAT file");
-  }
+  const bool framed = text.starts_with(prefix) && text.ends_with('\n');
+  const std::string_view digits =
+      framed ? text.substr(prefix.size(), text.size() - prefix.size() - 1) : "";
+  const std::uint64_t number = parse_number<std::uint64_t>(digits).value_or(0);
+  if (number == 0) return fail(Code::corrupt, "state directory: malformed FORMAT file");
   return number;
 }
 

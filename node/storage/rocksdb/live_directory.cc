@@ -1,7 +1,6 @@
 #include "node/storage/rocksdb/live_directory.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -12,6 +11,8 @@
 #include <rocksdb/status.h>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
+#include "node/port/files.h"
 #include "node/storage/rocksdb/format_file.h"
 
 namespace aspen::storage::rocksdb {
@@ -25,13 +26,8 @@ constexpr const char* verified_file = "/VERIFIED";
 std::optional<std::uint64_t> number_of(std::string_view name) noexcept {
   if (name == first_name) return 0;
   if (!name.starts_with(later_prefix)) return std::nullopt;
-  const std::string_view digits = name.substr(later_prefix.size());
-  std::uint64_t number = 0;
-  const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  if (parsed.ec != std::errc{} || parsed.ptr != digits.data() + digits.size() || number == 0) {
-    return std::nullopt;
-  }
-  return number;
+  const auto number = parse_number<std::uint64_t>(name.substr(later_prefix.size()));
+  return number == 0U ? std::nullopt : number;
 }
 
 std::string name_of(const std::string& path) {
@@ -59,11 +55,6 @@ Result<std::vector<std::string>> databases(::rocksdb::Env& env, const std::strin
     if (status.ok()) status = file->Close();
   }
   return status.ok() ? sync_directory(env, directory) : status;
-}
-
-std::string parent_of(const std::string& path) {
-  const std::size_t slash = path.rfind('/');
-  return slash == std::string::npos ? "." : path.substr(0, slash);
 }
 
 }  // namespace
@@ -105,7 +96,7 @@ Result<std::string> take_over(::rocksdb::Env& env, const std::string& directory,
   auto status = sync_files(env, source);
   if (status.ok()) status = env.RenameFile(source, path);
   if (status.ok()) status = sync_directory(env, directory);
-  if (status.ok()) status = sync_directory(env, parent_of(source));
+  if (status.ok()) status = sync_directory(env, directory_of(source));
   if (!status.ok()) return tl::unexpected(error_of(status));
   return path;
 }

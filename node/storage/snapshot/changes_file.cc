@@ -6,6 +6,7 @@
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
 #include "node/crypto/sha256.h"
+#include "node/port/files.h"
 
 namespace aspen::snapshot {
 namespace {
@@ -196,15 +197,7 @@ Result<ChangesFile> ChangesFile::decode(std::string text) {
 }
 
 Result<ChangesFile> ChangesFile::read(FileSystem& files, const std::string& path) {
-  const auto file = files.open(path, OpenMode::existing);
-  if (!file) return tl::unexpected<Error>(file.error());
-  const auto size = (*file)->size_bytes();
-  if (!size) return tl::unexpected<Error>(size.error());
-  std::string text(*size, '\0');
-  const auto got = (*file)->read(0, text);
-  if (!got) return tl::unexpected<Error>(got.error());
-  text.resize(*got);
-  return decode(std::move(text));
+  return read_content(files, path).and_then(decode);
 }
 
 Result<void> ChangesFile::walk(const std::function<Result<void>(const Change&)>& see) const {

@@ -283,31 +283,6 @@ Result<Manifest> ContainerSink::finish() {
 
 // ---- files
 
-std::string directory_of(const std::string& path) {
-  const std::size_t slash = path.rfind('/');
-  if (slash == std::string::npos) return ".";
-  return slash == 0 ? "/" : path.substr(0, slash);
-}
-
-Result<void> save_container(FileSystem& files, const std::string& directory,
-                            const Manifest& manifest, const std::string& path) {
-  auto file = files.open(path, OpenMode::create_new);
-  if (!file) return tl::unexpected(file.error());
-  ContainerSource source(files, directory, manifest);
-  std::uint64_t at = 0;
-  while (true) {
-    auto bytes = source.next();
-    if (!bytes) return tl::unexpected(bytes.error());
-    if (bytes->empty()) break;
-    const std::string_view part = *bytes;
-    if (auto written = (*file)->write(at, std::span(&part, 1)); !written) return written;
-    at += bytes->size();
-  }
-  ASPEN_ASSERT(at == container_bytes(manifest));
-  if (auto synced = (*file)->sync(); !synced) return synced;
-  return files.sync_directory(directory_of(path));
-}
-
 Result<Manifest> verify_container(FileSystem& files, const std::string& path) {
   ContainerSink sink;
   return pour(files, path, sink);
@@ -328,13 +303,6 @@ Result<Manifest> read_container_manifest(FileSystem& files, const std::string& p
     at += *got;
   }
   return *sink.manifest();
-}
-
-Result<Manifest> restore_container(FileSystem& files, const std::string& path,
-                                   const std::string& directory) {
-  // A damaged file leaves nothing behind.
-  if (auto sound = verify_container(files, path); !sound) return sound;
-  return unpack_container(files, path, directory);
 }
 
 Result<Manifest> unpack_container(FileSystem& files, const std::string& path,

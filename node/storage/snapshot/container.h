@@ -94,24 +94,14 @@ class ContainerSink {
   std::unique_ptr<File> file_;
 };
 
-// Writes the snapshot in `directory` to a new file, durably. Possible errors: those of
-// ContainerSource, already_exists, no_space.
-[[nodiscard]] Result<void> save_container(FileSystem& files, const std::string& directory,
-                                          const Manifest& manifest, const std::string& path);
 // Possible errors: corrupt, unsupported (a newer format, or a file of another kind), not_found,
 // permission_denied, io_error.
 [[nodiscard]] Result<Manifest> verify_container(FileSystem& files, const std::string& path);
 // What the file says of itself; the rest is not looked at. Possible errors: as verify_container().
 [[nodiscard]] Result<Manifest> read_container_manifest(FileSystem& files, const std::string& path);
-// Verifies first, then restores into a new directory, durably. Possible errors: those of
-// ContainerSink, not_found.
-[[nodiscard]] Result<Manifest> restore_container(FileSystem& files, const std::string& path,
-                                                 const std::string& directory);
-// The same for a file that was verified already: of a damaged one, parts would be left.
+// Restores a verified file into a new directory, durably: of a damaged one, parts would be left.
+// Possible errors: those of ContainerSink, not_found.
 [[nodiscard]] Result<Manifest> unpack_container(FileSystem& files, const std::string& path,
                                                 const std::string& directory);
-
-// Where the entry of a path stands.
-[[nodiscard]] std::string directory_of(const std::string& path);
 
 }  // namespace aspen::snapshot

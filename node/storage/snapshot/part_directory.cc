@@ -7,6 +7,7 @@
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/crypto/sha256.h"
+#include "node/port/files.h"
 
 namespace aspen::snapshot {
 namespace {
@@ -17,33 +18,14 @@ constexpr std::string_view unfinished_suffix = ".new";
 constexpr std::uint64_t unsynced_bytes_max = 16 * limits::snapshot_chunk_bytes;
 
 Result<std::optional<Manifest>> read_manifest(FileSystem& files, const std::string& path) {
-  auto file = files.open(path, OpenMode::existing);
-  if (!file) return tl::unexpected(file.error());
-  const auto size = (*file)->size_bytes();
-  if (!size) return tl::unexpected(size.error());
-  if (*size > limits::snapshot_manifest_bytes_max) return std::optional<Manifest>();
-  std::string text(*size, '\0');
-  const auto got = (*file)->read(0, text);
-  if (!got) return tl::unexpected(got.error());
-  auto manifest = decode_manifest(text);
-  if (!manifest) return std::optional<Manifest>();
-  return std::optional<Manifest>(std::move(*manifest));
+  const auto text = read_content(files, path, limits::snapshot_manifest_bytes_max + 1);
+  if (!text) return tl::unexpected(text.error());
+  auto manifest = decode_manifest(*text);
+  return manifest ? std::optional(std::move(*manifest)) : std::nullopt;
 }
 
 Result<void> remove_if_there(FileSystem& files, const std::string& path) {
   auto removed = files.remove(path);
-  if (!removed && removed.error().code == Code::not_found) return {};
-  return removed;
-}
-
-Result<void> remove_files(FileSystem& files, const std::string& directory) {
-  auto names = files.list(directory);
-  if (!names && names.error().code == Code::not_found) return {};
-  if (!names) return tl::unexpected(names.error());
-  for (const std::string& name : *names) {
-    if (auto removed = files.remove(directory + "/" + name); !removed) return removed;
-  }
-  auto removed = files.remove_directory(directory);
   if (!removed && removed.error().code == Code::not_found) return {};
   return removed;
 }
@@ -63,18 +45,11 @@ void PartDirectory::adopt(Manifest manifest) {
 }
 
 Result<bool> PartDirectory::load() {
-  auto file = files_.open(manifest_path_, OpenMode::existing);
-  if (!file && file.error().code == Code::not_found) return false;
-  if (!file) return tl::unexpected(file.error());
-  const auto size = (*file)->size_bytes();
-  if (!size) return tl::unexpected(size.error());
-  if (*size > limits::snapshot_manifest_bytes_max) return false;
-  std::string text(*size, '\0');
-  const auto got = (*file)->read(0, text);
-  if (!got) return tl::unexpected(got.error());
-  ASPEN_ASSERT(*got <= text.size());
-  if (crypto::sha256(text) != digest_) return false;
-  auto manifest = decode_manifest(text);
+  const auto text = read_content(files_, manifest_path_, limits::snapshot_manifest_bytes_max + 1);
+  if (!text && text.error().code == Code::not_found) return false;
+  if (!text) return tl::unexpected(text.error());
+  if (crypto::sha256(*text) != digest_) return false;
+  auto manifest = decode_manifest(*text);
   if (!manifest) return false;
   adopt(std::move(*manifest));
   ASPEN_ASSERT(manifest_ != nullptr);
@@ -222,7 +197,7 @@ Result<void> PartDirectory::remove_foreign() {
 
 Result<void> PartDirectory::remove() {
   file_.reset();
-  if (auto removed = remove_files(files_, path_); !removed) return removed;
+  if (auto removed = remove_with_files(files_, path_); !removed) return removed;
   if (auto removed = remove_if_there(files_, manifest_path_); !removed) return removed;
   ASPEN_ASSERT(!file_);
   return files_.sync_directory(root_);
@@ -264,7 +239,7 @@ Result<void> remove_other_parts(FileSystem& files, const std::string& root,
   if (!directories) return tl::unexpected(directories.error());
   for (const std::string& name : *directories) {
     if (!name.ends_with(part_suffix) || name.starts_with(kept)) continue;
-    if (auto removed = remove_files(files, root + "/" + name); !removed) return removed;
+    if (auto removed = remove_with_files(files, root + "/" + name); !removed) return removed;
   }
   const auto names = files.list(root);
   if (!names) return tl::unexpected(names.error());

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 
 namespace aspen::storage::wal {
 namespace {
@@ -15,13 +16,8 @@ constexpr std::size_t generation_digits = 16;
 std::optional<std::uint64_t> parse_name(std::string_view name) noexcept {
   if (name.size() != generation_digits + segment_suffix.size()) return std::nullopt;
   if (!name.ends_with(segment_suffix)) return std::nullopt;
-  std::uint64_t generation = 0;
-  for (const char c : name.substr(0, generation_digits)) {
-    const std::size_t digit = std::string_view("0123456789abcdef").find(c);
-    if (digit == std::string_view::npos) return std::nullopt;
-    generation = generation * 16 + digit;
-  }
-  return generation;
+  const auto generation = parse_number<std::uint64_t>(name.substr(0, generation_digits), 16);
+  return generation && name.starts_with(to_hex(*generation)) ? generation : std::nullopt;
 }
 
 struct Found {

@@ -5,18 +5,13 @@
 
 #include "node/base/assert.h"
 #include "node/base/failpoint.h"
+#include "node/port/files.h"
 #include "node/storage/wal/recovery.h"
 
 namespace aspen::storage::wal {
 namespace {
 
 constexpr std::uint64_t hint_bytes = record_header_bytes + aligned(8);
-
-std::string parent_of(const std::string& path) {
-  const std::size_t slash = path.rfind('/');
-  if (slash == std::string::npos) return ".";
-  return slash == 0 ? "/" : path.substr(0, slash);
-}
 
 // Up to here records may stand; a hint always fits behind them.
 std::uint64_t records_end(std::uint64_t segment_bytes) noexcept {
@@ -96,7 +91,7 @@ Result<std::unique_ptr<SegmentLog>> SegmentLog::open(FileSystem& files, SegmentL
   if (auto made = files.create_directory(options.directory); !made) {
     return tl::unexpected(made.error());
   }
-  if (auto synced = files.sync_directory(parent_of(options.directory)); !synced) {
+  if (auto synced = files.sync_directory(directory_of(options.directory)); !synced) {
     return tl::unexpected(synced.error());
   }
   // Two at once would rename each other's files.

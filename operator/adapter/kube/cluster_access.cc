@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/base/base64.h"
+#include "node/base/text.h"
 #include "node/platform/posix/written_file.h"
 
 namespace aspen::adapter::kube {
@@ -19,13 +20,6 @@ constexpr std::size_t file_bytes_max = 1024 * 1024;
 std::string variable(const char* name) {
   const char* value = std::getenv(name);
   return value == nullptr ? std::string() : std::string(value);
-}
-
-std::string trimmed(std::string text) {
-  constexpr const char* blanks = " \t\r\n";
-  text.erase(text.find_last_not_of(blanks) + 1);
-  text.erase(0, std::min(text.find_first_not_of(blanks), text.size()));
-  return text;
 }
 
 // A field's text, empty if there is none.

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <array>
 #include <boost/asio/ssl.hpp>
-#include <charconv>
 #include <condition_variable>
 #include <cstdlib>
 #include <mutex>
@@ -15,6 +14,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::adapter::kube {
@@ -145,30 +145,11 @@ http::client::http_client_config config_of(const ClusterAccess& access, Duration
   return config;
 }
 
-http::method method_of(KubeMethod method) {
-  switch (method) {
-    case KubeMethod::get:
-      return http::methods::GET;
-    case KubeMethod::post:
-      return http::methods::POST;
-    case KubeMethod::put:
-      return http::methods::PUT;
-    case KubeMethod::patch:
-      return http::methods::PATCH;
-    case KubeMethod::remove:
-      return http::methods::DEL;
-  }
-  ASPEN_UNREACHABLE();
-}
-
 Duration retry_after_of(const http::http_response& response) {
   const auto found = response.headers().find("Retry-After");
   if (found == response.headers().end()) return Duration{0};
-  const std::string& text = found->second;
-  unsigned seconds = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seconds);
-  const bool whole = error == std::errc() && end == text.data() + text.size();
-  return whole && seconds < 24 * 3600 ? Duration(std::chrono::seconds(seconds)) : Duration{0};
+  const unsigned seconds = parse_number<unsigned>(found->second).value_or(0);
+  return std::chrono::seconds(seconds < 24 * 3600 ? seconds : 0);
 }
 
 // One call under way. Leaving it cancels what is left of it.
@@ -277,7 +258,7 @@ class CpprestTransport final : public KubeTransport {
 
  private:
   Result<http::http_request> make_request(const KubeRequest& request) const {
-    http::http_request out(method_of(request.method));
+    http::http_request out(name_of(request.method));
     web::uri_builder uri(request.path);
     for (const auto& [name, value] : request.query) uri.append_query(name, value);
     out.set_request_uri(uri.to_uri());

@@ -83,12 +83,6 @@ std::string packed_address(const std::string& text) {
   return {};
 }
 
-std::string text_of(const BioPtr& bio) {
-  char* text = nullptr;
-  const long size_bytes = ::BIO_get_mem_data(bio.get(), &text);
-  return std::string(text, static_cast<std::size_t>(size_bytes));
-}
-
 std::string text_of(const ASN1_STRING* string) {
   unsigned char* utf8 = nullptr;
   const int size_bytes = ::ASN1_STRING_to_UTF8(&utf8, string);
@@ -102,17 +96,14 @@ std::string text_of(X509* certificate) {
   const BioPtr text(::BIO_new(::BIO_s_mem()));
   ASPEN_ASSERT(text != nullptr);
   ASPEN_ASSERT(::PEM_write_bio_X509(text.get(), certificate) == 1);
-  return text_of(text);
+  return net::tls::text_of(text.get());
 }
 
 // OpenSSL fails here for want of memory or of randomness alone.
 KeyPair pem_of(X509* certificate, EVP_PKEY* key) {
-  const BioPtr text(::BIO_new(::BIO_s_mem()));
-  ASPEN_ASSERT(text != nullptr);
-  const int written =
-      ::PEM_write_bio_PrivateKey(text.get(), key, nullptr, nullptr, 0, nullptr, nullptr);
-  ASPEN_ASSERT(written == 1);
-  return {text_of(certificate), text_of(text)};
+  KeyPair pair{text_of(certificate), net::tls::pem_of(key)};
+  ASPEN_ASSERT(!pair.key.empty());
+  return pair;
 }
 
 void add_extension(X509* certificate, X509* issuer, int kind, const char* value) {

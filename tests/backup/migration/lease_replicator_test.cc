@@ -6,7 +6,7 @@
 #include <atomic>
 
 #include "etcd/rpc.grpc.pb.h"
-#include "node/client/wait.h"
+#include "node/port/sleep.h"
 #include "tests/client/fake_member.h"
 #include "tests/support/eventually.h"
 
@@ -119,7 +119,7 @@ TEST_F(CopiedLeasesLaw, ALapseIsToldAndTheLeaseIsMadeAnew) {
   const std::stop_token lapse = leases.next_lapse();
   EXPECT_TRUE(leases.copy(leased_id).value());
   here.alive = false;
-  client::wait_until_stopped(lapse);
+  wait_until_stopped(lapse);
   EXPECT_TRUE(leases.copy(leased_id).value());
   EXPECT_EQ(here.grants, 2);
 }

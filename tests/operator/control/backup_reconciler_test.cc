@@ -180,10 +180,10 @@ TEST_F(BackupReconcilerTest, TheWindowFollowsContinuousBackupAndItsErrorsAreRepo
   };
   reconcile();
   EXPECT_EQ(api::to_timestamp(world_.cluster().backups.restorable_until), saved);
-  log += in(30) + " aspenctl: AccessDenied: trying again every 10 s\n";
+  log += in(30) + R"( {"reason":"retrying","error":"AccessDenied"})" + "\n";
   world_.clock.advance(std::chrono::seconds(31));
   reconcile();
-  EXPECT_TRUE(has(world_.cluster().backups.message, saved + ": aspenctl: AccessDenied"));
+  EXPECT_TRUE(has(world_.cluster().backups.message, saved + ": AccessDenied"));
   world_.clock.advance(std::chrono::seconds(120));
   reconcile();
   EXPECT_EQ(world_.cluster().backups.message, "");

@@ -214,7 +214,8 @@ TEST_F(BackupsTest, AForeignLocationFailsAtOnceAndNamesTheFields) {
   cluster_.status.cluster_id = "00000000000000c2";
   add("former", BackupPhase::succeeded, due_).status.cluster_id = "00000000000000c1";
   add("one", BackupPhase::running, now_);
-  jobs_["one"] = {BackupJob::State::running, "job", "aspenctl: /b belongs to another cluster"};
+  jobs_["one"] = {BackupJob::State::running, "job", "aspenctl: any words"};
+  jobs_["one"].reason = Reason::foreign_location;
   const BackupPlan next = plan();
   EXPECT_EQ(steps<TellBackup>(next).at(0).backup.status.phase, BackupPhase::failed);
   EXPECT_NE(next.record.message.find("spec.bootstrap.backup.from"), std::string::npos);

@@ -16,6 +16,7 @@
 #include "node/storage/snapshot/part_directory.h"
 #include "tests/kv/machine.h"
 #include "tests/storage/etcd_files/etcd_sample.h"
+#include "tests/storage/snapshot/container_files.h"
 #include "tests/support/temporary_folder.h"
 
 namespace aspen::data_directory {

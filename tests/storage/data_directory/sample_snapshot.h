@@ -14,6 +14,7 @@
 #include "node/storage/data_directory/founding.h"
 #include "node/storage/snapshot/container.h"
 #include "tests/kv/machine.h"
+#include "tests/storage/snapshot/container_files.h"
 #include "tests/support/temporary_folder.h"
 
 namespace aspen::data_directory {

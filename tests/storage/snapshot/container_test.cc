@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "node/crypto/sha256.h"
+#include "tests/storage/snapshot/container_files.h"
 #include "tests/storage/snapshot/sample.h"
 
 namespace aspen::snapshot {

@@ -10,6 +10,7 @@
 #include "node/storage/rocksdb/rocksdb_state_store.h"
 #include "node/storage/snapshot/container.h"
 #include "node/storage/snapshot/part_directory.h"
+#include "tests/storage/snapshot/container_files.h"
 #include "tests/storage/snapshot/sample.h"
 #include "tests/support/temporary_folder.h"
 

@@ -7,10 +7,10 @@
 
 #include "node/base/time.h"
 
-namespace aspen::client {
+namespace aspen {
 
 // True: the time is up. False: `stop` was requested before.
-[[nodiscard]] inline bool wait(const std::stop_token& stop, Duration duration) {
+[[nodiscard]] inline bool sleep_unless_stopped(const std::stop_token& stop, Duration duration) {
   std::mutex mutex;
   std::condition_variable_any never;
   std::unique_lock lock(mutex);
@@ -20,8 +20,8 @@ namespace aspen::client {
 
 // Until `stop` is requested.
 inline void wait_until_stopped(const std::stop_token& stop) {
-  while (wait(stop, std::chrono::hours(1))) {
+  while (sleep_unless_stopped(stop, std::chrono::hours(1))) {
   }
 }
 
-}  // namespace aspen::client
+}  // namespace aspen

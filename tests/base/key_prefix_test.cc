@@ -1,8 +1,8 @@
-#include "node/client/prefix.h"
+#include "node/base/key_prefix.h"
 
 #include <gtest/gtest.h>
 
-namespace aspen::client {
+namespace aspen {
 namespace {
 
 TEST(Prefix, EndsBeforeTheNextKeyWithoutIt) {
@@ -19,4 +19,4 @@ TEST(Prefix, EndsWithTheKeySpaceIfNothingIsBehindIt) {
 }
 
 }  // namespace
-}  // namespace aspen::client
+}  // namespace aspen

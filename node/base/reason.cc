@@ -1,0 +1,54 @@
+#include "node/base/reason.h"
+
+#include <algorithm>
+
+namespace aspen {
+namespace {
+
+struct ReasonRow {
+  Reason reason;
+  std::string_view name;
+  // Part of the message of released programs. It stays as it is when a message is reworded.
+  std::string_view legacy_text;
+};
+
+constexpr ReasonRow reason_rows[] = {
+    {Reason::awaits_init, "awaits_init", "uninitialised: "},
+    {Reason::quorum_loss, "quorum_loss", "a majority of the voters"},
+    {Reason::quorum_loss, "quorum_loss", "caught up with the majority"},
+    {Reason::learner_behind, "learner_behind", "a learner member which is in sync with leader"},
+    {Reason::learner_behind, "learner_behind", "has to catch up first"},
+    {Reason::login_required, "login_required", "etcdserver: user name is empty"},
+    {Reason::token_invalid, "token_invalid", "etcdserver: invalid auth token"},
+    {Reason::token_invalid, "token_invalid", "etcdserver: revision of auth store is old"},
+    {Reason::auth_disabled, "auth_disabled", "etcdserver: authentication is not enabled"},
+    {Reason::no_root_user, "no_root_user", "etcdserver: root user does not exist"},
+    {Reason::no_root_role, "no_root_role", "etcdserver: root user does not have root role"},
+    {Reason::role_exists, "role_exists", "etcdserver: role name already exists"},
+    {Reason::foreign_location, "foreign_location", "belongs to another cluster"},
+    {Reason::retrying, "retrying", ""},
+};
+
+ReasonRow find_reason(const auto& matches) {
+  const auto* const found = std::ranges::find_if(reason_rows, matches);
+  return found == std::end(reason_rows) ? ReasonRow{} : *found;
+}
+
+}  // namespace
+
+std::string_view to_string(Reason reason) noexcept {
+  return find_reason([reason](const ReasonRow& row) { return row.reason == reason; }).name;
+}
+
+Reason parse_reason(std::string_view name) noexcept {
+  return find_reason([name](const ReasonRow& row) { return row.name == name; }).reason;
+}
+
+Reason legacy_reason(std::string_view message) noexcept {
+  const auto is_in_message = [message](const ReasonRow& row) {
+    return !row.legacy_text.empty() && message.find(row.legacy_text) != std::string_view::npos;
+  };
+  return find_reason(is_in_message).reason;
+}
+
+}  // namespace aspen
