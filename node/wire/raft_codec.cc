@@ -1,9 +1,6 @@
 #include "node/wire/raft_codec.h"
 
-#include <type_traits>
-#include <utility>
-
-#include "node/base/assert.h"
+#include "node/actors/wire/fields.h"
 #include "node/base/limits.h"
 
 namespace aspen::wire {
@@ -17,60 +14,132 @@ constexpr std::size_t entry_head_bytes_max = 2 * varint_bytes_max + 1;
 // the next number wrap.
 constexpr std::uint64_t number_max = std::uint64_t{1} << 62U;
 
-// The alternatives of raft::Message in their order; a number is never given to another message.
-enum class Kind : std::uint8_t {
-  pre_vote = 1,
-  pre_vote_reply = 2,
-  vote = 3,
-  vote_reply = 4,
-  append = 5,
-  append_reply = 6,
-  heartbeat = 7,
-  heartbeat_reply = 8,
-  read_index = 9,
-  read_index_reply = 10,
-  timeout_now = 11,
-};
-static_assert(std::variant_size_v<raft::Message> == 11, "a new message needs a kind");
+static_assert(
+    std::same_as<raft::Message, std::variant<raft::PreVote, raft::PreVoteReply, raft::Vote,
+                                             raft::VoteReply, raft::Append, raft::AppendReply,
+                                             raft::Heartbeat, raft::HeartbeatReply, raft::ReadIndex,
+                                             raft::ReadIndexReply, raft::TimeoutNow>>,
+    "a message's position, from 1, is its kind on the wire");
 
-// ---- encoding
+// These two are like FieldWriter and FieldReader, but numbers are varints, and payloads are copied
+// at most once.
+struct Encoder {
+  BytesBuilder out;
 
-class Encoder {
- public:
-  explicit Encoder(std::size_t capacity_bytes) : out_(capacity_bytes) {}
+  void operator()(const auto&... each) { (put(each), ...); }
+  static void require(bool /*condition*/) {}
 
-  Encoder& u8(std::uint8_t v) {
-    const char byte = static_cast<char>(v);
-    out_.append(std::string_view(&byte, 1));
-    return *this;
-  }
-  Encoder& varint(std::uint64_t v) {
+  void put(std::uint64_t value) {
     char bytes[varint_bytes_max];
     std::size_t count = 0;
-    while (v >= 0x80U) {
-      bytes[count++] = static_cast<char>((v & 0x7fU) | 0x80U);
-      v >>= 7U;
-    }
-    bytes[count++] = static_cast<char>(v);
-    out_.append(std::string_view(bytes, count));
-    return *this;
+    for (; value >= 0x80U; value >>= 7U) bytes[count++] = static_cast<char>(value | 0x80U);
+    bytes[count++] = static_cast<char>(value);
+    out.append({bytes, count});
   }
-  template <class Tag>
-  Encoder& id(Id<Tag> v) {
-    return varint(v.value);
-  }
-  Encoder& log_id(LogId v) { return id(v.term).id(v.index); }
-  Encoder& flag(bool v) { return u8(v ? 1 : 0); }
-  Encoder& kind(Kind v) { return u8(static_cast<std::uint8_t>(v)); }
-  Encoder& raw(std::string_view v) {
-    out_.append(v);
-    return *this;
-  }
-  [[nodiscard]] Bytes finish() { return out_.finish(); }
+  void put(bool flag) { put(std::uint64_t{flag}); }
+  void put(const auto& id) { id_fields(*this, id); }
 
- private:
-  BytesBuilder out_;
+  void entries(const raft::Append& m) {
+    ASPEN_ASSERT(m.entries.size() <= limits::append_entries_max);
+    put(m.entries.size());
+    Index expected = m.prev.index;
+    for (const Entry& entry : m.entries) {
+      expected = expected + 1;
+      ASPEN_ASSERT(entry.id.index == expected);
+      ASPEN_ASSERT(entry.payload.size() <= limits::entry_bytes_max);
+      (*this)(entry.id.term, static_cast<std::uint64_t>(entry.kind), entry.payload.size());
+      out.append(entry.payload.view());
+    }
+  }
 };
+
+struct Decoder {
+  const Bytes& whole;
+  Reader in{whole.view()};
+
+  void operator()(auto&... each) { (get(each), ...); }
+  void require(bool condition) {
+    if (!condition) in.fail();
+  }
+
+  void get(std::uint64_t& value) { value = in.varint(); }
+  void get(bool& flag) {
+    const std::uint8_t number = in.u8();
+    require(number <= 1);
+    flag = number == 1;
+  }
+  void get(LogId& id) { (*this)(id.term, id.index); }
+  template <class Tag>
+  void get(Id<Tag>& id) {
+    id.value = in.varint();
+    require(id.value <= number_max);
+  }
+
+  // Their payloads share the memory of the input.
+  void entries(raft::Append& m) {
+    constexpr std::size_t entry_bytes_min = 3;
+    const std::uint64_t count = in.varint();
+    require(count <= limits::append_entries_max && count <= in.left() / entry_bytes_min);
+    if (in.ok()) m.entries.reserve(count);
+    LogId previous = m.prev;
+    while (in.ok() && m.entries.size() < count) {
+      Entry& entry = m.entries.emplace_back();
+      get(entry.id.term);
+      entry.id.index = previous.index + 1;
+      entry.kind = static_cast<EntryKind>(in.u8());
+      require(entry.id.term >= previous.term && entry.id.term && entry.kind <= EntryKind::config);
+      const std::size_t size = in.bytes_up_to(limits::entry_bytes_max).size();
+      if (size > 0) entry.payload = whole.slice(whole.size() - in.left() - size, size);
+      previous = entry.id;
+    }
+    require(previous.term <= m.term);
+  }
+};
+
+// No leader or candidate has term 0.
+void sender_term(auto& io, auto& term) {
+  io(term);
+  io.require(term.value != 0);
+}
+
+void raft_fields(auto& io, Is<raft::PreVote> auto& m) {
+  sender_term(io, m.term);
+  io(m.last);
+}
+void raft_fields(auto& io, Is<raft::PreVoteReply> auto& m) {
+  io(m.term, m.granted);
+}
+void raft_fields(auto& io, Is<raft::Vote> auto& m) {
+  sender_term(io, m.term);
+  io(m.last, m.transfer);
+}
+void raft_fields(auto& io, Is<raft::VoteReply> auto& m) {
+  io(m.term, m.granted);
+}
+void raft_fields(auto& io, Is<raft::Append> auto& m) {
+  sender_term(io, m.term);
+  io(m.prev, m.commit, m.epoch);
+  io.entries(m);
+}
+void raft_fields(auto& io, Is<raft::AppendReply> auto& m) {
+  io(m.term, m.epoch, m.accepted, m.match, m.conflict_term, m.last);
+}
+void raft_fields(auto& io, Is<raft::Heartbeat> auto& m) {
+  sender_term(io, m.term);
+  io(m.commit, m.read, m.epoch, m.held);
+}
+void raft_fields(auto& io, Is<raft::HeartbeatReply> auto& m) {
+  io(m.term, m.epoch, m.read, m.match);
+}
+void raft_fields(auto& io, Is<raft::ReadIndex> auto& m) {
+  io(m.term, m.context);
+}
+void raft_fields(auto& io, Is<raft::ReadIndexReply> auto& m) {
+  io(m.term, m.context, m.granted, m.index);
+}
+void raft_fields(auto& io, Is<raft::TimeoutNow> auto& m) {
+  sender_term(io, m.term);
+}
 
 std::size_t encoded_bytes_max(const raft::Message& message) {
   std::size_t bytes = fields_bytes_max;
@@ -80,240 +149,26 @@ std::size_t encoded_bytes_max(const raft::Message& message) {
   return bytes;
 }
 
-void put(Encoder& out, const raft::PreVote& m) {
-  out.kind(Kind::pre_vote).id(m.term).log_id(m.last);
-}
-void put(Encoder& out, const raft::PreVoteReply& m) {
-  out.kind(Kind::pre_vote_reply).id(m.term).flag(m.granted);
-}
-void put(Encoder& out, const raft::Vote& m) {
-  out.kind(Kind::vote).id(m.term).log_id(m.last).flag(m.transfer);
-}
-void put(Encoder& out, const raft::VoteReply& m) {
-  out.kind(Kind::vote_reply).id(m.term).flag(m.granted);
-}
-
-void put(Encoder& out, const raft::Append& m) {
-  ASPEN_ASSERT(m.entries.size() <= limits::append_entries_max);
-  out.kind(Kind::append).id(m.term).log_id(m.prev).id(m.commit).id(m.epoch);
-  out.varint(m.entries.size());
-  Index expected = m.prev.index;
-  for (const Entry& entry : m.entries) {
-    expected = expected + 1;
-    ASPEN_ASSERT(entry.id.index == expected);
-    ASPEN_ASSERT(entry.payload.size() <= limits::entry_bytes_max);
-    out.id(entry.id.term).u8(static_cast<std::uint8_t>(entry.kind));
-    out.varint(entry.payload.size()).raw(entry.payload.view());
-  }
-}
-
-void put(Encoder& out, const raft::AppendReply& m) {
-  out.kind(Kind::append_reply).id(m.term).id(m.epoch).flag(m.accepted).id(m.match);
-  out.id(m.conflict_term).id(m.last);
-}
-void put(Encoder& out, const raft::Heartbeat& m) {
-  out.kind(Kind::heartbeat).id(m.term).id(m.commit).id(m.read).id(m.epoch).id(m.held);
-}
-void put(Encoder& out, const raft::HeartbeatReply& m) {
-  out.kind(Kind::heartbeat_reply).id(m.term).id(m.epoch).id(m.read).id(m.match);
-}
-void put(Encoder& out, const raft::ReadIndex& m) {
-  out.kind(Kind::read_index).id(m.term).varint(m.context);
-}
-void put(Encoder& out, const raft::ReadIndexReply& m) {
-  out.kind(Kind::read_index_reply).id(m.term).varint(m.context).flag(m.granted).id(m.index);
-}
-void put(Encoder& out, const raft::TimeoutNow& m) {
-  out.kind(Kind::timeout_now).id(m.term);
-}
-
-// ---- decoding
-
-class Decoder {
- public:
-  explicit Decoder(const Bytes& bytes) noexcept : whole_(bytes), in_(bytes.view()) {}
-
-  template <class T>
-  [[nodiscard]] T id() noexcept {
-    const std::uint64_t number = in_.varint();
-    if (number > number_max) in_.fail();
-    return T(number);
-  }
-  [[nodiscard]] LogId log_id() noexcept {
-    const Term term = id<Term>();
-    return LogId{term, id<Index>()};
-  }
-  [[nodiscard]] std::uint64_t varint() noexcept { return in_.varint(); }
-  [[nodiscard]] std::uint8_t u8() noexcept { return in_.u8(); }
-  [[nodiscard]] bool flag() noexcept {
-    const std::uint8_t v = in_.u8();
-    if (v > 1) in_.fail();
-    return v == 1;
-  }
-  // Terms of requests: no leader or candidate has term 0.
-  [[nodiscard]] Term term_not_zero() noexcept {
-    const Term term = id<Term>();
-    if (!term) in_.fail();
-    return term;
-  }
-  // A part of the input that shares its memory.
-  [[nodiscard]] Bytes payload() noexcept {
-    const std::string_view part = in_.bytes();
-    if (part.size() > limits::entry_bytes_max) in_.fail();
-    if (!in_.ok() || part.empty()) return {};
-    return whole_.slice(static_cast<std::size_t>(part.data() - whole_.data()), part.size());
-  }
-  void fail() noexcept { in_.fail(); }
-  [[nodiscard]] bool ok() const noexcept { return in_.ok(); }
-  [[nodiscard]] bool done() const noexcept { return in_.done(); }
-  [[nodiscard]] std::size_t left() const noexcept { return in_.left(); }
-
- private:
-  const Bytes& whole_;
-  Reader in_;
-};
-
-Entry take_entry(Decoder& in, LogId previous) {
-  Entry entry;
-  entry.id = LogId{in.id<Term>(), previous.index + 1};
-  const std::uint8_t kind = in.u8();
-  if (kind > static_cast<std::uint8_t>(EntryKind::config)) in.fail();
-  entry.kind = static_cast<EntryKind>(kind);
-  entry.payload = in.payload();
-  if (entry.id.term < previous.term || !entry.id.term) in.fail();
-  return entry;
-}
-
-raft::Append take_append(Decoder& in) {
-  constexpr std::size_t entry_bytes_min = 3;
-  raft::Append m;
-  m.term = in.term_not_zero();
-  m.prev = in.log_id();
-  m.commit = in.id<Index>();
-  m.epoch = in.id<raft::Epoch>();
-  const std::uint64_t count = in.varint();
-  if (count > limits::append_entries_max || count > in.left() / entry_bytes_min) in.fail();
-  if (!in.ok() || m.prev.term > m.term) {
-    in.fail();
-    return m;
-  }
-  m.entries.reserve(count);
-  LogId previous = m.prev;
-  for (std::uint64_t i = 0; in.ok() && i < count; ++i) {
-    m.entries.push_back(take_entry(in, previous));
-    previous = m.entries.back().id;
-  }
-  if (previous.term > m.term) in.fail();
-  return m;
-}
-
-raft::AppendReply take_append_reply(Decoder& in) {
-  raft::AppendReply m;
-  m.term = in.id<Term>();
-  m.epoch = in.id<raft::Epoch>();
-  m.accepted = in.flag();
-  m.match = in.id<Index>();
-  m.conflict_term = in.id<Term>();
-  m.last = in.id<Index>();
-  return m;
-}
-
-raft::Heartbeat take_heartbeat(Decoder& in) {
-  raft::Heartbeat m;
-  m.term = in.term_not_zero();
-  m.commit = in.id<Index>();
-  m.read = in.id<raft::ReadId>();
-  m.epoch = in.id<raft::Epoch>();
-  m.held = in.id<Index>();
-  return m;
-}
-
-raft::HeartbeatReply take_heartbeat_reply(Decoder& in) {
-  raft::HeartbeatReply m;
-  m.term = in.id<Term>();
-  m.epoch = in.id<raft::Epoch>();
-  m.read = in.id<raft::ReadId>();
-  m.match = in.id<Index>();
-  return m;
-}
-
-raft::ReadIndexReply take_read_index_reply(Decoder& in) {
-  raft::ReadIndexReply m;
-  m.term = in.id<Term>();
-  m.context = in.varint();
-  m.granted = in.flag();
-  m.index = in.id<Index>();
-  return m;
-}
-
-raft::PreVote take_pre_vote(Decoder& in) {
-  const Term term = in.term_not_zero();
-  return {term, in.log_id()};
-}
-raft::Vote take_vote(Decoder& in) {
-  raft::Vote m;
-  m.term = in.term_not_zero();
-  m.last = in.log_id();
-  m.transfer = in.flag();
-  return m;
-}
-template <class T>
-T take_grant(Decoder& in) {
-  const Term term = in.id<Term>();
-  return T{term, in.flag()};
-}
-
-raft::Message take(Kind kind, Decoder& in) {
-  switch (kind) {
-    case Kind::pre_vote:
-      return take_pre_vote(in);
-    case Kind::pre_vote_reply:
-      return take_grant<raft::PreVoteReply>(in);
-    case Kind::vote:
-      return take_vote(in);
-    case Kind::vote_reply:
-      return take_grant<raft::VoteReply>(in);
-    case Kind::append:
-      return take_append(in);
-    case Kind::append_reply:
-      return take_append_reply(in);
-    case Kind::heartbeat:
-      return take_heartbeat(in);
-    case Kind::heartbeat_reply:
-      return take_heartbeat_reply(in);
-    case Kind::read_index: {
-      const Term term = in.id<Term>();
-      return raft::ReadIndex{term, in.varint()};
-    }
-    case Kind::read_index_reply:
-      return take_read_index_reply(in);
-    case Kind::timeout_now:
-      return raft::TimeoutNow{in.term_not_zero()};
-  }
-  ASPEN_UNREACHABLE();
-}
-
 }  // namespace
 
 Bytes encode(const raft::Message& message) {
-  Encoder out(encoded_bytes_max(message));
-  std::visit([&out](const auto& m) { put(out, m); }, message);
-  Bytes bytes = out.finish();
-  ASPEN_ASSERT(!bytes.empty());
-  ASPEN_ASSERT(bytes.size() <= limits::frame_payload_bytes_max);
-  return bytes;
+  Encoder io{BytesBuilder(encoded_bytes_max(message))};
+  io(message.index() + 1);
+  std::visit([&io](const auto& m) { raft_fields(io, m); }, message);
+  ASPEN_ASSERT(io.out.size() <= limits::frame_payload_bytes_max);
+  return io.out.finish();
 }
 
 Result<raft::Message> decode_raft(const Bytes& bytes) {
-  Decoder in(bytes);
-  const std::uint8_t kind = in.u8();
-  if (!in.ok()) return fail(Code::invalid_argument, "raft message: empty");
-  if (kind < static_cast<std::uint8_t>(Kind::pre_vote) ||
-      kind > static_cast<std::uint8_t>(Kind::timeout_now)) {
+  if (bytes.empty()) return fail(Code::invalid_argument, "raft message: empty");
+  Decoder io{bytes};
+  const std::uint8_t kind = io.in.u8();
+  raft::Message message;
+  if (!choose_alternative(message, kind - 1U)) {
     return fail(Code::unsupported, "raft message: unknown kind", kind);
   }
-  raft::Message message = take(static_cast<Kind>(kind), in);
-  if (!in.done()) return fail(Code::invalid_argument, "raft message: malformed", kind);
+  std::visit([&io](auto& m) { raft_fields(io, m); }, message);
+  if (!io.in.done()) return fail(Code::invalid_argument, "raft message: malformed", kind);
   return message;
 }
 

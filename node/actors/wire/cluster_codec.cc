@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/actors/wire/fields.h"
 #include "node/actors/wire/frame.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
@@ -10,34 +11,83 @@ namespace aspen::wire {
 
 namespace {
 
-void put(Writer& out, const PeerId& peer) {
-  out.u64(peer.id.value).u64(peer.incarnation.high).u64(peer.incarnation.low);
+void error_field(FieldWriter& io, LinkError error) {
+  io(static_cast<std::uint8_t>(error));
+}
+// A reason of a newer node is still a reason to end the link.
+void error_field(FieldReader& io, LinkError& error) {
+  const std::uint8_t number = io.in.u8();
+  error = number > link_error_max ? LinkError::malformed : static_cast<LinkError>(number);
 }
 
-PeerId take_peer(Reader& in) {
-  PeerId peer;
-  peer.id = NodeId(in.u64());
-  peer.incarnation.high = in.u64();
-  peer.incarnation.low = in.u64();
-  return peer;
+// Those after the format range.
+void hello_fields(auto& io, Is<Hello> auto& m) {
+  io.choice(m.use, LinkUse::request);
+  io(m.cluster, m.self, m.nonce);
+  io.text(m.name, limits::node_name_bytes_max);
+  // A node with a cluster has an id in it, and one without has none.
+  io.require((m.cluster.value == 0) == (m.self.id.value == 0) && !m.self.incarnation.empty());
+}
+void link_fields(auto& io, Is<Proof> auto& m) {
+  io(m.digest);
+}
+void link_fields(auto& io, Is<ErrorFrame> auto& m) {
+  error_field(io, m.error);
+  io(m.detail, m.incarnation);
+  io.require(m.error != LinkError::none);
+}
+void link_fields(auto& io, Is<Heartbeat> auto& m) {
+  io(m.time_us);
+}
+void link_fields(auto& io, Is<BulkHead> auto& m) {
+  io(m.type, m.total_bytes, m.offset);
+  io.require(m.offset < m.total_bytes && m.total_bytes <= limits::frame_payload_bytes_max);
+}
+void link_fields(auto& io, Is<BulkCredit> auto& m) {
+  io(m.bytes);
+}
+void link_fields(auto& io, Is<ProbeReply> auto& m) {
+  io(m.cluster, m.self);
+  io.require(!m.self.incarnation.empty());
+  io.text(m.name, limits::node_name_bytes_max);
+  // Absent from nodes that were not told, which older nodes understand.
+  if (!io.more(!m.client_address.empty() || m.candidacy.group != 0)) return;
+  io.text(m.client_address, limits::address_bytes_max);
+  if (!io.more(m.candidacy.group != 0)) return;
+  io(m.candidacy.group, m.candidacy.last);
+  io.require(m.candidacy.group != 0);
+}
+void link_fields(auto& io, Is<AssignReply> auto& m) {
+  error_field(io, m.error);
+  io(m.self);
 }
 
-LinkError take_link_error(Reader& in) {
-  const std::uint8_t v = in.u8();
-  // A reason of a newer node is still a reason to end the link.
-  return v > link_error_max ? LinkError::malformed : static_cast<LinkError>(v);
+std::string encode_fields(const auto& message) {
+  FieldWriter io;
+  link_fields(io, message);
+  return io.out.take();
 }
 
-template <std::size_t N>
-void put(Writer& out, const std::array<std::uint8_t, N>& bytes) {
-  for (const std::uint8_t byte : bytes) out.u8(byte);
+template <class M>
+Result<M> decode_fields(std::string_view meta, const char* malformed) {
+  FieldReader io{Reader(meta)};
+  M message;
+  link_fields(io, message);
+  // An error frame of a newer format may say more.
+  if (Is<M, ErrorFrame> ? io.in.ok() : io.in.done()) return message;
+  return fail(Code::invalid_argument, malformed);
 }
 
-template <std::size_t N>
-std::array<std::uint8_t, N> take_array(Reader& in) {
-  std::array<std::uint8_t, N> bytes{};
-  for (std::uint8_t& byte : bytes) byte = in.u8();
-  return bytes;
+// What Init accepts, which the receiver's identity file has room for.
+bool within_limits(const Config& config, std::size_t members_max) {
+  const auto fits = [](const std::string& address) {
+    return address.size() <= limits::address_bytes_max;
+  };
+  if (config.members.size() > members_max) return false;
+  return std::ranges::all_of(config.members, [&fits](const Member& member) {
+    return member.name.size() <= limits::node_name_bytes_max && fits(member.peer_address) &&
+           std::ranges::all_of(member.client_addresses, fits);
+  });
 }
 
 }  // namespace
@@ -88,194 +138,94 @@ Error to_error(LinkError error, std::uint64_t detail) noexcept {
 std::string encode(const Hello& hello) {
   ASPEN_ASSERT(hello.format_min <= hello.format_max);
   ASPEN_ASSERT(hello.name.size() <= limits::node_name_bytes_max);
-  Writer out;
-  out.u8(hello.format_min).u8(hello.format_max).u8(static_cast<std::uint8_t>(hello.use));
-  out.u64(hello.cluster.value);
-  put(out, hello.self);
-  put(out, hello.nonce);
-  out.bytes(hello.name);
-  return out.take();
+  FieldWriter io;
+  io(hello.format_min, hello.format_max);
+  hello_fields(io, hello);
+  return io.out.take();
 }
 
 Result<Hello> decode_hello(std::string_view meta) {
-  Reader in(meta);
+  FieldReader io{Reader(meta)};
   Hello hello;
-  hello.format_min = in.u8();
-  hello.format_max = in.u8();
-  if (!in.ok() || hello.format_min == 0 || hello.format_min > hello.format_max) {
-    return fail(Code::invalid_argument, "hello: malformed");
-  }
-  if (hello.format_min > frame_format) return hello;
-  const std::uint8_t use = in.u8();
-  if (use > static_cast<std::uint8_t>(LinkUse::request)) in.fail();
-  hello.use = static_cast<LinkUse>(use);
-  hello.cluster = ClusterId(in.u64());
-  hello.self = take_peer(in);
-  hello.nonce = take_array<32>(in);
-  hello.name = in.bytes_up_to(limits::node_name_bytes_max);
-  // A node with a cluster has an id in it, and one without has none.
-  const bool placed = hello.self.id.value != 0;
-  if (hello.cluster.value == 0 ? placed : !placed) in.fail();
-  if (hello.self.incarnation.empty()) in.fail();
+  io(hello.format_min, hello.format_max);
+  io.require(hello.format_min != 0 && hello.format_min <= hello.format_max);
+  if (hello.format_min <= frame_format) hello_fields(io, hello);
   // A node that also speaks a newer format may say more.
-  const bool complete = hello.format_max > frame_format ? in.ok() : in.done();
-  if (!complete) return fail(Code::invalid_argument, "hello: malformed");
-  return hello;
+  if (hello.format_max > frame_format ? io.in.ok() : io.in.done()) return hello;
+  return fail(Code::invalid_argument, "hello: malformed");
 }
 
 std::string encode(const Proof& proof) {
-  Writer out;
-  put(out, proof.digest);
-  return out.take();
+  return encode_fields(proof);
 }
-
 Result<Proof> decode_proof(std::string_view meta) {
-  Reader in(meta);
-  Proof proof{take_array<32>(in)};
-  if (!in.done()) return fail(Code::invalid_argument, "proof: malformed");
-  return proof;
+  return decode_fields<Proof>(meta, "proof: malformed");
 }
 
 std::string encode(const ErrorFrame& error) {
-  Writer out;
-  out.u8(static_cast<std::uint8_t>(error.error)).u64(error.detail);
-  out.u64(error.incarnation.high).u64(error.incarnation.low);
-  return out.take();
+  return encode_fields(error);
 }
-
 Result<ErrorFrame> decode_error(std::string_view meta) {
-  Reader in(meta);
-  ErrorFrame frame;
-  frame.error = take_link_error(in);
-  frame.detail = in.u64();
-  frame.incarnation.high = in.u64();
-  frame.incarnation.low = in.u64();
-  if (!in.ok() || frame.error == LinkError::none) {
-    return fail(Code::invalid_argument, "error frame: malformed");
-  }
-  return frame;
+  return decode_fields<ErrorFrame>(meta, "error frame: malformed");
 }
 
 std::string encode(const Heartbeat& heartbeat) {
-  Writer out;
-  out.u64(heartbeat.time_us);
-  return out.take();
+  return encode_fields(heartbeat);
 }
-
 Result<Heartbeat> decode_heartbeat(std::string_view meta) {
-  Reader in(meta);
-  const Heartbeat heartbeat{in.u64()};
-  if (!in.done()) return fail(Code::invalid_argument, "heartbeat: malformed");
-  return heartbeat;
+  return decode_fields<Heartbeat>(meta, "heartbeat: malformed");
 }
 
 std::string encode(const BulkHead& head) {
   ASPEN_ASSERT(head.offset < head.total_bytes);
   ASPEN_ASSERT(head.total_bytes <= limits::frame_payload_bytes_max);
-  Writer out;
-  out.u16(head.type).u32(head.total_bytes).u32(head.offset);
-  return out.take();
+  return encode_fields(head);
 }
-
 Result<BulkHead> decode_bulk_head(std::string_view meta) {
-  Reader in(meta);
-  BulkHead head;
-  head.type = in.u16();
-  head.total_bytes = in.u32();
-  head.offset = in.u32();
-  const bool sound = in.done() && head.offset < head.total_bytes &&
-                     head.total_bytes <= limits::frame_payload_bytes_max;
-  if (!sound) return fail(Code::invalid_argument, "bulk: malformed");
-  return head;
+  return decode_fields<BulkHead>(meta, "bulk: malformed");
 }
 
 std::string encode(const BulkCredit& credit) {
-  Writer out;
-  out.u32(credit.bytes);
-  return out.take();
+  return encode_fields(credit);
 }
-
 Result<BulkCredit> decode_bulk_credit(std::string_view meta) {
-  Reader in(meta);
-  const BulkCredit credit{in.u32()};
-  if (!in.done()) return fail(Code::invalid_argument, "bulk credit: malformed");
-  return credit;
+  return decode_fields<BulkCredit>(meta, "bulk credit: malformed");
 }
 
 std::string encode(const ProbeReply& reply) {
-  Writer out;
-  out.u64(reply.cluster.value);
-  put(out, reply.self);
-  out.bytes(reply.name);
-  // Absent from nodes that were not told, which older nodes understand.
-  const Candidacy& candidacy = reply.candidacy;
-  if (!reply.client_address.empty() || candidacy.group != 0) out.bytes(reply.client_address);
-  if (candidacy.group != 0) {
-    out.u64(candidacy.group).u64(candidacy.last.term.value).u64(candidacy.last.index.value);
-  }
-  return out.take();
+  return encode_fields(reply);
+}
+Result<ProbeReply> decode_probe_reply(std::string_view meta) {
+  return decode_fields<ProbeReply>(meta, "probe reply: malformed");
 }
 
-Result<ProbeReply> decode_probe_reply(std::string_view meta) {
-  Reader in(meta);
-  ProbeReply reply;
-  reply.cluster = ClusterId(in.u64());
-  reply.self = take_peer(in);
-  reply.name = in.bytes_up_to(limits::node_name_bytes_max);
-  if (in.left() > 0) reply.client_address = in.bytes_up_to(limits::address_bytes_max);
-  if (in.left() > 0) {
-    reply.candidacy = {in.u64(), {Term(in.u64()), Index(in.u64())}};
-    if (reply.candidacy.group == 0) in.fail();
-  }
-  if (!in.done() || reply.self.incarnation.empty()) {
-    return fail(Code::invalid_argument, "probe reply: malformed");
-  }
-  return reply;
+std::string encode(const AssignReply& reply) {
+  return encode_fields(reply);
+}
+Result<AssignReply> decode_assign_reply(std::string_view meta) {
+  return decode_fields<AssignReply>(meta, "assignment reply: malformed");
 }
 
 std::string encode(const Assign& assign) {
-  Writer out;
-  out.u64(assign.cluster.value);
-  put(out, assign.self);
-  out.bytes(encode(assign.config));
+  FieldWriter io;
+  io(assign.cluster, assign.self);
+  io.out.bytes(encode(assign.config));
   // Absent in what Init assigns, which older nodes understand.
-  if (assign.joining) {
-    out.u8(1);
-    out.u64(assign.entry.term.value);
-    out.u64(assign.entry.index.value);
-  }
-  return out.take();
+  if (assign.joining) io(std::uint8_t{1}, assign.entry);
+  return io.out.take();
 }
-
-namespace {
-
-// What Init accepts, which the receiver's identity file has room for.
-bool within_limits(const Config& config, std::size_t members_max) {
-  const auto fits = [](const std::string& address) {
-    return address.size() <= limits::address_bytes_max;
-  };
-  if (config.members.size() > members_max) return false;
-  return std::ranges::all_of(config.members, [&fits](const Member& member) {
-    return member.name.size() <= limits::node_name_bytes_max && fits(member.peer_address) &&
-           std::ranges::all_of(member.client_addresses, fits);
-  });
-}
-
-}  // namespace
 
 Result<Assign> decode_assign(std::string_view payload) {
-  Reader in(payload);
+  FieldReader io{Reader(payload)};
   Assign assign;
-  assign.cluster = ClusterId(in.u64());
-  assign.self = take_peer(in);
-  const std::string_view config_bytes = in.bytes();
-  if (in.left() > 0) {
-    assign.joining = in.u8() == 1;
-    if (!assign.joining) in.fail();
-    assign.entry.term = Term(in.u64());
-    assign.entry.index = Index(in.u64());
+  io(assign.cluster, assign.self);
+  const std::string_view config_bytes = io.in.bytes();
+  assign.joining = io.in.left() > 0;
+  if (assign.joining) {
+    io.require(io.in.u8() == 1);
+    io(assign.entry);
   }
-  if (!in.done() || !assign.cluster || !assign.self.id || assign.self.incarnation.empty()) {
+  if (!io.in.done() || !assign.cluster || !assign.self.id || assign.self.incarnation.empty()) {
     return fail(Code::invalid_argument, "assignment: malformed");
   }
   Result<Config> config = decode_config(config_bytes);
@@ -287,22 +237,6 @@ Result<Assign> decode_assign(std::string_view payload) {
   }
   assign.config = std::move(*config);
   return assign;
-}
-
-std::string encode(const AssignReply& reply) {
-  Writer out;
-  out.u8(static_cast<std::uint8_t>(reply.error));
-  put(out, reply.self);
-  return out.take();
-}
-
-Result<AssignReply> decode_assign_reply(std::string_view meta) {
-  Reader in(meta);
-  AssignReply reply;
-  reply.error = take_link_error(in);
-  reply.self = take_peer(in);
-  if (!in.done()) return fail(Code::invalid_argument, "assignment reply: malformed");
-  return reply;
 }
 
 void encode_cast_head(const CastHead& head, std::string& out) {
