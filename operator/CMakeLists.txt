@@ -4,7 +4,7 @@ target_include_directories(aspen_operator_options PUBLIC ${CMAKE_SOURCE_DIR})
 target_compile_options(aspen_operator_options PRIVATE ${ASPEN_WARNINGS} ${ASPEN_SMALL})
 target_link_libraries(aspen_operator_options
   PUBLIC aspen_base aspen_version aspen_operator_port
-  PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json)
+  PRIVATE aspen_flags nlohmann_json::nlohmann_json)
 
 aspen_program(aspen-operator
   SOURCES main.cc assembly.cc

@@ -1,17 +1,14 @@
 #include "operator/options.h"
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
-#include <charconv>
 #include <chrono>
-#include <map>
 #include <string_view>
 
-#include "node/base/flag_words.h"
 #include "node/base/ids.h"
-#include "node/base/nearest.h"
 #include "node/base/quantity.h"
+#include "node/base/text.h"
 #include "node/base/written_address.h"
+#include "node/platform/flags/settings.h"
 #include "node/version.h"
 
 namespace aspen {
@@ -23,69 +20,53 @@ constexpr std::size_t namespace_bytes_max = 63;  // RFC 1123, as Kubernetes want
 constexpr std::size_t secret_bytes_max = 253;
 constexpr std::size_t watched_namespaces_max = 64;  // each has its own watches
 
-struct Flag {
-  const char* name;
-  const char* help;
-  const char* fallback;
-};
+using platform::Settings;
 
-constexpr Flag flags[] = {
-    {"kubeconfig", "Path to a kubeconfig file; default: the pod's service account", ""},
-    {"watch-namespaces", "Comma-separated namespaces to watch for clusters; default: all", ""},
-    {"namespace", "Namespace of the operator and its leader lease; default: the pod's namespace",
-     ""},
-    {"identity",
+constexpr platform::Flag flags[] = {
+    {"kubeconfig", "FILE", "Path to a kubeconfig file; default: the pod's service account", ""},
+    {"watch-namespaces", "NAME,...",
+     "Comma-separated namespaces to watch for clusters; default: all", ""},
+    {"namespace", "NAME",
+     "Namespace of the operator and its leader lease; default: the pod's namespace", ""},
+    {"identity", "TEXT",
      "Holder identity in the leader lease; default: the pod's name and UID, or the host name and a "
      "random suffix",
      ""},
-    {"listen-http",
+    {"listen-http", "HOST:PORT",
      "host:port for metrics and health checks; omit the host to listen on all addresses",
      "[::]:8080"},
-    {"node-image",
+    {"node-image", "IMAGE",
      "Image for clusters without spec.image. Jobs use it as given; members use the tag in "
      "spec.version. Default: aspen/node with the operator's version",
      ""},
-    {"node-pull-secrets",
+    {"node-pull-secrets", "NAME,...",
      "Comma-separated image pull Secrets for member pods; each must exist in the cluster's "
      "namespace",
      ""},
-    {"pod-user",
+    {"pod-user", "UID|none",
      "UID and GID of member pods, or none to let an admission controller set them, as on OpenShift",
      "65532"},
-    {"ca-grace",
+    {"ca-grace", "TIME",
      "Time that clients get to reload their certificates at each of the two steps of a CA rotation",
      "24h"},
-    {"log-format", "Log format: text or json", "json"},
-    {"log-level", "Log level: debug, info, warn or error", "info"},
+    {"log-format", "text|json", "Log format: text or json", "json"},
+    {"log-level", "LEVEL", "Log level: debug, info, warn or error", "info"},
 };
 
-// Values as text, before they are checked.
-struct Raw {
-  std::map<std::string, std::string> values;
-  std::map<std::string, std::string> sources;  // of those that are not the command line's
-
-  [[nodiscard]] const std::string& at(const std::string& key) const { return values.at(key); }
-  // "--log-level 'loud': why", or with the variable that gave it.
-  [[nodiscard]] std::string refuse(const std::string& key, const std::string& why) const {
-    const auto source = sources.find(key);
-    return (source == sources.end() ? "--" + key : source->second) + " '" + at(key) + "': " + why;
-  }
-};
-
-std::vector<std::string> known_keys() {
-  std::vector<std::string> keys;
-  for (const Flag& flag : flags) keys.emplace_back(flag.name);
-  return keys;
-}
-
-std::string variable_name(const std::string& key) {
-  std::string name = "ASPEN_OPERATOR_" + key;
-  std::ranges::transform(name, name.begin(), [](char c) {
-    if (c == '-') return '_';
-    return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  });
-  return name;
-}
+constexpr platform::Program operator_program{
+    .name = "aspen-operator",
+    .version = version,
+    .summary =
+        "Kubernetes operator that creates and manages Aspen clusters from AspenCluster resources.",
+    .footer =
+        "Every flag can also be set as an environment variable (ASPEN_OPERATOR_LOG_LEVEL=debug).\n"
+        "Flags take precedence.\nExit status: 0 success, 1 selfcheck failed, 2 usage or "
+        "configuration error.",
+    .variable_prefix = "ASPEN_OPERATOR_",
+    .flags = flags,
+    .command = "selfcheck",
+    .command_help =
+        "Check the connection to the API server, the CRD and the operator's RBAC permissions"};
 
 // Empty if it is not set.
 std::string variable(const Surroundings& surroundings, const std::string& name) {
@@ -93,64 +74,6 @@ std::string variable(const Surroundings& surroundings, const std::string& name) 
     if (each.starts_with(name + "=")) return each.substr(name.size() + 1);
   }
   return {};
-}
-
-// Takes what the command line left open from the environment.
-void read_environment(const Surroundings& surroundings, const CLI::App& app, Raw& raw) {
-  for (const std::string& key : known_keys()) {
-    const std::string name = variable_name(key);
-    const std::string value = variable(surroundings, name);
-    if (value.empty() || app.get_option("--" + key)->count() > 0) continue;
-    raw.values[key] = value;
-    raw.sources[key] = name;
-  }
-}
-
-// A Kubernetes service named aspen-operator gives every pod an ASPEN_OPERATOR_SERVICE_HOST: only
-// what looks like a mistyped key is warned of.
-std::vector<std::string> mistyped_variables(const Surroundings& surroundings) {
-  constexpr std::size_t distance_max = 2;
-  std::vector<std::string> names;
-  for (const std::string& key : known_keys()) names.push_back(variable_name(key));
-  std::vector<std::string> warnings;
-  for (const std::string& each : surroundings.environment) {
-    const std::string name = each.substr(0, each.find('='));
-    if (!name.starts_with("ASPEN_OPERATOR_") || std::ranges::count(names, name) > 0) continue;
-    const std::string near = nearest(name, names);
-    if (near.empty() || edit_distance(name, near) > distance_max) continue;
-    warnings.emplace_back("the environment variable ")
-        .append(name)
-        .append(" is not known; did you mean ")
-        .append(near)
-        .append("?");
-  }
-  return warnings;
-}
-
-std::string unknown(const std::string& what, const std::string& word,
-                    const std::vector<std::string>& known) {
-  std::string text = "unknown " + what + " '" + word + "'";
-  const std::string near = nearest(word, known);
-  if (!near.empty()) text += "; did you mean '" + near + "'?";
-  return text + " (--help lists all)";
-}
-
-// What the parser stumbled over, if it is a flag or a command that does not exist.
-std::optional<std::string> stumbled_over(const std::vector<std::string>& arguments) {
-  const std::vector<std::string> known = known_keys();
-  bool value_follows = false;
-  for (const std::string& argument : arguments) {
-    if (std::exchange(value_follows, false)) continue;
-    if (!argument.starts_with("--")) {
-      if (argument == "selfcheck") continue;
-      return unknown("command", argument, {"selfcheck"});
-    }
-    const std::string key = argument.substr(2, argument.find('=') - 2);
-    if (key == "help" || key == "version") continue;
-    if (std::ranges::count(known, key) == 0) return unknown("flag", key, known);
-    value_follows = argument.find('=') == std::string::npos;
-  }
-  return std::nullopt;
 }
 
 bool valid_namespace(std::string_view name) {
@@ -161,17 +84,11 @@ bool valid_namespace(std::string_view name) {
          name.back() != '-' && std::ranges::all_of(name, allowed);
 }
 
-// Parts between commas, without the blanks around them.
+// Parts between commas, without the blanks around them. A comma may end the list.
 std::vector<std::string> split(const std::string& list) {
   std::vector<std::string> parts;
-  for (std::size_t begin = 0; begin < list.size();) {
-    const std::size_t end = std::min(list.find(',', begin), list.size());
-    std::string part = list.substr(begin, end - begin);
-    part.erase(part.find_last_not_of(' ') + 1);
-    part.erase(0, std::min(part.find_first_not_of(' '), part.size()));
-    parts.push_back(std::move(part));
-    begin = end + 1;
-  }
+  for (const std::string_view part : split_at(list, ",")) parts.emplace_back(trimmed(part));
+  if (list.empty() || list.ends_with(',')) parts.pop_back();
   return parts;
 }
 
@@ -187,11 +104,12 @@ bool valid_secret(std::string_view name) {
 
 using Wrong = std::optional<std::string>;
 
-Wrong check_namespaces(const Raw& raw, const Surroundings& surroundings, OperatorOptions& options) {
-  const std::string& list = raw.at("watch-namespaces");
+Wrong check_namespaces(const Settings& settings, const Surroundings& surroundings,
+                       OperatorOptions& options) {
+  const std::string& list = settings["watch-namespaces"];
   for (const std::string& name : split(list)) {
     if (!valid_namespace(name)) {
-      return raw.refuse("watch-namespaces", "expected namespace names, such as prod,test");
+      return settings.refuse("watch-namespaces", "expected namespace names, such as prod,test");
     }
     if (std::ranges::count(options.watch_namespaces, name) == 0) {
       options.watch_namespaces.push_back(name);
@@ -202,7 +120,7 @@ Wrong check_namespaces(const Raw& raw, const Surroundings& surroundings, Operato
         "--watch-namespaces: expected at most 64; omit the flag to watch all namespaces");
   }
   const std::string& file = surroundings.namespace_file;
-  options.own_namespace = raw.at("namespace");
+  options.own_namespace = settings["namespace"];
   if (options.own_namespace.empty())
     options.own_namespace = variable(surroundings, "POD_NAMESPACE");
   if (options.own_namespace.empty()) options.own_namespace = file.substr(0, file.find('\n'));
@@ -215,51 +133,49 @@ Wrong check_namespaces(const Raw& raw, const Surroundings& surroundings, Operato
         "service account");
   }
   if (valid_namespace(options.own_namespace)) return std::nullopt;
-  return raw.refuse("namespace", "expected the name of a namespace");
+  return settings.refuse("namespace", "expected the name of a namespace");
 }
 
-Wrong check_log(const Raw& raw, OperatorOptions& options) {
-  const std::string& format = raw.at("log-format");
+Wrong check_log(const Settings& settings, OperatorOptions& options) {
+  const std::string& format = settings["log-format"];
   if (format != "text" && format != "json") {
-    return raw.refuse("log-format", "expected text or json");
+    return settings.refuse("log-format", "expected text or json");
   }
   options.log_format = format == "json" ? OperatorLogFormat::json : OperatorLogFormat::text;
-  options.log_level = raw.at("log-level");
+  options.log_level = settings["log-level"];
   for (const char* level : {"debug", "info", "warn", "error"}) {
     if (options.log_level == level) return std::nullopt;
   }
-  return raw.refuse("log-level", "expected debug, info, warn or error");
+  return settings.refuse("log-level", "expected debug, info, warn or error");
 }
 
-Wrong check_grace(const Raw& raw, OperatorOptions& options) {
+Wrong check_grace(const Settings& settings, OperatorOptions& options) {
   constexpr std::int64_t seconds_max = 366 * 86'400;
-  const Result<Duration> grace = parse_duration(raw.at("ca-grace"));
+  const Result<Duration> grace = parse_duration(settings["ca-grace"]);
   const auto seconds =
       std::chrono::duration_cast<std::chrono::seconds>(grace.value_or(Duration{0})).count();
   if (!grace || seconds > seconds_max) {
-    return raw.refuse("ca-grace",
-                      "expected a duration of at most a year, such as 90s, 10m, 24h or 7d");
+    return settings.refuse("ca-grace",
+                           "expected a duration of at most a year, such as 90s, 10m, 24h or 7d");
   }
   options.ca_grace_seconds = seconds;
   return std::nullopt;
 }
 
-Wrong check_listen(const Raw& raw, OperatorOptions& options) {
-  Result<std::string> address = parse_port_address(raw.at("listen-http"));
-  if (!address) return raw.refuse("listen-http", address.error().what);
+Wrong check_listen(const Settings& settings, OperatorOptions& options) {
+  Result<std::string> address = parse_port_address(settings["listen-http"]);
+  if (!address) return settings.refuse("listen-http", address.error().what);
   options.listen_http = *std::move(address);
   return std::nullopt;
 }
 
-Wrong check_pod_user(const Raw& raw, OperatorOptions& options) {
-  const std::string& text = raw.at("pod-user");
+Wrong check_pod_user(const Settings& settings, OperatorOptions& options) {
+  const std::string& text = settings["pod-user"];
   options.pod_user.reset();
   if (text == "none") return std::nullopt;
-  int user = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stop, code] = std::from_chars(text.data(), end, user);
-  if (code != std::errc() || stop != end || user < 1) {
-    return raw.refuse("pod-user", "expected a number from 1 to 2147483647, or none");
+  const int user = parse_number<int>(text).value_or(0);
+  if (user < 1) {
+    return settings.refuse("pod-user", "expected a number from 1 to 2147483647, or none");
   }
   options.pod_user = user;
   return std::nullopt;
@@ -274,35 +190,31 @@ std::string identity_of(const Surroundings& surroundings) {
   return name + "_" + (uid.empty() ? to_hex(surroundings.random) : uid);
 }
 
-Wrong check(const Raw& raw, const Surroundings& surroundings, OperatorOptions& options) {
-  options.kubeconfig = raw.at("kubeconfig");
-  if (auto wrong = check_listen(raw, options)) return wrong;
-  options.node_image = raw.at("node-image");
+Wrong check(const Settings& settings, const Surroundings& surroundings, OperatorOptions& options) {
+  options.kubeconfig = settings["kubeconfig"];
+  if (auto wrong = check_listen(settings, options)) return wrong;
+  options.node_image = settings["node-image"];
   if (options.node_image.empty()) options.node_image = std::string("aspen/node:") + version;
   // Other versions of it are its other tags.
   const bool digest = options.node_image.find('@') != std::string::npos;
   if (digest || split_image(options.node_image).repository.empty()) {
-    return raw.refuse("node-image",
-                      std::string("expected an image and its tag, such as aspen/node:") + version);
+    return settings.refuse(
+        "node-image", std::string("expected an image and its tag, such as aspen/node:") + version);
   }
-  options.node_pull_secrets = split(raw.at("node-pull-secrets"));
+  options.node_pull_secrets = split(settings["node-pull-secrets"]);
   if (!std::ranges::all_of(options.node_pull_secrets, valid_secret)) {
-    return raw.refuse("node-pull-secrets", "expected names of Secrets, such as registry");
+    return settings.refuse("node-pull-secrets", "expected names of Secrets, such as registry");
   }
-  if (auto wrong = check_pod_user(raw, options)) return wrong;
-  if (auto wrong = check_grace(raw, options)) return wrong;
-  options.identity = raw.at("identity");
+  if (auto wrong = check_pod_user(settings, options)) return wrong;
+  if (auto wrong = check_grace(settings, options)) return wrong;
+  options.identity = settings["identity"];
   if (options.identity.empty()) options.identity = identity_of(surroundings);
-  if (auto wrong = check_namespaces(raw, surroundings, options)) return wrong;
-  return check_log(raw, options);
+  if (auto wrong = check_namespaces(settings, surroundings, options)) return wrong;
+  return check_log(settings, options);
 }
 
 OperatorCommand refused(const std::string& text) {
   return {std::nullopt, "aspen-operator: " + text + "\n", {}, exit_usage};
-}
-
-OperatorCommand told(const std::string& text) {
-  return {std::nullopt, text, {}, 0};
 }
 
 }  // namespace
@@ -319,43 +231,15 @@ ImageName split_image(const std::string& image) {
 
 OperatorCommand parse_operator_command(const std::vector<std::string>& arguments,
                                        const Surroundings& surroundings) {
-  CLI::App app(
-      "Kubernetes operator that creates and manages Aspen clusters from AspenCluster resources.",
-      "aspen-operator");
-  Raw raw;
-  for (const Flag& flag : flags) {
-    raw.values[flag.name] = flag.fallback;
-    app.add_option(std::string("--") + flag.name, raw.values[flag.name], flag.help)
-        ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast)
-        ->capture_default_str();
-  }
-  app.set_version_flag("--version", std::string("aspen-operator ") + version);
-  app.fallthrough();
-  app.footer(
-      "Every flag can also be set as an environment variable "
-      "(ASPEN_OPERATOR_LOG_LEVEL=debug).\nFlags take precedence.\nExit status: 0 success, 1 "
-      "selfcheck failed, 2 usage or configuration error.");
-  const CLI::App* selfcheck = app.add_subcommand(
-      "selfcheck",
-      "Check the connection to the API server, the CRD and the operator's RBAC permissions");
-  if (auto wrong = flag_without_value(arguments, known_keys())) return refused(*wrong);
-  std::vector<std::string> words = split_empty_values(arguments);
-  std::ranges::reverse(words);  // CLI11 takes a vector from its back
-  try {
-    app.parse(words);
-  } catch (const CLI::CallForHelp&) {
-    return told(app.help());
-  } catch (const CLI::CallForVersion&) {
-    return told(std::string("aspen-operator ") + version + "\n");
-  } catch (const CLI::ParseError& error) {
-    if (auto wrong = stumbled_over(arguments)) return refused(*wrong);
-    return refused(error.what());
-  }
-  read_environment(surroundings, app, raw);
+  Settings settings(operator_program);
+  const auto told = settings.read_command_line(arguments);
+  if (!told) return refused(told.error());
+  if (!told->empty()) return {std::nullopt, *told, {}, 0};
+  const std::vector<std::string> warnings = settings.read_environment(surroundings.environment);
   OperatorOptions options;
-  if (selfcheck->parsed()) options.verb = OperatorVerb::selfcheck;
-  if (auto wrong = check(raw, surroundings, options)) return refused(*wrong);
-  return {options, "", mistyped_variables(surroundings), 0};
+  if (settings.has_command()) options.verb = OperatorVerb::selfcheck;
+  if (auto wrong = check(settings, surroundings, options)) return refused(*wrong);
+  return {options, "", warnings, 0};
 }
 
 }  // namespace aspen

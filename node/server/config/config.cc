@@ -317,7 +317,7 @@ Wrong check(const Settings& settings, NodeConfig& config) {
   if (config.data_dir.empty()) return "--data-dir: expected a directory, such as /var/lib/aspen";
   const std::string reflection = lower_case(settings[reflection_key]);
   if (reflection != "true" && reflection != "false") {
-    return settings.refuse(reflection_key, switch_values);
+    return settings.refuse(reflection_key, platform::switch_values);
   }
   config.grpc_reflection = reflection == "true";
   if (auto wrong = check_tls(settings, config)) return wrong;
@@ -347,11 +347,11 @@ tl::expected<NodeConfig, std::string> config_of(const Settings& settings) {
 
 CommandLine parse_command_line(const std::vector<std::string>& arguments,
                                const std::vector<std::string>& environment) {
-  Settings settings;
-  const auto told = read_command_line(arguments, settings);
+  Settings settings(node_program);
+  const auto told = settings.read_command_line(arguments);
   if (!told) return refused(told.error());
-  if (*told) return CommandLine{std::nullopt, (*told)->text, {}, 0};
-  std::vector<std::string> warnings = read_environment(environment, settings);
+  if (!told->empty()) return CommandLine{std::nullopt, *told, {}, 0};
+  std::vector<std::string> warnings = settings.read_environment(environment);
   if (!settings["config"].empty()) {
     auto warned = read_config_file(settings["config"], settings);
     if (!warned) return refused(warned.error());

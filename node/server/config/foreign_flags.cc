@@ -2,121 +2,14 @@
 
 #include <algorithm>
 #include <chrono>
-#include <utility>
 
 #include "node/base/quantity.h"
+#include "node/base/text.h"
+#include "node/server/config/etcd_flags.h"
 
 namespace aspen::config {
 
 namespace {
-
-using Pair = std::pair<std::string_view, std::string_view>;
-
-constexpr Pair counterparts[] = {
-    {"name", "--name"},
-    {"data-dir",
-     "--data-dir, with a new directory; 'aspenctl snapshot restore' converts etcd's data"},
-    {"log-level", "--log-level"},
-    {"log-format", "--log-format, which takes json, or text for etcd's console"},
-    {"election-timeout", "--election-timeout, with the unit ms"},
-    {"heartbeat-interval", "--heartbeat-interval, with the unit ms"},
-    {"listen-client-urls", "--listen-client, which takes one address"},
-    {"listen-client-http-urls", "--listen-client, which serves both gRPC and HTTP"},
-    {"listen-peer-urls", "--listen-peer, which takes one address"},
-    {"listen-metrics-urls", "--listen-http, which takes one address and serves no TLS"},
-    {"advertise-client-urls", "--advertise-client, which takes one address"},
-    {"initial-advertise-peer-urls", "--advertise-peer, which takes one address"},
-    {"cert-file", "--client-tls-cert"},
-    {"key-file", "--client-tls-key"},
-    {"trusted-ca-file", "--client-tls-ca"},
-    {"client-cert-auth", "--client-tls-ca, which makes client certificates mandatory"},
-    {"peer-cert-file", "--peer-tls-cert"},
-    {"peer-key-file", "--peer-tls-key"},
-    {"peer-trusted-ca-file", "--peer-tls-ca"},
-    {"peer-client-cert-auth", "--peer-tls-ca"},
-    {"config-file", "--config, which takes Aspen's keys in TOML, not etcd's YAML"},
-    {"quota-backend-bytes", "--quota-bytes"},
-    {"watch-progress-notify-interval", "--watch-progress-interval"},
-    {"experimental-watch-progress-notify-interval", "--watch-progress-interval"},
-    {"logger", "--log-format json"},
-    {"initial-cluster", "--initial-cluster"},
-    {"initial-cluster-state", "--initial-cluster-state"},
-    {"initial-cluster-token", "--initial-cluster-token"},
-    {"client-crl-file", "--client-tls-crl"},
-    {"peer-crl-file", "--peer-tls-crl"},
-    {"max-request-bytes", "--max-request-bytes"},
-    {"max-txn-ops", "--max-txn-ops"},
-    {"grpc-keepalive-min-time", "--grpc-keepalive-min-time"},
-    {"grpc-keepalive-interval", "--grpc-keepalive-interval"},
-    {"grpc-keepalive-timeout", "--grpc-keepalive-timeout"},
-    {"force-new-cluster", "'aspenctl recover', which keeps the data of this member"},
-};
-
-// Flags without a counterpart whose removal changes what clients or peers can do.
-constexpr Pair consequences[] = {
-    {"auto-tls", "the client port serves plaintext unless --client-tls-cert is set"},
-    {"peer-auto-tls",
-     "peer traffic is plaintext unless --peer-tls-cert or --peer-transport quic is set"},
-    {"client-cert-allowed-hostname",
-     "Aspen accepts every client certificate issued by a CA in --client-tls-ca"},
-    {"peer-cert-allowed-cn",
-     "a SAN of each peer certificate must match the peer's host or member name"},
-    {"peer-cert-allowed-hostname",
-     "a SAN of each peer certificate must match the peer's host or member name"},
-    {"wal-dir", "mount the log's volume at log/ in --data-dir"},
-};
-
-constexpr std::string_view without_counterpart[] = {
-    "auth-token",
-    "backend-batch-interval",
-    "backend-batch-limit",
-    "backend-bbolt-freelist-type",
-    "bootstrap-defrag-threshold-megabytes",
-    "cipher-suites",
-    "client-cert-file",
-    "client-key-file",
-    "compact-hash-check-time",
-    "compaction-batch-limit",
-    "compaction-sleep-interval",
-    "corrupt-check-time",
-    "cors",
-    "discovery",
-    "downgrade-check-time",
-    "enable-distributed-tracing",
-    "enable-grpc-gateway",
-    "enable-log-rotation",
-    "enable-pprof",
-    "enable-v2",
-    "feature-gates",
-    "host-whitelist",
-    "initial-election-tick-advance",
-    "log-outputs",
-    "log-rotation-config-json",
-    "max-concurrent-streams",
-    "max-learners",
-    "max-snapshots",
-    "max-wals",
-    "memory-mlock",
-    "metrics",
-    "peer-client-cert-file",
-    "peer-client-key-file",
-    "peer-skip-client-san-verification",
-    "pre-vote",
-    "raft-read-timeout",
-    "raft-write-timeout",
-    "self-signed-cert-validity",
-    "snapshot-catchup-entries",
-    "snapshot-count",
-    "socket-reuse-address",
-    "socket-reuse-port",
-    "strict-reconfig-check",
-    "tls-max-version",
-    "tls-min-version",
-    "unsafe-no-fsync",
-    "v2-deprecation",
-    "warning-apply-duration",
-    "warning-unary-request-duration",
-};
 
 std::string value_given(const GivenValues& given, std::string_view key) {
   const auto found = given.find(key);
@@ -170,17 +63,13 @@ std::string advice_for_value(std::string_view key, const GivenValues& given) {
 // Empty if `key` is not a flag of etcd.
 std::string advice_for(std::string_view key, const GivenValues& given) {
   if (std::string advice = advice_for_value(key, given); !advice.empty()) return advice;
-  for (const auto& [foreign, own] : counterparts) {
-    if (foreign == key) return "use " + std::string(own);
-  }
-  constexpr const char* none = "Aspen has no equivalent: remove the setting";
-  for (const auto& [foreign, consequence] : consequences) {
-    if (foreign == key) return std::string(none) + "; " + std::string(consequence);
-  }
-  const bool known = key.starts_with("experimental-") || key.starts_with("discovery-") ||
-                     key.starts_with("distributed-tracing-") ||
-                     std::ranges::count(without_counterpart, key) > 0;
-  return known ? none : "";
+  const Flag* const flag = key == "config" ? nullptr : find_flag(key);  // aspen-node has its own
+  if (flag == nullptr && !key.starts_with("experimental-")) return "";
+  if (flag != nullptr && !flag->counterpart.empty()) return "use " + std::string(flag->counterpart);
+  const std::string none = "Aspen has no equivalent: remove the setting";
+  return flag == nullptr || flag->consequence.empty()
+             ? none
+             : none + "; " + std::string(flag->consequence);
 }
 
 // Kubernetes and Docker describe a service named etcd or etcd-NAME in variables such as
@@ -193,11 +82,8 @@ bool is_no_setting(std::string_view name) {
 constexpr std::string_view etcd_prefix = "ETCD_";
 
 std::string flag_of_variable(std::string_view name) {
-  std::string key(name.substr(etcd_prefix.size()));
-  for (char& c : key) {
-    if (c == '_') c = '-';
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
+  std::string key = lower_case(name.substr(etcd_prefix.size()));
+  std::ranges::replace(key, '_', '-');
   return key;
 }
 

@@ -1,16 +1,15 @@
 // Translates etcd's flags and ETCD_* variables into hints. A hint keeps the meaning of the value.
 #pragma once
 
-#include <functional>
-#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "node/platform/flags/settings.h"
+
 namespace aspen::config {
 
-// The values that one source (command line, file or environment) gives, by flag name.
-using GivenValues = std::map<std::string, std::string, std::less<>>;
+using platform::GivenValues;
 
 // Words to go behind "unknown key 'KEY': "; empty if it is none of etcd's.
 [[nodiscard]] std::string about_foreign_flag(std::string_view key, const GivenValues& given);

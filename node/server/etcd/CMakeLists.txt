@@ -1,4 +1,4 @@
-add_library(aspen_etcd_flags STATIC flag_table.cc flags.cc settings.cc urls.cc)
+add_library(aspen_etcd_flags STATIC flags.cc settings.cc urls.cc)
 target_compile_options(aspen_etcd_flags PRIVATE ${ASPEN_WARNINGS} ${ASPEN_SMALL})
 target_link_libraries(aspen_etcd_flags PUBLIC aspen_config aspen_posix aspen_tls PRIVATE yaml-cpp)
 

@@ -13,7 +13,7 @@
 #include "node/base/quantity.h"
 #include "node/base/text.h"
 #include "node/platform/posix/written_file.h"
-#include "node/server/etcd/flag_table.h"
+#include "node/server/config/etcd_flags.h"
 #include "node/version.h"
 #include "node/wire/etcd_names.h"
 
@@ -60,19 +60,19 @@ std::optional<std::int64_t> yaml_integer_of(std::string text) {
   return static_cast<std::int64_t>(std::clamp(value, -9e18, 9e18));
 }
 
-Problem normalise(FlagType type, std::string& value) {
+Problem normalise(config::FlagType type, std::string& value) {
   const auto among = [&value](std::initializer_list<std::string_view> words) {
     return std::ranges::find(words, value) != words.end();
   };
-  if (type == FlagType::boolean) {
+  if (type == config::FlagType::boolean) {
     const bool yes = among({"1", "t", "T", "true", "TRUE", "True"});
     if (!yes && !among({"0", "f", "F", "false", "FALSE", "False"})) return "expected true or false";
     value = yes ? "true" : "false";
-  } else if (type == FlagType::number) {
+  } else if (type == config::FlagType::number) {
     const std::optional<std::int64_t> number = integer_of(value);
     if (!number) return "expected a whole number";
     value = std::to_string(*number);
-  } else if (type == FlagType::duration) {
+  } else if (type == config::FlagType::duration) {
     const std::optional<Duration> duration = duration_of(value);
     if (!duration) return "expected a duration, such as 5s or 10m";
     if (!parse_duration(value)) value = std::to_string(duration->count()) + "ns";
@@ -82,7 +82,8 @@ Problem normalise(FlagType type, std::string& value) {
 
 // The value of an ignored flag is not checked.
 Problem give(Flags& flags, const Flag& flag, config::Setting setting) {
-  const FlagType type = flag.treatment == Treatment::ignored ? FlagType::text : flag.type;
+  const config::FlagType type =
+      flag.treatment == config::Treatment::ignored ? config::FlagType::text : flag.type;
   if (const Problem wrong = normalise(type, setting.value)) {
     return setting.source + " '" + setting.value + "': " + *wrong;
   }
@@ -101,7 +102,7 @@ void give_outdated(Flags& flags, const Flag& flag, const config::Setting& settin
   const std::string ignoring = "ignoring " + setting.source + ": ";
   if (flags.given.contains(flag.name)) {
     flags.notes.push_back(ignoring + flags.setting(flag.name).source + " is set");
-  } else if (flag.treatment == Treatment::refused) {
+  } else if (flag.treatment == config::Treatment::refused) {
     if (setting.value != flag.fallback) flags.notes.push_back(ignoring + std::string(flag.note));
   } else if (const Problem wrong = give(flags, flag, setting)) {
     flags.notes.push_back("ignoring " + *wrong);
@@ -110,14 +111,14 @@ void give_outdated(Flags& flags, const Flag& flag, const config::Setting& settin
 
 std::string suggestion_for(const std::string& name) {
   std::vector<std::string> names;
-  for (const Flag& flag : all_flags()) names.emplace_back(flag.name);
+  for (const Flag& flag : config::all_flags()) names.emplace_back(flag.name);
   const std::string near = nearest(name, names);
   return near.empty() ? "" : "; did you mean " + near + "?";
 }
 
 std::string answer_to(std::string_view name) {
-  if (name == "help" || name == "h") return help_text();
-  if (name == "help-markdown") return help_markdown();
+  if (name == "help" || name == "h") return config::help_text();
+  if (name == "help-markdown") return config::help_markdown();
   if (name != "version") return {};
   return std::string("etcd Version: ") + wire::etcd_api_version + "\nAspen Version: " + version +
          "\n";
@@ -136,12 +137,12 @@ Problem read_arguments(const std::vector<std::string>& arguments, Flags& flags) 
     if (word.substr(begin) == "version=false") continue;
     flags.answer = answer_to(name);
     if (!flags.answer.empty()) break;
-    const Flag* flag = find_flag(name);
+    const Flag* flag = config::find_flag(name);
     if (flag == nullptr) return "flag provided but not defined: -" + name + suggestion_for(name);
     std::string value = "true";
     if (equals != std::string::npos) {
       value = word.substr(equals + 1);
-    } else if (flag->type != FlagType::boolean) {
+    } else if (flag->type != config::FlagType::boolean) {
       if (++i == arguments.size()) return "flag needs an argument: -" + name;
       value = arguments[i];
     }
@@ -164,7 +165,7 @@ Problem read_variables(const std::vector<std::string>& environment, Flags& flags
     const std::size_t equals = entry.find('=');
     if (!entry.starts_with(variable_prefix) || equals >= entry.size() - 1) continue;
     const std::string variable = entry.substr(0, equals);
-    const Flag* flag = find_flag(flag_name_of(variable));
+    const Flag* flag = config::find_flag(flag_name_of(variable));
     if (flag == nullptr) {
       flags.notes.push_back("unrecognized environment variable " + variable);
     } else if (is_outdated(flag_name_of(variable))) {
@@ -215,7 +216,7 @@ Problem give_yaml(Flags& flags, const Flag& flag, const YAML::Node& node,
                   const std::string& source) {
   std::string value;
   if (node.IsScalar()) value = node.Scalar();
-  if (node.IsMap() && flag.treatment == Treatment::honoured && !is_outdated(source)) {
+  if (node.IsMap() && flag.treatment == config::Treatment::honoured && !is_outdated(source)) {
     return source + ": expected a value or a list";
   }
   if (node.IsSequence()) {
@@ -223,12 +224,12 @@ Problem give_yaml(Flags& flags, const Flag& flag, const YAML::Node& node,
   }
   if (value.empty()) return std::nullopt;
   bool truth = false;
-  if (flag.type == FlagType::boolean && YAML::convert<bool>::decode(node, truth)) {
+  if (flag.type == config::FlagType::boolean && YAML::convert<bool>::decode(node, truth)) {
     value = truth ? "true" : "false";
   }
   const std::optional<std::int64_t> number = yaml_integer_of(value);
-  if (number && flag.type == FlagType::number) value = std::to_string(*number);
-  if (number && flag.type == FlagType::duration) value = std::to_string(*number) + "ns";
+  if (number && flag.type == config::FlagType::number) value = std::to_string(*number);
+  if (number && flag.type == config::FlagType::duration) value = std::to_string(*number) + "ns";
   if (!is_outdated(source)) return give(flags, flag, {value, source});
   give_outdated(flags, flag, {value, source});
   return std::nullopt;
@@ -247,7 +248,7 @@ Problem read_yaml_mapping(const std::string& section, const YAML::Node& mapping,
     if (source == "client-transport-security" || source == "peer-transport-security" ||
         source == "discovery-config") {
       sections.push_back(key);
-    } else if (const Flag* flag = find_flag(flag_of_key(section, key))) {
+    } else if (const Flag* flag = config::find_flag(flag_of_key(section, key))) {
       if (Problem wrong = give_yaml(flags, *flag, value, source)) return wrong;
     } else if (section.empty() || value.IsScalar() || value.size() > 0) {
       std::string& note = flags.notes.emplace_back("unknown key '");
@@ -283,13 +284,13 @@ std::string config_file_of(const Flags& flags, const std::vector<std::string>& e
 
 Problem apply_treatments(Flags& flags) {
   for (const auto& [name, setting] : flags.given) {
-    const Flag& flag = *find_flag(name);
+    const Flag& flag = *config::find_flag(name);
     const std::string note(flag.note);
-    if (flag.treatment == Treatment::ignored) {
+    if (flag.treatment == config::Treatment::ignored) {
       flags.notes.push_back("ignoring " + setting.source + ": " + note);
     }
     const bool differs = !setting.value.empty() && setting.value != flag.fallback;
-    if (flag.treatment != Treatment::refused || !differs) continue;
+    if (flag.treatment != config::Treatment::refused || !differs) continue;
     if (name == "proxy") return flags.refuse(name, note);
     flags.discovery_error = setting.source + ": " + note;  // the value may be a secret
   }
@@ -310,7 +311,7 @@ std::optional<Duration> duration_of(std::string_view text) {
 config::Setting Flags::setting(std::string_view name) const {
   const auto found = given.find(name);
   if (found != given.end()) return found->second;
-  const Flag* flag = find_flag(name);
+  const Flag* flag = config::find_flag(name);
   ASPEN_ASSERT(flag != nullptr);
   return {std::string(flag->fallback), "--" + std::string(name)};
 }

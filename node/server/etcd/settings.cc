@@ -10,7 +10,7 @@
 #include "node/base/membership.h"
 #include "node/base/text.h"
 #include "node/net/tls/policy.h"
-#include "node/server/etcd/flag_table.h"
+#include "node/server/config/etcd_flags.h"
 #include "node/server/etcd/urls.h"
 
 namespace aspen::etcd {
@@ -24,7 +24,7 @@ constexpr std::uint64_t etcd_quota_bytes = std::uint64_t{2} << 30U;
 // An empty value is the default.
 Refusal read_urls(const Flags& flags, const char* name, Urls& into) {
   const std::string list =
-      flags[name].empty() ? std::string(find_flag(name)->fallback) : flags[name];
+      flags[name].empty() ? std::string(config::find_flag(name)->fallback) : flags[name];
   for (const std::string& text : split_list(list)) {
     Result<Url> url = parse_url(text);
     if (!url) return flags.refuse(name, url.error().what);
@@ -62,7 +62,7 @@ class Translation {
     }
     offer_cluster();
     offer_client_addresses();
-    for (std::string& warning : config::read_environment(environment, settings_)) {
+    for (std::string& warning : settings_.read_environment(environment)) {
       out_.notes.push_back(std::move(warning));
     }
     auto checked = config::config_of(settings_);
@@ -457,7 +457,7 @@ class Translation {
   }
 
   const Flags& flags_;
-  config::Settings settings_;
+  config::Settings settings_{config::node_program};
   EtcdSettings out_;
   Urls client_;
   Urls peer_;

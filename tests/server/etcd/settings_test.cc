@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/server/etcd/flag_table.h"
+#include "node/server/config/etcd_flags.h"
 #include "tests/support/temporary_folder.h"
 
 namespace aspen::etcd {
@@ -128,10 +128,10 @@ TEST(EtcdSettings, ABadValueIsRefusedWithItsFlag) {
 }
 
 TEST(EtcdSettings, EachFlagThatIsNotHonouredIsLoggedOrRefused) {
-  for (const Flag& flag : all_flags()) {
-    if (flag.treatment == Treatment::honoured) continue;
+  for (const Flag& flag : config::all_flags()) {
+    if (flag.treatment == config::Treatment::honoured) continue;
     const std::string name = "--" + std::string(flag.name);
-    const char* value = flag.type == FlagType::duration ? "=1s" : "=1";
+    const char* value = flag.type == config::FlagType::duration ? "=1s" : "=1";
     const auto settings = read({name + value});
     ASSERT_EQ(settings.has_value(), flag.name != "proxy") << name;
     const Words said = settings ? settings->notes : Words{settings.error()};

@@ -1,4 +1,4 @@
-// Every flag of etcd 3.4 to 3.7, and what aspen-etcd does with it. Pure.
+// Every flag of etcd 3.4 to 3.7, and what aspen-etcd and aspen-node do with it. Pure.
 #pragma once
 
 #include <cstdint>
@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace aspen::etcd {
+namespace aspen::config {
 
 enum class FlagType : std::uint8_t { text, boolean, number, duration };
 
@@ -22,6 +22,9 @@ struct Flag {
   std::string_view fallback;  // etcd's default
   Treatment treatment;
   std::string_view note;  // what it does, or why it is ignored or refused
+  // For the hints of aspen-node: what to use there, or else the consequence of removing the flag.
+  std::string_view counterpart = {};
+  std::string_view consequence = {};
 };
 
 [[nodiscard]] std::span<const Flag> all_flags();
@@ -32,4 +35,4 @@ struct Flag {
 // docs/etcd/flags.md.
 [[nodiscard]] std::string help_markdown();
 
-}  // namespace aspen::etcd
+}  // namespace aspen::config
