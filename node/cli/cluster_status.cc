@@ -5,7 +5,7 @@
 
 #include "node/base/limits.h"
 #include "node/cli/cluster_view.h"
-#include "node/cli/commands.h"
+#include "node/cli/membership.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::cli {

@@ -129,6 +129,16 @@ client::Outcome<aspen::v1::ChangeMembershipResponse> exchange(client::Client& cl
       });
 }
 
+std::vector<std::string> without_scheme(
+    const google::protobuf::RepeatedPtrField<std::string>& urls) {
+  std::vector<std::string> addresses;
+  for (const std::string& url : urls) {
+    const std::size_t at = url.find("://");
+    addresses.push_back(at == std::string::npos ? url : url.substr(at + 3));
+  }
+  return addresses;
+}
+
 Report report_of(std::uint64_t node_id, const std::string& name, const std::string& role) {
   Report report;
   report.facts.emplace_back("node_id", to_hex(node_id));
@@ -185,6 +195,77 @@ client::Outcome<std::uint64_t> replaced_id(const aspen::v1::StateResponse& state
 }
 
 }  // namespace
+
+tl::expected<Member, std::string> parse_member(const std::string& text) {
+  Member member;
+  for (const std::string& part : client::split_endpoints(text)) {
+    const std::size_t equals = part.find('=');
+    const std::string key = part.substr(0, equals);
+    const std::string value = equals == std::string::npos ? "" : part.substr(equals + 1);
+    if (value.empty()) return tl::unexpected("'" + part + "' has no value");
+    const auto address = client::parse_endpoint(value);
+    const bool named = address && valid_address(address->name);
+    if ((key == "peer" || key == "client") && !named) {
+      return tl::unexpected("'" + part + "' is not HOST:PORT");
+    }
+    if (key == "name") {
+      if (!valid_name(value)) {
+        return tl::unexpected<std::string>("the name must be text of at most 255 bytes");
+      }
+      member.name = value;
+    } else if (key == "peer") {
+      member.peer_address = address->name;
+    } else if (key == "client") {
+      member.client_addresses.push_back(address->name);
+    } else {
+      return tl::unexpected("'" + key + "' is not one of name, peer, client");
+    }
+  }
+  std::string absent;
+  if (member.client_addresses.empty()) absent = "client= is missing";
+  if (member.peer_address.empty()) absent = "peer= is missing";
+  if (member.name.empty()) absent = "name= is missing";
+  if (!absent.empty()) return tl::unexpected(absent);
+  return member;
+}
+
+client::Outcome<Report> cluster_init(client::Client& client, const InitArguments& arguments) {
+  aspen::v1::InitRequest request;
+  if (arguments.cluster_id != 0) request.set_cluster_id(arguments.cluster_id);
+  for (const Member& member : arguments.members) {
+    auto& spec = *request.add_members();
+    spec.set_name(member.name);
+    spec.set_peer_address(member.peer_address);
+    for (const auto& address : member.client_addresses) spec.add_client_addresses(address);
+  }
+  const auto response = client.init(0, request);
+  if (!response) return tl::unexpected(response.error());
+  Report report;
+  report.facts.emplace_back("cluster_id", to_hex(response->cluster_id()));
+  report.list = "members";
+  report.columns = {"name", "node_id", "peer_address", "client_addresses"};
+  for (const auto& member : response->members()) {
+    const auto& addresses = member.client_addresses();
+    report.rows.push_back({member.name(), to_hex(member.node_id()), member.peer_address(),
+                           std::vector<std::string>(addresses.begin(), addresses.end())});
+  }
+  return report;
+}
+
+client::Outcome<Report> member_list(client::Client& client) {
+  const auto response = client.member_list();
+  if (!response) return tl::unexpected(response.error());
+  Report report;
+  report.facts.emplace_back("cluster_id", to_hex(response->header().cluster_id()));
+  report.list = "members";
+  report.columns = {"name", "node_id", "peer_addresses", "client_addresses", "role"};
+  for (const auto& member : response->members()) {
+    report.rows.push_back({member.name(), to_hex(member.id()), without_scheme(member.peerurls()),
+                           without_scheme(member.clienturls()),
+                           std::string(member.islearner() ? "learner" : "voter")});
+  }
+  return report;
+}
 
 client::Outcome<Report> member_add(client::Client& client, const AddArguments& arguments,
                                    const Progress& progress) {

@@ -1,18 +1,39 @@
-// The verbs of aspenctl that change who belongs to a cluster and who leads it. A change may take
-// many calls; `Progress` hears in between what is waited for.
+// The verbs of aspenctl that show and change who belongs to a cluster and who leads it. A change
+// may take many calls; `Progress` hears in between what is waited for.
 //
 // Thread: one; calls block until the verb is done or has failed.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
+#include "node/base/membership.h"
 #include "node/base/time.h"
-#include "node/cli/commands.h"
 #include "node/cli/report.h"
 #include "node/client/client.h"
 
 namespace aspen::cli {
+
+// "name=n1,peer=HOST:PORT,client=HOST:PORT[,client=HOST:PORT...]", in any order; addresses may
+// stand behind http:// or https://, which is left out. It has no id yet. Fails with a text for
+// people.
+[[nodiscard]] tl::expected<Member, std::string> parse_member(const std::string& text);
+
+struct InitArguments {
+  std::vector<Member> members;
+  std::uint64_t cluster_id = 0;  // 0: a random one
+};
+// Sent to the first endpoint.
+[[nodiscard]] client::Outcome<Report> cluster_init(client::Client& client,
+                                                   const InitArguments& arguments);
+
+// Every member of every cluster that the endpoints belong to: cluster_view.h. Fails only if no
+// endpoint answers.
+[[nodiscard]] client::Outcome<Report> cluster_status(const client::Options& options);
+
+[[nodiscard]] client::Outcome<Report> member_list(client::Client& client);
 
 // How a new member ends: it votes once it has caught up, or it goes on as a learner.
 enum class Joining { voter, learner };

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "node/cli/commands.h"
+#include "node/cli/keys.h"
 #include "node/cli/live.h"
 #include "node/client/client.h"
 

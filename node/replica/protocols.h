@@ -1,7 +1,18 @@
-// The protocols of a replica's actors.
+// The RaftActor's protocol. The messages of each actor are in messages/.
+//
+//  pipeline --Propose, Read--> RaftActor --WriteLog--> LogWriter --LogDone--> RaftActor
+//                              RaftActor --ApplyCommitted, ExecuteReads--> Applier --AppliedUpTo-->
+//                              RaftActor --ReadLog--> LogReader --LogRead--> RaftActor
+//                              Applier --ScanRead--> Reader
 #pragma once
 
-#include "node/replica/messages.h"
+#include "node/replica/messages/client.h"
+#include "node/replica/messages/log.h"
+#include "node/replica/messages/raft.h"
+#include "node/replica/messages/scrub.h"
+#include "node/replica/messages/snapshots.h"
+#include "node/replica/messages/state.h"
+#include "node/replica/messages/watches.h"
 
 namespace aspen::replica {
 
@@ -13,22 +24,5 @@ using RaftProtocol =
                     SnapshotReceived, SnapshotEnded, SnapshotArrived, SnapshotRoom, StateInstalled,
                     TakeSnapshot, Introduced, MembershipDoubted, OpenWatches, RenewLease,
                     DigestReceived, SnapshotProgressed, UsersAnnounced>;
-using LogOpenerProtocol = actor::Protocol<OpenLog>;
-using LogWriterProtocol = actor::Protocol<WriteLog, PurgeLog, RetryWrite>;
-using ApplierProtocol =
-    actor::Protocol<ApplyCommitted, ExecuteReads, ApplierTick, ApplyMore, CleanStep, InstallState,
-                    DiscardState, TellWatches, Defragment>;
-using ReaderProtocol = actor::Protocol<ScanRead>;
-using LogReaderProtocol = actor::Protocol<ReadLog>;
-using SnapshotExporterProtocol = actor::Protocol<SendSnapshot, StopSending, TakeSnapshot,
-                                                 SnapshotReceived, ExporterTick, DescribeMore>;
-using SnapshotImporterProtocol =
-    actor::Protocol<SnapshotReceived, PeerLinkChanged, ArrivalSettled, ImporterTick, CheckMore>;
-
-using WatchProtocol = actor::Protocol<OpenWatches, StateChanged, StreamRequest, EndStreams,
-                                      TermChanged, WatchTick, CatchUpMore>;
-using ScrubProtocol = actor::Protocol<DigestReceived, ScrubTick>;
-using AuditorProtocol = actor::Protocol<AuditStep, AuditNow, ScrubTick>;
-using HistoryReaderProtocol = actor::Protocol<ReadHistory>;
 
 }  // namespace aspen::replica

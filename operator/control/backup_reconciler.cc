@@ -20,11 +20,6 @@ namespace {
 constexpr Duration backup_poll = std::chrono::seconds(10);
 constexpr Duration backup_poll_busy = std::chrono::seconds(1);
 constexpr std::int64_t nanoseconds_in_second = 1'000'000'000;
-constexpr std::int64_t follower_poll_seconds = 30;
-
-std::string hash_of(const Json& object) {
-  return text_field(object, {"metadata", "annotations", plan::wish_annotation});
-}
 
 std::vector<MetricSpec> backup_gauges(const NamespacedName& cluster) {
   const std::vector<std::pair<std::string, std::string>> labels{{"namespace", cluster.space},
@@ -168,8 +163,9 @@ bool BackupReconciler::add_job(const api::Backup& backup, const Listing& listing
   }
   std::optional<plan::BackupJob> seen = observe_job(job->second, stop);
   if (!seen) return false;
-  seen->outdated = startable && seen->stuck(facts.now) &&
-                   hash_of(job->second) != hash_of(plan::backup_job(cluster, backup, defaults_));
+  seen->outdated =
+      startable && seen->stuck(facts.now) &&
+      wish_hash(job->second) != wish_hash(plan::backup_job(cluster, backup, defaults_));
   facts.jobs[backup.name] = *std::move(seen);
   return true;
 }
@@ -246,83 +242,6 @@ bool BackupReconciler::reconcile_cluster(const Object& resource, const Listing& 
   return true;
 }
 
-plan::ChangeLog BackupReconciler::reconcile_follower(const api::Cluster& cluster,
-                                                     const Listing& listing,
-                                                     const std::stop_token& stop) {
-  const NamespacedName name{cluster.space, plan::changes_name(cluster)};
-  const auto present = listing.followers.find(name);
-  const bool exists = present != listing.followers.end();
-  const auto& backup = cluster.spec.backup;
-  // A hibernated or uninitialized cluster has no changes to follow.
-  const bool wanted = backup && backup->changes && !cluster.spec.hibernated;
-  if (cluster.spec.paused || !cluster.status.is("Initialized") || (!wanted && !exists)) return {};
-  const std::string subject = "Deployment " + to_string(name);
-  if (!wanted) {
-    const std::string uid = text_field(present->second, {"metadata", "uid"});
-    const auto removed = gone(ports_.api.remove(resources::deployments, name, {uid}, stop));
-    log_error(subject, removed ? "" : to_string(removed.error()));
-    return {};
-  }
-  const Json object = plan::changes_deployment(cluster, defaults_);
-  if (!exists || hash_of(present->second) != hash_of(object)) {
-    const ApiResult<Json> applied = ports_.api.apply(resources::deployments, object, stop);
-    log_error(subject, applied ? "" : to_string(applied.error()));
-    if (applied) return {};
-    const std::int64_t formed = cluster.status.condition("Initialized")->transition;
-    return {std::max(formed, cluster.backups.restorable_until), 0, to_string(applied.error())};
-  }
-  FollowerState& seen = followers_[text_field(present->second, {"metadata", "uid"})];
-  if (now() - seen.at >= follower_poll_seconds) {
-    seen = {now(), observe_follower(cluster, present->second, stop)};
-  }
-  plan::ChangeLog log = seen.log;
-  const Json* const available = condition_in(present->second, "Available");
-  if (available == nullptr || text_field(*available, {"status"}) == "True") return log;
-  constexpr std::int64_t restart_seconds = 120;
-  const std::int64_t since =
-      api::from_timestamp(text_field(*available, {"lastTransitionTime"})).value_or(0);
-  if (log.lost_since == 0 && now() - since > restart_seconds) log.lost_since = since;
-  return log;
-}
-
-// The Deployment is available also while its pod retries a store, and between two crashes.
-plan::ChangeLog BackupReconciler::observe_follower(const api::Cluster& cluster,
-                                                   const Json& deployment,
-                                                   const std::stop_token& stop) {
-  const std::string selector =
-      std::string(plan::changes_selector) + ",app.kubernetes.io/instance=" + cluster.name;
-  const std::vector<Json> pods =
-      ports_.api.list(resources::pods, {cluster.space, selector, {}}, stop)
-          .value_or(ObjectList())
-          .items;
-  const auto running =
-      std::ranges::find_if(pods, [](const Json& pod) { return observe_pod(pod).ready; });
-  plan::ChangeLog log;
-  if (running != pods.end()) {
-    const auto tail = ports_.api.log_tail(namespaced_name(*running), plan::client_container, stop);
-    log_error(
-        "log of " + cluster.space + "/" + plan::changes_name(cluster),
-        tail ? ""
-             : "cannot read the continuous backup's log, so restorableUntil does not advance: " +
-                   to_string(tail.error()));
-    log = read_change_log(tail.value_or(""), now());
-  } else if (const Json* const pending = pending_pod(pods)) {
-    if (now() - creation_time(*pending) >= plan::job_stuck_seconds) {
-      log.error = waiting_reason(*pending);
-      if (log.error.empty()) log.error = latest_warning(*pending, stop);
-    }
-  } else if (const Json* const refused = condition_that_holds(deployment, "ReplicaFailure")) {
-    log.error = text_field(*refused, {"message"});
-  } else {
-    const JobMessage message = newest_message(pods);
-    log.error = message.text;
-    log.reason = message.reason;
-  }
-  if (log.error.empty()) return log;
-  const std::int64_t saved = cluster.backups.restorable_until;
-  return {saved != 0 ? saved : creation_time(deployment), 0, log.error, log.reason};
-}
-
 ApiResult<void> BackupReconciler::patch_status(const ApiResource& resource,
                                                const NamespacedName& name, Json status,
                                                const std::stop_token& stop) {
@@ -380,116 +299,6 @@ void BackupReconciler::record_event(const api::Backup& backup, const Object& res
     return;
   }
   ports_.events.record(std::move(event));
-}
-
-// An annotation of the claim records the outcome, which ClusterReconciler waits for or reports.
-void BackupReconciler::restore(const api::Cluster& cluster, const Listing& listing,
-                               const std::stop_token& stop) {
-  const bool begun = !cluster.status.cluster_id.empty() || cluster.status.is("Initialized");
-  const NamespacedName job{cluster.space, plan::restore_job_name(cluster)};
-  if (begun) return delete_job(job, listing, stop);
-  if (!cluster.spec.restore || cluster.spec.paused) return;
-  const std::string subject = "restore of " + cluster.space + "/" + cluster.name;
-  const Json wanted = plan::restored_claim(cluster, defaults_);
-  const NamespacedName name{cluster.space, text_field(wanted, {"metadata", "name"})};
-  const ApiResult<Json> claim = ports_.api.get(resources::claims, name, stop);
-  if (!claim) {
-    const bool missing = claim.error().kind == ApiErrorKind::not_found;
-    // Safety: the status may be lost, and the first member's claim in the middle of a replacement.
-    if (missing && may_have_data(cluster, name.name, stop)) return;
-    busy_ = busy_ || missing;
-    const ApiResult<void> done = missing ? made(ports_.api.create(resources::claims, wanted, stop))
-                                         : ApiResult<void>(tl::unexpected(claim.error()));
-    return log_error(subject, done ? "" : to_string(done.error()));
-  }
-  const std::string state =
-      text_field(*claim, {"metadata", "annotations", plan::restore_annotation});
-  if (state.starts_with(plan::restore_done)) return delete_job(job, listing, stop);
-  if (state.empty()) return;
-  if (!listing.jobs.contains(job) && may_have_data(cluster, name.name, stop)) return;
-  run_volume_job({subject, name, plan::restore_annotation, state,
-                  plan::restore_job(cluster, defaults_), cluster.uid},
-                 listing, stop);
-}
-
-bool BackupReconciler::may_have_data(const api::Cluster& cluster, const std::string& own,
-                                     const std::stop_token& stop) {
-  const Selection members{cluster.space, std::string(cluster_label) + "=" + cluster.name, {}};
-  const auto claims = ports_.api.list(resources::claims, members, stop);
-  const auto workloads = ports_.api.list(resources::stateful_sets, members, stop);
-  if (!claims || !workloads || !workloads->items.empty()) return true;
-  return std::ranges::any_of(claims->items, [&own](const Json& claim) {
-    const std::string name = text_field(claim, {"metadata", "name"});
-    return name.starts_with("data-") && name != own;
-  });
-}
-
-void BackupReconciler::recover(const api::Cluster& cluster, const Listing& listing,
-                               const std::stop_token& stop) {
-  const auto& operation = cluster.status.operation;
-  const bool wanted = operation && operation->step == plan::recovery_job_stage;
-  if (!wanted) return delete_job({cluster.space, plan::recovery_job_name(cluster)}, listing, stop);
-  if (!cluster.spec.recovery || cluster.spec.paused) return;
-  const std::string subject = "recovery of " + cluster.space + "/" + cluster.name;
-  const NamespacedName name{cluster.space, plan::recovery_claim_name(cluster)};
-  const ApiResult<Json> claim = ports_.api.get(resources::claims, name, stop);
-  if (!claim) return log_error(subject, to_string(claim.error()));
-  const std::string state =
-      text_field(*claim, {"metadata", "annotations", plan::recovery_annotation});
-  if (plan::is_recovered(cluster, state)) return;
-  run_volume_job({subject, name, plan::recovery_annotation, state,
-                  plan::recovery_job(cluster, defaults_), cluster.uid},
-                 listing, stop);
-}
-
-// The claim has recorded the outcome, and the Job's pod would block the deletion of the claim.
-void BackupReconciler::delete_job(const NamespacedName& name, const Listing& listing,
-                                  const std::stop_token& stop) {
-  const auto job = listing.jobs.find(name);
-  if (job == listing.jobs.end()) return;
-  const ApiResult<void> removed = gone(ports_.api.remove(
-      resources::jobs, name, {text_field(job->second, {"metadata", "uid"})}, stop));
-  log_error("Job " + to_string(name), removed ? "" : to_string(removed.error()));
-}
-
-void BackupReconciler::mark_claim(const VolumeJob& work, const std::string& state,
-                                  const std::stop_token& stop) {
-  if (state == work.state) return;
-  Patch patch;
-  patch.body["metadata"]["annotations"][work.annotation] = state;
-  const ApiResult<Json> written = ports_.api.patch(resources::claims, work.claim, patch, stop);
-  log_error(work.subject, written ? "" : to_string(written.error()));
-}
-
-void BackupReconciler::run_volume_job(const VolumeJob& work, const Listing& listing,
-                                      const std::stop_token& stop) {
-  busy_ = busy_ || !work.state.starts_with("failed");
-  const auto job = listing.jobs.find(namespaced_name(work.job));
-  if (job == listing.jobs.end()) {
-    const ApiResult<void> done = made(ports_.api.create(resources::jobs, work.job, stop));
-    if (!done) mark_claim(work, "failed: it cannot be created: " + to_string(done.error()), stop);
-    return;
-  }
-  const std::optional<plan::BackupJob> seen = observe_job(job->second, stop);
-  if (!seen) return;
-  // A Job of a former cluster of this name did not work on this volume.
-  const bool own = is_controlled_by(job->second, work.owner);
-  const bool outdated = !own || hash_of(job->second) != hash_of(work.job);
-  const bool runs = seen->state == plan::BackupJob::State::running;
-  const bool succeeded = own && seen->state == plan::BackupJob::State::succeeded;
-  // The first failed attempt is reported while the Job still retries.
-  const std::string why =
-      plan::in_field_names(seen->trouble(now()), seen->reason, "spec.bootstrap.backup.from");
-  const std::string after =
-      succeeded ? plan::restore_done + (": " + seen->report) : "failed: " + why;
-  // What a Job has written stays on the volume, even if the specification has changed since.
-  const bool reportable = succeeded || (!outdated && !(runs && why.empty()));
-  if (reportable && after != work.state) return mark_claim(work, after, stop);
-  if (runs && !outdated) return;
-  // The failure is recorded. The next Job may have a corrected spec, or find what was missing.
-  const ApiResult<void> removed =
-      gone(ports_.api.remove(resources::jobs, job->first, {seen->uid}, stop));
-  log_error(work.subject, removed ? "" : to_string(removed.error()));
 }
 
 void BackupReconciler::export_metrics(const NamespacedName& cluster,

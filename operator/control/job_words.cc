@@ -91,6 +91,10 @@ bool has_succeeded(const Json& pod) {
          number_field(client_status(pod), {"state", "terminated", "exitCode"}) == 0;
 }
 
+std::string wish_hash(const Json& object) {
+  return text_field(object, {"metadata", "annotations", plan::wish_annotation});
+}
+
 std::int64_t creation_time(const Json& object) {
   return api::from_timestamp(text_field(object, {"metadata", "creationTimestamp"})).value_or(0);
 }

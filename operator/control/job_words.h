@@ -25,6 +25,8 @@ struct JobMessage {
 // Whether aspenctl exited with 0 in this pod. An injected sidecar may keep the pod running.
 [[nodiscard]] bool has_succeeded(const Json& pod);
 [[nodiscard]] std::int64_t creation_time(const Json& object);
+// The hash of the pod template that a Job or Deployment was created with.
+[[nodiscard]] std::string wish_hash(const Json& object);
 // A pod that has not started and is not being deleted; null if there is none.
 [[nodiscard]] const Json* pending_pod(const std::vector<Json>& pods);
 // Why its status says that it does not start; may be empty.

@@ -20,10 +20,6 @@ constexpr Duration migration_poll = std::chrono::seconds(5);
 constexpr Duration migration_retry = std::chrono::seconds(1);
 constexpr Duration cutover_poll = std::chrono::milliseconds(300);
 
-std::string spec_hash(const Json& object) {
-  return text_field(object, {"metadata", "annotations", plan::wish_annotation});
-}
-
 // `objects`: the cluster's claims.
 plan::TakeoverClaims observe_migration_claims(const std::vector<Json>& objects) {
   plan::TakeoverClaims out;
@@ -152,7 +148,7 @@ ApiResult<bool> MigrationReconciler::advance(const api::Cluster& cluster, const 
     job = observe_import((*seen)->job, (*seen)->pods);
     job->lingers = (*seen)->lingers;
     job->outdated = cluster.spec.etcd &&
-                    spec_hash((*seen)->job) != spec_hash(plan::takeover_job(cluster, defaults_));
+                    wish_hash((*seen)->job) != wish_hash(plan::takeover_job(cluster, defaults_));
   }
   const plan::TakeoverPlan plan = plan::plan_takeover(cluster, job, *claims);
   if (const ApiResult<void> taken = execute(plan.step, cluster, *seen, stop); !taken) {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <sstream>
 
-#include "node/cli/commands.h"
+#include "node/cli/membership.h"
 
 namespace aspen::cli {
 namespace {

@@ -54,6 +54,8 @@ class ReplicaBackend final : public Backend {
   [[nodiscard]] Health health() const override;
 
  private:
+  static constexpr Error no_hasher{Code::unsupported, "this node has no password hasher"};
+
   void dispatch(kv::Request&& request, const RequestContext& context, Done<kv::Response> done);
   void dispatch(const EncodedRange& request, const RequestContext& context,
                 Done<EncodedRangeResponse> done);

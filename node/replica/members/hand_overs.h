@@ -13,7 +13,7 @@
 #include "node/replica/driver/consensus.h"
 #include "node/replica/log/disk_comparison.h"
 #include "node/replica/members/place.h"
-#include "node/replica/messages.h"
+#include "node/replica/messages/client.h"
 
 namespace aspen::replica {
 

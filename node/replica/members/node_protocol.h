@@ -9,7 +9,8 @@
 #include <vector>
 
 #include "node/membership/request.h"
-#include "node/replica/messages.h"
+#include "node/replica/messages/client.h"
+#include "node/replica/messages/raft.h"
 
 namespace aspen::replica {
 

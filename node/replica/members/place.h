@@ -12,7 +12,7 @@
 #include "node/base/identity.h"
 #include "node/base/membership.h"
 #include "node/base/time.h"
-#include "node/replica/messages.h"
+#include "node/replica/messages/client.h"
 
 namespace aspen::replica {
 

@@ -14,7 +14,7 @@
 #include "node/replica/members/control_service.h"
 #include "node/replica/members/leader_search.h"
 #include "node/replica/members/place.h"
-#include "node/replica/messages.h"
+#include "node/replica/messages/client.h"
 #include "node/replica/requests/leader_requests.h"
 
 namespace aspen::replica {

@@ -18,7 +18,7 @@
 #include "node/port/telemetry.h"
 #include "node/replica/driver/consensus.h"
 #include "node/replica/members/place.h"
-#include "node/replica/messages.h"
+#include "node/replica/protocols.h"
 #include "node/replica/requests/admission.h"
 #include "node/replica/requests/leader_requests.h"
 #include "node/replica/requests/sequence_table.h"

@@ -13,7 +13,8 @@
 #include "node/port/telemetry.h"
 #include "node/replica/driver/consensus.h"
 #include "node/replica/members/place.h"
-#include "node/replica/messages.h"
+#include "node/replica/messages/client.h"
+#include "node/replica/messages/state.h"
 #include "node/replica/requests/leader_requests.h"
 #include "node/replica/state/freshness.h"
 

@@ -9,7 +9,8 @@
 #include <vector>
 
 #include "node/auth/policy_board.h"
-#include "node/replica/messages.h"
+#include "node/replica/messages/client.h"
+#include "node/replica/messages/state.h"
 #include "node/replica/requests/proposals.h"
 
 namespace aspen::replica {

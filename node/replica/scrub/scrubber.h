@@ -29,7 +29,7 @@
 #include <vector>
 
 #include "node/port/log.h"
-#include "node/replica/messages.h"
+#include "node/replica/messages/client.h"
 #include "node/replica/scrub/scrub_metrics.h"
 
 namespace aspen::replica {

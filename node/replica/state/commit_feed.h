@@ -14,7 +14,8 @@
 
 #include "node/base/error.h"
 #include "node/base/ids.h"
-#include "node/replica/messages.h"
+#include "node/replica/messages/raft.h"
+#include "node/replica/messages/state.h"
 
 namespace aspen::replica {
 

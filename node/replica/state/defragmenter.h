@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "node/kv/store.h"
-#include "node/replica/messages.h"
+#include "node/replica/messages/client.h"
 
 namespace aspen::replica {
 

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "node/replica/messages.h"
+#include "node/replica/messages/client.h"
 
 namespace aspen::replica {
 

@@ -8,7 +8,8 @@
 #include <map>
 
 #include "node/kv/store.h"
-#include "node/replica/messages.h"
+#include "node/replica/messages/client.h"
+#include "node/replica/messages/state.h"
 
 namespace aspen::replica {
 

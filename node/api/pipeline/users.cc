@@ -1,4 +1,4 @@
-// Logins, and reads and changes of users and roles.
+// Reads and changes of users and roles.
 #include <algorithm>
 #include <chrono>
 #include <string>
@@ -8,14 +8,12 @@
 #include "node/api/pipeline/footprint.h"
 #include "node/api/pipeline/known_policy.h"
 #include "node/api/pipeline/replica_backend.h"
-#include "node/api/pipeline/token.h"
 #include "node/auth/errors.h"
 #include "node/kv/errors.h"
 
 namespace aspen::pipeline {
 namespace {
 
-constexpr Error no_hasher{Code::unsupported, "this node has no password hasher"};
 constexpr Error older_members{
     Code::failed_precondition,
     "etcdserver: not capable: users and roles need every member to run a release that has them: "
@@ -33,11 +31,6 @@ Error why_unknown(const Error& error) {
   const bool says_more = error.code == Code::uninitialised || error.code == Code::shutting_down ||
                          error.code == Code::overloaded;
   return says_more ? error : policy_unknown;
-}
-
-std::string host_of(const RequestContext& context) {
-  if (context.client == nullptr) return {};
-  return context.client->address.substr(0, context.client->address.rfind(':'));
 }
 
 std::string random_key(Entropy& entropy) {
@@ -68,29 +61,6 @@ void ReplicaBackend::dispatch(ReadAuth&& request, const RequestContext& context,
                          {std::move(state.policy), std::move(state.usage)}});
   };
   parts_.raft.ask_from_outside(replica::Read{operation, deadline}, std::move(finish));
-}
-
-void ReplicaBackend::dispatch(LogIn&& request, const RequestContext& context, Done<Token> done) {
-  auto check = [this, request = std::move(request), host = host_of(context),
-                deadline = context.deadline,
-                done = std::move(done)](Result<Reply<AuthView>>&& read) {
-    if (!read) return done(tl::unexpected(read.error()));
-    const auth::PolicyPtr policy = read->body.policy;
-    if (!policy->enabled()) return done(tl::unexpected(auth::errors::not_enabled));
-    if (parts_.passwords == nullptr) return done(tl::unexpected(no_hasher));
-    const auth::User* user = policy->user(request.user);
-    auto issue = [this, policy, user, header = read->header, done](Result<void>&& verified) {
-      if (!verified) return done(tl::unexpected(verified.error()));
-      ASPEN_ASSERT(user != nullptr);
-      const TokenClaims claims{user->name, user->password_revision, policy->settings().version(),
-                               parts_.clock.wall() + options_.token_ttl};
-      done(Reply<Token>{header, {sign_token(claims, policy->settings().token_key)}});
-    };
-    parts_.passwords->verify({host, request.user, request.password,
-                              user == nullptr ? std::string() : user->password_hash, deadline},
-                             std::move(issue));
-  };
-  dispatch(ReadAuth{}, context, std::move(check));
 }
 
 // A change that would fail or do nothing stays out of the log: its entry would have the new format,

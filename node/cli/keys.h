@@ -1,37 +1,15 @@
-// The verbs of aspenctl: each asks a cluster and answers with a Report. They know neither flags nor
-// terminals.
+// The verbs of aspenctl for keys: each asks a cluster and answers with a Report.
 //
 // Thread: one; calls block until answered or until the client's deadline.
 #pragma once
 
 #include <cstdint>
 #include <string>
-#include <vector>
 
-#include "node/base/membership.h"
 #include "node/cli/report.h"
 #include "node/client/client.h"
 
 namespace aspen::cli {
-
-// "name=n1,peer=HOST:PORT,client=HOST:PORT[,client=HOST:PORT...]", in any order; addresses may
-// stand behind http:// or https://, which is left out. It has no id yet. Fails with a text for
-// people.
-[[nodiscard]] tl::expected<Member, std::string> parse_member(const std::string& text);
-
-struct InitArguments {
-  std::vector<Member> members;
-  std::uint64_t cluster_id = 0;  // 0: a random one
-};
-// Sent to the first endpoint.
-[[nodiscard]] client::Outcome<Report> cluster_init(client::Client& client,
-                                                   const InitArguments& arguments);
-
-// Every member of every cluster that the endpoints belong to: cluster_view.h. Fails only if no
-// endpoint answers.
-[[nodiscard]] client::Outcome<Report> cluster_status(const client::Options& options);
-
-[[nodiscard]] client::Outcome<Report> member_list(client::Client& client);
 
 enum class Extent { one_key, prefix };
 // `lines` prints only the values, each with a newline. `raw` prints one value, which must exist.
