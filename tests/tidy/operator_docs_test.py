@@ -92,11 +92,11 @@ def reasons():
 
 
 def operations():
-    return assigned(r"\.operation") | passed("scaling", 0)
+    return assigned(r"\.operation") | passed("under_way", 0)
 
 
 def steps():
-    return (assigned(r"\.stage") | passed("scaling", 1) | passed("replacing", 1)
+    return (assigned(r"\.stage") | passed("under_way", 1) | passed("replacing", 1)
             | passed("recovery", 1) | passed("rolling", 0) | passed("falling_asleep", 0))
 
 

@@ -9,6 +9,22 @@ ADAPTERS_ONLY = ("rocksdb/", "prometheus/", "cpprest/", "pplx/")
 GRPC_ALSO = ("node/client", "node/cli", "node/backup/migration", "tests/bench",
              "tests/interop", "tests/e2e", "tests/support")
 PRODUCT = ("node/", "operator/")
+# The border of the actor library, which no line of layers.txt can open. The library sees only
+# itself and what it shares with the server, and the shared modules see nothing of the library.
+LIBRARY = "node/actors"
+SHARED = ("node/base", "node/port", "node/crypto", "node/platform", "node/net/tcp", "node/net/tls",
+          "node/net/quic")
+BELOW_LIBRARY = SHARED + ("node/net", "node/storage")
+
+
+def within(module, *folders):
+    return any(module == folder or module.startswith(folder + "/") for folder in folders)
+
+
+def crosses_border(module, wanted):
+    if within(module, LIBRARY):
+        return not within(wanted, LIBRARY, *SHARED)
+    return within(module, *BELOW_LIBRARY) and within(wanted, LIBRARY)
 
 
 def read_layers(path):
@@ -62,6 +78,9 @@ class Layers:
     def violation(self, module, include):
         """(rule, message), or None if `module` may include this."""
         target = include[1:-1]
+        if include.startswith("<aspen/") and module.startswith(PRODUCT):
+            if not within(module, LIBRARY):
+                return "layer", f"{module} may not include {include}, which is for programs"
         if include[0] == "<":
             message = self.check_library(module, target)
             return message and ("library", message)
@@ -93,6 +112,8 @@ class Layers:
         wanted = "proto" if generated else source.module_of(target)
         if module in (wanted, "cmake"):
             return None
+        if crosses_border(module, wanted):
+            return f"{module} may never include {wanted} ({target}): see node/actors/README.md"
         allowed = self.allowed(module)
         if allowed is None:
             return f"tests/tidy/layers.txt does not know the module {module}"

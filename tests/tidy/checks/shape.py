@@ -18,6 +18,10 @@ ASSERT = re.compile(r"\b(?:ASPEN_ASSERT|ASPEN_UNREACHABLE|ASPEN_MAYBE|assert_\w+
 TODO = re.compile(r"\b(?:TODO|XXX)\b(?!\(#\d+\))")
 FIXME = re.compile(r"\bFIXME\b")
 WIDE = source.CPP_ENDINGS | {".proto", ".cmake", ".py"}
+# Folders of node/actors whose namespace has another name: releases installed these names.
+NAMESPACES = {"runtime": ["actor"], "links": ["cluster"], "embedded": ["storage"],
+              "store_client": ["net"], "tcp_node": ["net"], "tls_node": ["net"],
+              "quic_node": ["net"], "ractor_node": ["net"], "compat": ["net", "cluster"]}
 
 
 def check_text(file):
@@ -67,6 +71,8 @@ def check_namespace(file):
         return
     layer, *parts = module.split("/")
     flat = layer == "operator" or parts in (["base"], ["port"], ["server"])
+    if parts[0] == "actors":
+        parts = NAMESPACES.get(parts[-1], parts[-1:])
     wanted = ["aspen"] if flat else [f"aspen::{part}" for part in parts]
     if not re.search(rf"^namespace ({'|'.join(wanted)})\b", file.code, re.M):
         yield 1, "namespace", f"no namespace {' or '.join(wanted)}"
@@ -82,7 +88,7 @@ def check_functions(file, found):
             yield *place, "nesting", f"nesting {function.nesting} of {nesting_max}"
         if function.parameters > PARAMETERS_MAX:
             yield *place, "parameters", f"{function.parameters} parameters of {PARAMETERS_MAX}"
-        if source.module_of(file.path) in source.DENSE and function.body is not None:
+        if source.is_dense(file.path) and function.body is not None:
             if function.body_lines > ASSERT_TWO_OVER and asserts(function) < 2:
                 yield *place, "asserts", (f"{asserts(function)} asserts in {function.body_lines} "
                                           f"lines; 2 are due over {ASSERT_TWO_OVER}")

@@ -76,12 +76,19 @@ def is_script(path):
 
 
 # Folders of node/ and tests/ whose subfolders are modules of their own.
-GROUPS = {"api", "backup", "net", "platform", "server", "storage"}
+GROUPS = {"actors", "api", "backup", "net", "platform", "server", "storage"}
+# A public header obeys the rules of the module in node/actors that it exports.
+PUBLIC = "node/actors/include/"
+EXPORTS = {"remote.h": "tcp_node", "remote_sim.h": "remote", "tls.h": "tls_node",
+           "quic.h": "quic_node", "ractor.h": "ractor_node", "durable.h": "durable",
+           "durable_sim.h": "durable", "store.h": "embedded", "store_client.h": "store_client"}
 
 
 def module_of(path):
     """The module a file belongs to: node/raft, node/net/http, operator/main, tests/sim, proto."""
     parts = pathlib.PurePosixPath(path).parts
+    if path.startswith(PUBLIC):
+        return "node/actors/" + EXPORTS.get(parts[-1], "runtime")
     if parts[0] in ("node", "operator"):
         if len(parts) == 2:
             return parts[0] + "/main"
@@ -109,7 +116,9 @@ def mirrored(module):
 
 # Modules that call the operating system or third-party libraries.
 ADAPTERS = ("node/net", "node/platform", "node/storage/wal", "node/storage/rocksdb", "node/backup/",
-            "node/api/json", "operator/adapter")
+            "node/api/json", "node/actors/store_client", "node/actors/tcp_node",
+            "node/actors/tls_node", "node/actors/quic_node", "node/actors/ractor_node",
+            "operator/adapter")
 
 
 def in_adapter(module):
@@ -120,8 +129,14 @@ def in_adapter(module):
 
 
 PURE = {"node/base", "node/raft", "node/kv", "operator/api", "operator/plan"}
-DETERMINISTIC = PURE | {"node/actors/runtime", "node/wire", "node/replica", "node/actors/links", "node/actors/remote",
-                        "node/actors/sim", "node/actors/ractor", "node/api/pipeline", "node/storage/snapshot",
-                        "node/crypto", "node/auth", "node/actors/store", "node/actors/durable",
-                        "operator/control"}
+DETERMINISTIC = PURE | {
+    "node/actors/runtime", "node/actors/wire", "node/actors/links", "node/actors/remote",
+    "node/actors/sim", "node/actors/ractor", "node/actors/store", "node/actors/durable",
+    "node/actors/compat", "node/wire", "node/replica", "node/api/pipeline", "node/crypto",
+    "node/auth", "node/storage/snapshot", "node/storage/etcd_files", "operator/control"}
 DENSE = PURE | {"node/actors/runtime", "node/storage/snapshot"}   # where asserts are counted
+DENSE_FILES = ("node/storage/etcd_files/bolt_file.", "node/storage/etcd_files/etcd_backup.")
+
+
+def is_dense(path):
+    return module_of(path) in DENSE or path.startswith(DENSE_FILES)

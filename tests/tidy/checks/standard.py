@@ -16,7 +16,8 @@ DECLARES = {
     "charconv": "errc from_chars",
     "chrono": "chrono chrono_literals milli nano",
     "compare": "strong_ordering",
-    "concepts": "convertible_to floating_point integral invocable same_as signed_integral",
+    "concepts": "convertible_to floating_point integral invocable same_as signed_integral "
+                "unsigned_integral",
     "condition_variable": "condition_variable condition_variable_any",
     "cstddef": "byte max_align_t nullptr_t ptrdiff_t size_t",
     "cstdint": "int16_t int32_t int64_t int8_t uint16_t uint32_t uint64_t uint8_t uintptr_t",
