@@ -2,7 +2,7 @@
 #   docker build -f examples/durable/Dockerfile -t booking:1 .
 FROM debian:12-slim AS build
 RUN apt-get update && apt-get install -y --no-install-recommends g++ cmake ninja-build pkgconf \
-    libexpected-dev libxxhash-dev libssl-dev libnghttp2-dev
+    libexpected-dev libxxhash-dev libssl-dev libnghttp2-dev libprotozero-dev
 COPY . /aspen
 RUN cmake -S /aspen/examples -B /build -G Ninja -DCMAKE_BUILD_TYPE=Release -DASPEN_GIT=unused \
       -DFETCHCONTENT_SOURCE_DIR_ASPEN=/aspen \
