@@ -14,20 +14,9 @@
 #include "node/auth/errors.h"
 #include "node/port/clock.h"
 #include "node/wire/event_codec.h"
+#include "tests/contract/clocks.h"
 
 namespace aspen::net {
-
-class SteadyClock final : public Clock {
- public:
-  [[nodiscard]] Instant now() const noexcept override {
-    return Instant{std::chrono::steady_clock::now().time_since_epoch() /
-                   std::chrono::nanoseconds(1)};
-  }
-  [[nodiscard]] WallTime wall() const noexcept override {
-    return WallTime{std::chrono::system_clock::now().time_since_epoch() /
-                    std::chrono::nanoseconds(1)};
-  }
-};
 
 inline pipeline::Header test_header() {
   return {ClusterId(0xc1), NodeId(0xa1), 42, Term(7)};

@@ -92,13 +92,15 @@ TEST(CommandLine, AFileOfTheFlagsThatIsOfNoUseIsNamedBeforeAnybodyIsAsked) {
   }
 }
 
+// It ends as wrong usage, with these words.
+void says(std::vector<std::string> arguments, const std::string& text) {
+  const Ran ran = run_with(std::move(arguments));
+  EXPECT_EQ(ran.status, 2) << ran.err;
+  EXPECT_NE(ran.err.find(text), std::string::npos) << ran.err;
+}
+
 // CLI11 alone says only what is missing.
 TEST(CommandLine, WhatWasNotUnderstoodIsNamed) {
-  const auto says = [](std::vector<std::string> arguments, const std::string& text) {
-    const Ran ran = run_with(std::move(arguments));
-    EXPECT_EQ(ran.status, 2);
-    EXPECT_NE(ran.err.find(text), std::string::npos) << ran.err;
-  };
   says({"member", "lst"}, "`aspenctl member` has no command 'lst', did you mean list?");
   says({"member", "ls"}, "available commands: list, add, promote, remove");
   says({"member"}, "`aspenctl member` needs a command: list, add, promote, remove");
@@ -117,11 +119,6 @@ TEST(CommandLine, WhatWasNotUnderstoodIsNamed) {
 }
 
 TEST(CommandLine, WhatCoordinationCommandsDoNotUnderstandIsUsage) {
-  const auto says = [](std::vector<std::string> arguments, const std::string& text) {
-    const Ran ran = run_with(std::move(arguments));
-    EXPECT_EQ(ran.status, 2) << ran.err;
-    EXPECT_NE(ran.err.find(text), std::string::npos) << ran.err;
-  };
   says({"watch"}, "key is required");
   says({"watch", "a", "b", "--prefix"}, "--prefix");
   says({"watch", "a", "--no-put", "--no-delete"}, "--no-put");

@@ -5,11 +5,9 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
-#include <functional>
-#include <thread>
 
 #include "etcd/rpc.grpc.pb.h"
-#include "node/wire/etcd_names.h"
+#include "tests/client/fake_member.h"
 #include "tests/support/eventually.h"
 
 namespace aspen::client {
@@ -22,15 +20,7 @@ using std::chrono::seconds;
 // A server on a free loopback port whose KV answers as the test says.
 class FakeServer final : public etcdserverpb::KV::Service {
  public:
-  using Answer = std::function<::grpc::Status(::grpc::ServerContext&)>;
-
-  explicit FakeServer(Answer answer) : answer_(std::move(answer)) {
-    ::grpc::ServerBuilder builder;
-    builder.AddListeningPort("127.0.0.1:0", ::grpc::InsecureServerCredentials(), &port_);
-    builder.RegisterService(this);
-    server_ = builder.BuildAndStart();
-  }
-  ~FakeServer() override { server_->Shutdown(std::chrono::system_clock::now()); }
+  explicit FakeServer(FakeAnswer answer) : answer_(std::move(answer)) {}
 
   ::grpc::Status Put(::grpc::ServerContext* context, const etcdserverpb::PutRequest*,
                      etcdserverpb::PutResponse*) override {
@@ -42,30 +32,17 @@ class FakeServer final : public etcdserverpb::KV::Service {
     ++calls_;
     return answer_(*context);
   }
-  [[nodiscard]] std::string address() const { return "127.0.0.1:" + std::to_string(port_); }
+  [[nodiscard]] std::string address() const { return member_.address(); }
   [[nodiscard]] int calls() const { return calls_; }
 
  private:
-  Answer answer_;
+  FakeAnswer answer_;
   std::atomic<int> calls_{0};
-  int port_ = 0;
-  std::unique_ptr<::grpc::Server> server_;
+  FakeMember member_{*this};
 };
 
-// Refuses as our servers do: with the name of the code beside the status.
-FakeServer::Answer refusing(Code code) {
-  return [code](::grpc::ServerContext& context) {
-    context.AddTrailingMetadata(wire::code_metadata, to_string(code));
-    return ::grpc::Status(StatusCode::UNAVAILABLE, "because");
-  };
-}
 ::grpc::Status agree(::grpc::ServerContext&) {
   return ::grpc::Status::OK;
-}
-// Answers nothing until its client gives up.
-::grpc::Status hang(::grpc::ServerContext& context) {
-  while (!context.IsCancelled()) std::this_thread::sleep_for(milliseconds(1));
-  return ::grpc::Status::CANCELLED;
 }
 // Nothing listens on port 1.
 constexpr const char* nobody = "127.0.0.1:1";

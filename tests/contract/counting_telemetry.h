@@ -4,6 +4,7 @@
 #include <atomic>
 #include <map>
 #include <mutex>
+#include <set>
 #include <string>
 
 #include "node/port/telemetry.h"
@@ -23,6 +24,13 @@ class CountingTelemetry final : public Telemetry {
     const std::lock_guard lock(mutex_);
     const auto found = cells_.find(series);
     return found == cells_.end() ? -1 : found->second.total.load();
+  }
+  // Of all metrics, without their labels.
+  [[nodiscard]] std::set<std::string> names() const {
+    const std::lock_guard lock(mutex_);
+    std::set<std::string> all;
+    for (const auto& each : cells_) all.insert(each.first.substr(0, each.first.find(' ')));
+    return all;
   }
 
  private:

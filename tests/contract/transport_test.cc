@@ -10,35 +10,38 @@
 #include "node/base/prng.h"
 #include "node/net/tcp/tcp_transport.h"
 #include "node/net/tls/tls_transport.h"
+#include "tests/contract/given_certificates.h"
 #include "tests/contract/sim_events.h"
-#include "tests/support/certificates.h"
+#include "tests/support/eventually.h"
 
 namespace aspen {
 namespace {
 
 using std::chrono::milliseconds;
 
-class TcpWorld final : public TransportWorld {
+// A world of real sockets, served in turns.
+class PolledWorld : public TransportWorld {
  public:
-  Transport& left() override { return *left_; }
-  Transport& right() override { return *right_; }
-  std::string right_address() const override { return "127.0.0.1:0"; }
-  std::string nobody() const override { return "127.0.0.1:1"; }
-
   bool run_until(const std::function<bool()>& done) override {
-    const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-    while (!done()) {
-      if (std::chrono::steady_clock::now() > end) return false;
-      turn();
-    }
-    return true;
+    return support::turn_until([this] { turn(); }, done);
   }
   void run_a_while() override {
     for (int i = 0; i < 10; ++i) turn();
   }
 
  private:
-  void turn() {
+  virtual void turn() = 0;
+};
+
+class TcpWorld final : public PolledWorld {
+ public:
+  Transport& left() override { return *left_; }
+  Transport& right() override { return *right_; }
+  std::string right_address() const override { return "127.0.0.1:0"; }
+  std::string nobody() const override { return "127.0.0.1:1"; }
+
+ private:
+  void turn() override {
     left_->wait(milliseconds(1));
     right_->wait(milliseconds(1));
   }
@@ -66,21 +69,6 @@ class SimWorld final : public TransportWorld {
   sim::SimNetwork network_;
 };
 
-class FixedCertificates final : public CertificateSource {
- public:
-  std::shared_ptr<const Certificates> current() const override { return current_; }
-  void set_listener(std::function<void()>) override {}
-
- private:
-  static std::shared_ptr<const Certificates> make() {
-    support::CertificateAuthority authority("contract");
-    const support::Issued issued = authority.issue({});
-    return std::make_shared<Certificates>(
-        Certificates{issued.certificate, issued.key, authority.certificate()});
-  }
-  std::shared_ptr<const Certificates> current_ = make();
-};
-
 // Every implementation under TLS is an implementation.
 template <class World>
 class TlsWorld final : public TransportWorld {
@@ -101,7 +89,7 @@ class TlsWorld final : public TransportWorld {
         *net::tls::TlsTransport::create(below, certificates_, {.records_per_key = 100}));
   }
 
-  FixedCertificates certificates_;
+  GivenCertificates certificates_{std::vector<std::string>()};
   World world_;
   std::unique_ptr<net::tls::TlsTransport> left_ = over(world_.left());
   std::unique_ptr<net::tls::TlsTransport> right_ = over(world_.right());
@@ -109,7 +97,7 @@ class TlsWorld final : public TransportWorld {
 
 #ifndef ASPEN_WITHOUT_QUIC
 // Over both kinds of proof, and over both families of addresses.
-class QuicWorld final : public TransportWorld {
+class QuicWorld final : public PolledWorld {
  public:
   enum class Shows { keys, certificates };
   // Whether TCP is beside it, for those who speak nothing else.
@@ -130,18 +118,6 @@ class QuicWorld final : public TransportWorld {
   std::string right_address() const override { return host_ + ":0"; }
   std::string nobody() const override { return host_ + ":1"; }
 
-  bool run_until(const std::function<bool()>& done) override {
-    const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-    while (!done()) {
-      if (std::chrono::steady_clock::now() > end) return false;
-      turn();
-    }
-    return true;
-  }
-  void run_a_while() override {
-    for (int i = 0; i < 10; ++i) turn();
-  }
-
  private:
   struct Side {
     explicit Side(std::byte seed) : key(net::quic::NodeKey::Seed{seed}) {}
@@ -151,13 +127,13 @@ class QuicWorld final : public TransportWorld {
     std::unique_ptr<net::quic::DualTransport> dual;
     Transport& transport() { return dual != nullptr ? *dual : static_cast<Transport&>(*quic); }
   };
-  void turn() {
+  void turn() override {
     left_.poller->wait(milliseconds(1));
     right_.poller->wait(milliseconds(1));
   }
 
   std::string host_;
-  FixedCertificates certificates_;
+  GivenCertificates certificates_{std::vector<std::string>()};
   Side left_{std::byte{1}};
   Side right_{std::byte{2}};
 };

@@ -5,6 +5,7 @@
 #include "etcd/rpc.grpc.pb.h"
 #include "node/base/assert.h"
 #include "node/base/prng.h"
+#include "tests/support/cluster.h"
 
 namespace aspen::e2e {
 
@@ -29,20 +30,12 @@ Told told(const grpc::Status& status) {
   return certainly_refused(status) ? Told::refused : Told::unknown;
 }
 
-std::unique_ptr<KV::Stub> stub_of(const std::string& endpoint) {
-  grpc::ChannelArguments arguments;
-  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 200);
-  arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 50);
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 1000);
-  return KV::NewStub(
-      grpc::CreateCustomChannel(endpoint, grpc::InsecureChannelCredentials(), arguments));
-}
-
 // One client: a channel per node, and a node at random for each call.
 class Session {
  public:
   Session(const ChaosOptions& options, Prng prng) : targets_(options.targets), prng_(prng) {
-    for (const std::string& endpoint : options.endpoints) stubs_.push_back(stub_of(endpoint));
+    for (const std::string& endpoint : options.endpoints)
+      stubs_.push_back(KV::NewStub(support::channel_to(endpoint)));
   }
 
   template <class Request, class Response>
@@ -230,7 +223,7 @@ void ChaosClients::register_loop(std::size_t client) {
 
 // Often: a node that starts with an old state has it for some milliseconds.
 void ChaosClients::local_loop(std::size_t node) {
-  const std::unique_ptr<KV::Stub> stub = stub_of(options_.endpoints[node]);
+  const std::unique_ptr<KV::Stub> stub = KV::NewStub(support::channel_to(options_.endpoints[node]));
   etcdserverpb::RangeRequest request;
   request.set_key(register_key(0));
   request.set_serializable(true);

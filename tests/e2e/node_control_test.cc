@@ -4,6 +4,7 @@
 
 #include "operator/adapter/nodes/grpc_node_control.h"
 #include "operator/adapter/x509/x509_authority.h"
+#include "tests/contract/clocks.h"
 #include "tests/e2e/test_cluster.h"
 #include "tests/support/certificates.h"
 
@@ -16,15 +17,6 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr std::uint64_t cluster_id = 0xc1a55;
-
-class SteadyClock final : public Clock {
- public:
-  [[nodiscard]] Instant now() const noexcept override {
-    const Duration passed = std::chrono::steady_clock::now().time_since_epoch();
-    return Instant{passed.count()};
-  }
-  [[nodiscard]] WallTime wall() const noexcept override { return {}; }
-};
 
 // One certificate for all nodes, as a wildcard in a Service would be, and one for the operator.
 class NodeControlTest : public testing::Test {

@@ -11,6 +11,7 @@
 
 #include "node/base/assert.h"
 #include "tests/e2e/dialler.h"
+#include "tests/support/loopback.h"
 #include "tests/support/ports.h"
 
 namespace aspen::e2e {
@@ -20,14 +21,6 @@ namespace {
 constexpr std::size_t buffer_bytes = 64 * 1024;
 constexpr std::size_t big_bytes = 4 * 1024;  // more than frames that a quiet cluster exchanges
 constexpr int turn_ms = 5;
-
-sockaddr_in local(std::uint16_t port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  return address;
-}
 
 void reset(int fd) {
   if (fd < 0) return;
@@ -45,7 +38,7 @@ PeerNetwork::PeerNetwork(support::Cluster& cluster) {
     const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     const int on = 1;
     ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-    const sockaddr_in address = local(port);
+    const sockaddr_in address = support::on_loopback(port);
     ASPEN_ASSERT(::bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0);
     ASPEN_ASSERT(::listen(fd, 64) == 0);
     listeners_.push_back(fd);
@@ -140,7 +133,7 @@ void PeerNetwork::accept_one(std::size_t to) {
 
 void PeerNetwork::dial(Connection& connection) {
   const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const sockaddr_in address = local(ports_[connection.there.to]);
+  const sockaddr_in address = support::on_loopback(ports_[connection.there.to]);
   connection.there.sink = connection.back.source = fd;
   if (::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0) {
     connection.broken = true;

@@ -82,7 +82,7 @@ class EchoServer {
     return all;
   }
 
-  net::SteadyClock clock_;
+  SteadyClock clock_;
   CountingTelemetry telemetry_;
   net::FakeBackend backend_{clock_};
   rpc::Router router_{{backend_.pipeline, clock_, telemetry_}, SIZE_MAX};

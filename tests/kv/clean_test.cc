@@ -10,17 +10,7 @@ namespace {
 
 using contract::MemoryStateStore;
 
-class CleanTest : public testing::Test {
- protected:
-  MemoryStateStore state;
-  Machine machine{state};
-
-  [[nodiscard]] std::size_t rows(char table) const {
-    std::size_t count = 0;
-    for (const auto& [key, value] : state.rows()) count += key.front() == table ? 1 : 0;
-    return count;
-  }
-};
+class CleanTest : public MachineTest {};
 
 TEST_F(CleanTest, SupersededVersionsAndTombstonesBelowTheFloorGo) {
   ASSERT_TRUE(machine.run(put("a", "1")).has_value());  // 2

@@ -6,19 +6,13 @@
 #include <limits>
 
 #include "node/kv/errors.h"
-#include "tests/contract/memory_state_store.h"
 #include "tests/kv/machine.h"
 
 namespace aspen::kv {
 namespace {
 
-using contract::MemoryStateStore;
-
-class FloorTest : public testing::Test {
+class FloorTest : public MachineTest {
  protected:
-  MemoryStateStore state;
-  Machine machine{state};
-
   void SetUp() override {
     ASSERT_TRUE(machine.run(put("a", "1")).has_value());  // 2
     ASSERT_TRUE(machine.run(put("a", "2")).has_value());  // 3
@@ -29,11 +23,6 @@ class FloorTest : public testing::Test {
     RangeRequest request = get("a", "z");
     request.revision = revision;
     return machine.range(request);
-  }
-  [[nodiscard]] std::size_t rows(char table) const {
-    std::size_t count = 0;
-    for (const auto& [key, value] : state.rows()) count += key.front() == table ? 1 : 0;
-    return count;
   }
 };
 

@@ -4,20 +4,15 @@
 #include "node/base/limits.h"
 #include "node/kv/errors.h"
 #include "node/kv/layout.h"
-#include "tests/contract/memory_state_store.h"
 #include "tests/kv/machine.h"
 
 namespace aspen::kv {
 namespace {
 
-using contract::MemoryStateStore;
-
 constexpr std::uint64_t second = 1000;
 
-class LeaseTest : public testing::Test {
+class LeaseTest : public MachineTest {
  protected:
-  MemoryStateStore state;
-  Machine machine{state};
   std::uint64_t now_ms = 0;  // the lease clock of the next command
 
   Result<Response> run(const Request& request) {

@@ -18,6 +18,7 @@
 #include "node/kv/request.h"
 #include "node/kv/store.h"
 #include "node/port/state_store.h"
+#include "tests/contract/memory_state_store.h"
 
 namespace aspen::kv {
 
@@ -128,5 +129,18 @@ inline Compare compare(std::string key, CompareTarget target, CompareResult resu
 inline Compare compare_value(std::string key, CompareResult result, std::string value) {
   return {result, CompareTarget::value, std::move(key), "", 0, std::move(value)};
 }
+
+// A machine over a state in memory.
+class MachineTest : public testing::Test {
+ protected:
+  contract::MemoryStateStore state;
+  Machine machine{state};
+
+  [[nodiscard]] std::size_t rows(char table) const {
+    std::size_t count = 0;
+    for (const auto& [key, value] : state.rows()) count += key.front() == table ? 1 : 0;
+    return count;
+  }
+};
 
 }  // namespace aspen::kv

@@ -13,11 +13,7 @@ namespace {
 
 using contract::MemoryStateStore;
 
-class SnapshotTest : public testing::Test {
- protected:
-  MemoryStateStore state;
-  Machine machine{state};
-};
+class SnapshotTest : public MachineTest {};
 
 TEST_F(SnapshotTest, ASnapshotStaysAsItWas) {
   ASSERT_TRUE(machine.run(put("a", "1")).has_value());

@@ -14,11 +14,8 @@ namespace {
 
 using contract::MemoryStateStore;
 
-class StoreTest : public testing::Test {
+class StoreTest : public MachineTest {
  protected:
-  MemoryStateStore state;
-  Machine machine{state};
-
   PutResponse must_put(const PutRequest& request) {
     auto response = machine.run_as<PutResponse>(request);
     EXPECT_TRUE(response.has_value()) << response.error().what;

@@ -3,19 +3,13 @@
 
 #include "node/kv/errors.h"
 #include "node/kv/store.h"
-#include "tests/contract/memory_state_store.h"
 #include "tests/kv/machine.h"
 
 namespace aspen::kv {
 namespace {
 
-using contract::MemoryStateStore;
-
-class TxnTest : public testing::Test {
+class TxnTest : public MachineTest {
  protected:
-  MemoryStateStore state;
-  Machine machine{state};
-
   void SetUp() override {
     ASSERT_TRUE(machine.run(put("a", "1")).has_value());  // revision 2
     ASSERT_TRUE(machine.run(put("a", "2")).has_value());  // 3

@@ -11,18 +11,9 @@
 #include "node/actors/runtime/responder.h"
 #include "node/replica/driver/consensus.h"
 #include "node/replica/members/place.h"
+#include "tests/contract/clocks.h"
 
 namespace aspen::replica {
-
-class TestClock final : public Clock {
- public:
-  [[nodiscard]] Instant now() const noexcept override { return now_; }
-  [[nodiscard]] WallTime wall() const noexcept override { return WallTime{now_.ns}; }
-  void advance(Duration duration) { now_ += duration; }
-
- private:
-  Instant now_{1'000'000'000};
-};
 
 // Waits for the answer to one request.
 template <class T>
@@ -104,7 +95,7 @@ class Pieces {
   }
   [[nodiscard]] Instant in(Duration duration) const { return clock.now() + duration; }
 
-  TestClock clock;
+  ManualClock clock;
   Consensus consensus{clock};
   Place place;
 };

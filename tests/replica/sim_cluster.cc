@@ -17,10 +17,6 @@ void told(const Result<void>& sent) {
   ASPEN_ASSERT(sent.has_value());
 }
 
-void SeededEntropy::fill(std::span<std::byte> space) noexcept {
-  for (std::byte& byte : space) byte = static_cast<std::byte>(prng_.next());
-}
-
 Result<Identity> MemoryIdentityStore::load(const std::optional<Identity>& slot) {
   if (!slot) return fail(Code::not_found, "no identity");
   return decode_identity(encode(*slot));

@@ -2,6 +2,8 @@
 // with a network that a test cuts. One thread; the same seed replays.
 #pragma once
 
+#include <gtest/gtest.h>
+
 #include <functional>
 #include <map>
 #include <memory>
@@ -12,24 +14,16 @@
 #include <vector>
 
 #include "node/actors/runtime/sim_system.h"
+#include "node/actors/sim/sim_entropy.h"
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/members/node_actor.h"
+#include "tests/contract/counting_telemetry.h"
 #include "tests/contract/memory_log_store.h"
 #include "tests/contract/memory_state_store.h"
 #include "tests/contract/sim_file_system.h"
 #include "tests/replica/faulty_log.h"
-#include "tests/replica/named_telemetry.h"
 
 namespace aspen::replica {
-
-class SeededEntropy final : public Entropy {
- public:
-  explicit SeededEntropy(Prng prng) : prng_(prng) {}
-  void fill(std::span<std::byte> space) noexcept override;
-
- private:
-  Prng prng_;
-};
 
 class MemoryIdentityStore final : public IdentityStore {
  public:
@@ -120,8 +114,8 @@ class SimNode final : public Peers {
   MemoryIdentityStore identity;
   RecordedHealth health;
   RecordedFatal fatal;
-  SeededEntropy entropy;
-  NamedTelemetry telemetry;
+  sim::SimEntropy entropy;
+  CountingTelemetry telemetry;
   RecordedLog log_sink;
   Advertised advertised;
   Config members;
@@ -151,6 +145,15 @@ class SimCluster {
   void run_for(Duration duration) { world.run_for(duration); }
   // Runs until the condition holds. False if it does not within a minute of virtual time.
   bool run_until(const std::function<bool()>& condition);
+  // Runs until the slot is answered. False, with the reason, if it is not or holds an error.
+  template <class Slot>
+  [[nodiscard]] testing::AssertionResult succeeds(const Slot& slot) {
+    if (!run_until([&] { return slot->has_value(); })) {
+      return testing::AssertionFailure() << "no answer";
+    }
+    if ((*slot)->has_value()) return testing::AssertionSuccess();
+    return testing::AssertionFailure() << (*slot)->error().what;
+  }
   [[nodiscard]] std::optional<std::size_t> leader();
 
   // No cast passes between `node` and the others, in either direction.

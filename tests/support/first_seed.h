@@ -6,9 +6,13 @@
 
 namespace aspen::support {
 
+inline std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
+  const char* const text = std::getenv(name);
+  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
+}
+
 inline std::uint64_t first_seed() {
-  const char* const text = std::getenv("ASPEN_SIM_FIRST");
-  return text == nullptr ? 1 : std::strtoull(text, nullptr, 10);
+  return from_environment("ASPEN_SIM_FIRST", 1);
 }
 
 }  // namespace aspen::support

@@ -7,16 +7,15 @@
 
 #include <array>
 
+#include "tests/support/loopback.h"
+
 namespace aspen::support {
 
 using std::chrono::milliseconds;
 
 RawConnection::RawConnection(std::uint16_t port)
     : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  sockaddr_in address = on_loopback(port);
   if (::connect(fd_, reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0) return;
   ::close(fd_);
   fd_ = -1;

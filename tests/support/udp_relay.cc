@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "tests/support/loopback.h"
 
 namespace aspen::support {
 
@@ -16,14 +17,6 @@ namespace {
 
 constexpr int wait_ms = 2;
 constexpr int buffer_bytes = 4 * 1024 * 1024;
-
-sockaddr_in on_loopback(std::uint16_t port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  return address;
-}
 
 int make_socket() {
   const int file = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);

@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "tests/support/loopback.h"
+
 namespace aspen::net::tcp {
 namespace {
 
@@ -16,10 +18,7 @@ TEST(AcceptLoops, HandOverConnectionsWithKeepalive) {
   std::vector<AcceptLoop::Door> doors(1);
   doors[0].acceptors = listen_at({"127.0.0.1", "0"}, nullptr).value();
   doors[0].serve = [&accepted](File connection, int) { accepted.set_value(std::move(connection)); };
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(doors[0].acceptors.at(0).port());
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  sockaddr_in address = support::on_loopback(doors[0].acceptors.at(0).port());
   const auto loop = AcceptLoop::start(std::move(doors));
   ASSERT_TRUE(loop);
   const File client(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));

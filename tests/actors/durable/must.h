@@ -2,6 +2,7 @@
 #pragma once
 
 #include "node/base/error.h"
+#include "tests/support/code_of.h"
 
 namespace aspen::durable::test {
 
@@ -9,9 +10,6 @@ inline void must(const Result<void>& result) {
   static_cast<void>(result.map([] { return true; }).value());
 }
 
-template <class T>
-Code code_of(const Result<T>& result) {
-  return result ? Code::ok : result.error().code;
-}
+using support::code_of;
 
 }  // namespace aspen::durable::test

@@ -13,17 +13,14 @@
 #include "node/actors/store_client/etcd_messages.h"
 #include "node/actors/store_client/store_client.h"
 #include "node/base/prng.h"
+#include "tests/support/code_of.h"
 #include "tests/support/temporary_folder.h"
 
 namespace aspen::store {
 namespace {
 
 using namespace std::chrono_literals;
-
-template <class T>
-Code code_of(const Result<T>& result) {
-  return result ? Code::ok : result.error().code;
-}
+using support::code_of;
 
 class EmbeddedTest : public testing::Test {
  protected:

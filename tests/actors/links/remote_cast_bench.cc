@@ -12,7 +12,7 @@
 #endif
 #include "node/net/tls/tls_transport.h"
 #include "tests/actors/links/tcp_cluster.h"
-#include "tests/support/certificates.h"
+#include "tests/contract/given_certificates.h"
 
 namespace aspen::cluster {
 namespace {
@@ -90,23 +90,6 @@ Figures run(TcpNode& from, TcpNode& to, std::size_t payload_bytes, std::size_t b
           (cpu_seconds() - cpu_start) * 1e9 / static_cast<double>(total)};
 }
 
-class BenchCertificates final : public CertificateSource {
- public:
-  std::shared_ptr<const Certificates> current() const override { return current_; }
-  void set_listener(std::function<void()>) override {}
-
- private:
-  static std::shared_ptr<const Certificates> make() {
-    support::CertificateAuthority authority("bench");
-    support::CertificateSpec spec;
-    spec.hosts = {"n1", "n2"};
-    const support::Issued issued = authority.issue(spec);
-    return std::make_shared<Certificates>(
-        Certificates{issued.certificate, issued.key, authority.certificate()});
-  }
-  std::shared_ptr<const Certificates> current_ = make();
-};
-
 void print_table(const char* carrier, const TcpNode::Over& over) {
   TcpNode one(1, "0123456789abcdef", over);
   TcpNode two(2, "0123456789abcdef", over);
@@ -130,7 +113,7 @@ TEST(RemoteCastBench, Tcp) {
 }
 
 TEST(RemoteCastBench, MutualTls) {
-  const BenchCertificates certificates;
+  const GivenCertificates certificates(std::vector<std::string>{"n1", "n2"});
   print_table("mutual tls", [&](net::tcp::TcpTransport& tcp) {
     return std::move(*net::tls::TlsTransport::create(tcp, certificates));
   });

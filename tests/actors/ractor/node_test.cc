@@ -3,7 +3,7 @@
 
 #include "node/net/tls/tls_transport.h"
 #include "tests/actors/ractor/transcript.h"
-#include "tests/support/certificates.h"
+#include "tests/contract/given_certificates.h"
 
 namespace aspen::ractor {
 namespace {
@@ -157,23 +157,8 @@ TEST(RactorNodeTest, AFloodWaitsForTheActorThatItIsFor) {
             number_bytes(std::uint64_t{5000}));
 }
 
-class OneCertificate final : public CertificateSource {
- public:
-  OneCertificate() {
-    support::CertificateAuthority authority("authority");
-    const support::Issued issued = authority.issue({.hosts = {"a", "b"}, .addresses = {}});
-    current_ = std::make_shared<Certificates>(
-        Certificates{issued.certificate, issued.key, authority.certificate()});
-  }
-  std::shared_ptr<const Certificates> current() const override { return current_; }
-  void set_listener(std::function<void()> /*renewed*/) override {}
-
- private:
-  std::shared_ptr<const Certificates> current_;
-};
-
 TEST(RactorNodeTest, TheyMeetOverTlsToo) {
-  const OneCertificate certificates;
+  const GivenCertificates certificates(std::vector<std::string>{"a", "b"});
   SimPair pair;
   pair.a.carrier = *net::tls::TlsTransport::create(pair.network.host("a"), certificates);
   pair.b.carrier = *net::tls::TlsTransport::create(pair.network.host("b"), certificates);

@@ -1,6 +1,7 @@
 // The counter of docs/actors/, and what else tests tell it: so much that its sum may wrap.
 #pragma once
 
+#include <numeric>
 #include <vector>
 
 #include "node/actors/runtime/actor.h"
@@ -31,5 +32,12 @@ struct Counter : actor::Actor<Counter, Add, Sum, All, Quit> {
 };
 using CounterProtocol = actor::ProtocolOf<Counter>;
 using CounterRef = actor::RefTo<Counter>;
+
+// What All gives after 1, 2, ... `last` were added.
+inline std::vector<int> up_to(int last) {
+  std::vector<int> numbers(static_cast<std::size_t>(last));
+  std::iota(numbers.begin(), numbers.end(), 1);
+  return numbers;
+}
 
 }  // namespace aspen::remote

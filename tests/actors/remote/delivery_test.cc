@@ -1,8 +1,6 @@
 // What becomes of messages when links break, nodes end, mailboxes are full, and too much is sent.
 #include <gtest/gtest.h>
 
-#include <numeric>
-
 #include "node/actors/remote/node.h"
 #include "tests/actors/remote/counter.h"
 #include "tests/actors/remote/sim_nodes.h"
@@ -11,12 +9,6 @@ namespace aspen::remote {
 namespace {
 
 using actor::Context;
-
-std::vector<int> up_to(int last) {
-  std::vector<int> numbers(static_cast<std::size_t>(last));
-  std::iota(numbers.begin(), numbers.end(), 1);
-  return numbers;
-}
 
 struct Delivery : testing::Test {
   SimPrograms programs{1};

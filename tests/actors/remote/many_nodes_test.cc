@@ -6,19 +6,14 @@
 
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
 #include <set>
 
 #include "tests/actors/remote/counter.h"
 #include "tests/actors/remote/sim_nodes.h"
+#include "tests/support/first_seed.h"
 
 namespace aspen::remote {
 namespace {
-
-std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
 
 std::size_t heap_bytes() {
   const struct mallinfo2 now = ::mallinfo2();
@@ -122,8 +117,8 @@ class Crowd {
 };
 
 TEST(ManyNodes, JoinAndPartAndMeetAgainWithinTheirMeans) {
-  const std::size_t size = from_environment("ASPEN_NODES", 100);
-  Crowd crowd(from_environment("ASPEN_SIM_FIRST", 1), size);
+  const std::size_t size = support::from_environment("ASPEN_NODES", 100);
+  Crowd crowd(support::first_seed(), size);
   crowd.start();
   const double joined = crowd.seconds_until_all_see(crowd.counters(), 30s);
   const double join_kilobytes = crowd.kilobytes_sent_each();

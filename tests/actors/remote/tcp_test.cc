@@ -7,7 +7,6 @@
 #include <cerrno>
 #include <chrono>
 #include <memory>
-#include <numeric>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,12 +37,6 @@ std::unique_ptr<TcpNode> start_node(const std::string& name, const std::string& 
   auto node = TcpNode::start(std::move(options));
   EXPECT_TRUE(node.has_value());
   return node ? *std::move(node) : nullptr;
-}
-
-std::vector<int> up_to(int last) {
-  std::vector<int> numbers(static_cast<std::size_t>(last));
-  std::iota(numbers.begin(), numbers.end(), 1);
-  return numbers;
 }
 
 struct Flood {

@@ -8,13 +8,13 @@
 // ASPEN_SIM_FIRST and ASPEN_SIM_SEEDS choose other seeds, for a campaign.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <map>
 #include <optional>
 #include <set>
 
 #include "node/actors/remote/node.h"
 #include "tests/actors/remote/sim_nodes.h"
+#include "tests/support/first_seed.h"
 
 namespace aspen::remote {
 namespace {
@@ -340,14 +340,9 @@ class World {
   std::vector<ListenerRef> refs_;
 };
 
-std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
-
 TEST(RemoteWorld, KeepsItsPromisesWhateverFails) {
-  const std::uint64_t first = from_environment("ASPEN_SIM_FIRST", 1);
-  const std::uint64_t seeds = from_environment("ASPEN_SIM_SEEDS", 30);
+  const std::uint64_t first = support::first_seed();
+  const std::uint64_t seeds = support::from_environment("ASPEN_SIM_SEEDS", 30);
   for (std::uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) {
     SCOPED_TRACE("ASPEN_SIM_SEEDS=1 ASPEN_SIM_FIRST=" + std::to_string(seed));
     World(seed).run();

@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <atomic>
 #include <chrono>
 #include <optional>
 #include <string>
@@ -12,27 +11,21 @@
 
 #include "node/actors/runtime/sim_system.h"
 #include "node/actors/runtime/thread_system.h"
+#include "tests/contract/clocks.h"
 
 namespace aspen::actor {
 namespace {
 
 using namespace std::chrono_literals;
 
-struct HandClock final : Clock {
-  std::atomic<std::int64_t> ns{1'000'000'000'000};
-  [[nodiscard]] Instant now() const noexcept override { return Instant{ns.load()}; }
-  [[nodiscard]] WallTime wall() const noexcept override { return WallTime{ns.load()}; }
-  void pass(Duration time) { ns += time.count(); }
-};
-
 struct Toil {
   using Reply = void;
   Duration takes;
 };
 struct Toiler final : Actor<Toiler, Toil> {
-  explicit Toiler(HandClock& clock) : clock_(clock) {}
-  void on(Toil work) { clock_.pass(work.takes); }
-  HandClock& clock_;
+  explicit Toiler(ManualClock& clock) : clock_(clock) {}
+  void on(Toil work) { clock_.advance(work.takes); }
+  ManualClock& clock_;
 };
 
 const ActorStats& line_of(const std::vector<ActorStats>& lines, std::string_view name) {
@@ -43,9 +36,9 @@ const ActorStats& line_of(const std::vector<ActorStats>& lines, std::string_view
 }
 
 // A turn may go on for a moment when its last answer has left. Time passes, or it would not show.
-Load::Figures at_rest(const System& system, HandClock& clock) {
+Load::Figures at_rest(const System& system, ManualClock& clock) {
   while (true) {
-    clock.pass(1ns);
+    clock.advance(1ns);
     const Load::Figures load = line_of(system.tree(), "worker").load;
     if (load.turn == 0ms && load.behind == 0ms) return load;
     std::this_thread::yield();
@@ -53,7 +46,7 @@ Load::Figures at_rest(const System& system, HandClock& clock) {
 }
 
 TEST(Inspection, TurnsAreMeasuredWhileSomebodyLooks) {
-  HandClock clock;
+  ManualClock clock;
   ThreadSystem system({}, clock);
   system.start();
   system.observe(10s);
@@ -68,14 +61,14 @@ TEST(Inspection, TurnsAreMeasuredWhileSomebodyLooks) {
   EXPECT_LT(seen.busy - before, 26ms);
   EXPECT_GE(seen.longest_turn, 20ms);
   // Nobody has looked for long.
-  clock.pass(20s);
+  clock.advance(20s);
   ASSERT_TRUE(system.ask(worker, Toil{5ms}));
   EXPECT_EQ(at_rest(system, clock).busy, seen.busy);
   EXPECT_EQ(at_rest(system, clock).longest_turn, 0ms);
 }
 
 TEST(Inspection, AHandlerThatHangsIsSeen) {
-  HandClock clock;
+  ManualClock clock;
   Load load(1);
   const Instant start = clock.now();
   load.begin_turn(start, start);

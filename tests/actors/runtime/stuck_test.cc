@@ -14,7 +14,7 @@
 #include "node/actors/runtime/sim_system.h"
 #include "node/actors/runtime/thread_system.h"
 #include "tests/actors/runtime/counter.h"
-#include "tests/actors/runtime/steady_clock.h"
+#include "tests/contract/clocks.h"
 
 namespace aspen::actor {
 namespace {

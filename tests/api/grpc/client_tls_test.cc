@@ -5,8 +5,6 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
-#include <functional>
-#include <mutex>
 #include <thread>
 
 #include "aspen/v1/cluster.grpc.pb.h"
@@ -15,7 +13,8 @@
 #include "node/base/checksum.h"
 #include "tests/api/fake_backend.h"
 #include "tests/contract/counting_telemetry.h"
-#include "tests/support/certificates.h"
+#include "tests/contract/given_certificates.h"
+#include "tests/contract/kept_log.h"
 #include "tests/support/eventually.h"
 
 namespace aspen::net {
@@ -28,50 +27,6 @@ using support::CertificateAuthority;
 using support::CertificateSpec;
 using support::eventually;
 using support::Issued;
-
-class SwitchedCertificates final : public CertificateSource {
- public:
-  std::shared_ptr<const Certificates> current() const override {
-    const std::lock_guard lock(mutex_);
-    return current_;
-  }
-  void set_listener(std::function<void()> renewed) override {
-    const std::lock_guard lock(listener_mutex_);
-    listener_ = std::move(renewed);
-  }
-  void use(const Issued& issued, const std::string& bundle) {
-    {
-      const std::lock_guard lock(mutex_);
-      current_ =
-          std::make_shared<Certificates>(Certificates{issued.certificate, issued.key, bundle});
-    }
-    const std::lock_guard lock(listener_mutex_);
-    if (listener_) listener_();
-  }
-
- private:
-  mutable std::mutex mutex_;
-  std::shared_ptr<const Certificates> current_;
-  std::mutex listener_mutex_;
-  std::function<void()> listener_;
-};
-
-class KeptLog final : public LogSink {
- public:
-  void write(LogLevel, std::string_view, std::string_view message,
-             std::initializer_list<LogField>) override {
-    const std::lock_guard lock(mutex_);
-    text_ += std::string(message) + "\n";
-  }
-  [[nodiscard]] bool holds(const std::string& part) const {
-    const std::lock_guard lock(mutex_);
-    return text_.find(part) != std::string::npos;
-  }
-
- private:
-  mutable std::mutex mutex_;
-  std::string text_;
-};
 
 class ClientTls : public testing::Test {
  protected:
@@ -112,7 +67,7 @@ class ClientTls : public testing::Test {
 
   CertificateAuthority authority{"authority"};
   CertificateAuthority foreign{"foreign"};
-  SwitchedCertificates certificates;
+  GivenCertificates certificates;
   KeptLog log;
   SteadyClock clock;
   CountingTelemetry telemetry;
@@ -126,7 +81,7 @@ TEST_F(ClientTls, ServesThoseThatTrustItsAuthorityAndNoPlaintext) {
   EXPECT_TRUE(status.ok()) << status.error_message();
   EXPECT_FALSE(ask(trusting(foreign.certificate())).ok());
   EXPECT_FALSE(ask(channel(::grpc::InsecureChannelCredentials())).ok());
-  EXPECT_TRUE(eventually([&] { return log.holds("connect with https://"); }));
+  EXPECT_TRUE(eventually([&] { return log.has("connect with https://"); }));
 }
 
 // Goal: whoever exchanges a CA can see that a node has read the new files.
@@ -158,9 +113,9 @@ TEST_F(ClientTls, WithABundleClientsNeedACertificateOfIt) {
   const ::grpc::Status status = ask(trusting(roots, authority.issue(spec())));
   EXPECT_TRUE(status.ok()) << status.error_message();
   EXPECT_FALSE(ask(trusting(roots)).ok());
-  EXPECT_TRUE(eventually([&] { return log.holds("it sent no certificate"); }));
+  EXPECT_TRUE(eventually([&] { return log.has("it sent no certificate"); }));
   EXPECT_FALSE(ask(trusting(roots, foreign.issue(spec()))).ok());
-  EXPECT_TRUE(eventually([&] { return log.holds("not signed by a CA in --client-tls-ca"); }));
+  EXPECT_TRUE(eventually([&] { return log.has("not signed by a CA in --client-tls-ca"); }));
 }
 
 // Goal: rights can be given to whom a certificate names.
@@ -189,7 +144,7 @@ TEST_F(ClientTls, ExpiredClientIsRefused) {
   ASSERT_NO_FATAL_FAILURE(start(authority.certificate()));
   EXPECT_FALSE(
       ask(trusting(authority.certificate(), authority.issue(spec(hours(-9), hours(-1))))).ok());
-  EXPECT_TRUE(eventually([&] { return log.holds("--client-tls-ca, has expired"); }));
+  EXPECT_TRUE(eventually([&] { return log.has("--client-tls-ca, has expired"); }));
 }
 
 TEST_F(ClientTls, RenewedCertificatesAreForNewConnectionsAndCutNone) {

@@ -18,7 +18,7 @@ TEST(Permissions, EveryOperationIsRefusedWithoutALoginAndWithoutTheRight) {
   auth::PolicyBoard board;
   board.publish(std::make_shared<auth::Policy>(auth::Policy().with(users)));
   board.confirm_until(Instant::never());
-  const net::SteadyClock clock;
+  const SteadyClock clock;
   net::FakeBackend backend(clock);
   const Pipeline guarded(backend, Security{&board, &clock});
   const auto start = [&guarded](const Operation& operation, const std::string& name) {

@@ -65,7 +65,7 @@ class Calls : public ::testing::Test, protected CallTransport {
     end = status;
   }
 
-  net::SteadyClock clock;
+  SteadyClock clock;
   CountingTelemetry telemetry;
   net::FakeBackend backend{clock};
   services::ClientServices served{{.version = "9.8.7", .reflection = services::Reflection::on},

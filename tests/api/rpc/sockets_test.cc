@@ -16,21 +16,13 @@
 #include "node/net/tcp/file.h"
 #include "tests/api/fake_backend.h"
 #include "tests/api/rpc/wire_client.h"
+#include "tests/contract/clocks.h"
 #include "tests/contract/counting_telemetry.h"
 #include "tests/support/eventually.h"
+#include "tests/support/loopback.h"
 
 namespace aspen::net::http {
 namespace {
-
-class MovedClock final : public Clock {
- public:
-  [[nodiscard]] Instant now() const noexcept override { return steady_.now() + moved.load(); }
-  [[nodiscard]] WallTime wall() const noexcept override { return steady_.wall(); }
-  std::atomic<Duration> moved{Duration::zero()};
-
- private:
-  SteadyClock steady_;
-};
 
 class SocketsTest : public testing::Test {
  protected:
@@ -43,10 +35,7 @@ class SocketsTest : public testing::Test {
   }
   [[nodiscard]] tcp::File connect() const {
     tcp::File file(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(server->listening_ports().at(0));
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    sockaddr_in address = support::on_loopback(server->listening_ports().at(0));
     EXPECT_EQ(::connect(file.get(), reinterpret_cast<sockaddr*>(&address), sizeof(address)), 0);
     return file;
   }
@@ -78,7 +67,7 @@ class SocketsTest : public testing::Test {
     }
   }
 
-  MovedClock clock;
+  SteadyClock clock;
   CountingTelemetry telemetry;
   FakeBackend service{clock};
   std::unique_ptr<api::ClientPort> server;
@@ -150,7 +139,7 @@ TEST_F(SocketsTest, WhoIsConnectedWhenTheNodeIsDrainedGoesElsewhereSoon) {
   talk(file, client, drain);
   EXPECT_EQ(client.answers[drain].status(), "0");
   EXPECT_TRUE(client.farewells.empty());
-  clock.moved = std::chrono::seconds(10);
+  clock.ahead = std::chrono::seconds(10);
   const tcp::File other = connect();
   WireClient waker;
   talk(other, waker, waker.ask("/etcdserverpb.KV/Put", framed("")));

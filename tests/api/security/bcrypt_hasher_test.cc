@@ -3,23 +3,15 @@
 
 #include <gtest/gtest.h>
 
-#include <atomic>
 #include <future>
 
 #include "node/auth/errors.h"
 #include "node/base/limits.h"
 #include "node/platform/posix/entropy.h"
+#include "tests/contract/clocks.h"
 
 namespace aspen::security {
 namespace {
-
-struct StillClock final : Clock {
-  [[nodiscard]] Instant now() const noexcept override {
-    return Instant{} + std::chrono::seconds(now_s.load());
-  }
-  [[nodiscard]] WallTime wall() const noexcept override { return {}; }
-  std::atomic<int> now_s{1};
-};
 
 class LoginThrottle : public testing::Test {
  protected:
@@ -48,7 +40,7 @@ class LoginThrottle : public testing::Test {
     return answer.wait_for(Duration::zero()) == std::future_status::ready;
   }
 
-  StillClock clock;
+  ManualClock clock;
   std::string hash;
   platform::posix::PosixEntropy entropy;
   BcryptHasher hasher{{4, 1}, clock, entropy};
@@ -59,7 +51,7 @@ TEST_F(LoginThrottle, DelaysTheThirdFailure) {
   Answer third = attempt("nat", "c");
   log_in_other_user("nat");
   EXPECT_FALSE(is_answered(third));
-  ++clock.now_s;
+  clock.advance(std::chrono::seconds(1));
   EXPECT_EQ(third.get().error(), auth::errors::login_failed);
 }
 
@@ -76,7 +68,7 @@ TEST_F(LoginThrottle, ParallelGuessesAreNotAllChecked) {
   Answer lucky = attempt("guesser", "right");
   log_in_other_user("guesser");
   EXPECT_TRUE(attempt("elsewhere", "right").get());
-  clock.now_s += 3;
+  clock.advance(std::chrono::seconds(3));
   EXPECT_TRUE(attempt("guesser", "right").get());
   EXPECT_FALSE(lucky.get());
 }

@@ -114,7 +114,7 @@ class Contenders : public ::testing::Test {
     tell(std::move(message));
   }
 
-  net::SteadyClock clock;
+  SteadyClock clock;
   net::FakeBackend service{clock};
   std::shared_ptr<Watches> watches = std::make_shared<Watches>();
   std::shared_ptr<WatchSink> sink;

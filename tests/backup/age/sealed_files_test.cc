@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "node/actors/sim/sim_entropy.h"
 #include "node/backup/age/payload.h"
 #include "node/backup/age/sealer.h"
 #include "node/base/base64.h"
@@ -11,16 +12,6 @@
 
 namespace aspen::backup::age {
 namespace {
-
-class SeededEntropy final : public Entropy {
- public:
-  void fill(std::span<std::byte> space) noexcept override {
-    for (std::byte& each : space) each = static_cast<std::byte>(prng_.next());
-  }
-
- private:
-  Prng prng_{7};
-};
 
 // By age 1.1.1, of the text "what is in it".
 constexpr const char* foreign_key =
@@ -60,7 +51,7 @@ class AgeFiles : public testing::Test {
   }
 
   contract::SimFileSystem disk;
-  SeededEntropy entropy;
+  sim::SimEntropy entropy{Prng(7)};
   Keys own;
   Keys other;
 };

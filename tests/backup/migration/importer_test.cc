@@ -53,16 +53,20 @@ class RestlessCluster final : public etcdserverpb::KV::Service {
   std::string refused_key_;
 };
 
-TEST(Importer, GoesOnWhenTheEtcdHasALeaderAgain) {
-  constexpr int pairs = 400;  // several pages
-  RestlessCluster etcd(1, pairs);
-  RestlessCluster aspen(2, 0);
+auto import_between(RestlessCluster& etcd, RestlessCluster& aspen) {
   const client::FakeMember from_member(etcd);
   const client::FakeMember to_member(aspen);
   const auto from = client::client_of_members({from_member.address()});
   const auto to = client::client_of_members({to_member.address()});
   const Progress quiet = [](const std::string&) {};
-  const auto result = import_keys(*from, *to, {}, {quiet});
+  return import_keys(*from, *to, {}, {quiet});
+}
+
+TEST(Importer, GoesOnWhenTheEtcdHasALeaderAgain) {
+  constexpr int pairs = 400;  // several pages
+  RestlessCluster etcd(1, pairs);
+  RestlessCluster aspen(2, 0);
+  const auto result = import_between(etcd, aspen);
   ASSERT_TRUE(result) << result.error().message;
   EXPECT_EQ(aspen.written(), pairs);
   EXPECT_EQ(result->keys, std::uint64_t{pairs});
@@ -73,12 +77,7 @@ TEST(Importer, NamesTheRefusedKeyOfABatch) {
   RestlessCluster etcd(1, 20);
   RestlessCluster aspen(2, 0);
   aspen.refuse("27");
-  const client::FakeMember from_member(etcd);
-  const client::FakeMember to_member(aspen);
-  const auto from = client::client_of_members({from_member.address()});
-  const auto to = client::client_of_members({to_member.address()});
-  const Progress quiet = [](const std::string&) {};
-  const auto result = import_keys(*from, *to, {}, {quiet});
+  const auto result = import_between(etcd, aspen);
   ASSERT_FALSE(result);
   EXPECT_EQ(result.error().message,
             "cannot copy key 27 (value of 0 bytes): etcdserver: request is too large");

@@ -6,13 +6,14 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <future>
 #include <mutex>
 
 #include "node/platform/posix/clock.h"
+#include "tests/contract/clocks.h"
+#include "tests/support/loopback.h"
 
 namespace aspen::net::http {
 namespace {
@@ -34,10 +35,7 @@ Result<std::unique_ptr<ProbeServer>> start(const std::vector<std::string>& liste
 // Connections are to the loopback address of one family; -1 if there is none.
 int connect_to(std::uint16_t port, int family = AF_INET) {
   const int fd = ::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in four{};
-  four.sin_family = AF_INET;
-  four.sin_port = htons(port);
-  four.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  sockaddr_in four = support::on_loopback(port);
   sockaddr_in6 six{};
   six.sin6_family = AF_INET6;
   six.sin6_port = htons(port);
@@ -165,19 +163,9 @@ TEST(ProbePort, AClientMayCloseItsSideAfterItsRequest) {
   ::close(scrape);
 }
 
-class MovableClock final : public Clock {
- public:
-  [[nodiscard]] Instant now() const noexcept override { return real_.now() + moved.load(); }
-  [[nodiscard]] WallTime wall() const noexcept override { return real_.wall(); }
-  std::atomic<Duration> moved{Duration::zero()};
-
- private:
-  platform::posix::PosixClock real_;
-};
-
 // Method: a probe shows that the server has read the first bytes; another wakes it once time is up.
 TEST(ProbePort, ARequestThatStallsGets408) {
-  MovableClock clock;
+  SteadyClock clock;
   auto server = ProbeServer::start({"127.0.0.1:0"}, test_sources(), clock);
   ASSERT_TRUE(server);
   const std::uint16_t port = (*server)->listening_ports().at(0);
@@ -185,7 +173,7 @@ TEST(ProbePort, ARequestThatStallsGets408) {
   EXPECT_EQ(::send(slow, "GET /li", 7, 0), 7);
   EXPECT_NE(get(port, "/livez"), "");
   EXPECT_NE(get(port, "/livez"), "");
-  clock.moved = std::chrono::seconds(6);
+  clock.ahead = std::chrono::seconds(6);
   EXPECT_NE(get(port, "/livez"), "");
   EXPECT_TRUE(rest_of(slow).starts_with("HTTP/1.1 408 "));
   ::close(slow);
@@ -212,15 +200,8 @@ TEST(ProbePort, APortInUseIsAnError) {
   EXPECT_FALSE(start({}, test_sources()));
 }
 
-// With this clock no timeout ever closes an idle connection.
-class FrozenClock final : public Clock {
- public:
-  [[nodiscard]] Instant now() const noexcept override { return Instant{} + std::chrono::hours(1); }
-  [[nodiscard]] WallTime wall() const noexcept override { return {}; }
-};
-
 TEST(ProbePort, IdleConnectionsDoNotStarveAProbe) {
-  FrozenClock clock;
+  ManualClock clock;  // it stands still, so no timeout ever closes an idle connection
   for (const std::size_t idle : {probe_connections_max / 2, 3 * probe_connections_max}) {
     auto server = ProbeServer::start({"127.0.0.1:0"}, test_sources(), clock);
     ASSERT_TRUE(server);
@@ -268,7 +249,7 @@ TEST(ProbePort, SlowMetricsDelayNoProbe) {
 }
 
 TEST(ProbePort, StopsWithoutDelay) {
-  FrozenClock clock;
+  ManualClock clock;  // it stands still, so no timeout ever closes an idle connection
   auto server = ProbeServer::start({"127.0.0.1:0"}, test_sources(), clock);
   ASSERT_TRUE(server);
   const std::uint16_t port = (*server)->listening_ports().at(0);

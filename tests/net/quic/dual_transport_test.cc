@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "tests/net/quic/quic_node.h"
+#include "tests/support/loopback.h"
 
 namespace aspen::net::quic {
 namespace {
@@ -52,11 +53,8 @@ TEST(DualTransport, SilenceIsGivenUpForTcp) {
   const auto listener = std::move(*to.poller->listen("127.0.0.1:0", to));
   const std::string address = listener->address();
   const int silent = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  sockaddr_in at{};
-  at.sin_family = AF_INET;
-  at.sin_port =
-      htons(static_cast<std::uint16_t>(std::stoi(address.substr(address.rfind(':') + 1))));
-  at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  sockaddr_in at = support::on_loopback(
+      static_cast<std::uint16_t>(std::stoi(address.substr(address.rfind(':') + 1))));
   ASSERT_EQ(::bind(silent, reinterpret_cast<sockaddr*>(&at), sizeof(at)), 0);
   EXPECT_EQ(greet(from, to, address)->identity(), nullptr);
   ::close(silent);

@@ -12,6 +12,7 @@
 
 #include "node/net/quic/quic_transport.h"
 #include "node/net/tcp/tcp_transport.h"
+#include "tests/support/eventually.h"
 
 namespace aspen::net::quic {
 
@@ -54,12 +55,10 @@ class QuicNode final : public ListenerSink {
 // Serves all of them until `done`; false if it does not come.
 [[nodiscard]] inline bool run_until(const std::vector<QuicNode*>& nodes,
                                     const std::function<bool()>& done) {
-  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-  while (!done()) {
-    if (std::chrono::steady_clock::now() > end) return false;
+  const auto turn = [&] {
     for (QuicNode* node : nodes) node->poller->wait(std::chrono::milliseconds(1));
-  }
-  return true;
+  };
+  return support::turn_until(turn, done);
 }
 
 // Appends what has come; the error if the stream has ended.

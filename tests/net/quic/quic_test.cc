@@ -4,8 +4,9 @@
 #include <unistd.h>
 
 #include "node/base/prng.h"
+#include "tests/contract/given_certificates.h"
 #include "tests/net/quic/quic_node.h"
-#include "tests/support/certificates.h"
+#include "tests/support/loopback.h"
 #include "tests/support/ports.h"
 #include "tests/support/udp_relay.h"
 
@@ -181,21 +182,6 @@ TEST(QuicIdentity, AnotherKeyThanTheAddressSaysIsRefused) {
   EXPECT_FALSE(left.transport->connect("1234@" + address));
 }
 
-class Fixed final : public CertificateSource {
- public:
-  Fixed(support::CertificateAuthority& issuer, const support::CertificateSpec& spec,
-        const std::string& trusted) {
-    const support::Issued issued = issuer.issue(spec);
-    current_ =
-        std::make_shared<Certificates>(Certificates{issued.certificate, issued.key, trusted});
-  }
-  std::shared_ptr<const Certificates> current() const override { return current_; }
-  void set_listener(std::function<void()>) override {}
-
- private:
-  std::shared_ptr<const Certificates> current_;
-};
-
 support::CertificateSpec named(const std::string& host) {
   support::CertificateSpec spec;
   spec.hosts = {host};
@@ -208,8 +194,8 @@ TEST(QuicIdentity, CertificatesNameWhomTheyAreFor) {
                                       support::KeyKind::rsa2048, support::KeyKind::ed25519}) {
     support::CertificateSpec spec = named("n1");
     spec.key = kind;
-    const Fixed ones(authority, spec, authority.certificate());
-    const Fixed others(authority, named("n2"), authority.certificate());
+    const GivenCertificates ones(authority.issue(spec), authority.certificate());
+    const GivenCertificates others(authority.issue(named("n2")), authority.certificate());
     QuicNode left(1, &ones);
     QuicNode right(2, &others);
     const Pair pair = connect(left, right, right.listen());
@@ -231,16 +217,19 @@ TEST(QuicIdentity, BadCertificatesAreRefusedAndBothSidesKnowWhy) {
   expired.end = std::chrono::hours(-1);
   support::CertificateSpec server_alone = named("n1");
   server_alone.usage = support::Usage::server;
-  const Fixed good(authority, named("n2"), authority.certificate());
+  const GivenCertificates good(authority.issue(named("n2")), authority.certificate());
   struct Case {
-    Fixed shown;
+    GivenCertificates shown;
     const char* refuser_says;
     const char* refused_says;
   };
   const Case cases[] = {
-      {Fixed(foreign, named("n1"), both), "its CA is not in --peer-tls-ca", "add the issuing CA"},
-      {Fixed(authority, expired, both), "has expired", "certificate as expired: renew it"},
-      {Fixed(authority, server_alone, both), "serverAuth and clientAuth", "rejected this node"},
+      {GivenCertificates(foreign.issue(named("n1")), both), "its CA is not in --peer-tls-ca",
+       "add the issuing CA"},
+      {GivenCertificates(authority.issue(expired), both), "has expired",
+       "certificate as expired: renew it"},
+      {GivenCertificates(authority.issue(server_alone), both), "serverAuth and clientAuth",
+       "rejected this node"},
   };
   for (const Case& each : cases) {
     QuicNode left(1, &each.shown);
@@ -260,7 +249,7 @@ TEST(QuicIdentity, BadCertificatesAreRefusedAndBothSidesKnowWhy) {
 
 TEST(QuicIdentity, ANodeWithCertificatesAndOneWithoutDoNotMeet) {
   support::CertificateAuthority authority("one");
-  const Fixed certificates(authority, named("n1"), authority.certificate());
+  const GivenCertificates certificates(authority.issue(named("n1")), authority.certificate());
   QuicNode with(1, &certificates);
   QuicNode without(2);
   for (const auto& [from, to] : {std::pair(&with, &without), std::pair(&without, &with)}) {
@@ -311,10 +300,7 @@ TEST(QuicStrangers, NonsenseIsAnsweredByLessAndHarmsNobody) {
   QuicNode right(2);
   const std::string address = right.listen();
   const int file = ::socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  sockaddr_in to{};
-  to.sin_family = AF_INET;
-  to.sin_port = htons(right.port());
-  to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  sockaddr_in to = support::on_loopback(right.port());
   ASSERT_EQ(::connect(file, reinterpret_cast<sockaddr*>(&to), sizeof(to)), 0);
   Prng prng(5);
   std::size_t answered_bytes = 0;

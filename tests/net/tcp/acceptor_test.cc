@@ -9,27 +9,13 @@
 #include <vector>
 
 #include "node/net/tcp/resolver.h"
+#include "tests/contract/clocks.h"
 #include "tests/contract/counting_telemetry.h"
+#include "tests/contract/kept_log.h"
 #include "tests/support/temporary_folder.h"
 
 namespace aspen::net::tcp {
 namespace {
-
-class KeptLog final : public LogSink {
- public:
-  void write(LogLevel, std::string_view, std::string_view message,
-             std::initializer_list<LogField>) override {
-    lines.emplace_back(message);
-  }
-  std::vector<std::string> lines;
-};
-
-class SetClock final : public Clock {
- public:
-  [[nodiscard]] Instant now() const noexcept override { return at; }
-  [[nodiscard]] WallTime wall() const noexcept override { return {}; }
-  Instant at;
-};
 
 class AcceptorTest : public testing::Test {
  protected:
@@ -45,7 +31,7 @@ class AcceptorTest : public testing::Test {
     return ::recv(file.get(), &byte, 1, 0) <= 0;
   }
 
-  SetClock clock;
+  ManualClock clock;
   KeptLog log;
   CountingTelemetry telemetry;
 };
@@ -70,10 +56,10 @@ TEST_F(AcceptorTest, AConnectionThatOthersNeedTheFileOfIsClosedAndCounted) {
   EXPECT_TRUE(closed(callers.back()));
   EXPECT_EQ(telemetry.value("aspen_connections_refused_total port=client"),
             static_cast<double>(20 - kept.size()));
-  EXPECT_EQ(log.lines.size(), 1U) << "one line a minute";
-  clock.at += std::chrono::minutes(1);
+  EXPECT_EQ(log.count(), 1U) << "one line a minute";
+  clock.advance(std::chrono::minutes(1));
   admission.turned_away();
-  EXPECT_EQ(log.lines.size(), 2U);
+  EXPECT_EQ(log.count(), 2U);
 
   // Those who leave make room.
   callers.clear();

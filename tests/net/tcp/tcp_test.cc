@@ -12,13 +12,13 @@
 #include "node/net/tcp/address.h"
 #include "node/net/tcp/tcp_stream.h"
 #include "node/net/tcp/tcp_transport.h"
+#include "tests/support/eventually.h"
 #include "tests/support/thread_names.h"
 
 namespace aspen::net::tcp {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 
 struct Sink final : StreamSink {
   int told = 0;
@@ -30,12 +30,7 @@ struct Accepting final : ListenerSink {
 };
 
 bool wait_until(TcpTransport& transport, const std::function<bool()>& done) {
-  const auto end = std::chrono::steady_clock::now() + seconds(30);
-  while (!done()) {
-    if (std::chrono::steady_clock::now() > end) return false;
-    transport.wait(milliseconds(10));
-  }
-  return true;
+  return support::turn_until([&] { transport.wait(milliseconds(10)); }, done);
 }
 
 TEST(TcpAddress, TakesApartWhatPeopleWrite) {

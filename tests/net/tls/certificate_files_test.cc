@@ -10,7 +10,9 @@
 #include <vector>
 
 #include "node/base/checksum.h"
+#include "tests/contract/clocks.h"
 #include "tests/contract/counting_telemetry.h"
+#include "tests/contract/kept_log.h"
 #include "tests/support/certificates.h"
 
 namespace aspen::net::tls {
@@ -22,42 +24,6 @@ using support::CertificateAuthority;
 using support::CertificateSpec;
 using support::Issued;
 using support::replace_file;
-
-class SystemClock final : public Clock {
- public:
-  Instant now() const noexcept override {
-    return Instant{std::chrono::steady_clock::now().time_since_epoch().count()};
-  }
-  WallTime wall() const noexcept override {
-    return WallTime{std::chrono::system_clock::now().time_since_epoch().count() + shift.count()};
-  }
-  Duration shift{0};
-};
-
-class KeptLog final : public LogSink {
- public:
-  void write(LogLevel, std::string_view, std::string_view message,
-             std::initializer_list<LogField> fields) override {
-    std::string line(message);
-    for (const LogField& field : fields) {
-      line += " " + std::string(field.name) + "=" + field.value;
-    }
-    const std::lock_guard lock(mutex_);
-    lines_.push_back(line);
-  }
-  [[nodiscard]] std::size_t count(const std::string& text) const {
-    const std::lock_guard lock(mutex_);
-    std::size_t found = 0;
-    for (const std::string& line : lines_) {
-      if (line.find(text) != std::string::npos) ++found;
-    }
-    return found;
-  }
-
- private:
-  mutable std::mutex mutex_;
-  std::vector<std::string> lines_;
-};
 
 class CertificateFiles : public testing::Test {
  protected:
@@ -99,7 +65,7 @@ class CertificateFiles : public testing::Test {
   std::string folder;
   CertificateAuthority authority{"authority"};
   CertificateAuthority foreign{"foreign"};
-  SystemClock clock;
+  SteadyClock clock;
   KeptLog log;
   CountingTelemetry telemetry;
 };
@@ -362,7 +328,7 @@ TEST_F(CertificateFiles, ARenewalThatIsNotValidYetIsTakenWhenItIs) {
   for (int i = 0; i < 3; ++i) poll_twice(**files);
   EXPECT_NE((*files)->current()->chain, next.certificate);
   EXPECT_EQ(log.count("not valid before"), 1U);
-  clock.shift = hours(3);
+  clock.wall_ahead = hours(3);
   (*files)->poll();
   EXPECT_EQ((*files)->current()->chain, next.certificate);
   EXPECT_EQ(failures(), 1);
@@ -447,7 +413,7 @@ TEST_F(CertificateFiles, CertificateThatExpiresSoonIsToldOnce) {
   ASSERT_TRUE(files);
   poll_twice(**files);
   EXPECT_EQ(log.count("expires soon"), 0U);
-  clock.shift = hours(80);
+  clock.wall_ahead = hours(80);
   poll_twice(**files);
   EXPECT_EQ(log.count("expires soon"), 1U);
 }

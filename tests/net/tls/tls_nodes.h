@@ -1,5 +1,5 @@
-// Nodes that speak TLS over a simulated network, certificates that a test can exchange, and a plain
-// stream's end for what no node would send.
+// Nodes that speak TLS over a simulated network, and a plain stream's end for what no node would
+// send.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -13,22 +13,10 @@
 #include "node/actors/sim/sim_transport.h"
 #include "node/base/prng.h"
 #include "node/net/tls/tls_transport.h"
+#include "tests/contract/given_certificates.h"
 #include "tests/contract/sim_events.h"
-#include "tests/support/certificates.h"
 
 namespace aspen::net::tls {
-
-class SwitchedCertificates final : public CertificateSource {
- public:
-  std::shared_ptr<const Certificates> current() const override { return current_; }
-  void set_listener(std::function<void()>) override {}
-  void use(const support::Issued& issued, const std::string& bundle) {
-    current_ = std::make_shared<Certificates>(Certificates{issued.certificate, issued.key, bundle});
-  }
-
- private:
-  std::shared_ptr<const Certificates> current_;
-};
 
 // One end of a stream: what it has read, and how it ended.
 struct End final : StreamSink {
@@ -93,7 +81,7 @@ class Network {
 
 // A node that listens at NAME:1.
 struct TlsNode {
-  SwitchedCertificates certificates;
+  GivenCertificates certificates;
   std::unique_ptr<TlsTransport> transport;
   Accepting accepted;
   std::unique_ptr<Listener> listener;

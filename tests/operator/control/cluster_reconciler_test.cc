@@ -8,8 +8,7 @@ namespace aspen::control {
 namespace {
 
 TEST(ClusterReconciler, DoesNothingForAClusterThatIsGoneAndForgetsIt) {
-  PassWorld world;
-  world.form(1);
+  FormedWorld world(1);
   const std::string series = "aspen_operator_cluster_ready namespace=blue name=c";
   EXPECT_EQ(world.telemetry.value(series), 1);
   world.kube.erase(resources::aspen_clusters, world.key);
@@ -21,8 +20,7 @@ TEST(ClusterReconciler, DoesNothingForAClusterThatIsGoneAndForgetsIt) {
 
 // Its objects go with their owner; whoever writes one now makes it again for nobody.
 TEST(ClusterReconciler, TouchesNothingOfAClusterThatIsBeingDeleted) {
-  PassWorld world;
-  world.form(1);
+  FormedWorld world(1);
   Json object = world.kube.get(resources::aspen_clusters, world.key);
   object["metadata"]["deletionTimestamp"] = "2026-11-25T09:00:00Z";
   world.kube.put(resources::aspen_clusters, object);
@@ -46,8 +44,7 @@ TEST(ClusterReconciler, TellsWhatIsWrongWithAResourceThatItCannotUse) {
 
 // A cluster of the same name after it begins from nothing: its children are written anew.
 TEST(ClusterReconciler, RemembersNothingOfAFormerClusterOfTheName) {
-  PassWorld world;
-  world.form(1);
+  FormedWorld world(1);
   world.kube.erase(resources::aspen_clusters, world.key);
   static_cast<void>(world.pass());
   for (const char* name : {"c-client", "c-peer"}) {

@@ -9,6 +9,7 @@
 #include <functional>
 #include <mutex>
 
+#include "tests/contract/clocks.h"
 #include "tests/operator/control/pass_world.h"
 #include "tests/support/eventually.h"
 
@@ -18,17 +19,6 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 using support::eventually;
-
-// The threads of a controller run by real time.
-class RealClock final : public Clock {
- public:
-  [[nodiscard]] Instant now() const noexcept override {
-    return Instant{std::chrono::steady_clock::now().time_since_epoch().count()};
-  }
-  [[nodiscard]] WallTime wall() const noexcept override {
-    return WallTime{std::chrono::system_clock::now().time_since_epoch().count()};
-  }
-};
 
 class RealSleeper final : public Sleeper {
  public:
@@ -123,7 +113,7 @@ class Operator {
   Counted transport_;
   SilentNodes nodes_;
   TextAuthority authority_;
-  RealClock clock_;
+  SteadyClock clock_;  // the threads of a controller run by real time
   RealSleeper sleeper_;
   CountingEntropy entropy_;
   NullLog log_;

@@ -24,8 +24,7 @@ void remove_second(PassWorld& world) {
 // Goal: the member goes before anything of it is touched; its pod, which can never end, is let go
 // of without its Node. Method: a Node has been silent for ten minutes.
 TEST(SilentNodePass, RemovesTheMemberThenClaimAndPod) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   const std::int64_t now = world.clock.wall().ns / 1'000'000'000;
   for (int i = 0; i < 3; ++i) put_node(world, i, i == 1 ? "Unknown" : "True", now - 600);
   world.set_waiting(1, "", "");
@@ -55,8 +54,7 @@ TEST(SilentNodePass, RemovesTheMemberThenClaimAndPod) {
 
 // Goal: the volume of a log is the cluster's as that of its data is, and goes with it.
 TEST(SilentNodePass, RemovesTheLogWithTheData) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   Json log = world.kube.get(resources::claims, {"blue", "data-c-1"});
   log["metadata"]["name"] = "log-c-1";
   for (const char* const field : {"uid", "ownerReferences"}) log["metadata"].erase(field);
@@ -90,8 +88,7 @@ void end_pods(PassWorld& world) {
 
 // Goal: pods go, and nothing else; later the same volumes have pods again.
 TEST(HibernatePass, EndsThePodsAndBringsThemBack) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   world.ask_for(3, {{"hibernated", true}});
   for (int i = 0; i < 8; ++i) {
     static_cast<void>(world.pass());

@@ -10,8 +10,7 @@ namespace {
 // Goal: each step follows from what nodes say and clients had time for, and an operator that begins
 // anew between two of them goes on. Method: nodes take their files when the test lets them.
 TEST(Exchange, TheAuthorityIsExchangedWhenAskedFor) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   const auto secret = [&world](const char* name) {
     return *read_secret(world.kube.get(resources::secrets, {"blue", name}));
   };
@@ -58,8 +57,7 @@ TEST(Exchange, TheAuthorityIsExchangedWhenAskedFor) {
 
 // Somebody else's Secret in the same moment is not overwritten.
 TEST(Exchange, AnAuthorityThatChangedSinceItWasSeenIsNotExchanged) {
-  PassWorld world;
-  world.form(1);
+  FormedWorld world(1);
   Json object = world.kube.get(resources::aspen_clusters, world.key);
   object["metadata"]["annotations"][api::renew_ca_annotation] = "now";
   world.kube.put(resources::aspen_clusters, object);

@@ -3,7 +3,6 @@
 // Owner: the test. Thread: one, but the clock, which any thread may read.
 #pragma once
 
-#include <atomic>
 #include <deque>
 #include <functional>
 #include <map>
@@ -13,24 +12,13 @@
 #include <utility>
 #include <vector>
 
-#include "node/port/clock.h"
 #include "operator/control/kube_api.h"
 #include "operator/port/kube_transport.h"
 #include "operator/port/sleeper.h"
+#include "tests/contract/clocks.h"
 #include "tests/contract/counting_telemetry.h"
 
 namespace aspen::control {
-
-class ManualClock final : public Clock {
- public:
-  [[nodiscard]] Instant now() const noexcept override { return Instant{ns_}; }
-  [[nodiscard]] WallTime wall() const noexcept override { return WallTime{wall_start + ns_}; }
-  void advance(Duration duration) { ns_ += duration.count(); }
-
- private:
-  static constexpr std::int64_t wall_start = 1'800'000'000'000'000'000;
-  std::atomic<std::int64_t> ns_ = 1'000'000'000;
-};
 
 class ManualSleeper final : public Sleeper {
  public:

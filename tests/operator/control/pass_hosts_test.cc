@@ -11,8 +11,7 @@ namespace {
 // Goal: of every pod that is not ready the Node is looked at, beyond the replicas as well, and of
 // none that is ready. Method: pods 0 to 4 of a cluster that is asked for 3.
 TEST(Pass, LooksAtTheNodesOfPodsThatAreNotReadyWhateverTheirOrdinal) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   Json set = world.kube.get(resources::stateful_sets, world.key);
   set["spec"]["replicas"] = 5;
   world.kube.put(resources::stateful_sets, set);
@@ -61,8 +60,7 @@ std::size_t claims_deleted(PassWorld& world) {
 // Goal: only a Node that does not exist takes its disks along. Method: the pod of a local volume is
 // gone, with its Node silent; then with the label changed; then with the Node deleted.
 TEST(Pass, ClaimsOfANodeThatExistsStayAndThoseOfADeletedOneGo) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   put_nodes(world, 3);
   static_cast<void>(world.pass());
   world.kube.erase(resources::pods, {"blue", "c-1"});
@@ -83,8 +81,7 @@ TEST(Pass, ClaimsOfANodeThatExistsStayAndThoseOfADeletedOneGo) {
 
 // Goal: a list that cannot be had is no empty one.
 TEST(Pass, ClaimsStayWhereNotAllNodesCanBeListed) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   put_nodes(world, 3);
   static_cast<void>(world.pass());
   world.kube.erase(resources::pods, {"blue", "c-1"});
@@ -100,8 +97,7 @@ TEST(Pass, ClaimsStayWhereNotAllNodesCanBeListed) {
 
 // Without the right to read Nodes nothing follows from one, and everything else goes on.
 TEST(Pass, NodesThatMayNotBeReadAreNotGone) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   world.set_waiting(1, "", "");
   world.kube.fault = [](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
     if (!has(request.path, "/api/v1/nodes/")) return std::nullopt;
@@ -118,8 +114,7 @@ TEST(Pass, NodesThatMayNotBeReadAreNotGone) {
 // Goal: whoever looks at the resource reads what Kubernetes told of its pods. Method: a pod cannot
 // be made, as the StatefulSet's controller says; one of another object's events is no reason.
 TEST(Pass, TellsWhyKubernetesMakesNoPod) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   const Json set = world.kube.get(resources::stateful_sets, world.key);
   const auto tell = [&world](const std::string& uid, const std::string& words) {
     world.kube.put(

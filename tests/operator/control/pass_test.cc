@@ -40,8 +40,7 @@ TEST(Pass, TakesNoStepWhoseStatusWasNotWritten) {
 }
 
 TEST(Pass, AtRestWritesNothingAndTellsNothing) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   EXPECT_EQ(world.condition("Ready").status, api::Truth::yes);
   const std::size_t events = world.kube.all(resources::events).size();
   for (int i = 0; i < 5; ++i) {
@@ -85,8 +84,7 @@ TEST(Pass, OnFactsOlderThanItsOwnLastWriteDoesNothing) {
 
 // The specification was changed, or another operator wrote, since the facts were seen.
 TEST(Pass, AStatusOfAnotherVersionIsSeenAgainAndNotOverwritten) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   world.set_waiting(1, "CrashLoopBackOff", "");
   world.look();
   Json newer = world.kube.get(resources::aspen_clusters, world.key);
@@ -104,8 +102,7 @@ TEST(Pass, AStatusOfAnotherVersionIsSeenAgainAndNotOverwritten) {
 
 // A status says which data a cluster has: that of a former one of the name must not come back.
 TEST(Pass, TheStatusOfAClusterThatIsGoneIsNotWrittenToItsSuccessor) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   world.set_waiting(1, "CrashLoopBackOff", "");
   world.look();
   world.kube.erase(resources::aspen_clusters, world.key);
@@ -115,8 +112,7 @@ TEST(Pass, TheStatusOfAClusterThatIsGoneIsNotWrittenToItsSuccessor) {
 }
 
 TEST(Pass, PausedChangesTheStatusAlone) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   world.ask_for(5, {{"settings", {{"logLevel", "debug"}}}});
   Json object = world.kube.get(resources::aspen_clusters, world.key);
   object["metadata"]["annotations"][api::paused_annotation] = "true";
@@ -131,8 +127,7 @@ TEST(Pass, PausedChangesTheStatusAlone) {
 
 // A paused cluster can be deleted, and what was asked for its data holds then.
 TEST(Pass, PausedDoesNotKeepDataFromBeingRetained) {
-  PassWorld world;
-  world.form(1);
+  FormedWorld world(1);
   world.ask_for(1, {{"storage", {{"retention", "Retain"}}}, {"paused", true}});
   static_cast<void>(world.pass());
   const Json claim = world.kube.get(resources::claims, {"blue", "data-c-0"});
@@ -140,8 +135,7 @@ TEST(Pass, PausedDoesNotKeepDataFromBeingRetained) {
 }
 
 TEST(Pass, ScalesPodsOnceAndAsksTheLeaderToAddThem) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   world.ask_for(5);
   static_cast<void>(world.pass());
   EXPECT_EQ(world.kube.get(resources::stateful_sets, world.key)["spec"]["replicas"], 5);
@@ -154,8 +148,7 @@ TEST(Pass, ScalesPodsOnceAndAsksTheLeaderToAddThem) {
 }
 
 TEST(Pass, AStepThatKeepsFailingIsToldAndTriedAgain) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   world.ask_for(4);
   static_cast<void>(world.pass());
   world.control();
@@ -177,8 +170,7 @@ TEST(Pass, AStepThatKeepsFailingIsToldAndTriedAgain) {
 
 // Goal: one operation counts once, whatever comes between.
 TEST(Pass, AnOperationCountsWhenItsEndIsWritten) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   const std::string ended = "aspen_operator_operations_total type=ScaleUp result=success";
   world.ask_for(5);
   static_cast<void>(world.pass());
@@ -199,8 +191,7 @@ TEST(Pass, AnOperationCountsWhenItsEndIsWritten) {
 
 // What serves is evicted, and its budget has a say; what does not is deleted only as it was seen.
 TEST(Pass, APodThatCameUpSinceItWasSeenIsNotDeleted) {
-  PassWorld world;
-  world.form(1);
+  FormedWorld world(1);
   Json set = world.kube.get(resources::stateful_sets, world.key);
   set["status"]["updateRevision"] = "r2";
   world.kube.put(resources::stateful_sets, set);
@@ -217,8 +208,7 @@ TEST(Pass, APodThatCameUpSinceItWasSeenIsNotDeleted) {
 
 // Votes go before the pods do, and a drain may come between.
 TEST(Pass, TheBudgetStaysUntilThePodsAreGoneWhoseVotesItProtects) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   world.ask_for(1);
   static_cast<void>(world.pass());
   EXPECT_FALSE(world.kube.get(resources::disruption_budgets, world.key).is_null());
@@ -254,8 +244,7 @@ TEST(Pass, AnImageThatCannotBePulledIsToldByMemberAndCondition) {
 
 // A rolling change to an image that does not exist stops at the first pod.
 TEST(Pass, ABadImageOfARunningClusterDoesNotTakeASecondPod) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   world.set_waiting(2, "ImagePullBackOff", "Back-off pulling image \"nowhere:1\"");
   Json pod = world.kube.get(resources::pods, {"blue", "c-2"});
   Json set = world.kube.get(resources::stateful_sets, world.key);
@@ -278,8 +267,7 @@ void outdate(PassWorld& world) {
 
 // Goal: with a drain in the same second it is the API server that decides who goes first.
 TEST(Pass, APodThatServesIsEvictedAndWaitsForItsBudget) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   outdate(world);
   const Json cause = {{"reason", "DisruptionBudget"}, {"message", "c needs 2 and has 2"}};
   world.kube.fault = [&cause](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
@@ -306,8 +294,7 @@ TEST(Pass, APodThatServesIsEvictedAndWaitsForItsBudget) {
 // Goal: what mends a broken pod gets through whatever a budget says. Method: every eviction would
 // be refused.
 TEST(Pass, APodThatDoesNotServeIsDeleted) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   world.set_waiting(2, "CrashLoopBackOff", "");
   outdate(world);
   refuse(world, "/eviction", 429);
@@ -317,8 +304,7 @@ TEST(Pass, APodThatDoesNotServeIsDeleted) {
 
 // Goal: what the cache shows of the StatefulSet is older than the template that this pass applied.
 TEST(Pass, ANewTemplateIsLookedAtBeforeTheClusterIsReadyAgain) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   ASSERT_EQ(world.condition("Ready").status, api::Truth::yes);
   world.ask_for(3, {{"settings", {{"logLevel", "debug"}}}});
   static_cast<void>(world.pass());
@@ -336,8 +322,7 @@ TEST(Pass, ANewTemplateIsLookedAtBeforeTheClusterIsReadyAgain) {
 
 // Goal: data goes with the cluster unless it is to be kept, and the StatefulSet has no say in it.
 TEST(Pass, ClaimsGoWithTheClusterUnlessTheyAreToBeRetained) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   const auto owners = [&world](int ordinal) {
     const Json claim =
         world.kube.get(resources::claims, {"blue", "data-c-" + std::to_string(ordinal)});
@@ -356,8 +341,7 @@ TEST(Pass, ClaimsGoWithTheClusterUnlessTheyAreToBeRetained) {
 }
 
 TEST(Pass, AClaimThatWasMadeAnewSinceIsNotMadeByItsOwner) {
-  PassWorld world;
-  world.form(1);
+  FormedWorld world(1);
   world.ask_for(1, {{"storage", {{"retention", "Retain"}}}});
   world.look();
   world.kube.erase(resources::claims, {"blue", "data-c-0"});
@@ -368,8 +352,7 @@ TEST(Pass, AClaimThatWasMadeAnewSinceIsNotMadeByItsOwner) {
 
 // An apply of a former holder of the lease, or one that was on its way for long.
 TEST(Pass, AStatefulSetThatChangedSinceItWasSeenIsNotScaled) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   world.ask_for(5);
   world.look();
   Json set = world.kube.get(resources::stateful_sets, world.key);
@@ -400,8 +383,7 @@ TEST(Pass, AStatefulSetThatIsThereByNowIsNotMadeAgain) {
 // Somebody asked for it by hand.
 TEST(Pass, ReplicasThatNoClusterMayHaveAreSetRight) {
   for (const int replicas : {0, 1000}) {
-    PassWorld world;
-    world.form(3);
+    FormedWorld world(3);
     Json set = world.kube.get(resources::stateful_sets, world.key);
     set["spec"]["replicas"] = replicas;
     world.kube.put(resources::stateful_sets, set);
@@ -412,8 +394,7 @@ TEST(Pass, ReplicasThatNoClusterMayHaveAreSetRight) {
 }
 
 TEST(Pass, ACertificateThatCannotBeRenewedIsToldBeforeItEnds) {
-  PassWorld world;
-  world.form(1);
+  FormedWorld world(1);
   const auto end = world.telemetry.value(
       "aspen_operator_certificate_expiry_timestamp_seconds namespace=blue name=c");
   EXPECT_EQ(static_cast<std::int64_t>(end) / 86'400,
@@ -437,8 +418,7 @@ TEST(Pass, ACertificateThatCannotBeRenewedIsToldBeforeItEnds) {
 }
 
 TEST(Pass, PausedShowsInItsMetric) {
-  PassWorld world;
-  world.form(1);
+  FormedWorld world(1);
   const std::string series = "aspen_operator_cluster_paused namespace=blue name=c";
   EXPECT_EQ(world.telemetry.value(series), 0);
   world.ask_for(1, {{"paused", true}});
@@ -450,8 +430,7 @@ TEST(Pass, PausedShowsInItsMetric) {
 // deleted and stay with their pods, which the operator has not seen.
 TEST(Pass, VolumesAreLookedAtPastTheCachesBeforeDataRestsOnThem) {
   for (const bool shrinks : {true, false}) {
-    PassWorld world;
-    world.form(3);
+    FormedWorld world(3);
     if (shrinks) world.ask_for(1);
     if (!shrinks) outdate(world);
     world.look();

@@ -83,8 +83,7 @@ TEST(Pass, MissingRightsAreToldAndAskedForAgainWithGrowingPauses) {
 
 // Whoever takes our label from a Secret has not asked for another CA.
 TEST(Pass, ASecretWithoutOurLabelIsUsedAndNotMadeAnew) {
-  PassWorld world;
-  world.form(1);
+  FormedWorld world(1);
   Json secret = world.kube.get(resources::secrets, {"blue", "c-ca"});
   const Json data = secret["data"];
   secret["metadata"].erase("labels");
@@ -98,8 +97,7 @@ TEST(Pass, ASecretWithoutOurLabelIsUsedAndNotMadeAnew) {
 // Goal: what is in no cache is neither gone nor in the way. Method: the StatefulSet of a healthy
 // cluster loses our label.
 TEST(Pass, AStatefulSetWithoutOurLabelIsFoundAgain) {
-  PassWorld world;
-  world.form(3);
+  FormedWorld world(3);
   Json set = world.kube.get(resources::stateful_sets, world.key);
   set["metadata"].erase("labels");
   world.kube.put(resources::stateful_sets, set);
@@ -114,8 +112,7 @@ TEST(Pass, AStatefulSetWithoutOurLabelIsFoundAgain) {
 // Goal: a CA that somebody puts in place in two steps, or a wrong one, costs nobody his
 // certificate.
 TEST(Pass, AnAuthorityThatCannotBeUsedIsToldAndLeftAsItIs) {
-  PassWorld world;
-  world.form(1);
+  FormedWorld world(1);
   const Json leaf = world.kube.get(resources::secrets, {"blue", "c-peer-tls"})["data"];
   Json secret = world.kube.get(resources::secrets, {"blue", "c-ca"});
   secret["data"]["tls.key"] = "dGhlaXJz";
@@ -133,8 +130,7 @@ TEST(Pass, AnAuthorityThatCannotBeUsedIsToldAndLeftAsItIs) {
 
 // A Secret of the cluster that had this name before is on its way out.
 TEST(Pass, ASecretOfAFormerClusterIsNotUsed) {
-  PassWorld world;
-  world.form(1);
+  FormedWorld world(1);
   world.kube.erase(resources::aspen_clusters, world.key);
   world.ask_for(1);
   EXPECT_TRUE(world.pass().failed);

@@ -446,4 +446,11 @@ inline void refuse(PassWorld& world, const std::string& part, int status,
   };
 }
 
+// One whose cluster is formed already, as most tests begin.
+struct FormedWorld : PassWorld {
+  explicit FormedWorld(int replicas, Json spec = Json::object()) {
+    form(replicas, std::move(spec));
+  }
+};
+
 }  // namespace aspen::control

@@ -10,6 +10,7 @@
 #include <thread>
 #include <vector>
 
+#include "tests/contract/clocks.h"
 #include "tests/operator/control/fakes.h"
 
 namespace aspen::control {
@@ -26,14 +27,6 @@ void requeue(WorkQueue& queue, Duration after) {
   ASSERT_TRUE(queue.try_take());
   queue.done(cluster_key, {false, after});
 }
-
-class SteadyClock final : public Clock {
- public:
-  [[nodiscard]] Instant now() const noexcept override {
-    return Instant{std::chrono::steady_clock::now().time_since_epoch().count()};
-  }
-  [[nodiscard]] WallTime wall() const noexcept override { return WallTime{now().ns}; }
-};
 
 TEST(WorkQueue, TakeWaitsForAKey) {
   const SteadyClock clock;

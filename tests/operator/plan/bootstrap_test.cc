@@ -7,8 +7,7 @@ namespace {
 
 TEST(Bootstrap, ChoosesTheClusterIdBeforeAnythingIsMade) {
   const Plan plan = Sample::asked_for(3).decide();
-  ASSERT_NE(as<ChooseClusterId>(plan), nullptr);
-  EXPECT_EQ(as<ChooseClusterId>(plan)->cluster_id, 0xf0U);
+  EXPECT_EQ(step_as<ChooseClusterId>(plan).cluster_id, 0xf0U);
   EXPECT_EQ(plan.status.cluster_id, "00000000000000f0");
   EXPECT_EQ(condition(plan, "Initialized").status, api::Truth::no);
 }
@@ -17,8 +16,7 @@ TEST(Bootstrap, MakesAllPodsOnceTheIdStands) {
   Sample sample = Sample::asked_for(4);
   sample.facts.cluster.status.cluster_id = "00000000000000c1";
   const Plan plan = sample.decide();
-  ASSERT_NE(as<SetReplicas>(plan), nullptr);
-  EXPECT_EQ(as<SetReplicas>(plan)->replicas, 4);
+  EXPECT_EQ(step_as<SetReplicas>(plan).replicas, 4);
 }
 
 // Goal: Init asks each member, so it is tried only once all who vote answer; learners are not
@@ -85,8 +83,7 @@ TEST(Bootstrap, RepeatsAnInitWhoseEndIsNotKnown) {
   EXPECT_NE(as<Nothing>(waits), nullptr);
   sample.facts.cluster.status = waits.status;
   sample.facts.reports[1] = empty_report(1);
-  ASSERT_NE(as<InitCluster>(sample.decide()), nullptr);
-  EXPECT_EQ(as<InitCluster>(sample.decide())->ordinals, (std::vector<int>{0, 1, 2}));
+  EXPECT_EQ(step_as<InitCluster>(sample.decide()).ordinals, (std::vector<int>{0, 1, 2}));
 }
 
 // Goal: an Init is given up only where it cannot have made a cluster: a disk of those whom it
@@ -97,8 +94,7 @@ TEST(Bootstrap, GivesUpAnInitThatCameToNothing) {
   sample.facts.cluster.spec.replicas = 1;
   sample.facts.reports[2] = {};
   sample.set_host(2, HostState::gone);
-  ASSERT_NE(as<InitCluster>(sample.decide()), nullptr);
-  EXPECT_EQ(as<InitCluster>(sample.decide())->ordinals, std::vector<int>{0});
+  EXPECT_EQ(step_as<InitCluster>(sample.decide()).ordinals, std::vector<int>{0});
   for (const api::NodeReport& other : {api::NodeReport(), running_report(1)}) {
     sample.facts.reports[1] = other;
     EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
@@ -154,8 +150,7 @@ TEST(Bootstrap, AdoptsTheIdThatDisksCarry) {
   Sample sample = Sample::healthy(3);
   sample.facts.cluster.status = {};
   const Plan plan = sample.decide();
-  ASSERT_NE(as<ChooseClusterId>(plan), nullptr);
-  EXPECT_EQ(as<ChooseClusterId>(plan)->cluster_id, sample_cluster_id);
+  EXPECT_EQ(step_as<ChooseClusterId>(plan).cluster_id, sample_cluster_id);
   EXPECT_EQ(condition(plan, "Initialized").status, api::Truth::yes) << "it has data";
 }
 
@@ -214,11 +209,9 @@ TEST(Bootstrap, AsksDisksThatAreThereBeforeItChoosesAnId) {
   sample.facts.reports[1] = {};
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
   for (const int ordinal : {0, 1, 2}) sample.add_empty(ordinal);
-  ASSERT_NE(as<ChooseClusterId>(sample.decide()), nullptr);
-  EXPECT_EQ(as<ChooseClusterId>(sample.decide())->cluster_id, 0xf0U);
+  EXPECT_EQ(step_as<ChooseClusterId>(sample.decide()).cluster_id, 0xf0U);
   sample.facts.reports[1] = running_report(1);
-  ASSERT_NE(as<ChooseClusterId>(sample.decide()), nullptr);
-  EXPECT_EQ(as<ChooseClusterId>(sample.decide())->cluster_id, sample_cluster_id);
+  EXPECT_EQ(step_as<ChooseClusterId>(sample.decide()).cluster_id, sample_cluster_id);
 }
 
 // Goal: the status is lost, the specification smaller than the cluster, the only disk that is
@@ -240,8 +233,7 @@ TEST(Bootstrap, AsksPodsThatAreNotWantedButComeBack) {
     sample.set_workload(1);
     const Plan plan = sample.decide();
     if (claims_seen) {
-      ASSERT_NE(as<SetReplicas>(plan), nullptr);
-      EXPECT_EQ(as<SetReplicas>(plan)->replicas, 3);
+      EXPECT_EQ(step_as<SetReplicas>(plan).replicas, 3);
     } else {
       EXPECT_NE(as<ChooseClusterId>(plan), nullptr);
     }
@@ -257,8 +249,7 @@ TEST(Bootstrap, AsksADiskThatIsBeingDeletedWhileItHasAPod) {
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
   EXPECT_EQ(condition(sample.decide(), "Ready").message, "c-0 is not responding yet");
   sample.facts.reports[0] = running_report(0);
-  ASSERT_NE(as<ChooseClusterId>(sample.decide()), nullptr);
-  EXPECT_EQ(as<ChooseClusterId>(sample.decide())->cluster_id, sample_cluster_id);
+  EXPECT_EQ(step_as<ChooseClusterId>(sample.decide()).cluster_id, sample_cluster_id);
   // Without a StatefulSet nobody will read it again.
   sample = Sample::asked_for(1);
   sample.facts.claims[0] = bound_claim(sample.facts, 0);
@@ -288,8 +279,7 @@ TEST(Bootstrap, BeginsAnewWhereAVolumeIsGoneWithItsNode) {
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
   EXPECT_EQ(sample.decide().status.operation->subject, "c-1 claim-1");
   sample.under_way("Replace", "c-1 claim-1", confirm_seconds);
-  ASSERT_NE(as<DeleteClaim>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeleteClaim>(sample.decide())->uid, "claim-1");
+  EXPECT_EQ(step_as<DeleteClaim>(sample.decide()).uid, "claim-1");
 }
 
 // ---- what a cluster that never formed left to the next one of its name
@@ -307,8 +297,7 @@ TEST(Remains, OfAClaimWithoutAVolumeAreMadeAnew) {
   EXPECT_NE(as<DeleteClaim>(sample.decide()), nullptr) << "of another class";
   sample.facts.cluster.spec.storage.class_name.clear();
   sample.facts.claims[1].refused = "no such class";
-  ASSERT_NE(as<DeleteClaim>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeleteClaim>(sample.decide())->uid, "claim-1");
+  EXPECT_EQ(step_as<DeleteClaim>(sample.decide()).uid, "claim-1");
   sample.facts.claims[1].terminating = true;
   EXPECT_EQ(as<DeleteClaim>(sample.decide()), nullptr);
 }
@@ -324,9 +313,8 @@ TEST(Remains, OfAnInitThatStoppedHalfWayBecomeACluster) {
   sample.facts.reports[1].members = {member(0, true), member(1, true), member(2, true)};
   EXPECT_EQ(as<InitCluster>(sample.decide()), nullptr) << "their disks are others than were listed";
   sample.facts.reports[0] = empty_report(0, '0');
-  ASSERT_NE(as<InitCluster>(sample.decide()), nullptr);
-  EXPECT_EQ(as<InitCluster>(sample.decide())->cluster_id, sample_cluster_id);
-  EXPECT_EQ(as<InitCluster>(sample.decide())->ordinals, (std::vector<int>{0, 1, 2}));
+  EXPECT_EQ(step_as<InitCluster>(sample.decide()).cluster_id, sample_cluster_id);
+  EXPECT_EQ(step_as<InitCluster>(sample.decide()).ordinals, (std::vector<int>{0, 1, 2}));
 }
 
 // ---- pods of an outdated template that do not start
@@ -394,14 +382,8 @@ TEST(Forbid, NothingIsDoneWhateverIsWrong) {
 TEST(Bootstrap, MakesThePodsOfThoseWhomAnInitListed) {
   Sample sample = Sample::unformed(3);
   sample.facts.cluster.status = sample.decide().status;
-  sample.facts.cluster.spec.replicas = 1;
-  sample.set_workload(1);
-  for (const int ordinal : {1, 2}) {
-    sample.facts.pods.erase(ordinal);
-    sample.facts.reports.erase(ordinal);
-  }
-  ASSERT_NE(as<SetReplicas>(sample.decide()), nullptr);
-  EXPECT_EQ(as<SetReplicas>(sample.decide())->replicas, 3);
+  sample.keep_one_pod_of_three();
+  EXPECT_EQ(step_as<SetReplicas>(sample.decide()).replicas, 3);
 }
 
 // Goal: what a removed member left is no cluster. Method: the resource is made anew over the
@@ -414,16 +396,14 @@ TEST(Bootstrap, DisksOfRemovedMembersHaveNoClusterId) {
     sample.facts.reports[ordinal] = running_report(ordinal);
     sample.facts.reports[ordinal].condition = api::NodeCondition::removed;
   }
-  ASSERT_NE(as<ChooseClusterId>(sample.decide()), nullptr);
-  EXPECT_EQ(as<ChooseClusterId>(sample.decide())->cluster_id, sample.facts.fresh_cluster_id);
+  EXPECT_EQ(step_as<ChooseClusterId>(sample.decide()).cluster_id, sample.facts.fresh_cluster_id);
 }
 
 // Goal: no cluster begins on a volume that goes with the next restart.
 TEST(Bootstrap, AVolumeWhoseClaimWasDeletedIsExchangedBeforeInit) {
   Sample sample = Sample::unformed(3);
   sample.facts.claims[1].terminating = true;
-  ASSERT_NE(as<DeletePod>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeletePod>(sample.decide())->name, "c-1");
+  EXPECT_EQ(step_as<DeletePod>(sample.decide()).name, "c-1");
   // Once an Init was sent one of them may have its place already.
   sample.facts.claims[1].terminating = false;
   sample.facts.cluster.status = sample.decide().status;

@@ -10,8 +10,7 @@ namespace {
 TEST(ExchangeVolumes, AVolumeThatIsToGoIsExchangedWhileAMajorityHasTheData) {
   Sample sample = Sample::healthy(3);
   sample.facts.claims[1].terminating = true;
-  ASSERT_NE(as<DeletePod>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeletePod>(sample.decide())->name, "c-1");
+  EXPECT_EQ(step_as<DeletePod>(sample.decide()).name, "c-1");
   sample.silence(2);
   EXPECT_EQ(as<DeletePod>(sample.decide()), nullptr);
   EXPECT_EQ(condition(sample.decide(), "Degraded").reason, "VolumeDeleted");
@@ -52,8 +51,7 @@ TEST(EnlargeVolumes, GivesTheLeaderItsOwnLast) {
 TEST(EnlargeVolumes, WaitsUntilTheOneBeforeIsDone) {
   Sample sample = outgrown(3);
   sample.facts.claims[1].terminating = true;
-  ASSERT_NE(as<DeletePod>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeletePod>(sample.decide())->name, "c-1");
+  EXPECT_EQ(step_as<DeletePod>(sample.decide()).name, "c-1");
   // The pod stays while another member is missing, and nobody looks for a third one.
   sample.peer(2).match_index = 10;
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);

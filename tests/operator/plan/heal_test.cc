@@ -53,13 +53,11 @@ TEST(Settle, MakesPodsThatWereTakenAwayByHand) {
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
   // Members that are still to be removed vote until then.
   sample.facts.workload->replicas = 0;
-  ASSERT_NE(as<SetReplicas>(sample.decide()), nullptr);
-  EXPECT_EQ(as<SetReplicas>(sample.decide())->replicas, 5);
+  EXPECT_EQ(step_as<SetReplicas>(sample.decide()).replicas, 5);
   // The StatefulSet is gone, and nobody answers: volumes tell.
   sample.facts.workload.reset();
   sample.facts.reports.clear();
-  ASSERT_NE(as<SetReplicas>(sample.decide()), nullptr);
-  EXPECT_EQ(as<SetReplicas>(sample.decide())->replicas, 5);
+  EXPECT_EQ(step_as<SetReplicas>(sample.decide()).replicas, 5);
   sample.facts.claims[4].terminating = true;
   EXPECT_EQ(as<SetReplicas>(sample.decide())->replicas, 4) << "nothing will be on its disk";
 }
@@ -114,10 +112,9 @@ TEST(LostDisk, IsSeenTwiceBeforeTheMemberIsReplaced) {
     EXPECT_EQ(sample.decide().again_seconds, 1);
     sample.under_way("Replace", subject, confirm_seconds);
     const Plan then = sample.decide();
-    ASSERT_NE(as<AddLearner>(then), nullptr);
-    EXPECT_EQ(as<AddLearner>(then)->ordinal, 1);
-    EXPECT_EQ(as<AddLearner>(then)->replaces, node_id(1));
-    EXPECT_EQ(as<AddLearner>(then)->expect, sample.leader().config_id);
+    EXPECT_EQ(step_as<AddLearner>(then).ordinal, 1);
+    EXPECT_EQ(step_as<AddLearner>(then).replaces, node_id(1));
+    EXPECT_EQ(step_as<AddLearner>(then).expect, sample.leader().config_id);
   }
 }
 
@@ -157,8 +154,7 @@ TEST(LostDisk, ThatIsAFormerMembersRestartsItsNode) {
   sample.lose_disk(1);
   sample.facts.reports[1].condition = api::NodeCondition::removed;
   sample.under_way("Replace", "c-1 " + incarnation(1, '9'), confirm_seconds);
-  ASSERT_NE(as<DeletePod>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeletePod>(sample.decide())->uid, "pod-1");
+  EXPECT_EQ(step_as<DeletePod>(sample.decide()).uid, "pod-1");
   sample.facts.reports[1].incarnation = incarnation(1);
   sample.under_way("Replace", "c-1 " + incarnation(1), confirm_seconds);
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
@@ -187,8 +183,7 @@ TEST(LostDisk, OfAMemberThatIsToGoIsNotReplaced) {
   sample.lose_disk(4);
   sample.facts.cluster.spec.replicas = 3;
   sample.under_way("Replace", "c-4 " + incarnation(4, '9'), confirm_seconds);
-  ASSERT_NE(as<ChangeVoters>(sample.decide()), nullptr);
-  EXPECT_EQ(as<ChangeVoters>(sample.decide())->voters.size(), 3U);
+  EXPECT_EQ(step_as<ChangeVoters>(sample.decide()).voters.size(), 3U);
 }
 
 // Goal: a time in the status that a wrong clock wrote holds up no replacement until it has come.
@@ -299,17 +294,15 @@ TEST(Replace, RemovesNoVoter) {
 TEST(Replace, RemovesALearnerWhoseDiskWasLost) {
   Sample sample = replacing();
   sample.listed(node_id(1)).voter = false;
-  ASSERT_NE(as<RemoveMember>(sample.decide()), nullptr);
-  EXPECT_EQ(as<RemoveMember>(sample.decide())->node_id, node_id(1));
-  EXPECT_EQ(as<RemoveMember>(sample.decide())->expect, sample.leader().config_id);
+  EXPECT_EQ(step_as<RemoveMember>(sample.decide()).node_id, node_id(1));
+  EXPECT_EQ(step_as<RemoveMember>(sample.decide()).expect, sample.leader().config_id);
 }
 
 TEST(Replace, BeginsAgainWhereTheNewDiskIsLostToo) {
   Sample sample = replacing();
   sample.facts.reports[1] = empty_report(1, '8');
-  ASSERT_NE(as<RemoveMember>(sample.decide()), nullptr);
-  EXPECT_EQ(as<RemoveMember>(sample.decide())->node_id, fresh_id);
-  EXPECT_EQ(as<RemoveMember>(sample.decide())->expect, sample.leader().config_id);
+  EXPECT_EQ(step_as<RemoveMember>(sample.decide()).node_id, fresh_id);
+  EXPECT_EQ(step_as<RemoveMember>(sample.decide()).expect, sample.leader().config_id);
   // Silence is no loss.
   sample.facts.reports[1] = {};
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
@@ -331,9 +324,8 @@ TEST(Replace, BeginsAgainWhereTheNodeOfTheNewDiskIsGone) {
 TEST(Replace, OfAMemberThatIsToGoIsGivenUp) {
   Sample sample = replacing();
   sample.facts.cluster.spec.replicas = 1;
-  ASSERT_NE(as<RemoveMember>(sample.decide()), nullptr);
-  EXPECT_EQ(as<RemoveMember>(sample.decide())->node_id, fresh_id);
-  EXPECT_EQ(as<RemoveMember>(sample.decide())->expect, sample.leader().config_id);
+  EXPECT_EQ(step_as<RemoveMember>(sample.decide()).node_id, fresh_id);
+  EXPECT_EQ(step_as<RemoveMember>(sample.decide()).expect, sample.leader().config_id);
 }
 
 TEST(Replace, TakesNoVoterWithoutAnIdentityForTheNewOne) {
@@ -358,18 +350,19 @@ Sample stranger() {
   return sample;
 }
 
+void expect_end_of_claim_then_pod(Sample sample) {
+  EXPECT_EQ(step_as<DeleteClaim>(sample.decide()).uid, "claim-1");
+  sample.facts.claims[1].terminating = true;
+  EXPECT_EQ(step_as<DeletePod>(sample.decide()).uid, "pod-1");
+  sample.facts.pods[1].terminating = true;
+  EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
+}
+
 TEST(Stranger, BeginsAnewInThePlaceOfTheMember) {
   Sample sample = stranger();
   sample.facts.cluster.status.operation.reset();
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr) << "not at the first look";
-  sample = stranger();
-  ASSERT_NE(as<DeleteClaim>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeleteClaim>(sample.decide())->uid, "claim-1");
-  sample.facts.claims[1].terminating = true;
-  ASSERT_NE(as<DeletePod>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeletePod>(sample.decide())->uid, "pod-1");
-  sample.facts.pods[1].terminating = true;
-  EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
+  expect_end_of_claim_then_pod(stranger());
 }
 
 // Otherwise the new member would be waited for without end.
@@ -422,14 +415,7 @@ TEST(LostNode, EndsTheClaimThenThePod) {
   sample.facts.cluster.status.operation.reset();
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
   EXPECT_EQ(sample.decide().status.operation->subject, "c-1 claim-1");
-  sample = lost_node();
-  ASSERT_NE(as<DeleteClaim>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeleteClaim>(sample.decide())->uid, "claim-1");
-  sample.facts.claims[1].terminating = true;
-  ASSERT_NE(as<DeletePod>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeletePod>(sample.decide())->uid, "pod-1");
-  sample.facts.pods[1].terminating = true;
-  EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
+  expect_end_of_claim_then_pod(lost_node());
   sample = lost_node();
   sample.facts.pods.erase(1);  // it went with its Node
   EXPECT_NE(as<DeleteClaim>(sample.decide()), nullptr);
@@ -503,16 +489,10 @@ TEST(LostNode, IsNotReplacedAtTheCostOfAMajority) {
 // disks, a resource of one: its node says that it is one of three.
 TEST(Settle, MakesThePodsThatAMajorityNeeds) {
   Sample sample = Sample::healthy(3);
-  sample.facts.cluster.spec.replicas = 1;
-  sample.set_workload(1);
-  for (const int ordinal : {1, 2}) {
-    sample.facts.pods.erase(ordinal);
-    sample.facts.reports.erase(ordinal);
-  }
+  sample.keep_one_pod_of_three();
   sample.leader().leads = false;
   sample.leader().peers.clear();
-  ASSERT_NE(as<SetReplicas>(sample.decide()), nullptr);
-  EXPECT_GE(as<SetReplicas>(sample.decide())->replicas, 2);
+  EXPECT_GE(step_as<SetReplicas>(sample.decide()).replicas, 2);
 }
 
 // Goal: a replacement waits for no pod that nobody makes. Method: the one whose disk was lost is
@@ -521,26 +501,19 @@ TEST(Heal, PodsOfMembersAreMadeAgainFirst) {
   Sample sample = replacing();
   sample.set_workload(1);
   for (const int ordinal : {1, 2}) sample.facts.pods.erase(ordinal);
-  ASSERT_NE(as<SetReplicas>(sample.decide()), nullptr);
-  EXPECT_EQ(as<SetReplicas>(sample.decide())->replicas, 3);
+  EXPECT_EQ(step_as<SetReplicas>(sample.decide()).replicas, 3);
 }
 
 // Goal: nothing is said to be lost before all volumes were read. Method: one replica is asked for
 // and its disk is empty; there are two volumes more.
 TEST(Settle, ReadsAllVolumesWhereNobodyKnowsTheMembers) {
   Sample sample = Sample::healthy(3);
-  sample.facts.cluster.spec.replicas = 1;
-  sample.set_workload(1);
-  for (const int ordinal : {1, 2}) {
-    sample.facts.pods.erase(ordinal);
-    sample.facts.reports.erase(ordinal);
-  }
+  sample.keep_one_pod_of_three();
   for (const auto condition :
        {api::NodeCondition::uninitialised, api::NodeCondition::identity_lost}) {
     sample.facts.reports[0] = empty_report(0);
     sample.facts.reports[0].condition = condition;
-    ASSERT_NE(as<SetReplicas>(sample.decide()), nullptr);
-    EXPECT_EQ(as<SetReplicas>(sample.decide())->replicas, 3);
+    EXPECT_EQ(step_as<SetReplicas>(sample.decide()).replicas, 3);
   }
   // Their pods are there, and do not answer yet.
   sample.facts.reports[0] = empty_report(0);

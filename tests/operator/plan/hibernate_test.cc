@@ -40,8 +40,7 @@ TEST(Hibernate, EndsTheLeadersPodLast) {
   EXPECT_EQ(scales(sample.decide())->replicas, 1);
   std::swap(sample.listed(node_id(0)).name, sample.listed(node_id(2)).name);
   const Plan first = sample.decide();
-  ASSERT_NE(as<TransferLeadership>(first), nullptr);
-  EXPECT_EQ(as<TransferLeadership>(first)->name, "c-0");
+  EXPECT_EQ(step_as<TransferLeadership>(first).name, "c-0");
   EXPECT_EQ(condition(first, "Available").status, api::Truth::yes);
   // It does not come to that: then in any order.
   sample.under_way("Hibernate", "", 30);
@@ -69,8 +68,7 @@ TEST(Hibernate, WaitsForAChangeOfTheMembers) {
 TEST(Hibernate, ExchangesAVolumeThatIsToGoFirst) {
   Sample sample = to_hibernate();
   sample.facts.claims[1].terminating = true;
-  ASSERT_NE(as<DeletePod>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeletePod>(sample.decide())->name, "c-1");
+  EXPECT_EQ(step_as<DeletePod>(sample.decide()).name, "c-1");
   sample = to_hibernate(1);
   sample.facts.claims[0].terminating = true;
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);

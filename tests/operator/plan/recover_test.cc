@@ -86,8 +86,7 @@ TEST_F(RecoveryRule, PodsEndThenAJobWorksThenTheClusterHasItsNewId) {
   EXPECT_EQ(plan.status.operation->type, "Recover");
   facts.now += confirm_seconds;
   plan = decide();
-  ASSERT_NE(as<SetReplicas>(plan), nullptr);
-  EXPECT_EQ(as<SetReplicas>(plan)->replicas, 0);
+  EXPECT_EQ(step_as<SetReplicas>(plan).replicas, 0);
 
   // Those on Nodes that are gone never end.
   facts.workload->replicas = 0;
@@ -104,8 +103,7 @@ TEST_F(RecoveryRule, PodsEndThenAJobWorksThenTheClusterHasItsNewId) {
   EXPECT_NE(condition(decide(), "Degraded").message.find("the disk is full"), std::string::npos);
   facts.claims[4].recovery = claim_after_job();
   plan = decide();
-  ASSERT_NE(as<ChooseClusterId>(plan), nullptr);
-  EXPECT_EQ(as<ChooseClusterId>(plan)->survivor, "c-4");
+  EXPECT_EQ(step_as<ChooseClusterId>(plan).survivor, "c-4");
   EXPECT_EQ(plan.status.cluster_id, to_hex(recovered_id(facts.cluster)));
   EXPECT_TRUE(plan.status.is("Initialized"));
 

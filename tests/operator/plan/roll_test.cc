@@ -30,9 +30,8 @@ TEST(Roll, LearnersThenFollowersFromAboveThenTheLeader) {
     restart(sample, expected[2] - '0');
   }
   const Plan plan = sample.decide();
-  ASSERT_NE(as<TransferLeadership>(plan), nullptr);
-  EXPECT_NE(as<TransferLeadership>(plan)->to, node_id(0));
-  EXPECT_NE(as<TransferLeadership>(plan)->to, node_id(3)) << "a learner cannot lead";
+  EXPECT_NE(step_as<TransferLeadership>(plan).to, node_id(0));
+  EXPECT_NE(step_as<TransferLeadership>(plan).to, node_id(3)) << "a learner cannot lead";
   // It handed over.
   api::NodeReport leader = sample.leader();
   leader.node_id = node_id(1);
@@ -82,17 +81,15 @@ TEST(Roll, TransfersToTheLongestLog) {
   restart(sample, 1);
   restart(sample, 2);
   sample.peer(1).match_index = 4990;
-  ASSERT_NE(as<TransferLeadership>(sample.decide()), nullptr);
-  EXPECT_EQ(as<TransferLeadership>(sample.decide())->to, node_id(2));
+  EXPECT_EQ(step_as<TransferLeadership>(sample.decide()).to, node_id(2));
 }
 
 TEST(Roll, NamesThePodAsItWasSeen) {
   Sample sample = rolling(3);
   sample.facts.pods[2].version = "9";
   const Plan plan = sample.decide();
-  ASSERT_NE(as<DeletePod>(plan), nullptr);
-  EXPECT_EQ(as<DeletePod>(plan)->uid, "pod-2");
-  EXPECT_EQ(as<DeletePod>(plan)->version, "9");
+  EXPECT_EQ(step_as<DeletePod>(plan).uid, "pod-2");
+  EXPECT_EQ(step_as<DeletePod>(plan).version, "9");
 }
 
 // A budget would keep a broken pod from what mends it, and has a say in all others.
@@ -300,8 +297,7 @@ TEST(Roll, MendsALearnerThatIsWaitedFor) {
   for (const int ordinal : {3, 4}) sample.listed(node_id(ordinal)).voter = false;
   sample.peer(3).match_index = 10;
   sample.facts.workload->update_revision = "r2";
-  ASSERT_NE(as<DeletePod>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeletePod>(sample.decide())->name, "c-3");
+  EXPECT_EQ(step_as<DeletePod>(sample.decide()).name, "c-3");
 }
 
 // Goal: of two pods that are not ready the one goes that nobody needs. Method: 1 is caught up
@@ -311,8 +307,7 @@ TEST(Roll, MendsThePodThatIsDownBeforeTheOneThatIsNeeded) {
   sample.facts.workload->update_revision = "r2";
   sample.facts.pods[1].ready = false;
   sample.silence(2);
-  ASSERT_NE(as<DeletePod>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeletePod>(sample.decide())->name, "c-2");
+  EXPECT_EQ(step_as<DeletePod>(sample.decide()).name, "c-2");
 }
 
 }  // namespace

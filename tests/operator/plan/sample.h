@@ -2,6 +2,8 @@
 // thing is wrong.
 #pragma once
 
+#include <gtest/gtest.h>
+
 #include <cstdlib>
 #include <string>
 #include <variant>
@@ -177,6 +179,16 @@ class Sample {
     facts.reports[ordinal] = empty_report(ordinal);
   }
 
+  // One replica is asked for, and the other pods are gone; their volumes stay.
+  void keep_one_pod_of_three() {
+    facts.cluster.spec.replicas = 1;
+    set_workload(1);
+    for (const int ordinal : {1, 2}) {
+      facts.pods.erase(ordinal);
+      facts.reports.erase(ordinal);
+    }
+  }
+
   // Decided so `seconds` ago, by the status.
   void under_way(const std::string& type, const std::string& subject, int seconds) {
     facts.cluster.status.operation =
@@ -190,6 +202,14 @@ class Sample {
 template <class T>
 const T* as(const Plan& plan) {
   return std::get_if<T>(&plan.step);
+}
+
+// The step, which must be one of that kind.
+template <class T>
+T step_as(const Plan& plan) {
+  const T* const step = as<T>(plan);
+  EXPECT_NE(step, nullptr) << "the step is " << name_of(plan.step);
+  return step == nullptr ? T{} : *step;
 }
 
 inline const api::Condition& condition(const Plan& plan, const char* type) {

@@ -23,6 +23,14 @@ Sample scaling(int members, int voting, int replicas) {
   return sample;
 }
 
+// Four are asked for, and the new one runs with an empty disk.
+Sample with_a_fourth_pod() {
+  Sample sample = scaling(3, 3, 4);
+  sample.set_workload(4);
+  sample.add_empty(3);
+  return sample;
+}
+
 // The same cluster, led by another member; all have the same log.
 void led_by(Sample& sample, int ordinal) {
   api::NodeReport leader = sample.leader();
@@ -39,25 +47,22 @@ void led_by(Sample& sample, int ordinal) {
 
 TEST(Grow, MakesPodsThenLearnersThenVoters) {
   Sample sample = scaling(3, 3, 5);
-  ASSERT_NE(as<SetReplicas>(sample.decide()), nullptr);
-  EXPECT_EQ(as<SetReplicas>(sample.decide())->replicas, 5);
+  EXPECT_EQ(step_as<SetReplicas>(sample.decide()).replicas, 5);
   sample.set_workload(5);
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
   EXPECT_EQ(sample.decide().status.operation->type, "ScaleUp");
   sample.add_empty(3);
-  ASSERT_NE(as<AddLearner>(sample.decide()), nullptr);
-  EXPECT_EQ(as<AddLearner>(sample.decide())->ordinal, 3);
-  EXPECT_EQ(as<AddLearner>(sample.decide())->replaces, 0U);
-  EXPECT_EQ(as<AddLearner>(sample.decide())->expect, sample.leader().config_id);
+  EXPECT_EQ(step_as<AddLearner>(sample.decide()).ordinal, 3);
+  EXPECT_EQ(step_as<AddLearner>(sample.decide()).replaces, 0U);
+  EXPECT_EQ(step_as<AddLearner>(sample.decide()).expect, sample.leader().config_id);
   sample.join(3, false);
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);  // one of two
   sample.add_empty(4);
   EXPECT_EQ(as<AddLearner>(sample.decide())->ordinal, 4);
   sample.join(4, false);
   const Plan plan = sample.decide();
-  ASSERT_NE(as<ChangeVoters>(plan), nullptr);
-  EXPECT_EQ(as<ChangeVoters>(plan)->voters, voters({0, 1, 2, 3, 4}));
-  EXPECT_EQ(as<ChangeVoters>(plan)->expect, sample.leader().config_id);
+  EXPECT_EQ(step_as<ChangeVoters>(plan).voters, voters({0, 1, 2, 3, 4}));
+  EXPECT_EQ(step_as<ChangeVoters>(plan).expect, sample.leader().config_id);
 }
 
 TEST(Grow, ALaterPodDoesNotWaitForAnEarlierOne) {
@@ -66,23 +71,19 @@ TEST(Grow, ALaterPodDoesNotWaitForAnEarlierOne) {
   sample.add_empty(3);
   sample.facts.reports[3] = {};
   sample.add_empty(4);
-  ASSERT_NE(as<AddLearner>(sample.decide()), nullptr);
-  EXPECT_EQ(as<AddLearner>(sample.decide())->ordinal, 4);
+  EXPECT_EQ(step_as<AddLearner>(sample.decide()).ordinal, 4);
 }
 
 // Goal: two voters never rest: 1 to 3 is one change.
 TEST(Grow, FromOneToThreeIsOneChange) {
   Sample sample = scaling(3, 1, 3);
-  ASSERT_NE(as<ChangeVoters>(sample.decide()), nullptr);
-  EXPECT_EQ(as<ChangeVoters>(sample.decide())->voters, voters({0, 1, 2}));
+  EXPECT_EQ(step_as<ChangeVoters>(sample.decide()).voters, voters({0, 1, 2}));
   sample.peer(2).active = false;
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
 }
 
 TEST(Grow, ToAnEvenNumberAddsALearner) {
-  Sample sample = scaling(3, 3, 4);
-  sample.set_workload(4);
-  sample.add_empty(3);
+  Sample sample = with_a_fourth_pod();
   EXPECT_NE(as<AddLearner>(sample.decide()), nullptr);
   sample.join(3, false);
   sample.facts.pods[3] = ready_pod(sample.facts, 3);
@@ -94,13 +95,10 @@ TEST(Grow, ToAnEvenNumberAddsALearner) {
 
 // Goal: no member on a disk that goes as soon as its pod does.
 TEST(Grow, TakesNoDiskThatIsToGo) {
-  Sample sample = scaling(3, 3, 4);
-  sample.set_workload(4);
-  sample.add_empty(3);
+  Sample sample = with_a_fourth_pod();
   sample.facts.claims[3].terminating = true;
   const Plan plan = sample.decide();
-  ASSERT_NE(as<DeletePod>(plan), nullptr);
-  EXPECT_EQ(as<DeletePod>(plan)->name, "c-3");
+  EXPECT_EQ(step_as<DeletePod>(plan).name, "c-3");
 }
 
 TEST(Grow, GivesNoVoteToALearnerThatLags) {
@@ -121,21 +119,16 @@ TEST(Grow, GivesNoVoteWhileTheVotersAreNoMajority) {
 }
 
 TEST(Grow, TakesNoPodThatStops) {
-  Sample sample = scaling(3, 3, 4);
-  sample.set_workload(4);
-  sample.add_empty(3);
+  Sample sample = with_a_fourth_pod();
   sample.facts.pods[3].terminating = true;
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
 }
 
 // Its member lost the disk and was removed by hand: nobody tells the node so.
 TEST(Grow, TakesANodeWhoseMemberWasAnother) {
-  Sample sample = scaling(3, 3, 4);
-  sample.set_workload(4);
-  sample.add_empty(3);
+  Sample sample = with_a_fourth_pod();
   sample.facts.reports[3].condition = api::NodeCondition::identity_lost;
-  ASSERT_NE(as<AddLearner>(sample.decide()), nullptr);
-  EXPECT_EQ(as<AddLearner>(sample.decide())->replaces, 0U);
+  EXPECT_EQ(step_as<AddLearner>(sample.decide()).replaces, 0U);
 }
 
 // Goal: votes move to the lowest ordinals, and who leads hands over before its vote goes. Method:
@@ -147,12 +140,11 @@ TEST(Grow, TheLeaderHandsItsVoteOverToAVoter) {
   led_by(sample, 3);
   sample.facts.reports[3].peers = {
       {node_id(0), 5000, true}, {node_id(1), 4998, true}, {node_id(2), 4999, true}};
-  ASSERT_NE(as<TransferLeadership>(sample.decide()), nullptr);
-  EXPECT_EQ(as<TransferLeadership>(sample.decide())->to, node_id(2));
+  EXPECT_EQ(step_as<TransferLeadership>(sample.decide()).to, node_id(2));
   led_by(later, 2);
-  ASSERT_NE(as<ChangeVoters>(later.decide()), nullptr);
-  EXPECT_EQ(as<ChangeVoters>(later.decide())->voters, voters({0, 1, 2}));
-  EXPECT_EQ(as<ChangeVoters>(later.decide())->leavers, Leavers::learner) << "it is wanted still";
+  EXPECT_EQ(step_as<ChangeVoters>(later.decide()).voters, voters({0, 1, 2}));
+  EXPECT_EQ(step_as<ChangeVoters>(later.decide()).leavers, Leavers::learner)
+      << "it is wanted still";
 }
 
 // Goal: votes are not given to a majority that lags, however well those are that lose theirs.
@@ -176,9 +168,7 @@ TEST(Grow, TellsWhyAPodDoesNotAnswer) {
 }
 
 TEST(Grow, TellsOfAPodThatDoesNotAnswerForTenMinutes) {
-  Sample sample = scaling(3, 3, 4);
-  sample.set_workload(4);
-  sample.add_empty(3);
+  Sample sample = with_a_fourth_pod();
   sample.facts.reports.erase(3);
   sample.facts.cluster.status = sample.decide().status;
   sample.facts.now += 599;
@@ -191,9 +181,7 @@ TEST(Grow, TellsOfAPodThatDoesNotAnswerForTenMinutes) {
 // ---- a node that was removed before
 
 Sample removed_before() {
-  Sample sample = scaling(3, 3, 4);
-  sample.set_workload(4);
-  sample.add_empty(3);
+  Sample sample = with_a_fourth_pod();
   sample.facts.reports[3] = running_report(3);
   sample.facts.reports[3].condition = api::NodeCondition::removed;
   return sample;
@@ -201,12 +189,10 @@ Sample removed_before() {
 
 TEST(BeginAnew, EndsTheClaimThenThePod) {
   Sample sample = removed_before();
-  ASSERT_NE(as<DeleteClaim>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeleteClaim>(sample.decide())->uid, "claim-3");
-  EXPECT_EQ(as<DeleteClaim>(sample.decide())->version, "8");
+  EXPECT_EQ(step_as<DeleteClaim>(sample.decide()).uid, "claim-3");
+  EXPECT_EQ(step_as<DeleteClaim>(sample.decide()).version, "8");
   sample.facts.claims[3].terminating = true;
-  ASSERT_NE(as<DeletePod>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeletePod>(sample.decide())->uid, "pod-3");
+  EXPECT_EQ(step_as<DeletePod>(sample.decide()).uid, "pod-3");
   sample.facts.pods[3].terminating = true;
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
 }
@@ -252,20 +238,17 @@ TEST(BeginAnew, IsNotForAMember) {
 TEST(Shrink, TakesVotesThenPodsThenClaims) {
   Sample sample = scaling(5, 5, 3);
   const Plan plan = sample.decide();
-  ASSERT_NE(as<ChangeVoters>(plan), nullptr);
-  EXPECT_EQ(as<ChangeVoters>(plan)->voters, voters({0, 1, 2}));
-  EXPECT_EQ(as<ChangeVoters>(plan)->leavers, Leavers::removed);
-  EXPECT_EQ(as<ChangeVoters>(plan)->expect, sample.leader().config_id);
+  EXPECT_EQ(step_as<ChangeVoters>(plan).voters, voters({0, 1, 2}));
+  EXPECT_EQ(step_as<ChangeVoters>(plan).leavers, Leavers::removed);
+  EXPECT_EQ(step_as<ChangeVoters>(plan).expect, sample.leader().config_id);
   EXPECT_EQ(plan.status.operation->type, "ScaleDown");
   sample.leader().members.resize(3);
-  ASSERT_NE(as<SetReplicas>(sample.decide()), nullptr);
-  EXPECT_EQ(as<SetReplicas>(sample.decide())->replicas, 3);
+  EXPECT_EQ(step_as<SetReplicas>(sample.decide()).replicas, 3);
   sample.set_workload(3);
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);  // pods use the claims
   sample.facts.pods.erase(3);
   sample.facts.pods.erase(4);
-  ASSERT_NE(as<DeleteClaim>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeleteClaim>(sample.decide())->uid, "claim-3");
+  EXPECT_EQ(step_as<DeleteClaim>(sample.decide()).uid, "claim-3");
   sample.facts.claims[3].terminating = true;
   EXPECT_EQ(as<DeleteClaim>(sample.decide())->uid, "claim-4");
   sample.facts.claims.erase(3);
@@ -275,14 +258,12 @@ TEST(Shrink, TakesVotesThenPodsThenClaims) {
 
 TEST(Shrink, ToAnEvenNumberKeepsALearner) {
   Sample sample = scaling(3, 3, 2);
-  ASSERT_NE(as<ChangeVoters>(sample.decide()), nullptr);
-  EXPECT_EQ(as<ChangeVoters>(sample.decide())->voters, voters({0}));
-  EXPECT_EQ(as<ChangeVoters>(sample.decide())->leavers, Leavers::learner);
+  EXPECT_EQ(step_as<ChangeVoters>(sample.decide()).voters, voters({0}));
+  EXPECT_EQ(step_as<ChangeVoters>(sample.decide()).leavers, Leavers::learner);
   sample.listed(node_id(1)).voter = false;
   sample.listed(node_id(2)).voter = false;
-  ASSERT_NE(as<RemoveMember>(sample.decide()), nullptr);
-  EXPECT_EQ(as<RemoveMember>(sample.decide())->name, "c-2");
-  EXPECT_EQ(as<RemoveMember>(sample.decide())->expect, sample.leader().config_id);
+  EXPECT_EQ(step_as<RemoveMember>(sample.decide()).name, "c-2");
+  EXPECT_EQ(step_as<RemoveMember>(sample.decide()).expect, sample.leader().config_id);
 }
 
 TEST(Shrink, TheLeaderHandsOverBeforeItGoes) {
@@ -290,8 +271,7 @@ TEST(Shrink, TheLeaderHandsOverBeforeItGoes) {
   led_by(sample, 2);
   sample.facts.reports[2].peers[0].match_index = 4999;  // who stays, not who has the longest log
   const Plan plan = sample.decide();
-  ASSERT_NE(as<TransferLeadership>(plan), nullptr);
-  EXPECT_EQ(as<TransferLeadership>(plan)->to, node_id(0));
+  EXPECT_EQ(step_as<TransferLeadership>(plan).to, node_id(0));
 }
 
 // Goal: a change that leaves no voter of before does not wait for one: an election follows it.
@@ -299,8 +279,7 @@ TEST(Shrink, TheLeaderGoesWhereNobodyCanTakeOver) {
   Sample sample = scaling(2, 2, 1);
   sample.listed(node_id(0)).voter = false;
   led_by(sample, 1);
-  ASSERT_NE(as<ChangeVoters>(sample.decide()), nullptr);
-  EXPECT_EQ(as<ChangeVoters>(sample.decide())->voters, voters({0}));
+  EXPECT_EQ(step_as<ChangeVoters>(sample.decide()).voters, voters({0}));
 }
 
 TEST(Shrink, NeverToMembersThatAreNoCaughtUpMajority) {
@@ -351,12 +330,10 @@ TEST(Shrink, KeepsClaimsThatAreToBeRetained) {
 TEST(Scale, ChangesTheStatefulSetThatWasSeenAlone) {
   Sample sample = scaling(3, 5, 5);
   sample.set_workload(3);
-  ASSERT_NE(as<SetReplicas>(sample.decide()), nullptr);
-  EXPECT_EQ(as<SetReplicas>(sample.decide())->uid, "w");
-  EXPECT_EQ(as<SetReplicas>(sample.decide())->version, "7");
+  EXPECT_EQ(step_as<SetReplicas>(sample.decide()).uid, "w");
+  EXPECT_EQ(step_as<SetReplicas>(sample.decide()).version, "7");
   sample.facts.workload.reset();
-  ASSERT_NE(as<SetReplicas>(sample.decide()), nullptr);
-  EXPECT_EQ(as<SetReplicas>(sample.decide())->uid, "");
+  EXPECT_EQ(step_as<SetReplicas>(sample.decide()).uid, "");
 }
 
 // Goal: members that somebody added by hand belong to that person.
@@ -371,9 +348,8 @@ TEST(Scale, LeavesMembersOfOtherNamesAlone) {
   }
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
   sample.facts.cluster.spec.replicas = 1;
-  ASSERT_NE(as<ChangeVoters>(sample.decide()), nullptr);
-  EXPECT_EQ(as<ChangeVoters>(sample.decide())->voters, (Voters{node_id(0), 0xd1}));
-  EXPECT_EQ(as<ChangeVoters>(sample.decide())->leavers, Leavers::removed);
+  EXPECT_EQ(step_as<ChangeVoters>(sample.decide()).voters, (Voters{node_id(0), 0xd1}));
+  EXPECT_EQ(step_as<ChangeVoters>(sample.decide()).leavers, Leavers::removed);
 }
 
 // Goal: no votes are taken from good disks in favour of one that goes. Method: the same claim,
@@ -403,14 +379,12 @@ TEST(Shrink, KeepsVotesOfThoseWhoKeepTheirVolumes) {
   Sample sample = Sample::healthy(5);
   sample.facts.claims[0].terminating = true;
   sample.facts.cluster.spec.replicas = 1;
-  ASSERT_NE(as<ChangeVoters>(sample.decide()), nullptr);
-  EXPECT_EQ(as<ChangeVoters>(sample.decide())->voters.size(), 3U);
+  EXPECT_EQ(step_as<ChangeVoters>(sample.decide()).voters.size(), 3U);
   // Those three exchange the volume before two of them go.
   sample = Sample::healthy(3);
   sample.facts.claims[0].terminating = true;
   sample.facts.cluster.spec.replicas = 1;
-  ASSERT_NE(as<DeletePod>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeletePod>(sample.decide())->name, "c-0");
+  EXPECT_EQ(step_as<DeletePod>(sample.decide()).name, "c-0");
 }
 
 // Goal: pods of nobody do not use up the disruption budget. Method: somebody asked for nine by
@@ -419,8 +393,7 @@ TEST(Shrink, PodsOfNobodyEndBeforeVotesDo) {
   Sample sample = Sample::healthy(5);
   sample.facts.cluster.spec.replicas = 3;
   sample.set_workload(9);
-  ASSERT_NE(as<SetReplicas>(sample.decide()), nullptr);
-  EXPECT_EQ(as<SetReplicas>(sample.decide())->replicas, 5);
+  EXPECT_EQ(step_as<SetReplicas>(sample.decide()).replicas, 5);
 }
 
 // Goal: a node that somebody named like a pod makes none. Method: it votes, and has no claim.

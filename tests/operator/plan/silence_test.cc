@@ -70,8 +70,7 @@ TEST(SilentNode, ItsMemberIsRemovedFirst) {
   }
   Sample learner = silent_node(5);
   learner.listed(node_id(1)).voter = false;
-  ASSERT_NE(as<RemoveMember>(learner.decide()), nullptr);
-  EXPECT_EQ(as<RemoveMember>(learner.decide())->node_id, node_id(1));
+  EXPECT_EQ(step_as<RemoveMember>(learner.decide()).node_id, node_id(1));
 }
 
 TEST(SilentNode, IsSeenTwice) {
@@ -140,13 +139,11 @@ TEST(SilentNode, WaitsForAnotherMemberThatIsToJoin) {
 // and not before its member is out of the configuration.
 TEST(SilentNode, ThenClaimAndPodGoWithoutItsAnswer) {
   Sample sample = fenced();
-  ASSERT_NE(as<DeleteClaim>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeleteClaim>(sample.decide())->uid, "claim-1");
+  EXPECT_EQ(step_as<DeleteClaim>(sample.decide()).uid, "claim-1");
   sample.facts.claims[1].terminating = true;
   const Plan plan = sample.decide();
-  ASSERT_NE(as<DeletePod>(plan), nullptr);
-  EXPECT_EQ(as<DeletePod>(plan)->uid, "pod-1");
-  EXPECT_EQ(as<DeletePod>(plan)->how, PodEnd::force);
+  EXPECT_EQ(step_as<DeletePod>(plan).uid, "pod-1");
+  EXPECT_EQ(step_as<DeletePod>(plan).how, PodEnd::force);
   EXPECT_EQ(condition(plan, "Degraded").reason, "NodeLost");
   // A volume that other Nodes can use is no better: its data is that of a removed member.
   sample = fenced();
@@ -161,8 +158,7 @@ TEST(SilentNode, ThatIsBackLetsItsPodEndInGoodOrder) {
   sample.facts.reports[1] = running_report(1);
   sample.facts.reports[1].condition = api::NodeCondition::removed;
   sample.facts.claims[1].terminating = true;
-  ASSERT_NE(as<DeletePod>(sample.decide()), nullptr);
-  EXPECT_EQ(as<DeletePod>(sample.decide())->how, PodEnd::deletion);
+  EXPECT_EQ(step_as<DeletePod>(sample.decide()).how, PodEnd::deletion);
 }
 
 // Goal: it is one replacement until the member votes again, and the cluster is degraded until then.
@@ -179,8 +175,7 @@ TEST(SilentNode, IsReplacedOnceTheNewMemberVotes) {
   sample.join(1, false);
   sample.facts.pods[1].ready = true;
   plan = sample.decide();
-  ASSERT_NE(as<ChangeVoters>(plan), nullptr);
-  EXPECT_EQ(as<ChangeVoters>(plan)->voters.size(), 3U);
+  EXPECT_EQ(step_as<ChangeVoters>(plan).voters.size(), 3U);
   EXPECT_EQ(plan.status.operation->type, "Replace");
   sample.listed(node_id(1)).voter = true;
   EXPECT_FALSE(sample.decide().status.operation.has_value());

@@ -7,6 +7,7 @@
 #include "node/actors/runtime/thread_system.h"
 #include "node/kv/command.h"
 #include "node/replica/driver/raft_actor.h"
+#include "tests/contract/clocks.h"
 #include "tests/replica/sim_cluster.h"
 
 namespace aspen::replica {
@@ -14,14 +15,6 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-
-class SteadyClock final : public Clock {
- public:
-  [[nodiscard]] Instant now() const noexcept override {
-    return Instant{std::chrono::steady_clock::now().time_since_epoch().count()};
-  }
-  [[nodiscard]] WallTime wall() const noexcept override { return WallTime{now().ns}; }
-};
 
 class NoPeers final : public Peers {
  public:
@@ -49,7 +42,7 @@ TEST(Boot, TheReplicaAnswersWhileItsLogIsOpened) {
   std::promise<void> opened;
   std::shared_future<void> open = opened.get_future().share();
   const SteadyClock clock;
-  SeededEntropy entropy{Prng(13)};
+  sim::SimEntropy entropy{Prng(13)};
   MemoryIdentityStore identity;
   identity.identity = alone();
   auto log = std::make_shared<contract::MemoryLogStore>();
@@ -113,8 +106,7 @@ TEST(Boot, ANodeWithoutRoomForItsLogWaitsForIt) {
   EXPECT_EQ((*write)->error().code, Code::no_leader);
   node.log_faults.open_full = false;
   const auto later = node.put("key", "value", seconds(20));
-  ASSERT_TRUE(cluster.run_until([&] { return later->has_value(); }));
-  EXPECT_TRUE((*later)->has_value());
+  ASSERT_TRUE(cluster.succeeds(later));
 }
 
 // A node that comes up again while the log cannot be opened, as while another holds its lock.

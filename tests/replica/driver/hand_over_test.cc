@@ -195,8 +195,7 @@ TEST_F(HandOverTest, ADrainedNodeStaysDrainedWhenItsReplicaStartsAgain) {
   ASSERT_TRUE(cluster.run_until([&] { return node.view().running; }));
   EXPECT_EQ(node.phase(), NodePhase::draining);
   const auto answer = node.put("k", "v", seconds(5));
-  ASSERT_TRUE(cluster.run_until([&] { return answer->has_value(); }));
-  EXPECT_TRUE((*answer)->has_value()) << (*answer)->error().what;
+  ASSERT_TRUE(cluster.succeeds(answer));
 }
 
 class AloneWithALearner : public ::testing::Test {};
@@ -209,13 +208,11 @@ TEST_F(AloneWithALearner, TheOnlyVoterKeepsTheLeadership) {
           membership::AddMember{{}, "n2:2380", {}, Role::learner, membership::Binding::at_once, {}},
           {}},
       seconds(5));
-  ASSERT_TRUE(cluster.run_until([&] { return added->has_value(); }));
-  ASSERT_TRUE((*added)->has_value());
+  ASSERT_TRUE(cluster.succeeds(added));
   cluster.at(0).disk_latency = milliseconds(200);
   for (int i = 0; i < 100; ++i) {
     const auto answer = cluster.at(0).put("k", "v", seconds(5));
-    ASSERT_TRUE(cluster.run_until([&] { return answer->has_value(); }));
-    EXPECT_TRUE((*answer)->has_value());
+    ASSERT_TRUE(cluster.succeeds(answer));
   }
   EXPECT_EQ(cluster.leader(), 0U);
   for (const std::string& line : cluster.at(0).log_sink.warnings) EXPECT_NE(line, slow_disk_words);

@@ -56,8 +56,7 @@ TEST_F(Leaderless, WhenElectionsShouldHaveSucceededRequestsWaitNoLonger) {
   cluster.heal();
   ASSERT_TRUE(cluster.run_until([&] { return cut_off.view().raft.soft.leader.value != 0; }));
   const auto again = cut_off.put("k", "v", seconds(5));
-  ASSERT_TRUE(cluster.run_until([&] { return again->has_value(); }));
-  EXPECT_TRUE((*again)->has_value());
+  ASSERT_TRUE(cluster.succeeds(again));
 }
 
 TEST_F(Leaderless, ANodeThatItsPeersDoNotKnowSaysSoAtOnce) {
@@ -95,8 +94,7 @@ TEST_F(Leaderless, ARefusalOfLongAgoOrOfOneAmongManyIsNoReason) {
   cluster.at(leader).crash();
   be_refused();
   const auto answer = cluster.at(node).put("k", "v", seconds(60));  // through the election
-  ASSERT_TRUE(cluster.run_until([&] { return answer->has_value(); }));
-  EXPECT_TRUE((*answer)->has_value());
+  ASSERT_TRUE(cluster.succeeds(answer));
   be_refused();
   cluster.isolate(node);
   cluster.run_for(seconds(40));

@@ -33,14 +33,12 @@ TEST(RaftActor, AnswersAWriteAtTheNodeThatTookItAndReadsItAtEveryOther) {
   std::int64_t revision = 1;
   for (std::size_t i = 0; i < 3; ++i) {
     const auto answer = cluster.at(i).put("key", std::to_string(i), seconds(5));
-    ASSERT_TRUE(cluster.run_until([&] { return answer->has_value(); }));
-    ASSERT_TRUE(done(answer)) << (*answer)->error().what;
+    ASSERT_TRUE(cluster.succeeds(answer));
     EXPECT_EQ((**answer)->header.revision, ++revision);
     EXPECT_EQ((**answer)->header.member, cluster.at(i).identity.identity->self.id);
     for (std::size_t j = 0; j < 3; ++j) {
       const auto read = cluster.at(j).get("key", seconds(5));
-      ASSERT_TRUE(cluster.run_until([&] { return read->has_value(); }));
-      ASSERT_TRUE((*read)->has_value()) << (*read)->error().what;
+      ASSERT_TRUE(cluster.succeeds(read));
       EXPECT_EQ(value_of(***read), std::to_string(i));
     }
   }
@@ -71,8 +69,7 @@ TEST(RaftActor, AWriteWhoseLeaderIsLostIsProposedAgainOnce) {
   cluster.run_for(milliseconds(20));
   cluster.lose = nullptr;
   cluster.isolate(old_leader);
-  ASSERT_TRUE(cluster.run_until([&] { return answer->has_value(); }));
-  ASSERT_TRUE(done(answer)) << (*answer)->error().what;
+  ASSERT_TRUE(cluster.succeeds(answer));
   EXPECT_EQ((**answer)->header.revision, 2);
   cluster.heal();
   const auto next = origin.put("key", "next", seconds(5));
@@ -217,8 +214,7 @@ TEST(RaftActor, ReplicasThatAllCrashComeBackWithTheirData) {
   for (const auto& node : cluster.nodes) node->crash();
   for (const auto& node : cluster.nodes) node->start();
   const auto read = cluster.at(1).get("key49", seconds(10));
-  ASSERT_TRUE(cluster.run_until([&] { return read->has_value(); }));
-  ASSERT_TRUE((*read)->has_value());
+  ASSERT_TRUE(cluster.succeeds(read));
   EXPECT_EQ(value_of(***read), "value");
   EXPECT_EQ((**read)->header.revision, 51);
 }
@@ -238,27 +234,23 @@ TEST(RaftActor, AFullDiskRefusesWritesServesReadsAndRecovers) {
   // What makes room again is accepted, by the leader and through a follower.
   for (SimNode* node : {&cluster.at(cluster.leader().value()), &follower(cluster)}) {
     const auto compacted = node->compact(node == &follower(cluster) ? 2 : 1, seconds(5));
-    ASSERT_TRUE(cluster.run_until([&] { return compacted->has_value(); }));
-    EXPECT_TRUE((*compacted)->has_value()) << (*compacted)->error().what;
+    ASSERT_TRUE(cluster.succeeds(compacted));
     kv::DeleteRangeRequest remove;
     remove.key = "other";
     const auto removed = node->ask_to(remove, seconds(5));
-    ASSERT_TRUE(cluster.run_until([&] { return removed->has_value(); }));
-    EXPECT_TRUE((*removed)->has_value()) << (*removed)->error().what;
+    ASSERT_TRUE(cluster.succeeds(removed));
   }
   const std::size_t leader = cluster.leader().value();
   cluster.isolate(leader);  // an election has room
   ASSERT_TRUE(cluster.run_until([&] { return cluster.leader().has_value(); }));
   const auto read = follower(cluster).get("key", seconds(5));
-  ASSERT_TRUE(cluster.run_until([&] { return read->has_value(); }));
-  ASSERT_TRUE((*read)->has_value());
+  ASSERT_TRUE(cluster.succeeds(read));
   EXPECT_EQ(value_of(***read), "before");
   cluster.heal();
   for (const auto& node : cluster.nodes) node->free_bytes = UINT64_MAX;
   cluster.run_for(milliseconds(200));
   const auto after = cluster.at(0).put("key", "after", seconds(10));
-  ASSERT_TRUE(cluster.run_until([&] { return after->has_value(); }));
-  EXPECT_TRUE(done(after));
+  ASSERT_TRUE(cluster.succeeds(after));
 }
 
 // What a peer lacks is more than one append may hold, and more than the core keeps in memory.
@@ -294,10 +286,10 @@ TEST(RaftActor, IsReadyOnceALeaderIsKnown) {
 TEST(RaftActor, EverySeriesIsThereBeforeInit) {
   SimCluster cluster(1);
   cluster.run_for(milliseconds(200));
-  const std::set<std::string> before = cluster.at(0).telemetry.names;
+  const std::set<std::string> before = cluster.at(0).telemetry.names();
   cluster.init();
   cluster.run_for(seconds(1));
-  EXPECT_EQ(cluster.at(0).telemetry.names, before);
+  EXPECT_EQ(cluster.at(0).telemetry.names(), before);
   EXPECT_TRUE(before.contains("aspen_wal_fsync_seconds"));
 }
 
@@ -342,8 +334,7 @@ TEST(RaftActor, NoAcknowledgedWriteIsLostUnderRandomFaults) {
       ++acknowledged;
       EXPECT_TRUE(revisions.insert((**answer)->header.revision).second) << key;
       const auto read = cluster.at(acknowledged % 3).get(key, seconds(20));
-      ASSERT_TRUE(cluster.run_until([&] { return read->has_value(); }));
-      ASSERT_TRUE((*read)->has_value()) << (*read)->error().what;
+      ASSERT_TRUE(cluster.succeeds(read));
       EXPECT_EQ(value_of(***read), key);
     }
     EXPECT_GT(acknowledged, 20U);

@@ -13,8 +13,7 @@ using std::chrono::seconds;
 void put_many(SimCluster& cluster, int count, const std::string& prefix) {
   for (int i = 0; i < count; ++i) {
     const auto answer = cluster.at(0).put(prefix + std::to_string(i), "value", seconds(5));
-    ASSERT_TRUE(cluster.run_until([&] { return answer->has_value(); }));
-    ASSERT_TRUE(done(answer)) << (*answer)->error().what;
+    ASSERT_TRUE(cluster.succeeds(answer));
   }
 }
 
@@ -40,8 +39,7 @@ TEST(Restart, StateThatIsNotFlushedStaysInTheLog) {
   node.crash(0);
   node.start();
   const auto read = node.get("before0", seconds(10));
-  ASSERT_TRUE(cluster.run_until([&] { return read->has_value(); }));
-  ASSERT_TRUE((*read)->has_value()) << (*read)->error().what;
+  ASSERT_TRUE(cluster.succeeds(read));
   EXPECT_EQ(std::get<kv::RangeResponse>((**read)->result).count, 1);
   EXPECT_TRUE(node.fatal.errors.empty());
 }

@@ -22,7 +22,7 @@ struct ControlServiceTest : testing::Test {
   }
 
   Pieces pieces;
-  SeededEntropy entropy{Prng(1)};
+  sim::SimEntropy entropy{Prng(1)};
   ControlService service{pieces.consensus, pieces.place, entropy};
 };
 

@@ -99,8 +99,7 @@ class Changes : public ::testing::Test {
     for (const std::size_t node : nodes) {
       for (const std::size_t key : {std::size_t{0}, acknowledged / 2, acknowledged - 1}) {
         const auto slot = cluster.at(node).get("k" + std::to_string(key), seconds(10));
-        ASSERT_TRUE(cluster.run_until([&] { return slot->has_value(); }));
-        ASSERT_TRUE((*slot)->has_value()) << (**slot).error().what;
+        ASSERT_TRUE(cluster.succeeds(slot));
         EXPECT_EQ(std::get<kv::RangeResponse>((**slot)->result).kvs.size(), 1U) << node;
       }
     }

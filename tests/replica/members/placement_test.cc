@@ -12,7 +12,7 @@ struct PlacementTest : testing::Test {
   using Ids = std::vector<std::uint64_t>;
 
   Pieces pieces;
-  SeededEntropy entropy{Prng(1)};
+  sim::SimEntropy entropy{Prng(1)};
   ControlService service{pieces.consensus, pieces.place, entropy};
   Ids asked;
   Ids placed;

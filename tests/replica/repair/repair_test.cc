@@ -43,8 +43,7 @@ class StateRepair : public testing::Test {
     for (int i = 0; i < count; ++i) {
       const auto answer =
           at(through).put("key" + std::to_string(puts++), std::string(4096, 'v'), seconds(10));
-      ASSERT_TRUE(cluster.run_until([&] { return answer->has_value(); }));
-      ASSERT_TRUE(done(answer)) << (*answer)->error().what;
+      ASSERT_TRUE(cluster.succeeds(answer));
     }
   }
   void lose_snapshots() {

@@ -32,7 +32,7 @@ class ControlRequestsTest : public testing::Test {
   Pieces pieces_;
   auth::PolicyBoard policy_;
   LeaderSearch search_{seconds(1), 5};
-  SeededEntropy entropy_{Prng(1)};
+  sim::SimEntropy entropy_{Prng(1)};
   ControlService service_{pieces_.consensus, pieces_.place, entropy_};
   std::vector<std::string> probed_;
   ControlRequests requests_{{pieces_.consensus, pieces_.place, search_, service_, policy_,

@@ -69,7 +69,7 @@ class ScrubberTest : public testing::Test {
   }
   void set_members(const Config& config) { view_.config = config; }
 
-  TestClock clock_;
+  ManualClock clock_;
   RecordedLog log_;
   NullTelemetry telemetry_;
   ReplicaView view_;

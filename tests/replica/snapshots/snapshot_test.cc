@@ -48,8 +48,7 @@ class Snapshots : public testing::Test {
     for (int i = 0; i < count; ++i) {
       std::string value(value_bytes, static_cast<char>('a' + i % 26));
       const auto answer = cluster.at(leader()).put(prefix + std::to_string(i), value, seconds(10));
-      ASSERT_TRUE(cluster.run_until([&] { return answer->has_value(); }));
-      ASSERT_TRUE((*answer)->has_value()) << (*answer)->error().what;
+      ASSERT_TRUE(cluster.succeeds(answer));
     }
   }
   // The others go on without one, until their logs lack what it needs.

@@ -5,48 +5,21 @@
 
 #include <cerrno>
 
+#include "node/backup/file_system_decorator.h"
 #include "tests/contract/sim_file_system.h"
 
 namespace aspen::data_directory {
 namespace {
 
 // Files whose folder `d/log` is mounted, so that nobody can rename it.
-class MountedLog final : public FileSystem {
+class MountedLog final : public backup::FileSystemDecorator {
  public:
-  explicit MountedLog(FileSystem& files) : files_(files) {}
+  using FileSystemDecorator::FileSystemDecorator;
 
   Result<void> rename(const std::string& from, const std::string& to) override {
     if (from == "d/log") return fail(Code::io_error, "cannot rename a file", EBUSY);
-    return files_.rename(from, to);
+    return FileSystemDecorator::rename(from, to);
   }
-  Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override {
-    return files_.open(path, mode);
-  }
-  Result<void> remove(const std::string& path) override { return files_.remove(path); }
-  Result<void> create_directory(const std::string& path) override {
-    return files_.create_directory(path);
-  }
-  Result<std::vector<std::string>> list(const std::string& path) override {
-    return files_.list(path);
-  }
-  Result<std::vector<std::string>> list_directories(const std::string& path) override {
-    return files_.list_directories(path);
-  }
-  Result<void> remove_directory(const std::string& path) override {
-    return files_.remove_directory(path);
-  }
-  Result<void> sync_directory(const std::string& path) override {
-    return files_.sync_directory(path);
-  }
-  Result<std::uint64_t> free_bytes(const std::string& path) override {
-    return files_.free_bytes(path);
-  }
-  Result<std::unique_ptr<FileLock>> lock(const std::string& path) override {
-    return files_.lock(path);
-  }
-
- private:
-  FileSystem& files_;
 };
 
 class AsideTest : public testing::Test {

@@ -4,22 +4,13 @@
 
 #include <map>
 
+#include "node/actors/sim/sim_entropy.h"
 #include "tests/contract/sim_file_system.h"
 
 namespace aspen::data_directory {
 namespace {
 
 constexpr Incarnation old_incarnation{0xabc, 0xdef};
-
-class CountingEntropy final : public Entropy {
- public:
-  void fill(std::span<std::byte> space) noexcept override {
-    for (std::byte& byte : space) byte = static_cast<std::byte>(++last_);
-  }
-
- private:
-  std::uint8_t last_ = 0;
-};
 
 // The data directory of a node whose machine may lose power.
 struct Machine {
@@ -50,7 +41,7 @@ struct Machine {
                                                 {"node-key", "key"}};
   Prng prng;
   contract::SimFileSystem files;
-  CountingEntropy entropy;
+  sim::SimEntropy entropy{Prng(1)};
   NullLog log;
   std::unique_ptr<DataDirectory> directory;
 };

@@ -6,6 +6,7 @@
 
 #include <filesystem>
 
+#include "node/backup/file_system_decorator.h"
 #include "node/kv/layout.h"
 #include "node/platform/posix/entropy.h"
 #include "node/platform/posix/file_system.h"
@@ -28,40 +29,22 @@ constexpr std::uint64_t entries = 20;  // a configuration, and a new value of on
 constexpr std::uint64_t applied = 7;   // of them
 
 // Lets so many changes through, and then no more: as if the process had been killed there.
-class DyingFiles final : public FileSystem {
+class DyingFiles final : public backup::FileSystemDecorator {
  public:
-  DyingFiles(FileSystem& files, int changes) : files_(files), left_(changes) {}
+  DyingFiles(FileSystem& files, int changes) : FileSystemDecorator(files), left_(changes) {}
   [[nodiscard]] bool died() const { return left_ < 0; }
 
-  Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override {
-    return files_.open(path, mode);
-  }
   Result<void> rename(const std::string& from, const std::string& to) override {
-    return alive() ? files_.rename(from, to) : killed();
+    return alive() ? FileSystemDecorator::rename(from, to) : killed();
   }
   Result<void> remove(const std::string& path) override {
-    return alive() ? files_.remove(path) : killed();
-  }
-  Result<void> create_directory(const std::string& path) override {
-    return files_.create_directory(path);
-  }
-  Result<std::vector<std::string>> list(const std::string& path) override {
-    return files_.list(path);
-  }
-  Result<std::vector<std::string>> list_directories(const std::string& path) override {
-    return files_.list_directories(path);
+    return alive() ? FileSystemDecorator::remove(path) : killed();
   }
   Result<void> remove_directory(const std::string& path) override {
-    return alive() ? files_.remove_directory(path) : killed();
+    return alive() ? FileSystemDecorator::remove_directory(path) : killed();
   }
   Result<void> sync_directory(const std::string& path) override {
-    return alive() ? files_.sync_directory(path) : killed();
-  }
-  Result<std::uint64_t> free_bytes(const std::string& path) override {
-    return files_.free_bytes(path);
-  }
-  Result<std::unique_ptr<FileLock>> lock(const std::string& path) override {
-    return files_.lock(path);
+    return alive() ? FileSystemDecorator::sync_directory(path) : killed();
   }
 
  private:
@@ -71,7 +54,6 @@ class DyingFiles final : public FileSystem {
     return !died();
   }
 
-  FileSystem& files_;
   int left_;
 };
 

@@ -24,6 +24,10 @@ class TransferTest : public testing::Test {
     transfers->add_sender(other_leader, "state", manifest, options);
     transfers->start_receiver();
   }
+  void offer_and_run(const PeerId& from, Term term, Duration limit) {
+    ASSERT_TRUE(transfers->offer(from, term).has_value());
+    transfers->run(limit);
+  }
   void expect_installed() {
     ASSERT_TRUE(transfers->installed());
     const std::vector<std::string> names = transfers->there.list("state").value();
@@ -39,8 +43,7 @@ class TransferTest : public testing::Test {
 
 TEST_F(TransferTest, EveryChunkTravelsOnceAndTheSnapshotIsInstalled) {
   begin();
-  ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
-  transfers->run(seconds(30));
+  offer_and_run(leader, Term(4), seconds(30));
   expect_installed();
   EXPECT_EQ(transfers->chunks_sent.size(), sample_chunks);
   ASSERT_EQ(transfers->senders.at(leader).ended.size(), 1u);
@@ -56,8 +59,7 @@ TEST_F(TransferTest, AnyWeatherIsSurvived) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     begin(seed);
     transfers->weather = {30, 20, milliseconds(3'000)};
-    ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
-    transfers->run(seconds(600));
+    offer_and_run(leader, Term(4), seconds(600));
     expect_installed();
     if (HasFailure()) return;
   }
@@ -68,8 +70,7 @@ TEST_F(TransferTest, AnyWeatherIsSurvived) {
 TEST_F(TransferTest, WhatHasArrivedIsNotSentAgain) {
   for (const Crash crash : {Crash::process, Crash::power}) {
     begin(1, {.bytes_per_second = 1024 * 1024});
-    ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
-    transfers->run(seconds(4));
+    offer_and_run(leader, Term(4), seconds(4));
     ASSERT_FALSE(transfers->installed());
     const std::size_t before = transfers->chunks_sent.size();
     ASSERT_GE(before, 3u);
@@ -78,8 +79,7 @@ TEST_F(TransferTest, WhatHasArrivedIsNotSentAgain) {
     transfers->here.restart(crash, prng);
     transfers->start_receiver();
     transfers->senders.at(leader).sender->cancel(follower);
-    ASSERT_TRUE(transfers->offer(other_leader, Term(5)).has_value());
-    transfers->run(seconds(60));
+    offer_and_run(other_leader, Term(5), seconds(60));
     expect_installed();
     const std::size_t sent = transfers->chunks_sent.size();
     std::cout << "sent before " << before << ", in all " << sent << "\n";
@@ -91,11 +91,9 @@ TEST_F(TransferTest, WhatHasArrivedIsNotSentAgain) {
 
 TEST_F(TransferTest, ANewLeaderContinuesARunningTransfer) {
   begin(1, {.bytes_per_second = 1024 * 1024});
-  ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
-  transfers->run(seconds(4));
+  offer_and_run(leader, Term(4), seconds(4));
   ASSERT_FALSE(transfers->installed());
-  ASSERT_TRUE(transfers->offer(other_leader, Term(5)).has_value());
-  transfers->run(seconds(60));
+  offer_and_run(other_leader, Term(5), seconds(60));
   expect_installed();
   EXPECT_EQ(transfers->senders.at(other_leader).ended.front().outcome, Outcome::installed);
   EXPECT_LE(transfers->chunks_sent.size(), sample_chunks + limits::snapshot_window_chunks);
@@ -105,16 +103,14 @@ TEST_F(TransferTest, ANewLeaderContinuesARunningTransfer) {
 // at every operation of its files, process or power, restart, offer again.
 TEST_F(TransferTest, TheReceiverMayBeCutAnywhere) {
   begin();
-  ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
-  transfers->run(seconds(30));
+  offer_and_run(leader, Term(4), seconds(30));
   const std::uint64_t operations = transfers->here.operations();
   std::uint64_t cuts = 0;
   for (std::uint64_t cut = 1; cut <= operations; ++cut) {
     SCOPED_TRACE("cut at " + std::to_string(cut));
     begin(cut);
     transfers->here.crash_at(cut);
-    ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
-    transfers->run(seconds(30));
+    offer_and_run(leader, Term(4), seconds(30));
     // An operation that is refused by itself is no place to cut.
     if (!transfers->here.crashed()) continue;
     ++cuts;
@@ -127,8 +123,7 @@ TEST_F(TransferTest, TheReceiverMayBeCutAnywhere) {
     }
     transfers->start_receiver();
     transfers->senders.at(leader).sender->cancel(follower);
-    ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
-    transfers->run(seconds(90));
+    offer_and_run(leader, Term(4), seconds(90));
     expect_installed();
     if (HasFailure()) return;
   }
@@ -149,8 +144,7 @@ TEST_F(TransferTest, TheRateIsKept) {
 TEST_F(TransferTest, ProgressHasTheTimeLeftAndSurvivesARestart) {
   begin(1, {.bytes_per_second = 256 * 1024});
   EXPECT_EQ(transfers->receiver->progress(transfers->now), std::nullopt);
-  ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
-  transfers->run(seconds(14));
+  offer_and_run(leader, Term(4), seconds(14));
   const SnapshotProgress half = transfers->receiver->progress(transfers->now).value();
   EXPECT_EQ(half.size_bytes, transfers->senders.at(leader).manifest.size_bytes());
   ASSERT_GT(half.received_bytes, 0U);
@@ -221,15 +215,13 @@ TEST_F(TransferTest, TheRateCountsWhatIsSent) {
 
 TEST_F(TransferTest, ASilentReceiverIsGivenUpAndASlowOneIsNot) {
   begin(1, {.bytes_per_second = 100 * 1024, .progress_timeout = seconds(20)});
-  ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
-  transfers->run(seconds(200));
+  offer_and_run(leader, Term(4), seconds(200));
   expect_installed();
   EXPECT_EQ(transfers->senders.at(leader).ended.front().outcome, Outcome::installed)
       << "it took longer than the timeout, but went on";
   begin(1, {.progress_timeout = seconds(20)});
   transfers->weather.lost_percent = 100;
-  ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
-  transfers->run(seconds(30));
+  offer_and_run(leader, Term(4), seconds(30));
   ASSERT_EQ(transfers->senders.at(leader).ended.size(), 1u);
   EXPECT_EQ(transfers->senders.at(leader).ended.front().outcome, Outcome::failed);
 }
@@ -251,8 +243,7 @@ TEST_F(TransferTest, TwoTransfersAtOnceAndOneToEachPeer) {
 TEST_F(TransferTest, AnOlderOrForeignOfferIsNotTakenUp) {
   begin();
   transfers->receiver->set_applied(Index(5'000));
-  ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
-  transfers->run(seconds(10));
+  offer_and_run(leader, Term(4), seconds(10));
   EXPECT_FALSE(transfers->installed());
   EXPECT_EQ(transfers->senders.at(leader).ended.front().outcome, Outcome::installed)
       << "the receiver holds more already";
@@ -260,21 +251,18 @@ TEST_F(TransferTest, AnOlderOrForeignOfferIsNotTakenUp) {
   foreign.cluster = ClusterId(9);
   transfers->add_sender(other_leader, "state", foreign);
   transfers->start_receiver();
-  ASSERT_TRUE(transfers->offer(other_leader, Term(4)).has_value());
-  transfers->run(seconds(10));
+  offer_and_run(other_leader, Term(4), seconds(10));
   EXPECT_FALSE(transfers->installed());
   EXPECT_EQ(transfers->senders.at(other_leader).ended.front().outcome, Outcome::failed);
 }
 
 TEST_F(TransferTest, ANewerSnapshotOfANewLeaderReplacesAnUnfinishedOne) {
   begin(1, {.bytes_per_second = 1024 * 1024});
-  ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
-  transfers->run(seconds(4));
+  offer_and_run(leader, Term(4), seconds(4));
   ASSERT_FALSE(transfers->installed());
   const Manifest newer = make_sample(transfers->there, "newer", 2);
   transfers->add_sender(other_leader, "newer", newer);
-  ASSERT_TRUE(transfers->offer(other_leader, Term(5)).has_value());
-  transfers->run(seconds(60));
+  offer_and_run(other_leader, Term(5), seconds(60));
   ASSERT_TRUE(transfers->installed());
   EXPECT_TRUE(transfers->here.content("installed/a.sst") ==
               transfers->there.content("newer/a.sst"));
@@ -287,8 +275,7 @@ TEST_F(TransferTest, AFileThatIsDamagedAtTheSenderIsNotInstalled) {
   std::string spoilt = transfers->there.content("state/b.sst");
   spoilt[limits::snapshot_chunk_bytes + 7] ^= 1;
   transfers->there.replace("state/b.sst", spoilt);
-  ASSERT_TRUE(transfers->offer(leader, Term(4)).has_value());
-  transfers->run(seconds(10));
+  offer_and_run(leader, Term(4), seconds(10));
   EXPECT_FALSE(transfers->installed());
   EXPECT_EQ(transfers->senders.at(leader).ended.front().outcome, Outcome::failed);
 }
@@ -343,8 +330,7 @@ TEST_F(TransferTest, HostileMessagesDoNoHarm) {
     // Left in peace, it works.
     transfers->senders.at(leader).sender->cancel(follower);
     transfers->run(seconds(130));
-    ASSERT_TRUE(transfers->offer(leader, Term(9)).has_value());
-    transfers->run(seconds(200));
+    offer_and_run(leader, Term(9), seconds(200));
     expect_installed();
     if (HasFailure()) return;
   }

@@ -14,6 +14,7 @@
 
 #include "tests/operator/adapter/kube/loopback_server.h"
 #include "tests/support/certificates.h"
+#include "tests/support/code_of.h"
 #include "tests/support/eventually.h"
 #include "tests/support/temporary_folder.h"
 
@@ -85,11 +86,24 @@ Then wait_for_close(const LoopbackServer& server, Client& client) {
   return Then::close;
 }
 
-TEST(CpprestTransport, CarriesRequestsAsTheyAre) {
-  LoopbackServer server([](const SeenRequest&, Client& client) {
-    client.reply(201, R"({"kind":"Pod"})");
+LoopbackServer::Handler replying(int status, const std::string& body) {
+  return [=](const SeenRequest&, Client& client) {
+    client.reply(status, body);
     return Then::next_request;
-  });
+  };
+}
+
+// A stream that says `text` and stays open.
+LoopbackServer::Handler silent_after(const std::string& text, LoopbackServer* server) {
+  return [=](const SeenRequest&, Client& client) {
+    client.begin_stream();
+    client.chunk(text);
+    return wait_for_close(*server, client);
+  };
+}
+
+TEST(CpprestTransport, CarriesRequestsAsTheyAre) {
+  LoopbackServer server(replying(201, R"({"kind":"Pod"})"));
   ClusterAccess access = access_to(server);
   access.token.text = "secret\n";
   const auto transport = transport_to(access);
@@ -116,10 +130,7 @@ TEST(CpprestTransport, CarriesRequestsAsTheyAre) {
 }
 
 TEST(CpprestTransport, KeepsThePathOfTheServersAddress) {
-  LoopbackServer server([](const SeenRequest&, Client& client) {
-    client.reply(200, "{}");
-    return Then::next_request;
-  });
+  LoopbackServer server(replying(200, "{}"));
   ClusterAccess access = access_to(server);
   access.server += "/k8s/clusters/c-1";
   ASSERT_TRUE(transport_to(access)->send(get("/api/v1/pods"), {}));
@@ -163,10 +174,7 @@ TEST(CpprestTransport, ReadsTheTokenAgainForEachRequestAndOn401) {
 }
 
 TEST(CpprestTransport, A401OfTheNewTokenIsAReply) {
-  LoopbackServer server([](const SeenRequest&, Client& client) {
-    client.reply(401, "{}");
-    return Then::next_request;
-  });
+  LoopbackServer server(replying(401, "{}"));
   ClusterAccess access = access_to(server);
   access.token.text = "wrong";
   const auto reply = transport_to(access)->send(get("/a"), {});
@@ -180,8 +188,7 @@ TEST(CpprestTransport, WithoutATokenNothingIsSent) {
   ClusterAccess access = access_to(server);
   access.token.file = "/nowhere/token";
   const auto reply = transport_to(access)->send(get("/a"), {});
-  ASSERT_FALSE(reply);
-  EXPECT_EQ(reply.error().code, Code::unauthenticated);
+  EXPECT_EQ(support::code_of(reply), Code::unauthenticated);
   EXPECT_TRUE(server.seen().empty());
 }
 
@@ -210,8 +217,7 @@ TEST(CpprestTransport, AnAnswerThatDoesNotComeLeavesTheOutcomeUnknown) {
   request.timeout = milliseconds(300);
   const auto began = std::chrono::steady_clock::now();
   const auto reply = transport->send(request, {});
-  ASSERT_FALSE(reply);
-  EXPECT_EQ(reply.error().code, Code::timed_out);
+  EXPECT_EQ(support::code_of(reply), Code::timed_out);
   EXPECT_GE(since(began), milliseconds(300));
 }
 
@@ -225,8 +231,7 @@ TEST(CpprestTransport, ASlowBodyEndsAtTheDeadline) {
   TransportLimits bounds;
   bounds.call = milliseconds(500);
   const auto reply = transport_to(access_to(server), bounds)->send(get("/a"), {});
-  ASSERT_FALSE(reply);
-  EXPECT_EQ(reply.error().code, Code::timed_out);
+  EXPECT_EQ(support::code_of(reply), Code::timed_out);
 }
 
 TEST(CpprestTransport, ACutAnswerIsNoAnswer) {
@@ -265,8 +270,7 @@ TEST(CpprestTransport, AnAnswerBeyondTheLimitIsRefused) {
   TransportLimits bounds;
   bounds.body_bytes = 1024 * 1024;
   const auto reply = transport_to(access_to(server), bounds)->send(get("/a"), {});
-  ASSERT_FALSE(reply);
-  EXPECT_EQ(reply.error().code, Code::overloaded);
+  EXPECT_EQ(support::code_of(reply), Code::overloaded);
 }
 
 TEST(CpprestTransport, AStopEndsACall) {
@@ -282,8 +286,7 @@ TEST(CpprestTransport, AStopEndsACall) {
     source.request_stop();
   });
   const auto reply = transport->send(get("/a"), source.get_token());
-  ASSERT_FALSE(reply);
-  EXPECT_EQ(reply.error().code, Code::cancelled);
+  EXPECT_EQ(support::code_of(reply), Code::cancelled);
 }
 
 // ---- watches
@@ -352,16 +355,12 @@ TEST(CpprestTransport, AStreamThatIsCutIsNoProperEnd) {
     });
     Lines lines;
     const auto reply = transport_to(access_to(server))->stream(get("/w"), {}, lines.sink());
-    ASSERT_FALSE(reply);
-    EXPECT_EQ(reply.error().code, Code::connection_lost);
+    EXPECT_EQ(support::code_of(reply), Code::connection_lost);
   }
 }
 
 TEST(CpprestTransport, AnotherStatusThanSuccessIsAReplyWithItsBody) {
-  LoopbackServer server([](const SeenRequest&, Client& client) {
-    client.reply(410, R"({"reason":"Expired"})");
-    return Then::next_request;
-  });
+  LoopbackServer server(replying(410, R"({"reason":"Expired"})"));
   Lines lines;
   const auto reply = transport_to(access_to(server))->stream(get("/w"), {}, lines.sink());
   ASSERT_TRUE(reply);
@@ -371,11 +370,7 @@ TEST(CpprestTransport, AnotherStatusThanSuccessIsAReplyWithItsBody) {
 }
 
 TEST(CpprestTransport, ASilentStreamIsTakenForDead) {
-  LoopbackServer server([&server](const SeenRequest&, Client& client) {
-    client.begin_stream();
-    client.chunk("one\n");
-    return wait_for_close(server, client);
-  });
+  LoopbackServer server(silent_after("one\n", &server));
   TransportLimits bounds = no_timeouts;
   bounds.silence = milliseconds(400);
   // Repeats if a busy machine delays the first line beyond the limit.
@@ -408,11 +403,7 @@ TEST(CpprestTransport, AStreamLivesLongerThanItsSilence) {
 }
 
 TEST(CpprestTransport, AStopEndsAStream) {
-  LoopbackServer server([&server](const SeenRequest&, Client& client) {
-    client.begin_stream();
-    client.chunk("one\n");
-    return wait_for_close(server, client);
-  });
+  LoopbackServer server(silent_after("one\n", &server));
   const auto transport = transport_to(access_to(server), no_timeouts);
   std::stop_source source;
   Signal taken;
@@ -424,16 +415,11 @@ TEST(CpprestTransport, AStopEndsAStream) {
     taken.set();
     return true;
   });
-  ASSERT_FALSE(reply);
-  EXPECT_EQ(reply.error().code, Code::cancelled);
+  EXPECT_EQ(support::code_of(reply), Code::cancelled);
 }
 
 TEST(CpprestTransport, TheTakerEndsAStream) {
-  LoopbackServer server([&server](const SeenRequest&, Client& client) {
-    client.begin_stream();
-    client.chunk("one\ntwo\n");
-    return wait_for_close(server, client);
-  });
+  LoopbackServer server(silent_after("one\ntwo\n", &server));
   int taken = 0;
   const auto reply =
       transport_to(access_to(server))->stream(get("/w"), {}, [&taken](std::string_view) {
@@ -456,8 +442,7 @@ TEST(CpprestTransport, ALineBeyondTheLimitIsRefused) {
   bounds.line_bytes = 128 * 1024;
   Lines lines;
   const auto reply = transport_to(access_to(server), bounds)->stream(get("/w"), {}, lines.sink());
-  ASSERT_FALSE(reply);
-  EXPECT_EQ(reply.error().code, Code::overloaded);
+  EXPECT_EQ(support::code_of(reply), Code::overloaded);
   EXPECT_TRUE(lines.taken.empty());
 }
 
@@ -502,8 +487,7 @@ TEST_F(CpprestTransportTls, TheNameCounts) {
   ClusterAccess access = access_to(server);
   access.authorities.text = authority_.certificate();
   const auto refused = transport_to(access)->send(get("/a"), {});
-  ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().code, Code::unavailable);
+  EXPECT_EQ(support::code_of(refused), Code::unavailable);
   access.server_name = "kubernetes.default.svc";
   EXPECT_TRUE(transport_to(access)->send(get("/a"), {}));
   access.server_name.clear();
@@ -578,16 +562,14 @@ TEST_F(CpprestTransportTls, AStreamThatIsCutUnderTlsIsNoProperEnd) {
   access.authorities.text = authority_.certificate();
   Lines lines;
   const auto reply = transport_to(access)->stream(get("/w"), {}, lines.sink());
-  ASSERT_FALSE(reply);
-  EXPECT_EQ(reply.error().code, Code::connection_lost);
+  EXPECT_EQ(support::code_of(reply), Code::connection_lost);
 }
 
 TEST(CpprestTransport, RefusesAnAddressThatIsNone) {
   ClusterAccess access;
   access.server = "https://bad host:1";
   const auto transport = make_kube_transport(access);
-  ASSERT_FALSE(transport);
-  EXPECT_EQ(transport.error().code, Code::invalid_argument);
+  EXPECT_EQ(support::code_of(transport), Code::invalid_argument);
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include <cctype>
 
 #include "node/base/assert.h"
+#include "tests/support/loopback.h"
 
 namespace aspen::adapter::kube {
 namespace {
@@ -167,9 +168,7 @@ void Client::chunk(std::string_view bytes) {
 LoopbackServer::LoopbackServer(Handler handler, std::optional<Tls> tls)
     : handler_(std::move(handler)), tls_(std::move(tls)) {
   listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  sockaddr_in address = support::on_loopback(0);
   socklen_t size = sizeof address;
   const bool bound = ::bind(listener_, reinterpret_cast<const sockaddr*>(&address), size) == 0 &&
                      ::listen(listener_, 64) == 0 &&

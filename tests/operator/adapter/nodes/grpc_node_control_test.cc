@@ -7,47 +7,32 @@
 
 #include <atomic>
 #include <cstdlib>
-#include <functional>
-#include <thread>
 
 #include "aspen/v1/cluster.grpc.pb.h"
 #include "node/client/client.h"
-#include "node/wire/etcd_names.h"
 #include "operator/adapter/nodes/node_report.h"
 #include "operator/adapter/x509/x509_authority.h"
+#include "tests/client/fake_member.h"
+#include "tests/contract/clocks.h"
 #include "tests/support/eventually.h"
 
 namespace aspen::adapter::nodes {
 namespace {
 
 using api::NodeCondition;
+using client::hang;
+using client::refusing;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-class SteadyClock final : public Clock {
- public:
-  [[nodiscard]] Instant now() const noexcept override {
-    const Duration passed = std::chrono::steady_clock::now().time_since_epoch();
-    return Instant{(passed + ahead).count()};
-  }
-  [[nodiscard]] WallTime wall() const noexcept override { return {}; }
-  Duration ahead{0};
-};
-
 class FakeNode final : public aspen::v1::Cluster::Service {
  public:
-  using Answer = std::function<::grpc::Status(::grpc::ServerContext&)>;
-
   explicit FakeNode(const std::shared_ptr<::grpc::ServerCredentials>& credentials =
                         ::grpc::InsecureServerCredentials(),
-                    int port = 0) {
+                    int port = 0)
+      : member_(*this, port, credentials) {
     metrics_response.set_raft_state(aspen::v1::RAFT_STATE_LEADER);
-    ::grpc::ServerBuilder builder;
-    builder.AddListeningPort("127.0.0.1:" + std::to_string(port), credentials, &port_);
-    builder.RegisterService(this);
-    server_ = builder.BuildAndStart();
   }
-  ~FakeNode() override { server_->Shutdown(std::chrono::system_clock::now()); }
 
   ::grpc::Status State(::grpc::ServerContext* context, const aspen::v1::StateRequest*,
                        aspen::v1::StateResponse* response) override {
@@ -94,10 +79,10 @@ class FakeNode final : public aspen::v1::Cluster::Service {
     transfer = *request;
     return answer(*context);
   }
-  [[nodiscard]] std::string address() const { return "127.0.0.1:" + std::to_string(port_); }
-  [[nodiscard]] int port() const { return port_; }
+  [[nodiscard]] std::string address() const { return member_.address(); }
+  [[nodiscard]] int port() const { return member_.port(); }
 
-  Answer answer = [](auto&) { return ::grpc::Status::OK; };
+  client::FakeAnswer answer = [](auto&) { return ::grpc::Status::OK; };
   aspen::v1::StateResponse state;
   aspen::v1::MetricsResponse metrics_response;
   aspen::v1::InitRequest init;
@@ -108,20 +93,9 @@ class FakeNode final : public aspen::v1::Cluster::Service {
   std::atomic<int> calls{0};
 
  private:
-  int port_ = 0;
-  std::unique_ptr<::grpc::Server> server_;
+  client::FakeMember member_;
 };
 
-FakeNode::Answer refusing(Code code) {
-  return [code](::grpc::ServerContext& context) {
-    context.AddTrailingMetadata(wire::code_metadata, to_string(code));
-    return ::grpc::Status(::grpc::StatusCode::UNAVAILABLE, "because");
-  };
-}
-::grpc::Status hang(::grpc::ServerContext& context) {
-  while (!context.IsCancelled()) std::this_thread::sleep_for(milliseconds(1));
-  return ::grpc::Status::CANCELLED;
-}
 constexpr const char* nobody = "127.0.0.1:1";
 
 aspen::v1::StateResponse leading_state() {
@@ -223,7 +197,7 @@ class NodeControlTest : public testing::Test {
 TEST_F(NodeControlTest, ReportsComeInOrderAndASilentNodeCostsOneDeadlineInAll) {
   std::atomic<int> hanging{0};
   std::atomic<bool> concurrent{false};
-  const FakeNode::Answer counted_hang = [&](::grpc::ServerContext& context) {
+  const client::FakeAnswer counted_hang = [&](::grpc::ServerContext& context) {
     if (++hanging == 3) concurrent = true;
     ::grpc::Status status = hang(context);
     --hanging;
