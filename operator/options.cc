@@ -76,12 +76,16 @@ std::string variable(const Surroundings& surroundings, const std::string& name) 
   return {};
 }
 
+// RFC 1123, with points.
+bool valid_secret(std::string_view name) {
+  const auto plain = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
+  return !name.empty() && name.size() <= secret_bytes_max && plain(name.front()) &&
+         plain(name.back()) &&
+         std::ranges::all_of(name, [&](char c) { return plain(c) || c == '-' || c == '.'; });
+}
+
 bool valid_namespace(std::string_view name) {
-  const auto allowed = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
-  };
-  return !name.empty() && name.size() <= namespace_bytes_max && name.front() != '-' &&
-         name.back() != '-' && std::ranges::all_of(name, allowed);
+  return valid_secret(name) && name.size() <= namespace_bytes_max && name.find('.') == name.npos;
 }
 
 // Parts between commas, without the blanks around them. A comma may end the list.
@@ -90,16 +94,6 @@ std::vector<std::string> split(const std::string& list) {
   for (const std::string_view part : split_at(list, ",")) parts.emplace_back(trimmed(part));
   if (list.empty() || list.ends_with(',')) parts.pop_back();
   return parts;
-}
-
-// RFC 1123, with points.
-bool valid_secret(std::string_view name) {
-  const auto allowed = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '.';
-  };
-  const auto edge = [](char c) { return c != '-' && c != '.'; };
-  return !name.empty() && name.size() <= secret_bytes_max && edge(name.front()) &&
-         edge(name.back()) && std::ranges::all_of(name, allowed);
 }
 
 using Wrong = std::optional<std::string>;

@@ -41,7 +41,11 @@ foreach(aspen_component IN LISTS aspen_FIND_COMPONENTS)
       set(aspen_NOT_FOUND_MESSAGE "aspen::quic is not installed, or lacks ${aspen_quic_needs}")
     elseif(aspen_component STREQUAL "store_client" AND TARGET aspen::tls)
       string(CONCAT aspen_NOT_FOUND_MESSAGE "aspen::store_client is not installed, or lacks "
-             "pkg-config and nghttp2 (on Debian, pkgconf and libnghttp2-dev)")
+             "pkg-config and nghttp2 (on Debian, pkgconf and libnghttp2-dev); building it also "
+             "needs protozero (libprotozero-dev)")
+    elseif(aspen_component STREQUAL "ractor" AND TARGET aspen::remote)
+      string(CONCAT aspen_NOT_FOUND_MESSAGE "aspen::ractor is not installed: building it needs "
+             "protozero (on Debian, libprotozero-dev)")
     endif()
   endif()
 endforeach()

@@ -1,4 +1,5 @@
-# Examples with durable actors. Those that use a cluster also need libnghttp2-dev.
+# Examples with durable actors. Those that use a cluster also need libnghttp2-dev, and a library
+# that was built with libprotozero-dev.
 if(TARGET aspen::store_client OR PROJECT_NAME STREQUAL "aspen")
   add_executable(booking booking.cc)
   add_executable(store-client store_client.cc)

@@ -6,7 +6,6 @@
 #include <optional>
 #include <span>
 #include <thread>
-#include <utility>
 #include <vector>
 
 #include "node/auth/codec.h"

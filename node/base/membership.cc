@@ -54,16 +54,8 @@ Member read_member(Reader& in, std::uint8_t format) {
 }  // namespace
 
 bool valid_name(std::string_view name) noexcept {
-  if (name.empty() || name.size() > limits::node_name_bytes_max) return false;
-  while (!name.empty()) {
-    const std::size_t bytes = utf8_bytes(name);
-    const bool control =
-        bytes == 1 && (static_cast<unsigned char>(name[0]) < 0x20 || name[0] == 0x7f);
-    if (bytes == 0 || control) return false;
-    ASPEN_ASSERT(bytes <= name.size());
-    name.remove_prefix(bytes);
-  }
-  return true;
+  return !name.empty() && name.size() <= limits::node_name_bytes_max && is_readable(name) &&
+         name.find_first_of("\n\t") == std::string_view::npos;
 }
 
 bool valid_address(std::string_view address) noexcept {

@@ -31,6 +31,12 @@ template <class T>
   return upper;
 }
 
+inline void replace_all(std::string& text, std::string_view from, std::string_view to) {
+  for (auto at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size())) {
+    text.replace(at, from.size(), to);
+  }
+}
+
 // A view into `text`.
 [[nodiscard]] inline std::string_view trimmed(std::string_view text,
                                               std::string_view strip = " \t\r\n") noexcept {

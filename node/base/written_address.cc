@@ -59,6 +59,16 @@ const char* wrong_with(std::string_view text) {
 
 }  // namespace
 
+std::string canonical_ip_address(const std::string& host) {
+  std::array<unsigned char, sizeof(in6_addr)> bytes{};
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  for (const int family : {AF_INET, AF_INET6}) {
+    if (::inet_pton(family, host.c_str(), bytes.data()) != 1) continue;
+    if (::inet_ntop(family, bytes.data(), text.data(), INET6_ADDRSTRLEN)) return text.data();
+  }
+  return {};
+}
+
 std::string WrittenAddress::text() const {
   const bool brackets = host.find(':') != std::string::npos;
   return (brackets ? "[" + host + "]" : host) + ":" + port;

@@ -29,6 +29,9 @@ struct WrittenAddress {
 // path, several addresses, a unix socket, an IPv6 address that needs brackets, anything else.
 [[nodiscard]] Result<WrittenAddress> parse_written_address(std::string_view text);
 
+// 2001:DB8::0:1 is 2001:db8::1. Empty if `host` is no IP address.
+[[nodiscard]] std::string canonical_ip_address(const std::string& host);
+
 struct PortSpeech {
   bool tls = false;
   // The refusal of https:// where the port speaks no TLS.

@@ -1,7 +1,5 @@
 #include "node/cli/actors.h"
 
-#include <algorithm>
-#include <cctype>
 #include <map>
 #include <string_view>
 
@@ -14,13 +12,9 @@ namespace {
 // "running" of ACTOR_STATE_RUNNING.
 std::string state_name(aspen::v1::ActorState state) {
   constexpr std::string_view prefix = "ACTOR_STATE_";
-  std::string name = aspen::v1::ActorState_Name(state);
+  const std::string& name = aspen::v1::ActorState_Name(state);
   if (!name.starts_with(prefix)) return std::to_string(static_cast<int>(state));
-  name.erase(0, prefix.size());
-  std::transform(name.begin(), name.end(), name.begin(), [](char c) {
-    return static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  });
-  return name;
+  return lower_case(name.substr(prefix.size()));
 }
 
 // A type's name without its namespaces.

@@ -1,20 +1,15 @@
 #include "node/cli/alarm.h"
 
-#include <algorithm>
-#include <cctype>
-
 #include "node/base/ids.h"
+#include "node/base/text.h"
 
 namespace aspen::cli {
 namespace {
 
 std::string kind_of(etcdserverpb::AlarmType alarm) {
-  std::string name = etcdserverpb::AlarmType_Name(alarm);
+  const std::string& name = etcdserverpb::AlarmType_Name(alarm);
   if (name.empty()) return std::to_string(static_cast<int>(alarm));
-  std::ranges::transform(name, name.begin(), [](char c) {
-    return static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  });
-  return name;
+  return lower_case(name);
 }
 
 client::Outcome<etcdserverpb::AlarmResponse> raised_alarms(client::Client& client) {

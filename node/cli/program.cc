@@ -130,8 +130,7 @@ bool Program::finish() {
   ASPEN_ASSERT(reaper_ > 0);
   send_order(socket_, {ReaperOrder::Kind::detach});
   int status = 0;
-  while (::waitpid(reaper_, &status, 0) < 0 && errno == EINTR) {
-  }
+  TEMP_FAILURE_RETRY(::waitpid(reaper_, &status, 0));
   reaper_ = 0;
   return status == 0;
 }

@@ -6,6 +6,7 @@
 #include "node/base/assert.h"
 #include "node/base/base64.h"
 #include "node/base/printable.h"
+#include "node/base/text.h"
 #include "node/base/utf8.h"
 
 namespace aspen::cli {
@@ -122,10 +123,8 @@ std::string text_of(const Cell& cell) {
 
 std::string heading_of(const std::string& key) {
   std::string heading = key;
-  std::transform(heading.begin(), heading.end(), heading.begin(), [](char c) {
-    return c == '_' ? ' ' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  });
-  return heading;
+  replace_all(heading, "_", " ");
+  return upper_case(heading);
 }
 
 std::string render_line(const Facts& facts) {

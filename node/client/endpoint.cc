@@ -21,14 +21,9 @@ bool is_grpc_name(std::string_view text) {
 
 // HTTP://h:1 is http://h:1.
 std::string with_small_scheme(std::string_view text) {
-  std::string small(text);
-  const std::size_t end = std::min(small.find("://"), small.size());
-  if (end < small.size()) {
-    std::transform(
-        small.begin(), small.begin() + static_cast<std::ptrdiff_t>(end), small.begin(),
-        [](char c) { return static_cast<char>(std::tolower(static_cast<unsigned char>(c))); });
-  }
-  return small;
+  const std::size_t end = text.find("://");
+  if (end == std::string_view::npos) return std::string(text);
+  return lower_case(text.substr(0, end)).append(text.substr(end));
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 aspen_module(replica MUTANTS
              ROOMS driver repair requests log state snapshots members watches scrub
-             DEPS aspen_base aspen_port aspen_runtime aspen_raft aspen_kv aspen_membership aspen_wire
+             DEPS aspen_base aspen_port aspen_runtime aspen_raft aspen_kv aspen_membership
+                  aspen_wire
                   aspen_snapshot)

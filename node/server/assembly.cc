@@ -8,7 +8,6 @@
 #include <filesystem>
 #include <future>
 #include <iterator>
-#include <optional>
 #include <utility>
 
 #include "node/actors/links/node_server.h"

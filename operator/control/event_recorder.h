@@ -12,19 +12,13 @@
 #pragma once
 
 #include <deque>
-#include <functional>
 #include <map>
 #include <mutex>
 #include <string>
 #include <tuple>
 
-#include "node/base/prng.h"
-#include "node/port/clock.h"
-#include "node/port/log.h"
-#include "node/port/telemetry.h"
-#include "operator/control/kube_api.h"
+#include "operator/control/loop_ports.h"
 #include "operator/control/token_bucket.h"
-#include "operator/port/sleeper.h"
 
 namespace aspen::control {
 
@@ -51,14 +45,7 @@ struct Event {
 
 class EventRecorder {
  public:
-  struct Ports {
-    KubeApi& api;
-    const Clock& clock;
-    Sleeper& sleeper;
-    LogSink& log;
-    Telemetry& telemetry;
-    Prng prng;
-  };
+  using Ports = LoopPorts;
   // `instance`: this process, as in the lease.
   EventRecorder(const Ports& ports, std::string instance);
   EventRecorder(const EventRecorder&) = delete;

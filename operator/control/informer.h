@@ -12,13 +12,8 @@
 #include <string_view>
 
 #include "node/base/backoff.h"
-#include "node/base/prng.h"
-#include "node/port/clock.h"
-#include "node/port/log.h"
-#include "node/port/telemetry.h"
-#include "operator/control/kube_api.h"
+#include "operator/control/loop_ports.h"
 #include "operator/control/store.h"
-#include "operator/port/sleeper.h"
 
 namespace aspen::control {
 
@@ -30,14 +25,7 @@ struct InformerStatus {
 
 class Informer {
  public:
-  struct Ports {
-    KubeApi& api;
-    const Clock& clock;
-    Sleeper& sleeper;
-    LogSink& log;
-    Telemetry& telemetry;
-    Prng prng;
-  };
+  using Ports = LoopPorts;
   using Sink = std::function<void(const Change&)>;
 
   // Adds its scope to the store, which it must be the only one to fill.

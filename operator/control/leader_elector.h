@@ -15,12 +15,7 @@
 #include <functional>
 #include <string>
 
-#include "node/base/prng.h"
-#include "node/port/clock.h"
-#include "node/port/log.h"
-#include "node/port/telemetry.h"
-#include "operator/control/kube_api.h"
-#include "operator/port/sleeper.h"
+#include "operator/control/loop_ports.h"
 
 namespace aspen::control {
 
@@ -34,14 +29,7 @@ struct LeaseTerms {
 
 class LeaderElector {
  public:
-  struct Ports {
-    KubeApi& api;
-    const Clock& clock;
-    Sleeper& sleeper;
-    LogSink& log;
-    Telemetry& telemetry;
-    Prng prng;
-  };
+  using Ports = LoopPorts;
   struct Candidate {
     NamespacedName lease;
     std::string identity;  // unlike every other process's

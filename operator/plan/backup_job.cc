@@ -9,6 +9,7 @@
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
+#include "node/base/text.h"
 #include "operator/plan/children.h"
 #include "operator/plan/facts.h"
 
@@ -136,10 +137,7 @@ std::string in_field_names(std::string message, Reason reason, const std::string
   }};
   for (const auto& [name, field] : names) {
     ASPEN_ASSERT(!name.empty());
-    for (auto at = message.find(name); at != std::string::npos;
-         at = message.find(name, at + field.size())) {
-      message.replace(at, name.size(), field);
-    }
+    replace_all(message, name, field);
   }
   return message;
 }

@@ -3,7 +3,7 @@
 #include <set>
 
 #include "node/base/assert.h"
-#include "operator/api/address.h"
+#include "node/base/written_address.h"
 #include "operator/plan/pod_design.h"
 
 namespace aspen::plan {
@@ -182,7 +182,7 @@ std::vector<std::string> node_dns_names(const api::Cluster& cluster) {
   }
   ASPEN_ASSERT(names.size() == 9);
   for (const std::string& name : cluster.spec.extra_names) {
-    if (api::canonical_address(name).empty()) names.insert(name);
+    if (canonical_ip_address(name).empty()) names.insert(name);
   }
   return {names.begin(), names.end()};
 }
@@ -190,7 +190,7 @@ std::vector<std::string> node_dns_names(const api::Cluster& cluster) {
 std::vector<std::string> node_addresses(const api::Cluster& cluster) {
   std::set<std::string> addresses{"127.0.0.1", "::1"};
   for (const std::string& name : cluster.spec.extra_names) {
-    if (std::string address = api::canonical_address(name); !address.empty()) {
+    if (std::string address = canonical_ip_address(name); !address.empty()) {
       addresses.insert(std::move(address));
     }
   }

@@ -1,7 +1,6 @@
 #include "operator/plan/node_selector.h"
 
 #include <algorithm>
-#include <optional>
 #include <string_view>
 
 #include "node/base/assert.h"

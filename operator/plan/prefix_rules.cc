@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 
 namespace aspen::plan {
 namespace {
@@ -13,10 +14,7 @@ constexpr std::string_view placeholder = "{namespace}";
 std::string expand_rule(const api::AllowRule& rule, const std::string& space) {
   ASPEN_ASSERT(!space.empty());
   std::string text = rule.access.prefix;
-  for (std::size_t at = 0; (at = text.find(placeholder, at)) != std::string::npos;
-       at += space.size()) {
-    text.replace(at, placeholder.size(), space);
-  }
+  replace_all(text, placeholder, space);
   return text;
 }
 

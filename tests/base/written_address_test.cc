@@ -85,5 +85,15 @@ TEST(PortAddress, AnotherSchemeThanThePortSpeaksIsRefused) {
   EXPECT_NE(refusal("a", {}).find("port is missing"), std::string::npos);
 }
 
+TEST(WrittenAddress, AnIpAddressHasOneCanonicalText) {
+  EXPECT_EQ(canonical_ip_address("192.0.2.1"), "192.0.2.1");
+  EXPECT_EQ(canonical_ip_address("2001:DB8:0:0::1"), "2001:db8::1");
+  EXPECT_EQ(canonical_ip_address("0:0:0:0:0:0:0:1"), "::1");
+  for (const char* const text :
+       {"", "kv", "192.0.2", "192.0.2.256", "::1%lo", "[::1]", "1.2.3.4:5"}) {
+    EXPECT_EQ(canonical_ip_address(text), "") << text;
+  }
+}
+
 }  // namespace
 }  // namespace aspen

@@ -3,7 +3,7 @@
 // A node identifies itself with an Ed25519 key (a raw public key in TLS 1.3, as in iroh) and proves
 // the secret over that connection. A peer written as "<64 hex digits>@host:port" pins the key:
 // every connection that this node opens to that address must end at the holder of that key.
-// With certificates instead, the rules of net/tls_node apply, and the secret is optional.
+// With certificates instead, the rules of actors/tls_node apply, and the secret is optional.
 #pragma once
 
 #include <string>

@@ -1,6 +1,5 @@
 #include "node/actors/ractor/session.h"
 
-#include <span>
 #include <utility>
 
 #include "node/base/assert.h"

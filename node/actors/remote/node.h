@@ -16,7 +16,7 @@
 // answered.
 //
 // Owner: the program; it outlives the System that it is started in, and so do the NodeDeps.
-// Threads: any, but for the constructor and start(). net/tcp_node has all of it in one object.
+// Threads: any, but for the constructor and start(). actors/tcp_node has all of it in one object.
 #pragma once
 
 #include <chrono>

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/actors/runtime/detail/thread_lock.h"
+#include "node/base/text.h"
 
 namespace aspen::remote {
 
@@ -34,9 +35,7 @@ std::string with_option_names(std::string text) {
   using Names = std::pair<std::string_view, std::string_view>;
   for (const auto& [flag, option] : {Names{"--peer-secret-file", "secret"},
                                      Names{"--peer-tls-", "tls."}, Names{"--name", "name"}}) {
-    for (std::size_t at = text.find(flag); at != std::string::npos; at = text.find(flag, at)) {
-      text.replace(at, flag.size(), option);
-    }
+    replace_all(text, flag, option);
   }
   return text;
 }

@@ -6,6 +6,7 @@
 
 #include "node/actors/remote/words.h"
 #include "node/actors/runtime/thread_system.h"
+#include "node/base/text.h"
 #include "node/net/tls/pem.h"
 
 namespace aspen::net {
@@ -17,9 +18,7 @@ const char* with_store_options(std::string text) {
   for (const auto& [flag, option] : {std::pair<std::string_view, const char*>{"--cacert", "ca"},
                                      {"--cert", "cert"},
                                      {"--key", "key"}}) {
-    for (std::size_t at = text.find(flag); at != std::string::npos; at = text.find(flag, at)) {
-      text.replace(at, flag.size(), option);
-    }
+    replace_all(text, flag, option);
   }
   return remote::kept_words(text);
 }

@@ -8,7 +8,7 @@
 //   node->expose("counter", node->system().spawn<Counter>().value());
 //
 // The secret is proved and not shown, but nothing is encrypted unless `transport` is mutual_tls()
-// (net/tls_node) or quic_transport() (net/quic_node).
+// (actors/tls_node) or quic_transport() (actors/quic_node).
 //
 // A stream that the program has open already, such as a pipe to a child process, links two nodes as
 // well: one connects it, the other accepts it. A node that is reached like that alone needs no

@@ -22,26 +22,6 @@ void set_leader(kv::RangeResponse&& found, v3electionpb::LeaderResponse& out) {
   *out.mutable_kv() = std::move(*encoded.mutable_kvs(0));
 }
 
-void ElectionObserver::on_open() {
-  const auto opened = [self = shared_from_this()](auto& reply) {
-    {
-      const std::lock_guard lock(self->mutex_);
-      if (self->closed_) return;
-      self->header_ = reply.header;
-      self->watches_ = std::move(reply.body);
-    }
-    self->look(0);
-  };
-  submit(call_, pipeline::OpenWatchSession{shared_from_this()}, opened);
-}
-
-void ElectionObserver::on_closed(const Error&) {
-  std::shared_ptr<pipeline::WatchSession> watches;  // closed outside of the lock
-  const std::lock_guard lock(mutex_);
-  closed_ = true;
-  watches = std::move(watches_);
-}
-
 void ElectionObserver::on_sent() {
   const std::lock_guard lock(mutex_);
   ASPEN_ASSERT(!untaken_.empty());
@@ -54,10 +34,10 @@ void ElectionObserver::on_sent() {
 void ElectionObserver::look(kv::Revision revision) {
   kv::RangeRequest request = first_under(name_);
   request.revision = revision;
-  const auto done = [self = shared_from_this(), revision](auto&& found) {
-    if (found) return self->on_looked(revision, std::move(*found));
-    if (revision != 0 && found.error().code == Code::compacted) return self->look(0);
-    self->call_->end(found.error());
+  const auto done = [this, self = shared_from_this(), revision](auto&& found) {
+    if (found) return on_looked(revision, std::move(*found));
+    if (revision != 0 && found.error().code == Code::compacted) return look(0);
+    call_->end(found.error());
   };
   call_->pipeline().submit(std::move(request), call_->context(), done);
 }

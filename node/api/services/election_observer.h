@@ -10,38 +10,31 @@
 
 #include <cstddef>
 #include <deque>
-#include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "etcd/election.pb.h"
-#include "node/api/services/handler.h"
+#include "node/api/services/watch_handler.h"
 
 namespace aspen::services {
 
 // Precondition: somebody leads.
 void set_leader(kv::RangeResponse&& found, v3electionpb::LeaderResponse& out);
 
-class ElectionObserver final : public rpc::StreamHandler,
-                               public WatchSink,
-                               public std::enable_shared_from_this<ElectionObserver> {
+class ElectionObserver final : public WatchingCall {
  public:
   ElectionObserver(CallPtr call, std::string name)
-      : call_(std::move(call)), name_(std::move(name)) {}
+      : WatchingCall(std::move(call)), name_(std::move(name)) {}
 
-  void on_open() override;
   void on_sent() override;
-  void on_closed(const Error& why) override;
-
   // From the node's watch.
   void deliver(std::vector<WatchMessage>&& messages) noexcept override;
-  void end(const Error& error) noexcept override { call_->end(error); }
 
  private:
   enum class Watched : std::uint8_t { nothing, leader, candidates };
 
+  void on_session() override { look(0); }
   // Who led at that revision, or leads now (0).
   void look(kv::Revision revision);
   void on_looked(kv::Revision revision, pipeline::Reply<kv::RangeResponse>&& found);
@@ -55,13 +48,7 @@ class ElectionObserver final : public rpc::StreamHandler,
   [[nodiscard]] kv::Revision take(const WatchMessage& message);
   void send(v3electionpb::LeaderResponse&& response, kv::Revision revision);
 
-  const CallPtr call_;
   const std::string name_;
-
-  std::mutex mutex_;  // of what follows
-  bool closed_ = false;
-  pipeline::Header header_;
-  std::shared_ptr<pipeline::WatchSession> watches_;  // null: not open yet, or closed
   Watched watched_ = Watched::nothing;
   WatchId watch_ = 0;                // the newest
   std::deque<std::size_t> untaken_;  // of the node's messages, for each of ours

@@ -65,7 +65,7 @@ rpc::Message encode_watch(const pipeline::Header& header, const WatchMessage& me
   return parts;
 }
 
-void WatchHandler::on_open() {
+void WatchingCall::on_open() {
   const auto opened = [self = shared_from_this()](auto& reply) {
     {
       const std::lock_guard lock(self->mutex_);
@@ -73,13 +73,13 @@ void WatchHandler::on_open() {
       self->header_ = reply.header;
       self->watches_ = std::move(reply.body);
     }
-    self->call_->receive();
+    self->on_session();
   };
   // `hasleader` is the call's concern.
   submit(call_, pipeline::OpenWatchSession{shared_from_this()}, opened);
 }
 
-void WatchHandler::on_closed(const Error&) {
+void WatchingCall::on_closed(const Error&) {
   std::shared_ptr<pipeline::WatchSession> watches;  // closed outside of the lock
   const std::lock_guard lock(mutex_);
   closed_ = true;
@@ -113,9 +113,8 @@ void WatchHandler::create(const std::shared_ptr<pipeline::WatchSession>& watches
   const pipeline::Pipeline& requests = call_->pipeline();
   const Result<void> created = requests.create_watch(*watches, spec, context);
   if (!created && requests.is_provisional(created.error(), context)) {
-    return requests.refresh(context, [self = shared_from_this(), watches, spec](auto&& fresh) {
-      self->create(watches, spec, fresh);
-    });
+    return requests.refresh(context, [this, self = shared_from_this(), watches,
+                                      spec](auto&& fresh) { create(watches, spec, fresh); });
   }
   if (!created && !pipeline::is_refusal(created.error())) return call_->end(created.error());
   if (!created) watches->refuse(created.error());

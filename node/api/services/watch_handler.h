@@ -20,35 +20,48 @@ namespace aspen::services {
 [[nodiscard]] rpc::Message encode_watch(const pipeline::Header& header,
                                         const WatchMessage& message);
 
-class WatchHandler final : public rpc::StreamHandler,
-                           public WatchSink,
-                           public std::enable_shared_from_this<WatchHandler> {
+// A call that holds a session of watches while it is open.
+class WatchingCall : public rpc::StreamHandler,
+                     public WatchSink,
+                     public std::enable_shared_from_this<WatchingCall> {
  public:
-  explicit WatchHandler(CallPtr call) : call_(std::move(call)) {}
+  explicit WatchingCall(CallPtr call) : call_(std::move(call)) {}
 
-  void on_open() override;
+  void on_open() final;
+  void on_closed(const Error& why) final;
+  void end(const Error& error) noexcept final { call_->end(error); }
+
+ protected:
+  // Without the lock.
+  virtual void on_session() = 0;
+
+  const CallPtr call_;
+
+  std::mutex mutex_;  // of what follows, and of the members of derived classes
+  bool closed_ = false;
+  pipeline::Header header_;
+  std::shared_ptr<pipeline::WatchSession> watches_;  // null: not open yet, or closed
+};
+
+class WatchHandler final : public WatchingCall {
+ public:
+  using WatchingCall::WatchingCall;
+
   void on_request(std::string_view message) override;
   void on_sent() override;
-  void on_closed(const Error& why) override;
 
   // From the node.
   void deliver(std::vector<WatchMessage>&& messages) noexcept override;
-  void end(const Error& error) noexcept override { call_->end(error); }
   void abort(const Error& error) noexcept override { call_->abort(error); }
 
  private:
+  void on_session() override { call_->receive(); }
   // Asks for the next request when it is done.
   void create(const std::shared_ptr<pipeline::WatchSession>& watches, const WatchSpec& spec,
               const pipeline::RequestContext& context);
   void send_first();  // precondition: the lock is held
 
-  const CallPtr call_;
-
-  std::mutex mutex_;  // of what follows
-  bool closed_ = false;
-  pipeline::Header header_;
-  std::shared_ptr<pipeline::WatchSession> watches_;  // null: not open yet, or closed
-  std::deque<WatchMessage> messages_;                // the first is on its way
+  std::deque<WatchMessage> messages_;  // the first is on its way
 };
 
 }  // namespace aspen::services

@@ -1,6 +1,5 @@
 #include "node/backup/age/bech32.h"
 
-#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <vector>

@@ -1,7 +1,5 @@
 #include "node/backup/s3/access.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -9,6 +7,7 @@
 #include "node/backup/s3/credentials.h"
 #include "node/backup/s3/profile.h"
 #include "node/base/text.h"
+#include "node/base/written_address.h"
 
 namespace aspen::backup::s3 {
 namespace {
@@ -52,17 +51,6 @@ std::string plain_host(std::string_view url) {
            c == '-' || c == '_' || (bracketed && c == ':');
   });
   return plain ? std::string(host) : std::string();
-}
-
-// The canonical text of an IP address; empty for a name.
-std::string ip_address(const std::string& host) {
-  std::array<unsigned char, sizeof(in6_addr)> bytes{};
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  for (const int family : {AF_INET, AF_INET6}) {
-    if (::inet_pton(family, host.c_str(), bytes.data()) != 1) continue;
-    if (::inet_ntop(family, bytes.data(), text.data(), INET6_ADDRSTRLEN)) return text.data();
-  }
-  return {};
 }
 
 struct Setting {
@@ -236,7 +224,7 @@ std::string url_of_bucket(const Access& access, const std::string& bucket) {
   const bool wanted = access.addressing == Addressing::virtual_hosted ||
                       (access.addressing == Addressing::automatic && amazon);
   // An IP address has no subdomains, and a wildcard certificate does not cover names with dots.
-  const bool possible = ip_address(plain_host(url)).empty() &&
+  const bool possible = canonical_ip_address(plain_host(url)).empty() &&
                         (url.starts_with("http://") || bucket.find('.') == std::string::npos);
   if (!wanted || !possible) return url + "/" + bucket;
   url.insert(url.find("://") + 3, bucket + ".");
@@ -245,7 +233,7 @@ std::string url_of_bucket(const Access& access, const std::string& bucket) {
 
 bool is_allowed_container_url(std::string_view url) {
   const std::string host = plain_host(url);
-  const std::string address = ip_address(host);
+  const std::string address = canonical_ip_address(host);
   if (host.empty() || address == "169.254.169.254" || address == "fd00:ec2::254") return false;
   return url.starts_with("https://") || host == "localhost" || address.starts_with("127.") ||
          address == "::1" || address == "169.254.170.2" || address == "169.254.170.23" ||

@@ -1,10 +1,10 @@
 #include "node/backup/s3/signature.h"
 
-#include <cctype>
 #include <map>
 #include <sstream>
 
 #include "node/base/assert.h"
+#include "node/base/text.h"
 #include "node/crypto/sha256.h"
 
 namespace aspen::backup::s3 {
@@ -16,8 +16,7 @@ using CanonicalHeaders = std::map<std::string, std::string>;
 void add_canonical(CanonicalHeaders& canonical, const std::string& header) {
   const std::size_t colon = header.find(':');
   ASPEN_ASSERT(colon != std::string::npos);
-  std::string name = header.substr(0, colon);
-  for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string name = lower_case(header.substr(0, colon));
   ASPEN_ASSERT(!canonical.contains(name));
   std::string& value = canonical[name];
   std::istringstream words(header.substr(colon + 1));

@@ -16,17 +16,6 @@ namespace {
 // Each name behind its length, the best first.
 constexpr unsigned char protocols[] = {2, 'h', '2', 8, 'h', 't', 't', 'p', '/', '1', '.', '1'};
 
-int choose_protocol(SSL*, const unsigned char** chosen, unsigned char* chosen_bytes,
-                    const unsigned char* offered, unsigned int offered_bytes, void*) {
-  unsigned char* found = nullptr;
-  if (::SSL_select_next_proto(&found, chosen_bytes, protocols, sizeof(protocols), offered,
-                              offered_bytes) != OPENSSL_NPN_NEGOTIATED) {
-    return SSL_TLSEXT_ERR_ALERT_FATAL;
-  }
-  *chosen = found;
-  return SSL_TLSEXT_ERR_OK;
-}
-
 bool ask_clients(SSL_CTX* context, const std::string& authorities) {
   ::SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   const tls::Chain chain = tls::parse_chain(authorities);
@@ -56,7 +45,8 @@ Result<tls::SslContextPtr> make_context(const Certificates& certificates, bool m
   ::SSL_CTX_set_num_tickets(context, 0);
   // What a connection needs to read and write goes back while it is idle.
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
-  ::SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
+  ::SSL_CTX_set_alpn_select_cb(context, tls::choose_protocol<protocols, sizeof(protocols)>,
+                               nullptr);
   return made;
 }
 

@@ -2,7 +2,6 @@
 
 #include <openssl/err.h>
 
-#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -10,54 +9,22 @@
 
 namespace aspen::net::http {
 
-// What OpenSSL reads from and writes to.
-struct TlsWire {
-  static int read(BIO* bio, char* space, int size_bytes) {
-    BIO_clear_retry_flags(bio);
-    auto& filter = *static_cast<TlsFilter*>(::BIO_get_data(bio));
-    const std::string_view part =
-        filter.input_.substr(0, static_cast<std::size_t>(std::max(size_bytes, 0)));
-    if (part.empty()) {
-      BIO_set_retry_read(bio);
-      return -1;
-    }
-    std::ranges::copy(part, space);
-    filter.input_.remove_prefix(part.size());
-    return static_cast<int>(part.size());
-  }
-  static int write(BIO* bio, const char* bytes, int size_bytes) {
-    BIO_clear_retry_flags(bio);
-    auto& filter = *static_cast<TlsFilter*>(::BIO_get_data(bio));
-    ASPEN_ASSERT(filter.output_ != nullptr);
-    filter.output_->append(bytes, static_cast<std::size_t>(size_bytes));
-    return size_bytes;
-  }
-  // A flush is asked for after each flight; all is written already.
-  static long control(BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1 : 0; }
-  static int create(BIO* bio) {
-    ::BIO_set_init(bio, 1);
-    return 1;
-  }
-  // One for all.
-  static const BIO_METHOD* method() {
-    static const BIO_METHOD* made = [] {
-      BIO_METHOD* each = ::BIO_meth_new(::BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "http2");
-      ASPEN_ASSERT(each != nullptr);
-      ::BIO_meth_set_read(each, read);
-      ::BIO_meth_set_write(each, write);
-      ::BIO_meth_set_ctrl(each, control);
-      ::BIO_meth_set_create(each, create);
-      return each;
-    }();
-    return made;
-  }
-};
-
 TlsFilter::TlsFilter(tls::SslPtr ssl) : ssl_(std::move(ssl)) {
-  BIO* wire = ::BIO_new(TlsWire::method());
-  ASPEN_ASSERT(wire != nullptr);
-  ::BIO_set_data(wire, this);
-  ::SSL_set_bio(ssl_.get(), wire, wire);  // which owns it
+  tls::attach_wire(ssl_.get(), *this);
+}
+
+int TlsFilter::give_encrypted(std::span<char> space, BIO* bio) {
+  const std::size_t size_bytes = input_.copy(space.data(), space.size());
+  input_.remove_prefix(size_bytes);
+  if (size_bytes > 0) return static_cast<int>(size_bytes);
+  BIO_set_retry_read(bio);
+  return -1;
+}
+
+int TlsFilter::take_encrypted(std::string_view bytes) {
+  ASPEN_ASSERT(output_ != nullptr);
+  output_->append(bytes);
+  return static_cast<int>(bytes.size());
 }
 
 bool TlsFilter::shaken() const noexcept {

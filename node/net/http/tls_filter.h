@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -29,9 +30,11 @@ class TlsFilter {
   [[nodiscard]] bool shaken() const noexcept;
   [[nodiscard]] const SSL* ssl() const noexcept { return ssl_.get(); }
 
- private:
-  friend struct TlsWire;
+  // For tls::attach_wire().
+  [[nodiscard]] int give_encrypted(std::span<char> space, BIO* bio);
+  [[nodiscard]] int take_encrypted(std::string_view bytes);
 
+ private:
   tls::SslPtr ssl_;
   std::string_view input_;         // during open()
   std::string* output_ = nullptr;  // during a call

@@ -1,6 +1,5 @@
 #include "node/net/quic/node_key.h"
 
-#include <algorithm>
 #include <cstring>
 
 #include "node/base/assert.h"

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <sys/uio.h>
 
+#include <unistd.h>
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -183,10 +184,7 @@ int UdpSocket::send_together(const Departure& departure, const ngtcp2_path& path
                 static_cast<std::uint16_t>(departure.datagram_bytes));
   }
   if (message.msg_controllen == 0) message.msg_control = nullptr;
-  ssize_t sent = 0;
-  do {
-    sent = ::sendmsg(file(), &message, MSG_NOSIGNAL | MSG_DONTWAIT);
-  } while (sent < 0 && errno == EINTR);
+  const ssize_t sent = TEMP_FAILURE_RETRY(::sendmsg(file(), &message, MSG_NOSIGNAL | MSG_DONTWAIT));
   return sent < 0 ? errno : 0;
 }
 

@@ -143,10 +143,7 @@ tl::unexpected<Error> DescriptorStream::break_off(const char* what, int error) n
 Result<std::size_t> DescriptorStream::read(std::span<char> space) {
   ASPEN_ASSERT(!space.empty());
   if (error_.code != Code::ok) return tl::unexpected<Error>(error_);
-  ssize_t n = 0;
-  do {
-    n = ::read(files_.reads(), space.data(), space.size());
-  } while (n < 0 && errno == EINTR);
+  const ssize_t n = TEMP_FAILURE_RETRY(::read(files_.reads(), space.data(), space.size()));
   if (n == 0) return break_off("the other side closed", 0);
   if (n < 0 && errno != EAGAIN) return break_off("the stream broke", errno);
   const std::size_t bytes = n < 0 ? 0 : static_cast<std::size_t>(n);
@@ -163,11 +160,9 @@ Result<std::size_t> DescriptorStream::write(std::span<const std::string_view> pa
   for (std::size_t i = 0; i < count; ++i) {
     vectors[i] = {const_cast<char*>(parts[i].data()), parts[i].size()};
   }
-  ssize_t n = 0;
   const WithoutPipeSignal quiet;
-  do {
-    n = ::writev(files_.writes(), vectors.data(), static_cast<int>(count));
-  } while (n < 0 && errno == EINTR);
+  const ssize_t n =
+      TEMP_FAILURE_RETRY(::writev(files_.writes(), vectors.data(), static_cast<int>(count)));
   if (n >= 0) return static_cast<std::size_t>(n);
   if (errno == EAGAIN) return std::size_t{0};
   // What the other side sent before it closed can still be read: read() will find the end.

@@ -165,10 +165,7 @@ Result<std::size_t> TcpStream::read(std::span<char> space) {
   ASPEN_ASSERT(!space.empty());
   if (state_ == State::broken) return broken();
   if (state_ != State::connected) return std::size_t{0};
-  ssize_t n = 0;
-  do {
-    n = ::recv(fd_, space.data(), space.size(), 0);
-  } while (n < 0 && errno == EINTR);
+  const ssize_t n = TEMP_FAILURE_RETRY(::recv(fd_, space.data(), space.size(), 0));
   if (n > 0) {
     const auto bytes = static_cast<std::size_t>(n);
     // The end came together with the last bytes and is not told again.
@@ -196,10 +193,7 @@ Result<std::size_t> TcpStream::write(std::span<const std::string_view> parts) {
   msghdr message{};
   message.msg_iov = vectors.data();
   message.msg_iovlen = count;
-  ssize_t n = 0;
-  do {
-    n = ::sendmsg(fd_, &message, MSG_NOSIGNAL);
-  } while (n < 0 && errno == EINTR);
+  const ssize_t n = TEMP_FAILURE_RETRY(::sendmsg(fd_, &message, MSG_NOSIGNAL));
   if (n >= 0) return static_cast<std::size_t>(n);
   if (would_block(errno)) return std::size_t{0};
   // What the other side sent before it closed can still be read: read() will find the end.

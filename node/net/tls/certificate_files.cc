@@ -78,11 +78,6 @@ FileCertificates::FileCertificates(Options options, Ports ports)
   reload_failures_.add(0);
 }
 
-FileCertificates::~FileCertificates() {
-  thread_.request_stop();
-  sleep_.notify_all();
-}
-
 Checked<std::unique_ptr<FileCertificates>> FileCertificates::load(Options options, Ports ports) {
   if (const char* wrong = unenforceable(options)) {
     return fault(Code::invalid_argument, std::string(name_of(options.use)) + " TLS", wrong);

@@ -53,7 +53,6 @@ class FileCertificates final : public CertificateSource {
   // invalid_argument (no list in crl_file, a policy that cannot be enforced).
   [[nodiscard]] static Checked<std::unique_ptr<FileCertificates>> load(Options options,
                                                                        Ports ports);
-  ~FileCertificates() override;
   FileCertificates(const FileCertificates&) = delete;
   FileCertificates& operator=(const FileCertificates&) = delete;
 

@@ -9,17 +9,6 @@
 
 namespace aspen::net::tls {
 
-namespace {
-
-CertificatePtr certificate_of(std::string_view der) {
-  const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
-  CertificatePtr certificate(::d2i_X509(nullptr, &bytes, static_cast<long>(der.size())));
-  ::ERR_clear_error();
-  return certificate;
-}
-
-}  // namespace
-
 Result<std::unique_ptr<ChainCheck>> ChainCheck::create(const Certificates& certificates) {
   Result<SslContextPtr> context = make_link_context(certificates);
   if (!context) return tl::unexpected(context.error());
@@ -31,7 +20,7 @@ Result<CertificatePtr> ChainCheck::judge(std::span<const std::string_view> chain
                                          ShownBy by) const {
   Chain shown;
   for (const std::string_view der : chain) {
-    shown.push_back(certificate_of(der));
+    shown.push_back(decode_der<CertificatePtr, &::d2i_X509>(der));
     if (shown.back() == nullptr) {
       return tl::unexpected(chain_error(X509_V_ERR_UNABLE_TO_DECODE_ISSUER_PUBLIC_KEY));
     }

@@ -1,16 +1,21 @@
-// Owners of OpenSSL's objects, and its unit of time.
+// Owners of OpenSSL's objects, adapters to its callbacks, and its unit of time.
 #pragma once
 
 #include <openssl/bio.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
+
+#include "node/base/assert.h"
 
 namespace aspen::net::tls {
 
@@ -33,6 +38,58 @@ using SslContextPtr = std::unique_ptr<SSL_CTX, FreedBy<&::SSL_CTX_free>>;
 using SslPtr = std::unique_ptr<SSL, FreedBy<&::SSL_free>>;
 
 using Chain = std::vector<CertificatePtr>;
+
+// Null if `der` is malformed.
+template <class Pointer, auto decode>
+Pointer decode_der(std::string_view der) {
+  const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
+  Pointer object(decode(nullptr, &bytes, static_cast<long>(der.size())));
+  ::ERR_clear_error();
+  return object;
+}
+
+// Lets `ssl` exchange its records with `wire`, whose give_encrypted(space, bio) and
+// take_encrypted(bytes) return what a BIO's read and write return.
+template <class Wire>
+void attach_wire(SSL* ssl, Wire& wire) {
+  static const BIO_METHOD* const method = [] {
+    BIO_METHOD* made = ::BIO_meth_new(::BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "aspen");
+    ASPEN_ASSERT(made != nullptr);
+    ::BIO_meth_set_read(made, [](BIO* bio, char* space, int size_bytes) {
+      BIO_clear_retry_flags(bio);
+      if (size_bytes <= 0) return 0;
+      auto& own = *static_cast<Wire*>(::BIO_get_data(bio));
+      return own.give_encrypted({space, static_cast<std::size_t>(size_bytes)}, bio);
+    });
+    ::BIO_meth_set_write(made, [](BIO* bio, const char* bytes, int size_bytes) {
+      BIO_clear_retry_flags(bio);
+      auto& own = *static_cast<Wire*>(::BIO_get_data(bio));
+      return own.take_encrypted({bytes, static_cast<std::size_t>(size_bytes)});
+    });
+    // A flush is asked for after each flight; all is written already.
+    ::BIO_meth_set_ctrl(
+        made, [](BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1L : 0L; });
+    return made;
+  }();
+  BIO* bio = ::BIO_new(method);
+  ASPEN_ASSERT(bio != nullptr);
+  ::BIO_set_data(bio, &wire);
+  ::BIO_set_init(bio, 1);
+  ::SSL_set_bio(ssl, bio, bio);  // which owns it
+}
+
+// An ALPN callback. `protocols`: names, each behind its length, the best first.
+template <const unsigned char* protocols, unsigned int size_bytes>
+int choose_protocol(SSL*, const unsigned char** chosen, unsigned char* chosen_bytes,
+                    const unsigned char* offered, unsigned int offered_bytes, void*) {
+  unsigned char* found = nullptr;
+  if (::SSL_select_next_proto(&found, chosen_bytes, protocols, size_bytes, offered,
+                              offered_bytes) != OPENSSL_NPN_NEGOTIATED) {
+    return SSL_TLSEXT_ERR_ALERT_FATAL;
+  }
+  *chosen = found;
+  return SSL_TLSEXT_ERR_OK;
+}
 
 // What was written to a memory BIO.
 inline std::string text_of(BIO* bio) {

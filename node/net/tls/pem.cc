@@ -68,14 +68,6 @@ std::string der_of(const Block& block) {
   return decode_base64(block.body, Base64Syntax::wrapped).value_or(std::string());
 }
 
-template <class Pointer, auto decode>
-Pointer decode_der(std::string_view der) {
-  const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
-  Pointer object(decode(nullptr, &bytes, static_cast<long>(der.size())));
-  ::ERR_clear_error();
-  return object;
-}
-
 KeyPtr decode_key(std::string_view der) {
   return decode_der<KeyPtr, &::d2i_AutoPrivateKey>(der);
 }

@@ -160,17 +160,7 @@ Result<SslContextPtr> make_link_context(const Certificates& certificates) {
   if (::SSL_CTX_set_alpn_protos(raw, protocol_list, protocol_list_bytes) != 0) {
     return fail(Code::overloaded, "tls: out of memory");
   }
-  const auto choose_protocol = [](SSL*, const unsigned char** chosen, unsigned char* chosen_bytes,
-                                  const unsigned char* offered, unsigned int offered_bytes, void*) {
-    unsigned char* found = nullptr;
-    if (::SSL_select_next_proto(&found, chosen_bytes, protocol_list, protocol_list_bytes, offered,
-                                offered_bytes) != OPENSSL_NPN_NEGOTIATED) {
-      return SSL_TLSEXT_ERR_ALERT_FATAL;
-    }
-    *chosen = found;
-    return SSL_TLSEXT_ERR_OK;
-  };
-  ::SSL_CTX_set_alpn_select_cb(raw, choose_protocol, nullptr);
+  ::SSL_CTX_set_alpn_select_cb(raw, choose_protocol<protocol_list, protocol_list_bytes>, nullptr);
   return context;
 }
 

@@ -25,36 +25,6 @@ constexpr std::size_t pending_bytes_hard_max =
     limits::tls_pending_bytes_max + 2 * limits::tls_chain_bytes_max;
 static_assert(limits::tls_pending_bytes_max >= 2 * record_bytes_max);
 
-int bio_read(BIO* bio, char* space, int size_bytes) {
-  BIO_clear_retry_flags(bio);
-  if (size_bytes <= 0) return 0;
-  auto* stream = static_cast<TlsStream*>(::BIO_get_data(bio));
-  return stream->give_encrypted({space, static_cast<std::size_t>(size_bytes)}, bio);
-}
-
-int bio_write(BIO* bio, const char* bytes, int size_bytes) {
-  BIO_clear_retry_flags(bio);
-  auto* stream = static_cast<TlsStream*>(::BIO_get_data(bio));
-  return stream->take_encrypted({bytes, static_cast<std::size_t>(size_bytes)});
-}
-
-long bio_control(BIO*, int command, long, void*) {
-  return command == BIO_CTRL_FLUSH ? 1 : 0;
-}
-
-const BIO_METHOD* stream_method() {
-  using MethodPtr = std::unique_ptr<BIO_METHOD, FreedBy<&::BIO_meth_free>>;
-  static const MethodPtr method = [] {
-    MethodPtr made(::BIO_meth_new(::BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "aspen stream"));
-    ASPEN_ASSERT(made != nullptr);
-    ::BIO_meth_set_read(made.get(), &bio_read);
-    ::BIO_meth_set_write(made.get(), &bio_write);
-    ::BIO_meth_set_ctrl(made.get(), &bio_control);
-    return made;
-  }();
-  return method.get();
-}
-
 std::string text_of(const GENERAL_NAME* name) {
   if (name->type == GEN_DNS) {
     const auto* text = reinterpret_cast<const char*>(::ASN1_STRING_get0_data(name->d.dNSName));
@@ -141,11 +111,7 @@ class TlsStream::Parts {
 TlsStream::TlsStream(TlsTransport& transport, std::unique_ptr<Stream> below, SslPtr ssl)
     : transport_(transport), below_(std::move(below)), ssl_(std::move(ssl)) {
   ASPEN_ASSERT(below_ != nullptr && ssl_ != nullptr);
-  BIO* bio = ::BIO_new(stream_method());
-  ASPEN_ASSERT(bio != nullptr);
-  ::BIO_set_data(bio, this);
-  ::BIO_set_init(bio, 1);
-  ::SSL_set_bio(ssl_.get(), bio, bio);
+  attach_wire(ssl_.get(), *this);
   below_->set_sink(this);
 }
 

@@ -36,13 +36,6 @@ tl::unexpected<Error> failed(const char* what, int error) noexcept {
   return fail(Code::io_error, what, detail);
 }
 
-template <class Call>
-auto retried(Call call) noexcept {
-  auto result = call();
-  while (result < 0 && errno == EINTR) result = call();
-  return result;
-}
-
 class Descriptor {
  public:
   explicit Descriptor(int fd) noexcept : fd_(fd) {}
@@ -76,10 +69,8 @@ class PosixFile final : public File {
   Result<std::size_t> read(std::uint64_t offset, std::span<char> space) const override {
     std::size_t done = 0;
     while (done < space.size()) {
-      const ssize_t got = retried([&] {
-        return ::pread(fd_.get(), space.data() + done, space.size() - done,
-                       static_cast<off_t>(offset + done));
-      });
+      const ssize_t got = TEMP_FAILURE_RETRY(::pread(
+          fd_.get(), space.data() + done, space.size() - done, static_cast<off_t>(offset + done)));
       if (got < 0) return failed("cannot read", errno);
       if (got == 0) break;
       done += static_cast<std::size_t>(got);
@@ -130,10 +121,9 @@ class PosixFile final : public File {
     const std::uint64_t total = left;
     std::size_t first = 0;
     while (left > 0) {
-      const ssize_t put = retried([&] {
-        return ::pwritev(fd_.get(), &vectors[first], static_cast<int>(parts.size() - first),
-                         static_cast<off_t>(offset + (total - left)));
-      });
+      const ssize_t put = TEMP_FAILURE_RETRY(
+          ::pwritev(fd_.get(), &vectors[first], static_cast<int>(parts.size() - first),
+                    static_cast<off_t>(offset + (total - left))));
       if (put < 0) return failed("cannot write", errno);
       if (put == 0) return failed("cannot write", EIO);
       left -= static_cast<std::uint64_t>(put);
@@ -192,7 +182,7 @@ Result<std::unique_ptr<File>> PosixFileSystem::open(const std::string& path, Ope
   const bool creates = mode == OpenMode::create_new;
   const int access = creates || to_existing_ == Access::read_write ? O_RDWR : O_RDONLY;
   const int flags = access | O_CLOEXEC | (creates ? O_CREAT | O_EXCL : 0);
-  const int fd = retried([&] { return ::open(path.c_str(), flags, 0600); });
+  const int fd = static_cast<int>(TEMP_FAILURE_RETRY(::open(path.c_str(), flags, 0600)));
   if (fd < 0) return failed("cannot open a file", errno);
   return std::make_unique<PosixFile>(Descriptor(fd));
 }
@@ -232,8 +222,8 @@ Result<void> PosixFileSystem::remove_directory(const std::string& path) {
 }
 
 Result<void> PosixFileSystem::sync_directory(const std::string& path) {
-  const Descriptor fd(
-      retried([&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); }));
+  const Descriptor fd(static_cast<int>(
+      TEMP_FAILURE_RETRY(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC))));
   if (fd.get() < 0) return failed("cannot open a directory", errno);
   if (::fsync(fd.get()) != 0) {
     return fail(Code::io_error, "cannot sync a directory", static_cast<std::uint64_t>(errno));
@@ -251,7 +241,8 @@ Result<std::uint64_t> PosixFileSystem::free_bytes(const std::string& path) {
 }
 
 Result<std::unique_ptr<FileLock>> PosixFileSystem::lock(const std::string& path) {
-  Descriptor fd(retried([&] { return ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600); }));
+  Descriptor fd(static_cast<int>(
+      TEMP_FAILURE_RETRY(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600))));
   if (fd.get() < 0) return failed("cannot open the lock file", errno);
   if (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) return failed("cannot lock the lock file", errno);

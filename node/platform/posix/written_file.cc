@@ -29,10 +29,7 @@ tl::unexpected<Error> cannot_read(int error) noexcept {
 bool wait_for_bytes(int fd) noexcept {
   constexpr std::chrono::milliseconds wait = written_file_wait;
   pollfd polled{fd, POLLIN, 0};
-  int ready = 0;
-  do {
-    ready = ::poll(&polled, 1, static_cast<int>(wait.count()));
-  } while (ready < 0 && errno == EINTR);
+  const ssize_t ready = TEMP_FAILURE_RETRY(::poll(&polled, 1, static_cast<int>(wait.count())));
   return ready > 0;
 }
 

@@ -6,8 +6,6 @@
 // Owner: the root of the supervision tree. Bound: one Init at a time, limits::voters_max members.
 #pragma once
 
-#include <functional>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "node/base/identity.h"
 #include "node/membership/request.h"
 #include "node/replica/messages/client.h"
 #include "node/replica/messages/raft.h"

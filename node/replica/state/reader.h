@@ -6,7 +6,6 @@
 #pragma once
 
 #include <chrono>
-#include <memory>
 
 #include "node/actors/runtime/actor.h"
 #include "node/kv/key_counts.h"

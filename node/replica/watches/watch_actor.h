@@ -8,8 +8,6 @@
 // the last revision that they know. Bounds: replica_mailbox_max messages, and those of Watches.
 #pragma once
 
-#include <memory>
-#include <utility>
 #include <vector>
 
 #include "node/actors/runtime/actor.h"

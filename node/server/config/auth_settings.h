@@ -7,10 +7,9 @@
 #include <vector>
 
 #include "node/base/time.h"
+#include "node/platform/flags/settings.h"
 
 namespace aspen::config {
-
-class Settings;
 
 struct OidcSettings {
   struct Rule {
@@ -41,7 +40,7 @@ struct AuthSettings {
 };
 
 // Returns what is wrong, with the flag and what is accepted.
-[[nodiscard]] std::optional<std::string> read_auth_settings(const Settings& settings,
+[[nodiscard]] std::optional<std::string> read_auth_settings(const platform::Settings& settings,
                                                             AuthSettings& out);
 
 }  // namespace aspen::config

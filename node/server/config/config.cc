@@ -333,7 +333,7 @@ Wrong check(const Settings& settings, NodeConfig& config) {
   return check_log(settings, config);
 }
 
-CommandLine refused(const std::string& text) {
+CommandLine usage_error(const std::string& text) {
   return CommandLine{std::nullopt, "aspen-node: " + text + "\n", {}, 2};
 }
 
@@ -349,12 +349,12 @@ CommandLine parse_command_line(const std::vector<std::string>& arguments,
                                const std::vector<std::string>& environment) {
   Settings settings(node_program);
   const auto told = settings.read_command_line(arguments);
-  if (!told) return refused(told.error());
+  if (!told) return usage_error(told.error());
   if (!told->empty()) return CommandLine{std::nullopt, *told, {}, 0};
   std::vector<std::string> warnings = settings.read_environment(environment);
   if (!settings["config"].empty()) {
     auto warned = read_config_file(settings["config"], settings);
-    if (!warned) return refused(warned.error());
+    if (!warned) return usage_error(warned.error());
     warnings.insert(warnings.end(), warned->begin(), warned->end());
   }
   NodeConfig config;
@@ -364,7 +364,7 @@ CommandLine parse_command_line(const std::vector<std::string>& arguments,
   if (auto wrong = check(settings, config)) {
     // A user who has set ETCD_NAME needs to learn why the name is missing.
     for (const std::string& warning : ignored) wrong->append("\n").append(warning);
-    return refused(*wrong);
+    return usage_error(*wrong);
   }
   warnings.insert(warnings.end(), ignored.begin(), ignored.end());
   const std::vector<std::string> doubts = doubtful_addresses(settings);

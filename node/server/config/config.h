@@ -100,7 +100,7 @@ struct CommandLine {
 };
 
 // The error says what is wrong and what is accepted.
-[[nodiscard]] tl::expected<NodeConfig, std::string> config_of(const Settings& settings);
+[[nodiscard]] tl::expected<NodeConfig, std::string> config_of(const platform::Settings& settings);
 
 // `environment` holds NAME=value, as environ does.
 [[nodiscard]] CommandLine parse_command_line(const std::vector<std::string>& arguments,

@@ -21,6 +21,7 @@ namespace aspen::etcd {
 
 namespace {
 
+using config::Flag;
 using Problem = std::optional<std::string>;
 
 constexpr std::size_t yaml_bytes_max = std::size_t{1024} * 1024;

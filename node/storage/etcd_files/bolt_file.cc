@@ -1,6 +1,5 @@
 #include "node/storage/etcd_files/bolt_file.h"
 
-#include <algorithm>
 #include <bit>
 
 #include "node/base/assert.h"
@@ -9,13 +8,8 @@
 namespace aspen::etcd_files {
 namespace {
 
-constexpr std::uint32_t version = 2;
-constexpr std::size_t page_head_bytes = 16;
-constexpr std::size_t element_bytes = 16;
 constexpr std::size_t meta_bytes = 64;  // the last 8 are the checksum
 constexpr std::size_t bucket_head_bytes = 16;
-constexpr std::uint16_t branch_flag = 1;
-constexpr std::uint16_t leaf_flag = 2;
 constexpr std::uint32_t bucket_flag = 1;
 constexpr std::uint64_t page_bytes_min = 512;
 constexpr std::uint64_t page_bytes_max = 1024 * 1024;
@@ -40,7 +34,7 @@ std::optional<BoltFile::Meta> BoltFile::meta_at(const File& file, std::uint64_t 
   if (!got || *got < space.size()) return std::nullopt;
   const std::string_view text = std::string_view(space).substr(page_head_bytes);
   Reader in(text);
-  const bool known = in.u32() == bolt_magic && in.u32() == version;
+  const bool known = in.u32() == bolt_magic && in.u32() == bolt_version;
   Meta meta;
   meta.page_bytes = in.u32();
   ASPEN_MAYBE(in.u32() != 0);  // flags
@@ -99,14 +93,14 @@ std::optional<BoltFile::Page> BoltFile::parse(std::string_view page) {
   const std::uint16_t flags = head.u16();
   const std::size_t count = head.u16();
   ASPEN_MAYBE(head.u32() != 0);
-  const bool is_leaf = flags == leaf_flag;
-  if (!head.ok() || (!is_leaf && flags != branch_flag)) return std::nullopt;
-  if (count > head.left() / element_bytes) return std::nullopt;
+  const bool is_leaf = flags == leaf_page;
+  if (!head.ok() || (!is_leaf && flags != branch_page)) return std::nullopt;
+  if (count > head.left() / element_head_bytes) return std::nullopt;
   Page parsed;
   parsed.is_leaf = is_leaf;
   parsed.elements.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
-    const std::string_view from = page.substr(page_head_bytes + i * element_bytes);
+    const std::string_view from = page.substr(page_head_bytes + i * element_head_bytes);
     Reader in(from);
     const std::uint32_t element_flags = is_leaf ? in.u32() : 0;
     const std::uint64_t at = in.u32();  // from where the element stands

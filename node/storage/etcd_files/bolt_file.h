@@ -19,6 +19,11 @@ namespace aspen::etcd_files {
 // Of the first page: where a database has it, and in etcd's byte order.
 inline constexpr std::size_t bolt_magic_at = 16;
 inline constexpr std::uint32_t bolt_magic = 0xED0CDAED;
+inline constexpr std::uint32_t bolt_version = 2;
+inline constexpr std::size_t page_head_bytes = 16;
+inline constexpr std::size_t element_head_bytes = 16;
+inline constexpr std::uint16_t branch_page = 1;
+inline constexpr std::uint16_t leaf_page = 2;
 // Of a meta page: FNV-1a.
 [[nodiscard]] std::uint64_t bolt_checksum(std::string_view text) noexcept;
 

@@ -9,10 +9,6 @@
 namespace aspen::etcd_files {
 namespace {
 
-constexpr std::size_t page_head_bytes = 16;
-constexpr std::size_t element_head_bytes = 16;
-constexpr std::uint16_t branch_page = 1;
-constexpr std::uint16_t leaf_page = 2;
 constexpr std::uint16_t meta_page = 4;
 constexpr std::uint16_t free_list_page = 16;
 // Fills a page with revisions as keys. Longer keys overflow into further pages.
@@ -30,12 +26,11 @@ std::uint32_t as_u32(std::uint64_t value) {
 }  // namespace
 
 std::string BoltWriter::head(std::uint64_t pages) {
-  constexpr std::uint32_t version = 2;
   constexpr std::uint64_t free_list = 2;
   std::string text;
   for (std::uint64_t page = 0; page < free_list; ++page) {
     Writer meta;
-    meta.u32(bolt_magic).u32(version).u32(page_bytes).u32(0);
+    meta.u32(bolt_magic).u32(bolt_version).u32(page_bytes).u32(0);
     meta.u64(pages - 1).u64(0).u64(free_list).u64(pages).u64(page);
     meta.u64(bolt_checksum(meta.view()));
     text += Writer().u64(page).u16(meta_page).u16(0).u32(0).raw(meta.view()).view();

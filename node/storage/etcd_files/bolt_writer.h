@@ -1,5 +1,5 @@
 // Writes a bbolt database front to back: the pages of each bucket, children before their parents,
-// then the page that lists the buckets. snapshot/bolt_file.h reads the format.
+// then the page that lists the buckets. bolt_file.h reads the format.
 //
 // A value, for one thread. Memory: one page for each level of the current tree, and the output
 // that was not taken yet.

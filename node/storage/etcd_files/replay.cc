@@ -392,9 +392,9 @@ Result<Replayed> replay_available(const EtcdBackup& database, const Result<WalRe
   Replayer replayer(state, std::move(*store), entropy);
   const Result<void> done = replayer.run(database, *wal);
   if (done) return Replayed{replayer.executed()};
-  const bool of_wal =
-      done.error().code == errors::uncertain.code || done.error() == errors::damaged_wal;
-  if (!of_wal) return tl::unexpected(done.error());
+  if (done.error() == errors::damaged_wal)
+    return Replayed{replayer.executed(), "its WAL is damaged"};
+  if (done.error().code != errors::uncertain.code) return tl::unexpected(done.error());
   return Replayed{replayer.executed(), "its WAL has a request that only etcd can apply"};
 }
 

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "node/base/protobuf.h"
 #include "node/kv/request.h"
@@ -17,9 +16,9 @@ namespace {
 Result<Backend> open_backend(FileSystem& files, const std::string& path) {
   auto content = EtcdBackup::open(files, path);
   if (!content) return tl::unexpected(backend_error(content.error()));
-  const std::string& version = content->storage_version();
-  const bool known = version.empty() || version.starts_with("3.5.") ||
-                     version.starts_with("3.6.") || version.starts_with("3.7.");
+  const std::string& written = content->storage_version();
+  const bool known = written.empty() || written.starts_with("3.5.") ||
+                     written.starts_with("3.6.") || written.starts_with("3.7.");
   if (!known) return tl::unexpected(errors::newer_etcd);
   return Backend{path, std::move(*content)};
 }

@@ -42,15 +42,20 @@ bool waits_for_space(const ::rocksdb::Status& status) noexcept {
   return status;
 }
 
-Result<void> write_format(::rocksdb::Env& env, const std::string& directory) {
-  const std::string path = directory + "/FORMAT";
-  const std::string text = std::string(prefix) + std::to_string(state_format) + "\n";
+Result<void> replace_file(::rocksdb::Env& env, const std::string& directory, const char* name,
+                          const std::string& text) {
+  const std::string path = directory + "/" + name;
   constexpr bool synced = true;
   auto status = ::rocksdb::WriteStringToFile(&env, text, path + ".new", synced);
   if (status.ok()) status = env.RenameFile(path + ".new", path);
   if (status.ok()) status = sync_directory(env, directory);
   if (!status.ok()) return tl::unexpected(error_of(status));
   return {};
+}
+
+Result<void> write_format(::rocksdb::Env& env, const std::string& directory) {
+  return replace_file(env, directory, "FORMAT",
+                      std::string(prefix) + std::to_string(state_format) + "\n");
 }
 
 bool is_damage(const ::rocksdb::Status& status) {

@@ -21,7 +21,9 @@ inline constexpr std::uint64_t state_format = 1;
 // database without a format), no_space, io_error.
 [[nodiscard]] Result<void> prepare_directory(::rocksdb::Env& env, const std::string& directory);
 
-// Replaces the file. Possible errors: no_space, io_error.
+// Both are atomic, and durable when they return. Possible errors: no_space, io_error.
+[[nodiscard]] Result<void> replace_file(::rocksdb::Env& env, const std::string& directory,
+                                        const char* name, const std::string& text);
 [[nodiscard]] Result<void> write_format(::rocksdb::Env& env, const std::string& directory);
 
 // Makes creations, renames and removals in it durable.

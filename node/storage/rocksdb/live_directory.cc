@@ -104,13 +104,7 @@ Result<std::string> take_over(::rocksdb::Env& env, const std::string& directory,
 Result<void> point_to(::rocksdb::Env& env, const std::string& directory,
                       const std::string& database) {
   ASPEN_ASSERT(number_of(name_of(database)).value_or(0) > 0);
-  const std::string path = directory + "/LIVE";
-  constexpr bool synced = true;
-  auto status = ::rocksdb::WriteStringToFile(&env, name_of(database) + "\n", path + ".new", synced);
-  if (status.ok()) status = env.RenameFile(path + ".new", path);
-  if (status.ok()) status = sync_directory(env, directory);
-  if (!status.ok()) return tl::unexpected(error_of(status));
-  return {};
+  return replace_file(env, directory, "LIVE", name_of(database) + "\n");
 }
 
 bool is_unverified_copy(::rocksdb::Env& env, const std::string& database) {

@@ -64,11 +64,8 @@ Result<void> PartDirectory::keep_manifest(std::string_view text) {
   if (auto made = files_.create_directory(path_); !made) return made;
   const std::string fresh = manifest_path_ + std::string(unfinished_suffix);
   if (auto removed = remove_if_there(files_, fresh); !removed) return removed;
-  auto file = files_.open(fresh, OpenMode::create_new);
-  if (!file) return tl::unexpected(file.error());
   ASPEN_ASSERT(text.size() <= limits::snapshot_manifest_bytes_max);
-  if (auto written = (*file)->write(0, std::span(&text, 1)); !written) return written;
-  if (auto synced = (*file)->sync(); !synced) return synced;
+  if (auto written = create_file(files_, fresh, text); !written) return written;
   if (auto renamed = files_.rename(fresh, manifest_path_); !renamed) return renamed;
   if (auto synced = files_.sync_directory(root_); !synced) return synced;
   adopt(std::move(*manifest));

@@ -2,11 +2,9 @@
 
 #include <yaml-cpp/yaml.h>
 
-#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <utility>
-#include <vector>
 
 #include "node/base/base64.h"
 #include "node/base/text.h"

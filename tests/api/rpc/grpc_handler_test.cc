@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "node/auth/errors.h"
 #include "node/base/limits.h"
 #include "node/base/prng.h"
 #include "tests/api/rpc/session_fixture.h"
@@ -55,6 +56,15 @@ TEST_F(SessionTest, ARefusalIsOneHeadWithItsTextEscaped) {
   EXPECT_EQ(answer(stream).field("grpc-message"), "etcdserver: 100%25 wr%C3%B6ng");
   EXPECT_EQ(answer(stream).field("aspen-code"), "invalid_argument");
   EXPECT_EQ(answer(stream).body, "");
+}
+
+TEST_F(SessionTest, ARefusalCarriesItsReason) {
+  service.on_range = [](auto, auto, auto done) {
+    done(refusal<kv::RangeResponse>(auth::errors::user_empty));
+  };
+  const std::int32_t stream = client->ask(range_path, range_request("k"));
+  exchange();
+  EXPECT_EQ(answer(stream).field("aspen-reason"), "login_required");
 }
 
 TEST_F(SessionTest, WhatNobodyServesIsUnimplemented) {

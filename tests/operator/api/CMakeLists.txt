@@ -1,3 +1,3 @@
-aspen_test(operator_api_test LABEL unit SOURCES address_test.cc aspen_cluster_test.cc
+aspen_test(operator_api_test LABEL unit SOURCES aspen_cluster_test.cc
   quantity_test.cc
   DEPS aspen_operator_api)

@@ -1,1 +1,1 @@
-aspen_test(etcd_files_test LABEL unit DEPS aspen_etcd_files aspen_log_contract)
+aspen_test(etcd_files_test LABEL unit DEPS aspen_etcd_files aspen_log_contract aspen_state_contract)

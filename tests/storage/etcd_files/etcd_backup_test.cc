@@ -3,8 +3,13 @@
 
 #include <gtest/gtest.h>
 
+#include "node/actors/sim/sim_entropy.h"
+#include "node/base/protobuf.h"
+#include "node/storage/etcd_files/replay.h"
+#include "tests/contract/memory_state_store.h"
 #include "tests/contract/sim_file_system.h"
 #include "tests/storage/etcd_files/etcd_sample.h"
+#include "tests/storage/etcd_files/wal_sample.h"
 
 namespace aspen::etcd_files {
 namespace {
@@ -88,46 +93,37 @@ TEST(EtcdBackup, TheEmptyEntryOfABumpedRevisionIsNoChange) {
   EXPECT_EQ(changes_of(sample.backup()), (Lines{"2.0 a=1", "1003.0 b=2"}));
 }
 
-// One frame of etcd's WAL with a log entry.
-std::string wal_entry(std::uint64_t index, std::string_view request) {
-  Writer entry;
-  entry.u8(0x10).varint(2).u8(0x18).varint(index);
-  if (!request.empty()) entry.u8(0x22).bytes(request);
-  Writer record;
-  record.u8(0x08).varint(2).u8(0x10).varint(77).u8(0x1a).bytes(entry.view());
-  const std::uint64_t padding = (8 - record.size() % 8) % 8;
-  Writer frame;
-  frame.u64(record.size() | (padding == 0 ? 0 : (0x80U | padding) << 56U));
-  frame.raw(record.view()).raw(std::string(padding, '\0'));
-  return frame.take();
+// What a restore gets of a WAL whose entries from 3 on the database lacks: "REQUESTS" or
+// "REQUESTS: why some may be missing".
+std::string replayed(const std::vector<std::string>& entries, const char* member = "7") {
+  EtcdSample sample;
+  sample.add("meta", {{"consistent_index", be64(2)}});
+  sample.add("members", {{member, "{}"}});
+  WalSample wal;
+  wal.entry(1, 1).entry(1, 2, "applied already");
+  for (std::size_t i = 0; i < entries.size(); ++i) wal.entry(1, 3 + i, entries[i]);
+  contract::SimFileSystem files;
+  files.replace("db", sample.database());
+  EXPECT_TRUE(files.create_directory("wal"));
+  if (!entries.empty()) files.replace("wal/0-0.wal", wal.take());
+  contract::MemoryStateStore state;
+  sim::SimEntropy entropy(Prng(1));
+  const Replayed done = replay_available(EtcdBackup::open(files, "db").value(),
+                                         WalReader::open(files, "wal"), state, entropy)
+                            .value();
+  return std::to_string(done.requests) + (done.gap == nullptr ? "" : std::string(": ") + done.gap);
 }
 
-TEST(EtcdBackup, ADatabaseIsComparedWithItsWal) {
-  using Completeness = EtcdBackup::Completeness;
-  EtcdSample sample;
-  sample.add("meta", {{"consistent_index", be64(8)}});
-  contract::SimFileSystem files;
-  files.replace("saved", etcd_sample().backup());
-  files.replace("db", sample.database());
-  const auto of = [&files](const char* file) {
-    return EtcdBackup::completeness(files, file, "wal").value();
-  };
-  EXPECT_EQ(of("saved"), Completeness::complete);
-  EXPECT_EQ(of("db"), Completeness::unknown);
-
-  ASSERT_TRUE(files.create_directory("wal").has_value());
-  const std::string applied = wal_entry(7, "put") + wal_entry(8, "a longer put");
-  const std::string unused(64, '\0');
-  files.replace("wal/0-0.wal", applied + wal_entry(9, "") + unused);
-  EXPECT_EQ(of("db"), Completeness::complete) << "a new leader's empty entry is no write";
-  files.replace("wal/0-0.wal", applied + wal_entry(9, "\x08\x01\x12\x04QGET") + unused);
-  EXPECT_EQ(of("db"), Completeness::complete) << "nor is a request to the v2 store";
-  files.replace("wal/0-0.wal", applied + wal_entry(9, "put") + unused);
-  EXPECT_EQ(of("db"), Completeness::behind_wal);
-  files.replace("wal/1-a.wal", unused);
-  EXPECT_EQ(of("db"), Completeness::behind_wal) << "the newest file has no entry yet";
-  files.replace("wal/1-a.wal", wal_entry(10, "put").substr(0, 12));
-  EXPECT_EQ(of("db"), Completeness::unknown);
+TEST(EtcdBackup, ARestoreReplaysWhatItCanOfTheWal) {
+  const std::string put = ProtoWriter().bytes(4, ProtoWriter().bytes(1, "key").view()).take();
+  EXPECT_EQ(replayed({put, put}), "2");
+  EXPECT_EQ(replayed({""}), "0") << "a new leader's empty entry is no write";
+  EXPECT_EQ(replayed({"\x08\x01\x12\x04QGET"}), "0") << "nor is a request to the v2 store";
+  EXPECT_EQ(replayed({}), "0: its WAL could not be read");
+  EXPECT_EQ(replayed({put}, "8"), "0: the WAL beside it does not belong to it");
+  EXPECT_EQ(replayed({put, "\xff", put}), "1: its WAL is damaged");
+  EXPECT_EQ(replayed({put, ProtoWriter().bytes(77, "").take(), put}),
+            "1: its WAL has a request that only etcd can apply");
 }
 
 }  // namespace

@@ -1,0 +1,22 @@
+#include "node/base/reason.h"
+
+#include <gtest/gtest.h>
+
+namespace aspen {
+namespace {
+
+TEST(Reason, NamesAreReadAsTheyAreWritten) {
+  for (auto i = static_cast<std::uint8_t>(Reason::retrying); i > 0; --i) {
+    EXPECT_EQ(parse_reason(to_string(static_cast<Reason>(i))), static_cast<Reason>(i));
+  }
+  EXPECT_EQ(parse_reason("of_a_later_release"), Reason::none);
+}
+
+TEST(Reason, MessagesOfReleasesWithoutReasonsAreRecognised) {
+  EXPECT_EQ(legacy_reason("aspenctl: s3://b belongs to another cluster"), Reason::foreign_location);
+  EXPECT_EQ(legacy_reason("etcdserver: invalid auth token"), Reason::token_invalid);
+  EXPECT_EQ(legacy_reason("aspenctl: no room"), Reason::none);
+}
+
+}  // namespace
+}  // namespace aspen
