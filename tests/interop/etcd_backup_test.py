@@ -72,7 +72,7 @@ def history(cluster, first, last):
 
 
 def check_databases():
-    """`member/snap/db` gets a warning unless its WAL shows that it is complete."""
+    """`member/snap/db` is completed from its WAL, and gets a warning without one."""
     # This etcd writes to its database only when it stops.
     with EtcdCluster(1, flags=["--backend-batch-interval", "1h"]) as etcd, Cluster(1) as aspen:
         database = os.path.join(etcd.data_dir(0), "member", "snap", "db")
@@ -88,7 +88,10 @@ def check_databases():
         assert "lacks the last entries" in report("verify", database)["warning"]
         restored = report("restore", database, "--data-dir", aspen.data_dir(0), "--member",
                           aspen.member_argument(0))
-        assert "lacks the last entries" in restored["warning"], restored
+        assert restored["replayed_from_wal"] == 1 and "warning" not in restored, restored
+        aspen.start(0)
+        aspen.wait_ready()
+        assert "only in the WAL" in ctl(aspen, "get", "key")
         etcd.bootstrap()
         etcd.terminate(0)
         stopped = report("verify", database)

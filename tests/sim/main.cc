@@ -49,7 +49,7 @@ bool asks_for_node(int argc, char** argv) {
 
 // False if the arguments contradict themselves.
 bool read_options(Arguments& a) {
-  const auto profile = profile_named(a.profile);
+  const auto profile = profiles.find(a.profile);
   const auto without = parse_families(a.without);
   if (!profile) {
     std::fprintf(stderr, "aspen-sim: no profile %s; there are swarm, storm and calm\n",
@@ -105,5 +105,7 @@ int main(int argc, char** argv) {
   }
   // The mistakes are in another build of the core.
   if (!mutants_compiled_in()) return exec_beside(argv, "-mutants");
-  return tell_mutants({a.mutant_seeds, a.outside ? Insight::outside : Insight::full, a.mutant});
+  return tell_mutants(all_mistakes(), a.mutant, a.mutant_seeds, [&a](const std::string& name) {
+    return kill_mutant(name, a.mutant_seeds, a.outside ? Insight::outside : Insight::full);
+  });
 }

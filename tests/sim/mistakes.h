@@ -11,6 +11,7 @@
 #include <cstdio>
 #include <functional>
 #include <initializer_list>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -89,16 +90,23 @@ template <class Slip>
   return found;
 }
 
-// A row of the table: who noticed it, and at which seed.
-inline void tell_killed(const std::string& name, const Failure& failure) {
-  const std::string& by = failure.check == "assertion" ? failure.text : failure.check;
-  std::printf("%-30s %6lu  %s\n", name.c_str(), failure.seed, by.c_str());
-}
-inline void tell_survivor(const std::string& name, std::uint64_t seeds) {
-  std::printf("%-30s %6s  nothing in %lu seeds\n", name.c_str(), "-", seeds);
-}
-inline void tell_head() {
+// Prints at which seed which check notices each of `listed`, or only the one named. `failure_of`
+// runs up to `seeds` seeds with a mistake. The exit status: 0 if every mistake is noticed.
+[[nodiscard]] int tell_mutants(const std::vector<Mistakes>& listed, const std::string& only,
+                               std::uint64_t seeds, const auto& failure_of) {
   std::printf("%-30s %6s  %s\n", "mutant", "seed", "noticed by");
+  int status = 0;
+  for (const std::string& name : names_of(listed)) {
+    if (!only.empty() && only != name) continue;
+    if (const std::optional<Failure> failure = failure_of(name)) {
+      const std::string& by = failure->check == "assertion" ? failure->text : failure->check;
+      std::printf("%-30s %6lu  %s\n", name.c_str(), failure->seed, by.c_str());
+    } else {
+      std::printf("%-30s %6s  nothing in %lu seeds\n", name.c_str(), "-", seeds);
+      status = 1;
+    }
+  }
+  return status;
 }
 
 }  // namespace aspen::sim

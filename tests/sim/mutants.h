@@ -17,17 +17,6 @@
 
 namespace aspen::sim {
 
-struct MutantOptions {
-  std::uint64_t seeds = 1000;  // at most as many for each
-  Insight insight = Insight::full;
-  std::string only = {};  // a name; empty: all
-};
-
-struct Kill {
-  std::uint64_t seeds = 0;  // how many were needed
-  Failure failure;
-};
-
 // Of the replica, those of the objects that this rung has from the product.
 [[nodiscard]] inline Mistakes mutants_of_leases_and_watches() {
   using enum replica::Mutant;
@@ -48,31 +37,12 @@ struct Kill {
 
 // Runs seeds from 1 on with the mistake in force; nothing if all are clean. Longer histories are
 // run than a campaign's when the short ones notice nothing.
-inline std::optional<Kill> kill_mutant(std::string_view name, const MutantOptions& options) {
-  BatchOptions batch;
-  batch.seeds = options.seeds;
-  batch.run.insight = options.insight;
+inline std::optional<Failure> kill_mutant(std::string_view name, std::uint64_t seeds,
+                                          Insight insight) {
   if (!activate_mutant(name)) return std::nullopt;
-  const BatchResult result = run_batch(batch);
+  const BatchResult result = run_batch({{.seeds = seeds}, {.insight = insight}});
   static_cast<void>(activate_mutant("none"));
-  if (!result.failure) return std::nullopt;
-  return Kill{result.failure->seed, *result.failure};
-}
-
-// Prints the table; 0 if every mutant is noticed.
-[[nodiscard]] inline int tell_mutants(const MutantOptions& options) {
-  tell_head();
-  int survivors = 0;
-  for (const std::string& name : names_of(all_mistakes())) {
-    if (!options.only.empty() && options.only != name) continue;
-    if (const auto kill = kill_mutant(name, options)) {
-      tell_killed(name, kill->failure);
-    } else {
-      ++survivors;
-      tell_survivor(name, options.seeds);
-    }
-  }
-  return survivors == 0 ? 0 : 1;
+  return result.failure;
 }
 
 }  // namespace aspen::sim

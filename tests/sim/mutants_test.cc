@@ -7,10 +7,10 @@ namespace aspen::sim {
 namespace {
 
 void expect_killed(const char* mutant, Insight insight) {
-  const auto kill = kill_mutant(mutant, {.seeds = 1000, .insight = insight});
+  const auto kill = kill_mutant(mutant, 1000, insight);
   ASSERT_TRUE(kill) << mutant << " is not noticed in 1,000 seeds";
-  std::cout << mutant << ": seed " << kill->failure.seed << ", " << kill->failure.check << " "
-            << kill->failure.text << "\n";
+  std::cout << mutant << ": seed " << kill->seed << ", " << kill->check << " " << kill->text
+            << "\n";
 }
 
 TEST(Mutants, VoteReplyBeforeFsyncIsNoticed) {
@@ -42,7 +42,7 @@ TEST(Mutants, MistakesOfLeasesAndWatchesAreNoticed) {
 }
 
 TEST(Mutants, CoreWithoutMistakeIsClean) {
-  EXPECT_FALSE(kill_mutant("none", {.seeds = 100}));
+  EXPECT_FALSE(kill_mutant("none", 100, Insight::full));
 }
 
 }  // namespace

@@ -176,25 +176,6 @@ void draw_swarm(Plan& plan, const Prng& root) {
 
 }  // namespace
 
-std::optional<Profile> profile_named(std::string_view name) {
-  for (const Profile p : {Profile::swarm, Profile::storm, Profile::calm}) {
-    if (name == to_string(p)) return p;
-  }
-  return std::nullopt;
-}
-
-const char* to_string(Profile profile) {
-  switch (profile) {
-    case Profile::swarm:
-      return "swarm";
-    case Profile::storm:
-      return "storm";
-    case Profile::calm:
-      return "calm";
-  }
-  ASPEN_UNREACHABLE();
-}
-
 const char* to_string(Family family) {
   constexpr std::array<const char*, families> names{
       "crash one",  "crash many", "crash all", "crash armed", "pause",
@@ -256,7 +237,7 @@ std::string describe(const Plan& plan) {
   auto out = std::back_inserter(text);
   const auto& t = plan.tuning;
   fmt::format_to(out, "seed {}, profile {}: {} of {} nodes{}, {:.0f} s\n", plan.seed,
-                 to_string(plan.profile), plan.members, plan.nodes,
+                 profiles[plan.profile], plan.members, plan.nodes,
                  plan.initialised_by_one ? ", initialised by one" : "",
                  static_cast<double>(plan.horizon) / second);
   fmt::format_to(

@@ -12,26 +12,16 @@
 #include <string_view>
 
 #include "node/raft/core.h"
+#include "tests/sim/course.h"
 
 namespace aspen::sim {
 
-// Virtual time in microseconds.
-using Time = std::uint64_t;
-inline constexpr Time millisecond = 1000;
-inline constexpr Time second = 1'000'000;
 inline constexpr Time tick_period = 10 * millisecond;
 
-inline constexpr std::size_t nodes_max = 7;
 // Ids of nodes are given by place and generation; a place has at most so many neighbours.
 inline constexpr std::uint64_t id_stride = 8;
 
-enum class Profile : std::uint8_t {
-  swarm,  // the default
-  storm,  // every family of faults is on
-  calm,   // three nodes, 200 operations a second, no faults: the figure of speed
-};
-[[nodiscard]] std::optional<Profile> profile_named(std::string_view name);
-[[nodiscard]] const char* to_string(Profile profile);
+inline constexpr ProfileNames profiles{{"swarm", "storm", "calm"}};
 
 enum class Family : std::uint8_t {
   crash_one,

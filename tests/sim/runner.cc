@@ -19,11 +19,7 @@ Plan plan_of(std::uint64_t seed, const RunOptions& options) {
 
 // In a process of its own, as an assertion may end it.
 std::optional<Failure> run_apart(std::uint64_t seed, const RunOptions& options) {
-  BatchOptions batch;
-  batch.run = options;
-  batch.first = seed;
-  batch.seeds = 1;
-  return run_batch(batch).failure;
+  return run_batch({{.first = seed, .seeds = 1}, options}).failure;
 }
 
 }  // namespace
@@ -64,7 +60,7 @@ std::string replay_command(std::uint64_t seed, const RunOptions& options) {
   const char* program = options.mutant.empty() ? "aspen-sim" : "aspen-sim-mutants";
   std::string text = fmt::format("{} run --seed {}", program, seed);
   if (options.profile != Profile::swarm) {
-    text += fmt::format(" --profile {}", to_string(options.profile));
+    text += fmt::format(" --profile {}", profiles[options.profile]);
   }
   if (options.horizon % second != 0) {
     text += fmt::format(" --millis {}", options.horizon / millisecond);

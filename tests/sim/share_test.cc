@@ -2,45 +2,19 @@
 // of the change. Fresh seeds are for campaigns: aspen-sim run --seeds N.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-#include <iostream>
-
 #include "tests/sim/runner.h"
+#include "tests/sim/share.h"
 
 namespace aspen::sim {
 namespace {
 
-std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
-
-// ASPEN_SIM_FIRST, ASPEN_SIM_SEEDS and ASPEN_SIM_SECONDS (of real time, after which no seed is
-// begun) make it a campaign.
 TEST(Simulator, SeedsAreClean) {
-  BatchOptions options;
-  options.first = from_environment("ASPEN_SIM_FIRST", 1'000'000);
-  options.seeds = from_environment("ASPEN_SIM_SEEDS", 600);
-  options.budget_s = static_cast<double>(from_environment("ASPEN_SIM_SECONDS", 0));
-  std::cout << "seeds from " << options.first << "\n";
-  const BatchResult result = run_batch(options);
-  std::cout << table_of(result, options);
-  EXPECT_GT(result.seeds, 0U);
-  if (!result.failure) return;
-  FAIL() << "seed " << result.failure->seed << " violates: " << result.failure->check << "\n  "
-         << result.failure->text
-         << "\nreplay: " << replay_command(result.failure->seed, options.run);
+  expect_clean_share(BatchOptions(), 600);
 }
 
 TEST(Simulator, StormyAndCalmSeedsAreClean) {
   for (const Profile profile : {Profile::storm, Profile::calm}) {
-    BatchOptions options;
-    options.run.profile = profile;
-    options.run.horizon = 20 * second;
-    options.seeds = 20;
-    const BatchResult result = run_batch(options);
-    ASSERT_FALSE(result.failure) << replay_command(result.failure->seed, options.run) << ": "
-                                 << result.failure->check << ": " << result.failure->text;
+    expect_clean(BatchOptions{{.seeds = 20}, {profile, 20 * second}});
   }
 }
 

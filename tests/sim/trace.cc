@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <cstdio>
 #include <type_traits>
 
 #include "node/base/assert.h"
@@ -197,18 +195,7 @@ void Trace::add(const Record& record) {
                              (std::uint64_t{record.peer} << 8U) | record.message;
   hash_ = fold(fold(hash_, record.time), head);
   for (const std::uint64_t value : record.values) hash_ = fold(hash_, value);
-  ring_[count_++ % kept] = record;
-  if (print_ == Print::yes) std::printf("%s\n", to_string(record).c_str());
-}
-
-std::string Trace::tail() const {
-  std::string text;
-  const std::uint64_t shown = std::min<std::uint64_t>(count_, kept);
-  for (std::uint64_t i = count_ - shown; i < count_; ++i) {
-    text += to_string(ring_[i % kept]);
-    text += '\n';
-  }
-  return text;
+  keep(record);
 }
 
 }  // namespace aspen::sim

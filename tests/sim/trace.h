@@ -1,11 +1,9 @@
-// What happened in a run, as small records: the last few hundred are kept and become text when the
-// run fails; all of them go into a hash, by which two executions of a seed are compared.
+// What happened in a run, as small records.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "node/raft/core.h"
 #include "node/raft/message.h"
@@ -58,23 +56,10 @@ struct Record {
 [[nodiscard]] Record record_of(What what, const raft::Message& message);
 [[nodiscard]] std::string to_string(const Record& record);
 
-class Trace {
+class Trace : public TraceRing<Record> {
  public:
-  static constexpr std::size_t kept = 512;
-  enum class Print : std::uint8_t { no, yes };
-
-  explicit Trace(Print print) : ring_(kept), print_(print) {}
-
+  using TraceRing::TraceRing;
   void add(const Record& record);
-  [[nodiscard]] std::uint64_t hash() const noexcept { return hash_; }
-  // The last records, oldest first, as lines.
-  [[nodiscard]] std::string tail() const;
-
- private:
-  std::vector<Record> ring_;
-  std::uint64_t count_ = 0;
-  std::uint64_t hash_ = 0;
-  Print print_;
 };
 
 }  // namespace aspen::sim

@@ -11,7 +11,7 @@
 namespace {
 
 using namespace aspen::sim::node;
-using aspen::sim::mutants_compiled_in;
+using namespace aspen::sim;
 
 struct Arguments {
   double seconds = 30;
@@ -20,7 +20,7 @@ struct Arguments {
   std::string without_faults;
   std::string without_operations;
   std::uint64_t salt = 0;
-  aspen::sim::Seeds seeds;
+  Seeds seeds;
   BatchOptions batch;
   std::string mutant;
   std::uint64_t mutant_seeds = 1000;
@@ -30,9 +30,8 @@ struct Arguments {
 void declare_common(CLI::App& app, Arguments& a) {
   app.add_option("--profile", a.profile, "node, node-storm or node-calm");
   app.add_option("--seconds", a.seconds, "simulated seconds of faults, before all heals")
-      ->transform(aspen::sim::as_seconds());
-  app.add_option("--millis", a.millis, "the same in milliseconds")
-      ->transform(aspen::sim::as_milliseconds());
+      ->transform(as_seconds());
+  app.add_option("--millis", a.millis, "the same in milliseconds")->transform(as_milliseconds());
   app.add_option("--without-faults", a.without_faults, "leave out these, such as 3,7-12");
   app.add_option("--without-operations", a.without_operations, "leave out these of clients");
   app.add_option("--salt", a.salt, "another order of turns and other delays");
@@ -41,7 +40,7 @@ void declare_common(CLI::App& app, Arguments& a) {
 
 // What the arguments say of a run; false if they contradict themselves.
 bool read_options(Arguments& a) {
-  const auto profile = profile_named(a.profile);
+  const auto profile = profiles.find(a.profile);
   const auto faults = parse_ranges(a.without_faults);
   const auto operations = parse_ranges(a.without_operations);
   if (!profile) {
@@ -72,30 +71,33 @@ int main(int argc, char** argv) {
   Arguments a;
   CLI::App* run = app.add_subcommand("run", "run seeds; exit 1 on a violation");
   declare_common(*run, a);
-  aspen::sim::declare_seeds(*run, a.seeds, a.batch, "line");
+  declare_seeds(*run, a.seeds, a.batch, "line");
   CLI::App* minimise_command = app.add_subcommand("minimise", "make the failure of a seed smaller");
   declare_common(*minimise_command, a);
   minimise_command->add_option("--seed", a.seeds.one, "which fails")->required();
   minimise_command->add_option("--budget", a.batch.budget_s, "real seconds")
-      ->transform(aspen::sim::as_seconds());
+      ->transform(as_seconds());
   CLI::App* mutants = app.add_subcommand("mutants", "which seed notices which known mistake");
   declare_common(*mutants, a);
   mutants->add_option("--seeds", a.mutant_seeds, "at most as many for each");
   mutants->add_flag("--own", a.own_mutants, "without those of the core, which rung S1 has");
   mutants->add_option("--jobs", a.batch.jobs, "worker processes")->check(CLI::Range(1U, 64U));
-  if (const auto ended = aspen::sim::parse(app, argc, argv)) return *ended;
+  if (const auto ended = parse(app, argc, argv)) return *ended;
   const bool wants_mutants = mutants->parsed() || (!a.mutant.empty() && !activate(a.mutant));
   // The mistakes are in another build of the core.
-  if (wants_mutants && !mutants_compiled_in()) return aspen::sim::exec_beside(argv, "-mutants");
+  if (wants_mutants && !mutants_compiled_in()) return exec_beside(argv, "-mutants");
   if (mutants->parsed()) {
     const std::string only = std::exchange(a.mutant, {});
     if (!read_options(a)) return 2;
     a.batch.seeds = a.mutant_seeds;
-    return tell_mutants(a.batch, only, a.own_mutants ? MistakesOf::this_rung : MistakesOf::all);
+    return tell_mutants(a.own_mutants ? own_mistakes() : all_mistakes(), only, a.batch.seeds,
+                        [&a](const std::string& name) {
+                          return activate(name) ? run_batch(a.batch).failure : std::nullopt;
+                        });
   }
   if (!read_options(a)) return 2;
   if (minimise_command->parsed()) return minimise(a.seeds.one, a.batch.run, a.batch.budget_s);
-  if (a.seeds.one == 0) return aspen::sim::tell_batch(a.batch);
+  if (a.seeds.one == 0) return tell_batch(a.batch);
   const auto print = a.seeds.trace ? Trace::Print::yes : Trace::Print::no;
   return tell_seed(a.seeds.one, a.batch.run, print) ? 0 : 1;
 }

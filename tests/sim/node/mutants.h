@@ -3,8 +3,6 @@
 // is defined) and those of slips.h.
 #pragma once
 
-#include <cstdint>
-#include <string>
 #include <string_view>
 #include <vector>
 
@@ -12,7 +10,6 @@
 #include "node/raft/mutants.h"
 #include "node/replica/mutants.h"
 #include "tests/sim/mistakes.h"
-#include "tests/sim/node/runner.h"
 #include "tests/sim/node/slips.h"
 
 namespace aspen::sim::node {
@@ -29,33 +26,6 @@ namespace aspen::sim::node {
 // Makes the mistake in this process, until another is chosen. False if there is none of that name.
 [[nodiscard]] inline bool activate(std::string_view name) {
   return choose_mistake(all_mistakes(), name);
-}
-
-enum class MistakesOf : std::uint8_t { all, this_rung };
-
-// One row of the table; false if nothing notices the mistake.
-[[nodiscard]] inline bool tell_mutant(const BatchOptions& options, const std::string& name) {
-  const BatchResult result = run_batch(options);
-  if (!result.failure) {
-    tell_survivor(name, options.seeds);
-    return false;
-  }
-  tell_killed(name, *result.failure);
-  return true;
-}
-
-// Prints the table; 0 if every mistake is noticed.
-[[nodiscard]] inline int tell_mutants(const BatchOptions& options, const std::string& only,
-                                      MistakesOf whose) {
-  tell_head();
-  int survivors = 0;
-  const bool all = whose == MistakesOf::all;
-  for (const std::string& name : names_of(all ? all_mistakes() : own_mistakes())) {
-    if (!only.empty() && only != name) continue;
-    if (!activate(name)) return 2;
-    survivors += tell_mutant(options, name) ? 0 : 1;
-  }
-  return survivors == 0 ? 0 : 1;
 }
 
 }  // namespace aspen::sim::node

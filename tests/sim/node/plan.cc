@@ -153,26 +153,6 @@ void draw_swarm(Plan& plan, const Prng& root) {
 
 }  // namespace
 
-std::optional<Profile> profile_named(std::string_view name) {
-  if (name == "node") return Profile::swarm;
-  for (const Profile p : {Profile::storm, Profile::calm}) {
-    if (name == to_string(p)) return p;
-  }
-  return std::nullopt;
-}
-
-const char* to_string(Profile profile) {
-  switch (profile) {
-    case Profile::swarm:
-      return "node";
-    case Profile::storm:
-      return "node-storm";
-    case Profile::calm:
-      return "node-calm";
-  }
-  ASPEN_UNREACHABLE();
-}
-
 const char* to_string(Family family) {
   constexpr std::array<const char*, families> names{
       "reset",          "corrupt",    "slow link",      "partition",       "crash",
@@ -206,7 +186,7 @@ std::string describe(const Plan& plan) {
   std::string text;
   auto out = std::back_inserter(text);
   fmt::format_to(out, "seed {}, profile {}: {} nodes, {} spare, {:.0f} s, faults from {}{}\n",
-                 plan.seed, to_string(plan.profile), plan.nodes, plan.spares,
+                 plan.seed, profiles[plan.profile], plan.nodes, plan.spares,
                  static_cast<double>(plan.horizon) / second,
                  plan.faults_from_start ? "the start" : "the first leader",
                  plan.one_outside ? ", one node stays broken" : "");

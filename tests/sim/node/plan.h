@@ -14,25 +14,14 @@
 #include <vector>
 
 #include "node/base/limits.h"
+#include "tests/sim/course.h"
 
 namespace aspen::sim::node {
 
-// Virtual time in microseconds.
-using Time = std::uint64_t;
-inline constexpr Time millisecond = 1000;
-inline constexpr Time second = 1'000'000;
-
-inline constexpr std::size_t nodes_max = 7;
 // Stands for the node that leads when the fault happens.
 inline constexpr std::uint32_t the_leader = 255;
 
-enum class Profile : std::uint8_t {
-  swarm,  // `--profile node`, the default of this rung
-  storm,  // every family of faults is on
-  calm,   // three nodes, 200 operations a second, no faults: the figure of speed
-};
-[[nodiscard]] std::optional<Profile> profile_named(std::string_view name);
-[[nodiscard]] const char* to_string(Profile profile);
+inline constexpr ProfileNames profiles{{"node", "node-storm", "node-calm"}};
 
 enum class Family : std::uint8_t {
   reset,          // all connections of a pair break, in the middle of a frame

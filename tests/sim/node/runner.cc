@@ -10,7 +10,7 @@ namespace aspen::sim::node {
 
 std::string replay_command(std::uint64_t seed, const RunOptions& options) {
   std::string text =
-      fmt::format("aspen-sim run --profile {} --seed {}", to_string(options.profile), seed);
+      fmt::format("aspen-sim run --profile {} --seed {}", profiles[options.profile], seed);
   if (options.horizon != 30 * second) text += fmt::format(" --millis {}", options.horizon / 1000);
   const Reduction& less = options.reduction;
   if (!less.faults.empty()) text += " --without-faults " + to_ranges(less.faults);

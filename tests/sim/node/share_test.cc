@@ -2,46 +2,19 @@
 // is the fault of the change. Fresh seeds are for campaigns: aspen-sim run --profile node.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-#include <iostream>
-
 #include "tests/sim/node/faults.h"
 #include "tests/sim/node/runner.h"
+#include "tests/sim/share.h"
 
 namespace aspen::sim::node {
 namespace {
 
-std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
-
-std::string told(const Failure& failure, const RunOptions& options) {
-  return "seed " + std::to_string(failure.seed) + " violates: " + failure.check + "\n  " +
-         failure.text + "\nreplay: " + replay_command(failure.seed, options);
-}
-
-// ASPEN_SIM_FIRST, ASPEN_SIM_SEEDS and ASPEN_SIM_SECONDS (of real time, after which no seed is
-// begun) make it a campaign.
 TEST(NodeSimulator, SeedsAreClean) {
-  BatchOptions options;
-  options.first = from_environment("ASPEN_SIM_FIRST", 1'000'000);
-  options.seeds = from_environment("ASPEN_SIM_SEEDS", 250);
-  options.budget_s = static_cast<double>(from_environment("ASPEN_SIM_SECONDS", 0));
-  std::cout << "seeds from " << options.first << "\n";
-  const BatchResult result = run_batch(options);
-  std::cout << table_of(result, options);
-  EXPECT_GT(result.seeds, 0U);
-  if (result.failure) FAIL() << told(*result.failure, options.run);
+  expect_clean_share(BatchOptions(), 250);
 }
 
 TEST(NodeSimulator, StormySeedsAreClean) {
-  BatchOptions options;
-  options.run.profile = Profile::storm;
-  options.run.horizon = 10 * second;
-  options.seeds = 20;
-  const BatchResult result = run_batch(options);
-  if (result.failure) FAIL() << told(*result.failure, options.run);
+  expect_clean(BatchOptions{{.seeds = 20}, {Profile::storm, 10 * second}});
 }
 
 // Seeds that found a mistake, of the product or of a check, when they were fresh.

@@ -1,45 +1,42 @@
-// The story of a run, line by line: the last ones are kept for when the run fails, and all of them
-// go into a hash, by which two executions of a seed are compared.
+// The story of a run, line by line.
 #pragma once
 
+#include <fmt/format.h>
+
+#include <cstddef>
 #include <cstdint>
 #include <string>
-#include <string_view>
-#include <vector>
+#include <utility>
 
-#include "tests/sim/node/plan.h"
+#include "node/base/checksum.h"
+#include "tests/sim/course.h"
 
 namespace aspen::sim::node {
 
 inline constexpr std::size_t nobody = 255;
 
-class Trace {
- public:
-  static constexpr std::size_t kept = 600;
-  enum class Print : std::uint8_t { no, yes };
+struct TraceLine {
+  Time at = 0;
+  std::size_t node = nobody;
+  std::string text;
+};
 
-  explicit Trace(Print print) : ring_(kept), print_(print) {}
+inline std::string to_string(const TraceLine& line) {
+  const std::string who = line.node == nobody ? "  " : "n" + std::to_string(line.node + 1);
+  return fmt::format("{:11.6f} {} {}", static_cast<double>(line.at) / second, who, line.text);
+}
+
+class Trace : public TraceRing<TraceLine> {
+ public:
+  using TraceRing::TraceRing;
 
   // A line about a node, or about none.
-  void add(Time now, std::size_t node, std::string text);
+  void add(Time now, std::size_t node, std::string text) {
+    hash_ = checksum64(text, hash_ + now * 256 + node);
+    keep({now, node, std::move(text)});
+  }
   // Into the hash alone.
-  void fold(std::uint64_t value) noexcept;
-  [[nodiscard]] std::uint64_t hash() const noexcept { return hash_; }
-  // The last lines, oldest first.
-  [[nodiscard]] std::string tail() const;
-
- private:
-  struct Line {
-    Time at = 0;
-    std::size_t node = nobody;
-    std::string text;
-  };
-  [[nodiscard]] static std::string format(const Line& line);
-
-  std::vector<Line> ring_;
-  std::uint64_t count_ = 0;
-  std::uint64_t hash_ = 0;
-  Print print_;
+  void fold(std::uint64_t value) noexcept { hash_ = (hash_ ^ value) * 0x9e3779b97f4a7c15; }
 };
 
 }  // namespace aspen::sim::node
