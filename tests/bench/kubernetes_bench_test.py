@@ -20,9 +20,7 @@ PHASES = ["create", "update", "node-leases", "get", "count", "first-page", "list
 
 class KubernetesBench(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def command(self, *flags, objects="1100"):
         return [BIN / "aspen-bench", "kubernetes", "--dir", self.folder, "--objects", objects,

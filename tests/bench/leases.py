@@ -13,7 +13,7 @@ import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
-from cluster import Cluster, http_get  # noqa: E402
+from cluster import Cluster  # noqa: E402
 
 BENCH = os.path.join(os.environ["ASPEN_BIN"], "aspen-bench")
 
@@ -25,9 +25,7 @@ def leases(cluster, *options):
 
 def live(cluster):
     """How many leases there are, as the first node knows."""
-    text = http_get(cluster.http[0], "/metrics")[1]
-    found = re.search(r"^aspen_leases(?:\{.*\})? (\S+)", text, re.M)
-    return float(found[1]) if found else 0
+    return cluster.metric(0, "aspen_leases")
 
 
 def wait_until_granted(cluster, count, process):

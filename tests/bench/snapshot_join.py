@@ -16,7 +16,7 @@ import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
-from cluster import Cluster, http_get, wait_until  # noqa: E402
+from cluster import Cluster, wait_until  # noqa: E402
 import processes  # noqa: E402
 
 MIB = 1 << 20
@@ -28,13 +28,9 @@ JOINER = 3
 
 def metric(cluster, node, name):
     try:
-        text = http_get(cluster.http[node], "/metrics")[1]
+        return cluster.metric(node, name)
     except OSError:
         return 0.0
-    for line in text.splitlines():
-        if line.startswith(name + " "):
-            return float(line.split()[1])
-    return 0.0
 
 
 def rss_mib(cluster, node):
@@ -146,8 +142,7 @@ def measure(cluster, options):
         time.sleep(options.settle)
         calm = [calm_rate(cluster, leader, options.seconds)]
         print(f"{calm[0]:.0f} writes/s without a transfer", flush=True)
-        cluster.start(JOINER)
-        cluster.wait_started(JOINER)
+        cluster.start_live(JOINER)
         rss_before = {node: rss_mib(cluster, node) for node in (leader, JOINER)}
         command = join(cluster)
         busy = Watch(cluster, leader)

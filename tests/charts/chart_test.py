@@ -382,9 +382,7 @@ class Dependency(unittest.TestCase):
     """A chart that has this one as a dependency, by its condition."""
 
     def setUp(self):
-        home = tempfile.TemporaryDirectory()
-        self.addCleanup(home.cleanup)
-        self.chart = pathlib.Path(home.name) / "shop"
+        self.chart = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "shop")
         shutil.copytree(CHART, self.chart / "charts" / "aspen")
         described = yaml.load((CHART / "Chart.yaml").read_text(), LOADER)
         (self.chart / "Chart.yaml").write_text(yaml.safe_dump({

@@ -18,7 +18,7 @@ sys.path.insert(0, str(HERE.parent / "operator" / "kube"))
 import api  # noqa: E402
 import kube  # noqa: E402
 from kube import get, kubectl, run  # noqa: E402
-from verdict import say  # noqa: E402
+from verdict import run_main, say  # noqa: E402
 
 CHART = pathlib.Path(kube.CHART)
 SYSTEM = "aspen-system"
@@ -245,8 +245,7 @@ class Chart(unittest.TestCase):
         with self.subTest("a proxy in a pod's environment"):
             files = cluster.credentials(str(home))
             call = [os.path.join(kube.BINARIES, "aspenctl"), "--endpoints", cluster.endpoint(),
-                    "--cacert", files["ca.crt"], "--cert", files["tls.crt"], "--key",
-                    files["tls.key"], "member", "list"]
+                    *kube.tls_flags(files), "member", "list"]
             proxied = ["env", "grpc_proxy=http://127.0.0.1:1", "no_grpc_proxy=none.invalid"]
             run([*proxied, "KUBERNETES_SERVICE_HOST=127.0.0.1", *call])
             self.assertNotEqual(run([*proxied, "KUBERNETES_SERVICE_HOST=", *call],
@@ -282,10 +281,7 @@ class Chart(unittest.TestCase):
 
 
 def main():
-    lacks = kube.missing()
-    if lacks:
-        print(f"skipped: {lacks}")
-        return 77
+    kube.need()
     kube.load_images()
     suite = unittest.TestSuite()
     loader = unittest.TestLoader()
@@ -300,4 +296,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

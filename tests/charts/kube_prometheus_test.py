@@ -9,7 +9,6 @@ usage: kube_prometheus_test.py      exit status: 0 passed, 1 failed, 77 somethin
 import json
 import pathlib
 import re
-import shutil
 import sys
 import tempfile
 import threading
@@ -21,6 +20,7 @@ import kube  # noqa: E402
 import prometheus_test  # noqa: E402
 import queries  # noqa: E402
 from kube import kubectl, run  # noqa: E402
+from verdict import run_main  # noqa: E402
 
 SYSTEM = "aspen-system"
 SPACE = "aspen-metrics"
@@ -83,8 +83,7 @@ def change(cluster, ended):
 
 def measure(cluster, home):
     files = cluster.credentials(home)
-    load = prometheus_test.Load(cluster.endpoint(), [
-        "--cacert", files["ca.crt"], "--cert", files["tls.crt"], "--key", files["tls.key"]])
+    load = prometheus_test.Load(cluster.endpoint(), kube.tls_flags(files))
     load.start()
     process, address = prometheus_test.run_prometheus(home, configuration(home))
     changes = threading.Thread(target=change, args=(cluster, load.ended))
@@ -110,10 +109,7 @@ def measure(cluster, home):
 
 
 def main():
-    lacks = kube.missing() or ("" if shutil.which("prometheus") else "prometheus")
-    if lacks:
-        print(f"skipped: {lacks}")
-        return 77
+    kube.need(programs=["prometheus"])
     with tempfile.TemporaryDirectory() as home:
         kube.load_images()
         try:
@@ -123,4 +119,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -9,7 +9,6 @@ import itertools
 import math
 import os
 import pathlib
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -22,6 +21,7 @@ sys.path.insert(0, str(HERE.parent / "support"))
 import cluster  # noqa: E402
 import processes  # noqa: E402
 import queries  # noqa: E402
+from verdict import need_programs, run_main  # noqa: E402
 
 LIMIT_S = 60
 
@@ -121,10 +121,7 @@ def wait_for_data(prometheus, wanted, process):
 
 
 def main():
-    for needed in ("prometheus", "etcdctl"):
-        if not shutil.which(needed):
-            print(f"skipped: there is no {needed} (docker/install-packages test-all)")
-            return 77
+    need_programs("prometheus", "etcdctl")
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Operator)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     with tempfile.TemporaryDirectory() as home, cluster.Cluster() as nodes:
@@ -149,4 +146,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -12,16 +12,13 @@ import sys
 import tempfile
 
 import image_test
-from verdict import check, say, status
+from verdict import check, need_programs, run_main, say
 
 
 def main():
     if sys.argv[1:2] == ["--alone"]:
         return image_test.node_lives_on_read_only_root(pathlib.Path(sys.argv[2]))
-    emulator = shutil.which("qemu-aarch64-static")
-    if not emulator:
-        print("skipped: there is no qemu-aarch64-static (docker/install-packages release)")
-        return 77
+    need_programs("qemu-aarch64-static")
     for archive in sys.argv[1:]:
         with tempfile.TemporaryDirectory() as home:
             root = pathlib.Path(home) / "root"
@@ -29,7 +26,7 @@ def main():
             _, manifest = image_test.unpack(archive, root)
             name = manifest["RepoTags"][0].rsplit("/", 1)[1].split(":")[0]
             image_test.check_tree(name, root)
-            shutil.copy(emulator, root / image_test.EMULATOR)
+            shutil.copy(shutil.which("qemu-aarch64-static"), root / image_test.EMULATOR)
             image_test.check_programs(name, root)
             say(f"{name}: the programs start")
             if name == "node":
@@ -37,8 +34,7 @@ def main():
                                         "--alone", root], check=False)
                 check(lives.returncode == 0, "a node on a read-only root")
                 say("node: it has kept a key")
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -8,7 +8,6 @@ import json
 import os
 import pathlib
 import re
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -17,7 +16,7 @@ import time
 import yaml
 
 from image_test import BIN, SOURCE, unpack
-from verdict import check, say, status
+from verdict import check, need_programs, run_main, say, skip_without, status
 
 # Docker's default is root. Talos uses user 60. No member has a capability.
 USERS = (0, 60, 65532)
@@ -142,9 +141,8 @@ def in_own_namespaces(home):
 def main():
     if len(sys.argv) > 1:
         return in_own_namespaces(pathlib.Path(sys.argv[1]))
-    if os.geteuid() != 0 or not all(map(shutil.which, ("debootstrap", "runc", "ip"))):
-        print("skipped: needs root, debootstrap, runc and ip (docker/install-packages test-all)")
-        return 77
+    skip_without(os.geteuid() != 0 and "root")
+    need_programs("debootstrap", "runc", "ip")
     with tempfile.TemporaryDirectory() as home:
         run(SOURCE / "docker/build", "--with", "none", "--only", "etcd", "--binaries", BIN,
             "--out", home)
@@ -153,4 +151,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

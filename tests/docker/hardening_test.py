@@ -12,7 +12,7 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(HERE.parent / "support"))
-from verdict import check, status  # noqa: E402
+from verdict import check, run_main  # noqa: E402
 
 BIN = pathlib.Path(os.environ.get("ASPEN_BIN", HERE.parents[1] / "build/release/bin"))
 HEADERS = {
@@ -69,8 +69,7 @@ def main():
         if ".symtab" in headers:
             missing = sorted(missing_calls(BIN / program))
             check(not missing, f"{program}: Aspen's functions have no {', no '.join(missing)}")
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -22,9 +22,7 @@ def run(*words):
 
 class Case(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.home = pathlib.Path(folder.name)
+        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def tree(self, name, files):
         for path, content in files.items():

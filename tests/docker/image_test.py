@@ -13,12 +13,11 @@ import sys
 import tarfile
 import tempfile
 import time
-import urllib.error
-import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
+from cluster import http_get  # noqa: E402
 from sbom_test import related, sbom_of  # noqa: E402
-from verdict import check, status  # noqa: E402
+from verdict import check, need_programs, run_main, skip_without, status  # noqa: E402
 
 SOURCE = pathlib.Path(os.environ.get("ASPEN_SOURCE", pathlib.Path(__file__).parents[2]))
 BIN = pathlib.Path(os.environ.get("ASPEN_BIN", SOURCE / "build" / "release" / "bin"))
@@ -118,10 +117,7 @@ def check_sbom(name, archive, root):
 
 def get(path):
     try:
-        with urllib.request.urlopen(f"http://127.0.0.1:2381{path}", timeout=2) as answer:
-            return answer.status
-    except urllib.error.HTTPError as answer:
-        return answer.code
+        return http_get("127.0.0.1:2381", path, 2)[0]
     except OSError:
         return None
 
@@ -162,9 +158,8 @@ def node_lives_on_read_only_root(root):
 def main():
     if len(sys.argv) > 1:
         return node_lives_on_read_only_root(pathlib.Path(sys.argv[1]))
-    if os.geteuid() != 0 or not shutil.which("debootstrap"):
-        print("skipped: needs root, and debootstrap (docker/install-packages image)")
-        return 77
+    skip_without(os.geteuid() != 0 and "root")
+    need_programs("debootstrap")
     with tempfile.TemporaryDirectory() as home:
         out = pathlib.Path(home) / "out"
         build(out)
@@ -198,8 +193,7 @@ def main():
         lives = subprocess.run(["unshare", "--mount", "--net", sys.executable, __file__,
                                 pathlib.Path(home) / "node"], check=False)
         check(lives.returncode == 0, "a node on a read-only root")
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

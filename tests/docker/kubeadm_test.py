@@ -17,14 +17,13 @@ import json
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import time
 
 import yaml
 
 from image_test import BIN, SOURCE
-from verdict import check, say, status
+from verdict import check, run_main, say, skip_without
 
 API = "kubeadm.k8s.io/v1beta4"
 HOME = "/etc/kubernetes"
@@ -250,11 +249,8 @@ class Scenario:
 
 
 def main():
-    lacks = [name for name in ("KUBECONFIG", "ASPEN_IMAGE_LOAD", "ASPEN_NODE_EXEC")
-             if not os.environ.get(name)]
-    if lacks:
-        print(f"skipped: set {', '.join(lacks)}")
-        return 77
+    needed = ("KUBECONFIG", "ASPEN_IMAGE_LOAD", "ASPEN_NODE_EXEC")
+    skip_without(", ".join(name for name in needed if not os.environ.get(name)))
     with tempfile.TemporaryDirectory() as folder:
         scenario = Scenario(pathlib.Path(folder))
         try:
@@ -269,8 +265,7 @@ def main():
         finally:
             if scenario.api_server:
                 scenario.api_server.kill()
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -23,9 +23,7 @@ file(WRITE ${CMAKE_BINARY_DIR}/tests.txt "main_test unit quick . aspenctl")
 
 class Options(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.home = pathlib.Path(folder.name)
+        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def configure(self, *options):
         return subprocess.run(

@@ -23,9 +23,7 @@ def run(*words):
 
 class Case(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.home = pathlib.Path(folder.name)
+        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def oci(self, *words):
         return run(sys.executable, SOURCE / "docker" / "oci-archive", *words)

@@ -19,7 +19,7 @@ sys.path.insert(0, str(HERE.parent / "interop"))
 from cluster import http_get, wait_until  # noqa: E402
 from certificates import Certificates  # noqa: E402
 from s3_server import BUCKET, S3Server  # noqa: E402
-from verdict import check, status  # noqa: E402
+from verdict import check, need_programs, run_main, skip_without, status  # noqa: E402
 
 SOURCE = HERE.parents[1]
 BIN = pathlib.Path(os.environ.get("ASPEN_BIN", SOURCE / "build" / "release" / "bin"))
@@ -137,9 +137,8 @@ def check_licenses(tree):
 def main():
     if len(sys.argv) > 1:
         return check_node(pathlib.Path(sys.argv[1]))
-    if os.geteuid() != 0 or not shutil.which("dpkg-query"):
-        print("skipped: needs root, and Debian's packages")
-        return 77
+    skip_without(os.geteuid() != 0 and "root")
+    need_programs("dpkg-query")
     with tempfile.TemporaryDirectory() as home:
         root, archive = pathlib.Path(home, "root"), pathlib.Path(home, "aspen-test.tar.gz")
         subprocess.run([SOURCE / "docker/tarball", "--binaries", BIN, "--out", archive], check=True)
@@ -156,8 +155,7 @@ def main():
         check(done.stdout.startswith(b"etcd Version: 3."), f"etcd --version: {done}")
         lives = subprocess.run(["unshare", "--mount", "--net", sys.executable, __file__, root])
         check(lives.returncode == 0, "a node on a bare system")
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -6,22 +6,17 @@ usage: install_test.py BUILD      exit status: 0 passed, 1 failed, 77 no dpkg
 """
 import os
 import re
-import shutil
 import subprocess
 import sys
 import tempfile
 
 SOURCE = os.environ["ASPEN_SOURCE"]
+sys.path.insert(0, os.path.join(SOURCE, "tests", "support"))
+from verdict import check, need_programs, run_main  # noqa: E402
+
 # The programs of each image, and its list.
 IMAGES = (("run", ("aspen-node", "aspenctl")), ("run-operator", ("aspen-operator",)))
 NOT_LINKED = {"ca-certificates", "tzdata"}  # read at run time
-failures = []
-
-
-def check(condition, what):
-    if not condition:
-        failures.append(what)
-        print(f"FAILED: {what}", flush=True)
 
 
 def output_of(*command):
@@ -96,11 +91,8 @@ def check_image(name, programs):
 
 
 def main():
-    if not shutil.which("dpkg-query"):
-        print("dpkg is missing: the lists of packages are Debian's")
-        return 77
-    prefix = tempfile.mkdtemp(prefix="aspen-install-")
-    try:
+    need_programs("dpkg-query")  # the lists of packages are Debian's
+    with tempfile.TemporaryDirectory(prefix="aspen-install-") as prefix:
         output_of("cmake", "--install", sys.argv[1], "--prefix", prefix)
         for name, programs in IMAGES:
             check_image(name, [os.path.join(prefix, "bin", each) for each in programs])
@@ -109,10 +101,7 @@ def main():
         allowed = with_dependencies(listed_packages("run"))
         for library, package in packages_of(os.path.join(prefix, "bin/aspen-etcd")).items():
             check(package in allowed, f"{library} is of {package}, which the list run lacks")
-    finally:
-        shutil.rmtree(prefix, ignore_errors=True)
-    return 1 if failures else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -10,15 +10,9 @@ import tempfile
 SOURCE = os.environ["ASPEN_SOURCE"]
 sys.path.insert(0, os.path.join(SOURCE, "tests", "support"))
 from ports import free_ports  # noqa: E402
+from verdict import check, failures, need_programs, run_main  # noqa: E402
 
 PATIENCE_S = 60
-failures = []
-
-
-def check(condition, what):
-    if not condition:
-        failures.append(what)
-        print(f"FAILED: {what}", flush=True)
 
 
 class Quickstart:
@@ -86,9 +80,7 @@ def another_beside_it_does_no_harm(quickstart):
 
 
 def main():
-    if not shutil.which("etcdctl"):
-        print("etcdctl is missing: Debian package etcd-client")
-        return 77
+    need_programs("etcdctl")
     directory = tempfile.mkdtemp(prefix="aspen-quickstart-")
     quickstart = Quickstart(directory)
     try:
@@ -98,10 +90,9 @@ def main():
         quickstart.run("stop")
     if failures:
         print(f"data and logs are kept in {directory}")
-        return 1
-    shutil.rmtree(directory, ignore_errors=True)
-    return 0
+    else:
+        shutil.rmtree(directory, ignore_errors=True)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -11,6 +11,7 @@ import tempfile
 SOURCE = pathlib.Path(os.environ["ASPEN_SOURCE"])
 sys.path.insert(0, str(SOURCE / "tests" / "support"))
 from ports import free_ports  # noqa: E402
+from verdict import need_programs, run_main  # noqa: E402
 
 PAGE_PORTS = [2379, 2380, 2381, 22379, 22380, 22381, 32379, 32380, 32381]
 END = "exit status of the step: "
@@ -65,9 +66,7 @@ def follow(page, **where):
 
 
 def main():
-    if shutil.which("etcdctl") is None:
-        print("skipped: there is no etcdctl")
-        return 77
+    need_programs("etcdctl")
     first_port = free_ports(len(PAGE_PORTS))[0]
     page = re.sub(r"\b[23]?23(79|80|81)\b",
                   lambda port: str(first_port + PAGE_PORTS.index(int(port[0]))),
@@ -80,8 +79,7 @@ def main():
         (checkout / "build/release").mkdir(parents=True)
         (checkout / "build/release/bin").symlink_to(os.environ["ASPEN_BIN"])
         follow(page, cwd=checkout, text=True, env={**os.environ, "ASPEN_PORTS": str(first_port)})
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -12,7 +12,7 @@ SOURCE = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "tests/support"))
 from cluster import EtcdCluster  # noqa: E402
 from ports import free_ports  # noqa: E402
-from verdict import check, status  # noqa: E402
+from verdict import check, run_main  # noqa: E402
 
 BIN = Path(os.environ["ASPEN_BIN"])
 PROGRAM = str(BIN / "aspen-etcd-failpoints")
@@ -86,11 +86,9 @@ def main():
         cluster.put(0, "first", 60)
         bad_input()
         actions(cluster)
-        cluster.start(0)
-        cluster.wait_ready()
+        cluster.start_ready(0)
         check(cluster.terminate(0, 60) == 0, "SIGTERM stops the program")
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

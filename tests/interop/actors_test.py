@@ -2,17 +2,14 @@
 """The actors of a node as its operators see them: `aspenctl actors`, and the page in a browser."""
 import json
 import subprocess
-import sys
 import tempfile
 
 from cluster import Cluster, http_get, wait_until
+from verdict import must, run_main, run_steps
 
 
 def ask(cluster, *words):
-    done = cluster.aspenctl("-o", "json", "actors", *words)
-    if done.returncode != 0:
-        raise AssertionError(f"{words}: {done.returncode} {done.stderr}")
-    return json.loads(done.stdout)
+    return json.loads(must(cluster.aspenctl("-o", "json", "actors", *words)))
 
 
 def the_busiest_are_listed(cluster):
@@ -33,8 +30,7 @@ def an_actor_says_what_it_holds(cluster):
 
 
 def a_browser_shows_what_was_restarted(cluster):
-    done = cluster.aspenctl("actors", "kill", "links", "--data-dir", cluster.data_dir(0))
-    assert done.returncode == 0, done.stderr
+    must(cluster.aspenctl("actors", "kill", "links", "--data-dir", cluster.data_dir(0)))
 
     def restarted():
         actors = json.loads(http_get(cluster.http[0], "/actors.json")[1])["actors"]
@@ -53,11 +49,9 @@ def a_browser_shows_what_was_restarted(cluster):
 def main():
     with Cluster(1) as cluster:
         cluster.bootstrap()
-        for case in (the_busiest_are_listed, an_actor_says_what_it_holds,
-                     a_browser_shows_what_was_restarted):
-            case(cluster)
-            print(f"ok: {case.__name__}", flush=True)
+        run_steps((the_busiest_are_listed, an_actor_says_what_it_holds,
+                   a_browser_shows_what_was_restarted), cluster)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -9,13 +9,12 @@ import urllib.request
 
 import aspenctl
 import cluster as clusters
-import etcdctl
+from verdict import must, run_main, skip_without
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "operator", "crd"))
 import api_server  # noqa: E402
 
-EXIT_SKIPPED = 77
 OBJECTS = "/api/v1/namespaces/default/configmaps"
 
 
@@ -40,10 +39,7 @@ def first_event(server, version):
 
 
 def main():
-    lacks = api_server.missing()
-    if lacks:
-        print(f"missing: {lacks}")
-        return EXIT_SKIPPED
+    skip_without(api_server.missing())
     with clusters.EtcdCluster(1) as etcd, clusters.Cluster(1) as aspen:
         etcd.bootstrap()
         with api_server.ApiServer(f"http://{etcd.client[0]}") as server:
@@ -53,13 +49,10 @@ def main():
                     server.call("DELETE", f"{OBJECTS}/{made['metadata']['name']}")
             version, before = objects(server)
         file = os.path.join(aspen.dir, "etcd.db")
-        saved = etcdctl.run(aspenctl.newest_etcdctl(), etcd.endpoints(), ["snapshot", "save", file])
-        assert saved.returncode == 0, saved.stderr
-        restored = aspen.aspenctl("snapshot", "restore", file, "--data-dir", aspen.data_dir(0),
-                                  "--member", aspen.member_argument(0), "--bump-revision", "0")
-        assert restored.returncode == 0, restored.stderr
-        aspen.start(0)
-        aspen.wait_ready()
+        aspenctl.etcd(etcd.endpoints(), "snapshot", "save", file)
+        must(aspen.aspenctl("snapshot", "restore", file, *aspen.restore_flags(0),
+                            "--bump-revision", "0"))
+        aspen.start_ready(0)
         with api_server.ApiServer(f"http://{aspen.client[0]}") as server:
             present, after = objects(server)
             assert after == before, "objects with their versions"
@@ -67,9 +60,7 @@ def main():
             assert int(made["metadata"]["resourceVersion"]) > int(version), made
             event = first_event(server, present)
             assert (event["type"], event["object"]) == ("ADDED", made), event
-    print("ok")
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -10,12 +10,12 @@ import threading
 import urllib.request
 
 import cluster as clusters
+from verdict import run_main, skip_without
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "operator", "crd"))
 import api_server  # noqa: E402
 
-EXIT_SKIPPED = 77
 CLIENTS = 10
 KILLS = 2
 CHANGES_MIN = 300  # between two kills, whatever the machine: below it the test would say little
@@ -115,10 +115,7 @@ def compare(clients, watcher):
 
 
 def main():
-    lacks = api_server.missing()
-    if lacks:
-        print(f"missing: {lacks}")
-        return EXIT_SKIPPED
+    skip_without(api_server.missing())
     with clusters.Cluster() as cluster:
         cluster.bootstrap()
         stores = ",".join(f"http://{address}" for address in cluster.client)
@@ -154,8 +151,7 @@ def main():
             compare(clients, watcher)
             listed = server.kubectl("get", "configmaps", "last", "-o", "name")
             assert listed.stdout.strip() == "configmap/last", listed.stderr
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

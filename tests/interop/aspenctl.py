@@ -6,7 +6,8 @@ import subprocess
 import tempfile
 
 import etcdctl
-from cluster import Cluster, ClusterError, EtcdCluster, wait_until
+from cluster import ClusterError, wait_until
+from verdict import must, run_cases
 
 BINARY = os.path.join(os.environ["ASPEN_BIN"], "aspenctl")
 
@@ -19,34 +20,39 @@ def run(endpoints, *arguments, limit_s=30):
 
 def ask(endpoints, *arguments):
     """What a command that succeeds prints as JSON."""
-    done = run(endpoints, "-o", "json", *arguments)
-    if done.returncode != 0:
-        raise AssertionError(f"{arguments}: {done.returncode}, {done.stderr}")
-    return json.loads(done.stdout) if done.stdout else None
+    text = must(run(endpoints, "-o", "json", *arguments))
+    return json.loads(text) if text else None
+
+
+def answer(cluster, *arguments):
+    """The same through Cluster.aspenctl, with time for backups."""
+    return json.loads(must(cluster.aspenctl("-o", "json", *arguments, limit_s=60)))
 
 
 def newest_etcdctl():
-    return etcdctl.find()[-1][1]
+    return etcdctl.newest()
 
 
 def etcd(endpoints, *arguments):
     """What the newest etcdctl prints, which must succeed."""
-    done = etcdctl.run(newest_etcdctl(), endpoints, list(arguments))
-    if done.returncode != 0:
-        raise AssertionError(f"etcdctl {arguments}: {done.stdout}{done.stderr}")
-    return done.stdout
+    return etcdctl.output(newest_etcdctl(), endpoints, *arguments)
+
+
+def printed(file):
+    """What a process that runs has written to the file so far. It writes where the file stands, so
+    that a seek would let it overwrite its own output."""
+    return os.pread(file.fileno(), os.fstat(file.fileno()).st_size, 0).decode()
 
 
 class Running:
     """A command that goes on; `binary`: another one with the same flags, such as etcdctl."""
 
-    def __init__(self, endpoints, *arguments, binary=BINARY):
+    def __init__(self, endpoints, *arguments, binary=BINARY, stdin=subprocess.DEVNULL):
         self.out = tempfile.TemporaryFile()
         self.complaints = tempfile.TemporaryFile()
         self.process = subprocess.Popen(
-            [binary, "--endpoints", endpoints, *arguments], stdin=subprocess.DEVNULL,
-            stdout=self.out, stderr=self.complaints,
-            env=etcdctl.environment())
+            [binary, "--endpoints", endpoints, *arguments], stdin=stdin, stdout=self.out,
+            stderr=self.complaints, env=etcdctl.environment())
 
     def __enter__(self):
         return self
@@ -58,10 +64,10 @@ class Running:
         self.complaints.close()
 
     def text(self):
-        return etcdctl.printed(self.out)
+        return printed(self.out)
 
     def errors(self):
-        return etcdctl.printed(self.complaints)
+        return printed(self.complaints)
 
     def rows(self):
         """The whole lines, as JSON."""
@@ -83,23 +89,18 @@ class Running:
         return self.process.wait(timeout=limit_s)
 
 
+def follow_into(endpoints, place):
+    """`backup follow`, with a change log each second and a row of JSON for each."""
+    return Running(endpoints, "-o", "json", "backup", "follow", place, "--interval", "1")
+
+
 def expect(got, wanted, what):
-    if got != wanted:
-        raise AssertionError(f"{what}: expected {wanted}, got {got}")
+    assert got == wanted, f"{what}: expected {wanted}, got {got}"
 
 
 def main(cases):
-    """Runs each of cases(cluster) on three nodes; `--against-etcd` proves them on etcd itself.
-    Gives the exit status."""
+    """Runs each of cases(cluster) on three nodes; `--against-etcd` proves them on etcd itself."""
     options, _ = etcdctl.command_line()
-    failed = False
-    with EtcdCluster() if options.etcd else Cluster() as cluster:
+    with options.cluster() as cluster:
         cluster.bootstrap()
-        for case in cases:
-            try:
-                case(cluster)
-                print(f"ok {case.__name__}", flush=True)
-            except (AssertionError, ClusterError, subprocess.TimeoutExpired) as error:
-                failed = True
-                print(f"FAILED {case.__name__}: {error}", flush=True)
-    return 1 if failed else 0
+        run_cases(cases, cluster)

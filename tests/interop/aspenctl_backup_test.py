@@ -6,20 +6,11 @@ import json
 import os
 import shutil
 import subprocess
-import sys
 
 from cluster import Cluster, http_get, wait_until
-from verdict import check, status
+from verdict import check, run_main, run_steps, told
 
 SAVERS = 6
-
-
-def told(done, status, *texts):
-    shown = f"{done.args[1:]}: {done.returncode}\n{done.stdout}{done.stderr}"
-    check(done.returncode == status, f"status {status} from {shown}")
-    for text in texts:
-        check(text in done.stdout + done.stderr, f"'{text}' from {shown}")
-    return done
 
 
 def save(cluster, name, *flags, endpoints=None):
@@ -108,23 +99,19 @@ def the_last_member_is_saved_when_that_is_wished(cluster):
     saved = json.loads(told(save(cluster, "last.db", "--allow-stale"), 0).stdout)
     check(saved["member"] == "n1" and saved["revision"] == last, f"what is left: {saved}")
     check(saved["current"] is False, f"it is said that nobody vouches for it: {saved}")
-    told(cluster.aspenctl("snapshot", "restore", os.path.join(cluster.dir, "last.db"), "--data-dir",
-                          cluster.data_dir(3), "--member", cluster.member_argument(3)), 0)
-    cluster.start(3)
-    cluster.wait_ready([3])
+    told(cluster.aspenctl("snapshot", "restore", os.path.join(cluster.dir, "last.db"),
+                          *cluster.restore_flags(3)), 0)
+    cluster.start_ready(3)
     told(cluster.aspenctl("get", "counted", endpoints=cluster.client[3]), 0, "counted")
 
 
 def main():
     with Cluster(4, founders=3) as cluster:
         cluster.bootstrap()
-        for step in (an_endpoint_that_is_down_is_passed_over, one_of_many_savers_gets_the_name,
-                     files_are_named_for_what_they_are, a_removed_member_gives_no_backup,
-                     the_last_member_is_saved_when_that_is_wished):
-            step(cluster)
-            print(f"{step.__name__}: done", flush=True)
-    return status()
+        run_steps((an_endpoint_that_is_down_is_passed_over, one_of_many_savers_gets_the_name,
+                   files_are_named_for_what_they_are, a_removed_member_gives_no_backup,
+                   the_last_member_is_saved_when_that_is_wished), cluster)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -2,42 +2,26 @@
 """aspenctl keeps backups in a bucket: a server that checks each request, and versitygw where it is
 on PATH. They come whole, in several parts, or not at all; the oldest go; a cluster is made anew
 from the newest one that is whole, and from the changes behind it."""
-import base64
 import json
 import os
 import shutil
 import subprocess
-import sys
 import tempfile
-import urllib.request
 
-from aspenctl import Running
+from aspenctl import answer, follow_into
 from cluster import Cluster, free_ports, wait_until
+from damage_test import flip
+from gateway_client import GatewayClient, coded
 from s3_server import ACCESS, BUCKET, S3Server
-from verdict import check, status
+from verdict import check, run_main, told
 
 PLACE = f"s3://{BUCKET}/team a/shop"
 VALUES = 40  # a megabyte each: more than one part of an upload
 
 
-def told(done, code, *texts):
-    shown = f"{done.args[1:]}: {done.returncode}\n{done.stdout}{done.stderr}"
-    check(done.returncode == code, f"status {code} from {shown}")
-    for text in texts:
-        check(text in done.stdout + done.stderr, f"'{text}' from {shown}")
-    return done
-
-
-def answer(cluster, *command):
-    return json.loads(told(cluster.aspenctl("-o", "json", *command, limit_s=60), 0).stdout)
-
-
 def put(cluster, key, value):
     """More than a command line takes."""
-    body = {"key": base64.b64encode(key.encode()).decode(),
-            "value": base64.b64encode(value).decode()}
-    urllib.request.urlopen(f"http://{cluster.client[0]}/v3/kv/put", json.dumps(body).encode(),
-                           timeout=10).close()
+    GatewayClient(cluster.client[0]).call("kv/put", key=coded(key), value=coded(value))
 
 
 def backups(cluster):
@@ -97,8 +81,7 @@ def a_cluster_from_the_newest_whole_one(cluster, damage):
     made = answer(cluster, "backup", "restore", PLACE, "--data-dir", new, *member)
     check(made["file"] == whole["file"] and made["damaged"] == [damaged], f"the one before: {made}")
     check(made["revision"] == whole["revision"], f"{made} of {whole}")
-    cluster.start(1)
-    cluster.wait_ready([1])
+    cluster.start_ready(1)
     found = told(cluster.aspenctl("get", "large/", "--prefix", "--keys-only", "-o", "json",
                                   endpoints=cluster.client[1]), 0)
     check(json.loads(found.stdout)["count"] == VALUES, "all keys are there")
@@ -108,8 +91,7 @@ def a_cluster_from_the_newest_whole_one(cluster, damage):
 
 def changes_behind_a_backup(cluster):
     place = PLACE + "/followed"
-    with Running(cluster.client[0], "-o", "json", "backup", "follow", place, "--interval",
-                 "1") as follower:
+    with follow_into(cluster.client[0], place) as follower:
         follower.wait_for(lambda f: f.rows(), "the first file")
         told(cluster.aspenctl("put", "followed", "yes"), 0)
         follower.wait_for(lambda f: f.rows()[-1]["changes"] > 0, "the change")
@@ -190,11 +172,8 @@ def on_versitygw(cluster, binary):
                  "--port", f"127.0.0.1:{port}", "posix", folder], stdout=log, stderr=log)
 
         def damage(name):
-            with open(os.path.join(folder, PLACE.removeprefix("s3://"), name), "r+b") as file:
-                file.seek(os.fstat(file.fileno()).st_size // 2)
-                byte = file.read(1)
-                file.seek(-1, os.SEEK_CUR)
-                file.write(bytes([byte[0] ^ 1]))
+            path = os.path.join(folder, PLACE.removeprefix("s3://"), name)
+            flip(path, os.path.getsize(path) // 2, 0)
         try:
             wait_until(lambda: cluster.aspenctl("backup", "list", PLACE).returncode == 0,
                        "versitygw answers")
@@ -214,8 +193,7 @@ def main():
         if versitygw:
             on_versitygw(cluster, versitygw)
             print("versitygw: done", flush=True)
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

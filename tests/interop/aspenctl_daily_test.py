@@ -11,7 +11,6 @@ import pty
 import select
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
@@ -187,4 +186,4 @@ class Daily(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    sys.exit(unittest.main())
+    unittest.main()

@@ -2,13 +2,13 @@
 """A restored copy backs up to the location of its running original. Neither deletes the other's
 files, and no restore takes the copy's data silently, until the copy takes over."""
 import os
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from aspenctl import Running, expect
+from aspenctl import expect, follow_into
 from aspenctl_location_test import Site
 from cluster import Cluster, wait_until
+from verdict import run_main, run_steps
 
 
 def backups_of(site, place):
@@ -18,8 +18,7 @@ def backups_of(site, place):
 
 def follow(site, place, *keys):
     """Archives each key in a change log of its own. Returns the names of the change logs."""
-    with Running(site.cluster.client[0], "-o", "json", "backup", "follow", place, "--interval",
-                 "1") as follower:
+    with follow_into(site.cluster.client[0], place) as follower:
         wait_until(lambda: backups_of(site, place), "the base backup")
         for key in keys:
             last = site.run("put", key, "v")["revision"]
@@ -86,11 +85,9 @@ def main():
     with Cluster(1, **fast) as first, Cluster(1, **fast) as second, Cluster(1, **fast) as third:
         sites = [Site(each) for each in (first, second, third)]
         sites[0].create_again()
-        for step in (a_copy_stays_apart, the_original_goes_on, the_copy_takes_over):
-            step(*sites, sites[0].path("place"))
-            print(f"ok {step.__name__}", flush=True)
-    return 0
+        run_steps((a_copy_stays_apart, the_original_goes_on,
+                   the_copy_takes_over), *sites, sites[0].path("place"))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

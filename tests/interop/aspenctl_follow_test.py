@@ -8,13 +8,12 @@ import os
 import random
 import shutil
 import signal
-import sys
 import threading
 
-from aspenctl import Running
+from aspenctl import follow_into
 from cluster import Cluster, wait_until
 from gateway_client import FIRST, GatewayClient, coded
-from verdict import check, say, status
+from verdict import check, run_main, say
 
 WRITERS = 4
 KEYS = 40
@@ -102,8 +101,7 @@ class World:
 
     def follow(self, first=0):
         addresses = self.cluster.client[first:3] + self.cluster.client[:first]
-        return Running(",".join(addresses), "-o", "json", "backup", "follow", self.place,
-                       "--interval", "1")
+        return follow_into(",".join(addresses), self.place)
 
     def write(self, steps=lambda clients: None):
         """Clients write while the steps are taken; the revision behind them."""
@@ -121,9 +119,8 @@ class World:
 
     def restore(self, *point):
         return self.cluster.aspenctl(
-            "-o", "json", "backup", "restore", self.place, "--data-dir", self.cluster.data_dir(3),
-            "--member", self.cluster.member_argument(3), "--bump-revision", "0", *point,
-            limit_s=120)
+            "-o", "json", "backup", "restore", self.place, *self.cluster.restore_flags(3),
+            "--bump-revision", "0", *point, limit_s=120)
 
     def expect(self, revision, *point):
         """The restored cluster is at this revision and has what was seen there."""
@@ -133,8 +130,7 @@ class World:
             return
         made = json.loads(done.stdout)
         check(made["old_revision"] == revision, f"{point} is {revision}: {made}")
-        self.cluster.start(3)
-        self.cluster.wait_ready([3])
+        self.cluster.start_ready(3)
         member = GatewayClient(self.cluster.client[3])
         found, pairs = member.everything()
         check(found == revision, f"{point}: revision {found} instead of {revision}")
@@ -246,7 +242,6 @@ def main():
         world.refuse(("--until", "2001-01-01T00:00Z"), "no backup precedes the recovery target")
         damage_is_named(world, between[0])
         only_what_is_needed_stays(world, last)
-    return status()
 
 
 def backup_revision(world):
@@ -256,4 +251,4 @@ def backup_revision(world):
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

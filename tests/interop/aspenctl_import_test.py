@@ -7,13 +7,13 @@ Exit 77: there is no etcd or etcdctl.
 import os
 import shutil
 import signal
-import sys
 import threading
 
 import aspenctl
 import etcdctl
 from aspenctl import Running, ask, expect, run
-from cluster import Cluster, ClusterError, EtcdCluster
+from cluster import Cluster, EtcdCluster
+from verdict import must, run_cases, run_main
 
 KEYS = 700  # several pages and transactions
 
@@ -40,17 +40,14 @@ def fill(etcd):
     for first in range(0, KEYS, 100):
         puts = "".join(f"put app/{number:04} value-{number}\n"
                        for number in range(first, first + 100))
-        done = etcdctl.run(aspenctl.newest_etcdctl(), etcd.endpoints(), ["txn"],
-                           f"\n{puts}\n\n")
-        expect(done.returncode, 0, done.stderr)
+        etcdctl.output(aspenctl.newest_etcdctl(), etcd.endpoints(), "txn", stdin=f"\n{puts}\n\n")
 
 
 def all_is_copied(etcd, aspen):
     fill(etcd)
     lease = ask(etcd.endpoints(), "lease", "grant", "300")["lease"]
     aspenctl.etcd(etcd.endpoints(), "put", "leased", "1", f"--lease={lease}")
-    done = import_etcd(etcd, aspen)
-    expect(done.returncode, 0, done.stderr)
+    must(import_etcd(etcd, aspen))
     expect(equal(etcd, aspen), KEYS + 1, "keys")
     left = ask(aspen.endpoints(), "lease", "time-to-live", lease, "--keys")
     expect([left["granted_ttl_seconds"], left["keys"]], [300, [{"key": "leased"}]], "the lease")
@@ -122,8 +119,7 @@ def an_etcd_that_asks_for_certificates(_, aspen):
         ask(etcd.endpoints(), *(word for name, path in files for word in (f"--{name}", path)),
             "put", "secured", "x")
         flags = [word for name, path in files for word in (f"--from-{name}", path)]
-        done = import_etcd(etcd, aspen, "--prefix", "secured", *flags)
-        expect(done.returncode, 0, done.stderr)
+        must(import_etcd(etcd, aspen, "--prefix", "secured", *flags))
         expect(len(content(aspen, "secured")), 1, "keys")
 
 
@@ -184,8 +180,7 @@ def a_copy_outlives_an_etcd_that_was_put_back(_, aspen):
         source.kill(0)
         backup = source.data_dir(0) + ".backup"
         shutil.copytree(source.data_dir(0), backup)
-        source.start(0)
-        source.wait_ready()
+        source.start_ready(0)
         ask(source.endpoints(), "put", "aged/new", "y")
         command = ("import", "etcd", "--from", source.endpoints(), "--prefix", "aged/", "--follow",
                    "--replace", "--copied-file", os.path.join(aspen.dir, "copied"))
@@ -237,27 +232,17 @@ def a_move_at_a_word(etcd, aspen):
 
 def main():
     etcdctl.command_line(against_etcd=False)
-    if shutil.which(os.environ.get("ASPEN_ETCD", "etcd")) is None:
-        print("etcd is missing: ASPEN_ETCD, or etcd on PATH")
-        return etcdctl.EXIT_SKIPPED
-    failed = False
+    etcdctl.need_etcd()
     with EtcdCluster(1) as etcd, Cluster() as aspen:
         for cluster in (etcd, aspen):
             cluster.bootstrap()
-        for case in (all_is_copied, own_keys_stay_unless_told, the_way_back, a_mirror,
-                     a_move_under_writes, a_cluster_is_not_copied_onto_itself,
-                     an_import_that_slept_copies_what_ended_meanwhile,
-                     an_etcd_that_asks_for_certificates, an_interruption_lets_the_etcd_alone,
-                     a_copy_outlives_an_etcd_that_lost_its_disk,
-                     a_copy_outlives_an_etcd_that_was_put_back, a_move_at_a_word):
-            try:
-                case(etcd, aspen)
-                print(f"ok {case.__name__}", flush=True)
-            except (AssertionError, ClusterError) as error:
-                failed = True
-                print(f"FAILED {case.__name__}: {error}", flush=True)
-    return 1 if failed else 0
+        run_cases((all_is_copied, own_keys_stay_unless_told, the_way_back, a_mirror,
+                   a_move_under_writes, a_cluster_is_not_copied_onto_itself,
+                   an_import_that_slept_copies_what_ended_meanwhile,
+                   an_etcd_that_asks_for_certificates, an_interruption_lets_the_etcd_alone,
+                   a_copy_outlives_an_etcd_that_lost_its_disk,
+                   a_copy_outlives_an_etcd_that_was_put_back, a_move_at_a_word), etcd, aspen)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -3,27 +3,13 @@
 the program `age` and aspenctl read each other's files. Exit 77: there is no age."""
 import json
 import os
-import shutil
 import subprocess
-import sys
 
-from aspenctl import Running, expect
+from aspenctl import answer, expect, follow_into
 from cluster import Cluster, wait_until
+from verdict import need_programs, run_main, told
 
-EXIT_SKIPPED = 77
 KEY_FILE = "ASPEN_BACKUP_KEY_FILE"
-
-
-def told(done, code, *texts):
-    shown = f"{done.args[1:]}: {done.returncode}\n{done.stdout}{done.stderr}"
-    assert done.returncode == code, f"status {code} from {shown}"
-    for text in texts:
-        assert text in done.stdout + done.stderr, f"'{text}' from {shown}"
-    return done
-
-
-def answer(cluster, *command):
-    return json.loads(told(cluster.aspenctl("-o", "json", *command, limit_s=60), 0).stdout)
 
 
 def others_cannot_read_it(cluster, key, file):
@@ -71,8 +57,7 @@ def the_public_key_is_enough_for_backups(cluster, key, place):
 
 def a_cluster_comes_back(cluster, place):
     """From an encrypted backup and the encrypted changes behind it."""
-    with Running(cluster.client[0], "-o", "json", "backup", "follow", place, "--interval",
-                 "1") as follower:
+    with follow_into(cluster.client[0], place) as follower:
         follower.wait_for(lambda f: f.rows(), "the first file")
         told(cluster.aspenctl("put", "later", "very secret, too"), 0)
         follower.wait_for(lambda f: f.rows()[-1]["changes"] > 0, "the change")
@@ -80,19 +65,15 @@ def a_cluster_comes_back(cluster, place):
     for name in os.listdir(place):
         with open(os.path.join(place, name), "rb") as file:
             assert b"very secret" not in file.read(), name
-    made = answer(cluster, "backup", "restore", place, "--data-dir", cluster.data_dir(1),
-                  "--member", cluster.member_argument(1))
-    cluster.start(1)
-    cluster.wait_ready([1])
+    made = answer(cluster, "backup", "restore", place, *cluster.restore_flags(1))
+    cluster.start_ready(1)
     found = cluster.aspenctl("get", "", "--prefix", "-o", "json", endpoints=cluster.client[1])
     expect([pair["key"] for pair in json.loads(found.stdout)["kvs"]], ["first", "later"],
            f"keys after {made}")
 
 
 def main():
-    if shutil.which("age") is None:
-        print("age is missing: Debian's package `age`")
-        return EXIT_SKIPPED
+    need_programs("age")
     with Cluster(2, founders=1) as cluster:
         cluster.bootstrap()
         key = os.path.join(cluster.dir, "backup.key")
@@ -107,9 +88,7 @@ def main():
         age_and_aspenctl_agree(cluster, key, file)
         the_public_key_is_enough_for_backups(cluster, key, os.path.join(cluster.dir, "other"))
         a_cluster_comes_back(cluster, os.path.join(cluster.dir, "place"))
-    print("ok")
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

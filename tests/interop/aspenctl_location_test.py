@@ -1,16 +1,15 @@
 #!/usr/bin/env python3
 """A backup location belongs to one cluster and its restored successors: other clusters neither
 write nor delete there. One node stands for all clusters, one after the other."""
-import json
 import os
 import pathlib
 import shutil
-import sys
 
-from aspenctl import Running, expect
+from aspenctl import answer, expect, follow_into
 from cluster import Cluster, wait_until
 from gateway_client import GatewayClient, coded
 from s3_server import BUCKET, S3Server
+from verdict import run_main, run_steps
 
 KEY_FILE = "ASPEN_BACKUP_KEY_FILE"
 
@@ -18,15 +17,13 @@ KEY_FILE = "ASPEN_BACKUP_KEY_FILE"
 class Site:
     def __init__(self, cluster):
         self.cluster = cluster
-        self.member = ("--data-dir", cluster.data_dir(0), "--member", cluster.member_argument(0))
+        self.member = cluster.restore_flags(0)
 
     def path(self, name):
         return os.path.join(self.cluster.dir, name)
 
     def run(self, *command):
-        done = self.cluster.aspenctl("-o", "json", *command, limit_s=60)
-        assert done.returncode == 0, f"{command}: {done.stderr}"
-        return json.loads(done.stdout)
+        return answer(self.cluster, *command)
 
     def put(self, *keys, value="v"):
         for key in keys:
@@ -41,8 +38,7 @@ class Site:
         self.cluster.wipe(0)
 
     def start(self):
-        self.cluster.start(0)
-        self.cluster.wait_ready()
+        self.cluster.start_ready(0)
 
     def create_again(self, cluster_id=None):
         self.lose()
@@ -125,8 +121,7 @@ def a_second_restore_to_an_earlier_point_is_followed(site):
 
     def follow(*keys):
         before = site.names(place)
-        with Running(site.cluster.client[0], "-o", "json", "backup", "follow", place, "--interval",
-                     "1") as follower:
+        with follow_into(site.cluster.client[0], place) as follower:
             wait_until(lambda: site.names(place) != before, "the base backup")
             site.put(*keys)
             last = site.run("put", keys[-1], "last")["revision"]
@@ -174,12 +169,9 @@ def a_bucket_is_guarded_with_the_public_key_alone(site):
 
 def main(*cases):
     with Cluster(1, flags=["--election-timeout", "200ms"]) as cluster:
-        for case in cases:
-            case(Site(cluster))
-            print(f"ok {case.__name__}", flush=True)
-    return 0
+        run_steps(cases, Site(cluster))
 
 
 if __name__ == "__main__":
-    sys.exit(main(only_successors_are_admitted, a_second_restore_to_an_earlier_point_is_followed,
-                  a_bucket_is_guarded_with_the_public_key_alone))
+    run_main(main, only_successors_are_admitted, a_second_restore_to_an_earlier_point_is_followed,
+             a_bucket_is_guarded_with_the_public_key_alone)

@@ -5,11 +5,12 @@ lock is lost. `--against-etcd` proves it on etcd itself.
 """
 import json
 import signal
-import sys
-import urllib.request
 
 import aspenctl
 from aspenctl import Running, ask, etcd, expect, run
+from cluster import EtcdCluster
+from gateway_client import GatewayClient
+from verdict import run_main
 
 # Says that it runs, then that it was told to end.
 TOLD = ["sh", "-c", "trap 'echo told; exit 0' TERM; echo runs; while :; do sleep 0.1; done"]
@@ -21,8 +22,7 @@ def a_lease_from_grant_to_revoke(cluster):
     expect(lease["ttl_seconds"], 300, "the TTL that was asked for")
     key = lease["lease"]
     etcd(endpoints, "put", "attached", "1", f"--lease={key}")
-    if {"lease": key} not in ask(endpoints, "lease", "list")["leases"]:
-        raise AssertionError("the lease is not listed")
+    assert {"lease": key} in ask(endpoints, "lease", "list")["leases"], "the lease is not listed"
     left = ask(endpoints, "lease", "time-to-live", key, "--keys")
     expect([left["granted_ttl_seconds"], left["keys"]], [300, [{"key": "attached"}]], "its keys")
     expect(ask(endpoints, "lease", "keep-alive", key, "--once"), lease, "a renewal")
@@ -97,8 +97,7 @@ def a_lock_that_is_lost(cluster):
             lock.wait_for(lambda k: "runs" in k.text(), "it runs")
             lose(ask(endpoints, "get", "three/", "--prefix")["kvs"][0])
             expect([lock.wait(), lock.text()], [3, "runs\ntold\n"], f"after {lose.__name__}")
-            if "lost three" not in lock.errors():
-                raise AssertionError(lock.errors())
+            assert "lost three" in lock.errors(), lock.errors()
 
 
 def the_end_of_its_holder(cluster):
@@ -163,13 +162,12 @@ def an_election(cluster):
 def alarms(cluster):
     """Raised by etcd's HTTP, which a node of Aspen does not serve: tests/e2e raises them there."""
     expect(ask(cluster.endpoints(), "alarm", "list"), {"alarms": []}, "no alarm")
-    if not isinstance(cluster, aspenctl.EtcdCluster):
+    if not isinstance(cluster, EtcdCluster):
         expect(ask(cluster.endpoints(), "alarm", "disarm"), {"alarms": []}, "nothing to disarm")
         return
     member = ask(cluster.endpoints(), "member", "list")["members"][0]
-    raised = {"action": "ACTIVATE", "memberID": str(int(member["node_id"], 16)), "alarm": "NOSPACE"}
-    urllib.request.urlopen(f"http://{cluster.client[0]}/v3/maintenance/alarm",
-                           json.dumps(raised).encode(), timeout=10).close()
+    GatewayClient(cluster.client[0]).call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE",
+                                          memberID=str(int(member["node_id"], 16)))
     wanted = {"alarms": [{"alarm": "nospace", "node_id": member["node_id"],
                           "member": member["name"]}]}
     expect(ask(cluster.endpoints(), "alarm", "list"), wanted, "the alarm")
@@ -179,7 +177,7 @@ def alarms(cluster):
 
 
 if __name__ == "__main__":
-    sys.exit(aspenctl.main([
+    run_main(aspenctl.main, [
         a_lease_from_grant_to_revoke, a_lease_is_kept_alive, one_holder_at_a_time,
         a_command_under_a_lock, a_lock_that_is_lost, the_end_of_its_holder, while_members_die,
-        together_with_etcdctl, an_election, alarms]))
+        together_with_etcdctl, an_election, alarms])

@@ -2,14 +2,13 @@
 """`aspenctl log dump` on running, killed and damaged members, and on the data of every release."""
 import json
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
 from aspenctl import BINARY
 from auth_client import enable_auth
 from cluster import Cluster
-from verdict import check, status
+from verdict import check, run_main
 
 
 def dump(directory, *flags, code=0, says=""):
@@ -89,8 +88,7 @@ def main():
         check(modification_times(directory) == before, "no file is created or changed")
         damaged(directory, entries)
     released()
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

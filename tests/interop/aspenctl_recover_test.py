@@ -3,10 +3,9 @@
 with every write that was accepted, and the others can never take part in it again."""
 import json
 import subprocess
-import sys
 
 from cluster import Cluster, wait_until
-from verdict import check, status
+from verdict import check, run_main
 
 VOTERS = 5
 LOST = 3
@@ -93,14 +92,12 @@ def main():
         cluster.kill(VOTERS - 1)
         cluster.kill(other)
         cluster.wipe(other)
-        cluster.start(other)
-        cluster.wait_started(other)
+        cluster.start_live(other)
         added = cluster.aspenctl("member", "add", "--member", cluster.member_argument(other),
                                  endpoints=endpoint, limit_s=120)
         check(added.returncode == 0, f"it grows again: {added.stderr}")
         cluster.wait_ready([other])
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

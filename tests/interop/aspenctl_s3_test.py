@@ -12,7 +12,7 @@ import urllib.parse
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest import mock
 
-from aspenctl import Running
+from aspenctl import Running, follow_into
 from certificates import Certificates
 from cluster import Cluster, free_ports, wait_until
 from s3_server import BUCKET, REGION, S3Server, timestamp
@@ -71,8 +71,7 @@ class StoreTest(unittest.TestCase):
         return path
 
     def follow(self):
-        follower = self.enterContext(Running(cluster.client[0], "-o", "json", "backup", "follow",
-                                             PLACE, "--interval", "1"))
+        follower = self.enterContext(follow_into(cluster.client[0], PLACE))
         follower.wait_for(lambda _: any(key.endswith(".db") for key in list(self.store.objects)),
                           "the base backup")
         return follower

@@ -4,24 +4,9 @@
 Exit statuses are the contract: 0 done, 1 refused, 2 usage, 3 outcome unknown.
 """
 import json
-import sys
 
 from cluster import Cluster, free_ports, http_get
-
-failures = []
-
-
-def check(condition, what):
-    if not condition:
-        failures.append(what)
-        print(f"FAILED: {what}", flush=True)
-
-
-def expect(done, status, text=""):
-    shown = f"{done.args[1:]}: {done.returncode}\n{done.stdout}{done.stderr}"
-    check(done.returncode == status, f"status {status} from {shown}")
-    check(text in done.stdout + done.stderr, f"'{text}' from {shown}")
-    return done
+from verdict import check, run_main, run_steps, told
 
 
 def before_init(cluster):
@@ -29,21 +14,21 @@ def before_init(cluster):
         cluster.wait_started(i)
         status, body = http_get(cluster.http[i], "/readyz")
         check(status == 503 and "failed: " in body, f"/readyz before Init: {status} {body}")
-    expect(cluster.aspenctl("put", "a", "1"), 1, "aspenctl cluster init")
-    expect(cluster.aspenctl("cluster", "status"), 0, "not initialised")
+    told(cluster.aspenctl("put", "a", "1"), 1, "aspenctl cluster init")
+    told(cluster.aspenctl("cluster", "status"), 0, "not initialised")
 
 
 def refusals_of_init(cluster):
     member = f"name=n1,peer={cluster.peer[0]},client={cluster.client[0]}"
-    expect(cluster.aspenctl("cluster", "init"), 2, "--member")
-    expect(cluster.aspenctl("cluster", "init", "--member", "name=n1"), 2, "peer= is missing")
-    expect(cluster.aspenctl("cluster", "init", "--member", member + ",x=y"), 2, "'x'")
+    told(cluster.aspenctl("cluster", "init"), 2, "--member")
+    told(cluster.aspenctl("cluster", "init", "--member", "name=n1"), 2, "peer= is missing")
+    told(cluster.aspenctl("cluster", "init", "--member", member + ",x=y"), 2, "'x'")
     # A member that nobody can reach: nothing takes effect.
     nobody = f"name=n9,peer=127.0.0.1:{free_ports(1)[0]},client=127.0.0.1:1"
     done = cluster.aspenctl("--timeout", "20", "cluster", "init", "--member", member,
                             "--member", nobody, endpoints=cluster.client[0])
-    expect(done, 1)
-    expect(cluster.aspenctl("cluster", "status"), 0, "not initialised")
+    told(done, 1)
+    told(cluster.aspenctl("cluster", "status"), 0, "not initialised")
 
 
 def init(cluster):
@@ -56,7 +41,7 @@ def init(cluster):
     check(cluster.init(cluster_id=0xABCDEF) == made, "the same Init again")
     other = f"name=n7,peer={cluster.peer[0]},client={cluster.client[0]}"
     done = cluster.aspenctl("cluster", "init", "--member", other, endpoints=cluster.client[0])
-    expect(done, 1)
+    told(done, 1)
 
 
 def status_and_members(cluster):
@@ -74,30 +59,30 @@ def status_and_members(cluster):
 
 def verbs(cluster):
     for i in range(len(cluster)):
-        expect(cluster.aspenctl("put", f"k{i}", f"v{i}", endpoints=cluster.client[i]), 0)
-    done = expect(cluster.aspenctl("-o", "json", "get", "k", "--prefix"), 0)
+        told(cluster.aspenctl("put", f"k{i}", f"v{i}", endpoints=cluster.client[i]), 0)
+    done = told(cluster.aspenctl("-o", "json", "get", "k", "--prefix"), 0)
     answer = json.loads(done.stdout)
     check([kv["value"] for kv in answer["kvs"]] == ["v0", "v1", "v2"], f"get: {answer}")
-    expect(cluster.aspenctl("get", "k1"), 0, "v1")
-    expect(cluster.aspenctl("get", "k1", "--rev", "1000"), 1, "future revision")
-    expect(cluster.aspenctl("put", "", "x"), 1, "key is not provided")
-    expect(cluster.aspenctl("del", "k", "--prefix"), 0, "deleted: 3")
-    expect(cluster.aspenctl("nonsense"), 2)
-    expect(cluster.aspenctl("-o", "xml", "get", "k"), 2)
+    told(cluster.aspenctl("get", "k1"), 0, "v1")
+    told(cluster.aspenctl("get", "k1", "--rev", "1000"), 1, "future revision")
+    told(cluster.aspenctl("put", "", "x"), 1, "key is not provided")
+    told(cluster.aspenctl("del", "k", "--prefix"), 0, "deleted: 3")
+    told(cluster.aspenctl("nonsense"), 2)
+    told(cluster.aspenctl("-o", "xml", "get", "k"), 2)
 
 
 def endpoints_as_people_paste_them(cluster):
     first, second = cluster.client[:2]
     for pasted in (f"http://{first}", f"http://{first}/, http://{second}/",
                    f"{first}, ,{first},\n"):
-        expect(cluster.aspenctl("get", "k", endpoints=pasted), 0)
+        told(cluster.aspenctl("get", "k", endpoints=pasted), 0)
     rows = json.loads(cluster.aspenctl("-o", "json", "cluster", "status",
                                        endpoints=f"{first}, http://{first}/").stdout)["members"]
     check(len(rows) == len(cluster), f"each member once: {rows}")
-    expect(cluster.aspenctl("get", "k", endpoints="127.0.0.1"), 2, "the port is missing")
+    told(cluster.aspenctl("get", "k", endpoints="127.0.0.1"), 2, "the port is missing")
     # A port of the node that is not for clients.
-    expect(cluster.aspenctl("get", "k", endpoints=cluster.http[0]), 1, "client port")
-    expect(cluster.aspenctl("get", "k", endpoints=cluster.peer[0]), 1, "client port")
+    told(cluster.aspenctl("get", "k", endpoints=cluster.http[0]), 1, "client port")
+    told(cluster.aspenctl("get", "k", endpoints=cluster.peer[0]), 1, "client port")
 
 
 def a_dead_node(cluster):
@@ -107,8 +92,8 @@ def a_dead_node(cluster):
     row = rows[cluster.client[dead]]
     check(not row["reachable"] and "unreachable" in row["condition"], f"the dead node: {row}")
     check(row["name"] == cluster.name(dead), f"its name is still known: {row}")
-    expect(cluster.aspenctl("put", "a", "1"), 0)  # passes over the dead endpoint
-    expect(cluster.aspenctl("put", "a", "1", endpoints=cluster.client[dead]), 1, "cannot connect")
+    told(cluster.aspenctl("put", "a", "1"), 0)  # passes over the dead endpoint
+    told(cluster.aspenctl("put", "a", "1", endpoints=cluster.client[dead]), 1, "cannot connect")
     cluster.start(dead)
     cluster.wait_ready()
 
@@ -122,13 +107,9 @@ def sigterm(cluster):
 def main():
     with Cluster() as cluster:
         cluster.start_all()
-        for step in (before_init, refusals_of_init, init, status_and_members, verbs,
-                     endpoints_as_people_paste_them, a_dead_node, sigterm):
-            step(cluster)
-            print(f"{step.__name__}: done", flush=True)
-    print(f"{len(failures)} failures")
-    return 1 if failures else 0
+        run_steps((before_init, refusals_of_init, init, status_and_members, verbs,
+                   endpoints_as_people_paste_them, a_dead_node, sigterm), cluster)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -5,10 +5,10 @@ it says when the history is gone; how it ends. `--against-etcd` proves it on etc
 import os
 import signal
 import subprocess
-import sys
 
 import aspenctl
 from aspenctl import Running, ask, expect, run
+from verdict import run_main
 
 PUTS = 20  # with each member dead in turn
 
@@ -62,8 +62,7 @@ def behind_a_compaction(cluster):
     aspenctl.etcd(cluster.endpoints(), "compact", str(floor))
     done = run(cluster.endpoints(), "watch", "old", "--rev", str(start))
     expect(done.returncode, 1, done.stderr)
-    if f"begins at revision {floor}" not in done.stderr:
-        raise AssertionError(done.stderr)
+    assert f"begins at revision {floor}" in done.stderr, done.stderr
     with Running(cluster.endpoints(), "-o", "json", "watch", "old", "--rev", str(floor)) as watch:
         watch.wait_for(lambda w: len(w.rows()) == 1, "the change at the floor")
 
@@ -90,8 +89,7 @@ def while_members_die(cluster):
     unknown = {value for value, status in written if status != 0}
     expect([value for value in values if value not in unknown],
            [value for value, status in written if status == 0], "all that was acknowledged")
-    if len(unknown) > PUTS:
-        raise AssertionError(f"{len(unknown)} of {len(written)} writes failed")
+    assert len(unknown) <= PUTS, f"{len(unknown)} of {len(written)} writes failed"
     with Running(cluster.endpoints(), "-o", "json", "watch", "counter", "--rev", start) as watch:
         watch.wait_for(lambda w: len(w.rows()) >= len(told), "the history")
         expect(watch.rows(), told, "the history")
@@ -116,5 +114,5 @@ def it_ends_in_order(cluster):
 
 
 if __name__ == "__main__":
-    sys.exit(aspenctl.main([the_changes_of_a_range, a_table_from_now_on, behind_a_compaction,
-                            while_members_die, it_ends_in_order]))
+    run_main(aspenctl.main, [the_changes_of_a_range, a_table_from_now_on, behind_a_compaction,
+                             while_members_die, it_ends_in_order])

@@ -2,7 +2,6 @@
 """Which user a login names, why it is refused, and what the audit log records at its default."""
 import json
 import os
-import sys
 import tempfile
 import uuid
 from pathlib import Path
@@ -10,11 +9,12 @@ from pathlib import Path
 import aspenctl
 from aspenctl import expect
 from auth_client import enable_auth, prefix
-from auth_oidc_test import openssl
 from auth_rate_test import grpc
 from auth_test import LIMIT, ctl, login
+from certificates import openssl
 from cluster import Cluster, wait_until
 from gateway_client import coded
+from verdict import run_main
 
 
 def records(cluster, operation):
@@ -91,8 +91,7 @@ def main():
             root = enable_auth(cluster)
             refusals_and_administration_are_recorded(cluster, root)
             unusable_passwords_are_explained(cluster, root)
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -2,27 +2,25 @@
 """Users, roles and usage come back from a backup, at a point in time, and from etcd."""
 import datetime
 import os
-import shutil
-import sys
 import tempfile
 import time
 from unittest import mock
 
 import aspenctl
+import etcdctl
 from aspenctl import expect
 from auth_client import BAD_TOKEN, DENIED, NO_LOGIN, User, enable_auth
 from auth_test import ctl, login
 from cluster import Cluster, EtcdCluster, wait_until
+from verdict import run_main
 
 FLAGS = ["--bcrypt-cost", "4"]
 
 
 def restored(*command):
     cluster = Cluster(1, flags=FLAGS)
-    aspenctl.ask(cluster.endpoints(), *command, "--data-dir", cluster.data_dir(0),
-                 "--member", cluster.member_argument(0))
-    cluster.start(0)
-    cluster.wait_ready()
+    aspenctl.ask(cluster.endpoints(), *command, *cluster.restore_flags(0))
+    cluster.start_ready(0)
     return cluster
 
 
@@ -91,12 +89,9 @@ def from_etcd(file):
 def main():
     with tempfile.TemporaryDirectory() as folder:
         point_in_time(os.path.join(folder, "backups"))
-        if shutil.which(os.environ.get("ASPEN_ETCD", "etcd")) is None:
-            print("skipped: there is no etcd")
-            return 77
+        etcdctl.need_etcd()
         from_etcd(os.path.join(folder, "etcd.db"))
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

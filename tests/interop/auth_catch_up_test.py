@@ -9,6 +9,7 @@ import signal
 from auth_client import BAD_TOKEN, enable_auth, prefix
 from cluster import Cluster, wait_until
 from gateway_client import coded
+from verdict import must, run_main
 
 FLAGS = ["--bcrypt-cost", "4", "--log-keep-bytes", "32MiB"]
 
@@ -44,11 +45,9 @@ def purge_log(cluster, root):
 def main():
     with Cluster(2, founders=1, flags=FLAGS) as cluster:
         cluster.bootstrap()
-        cluster.start(1)
-        cluster.wait_started(1)
-        added = cluster.aspenctl("--timeout", "30", "member", "add", "--learner", "--member",
-                                 cluster.member_argument(1), limit_s=60)
-        assert added.returncode == 0, added
+        cluster.start_live(1)
+        must(cluster.aspenctl("--timeout", "30", "member", "add", "--learner", "--member",
+                              cluster.member_argument(1), limit_s=60))
         root = enable_auth(cluster)
         users = {name: root.add_tenant(name).at(cluster.client[1]) for name in "ab"}
         wait_until(lambda: users["b"].get("b/key") is None, "the learner has caught up")
@@ -71,4 +70,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    run_main(main)

@@ -5,7 +5,7 @@ import threading
 import urllib.error
 import urllib.request
 
-from gateway_client import coded
+from cluster import coded
 
 DENIED = "etcdserver: permission denied"
 NO_LOGIN = "etcdserver: user name is empty"

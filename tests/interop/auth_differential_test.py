@@ -4,15 +4,14 @@ and compares the responses. `auth_differential_test.py [FIRST_SEED SEEDS]`. Exit
 
 The requests avoid the deliberate differences, which docs/security/authentication.md lists.
 """
-import os
 import random
-import shutil
-import subprocess
 import sys
 
+import etcdctl
 from auth_client import BAD_TOKEN, User, enable_auth
 from cluster import Cluster, EtcdCluster
 from gateway_client import FIRST, coded
+from verdict import run_main
 
 USERS, ROLES, KEYS = ["u", "v", "w"], ["r", "s", "t"], "abcde"
 STEPS = 1500
@@ -115,13 +114,10 @@ def run(seed):
 
 
 def main():
-    etcd = shutil.which(os.environ.get("ASPEN_ETCD", "etcd"))
-    if not etcd or "Version: 3.7" not in subprocess.check_output([etcd, "--version"], text=True):
-        print("skipped: there is no etcd 3.7")
-        return 77
+    etcdctl.need_etcd("3.7")
     first, seeds = map(int, sys.argv[1:] or (1, 1))
     return 0 if all([run(seed) for seed in range(first, first + seeds)]) else 1
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

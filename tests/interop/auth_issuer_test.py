@@ -6,7 +6,6 @@ import os
 import shutil
 import ssl
 import subprocess
-import sys
 import tempfile
 import threading
 import time
@@ -14,8 +13,10 @@ from pathlib import Path
 
 from aspenctl import expect
 from auth_client import BAD_TOKEN, DENIED, User, enable_auth, prefix
-from auth_oidc_test import Key, openssl, url_base64
-from cluster import Certificates, Cluster, free_ports, wait_until
+from auth_oidc_test import Key
+from certificates import Certificates, openssl, url_base64
+from cluster import Cluster, free_ports, wait_until
+from verdict import run_main
 
 RULES = 'groups=a:"team:shop",groups=b:c:root,admin=true:root,level=7:root,staff=*:root'
 
@@ -161,8 +162,7 @@ def main():
             algorithms_fit_their_keys(cluster, issuer, key)
             rules_match_claims(cluster, issuer, key)
             only_a_key_set_withdraws_keys(cluster, issuer, key)
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -12,6 +12,7 @@ from auth_client import BAD_TOKEN, User, enable_auth, prefix
 from auth_oidc_test import Key, serve
 from auth_test import ctl
 from cluster import Cluster, free_ports, http_get, wait_until
+from verdict import run_main
 
 WATCH = {"create_request": prefix("a/")}
 
@@ -147,4 +148,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    run_main(main)

@@ -1,12 +1,9 @@
 #!/usr/bin/env python3
 """Logins with the tokens of an OpenID Connect issuer, which the test serves on loopback."""
-import base64
 import hmac
 import http.server
 import json
 import os
-import subprocess
-import sys
 import tempfile
 import threading
 import time
@@ -14,16 +11,9 @@ import time
 import aspenctl
 from aspenctl import expect
 from auth_client import BAD_TOKEN, DENIED, User, enable_auth, prefix
+from certificates import openssl, raw_signature, url_base64
 from cluster import Cluster, free_ports, wait_until
-
-
-def url_base64(data):
-    data = data if isinstance(data, bytes) else json.dumps(data).encode()
-    return base64.urlsafe_b64encode(data).decode().rstrip("=")
-
-
-def openssl(*words, data=None):
-    return subprocess.run(["openssl", *words], input=data, capture_output=True, check=True).stdout
+from verdict import run_main
 
 
 class Key:
@@ -45,9 +35,8 @@ class Key:
         text = url_base64({"alg": self.algorithm, "kid": self.name, **header})
         text += "." + url_base64({name: value for name, value in claims.items() if value})
         signature = openssl("dgst", "-sha256", "-sign", self.file, data=text.encode())
-        if self.algorithm == "ES256":  # from DER to two numbers of 32 bytes
-            parts = signature[4:4 + signature[3]], signature[6 + signature[3]:]
-            signature = b"".join(int.from_bytes(part, "big").to_bytes(32, "big") for part in parts)
+        if self.algorithm == "ES256":
+            signature = raw_signature(signature)
         return text + "." + url_base64(signature)
 
 
@@ -128,8 +117,7 @@ def main():
              "--oidc-audience", "aspen", "--oidc-roles", "groups=sales:shop"]
     with tempfile.TemporaryDirectory() as folder, Cluster(1, flags=flags) as cluster:
         check(cluster, folder, port)
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -2,7 +2,6 @@
 """No shape of request skips a role's rate limit, deletes free space, and a stream counts once."""
 import json
 import subprocess
-import sys
 import time
 
 from aspenctl import expect
@@ -10,6 +9,7 @@ from auth_client import enable_auth, prefix
 from auth_test import LIMIT, ctl
 from cluster import Cluster
 from gateway_client import coded
+from verdict import run_main, run_steps
 
 LIMITED = LIMIT + "max-requests-per-second"
 
@@ -89,10 +89,9 @@ def main():
     with Cluster(1, flags=["--bcrypt-cost", "4"]) as cluster:
         cluster.bootstrap()
         root = enable_auth(cluster)
-        for case in (every_shape_counts, deletes_work_beyond_the_rate, a_stream_counts_once):
-            case(cluster, root)
-    return 0
+        run_steps((every_shape_counts, deletes_work_beyond_the_rate,
+                   a_stream_counts_once), cluster, root)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

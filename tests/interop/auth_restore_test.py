@@ -8,16 +8,17 @@ import tempfile
 import aspenctl
 from aspenctl import expect
 from auth_client import BAD_TOKEN, NO_LOGIN, User, enable_auth, prefix
-from auth_oidc_test import url_base64
 from auth_test import ctl, lease_with, login
+from certificates import url_base64
 from cluster import Cluster, EtcdCluster, wait_until
+from verdict import run_main
 
 FLAGS = ["--bcrypt-cost", "4"]
 
 
 def restore(cluster, folder, revision):
     report = ctl(cluster, "backup", "restore", folder, "--revision", str(revision),
-                 "--data-dir", cluster.data_dir(0), "--member", cluster.member_argument(0))
+                 *cluster.restore_flags(0))
     return report["auth_enabled"], [row["undone"] for row in report["undone_auth_changes"]]
 
 
@@ -57,8 +58,7 @@ def to_a_revision(folder):
                (True, ["user late was deleted", "user shop got a new password",
                        "role shop lost a permission on shop/", "role last-after was added"]),
                "before the bad write")
-        cluster.start(0)
-        cluster.wait_ready()
+        cluster.start_ready(0)
         nobody = User(cluster.client[0])
         expect(nobody.get("k"), NO_LOGIN, "a read without a login")
         expect(nobody.login("root").must("auth/user/list")["users"], ["late", "root", "shop"],
@@ -99,4 +99,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    run_main(main)

@@ -6,7 +6,6 @@ import io
 import json
 import os
 import subprocess
-import sys
 import tempfile
 import time
 from unittest import mock
@@ -16,6 +15,7 @@ from aspenctl import expect
 from auth_client import BAD_TOKEN, DENIED, NO_LOGIN, User, enable_auth, prefix
 from cluster import Cluster, http_get, wait_until
 from gateway_client import FIRST, coded
+from verdict import run_main, run_steps
 
 LIMIT = "etcdserver: role limit exceeded: "
 
@@ -274,19 +274,17 @@ def main():
             "--audit-level", "writes"]) as cluster:
         cluster.bootstrap()
         root = enable_auth(cluster)
-        for case in (every_call_needs_a_login_and_the_right,
-                     transactions_and_watches_are_checked_whole, a_full_store_still_checks,
-                     a_token_works_everywhere_until_its_password_changes,
-                     a_revocation_ends_the_watches_that_needed_it,
-                     limits_name_themselves_and_deletes_work, failed_logins_slow_down,
-                     aspenctl_manages_users, the_audit_log_has_refusals_and_no_secrets):
-            case(cluster, root)
-            print(f"ok {case.__name__}", flush=True)
+        run_steps((every_call_needs_a_login_and_the_right,
+                   transactions_and_watches_are_checked_whole, a_full_store_still_checks,
+                   a_token_works_everywhere_until_its_password_changes,
+                   a_revocation_ends_the_watches_that_needed_it,
+                   limits_name_themselves_and_deletes_work, failed_logins_slow_down,
+                   aspenctl_manages_users,
+                   the_audit_log_has_refusals_and_no_secrets), cluster, root)
     a_stalled_audit_log_blocks_no_request()
     expiry_ends_no_watch()
     certificates_are_users()
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -18,6 +18,7 @@ from auth_test import ctl, login
 from cluster import Cluster, http_get, wait_until
 from damage_test import flip_in_state
 from gateway_client import coded
+from verdict import run_main
 
 FLAGS = ["--bcrypt-cost", "4", "--snapshot-rate", "1MiB"]
 TABLE = pathlib.Path(__file__).resolve().parents[2] / "node/api/pipeline/operations.cc"
@@ -148,8 +149,7 @@ def without_a_quorum(cluster, file):
 
 def blank_and_joining(cluster, file):
     """A restored cluster lacks the start of its log, so a new member waits for a snapshot."""
-    ctl(cluster, "snapshot", "restore", file, "--data-dir", cluster.data_dir(0),
-        "--member", cluster.member_argument(0))
+    ctl(cluster, "snapshot", "restore", file, *cluster.restore_flags(0))
     cluster.start(0)
     cluster.start(1)
     cluster.wait_ready([0])
@@ -178,4 +178,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    run_main(main)

@@ -1,13 +1,10 @@
 """A client of the JSON gateway for tests with much data. Keys and values are bytes."""
-import base64
 import http.client
 import json
 
+from cluster import coded
+
 TIMEOUT_S = 200
-
-
-def coded(data):
-    return base64.b64encode(data).decode()
 
 
 def prefix(start):

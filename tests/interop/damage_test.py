@@ -89,8 +89,7 @@ def make_data(node, dice):
         client.call("kv/deleterange", key=coded(f"key{first // 3:04}"))
         if first < 900:
             node.terminate(0)
-            node.start(0)
-            node.wait_ready()
+            node.start_ready(0)
     # After a crash, damage to the log's last write looks like a torn write: let it change nothing.
     client.call("kv/deleterange", key=coded("no such key"))
     revision = client.everything()[0]

@@ -12,24 +12,13 @@ import base64
 import concurrent.futures
 import json
 import os
-import shutil
-import subprocess
 import sys
 import tempfile
 import urllib.request
 
+import etcdctl
 from cluster import Cluster, EtcdCluster, processes
-
-WANTED = "3.7"
-
-
-def etcd_missing():
-    """What is wrong with the etcd that there is; None if it will do."""
-    binary = os.environ.get("ASPEN_ETCD", "etcd")
-    if shutil.which(binary) is None:
-        return "there is no etcd"
-    version = subprocess.run([binary, "--version"], capture_output=True, text=True).stdout
-    return None if f"etcd Version: {WANTED}." in version else f"{binary} is not version {WANTED}"
+from verdict import run_main
 
 
 def folder():
@@ -55,8 +44,8 @@ def restore(etcd, aspen):
                                 timeout=60) as parts, open(file, "wb") as backup:
         for line in parts:
             backup.write(base64.b64decode(json.loads(line)["result"]["blob"]))
-    done = aspen.aspenctl("snapshot", "restore", file, "--data-dir", aspen.data_dir(0),
-                          "--member", aspen.member_argument(0), "--bump-revision", "0", limit_s=120)
+    done = aspen.aspenctl("snapshot", "restore", file, *aspen.restore_flags(0),
+                          "--bump-revision", "0", limit_s=120)
     if done.returncode != 0:
         print(f"etcd's backup is refused: {done.stderr}")
         return False
@@ -89,10 +78,7 @@ def main():
     parser.add_argument("--requests", type=int, default=25_000, help="of each seed")
     parser.add_argument("--nodes", type=int, default=1, help="of Aspen")
     arguments, arguments.rest = parser.parse_known_args()
-    missing = etcd_missing()
-    if missing:
-        print(f"skipped: {missing}")
-        return 77
+    etcdctl.need_etcd("3.7")
     seeds = range(arguments.seed, arguments.seed + arguments.seeds)
     with concurrent.futures.ThreadPoolExecutor(arguments.at_once) as threads:
         statuses = threads.map(lambda seed: compare(seed, arguments), seeds)
@@ -103,4 +89,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -8,6 +8,7 @@ import struct
 import cluster as clusters
 from cluster import wait_until
 from gateway_client import GatewayClient, coded
+from verdict import must, run_main
 
 RIGHT = random.Random(1).randbytes(2000) + b"balance=100" + random.Random(2).randbytes(2000)
 WRONG = RIGHT.replace(b"balance=100", b"balance=900")
@@ -63,9 +64,8 @@ def outvoted_state_is_readable(cluster):
         shutil.copytree(source / "snapshots/outvoted", state(kept, 2) / "db")
         shutil.copy(source / "state/FORMAT", state(kept, 2))
         shutil.copy(source / "identity", kept.data_dir(2))
-        done = kept.aspenctl("recover", "--data-dir", kept.data_dir(2),
-                             "--give-up", f"{cluster_id:016x}")
-        assert done.returncode == 0, done.stderr
+        must(kept.aspenctl("recover", "--data-dir", kept.data_dir(2),
+                           "--give-up", f"{cluster_id:016x}"))
         kept.start(2)
         await_value(kept, 2, WRONG)
     wait_until(lambda: list(state(cluster, 2).glob("db*/VERIFIED")), "the copy is verified")
@@ -106,7 +106,7 @@ def main():
     with clusters.Cluster(3) as cluster:
         cluster.bootstrap()
         wait_until(lambda: GatewayClient(cluster.client[0]).call(
-            "kv/put", key=coded("account"), value=base64.b64encode(RIGHT).decode()), "the put")
+            "kv/put", key=coded("account"), value=coded(RIGHT)), "the put")
         for i in range(3):
             await_value(cluster, i, RIGHT)
         outvoted_state_is_readable(cluster)
@@ -114,4 +114,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    run_main(main)

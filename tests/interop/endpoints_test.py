@@ -7,11 +7,11 @@ Every etcdctl there is takes part in two ways: one after the other, each a new c
 there is no etcdctl.
 """
 import re
-import sys
 import threading
 
 import etcdctl
 from cluster import Cluster, http_get, wait_until
+from verdict import check, must, run_main
 
 NODES = 3
 EACH_PHASE = 12  # writes of every client between two steps
@@ -64,12 +64,9 @@ class Rolling:
         self.cluster = cluster
         self.writers = writers
         self.staying = staying
-        self.failed = False
 
     def expect(self, *arguments):
-        done = self.cluster.aspenctl(*arguments, limit_s=90)
-        if done.returncode != 0:
-            raise AssertionError(f"{arguments}: {done.stdout}{done.stderr}")
+        must(self.cluster.aspenctl(*arguments, limit_s=90))
 
     def writes_after(self, step):
         before = [writer.done for writer in self.writers]
@@ -82,8 +79,7 @@ class Rolling:
     def report(self, step):
         for writer in self.writers + self.staying:
             for error in writer.errors:
-                self.failed = True
-                print(f"FAILED: {writer.name}, by the time that {step}: {error}", flush=True)
+                check(False, f"{writer.name}, by the time that {step}: {error}")
             writer.errors.clear()
 
     def replace(self, node):
@@ -98,8 +94,7 @@ class Rolling:
         # It is the one that went, not those that still call it.
         assert "is not a member of this cluster" not in cluster.log(node), cluster.log(node)
         self.writes_after(f"{name} is stopped")
-        cluster.start(node)
-        cluster.wait_started(node)
+        cluster.start_live(node)
         self.writes_after(f"{name} runs and has no cluster")
         self.expect("--timeout", "60", "member", "add", "--member", cluster.member_argument(node))
         cluster.wait_ready([node])
@@ -123,11 +118,8 @@ def main():
                                ["get", f"written/{version}/", "--prefix", "--keys-only"])
             writer = next(w for w in writers if w.name == f"etcdctl {version[0]}.{version[1]}")
             found = done.stdout.count("written/")
-            if found != writer.done:
-                rolling.failed = True
-                print(f"FAILED: {found} of {writer.done} keys are there", flush=True)
-    return 1 if rolling.failed else 0
+            check(found == writer.done, f"{found} of {writer.done} keys are there")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -1,13 +1,18 @@
 """etcdctl as the tests use it: which ones there are, how to run one, and its output in a form that
 is the same on every cluster."""
 import argparse
+import difflib
 import os
+import pathlib
 import re
 import shutil
 import subprocess
 import sys
 
-EXIT_SKIPPED = 77
+from cluster import Cluster, EtcdCluster
+from verdict import EXIT_SKIPPED, case, check, must, skip_without  # noqa: F401
+
+TRANSCRIPTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "transcripts")
 
 
 def version_of(binary):
@@ -40,24 +45,38 @@ def find():
     return sorted(by_version.items())
 
 
+def newest():
+    """Its path. Ends the process as skipped if there is none."""
+    tools = find()
+    skip_without(not tools and "etcdctl: Debian package etcd-client")
+    return tools[-1][1]
+
+
+def need_etcd(version=None):
+    """Ends the process as skipped unless there is an etcd, of that version if one is named."""
+    binary = shutil.which(os.environ.get("ASPEN_ETCD", "etcd"))
+    skip_without(not binary and "etcd: ASPEN_ETCD, or on PATH")
+    if version:
+        said = subprocess.run([binary, "--version"], capture_output=True, text=True).stdout
+        skip_without(f"etcd Version: {version}." not in said and f"etcd {version}, not {binary}")
+
+
 def command_line(*flags, against_etcd=True):
-    """What a test was told, with `etcd` if etcd itself is asked, and the etcdctls that take part.
-    Ends the process as skipped if something is missing."""
+    """What a test was told, and the etcdctls that take part. `etcd` says whether etcd itself is
+    asked, `cluster` is the class to start. Ends the process as skipped if something is missing."""
     parser = argparse.ArgumentParser()
     for flag in (*(("--against-etcd", "--record") if against_etcd else ()), *flags):
         parser.add_argument(flag, action="store_true")
     parser.add_argument("--version")
     options = parser.parse_args()
     options.etcd = against_etcd and (options.against_etcd or options.record)
+    options.cluster = EtcdCluster if options.etcd else Cluster
     tools = [(version, binary) for version, binary in find()
              if options.version in (None, f"{version[0]}.{version[1]}")]
-    if not tools:
-        print(f"etcdctl {options.version or ''} is missing: ASPEN_ETCDCTL, beside ASPEN_ETCD, or "
-              "Debian package etcd-client")
-        sys.exit(EXIT_SKIPPED)
-    if options.etcd and not shutil.which(os.environ.get("ASPEN_ETCD", "etcd")):
-        print("etcd is missing: ASPEN_ETCD, or etcd on PATH")
-        sys.exit(EXIT_SKIPPED)
+    skip_without(not tools and f"etcdctl {options.version or ''}: ASPEN_ETCDCTL, beside "
+                 "ASPEN_ETCD, or Debian package etcd-client")
+    if options.etcd:
+        need_etcd()
     return options, tools
 
 
@@ -72,10 +91,44 @@ def run(binary, endpoints, arguments, stdin="", limit_s=60):
                           capture_output=True, text=True, timeout=limit_s, env=environment())
 
 
-def printed(file):
-    """What a process that runs has written to the file so far. It writes where the file stands, so
-    that a seek would let it overwrite its own output."""
-    return os.pread(file.fileno(), os.fstat(file.fileno()).st_size, 0).decode()
+def output(binary, endpoints, *arguments, stdin=""):
+    """What a command prints, which must succeed."""
+    return must(run(binary, endpoints, arguments, stdin))
+
+
+class Cases:
+    """What each etcdctl goes through, on keys of its own. A subclass has the cases as methods."""
+
+    def __init__(self, cluster, version, binary):
+        self.cluster = cluster
+        self.binary = binary
+        self.prefix = f"{version[0]}.{version[1]}/"
+
+    def run(self, *arguments, member=0):
+        return output(self.binary, self.cluster.client[member % len(self.cluster)], *arguments)
+
+    def run_cases(self, *cases):
+        for each in cases:
+            with case(f"etcdctl {self.prefix}{each.__name__}"):
+                each()
+
+
+def transcript_file(name, version):
+    return os.path.join(TRANSCRIPTS, f"{name}-{version[0]}.{version[1]}.txt")
+
+
+def transcript_entry(command, stdout, stderr, status):
+    lines = [f"$ {command}"]
+    lines += [stdout.rstrip("\n")] if stdout else []
+    lines += [f"! {line}" for line in stderr.splitlines() if line]
+    return "\n".join([*lines, f"= {status}"]) + "\n"
+
+
+def check_transcript(file, actual, source):
+    expected = pathlib.Path(file).read_text()
+    sys.stdout.writelines(difflib.unified_diff(
+        expected.splitlines(True), actual.splitlines(True), "etcd", source, n=4))
+    check(expected == actual, f"{source}: another transcript than {file}")
 
 
 class Normal:

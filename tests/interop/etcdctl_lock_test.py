@@ -3,11 +3,11 @@
 through different members. Every etcdctl there is takes part; `--against-etcd` proves it on etcd.
 """
 import signal
-import sys
 
 import aspenctl
 import etcdctl
 from aspenctl import Running, expect
+from verdict import run_main
 
 
 def keys(cluster, name):
@@ -30,9 +30,7 @@ def locks_take_turns(cluster, binary, name):
 def a_command_under_a_lock(cluster, binary, name):
     script = ["sh", "-c", f"echo $ETCD_LOCK_KEY; {binary} --endpoints {cluster.client[2]}"
                           f" get {name}/ --prefix --keys-only"]
-    done = etcdctl.run(binary, cluster.endpoints(), ["lock", name, "--", *script])
-    expect(done.returncode, 0, done.stderr)
-    told, held = done.stdout.split()
+    told, held = etcdctl.output(binary, cluster.endpoints(), "lock", name, "--", *script).split()
     expect(told, held, "the key that the command is told")
     expect(keys(cluster, name), [], "what is left")
 
@@ -61,5 +59,5 @@ def of_each_version(case):
 
 
 if __name__ == "__main__":
-    sys.exit(aspenctl.main([of_each_version(case) for case in (
-        locks_take_turns, a_command_under_a_lock, leaders_take_turns)]))
+    run_main(aspenctl.main, [of_each_version(case) for case in (
+        locks_take_turns, a_command_under_a_lock, leaders_take_turns)])

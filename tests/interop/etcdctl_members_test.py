@@ -7,17 +7,15 @@
 
 Every etcdctl there is takes part; --version 3.7 takes that one alone. Exit 77: it is missing.
 """
-import difflib
 import json
 import os
 import re
-import sys
 
 import cluster as clusters
 import etcdctl
 from etcdctl_members_cases import CASES, Start, WhenInSync
+from verdict import run_main, say, skip_without
 
-HERE = os.path.dirname(os.path.abspath(__file__))
 FOUNDERS = 3
 NODES = 5
 LAGS = "can only promote a learner member which is in sync with leader"
@@ -116,11 +114,7 @@ def step(asker, case):
     asker.learn_ids()
     stdout = asker.clear(case, done.stdout)
     stderr = asker.clear(case, done.stderr)
-    part = [f"$ {' '.join(case)}"]
-    part += [stdout.rstrip("\n")] if stdout else []
-    part += [f"! {line}" for line in stderr.splitlines() if line]
-    part.append(f"= {done.returncode}")
-    return "\n".join(part) + "\n"
+    return etcdctl.transcript_entry(" ".join(case), stdout, stderr, done.returncode)
 
 
 def transcript(binary, cluster):
@@ -128,41 +122,23 @@ def transcript(binary, cluster):
     return "\n".join(step(asker, case) for case in CASES)
 
 
-def transcript_file(version):
-    return os.path.join(HERE, "transcripts", f"etcdctl-members-{version[0]}.{version[1]}.txt")
-
-
-def run(version, binary, options):
-    kind = clusters.EtcdCluster if options.etcd else clusters.Cluster
-    file = transcript_file(version)
-    with kind(NODES, founders=FOUNDERS) as cluster:
-        cluster.bootstrap()
-        actual = transcript(binary, cluster)
-    if options.record:
-        with open(file, "w") as out:
-            out.write(actual)
-        return True
-    with open(file) as recorded:
-        expected = recorded.read()
-    sys.stdout.writelines(difflib.unified_diff(
-        expected.splitlines(True), actual.splitlines(True), "etcd", "this cluster", n=4))
-    return expected == actual
-
-
 def main():
     options, tools = etcdctl.command_line()
-    tools = [tool for tool in tools if options.record or os.path.exists(transcript_file(tool[0]))]
-    if not tools:
-        print("a transcript for this version of etcdctl is missing; --record writes it")
-        return etcdctl.EXIT_SKIPPED
-    good = True
-    for version, binary in tools:
-        same = run(version, binary, options)
-        print(f"etcdctl {version[0]}.{version[1]} ({binary}): {'done' if same else 'FAILED'}",
-              flush=True)
-        good = good and same
-    return 0 if good else 1
+    files = {binary: etcdctl.transcript_file("etcdctl-members", version)
+             for version, binary in tools}
+    files = {binary: file for binary, file in files.items()
+             if options.record or os.path.exists(file)}
+    skip_without(not files and "a transcript for this version of etcdctl; --record writes it")
+    for binary, file in files.items():
+        with options.cluster(NODES, founders=FOUNDERS) as cluster:
+            cluster.bootstrap()
+            actual = transcript(binary, cluster)
+        if options.record:
+            with open(file, "w") as out:
+                out.write(actual)
+        etcdctl.check_transcript(file, actual, "this cluster")
+        say(f"{binary}: done")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

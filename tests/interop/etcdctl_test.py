@@ -9,26 +9,16 @@
 
 Every etcdctl there is takes part; --version 3.7 takes that one alone. Exit 77: it is missing.
 """
-import difflib
 import json
 import os
 import re
 import shutil
 import subprocess
-import sys
 
 import cluster as clusters
 import etcdctl
 from etcdctl_cases import CASES
-
-HERE = os.path.dirname(os.path.abspath(__file__))
-failures = []
-
-
-def check(condition, what):
-    if not condition:
-        failures.append(what)
-        print(f"FAILED: {what}", flush=True)
+from verdict import check, run_main
 
 
 def current_revision(binary, endpoint):
@@ -62,26 +52,9 @@ def transcript(binary, cluster, node):
         if "usage:" in (stdout + stderr).lower():
             stdout = ""
             stderr = re.sub(r"\n[^\n]*usage:.*", "", stderr, flags=re.S | re.I) + "\n"
-        part = [f"$ {shown(arguments, stdin)}"]
-        part += [stdout.rstrip("\n")] if stdout else []
-        part += [f"! {line}" for line in stderr.splitlines() if line]
-        part.append(f"= {done.returncode}")
-        parts.append("\n".join(part) + "\n")
+        parts.append(etcdctl.transcript_entry(shown(arguments, stdin), stdout, stderr,
+                                              done.returncode))
     return "\n".join(parts)
-
-
-def transcript_file(version):
-    return os.path.join(HERE, "transcripts", f"etcdctl-{version[0]}.{version[1]}.txt")
-
-
-def compare(version, binary, cluster, node):
-    with open(transcript_file(version)) as file:
-        expected = file.read()
-    actual = transcript(binary, cluster, node)
-    if expected != actual:
-        sys.stdout.writelines(difflib.unified_diff(
-            expected.splitlines(True), actual.splitlines(True), "etcd", cluster.name(node), n=4))
-    check(expected == actual, f"etcdctl {version} through {cluster.name(node)}: another transcript")
 
 
 def check_members(version, binary, cluster, node):
@@ -195,7 +168,7 @@ def check_medium_load(binary, cluster):
 
 def main():
     options, tools = etcdctl.command_line("--perf", "--perf-medium")
-    with clusters.EtcdCluster() if options.etcd else clusters.Cluster() as cluster:
+    with options.cluster() as cluster:
         cluster.bootstrap()
         newest = tools[-1][1]
         if options.perf:
@@ -205,13 +178,14 @@ def main():
         if options.perf or options.perf_medium:
             tools = []
         for version, binary in tools:
+            file = etcdctl.transcript_file("etcdctl", version)
             if options.record:
-                os.makedirs(os.path.join(HERE, "transcripts"), exist_ok=True)
-                with open(transcript_file(version), "w") as file:
-                    file.write(transcript(binary, cluster, 0))
+                with open(file, "w") as out:
+                    out.write(transcript(binary, cluster, 0))
             for node in range(len(cluster)):
-                if os.path.exists(transcript_file(version)):
-                    compare(version, binary, cluster, node)
+                if os.path.exists(file):
+                    actual = transcript(binary, cluster, node)
+                    etcdctl.check_transcript(file, actual, cluster.name(node))
                 else:
                     print(f"no transcript of etcdctl {version}: only the other checks run")
                 for each in (check_members, check_status, check_health, check_hashes):
@@ -219,9 +193,7 @@ def main():
             print(f"etcdctl {version[0]}.{version[1]} ({binary}): done", flush=True)
         if not options.etcd:
             check_metrics(cluster)
-    print(f"{len(failures)} failures")
-    return 1 if failures else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -5,26 +5,20 @@ where both sides show certificates.
 
 Exit 77: there is no etcd 3.7.
 """
-import base64
 import http.client
 import json
 import shutil
 import subprocess
-import sys
 
+import etcdctl
 from cluster import Cluster, EtcdCluster
-from differential_test import etcd_missing
-
-EXIT_SKIPPED = 77
-
-
-def b64(text):
-    return base64.b64encode(text.encode()).decode()
+from gateway_client import coded
+from verdict import run_main
 
 
-A, B, Z = b64("a"), b64("b"), b64("z")
+A, B, Z = coded("a"), coded("b"), coded("z")
 WATCH = {"create_request": {"key": A, "range_end": Z, "start_revision": "2", "prev_kv": True}}
-LOCK = {"name": b64("l"), "lease": 77}
+LOCK = {"name": coded("l"), "lease": 77}
 
 # Path and body; a dict is sent as JSON. Each may see what those before it have changed.
 REQUESTS = [
@@ -63,10 +57,10 @@ REQUESTS = [
     ("kv/put", {"key": A, "lease": 77}),
     ("lease/timetolive", {"ID": 78, "keys": True}),
     ("lock/lock", LOCK),
-    ("lock/unlock", {"key": b64("l/4d")}),
-    ("election/campaign", {"name": b64("e"), "lease": 77, "value": A}),
-    ("election/leader", {"name": b64("e")}),
-    ("election/leader", {"name": b64("nobody")}),
+    ("lock/unlock", {"key": coded("l/4d")}),
+    ("election/campaign", {"name": coded("e"), "lease": 77, "value": A}),
+    ("election/leader", {"name": coded("e")}),
+    ("election/leader", {"name": coded("nobody")}),
     ("lease/revoke", {"ID": 77}),
     ("kv/lease/revoke", {"ID": 77}),
     ("kv/compaction", {"revision": 2}),
@@ -182,10 +176,7 @@ def over_every_wire():
 
 
 def main():
-    missing = etcd_missing()
-    if missing:
-        print(f"skipped: {missing}")
-        return EXIT_SKIPPED
+    etcdctl.need_etcd("3.7")
     with EtcdCluster(1) as etcd, Cluster(1) as aspen:
         etcd.bootstrap()
         aspen.bootstrap()
@@ -196,4 +187,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

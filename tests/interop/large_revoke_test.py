@@ -3,6 +3,7 @@ import json
 
 from bulk_client import BulkClient
 from cluster import Cluster
+from verdict import run_main
 
 
 def main():
@@ -24,4 +25,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    run_main(main)

@@ -6,54 +6,19 @@ Every etcdctl there is takes part. `--against-etcd` shows that etcd itself meets
 Exit 77: there is no etcdctl.
 """
 import re
-import subprocess
-import sys
-import tempfile
 import time
 
 import etcdctl
-from cluster import Cluster, ClusterError, EtcdCluster, wait_until
+from aspenctl import Running
+from cluster import Cluster, wait_until
+from verdict import run_main
 
 TTL_S = 5
 RENEWALS = 7  # each after a third of the time
+RENEWED = "keepalived with TTL"
 
 
-class KeepAlive:
-    """`etcdctl lease keep-alive`; `count()` is how often it has said that the lease lives on."""
-
-    def __init__(self, binary, endpoints, lease):
-        self.out = tempfile.TemporaryFile()
-        self.process = subprocess.Popen(
-            [binary, "--endpoints", endpoints, "lease", "keep-alive", lease], text=True,
-            stdout=self.out, stderr=subprocess.DEVNULL, env=etcdctl.environment())
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.process.kill()
-        self.process.wait()
-        self.out.close()
-
-    def count(self):
-        return etcdctl.printed(self.out).count("keepalived with TTL")
-
-
-class Cases:
-    """What each etcdctl goes through, on keys of its own."""
-
-    def __init__(self, cluster, version, binary):
-        self.cluster = cluster
-        self.binary = binary
-        self.prefix = f"{version[0]}.{version[1]}/"
-
-    def run(self, *arguments, member=0):
-        member %= len(self.cluster)
-        done = etcdctl.run(self.binary, self.cluster.client[member], list(arguments))
-        if done.returncode != 0:
-            raise AssertionError(f"{arguments}: {done.stdout}{done.stderr}")
-        return done.stdout
-
+class Cases(etcdctl.Cases):
     def grant(self, ttl_s, member=0):
         """The lease, and when it was asked for: it may not end before that and its time."""
         asked = time.monotonic()
@@ -69,12 +34,10 @@ class Cases:
             lease, _ = self.grant(600, member)
             self.run("put", key, "1", "--lease", lease, member=member + 1)
             told = self.run("lease", "timetolive", lease, "--keys", member=member + 2)
-            if f"attached keys([{key}])" not in told:
-                raise AssertionError(f"member {member}: {told}")
+            assert f"attached keys([{key}])" in told, f"member {member}: {told}"
             self.run("lease", "keep-alive", "--once", lease, member=member + 1)
             self.run("lease", "revoke", lease, member=member + 2)
-            if self.keys(member):
-                raise AssertionError(f"member {member}: the keys outlive their lease")
+            assert not self.keys(member), f"member {member}: the keys outlive their lease"
 
     def ends_with_its_keys(self):
         lease, asked = self.grant(TTL_S)
@@ -83,25 +46,23 @@ class Cases:
             self.run("put", key, "1", "--lease", lease, member=i)
         wait_until(lambda: self.keys(1) != written, "the lease ends", 60)
         lived_s = time.monotonic() - asked
-        if lived_s < TTL_S:
-            raise AssertionError(f"a lease of {TTL_S} s ended after {lived_s:.2f} s")
-        if self.keys():
-            raise AssertionError(f"some keys outlive their lease: {self.keys()}")
+        assert lived_s >= TTL_S, f"a lease of {TTL_S} s ended after {lived_s:.2f} s"
+        assert not self.keys(), f"some keys outlive their lease: {self.keys()}"
         told = self.run("lease", "timetolive", lease, member=2)
-        if "already expired" not in told:
-            raise AssertionError(told)
+        assert "already expired" in told, told
 
     def kept_alive_while_the_leader_dies(self):
         key = self.prefix + "kept"
         lease, _ = self.grant(TTL_S)
         self.run("put", key, "1", "--lease", lease)
         dead = None
-        with KeepAlive(self.binary, self.cluster.endpoints(), lease) as holder:
-            wait_until(lambda: holder.count() >= 1, "a renewal", 20)
+        with Running(self.cluster.endpoints(), "lease", "keep-alive", lease,
+                     binary=self.binary) as holder:
+            holder.wait_for(lambda h: RENEWED in h.text(), "a renewal", 20)
             if isinstance(self.cluster, Cluster):
                 dead = self.cluster.leader()
                 self.cluster.kill(dead)
-            wait_until(lambda: holder.count() >= RENEWALS, f"{RENEWALS} renewals", 60)
+            holder.wait_for(lambda h: h.text().count(RENEWED) >= RENEWALS, "the renewals", 60)
             if self.keys(0 if dead != 0 else 1) != [key]:
                 raise AssertionError("a lease that is kept alive has ended")
         if dead is not None:
@@ -112,25 +73,16 @@ class Cases:
 
 def main():
     options, tools = etcdctl.command_line()
-    failed = False
-    with EtcdCluster() if options.etcd else Cluster() as cluster:
+    with options.cluster() as cluster:
         cluster.bootstrap()
         for i in range(len(cluster)):  # the first lease may come long after the first start
             cluster.restart(i)
         cluster.wait_ready()
         for version, binary in tools:
             cases = Cases(cluster, version, binary)
-            for case in (cases.at_another_member_at_once, cases.ends_with_its_keys,
-                         cases.kept_alive_while_the_leader_dies):
-                name = f"etcdctl {version[0]}.{version[1]} {case.__name__}"
-                try:
-                    case()
-                    print(f"ok {name}", flush=True)
-                except (AssertionError, ClusterError) as error:
-                    failed = True
-                    print(f"FAILED {name}: {error}", flush=True)
-    return 1 if failed else 0
+            cases.run_cases(cases.at_another_member_at_once, cases.ends_with_its_keys,
+                            cases.kept_alive_while_the_leader_dies)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -5,11 +5,9 @@ import json
 import os
 import shutil
 import subprocess
-import sys
 
 from cluster import Cluster, wait_until
-
-EXIT_SKIPPED = 77
+from verdict import must, run_main, skip_without
 
 
 def mounted(cluster):
@@ -21,21 +19,18 @@ def mounted(cluster):
     return subprocess.run(["mount", "--bind", volume, log], capture_output=True).returncode == 0
 
 
-def told(cluster, *command):
-    done = cluster.aspenctl(*command)
-    assert done.returncode == 0, f"{command}: {done.stdout}{done.stderr}"
-    return done.stdout
+def ask(cluster, *command):
+    return must(cluster.aspenctl(*command))
 
 
 def is_recovered(cluster):
     cluster.kill(0)
     data = cluster.data_dir(0)
-    lost = json.loads(told(cluster, "-o", "json", "recover", "--data-dir", data))["cluster_id"]
-    told(cluster, "recover", "--data-dir", data, "--give-up", lost)
+    lost = json.loads(ask(cluster, "-o", "json", "recover", "--data-dir", data))["cluster_id"]
+    ask(cluster, "recover", "--data-dir", data, "--give-up", lost)
     assert not os.listdir(os.path.join(data, "log")), "nothing is left of the old log"
-    cluster.start(0)
-    cluster.wait_ready()
-    assert "world" in told(cluster, "get", "hello")
+    cluster.start_ready(0)
+    assert "world" in ask(cluster, "get", "hello")
 
 
 def is_worth_nothing_alone(cluster):
@@ -51,25 +46,21 @@ def is_worth_nothing_alone(cluster):
     wait_until(lambda: "gone except for its log" in cluster.log(0), "the node begins anew")
     cluster.init()
     cluster.wait_ready()
-    assert "hello" not in told(cluster, "get", "hello")
+    assert "hello" not in ask(cluster, "get", "hello")
 
 
 def main():
     with Cluster(1) as cluster:
-        if not mounted(cluster):
-            print("nothing can be mounted: run it as root")
-            return EXIT_SKIPPED
+        skip_without(not mounted(cluster) and "the right to mount: run it as root")
         try:
             cluster.bootstrap()
-            told(cluster, "put", "hello", "world")
+            ask(cluster, "put", "hello", "world")
             is_recovered(cluster)
             is_worth_nothing_alone(cluster)
             cluster.kill(0)
         finally:
             subprocess.run(["umount", "-l", os.path.join(cluster.data_dir(0), "log")], check=True)
-    print("ok")
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -7,6 +7,7 @@ import re
 
 from bulk_client import BulkClient, prefix
 from cluster import Cluster, http_get, wait_until
+from verdict import run_main
 
 LIMIT_MIB = 256
 VALUE = b"v" * 500_000
@@ -84,4 +85,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    run_main(main)

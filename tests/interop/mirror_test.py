@@ -4,14 +4,10 @@ change after them, also when the leader of Aspen dies. Every etcdctl there is ta
 
 Exit 77: there is no etcdctl, or no etcd.
 """
-import os
-import shutil
-import subprocess
-import sys
-
 import etcdctl
 from aspenctl import Running, expect
-from cluster import Cluster, ClusterError, EtcdCluster
+from cluster import Cluster, EtcdCluster
+from verdict import case, run_main
 
 
 class Side:
@@ -23,9 +19,7 @@ class Side:
         self.prefix = prefix
 
     def run(self, *arguments, stdin=""):
-        done = etcdctl.run(self.binary, self.cluster.endpoints(), list(arguments), stdin)
-        expect(done.returncode, 0, f"{arguments}: {done.stderr}")
-        return done.stdout
+        return etcdctl.output(self.binary, self.cluster.endpoints(), *arguments, stdin=stdin)
 
     def pairs(self):
         """Without the prefix."""
@@ -61,10 +55,7 @@ def mirrored(source, target):
 
 def main():
     _, tools = etcdctl.command_line(against_etcd=False)
-    if shutil.which(os.environ.get("ASPEN_ETCD", "etcd")) is None:
-        print("etcd is missing: ASPEN_ETCD, or etcd on PATH")
-        return etcdctl.EXIT_SKIPPED
-    failed = False
+    etcdctl.need_etcd()
     with Cluster() as aspen, EtcdCluster(1) as etcd:
         for cluster in (aspen, etcd):
             cluster.bootstrap()
@@ -73,14 +64,9 @@ def main():
             there = Side(aspen, binary, f"{name}/"), Side(etcd, binary, f"copy-of-{name}/")
             back = Side(etcd, binary, f"{name}/"), Side(aspen, binary, f"copy-of-{name}/")
             for way, sides in (("from Aspen to etcd", there), ("from etcd to Aspen", back)):
-                try:
+                with case(f"etcdctl {name} {way}"):
                     mirrored(*sides)
-                    print(f"ok etcdctl {name} {way}", flush=True)
-                except (AssertionError, ClusterError, subprocess.TimeoutExpired) as error:
-                    failed = True
-                    print(f"FAILED etcdctl {name} {way}: {error}", flush=True)
-    return 1 if failed else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

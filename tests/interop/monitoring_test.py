@@ -1,6 +1,5 @@
 """What monitors that were made for etcd see: health checks, and the series of etcd's dashboard and
 alerts (contrib/mixin in its repository)."""
-import base64
 import json
 import os
 import re
@@ -32,14 +31,13 @@ def series(cluster, member):
 
 
 def put(cluster, member, key):
-    value = base64.b64encode(os.urandom(VALUE_BYTES)).decode()
+    value = coded(os.urandom(VALUE_BYTES))
     GatewayClient(cluster.client[member]).call("kv/put", key=coded(key), value=value)
 
 
 class Monitoring(unittest.TestCase):
     def start(self, nodes, *flags):
-        self.cluster = Cluster(nodes, flags=flags)
-        self.addCleanup(self.cluster.stop_all)
+        self.cluster = self.enterContext(Cluster(nodes, flags=flags))
         self.cluster.bootstrap()
         return self.cluster
 

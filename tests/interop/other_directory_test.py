@@ -12,8 +12,7 @@ ROLLBACK = "lost log entries that it had acknowledged"
 class OtherDirectory(unittest.TestCase):
     def setUp(self):
         # A long timeout, so that a busy machine causes no election.
-        self.cluster = Cluster(flags=["--election-timeout=3s"])
-        self.addCleanup(self.cluster.stop_all)
+        self.cluster = self.enterContext(Cluster(flags=["--election-timeout=3s"]))
         self.cluster.bootstrap()
         self.leader = self.cluster.wait_leader()
         self.follower = (self.leader + 1) % 3
@@ -28,14 +27,12 @@ class OtherDirectory(unittest.TestCase):
         self.cluster.kill(self.follower)
         shutil.rmtree(self.directory)
         os.rename(self.aside, self.directory)
-        self.cluster.start(self.follower)
-        self.cluster.wait_ready([self.follower])
+        self.cluster.start_ready(self.follower)
 
     def test_an_older_copy_is_logged_and_catches_up_under_the_same_leader(self):
         self.cluster.terminate(self.follower)
         shutil.copytree(self.directory, self.aside, ignore=shutil.ignore_patterns("*.sock"))
-        self.cluster.start(self.follower)
-        self.cluster.wait_ready([self.follower])
+        self.cluster.start_ready(self.follower)
         terms = {self.put(f"key{i}") for i in range(5)}
         self.assertNotIn(ROLLBACK, self.cluster.log(self.leader))
         self.start_on_the_directory_set_aside()

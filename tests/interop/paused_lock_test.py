@@ -4,10 +4,10 @@ ended during the pause. On resuming, its threads race, so each case has several 
 import contextlib
 import os
 import signal
-import sys
 
 import aspenctl
 from aspenctl import Running, ask, expect
+from verdict import run_main
 
 HOLDERS = 6
 COMMAND = ["sh", "-c", "trap 'exit 0' USR1; echo $$; while :; do sleep 0.1; done"]
@@ -47,4 +47,4 @@ def the_key_is_deleted(cluster):
 
 
 if __name__ == "__main__":
-    sys.exit(aspenctl.main([the_lease_expires, the_key_is_deleted]))
+    run_main(aspenctl.main, [the_lease_expires, the_key_is_deleted])

@@ -6,19 +6,17 @@ stale `expect`, which no command takes (tests/e2e/watch_nodes_test.cc).
 """
 import json
 import os
-import sys
 
 import etcdctl
 from cluster import Cluster, http_get, wait_until
-from verdict import check, status
+from verdict import check, run_main, run_steps
 
 
 class Nodes(Cluster):
     """Each may become a cluster of its own."""
 
     def init_alone(self, node):
-        self.start(node)
-        self.wait_started(node)
+        self.start_live(node)
         told(self, node, 0, "cluster", "init", "--member", self.member_argument(node), quiet=True)
         self.wait_ready([node])
 
@@ -78,8 +76,7 @@ def init_twice(cluster):
 
 
 def init_with_a_node_that_has_data(cluster):
-    cluster.start(1)
-    cluster.wait_started(1)
+    cluster.start_live(1)
     told(cluster, 1, 1, *cluster.init_arguments(1, 0),
          says=["already belongs to a cluster", "start it with an empty data directory", "(n1)"])
     status = json.loads(told(cluster, 1, 0, "-o", "json", "cluster", "status", quiet=True).stdout)
@@ -122,8 +119,7 @@ def a_node_of_another_cluster(cluster):
          says=["did not catch up in time and remains a learner"])
     cluster.kill(1)
     cluster.wipe(1)
-    cluster.start(1)
-    cluster.wait_ready([1])
+    cluster.start_ready(1)
     told(cluster, 1, 0, "get", "a", "--serializable", quiet=True)
     told(cluster, 0, 0, "member", "remove", learner, quiet=True)
     cluster.kill(1)
@@ -135,8 +131,7 @@ def a_node_with_another_secret(cluster):
     shared, cluster.secret = cluster.secret, os.path.join(cluster.dir, "other-secret")
     with open(os.open(cluster.secret, os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
         file.write("another secret of a test's cluster\n")
-    cluster.start(1)
-    cluster.wait_started(1)
+    cluster.start_live(1)
     told(cluster, 0, 1, "member", "add", "--member", cluster.member_argument(1),
          says=["the peer secrets differ: give all nodes the same --peer-secret-file"])
     logged(cluster, 1, "--peer-secret-file")
@@ -155,8 +150,7 @@ def the_last_voter(cluster):
 
 
 def a_member_under_another_name(cluster):
-    cluster.start(1)
-    cluster.wait_started(1)
+    cluster.start_live(1)
     told(cluster, 0, 1, "member", "add", "--member",
          cluster.member_argument(1).replace("name=n2", "name=db2"),
          says=["has a different name, so nothing was changed", "must match the node's --name"])
@@ -165,8 +159,7 @@ def a_member_under_another_name(cluster):
 
 
 def a_lagging_learner(cluster):
-    cluster.start(1)
-    cluster.wait_started(1)
+    cluster.start_live(1)
     told(cluster, 0, 0, "member", "add", "--learner", "--member", cluster.member_argument(1),
          quiet=True)
     cluster.kill(1)
@@ -194,30 +187,23 @@ def a_damaged_snapshot(cluster):
             file.write(damaged)
         advice = "save or copy it again" if damaged else "save or copy this one again"
         told(cluster, 0, 1, "snapshot", "verify", bad, says=[advice])
-        told(cluster, 0, 1, "snapshot", "restore", bad, "--data-dir", cluster.data_dir(1),
-             "--member", cluster.member_argument(1), says=[advice])
+        told(cluster, 0, 1, "snapshot", "restore", bad, *cluster.restore_flags(1), says=[advice])
     told(cluster, 0, 1, "snapshot", "verify", whole + ".none", says=["no such file"])
-    told(cluster, 0, 1, "snapshot", "restore", whole, "--data-dir", cluster.data_dir(0),
-         "--member", cluster.member_argument(0), says=["the data directory is not empty"])
+    told(cluster, 0, 1, "snapshot", "restore", whole, *cluster.restore_flags(0),
+         says=["the data directory is not empty"])
     # What a refused one has left is in nobody's way.
-    told(cluster, 0, 0, "snapshot", "restore", whole, "--data-dir", cluster.data_dir(1),
-         "--member", cluster.member_argument(1))
-    cluster.start(1)
-    cluster.wait_ready([1])
+    told(cluster, 0, 0, "snapshot", "restore", whole, *cluster.restore_flags(1))
+    cluster.start_ready(1)
     told(cluster, 1, 0, "get", "a", says=["xxx"], quiet=True)
 
 
 def main():
     with Nodes(2) as cluster:
-        for step in (init_twice, init_with_a_node_that_has_data, a_node_of_another_cluster,
-                     a_node_with_another_secret, the_last_voter, a_member_under_another_name,
-                     a_lagging_learner,
-                     a_damaged_snapshot):
-            print(f"{step.__name__}:", flush=True)
-            step(cluster)
+        run_steps((init_twice, init_with_a_node_that_has_data, a_node_of_another_cluster,
+                   a_node_with_another_secret, the_last_voter, a_member_under_another_name,
+                   a_lagging_learner, a_damaged_snapshot), cluster)
         check(http_get(cluster.http[0], "/readyz")[0] == 200, "the cluster is well at the end")
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

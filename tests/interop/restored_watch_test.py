@@ -6,11 +6,10 @@ Every etcdctl there is takes part. Exit 77: there is none.
 """
 import json
 import os
-import sys
 
 import etcdctl
 from cluster import Cluster, wait_until
-from verdict import check, status
+from verdict import check, run_main
 from watch_test import Watch
 
 COMPACTED = "required revision has been compacted"
@@ -28,10 +27,8 @@ class Story:
         self.alone = cluster.client[0]
 
     def json(self, *arguments, member=0):
-        done = etcdctl.run(self.binary, self.cluster.client[member], [*arguments, "-w", "json"])
-        if done.returncode != 0:
-            raise AssertionError(f"{arguments}: {done.stdout}{done.stderr}")
-        return json.loads(done.stdout)
+        endpoint = self.cluster.client[member]
+        return json.loads(etcdctl.output(self.binary, endpoint, *arguments, "-w", "json"))
 
     def revision(self):
         return self.json("get", "none")["header"]["revision"]
@@ -57,14 +54,12 @@ class Story:
             self.cluster.wipe(node)
 
     def restore(self):
-        done = self.cluster.aspenctl(
-            "-o", "json", "snapshot", "restore", self.file, "--data-dir", self.cluster.data_dir(0),
-            "--member", self.cluster.member_argument(0))
+        done = self.cluster.aspenctl("-o", "json", "snapshot", "restore", self.file,
+                                     *self.cluster.restore_flags(0))
         check(done.returncode == 0, f"restored: {done.stderr}")
         self.restored = json.loads(done.stdout)["revision"]
         check(self.restored > self.last + 10**12, f"far above {self.last}: {self.restored}")
-        self.cluster.start(0)
-        self.cluster.wait_ready([0])
+        self.cluster.start_ready(0)
 
     def watchers_are_told(self):
         for watch, (version, _) in zip(self.watches, self.tools):
@@ -96,8 +91,7 @@ class Story:
         check(self.kept[0]["version"] == 3, f"the key's versions are counted on: {self.kept}")
 
     def grow(self):
-        self.cluster.start(1)
-        self.cluster.wait_started(1)
+        self.cluster.start_live(1)
         done = self.cluster.aspenctl("--timeout", "60", "member", "add", "--member",
                                      self.cluster.member_argument(1), endpoints=self.alone,
                                      limit_s=90)
@@ -134,8 +128,7 @@ def main():
     with Cluster() as cluster:
         cluster.bootstrap()
         Story(cluster, tools).tell()
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -3,11 +3,11 @@ compaction, whatever it was that filled the store; and history that is compacted
 nobody at all."""
 import json
 import random
-import sys
 import time
 
 import cluster as clusters
 import etcdctl
+from verdict import must, run_main
 
 QUOTA_MIB = 32
 LARGE = 100_000
@@ -15,11 +15,6 @@ SMALL = 4_000
 FILL = 400_000  # bytes of one transaction
 FILLS_MAX = 1000
 RETURN_S = 10
-
-
-def must(done):
-    assert done.returncode == 0, done.stderr
-    return done.stdout
 
 
 class Store:
@@ -119,8 +114,7 @@ def main():
     for full_of in (versions_of_few_keys, large_values_deleted_among_small_ones,
                     small_values_deleted_among_large_ones):
         writes_return_when_there_is_room(tools[-1][1], full_of)
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

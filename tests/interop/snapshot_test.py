@@ -5,41 +5,27 @@ alone. Exit 77: it is missing. aspen-node and aspenctl are those in $ASPEN_BIN.
 """
 import json
 import os
-import sys
 
 import cluster as clusters
 import etcdctl
+from verdict import must, run_main
 
 KEYS = 300
 
 
-class Failed(Exception):
-    pass
-
-
-def expect(condition, what):
-    if not condition:
-        raise Failed(what)
-
-
-def done(process):
-    expect(process.returncode == 0, f"{process.args}: {process.stderr}")
-    return process.stdout
-
-
 def refused(process, *texts):
     """With exit status 1 and a message that says all of that."""
-    expect(process.returncode == 1, f"{process.args} gave {process.returncode}")
+    assert process.returncode == 1, f"{process.args} gave {process.returncode}"
     for text in texts:
-        expect(text in process.stderr, f"{process.args}: '{text}' is not in: {process.stderr}")
+        assert text in process.stderr, f"{process.args}: '{text}' is not in: {process.stderr}"
 
 
 def put(cluster, key, value):
-    done(cluster.aspenctl("put", key, value))
+    must(cluster.aspenctl("put", key, value))
 
 
 def facts(process):
-    return json.loads(done(process))
+    return json.loads(must(process))
 
 
 def damage(file, change):
@@ -74,9 +60,8 @@ def check_damaged(cluster, file):
 def save_with_etcdctl(cluster, version, binary):
     file = os.path.join(cluster.dir, f"etcdctl-{version[0]}.{version[1]}.snap")
     # etcdctl checks the SHA-256 at the end itself.
-    saved = etcdctl.run(binary, cluster.client[1], ["snapshot", "save", file])
-    expect(saved.returncode == 0, f"etcdctl {version}: {saved.stderr}")
-    expect("Snapshot saved at" in saved.stdout, saved.stdout)
+    saved = etcdctl.output(binary, cluster.client[1], "snapshot", "save", file)
+    assert "Snapshot saved at" in saved, saved
     facts(cluster.aspenctl("-o", "json", "snapshot", "verify", file))
     print(f"  saved by etcdctl {version[0]}.{version[1]}")
 
@@ -91,28 +76,25 @@ def restore(cluster, file, saved):
     for i in range(len(cluster)):
         cluster.kill(i)
         cluster.wipe(i)
-    made = facts(cluster.aspenctl("-o", "json", "snapshot", "restore", file, "--data-dir",
-                                  cluster.data_dir(0), "--member", cluster.member_argument(0),
-                                  "--bump-revision", "0"))
-    expect(made["cluster_id"] != saved["cluster_id"], "a restored cluster is another one")
-    expect(made["revision"] == saved["revision"], "revisions go on")
-    refused(cluster.aspenctl("snapshot", "restore", file, "--data-dir", cluster.data_dir(0),
-                             "--member", cluster.member_argument(0)), "is not empty")
-    cluster.start(0)
-    cluster.wait_ready([0])
+    made = facts(cluster.aspenctl("-o", "json", "snapshot", "restore", file,
+                                  *cluster.restore_flags(0), "--bump-revision", "0"))
+    assert made["cluster_id"] != saved["cluster_id"], "a restored cluster is another one"
+    assert made["revision"] == saved["revision"], "revisions go on"
+    refused(cluster.aspenctl("snapshot", "restore", file, *cluster.restore_flags(0)),
+            "is not empty")
+    cluster.start_ready(0)
     alone = cluster.client[0]
     got = facts(cluster.aspenctl("-o", "json", "get", "key7", endpoints=alone))
-    expect(got["kvs"][0]["value"] == "value7" * 50, got)
-    expect(facts(cluster.aspenctl("-o", "json", "get", "after", endpoints=alone))["count"] == 0,
-           "what came after the snapshot is not in it")
+    assert got["kvs"][0]["value"] == "value7" * 50, got
+    after = facts(cluster.aspenctl("-o", "json", "get", "after", endpoints=alone))
+    assert after["count"] == 0, "what came after the snapshot is not in it"
     written = facts(cluster.aspenctl("-o", "json", "put", "again", "1", endpoints=alone))
-    expect(written["revision"] == saved["revision"] + 1, written)
+    assert written["revision"] == saved["revision"] + 1, written
     print("  restored")
     cluster.restart(0)
     cluster.wait_ready([0])
-    cluster.start(1)
-    cluster.wait_started(1)
-    done(cluster.aspenctl("member", "add", "--learner", "--member", cluster.member_argument(1),
+    cluster.start_live(1)
+    must(cluster.aspenctl("member", "add", "--learner", "--member", cluster.member_argument(1),
                           endpoints=alone, limit_s=60))
 
     def joined():
@@ -123,7 +105,8 @@ def restore(cluster, file, saved):
     print("  grown again")
 
 
-def run(found):
+def main():
+    _, found = etcdctl.command_line(against_etcd=False)
     with clusters.Cluster() as cluster:
         cluster.bootstrap()
         cluster.wait_leader()
@@ -133,25 +116,15 @@ def run(found):
             save_with_etcdctl(cluster, version, binary)
         file = os.path.join(cluster.dir, "aspenctl.snap")
         saved = facts(cluster.aspenctl("-o", "json", "snapshot", "save", file))
-        expect(saved["state_bytes"] > 0 and saved["revision"] == KEYS + 1, saved)
+        assert saved["state_bytes"] > 0 and saved["revision"] == KEYS + 1, saved
         refused(cluster.aspenctl("snapshot", "save", file), "the file already exists")
         verified = facts(cluster.aspenctl("-o", "json", "snapshot", "verify", file))
-        expect(verified.items() <= saved.items(), verified)
+        assert verified.items() <= saved.items(), verified
         check_damaged(cluster, file)
         put(cluster, "after", "1")
         restore(cluster, file, saved)
-        expect(len(hashes(found[0][1], ",".join(cluster.client[:2]))) == 1, "the hashes differ")
-
-
-def main():
-    _, found = etcdctl.command_line(against_etcd=False)
-    run(found)
-    return 0
+        assert len(hashes(found[0][1], ",".join(cluster.client[:2]))) == 1, "the hashes differ"
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except (Failed, clusters.ClusterError) as error:
-        print(f"snapshot_test: {error}")
-        sys.exit(1)
+    run_main(main)

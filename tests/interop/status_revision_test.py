@@ -3,6 +3,7 @@ import urllib.error
 
 import cluster as clusters
 from gateway_client import GatewayClient, coded
+from verdict import run_main
 
 
 def revision(answer):
@@ -18,8 +19,7 @@ def main():
             assert revision(cluster.raft_status(0)) >= revision(put)
         for i in range(3):
             cluster.kill(i)
-        cluster.start(0)
-        cluster.wait_started(0)
+        cluster.start_live(0)
 
         def refused():
             try:
@@ -33,4 +33,4 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    run_main(main)

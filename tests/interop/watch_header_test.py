@@ -5,13 +5,13 @@ import urllib.request
 
 from cluster import Cluster
 from gateway_client import GatewayClient, coded
+from verdict import must
 
 
 class WatchHeader(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(2, flags=["--watch-progress-interval=200ms"])
-        cls.addClassCleanup(cls.cluster.stop_all)
+        cls.cluster = cls.enterClassContext(Cluster(2, flags=["--watch-progress-interval=200ms"]))
         cls.cluster.bootstrap()
         cls.client = GatewayClient(cls.cluster.client[0])
 
@@ -33,8 +33,7 @@ class WatchHeader(unittest.TestCase):
         following = self.watch(key=coded("key"))
         before = int(self.put()["raft_term"])
         following()
-        moved = self.cluster.aspenctl("cluster", "transfer-leader")
-        self.assertEqual(moved.returncode, 0, moved.stderr)
+        must(self.cluster.aspenctl("cluster", "transfer-leader"))
         after = int(self.put()["raft_term"])
         self.assertGreater(after, before)
         self.assertGreaterEqual(int(following()["header"]["raft_term"]), after)

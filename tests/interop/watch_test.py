@@ -7,68 +7,41 @@ Exit 77: there is no etcdctl.
 """
 import re
 import subprocess
-import sys
-import tempfile
 
 import etcdctl
-from cluster import Cluster, ClusterError, EtcdCluster, wait_until
+from aspenctl import Running
+from cluster import ClusterError, wait_until
+from verdict import run_main
 
 ROUNDS = 3  # of a leader's death
 PUTS = 60   # in each of them
 
 
-class Watch:
-    """`etcdctl watch`; `lines()` is what it has printed, `errors()` what it complained about."""
+class Watch(Running):
+    """`etcdctl watch`; `stdin` is typed into it."""
 
     def __init__(self, binary, endpoints, *arguments, stdin=None):
-        self.out = tempfile.TemporaryFile()
-        self.complaints = tempfile.TemporaryFile()
-        self.process = subprocess.Popen(
-            [binary, "--endpoints", endpoints, "watch", *arguments], text=True,
-            stdin=subprocess.PIPE if stdin else subprocess.DEVNULL, stdout=self.out,
-            stderr=self.complaints, env=etcdctl.environment())
+        super().__init__(endpoints, "watch", *arguments, binary=binary,
+                         stdin=subprocess.PIPE if stdin else subprocess.DEVNULL)
         if stdin:
-            self.process.stdin.write(stdin)
-            self.process.stdin.flush()
+            self.type(stdin)
 
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.process.kill()
-        self.process.wait()
-        self.out.close()
-        self.complaints.close()
+    def type(self, text):
+        self.process.stdin.write(text.encode())
+        self.process.stdin.flush()
 
     def lines(self):
-        return etcdctl.printed(self.out).splitlines()
-
-    def errors(self):
-        return etcdctl.printed(self.complaints)
+        return self.text().splitlines()
 
     def expect(self, *lines):
         try:
             wait_until(lambda: len(self.lines()) >= len(lines), f"{len(lines)} lines", 20)
         except ClusterError:
             pass
-        if self.lines() != list(lines):
-            raise AssertionError(f"expected {list(lines)}, got {self.lines()}")
+        assert self.lines() == list(lines), f"expected {list(lines)}, got {self.lines()}"
 
 
-class Cases:
-    """What each etcdctl goes through, on keys of its own."""
-
-    def __init__(self, cluster, version, binary):
-        self.cluster = cluster
-        self.binary = binary
-        self.prefix = f"{version[0]}.{version[1]}/"
-
-    def run(self, *arguments, member=0):
-        done = etcdctl.run(self.binary, self.cluster.client[member], list(arguments))
-        if done.returncode != 0:
-            raise AssertionError(f"{arguments}: {done.stdout}{done.stderr}")
-        return done.stdout
-
+class Cases(etcdctl.Cases):
     def revision(self):
         return int(re.search(r'"revision":(\d+)', self.run("get", "x", "-w", "json"))[1])
 
@@ -95,8 +68,7 @@ class Cases:
                 self.run("del", key, member=(member + 2) % len(self.cluster))
                 wait_until(lambda w=watch, n=before: len(w.lines()) >= n + 6, "two changes", 20)
                 got = watch.lines()[before:]
-                if got != ["PUT", key, "1", "DELETE", key, ""]:
-                    raise AssertionError(f"member {member}: {got}")
+                assert got == ["PUT", key, "1", "DELETE", key, ""], f"member {member}: {got}"
 
     def from_the_past(self):
         key = self.prefix + "past"
@@ -138,8 +110,7 @@ class Cases:
         with Watch(self.binary, self.cluster.client[0], "-i",
                    stdin=f"watch {key} --rev={start} {flags}\n") as watch:
             watch.expect("PUT", key, "1")
-            watch.process.stdin.write("progress\n")
-            watch.process.stdin.flush()
+            watch.type("progress\n")
             watch.expect("PUT", key, "1", f"progress notify: {start}")
 
     def while_leaders_die(self):
@@ -160,8 +131,7 @@ class Cases:
             wait_until(lambda: watch.lines()[-1:] == [str(ROUNDS * PUTS - 1)], "the last", 60)
             told = [int(line) for line in watch.lines()[2::3]]
         stored = self.stored(key, start)
-        if told != stored:
-            raise AssertionError(f"told {told}, stored {stored}")
+        assert told == stored, f"told {told}, stored {stored}"
 
     def stored(self, key, start):
         """The values of the key by its history."""
@@ -176,24 +146,15 @@ class Cases:
 
 def main():
     options, tools = etcdctl.command_line()
-    failed = False
-    with EtcdCluster() if options.etcd else Cluster() as cluster:
+    with options.cluster() as cluster:
         cluster.bootstrap()
         for version, binary in tools:
             cases = Cases(cluster, version, binary)
-            for case in (cases.on_every_member, cases.from_the_past, cases.behind_a_compaction,
-                         cases.tells_how_far_it_is, cases.while_leaders_die):
-                name = f"etcdctl {version[0]}.{version[1]} {case.__name__}"
-                try:
-                    if options.etcd and case == cases.while_leaders_die:
-                        continue  # which member leads is not asked there
-                    case()
-                    print(f"ok {name}", flush=True)
-                except (AssertionError, ClusterError) as error:
-                    failed = True
-                    print(f"FAILED {name}: {error}", flush=True)
-    return 1 if failed else 0
+            cases.run_cases(cases.on_every_member, cases.from_the_past, cases.behind_a_compaction,
+                            cases.tells_how_far_it_is)
+            if not options.etcd:  # which member leads is not asked there
+                cases.run_cases(cases.while_leaders_die)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -14,10 +14,9 @@ import tempfile
 import threading
 import time
 import unittest
-import urllib.error
-import urllib.request
 
 sys.path.insert(0, os.path.join(os.environ["ASPEN_SOURCE"], "tests", "support"))
+from cluster import http_get  # noqa: E402
 from ports import free_ports  # noqa: E402
 
 OPERATOR = os.path.join(os.environ["ASPEN_BIN"], "aspen-operator")
@@ -95,10 +94,7 @@ users: [{{name: me, user: {{token: abc}}}}]
 
     def page(self, path):
         try:
-            with urllib.request.urlopen(self.url + path, timeout=PATIENCE) as answer:
-                return answer.status, answer.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
+            return http_get(self.address, path, PATIENCE)
         except OSError:
             return 0, ""
 
@@ -119,7 +115,7 @@ users: [{{name: me, user: {{token: abc}}}}]
 
     def test_it_runs_and_says_how_it_is_until_it_is_stopped(self):
         (port,) = free_ports(1)
-        self.url = f"http://127.0.0.1:{port}"
+        self.address = f"127.0.0.1:{port}"
         process = subprocess.Popen(
             [OPERATOR, "--kubeconfig", self.kubeconfig, f"--listen-http=127.0.0.1:{port}"],
             stderr=subprocess.PIPE, text=True)

@@ -9,7 +9,6 @@ ASPEN_OTHER_BIN can be the bin/ of a tarball that docker/tarball made on the oth
 import json
 import os
 import pathlib
-import re
 import sys
 import tarfile
 import tempfile
@@ -17,16 +16,11 @@ from unittest import mock
 
 sys.dont_write_bytecode = True
 import released_test as released  # noqa: E402
-from released_test import NODES, check, clusters, etcdctl, say, status  # noqa: E402
+from released_test import NODES, clusters, etcdctl  # noqa: E402
 from gateway_client import GatewayClient, coded  # noqa: E402
+from verdict import check, must, run_main, say, skip_without  # noqa: E402
 
 MIB = 1 << 20
-
-
-def succeeded(done):
-    if done.returncode != 0:
-        raise clusters.ClusterError(f"{done.args}: {done.stderr}")
-    return done.stdout
 
 
 def fill(binary, cluster):
@@ -39,7 +33,7 @@ def fill(binary, cluster):
                                        for number in range(100)])
     client.call("kv/deleterange", key=coded("gone/"), range_end=coded("gone0"))
     client.compact(10)
-    succeeded(etcdctl.run(binary, cluster.endpoints(), ["--command-timeout=30s", "defrag"]))
+    must(etcdctl.run(binary, cluster.endpoints(), ["--command-timeout=30s", "defrag"]))
     lease = client.call("lease/grant", TTL=10**9)["ID"]
     client.call("kv/put", key=coded("held/by-a-lease"), lease=lease)
     pathlib.Path(cluster.dir, "lease").write_text(f"{int(lease):016x}\n")
@@ -53,14 +47,14 @@ def write_archive(binary, programs, archive):
             cluster.binaries = programs
             cluster.bootstrap()
             fill(binary, cluster)
-            succeeded(cluster.aspenctl("snapshot", "save", home / "snapshot.db"))
-            succeeded(cluster.aspenctl("put", "after-the-snapshot", "x"))
-            succeeded(cluster.aspenctl("backup", "key", home / "backup.key"))
+            must(cluster.aspenctl("snapshot", "save", home / "snapshot.db"))
+            must(cluster.aspenctl("put", "after-the-snapshot", "x"))
+            must(cluster.aspenctl("backup", "key", home / "backup.key"))
             (home / "backups").mkdir()
             with mock.patch.dict(os.environ, ASPEN_BACKUP_KEY_FILE=str(home / "backup.key")):
-                succeeded(cluster.aspenctl("backup", "create", home / "backups"))
+                must(cluster.aspenctl("backup", "create", home / "backups"))
             for name, revision in (("content.json", 0), ("content-at-20.json", 20)):
-                (home / name).write_text(succeeded(etcdctl.run(
+                (home / name).write_text(must(etcdctl.run(
                     binary, cluster.endpoints(),
                     ["get", "", "--prefix", "-w", "json", "--rev", str(revision)])))
             cluster.kill(0)
@@ -79,12 +73,6 @@ def check_files(binary, writer, reader):
         with released.ReleasedCluster(archive, folder) as cluster:
             cluster.binaries = reader
             released.check_archive(binary, cluster)
-
-
-def metric(cluster, node, name):
-    found = re.search(rf"^{name}(?:{{.*}})? (\S+)$",
-                      clusters.http_get(cluster.http[node], "/metrics")[1], re.M)
-    return float(found[1]) if found else 0
 
 
 def check_equal(binary, cluster):
@@ -119,54 +107,44 @@ def check_transfer(binary, sender, receiver, transport):
             for number in range(120):
                 client.call("kv/put", key=coded(f"big/{number % 7}"), value=coded("v" * MIB))
             clusters.wait_until(
-                lambda: all(metric(cluster, node, "aspen_log_size_bytes") < 100 * MIB
+                lambda: all(cluster.metric(node, "aspen_log_size_bytes") < 100 * MIB
                             for node in range(away)), "the log is purged")
             cluster.start(away)
             cluster.wait_ready()
             check_equal(binary, cluster)
-            check(metric(cluster, away, "aspen_snapshots_installed_total") >= 1,
+            check(cluster.metric(away, "aspen_snapshots_installed_total") >= 1,
                   "the member has installed a snapshot")
             links = NODES * (NODES - 1) // 2 if transport == "quic" else 0
             clusters.wait_until(
                 lambda: sum(udp_sockets(cluster.pid(node)) for node in range(NODES)) == links,
                 f"all links use {transport}")
             released.check_lead(cluster, away)
-            succeeded(cluster.aspenctl("put", "after-the-transfer", "x"))
+            must(cluster.aspenctl("put", "after-the-transfer", "x"))
             # This database has files and manifest records of both builds by now.
             for programs in (sender, receiver):
                 released.exchange(cluster, away, programs)
-                succeeded(cluster.aspenctl("put", "after-the-restart", programs))
+                must(cluster.aspenctl("put", "after-the-restart", programs))
                 check_equal(binary, cluster)
             check("corrupt" not in cluster.log(away).lower(), "no member has repaired itself")
 
 
 def main():
-    found = etcdctl.find()
-    if not found:
-        print("etcdctl is missing: Debian package etcd-client")
-        return etcdctl.EXIT_SKIPPED
-    binary, ours, other = found[-1][1], os.environ["ASPEN_BIN"], os.environ.get("ASPEN_OTHER_BIN")
+    binary = etcdctl.newest()
+    ours, other = os.environ["ASPEN_BIN"], os.environ.get("ASPEN_OTHER_BIN")
     if len(sys.argv) == 3 and sys.argv[1] == "write":
         write_archive(binary, ours, sys.argv[2])
         return 0
     if len(sys.argv) > 1:
         print(__doc__)
         return 2
-    if not other:
-        print("ASPEN_OTHER_BIN is not set: a folder with aspen-node and aspenctl of another build")
-        return etcdctl.EXIT_SKIPPED
+    skip_without(not other and "ASPEN_OTHER_BIN: aspen-node and aspenctl of another build")
     for first, second in ((ours, other), (other, ours)):
         say(f"from {first} to {second}")
         check_files(binary, first, second)
         for transport in ("tcp", "quic"):
             check_transfer(binary, first, second, transport)
             say(f"a snapshot was transferred over {transport}")
-    return status()
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except clusters.ClusterError as error:
-        print(f"builds_test: {error}")
-        sys.exit(1)
+    run_main(main)

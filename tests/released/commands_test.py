@@ -5,13 +5,13 @@ the member goes on. Users and large requests are refused with either release. Ex
 etcdctl or the released programs are missing."""
 import os
 import sys
-import tempfile
 import urllib.error
 
 sys.dont_write_bytecode = True
-from released_test import check, check_lead, clusters, etcdctl, say, status, unpack  # noqa: E402
+from released_test import check_lead, clusters, etcdctl, programs_of  # noqa: E402
 from auth_client import User  # noqa: E402
 from gateway_client import GatewayClient, coded  # noqa: E402
+from verdict import check, run_main, say  # noqa: E402
 
 NODES = 3
 NEW, FOLLOWER, OLD = range(NODES)  # NEW or OLD leads; FOLLOWER runs today's program too
@@ -124,9 +124,7 @@ def run(binary, programs, leader, checks):
         cluster.programs[OLD] = programs
         # Unlike flags, variables that a release does not know leave it running.
         os.environ.update(ASPEN_MAX_REQUEST_BYTES="4MiB", ASPEN_MAX_TXN_OPS="200")
-        cluster.start_all()
-        cluster.init()
-        cluster.wait_ready()
+        cluster.bootstrap()
         put_large_keys(cluster)
         check_lead(cluster, leader)
         for each in checks:
@@ -137,26 +135,15 @@ def run(binary, programs, leader, checks):
 
 
 def main():
-    found = etcdctl.find()
-    if not found:
-        print("etcdctl is missing: Debian package etcd-client")
-        return etcdctl.EXIT_SKIPPED
+    binary = etcdctl.newest()
     for release, *checks in (("09a013e", check_understood, check_users_and_large_requests),
                              ("a351925", check_understood, check_auth_refused, check_large_refused),
                              ("794bb6d", check_refused, check_auth_refused, check_large_refused)):
-        with tempfile.TemporaryDirectory(prefix="aspen-released-") as folder:
-            if unpack(release, folder) is None:
-                print(f"the programs are missing: ASPEN_RELEASED/{release}/aspen-node.xz")
-                return status() or etcdctl.EXIT_SKIPPED
+        with programs_of(release) as folder:
             for leader, who in ((NEW, "today's program"), (OLD, release)):
                 say(f"one member of {release}; {who} leads")
-                run(found[-1][1], folder, leader, checks)
-    return status()
+                run(binary, folder, leader, checks)
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except clusters.ClusterError as error:
-        print(f"commands_test: {error}")
-        sys.exit(1)
+    run_main(main)

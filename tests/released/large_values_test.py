@@ -7,10 +7,10 @@ import pathlib
 import random
 import subprocess
 import sys
-import tempfile
 
 sys.dont_write_bytecode = True
-from released_test import check, clusters, etcdctl, say, status, unpack  # noqa: E402
+from released_test import clusters, etcdctl, exchange, programs_of  # noqa: E402
+from verdict import check, run_main, say  # noqa: E402
 
 
 def ask(cluster, *words):
@@ -32,10 +32,7 @@ def compact_and_defragment(cluster):
 
 
 def restart_with(cluster, programs, values, who):
-    cluster.terminate(0)
-    cluster.programs[0] = programs
-    cluster.start(0)
-    cluster.wait_ready()
+    exchange(cluster, 0, programs)
     found = ask(cluster, "get", "k", "--prefix").split()
     check(dict(zip(found[::2], found[1::2])) == values, f"{who} reads every value")
 
@@ -64,22 +61,12 @@ def run(release, folder):
 
 
 def main():
-    if not etcdctl.find():
-        print("etcdctl is missing: Debian package etcd-client")
-        return etcdctl.EXIT_SKIPPED
+    etcdctl.newest()  # or the test is skipped
     for release in ("794bb6d", "a351925", "09a013e"):
-        with tempfile.TemporaryDirectory(prefix="aspen-released-") as folder:
-            if unpack(release, folder) is None:
-                print(f"the programs are missing: ASPEN_RELEASED/{release}/aspen-node.xz")
-                return status() or etcdctl.EXIT_SKIPPED
+        with programs_of(release) as folder:
             say(f"large values, to and from {release}")
             run(release, folder)
-    return status()
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except clusters.ClusterError as error:
-        print(f"large_values_test: {error}")
-        sys.exit(1)
+    run_main(main)

@@ -13,8 +13,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "interop
 from aspenctl import expect  # noqa: E402
 from aspenctl_location_test import KEY_FILE, main  # noqa: E402
 from damage_test import flip  # noqa: E402
-from etcdctl import EXIT_SKIPPED  # noqa: E402
-from released_test import unpack  # noqa: E402
+import releases  # noqa: E402
+from verdict import run_main, skip_without  # noqa: E402
 
 RELEASE = "a351925"
 PROGRAMS = tempfile.TemporaryDirectory(prefix="aspen-released-")
@@ -103,9 +103,8 @@ def unreadable_backups_stay(site):
 
 if __name__ == "__main__":
     with PROGRAMS:
-        if unpack(RELEASE, PROGRAMS.name) is None:
-            print(f"the programs of {RELEASE} are missing: ASPEN_RELEASED/{RELEASE}/aspenctl.xz")
-            sys.exit(EXIT_SKIPPED)
-        sys.exit(main(successors_are_known_by_content,
-                      clusters_that_shared_a_location_keep_their_backups,
-                      a_damaged_state_of_a_released_member_is_no_backup, unreadable_backups_stay))
+        skip_without(releases.missing(RELEASE))
+        releases.unpack(RELEASE, PROGRAMS.name)
+        run_main(main, successors_are_known_by_content,
+                 clusters_that_shared_a_location_keep_their_backups,
+                 a_damaged_state_of_a_released_member_is_no_backup, unreadable_backups_stay)

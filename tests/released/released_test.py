@@ -6,8 +6,8 @@ usage: released_test.py data|roll. ASPEN_BIN: the folder of today's programs; AS
 of the released ones. Exit status 77: etcdctl or the released programs are missing.
 """
 import base64
+import contextlib
 import json
-import lzma
 import os
 import pathlib
 import sys
@@ -22,7 +22,8 @@ sys.path.insert(0, str(HERE.parent / "interop"))
 import cluster as clusters  # noqa: E402
 import etcdctl  # noqa: E402
 import processes  # noqa: E402
-from verdict import check, say, status  # noqa: E402
+import releases  # noqa: E402
+from verdict import check, run_main, say, skip_without  # noqa: E402
 
 NODES = 3
 HISTORY_AT = 20
@@ -53,10 +54,8 @@ def pairs_of(answer):
 
 
 def content(binary, endpoints, *arguments):
-    done = etcdctl.run(binary, endpoints, ["get", "", "--prefix", "-w", "json", *arguments])
-    if done.returncode != 0:
-        raise clusters.ClusterError(f"etcdctl get: {done.stderr}")
-    return pairs_of(json.loads(done.stdout))
+    text = etcdctl.output(binary, endpoints, "get", "", "--prefix", "-w", "json", *arguments)
+    return pairs_of(json.loads(text))
 
 
 def check_data(binary, cluster):
@@ -89,13 +88,12 @@ def check_backup(binary, cluster):
         return
     cluster.wipe(0)
     with mock.patch.dict(os.environ, ASPEN_BACKUP_KEY_FILE=os.path.join(cluster.dir, "backup.key")):
-        restored = cluster.aspenctl("backup", "restore", backups, "--data-dir", cluster.data_dir(0),
-                                    "--member", cluster.member_argument(0), "--bump-revision", "0")
+        restored = cluster.aspenctl("backup", "restore", backups, *cluster.restore_flags(0),
+                                    "--bump-revision", "0")
     check(restored.returncode == 0, f"the backup is restored: {restored.stderr}")
     if restored.returncode != 0:
         return
-    cluster.start(0)
-    cluster.wait_ready([0])
+    cluster.start_ready(0)
     check(content(binary, cluster.client[0]) == cluster.written("content.json"),
           "the backup and its change log have the data")
     check(content(binary, cluster.client[0], "--rev", str(HISTORY_AT)) ==
@@ -108,13 +106,11 @@ def check_snapshot(binary, cluster):
     """Precondition: its nodes are stopped. One of them becomes a cluster out of the snapshot."""
     cluster.wipe(0)
     restored = cluster.aspenctl("snapshot", "restore", os.path.join(cluster.dir, "snapshot.db"),
-                                "--data-dir", cluster.data_dir(0),
-                                "--member", cluster.member_argument(0))
+                                *cluster.restore_flags(0))
     check(restored.returncode == 0, f"the snapshot is restored: {restored.stderr}")
     if restored.returncode != 0:
         return
-    cluster.start(0)
-    cluster.wait_ready([0])
+    cluster.start_ready(0)
     written = cluster.written("content.json")
     del written[b"after-the-snapshot"]
     check(content(binary, cluster.client[0]) == written, "the snapshot has the data")
@@ -183,23 +179,19 @@ class Writer:
         self.thread.join()
 
 
-def unpack(release, folder):
-    """The released programs; None if they are not there."""
-    packed = pathlib.Path(os.environ.get("ASPEN_RELEASED", "/nonexistent"), release)
-    for name in ("aspen-node", "aspenctl"):
-        if not (packed / f"{name}.xz").is_file():
-            return None
-        program = pathlib.Path(folder, name)
-        program.write_bytes(lzma.decompress((packed / f"{name}.xz").read_bytes()))
-        program.chmod(0o755)
-    return folder
+@contextlib.contextmanager
+def programs_of(release):
+    """A temporary folder with the released programs. Ends the process as skipped without them."""
+    skip_without(releases.missing(release))
+    with tempfile.TemporaryDirectory(prefix="aspen-released-") as folder:
+        releases.unpack(release, folder)
+        yield folder
 
 
 def exchange(cluster, i, programs):
     cluster.terminate(i)
     cluster.programs[i] = programs
-    cluster.start(i)
-    cluster.wait_ready([i])
+    cluster.start_ready(i)
 
 
 def check_lead(cluster, i):
@@ -246,17 +238,15 @@ def check_roll(binary, cluster, released):
 
 def run(part, binary, archive):
     release = archive.name.removesuffix(".tar.xz")
+    if part == "roll" and releases.missing(release):
+        print(f"the programs of {release} are missing: {releases.missing(release)}")
+        return False
+    say(f"{release}: {part}")
     with tempfile.TemporaryDirectory(prefix="aspen-released-") as folder:
-        old = os.path.join(folder, "programs")
-        os.mkdir(old)
-        released = unpack(release, old) if part == "roll" else None
-        if part == "roll" and released is None:
-            print(f"the programs of {release} are missing: ASPEN_RELEASED/{release}/aspen-node.xz")
-            return False
-        say(f"{release}: {part}")
         with ReleasedCluster(archive, folder) as cluster:
             if part == "roll":
-                check_roll(binary, cluster, released)
+                releases.unpack(release, folder)
+                check_roll(binary, cluster, folder)
             else:
                 check_archive(binary, cluster)
     return True
@@ -266,19 +256,12 @@ def main():
     if sys.argv[1:] not in (["data"], ["roll"]):
         print(__doc__)
         return 2
-    found = etcdctl.find()
-    if not found:
-        print("etcdctl is missing: Debian package etcd-client")
-        return etcdctl.EXIT_SKIPPED
+    binary = etcdctl.newest()
     # Only the archives that are named after a commit have programs to roll from.
     archives = sorted(HERE.glob("*.tar.xz" if sys.argv[1] == "data" else "[0-9a-f]*.tar.xz"))
-    ran = [run(sys.argv[1], found[-1][1], archive) for archive in archives]
-    return status() or (0 if any(ran) else etcdctl.EXIT_SKIPPED)
+    ran = [run(sys.argv[1], binary, archive) for archive in archives]
+    skip_without(not any(ran) and "the released programs")
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except clusters.ClusterError as error:
-        print(f"released_test: {error}")
-        sys.exit(1)
+    run_main(main)

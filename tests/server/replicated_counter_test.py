@@ -7,6 +7,7 @@ import tempfile
 
 sys.path.insert(0, str(pathlib.Path(os.environ["ASPEN_SOURCE"]) / "tests" / "support"))
 import ports  # noqa: E402
+from verdict import run_main  # noqa: E402
 
 PROGRAM = pathlib.Path(os.environ["ASPEN_BIN"]) / "replicated-counter"
 
@@ -57,4 +58,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

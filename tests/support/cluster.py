@@ -4,9 +4,9 @@ Only this module knows how a cluster is formed, so that a new flag or step chang
 `Cluster` runs aspen-node and `EtcdCluster` runs etcd. They share an interface, so that a test's
 expectations can be checked against etcd itself. A node dies with the thread that started it.
 """
-import base64
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -19,6 +19,7 @@ import urllib.request
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
 import processes  # noqa: E402
 from certificates import Certificates  # noqa: E402
+from gateway_client import coded, post  # noqa: E402
 from ports import free_ports  # noqa: E402
 
 START_WAIT_S = 60
@@ -125,14 +126,17 @@ class _BaseCluster:
 
     def put(self, i, key, timeout_s):
         """Writes a key through the JSON gateway of a node without TLS; OSError if that fails."""
-        body = json.dumps({"key": base64.b64encode(key.encode()).decode()}).encode()
-        urllib.request.urlopen(f"http://{self.client[i]}/v3/kv/put", body, timeout_s).close()
+        post(f"http://{self.client[i]}", "kv/put", {"key": coded(key)}, timeout_s)
 
     def raft_status(self, i):
         """The response of Maintenance.Status, from the same gateway."""
-        url = f"http://{self.client[i]}/v3/maintenance/status"
-        with urllib.request.urlopen(url, b"{}", START_WAIT_S) as answer:
-            return json.load(answer)
+        return post(f"http://{self.client[i]}", "maintenance/status", {}, START_WAIT_S)
+
+    def metric(self, i, name):
+        """The value of the first series of that name; 0 if there is none."""
+        page = http_get(self.http[i], "/metrics")[1]
+        found = re.search(rf"^{name}(?:{{.*}})? (\S+)$", page, re.M)
+        return float(found[1]) if found else 0
 
     def ready(self, i):
         self.must_live(i)
@@ -141,6 +145,10 @@ class _BaseCluster:
     def wait_ready(self, which=None, limit_s=START_WAIT_S):
         for i in range(self.founders) if which is None else which:
             wait_until(lambda i=i: self.ready(i), f"{self.name(i)} is ready", limit_s)
+
+    def start_ready(self, i):
+        self.start(i)
+        self.wait_ready([i])
 
     def kill(self, i):
         """As kill -9; returns when the process is gone."""
@@ -215,6 +223,10 @@ class Cluster(_BaseCluster):
     def member_argument(self, i):
         return f"name={self.name(i)},peer={self.peer[i]},client={self.client[i]}"
 
+    def restore_flags(self, i):
+        """What aspenctl needs to restore a backup as node i."""
+        return ["--data-dir", self.data_dir(i), "--member", self.member_argument(i)]
+
     def wipe(self, i):
         """Empties the data directory of a stopped node."""
         assert not self.alive(i)
@@ -246,6 +258,11 @@ class Cluster(_BaseCluster):
             return (http_get(self.http[i], "/livez")[0] == 200
                     and "the node is starting\n" not in http_get(self.http[i], "/readyz")[1])
         wait_until(started, f"{self.name(i)} has started")
+
+    def start_live(self, i):
+        """Starts a node that need not become ready, such as one that is no member yet."""
+        self.start(i)
+        self.wait_started(i)
 
     def status(self):
         """`aspenctl cluster status` as JSON; empty if no node answers."""

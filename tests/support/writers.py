@@ -3,6 +3,8 @@ import json
 import os
 import subprocess
 
+from verdict import check, say
+
 
 class WriterProcess:
     def __init__(self, binaries, *flags):
@@ -22,4 +24,11 @@ class WriterProcess:
         """What has happened in all."""
         result = self.command("end")
         self.process.wait(30)
+        return result
+
+    def end_without_loss(self, what):
+        """As end(), and checks that every acknowledged write is there."""
+        result = self.end()
+        say(f"{what}: {result['acknowledged']} writes were acknowledged, {result['lost']} are lost")
+        check(result["lost"] == 0, f"{what}: {result['lost']} acknowledged writes are lost")
         return result

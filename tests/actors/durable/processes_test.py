@@ -1,9 +1,7 @@
 #!/usr/bin/env python3
 """Durable actors and the store client in real processes, against a real cluster."""
 import collections
-import contextlib
 import itertools
-import json
 import os
 import random
 import shutil
@@ -12,9 +10,10 @@ import tempfile
 import threading
 import time
 import unittest
-import urllib.request
 
 from bank_process import Bank, Cluster, EtcdCluster, addresses, program, wait_until
+from gateway_client import post
+from verdict import must
 
 ACCOUNTS = [f"account-{i}" for i in range(10)]
 
@@ -50,17 +49,13 @@ class Tellers:
 
 
 class ProcessesTest(unittest.TestCase):
-    def setUp(self):
-        self.stack = contextlib.ExitStack()
-        self.addCleanup(self.stack.close)
-
     def cluster(self, nodes, **options):
-        cluster = self.stack.enter_context(Cluster(nodes, **options))
+        cluster = self.enterContext(Cluster(nodes, **options))
         cluster.bootstrap()
         return cluster
 
     def bank(self, **options):
-        return self.stack.enter_context(Bank(**options))
+        return self.enterContext(Bank(**options))
 
     def audit(self, bank, orders):
         def books():
@@ -104,7 +99,7 @@ class ProcessesTest(unittest.TestCase):
         self.audit(proxies[0], tellers.orders)
 
     def test_the_embedded_store_survives_kills(self):
-        bank = self.bank(directory=self.stack.enter_context(tempfile.TemporaryDirectory()))
+        bank = self.bank(directory=self.enterContext(tempfile.TemporaryDirectory()))
         orders = {}
         for number in range(0, 15, 3):
             first, second, third = ACCOUNTS[number % 7:][:3]
@@ -130,7 +125,7 @@ class ProcessesTest(unittest.TestCase):
         member = cluster.raft_status(0)["header"]["member_id"]
         for action, expected in (("ACTIVATE", "no_space"), ("DEACTIVATE", "ok")):
             alarm = {"action": action, "memberID": member, "alarm": "NOSPACE"}
-            post(cluster, "maintenance/alarm", alarm)
+            call(cluster, "maintenance/alarm", alarm)
             self.assertEqual(bank.ask("add", "k")[0], expected)
             bank.must("where", "k")
             bank.must("purge", "other")
@@ -155,24 +150,24 @@ class ProcessesTest(unittest.TestCase):
                 bank.stop()
                 log.seek(0)
                 self.assertEqual("--auto-compaction" in log.read(), expected)
-            revision = post(cluster, "kv/range", {"key": "AA=="})["header"]["revision"]
-            post(cluster, "kv/compaction", {"revision": revision})
+            revision = call(cluster, "kv/range", {"key": "AA=="})["header"]["revision"]
+            call(cluster, "kv/compaction", {"revision": revision})
 
     def test_logs_in_to_etcd_again_after_a_change_of_roles(self):
-        key = self.stack.enter_context(tempfile.NamedTemporaryFile(buffering=0))
+        key = self.enterContext(tempfile.NamedTemporaryFile(buffering=0))
         key.write(b"the key of the test's tokens")
-        etcd = self.stack.enter_context(
+        etcd = self.enterContext(
             EtcdCluster(1, flags=[f"--auth-token=jwt,sign-method=HS256,priv-key={key.name}"]))
         start_with_root(etcd)
         bank = self.bank(store=etcd.client, user="root", password="sesame")
         self.assertEqual(bank.must("add", "k"), "1")
-        token = post(etcd, "auth/authenticate", {"name": "root", "password": "sesame"})["token"]
-        post(etcd, "auth/role/add", {"name": "unrelated"}, Authorization=token)
+        token = call(etcd, "auth/authenticate", {"name": "root", "password": "sesame"})["token"]
+        call(etcd, "auth/role/add", {"name": "unrelated"}, Authorization=token)
         self.assertEqual(bank.must("add", "k"), "2")
 
     def test_logs_in_to_etcd_again_after_a_restore(self):
         """etcd does not answer a simple token whose Raft index it has not reached."""
-        etcd = self.stack.enter_context(EtcdCluster(1))
+        etcd = self.enterContext(EtcdCluster(1))
         start_with_root(etcd, writes=200)
         bank = self.bank(store=etcd.client, user="root", password="sesame", role="proxy")
         bank.must("put", "k")
@@ -189,8 +184,7 @@ class ProcessesTest(unittest.TestCase):
                       ["user", "add", user, "--new-password-file", secret], ["role", "add", "app"],
                       ["role", "grant-permission", "app", "readwrite", "/durable/", "--prefix"],
                       ["user", "grant-role", user, "app"], ["auth", "enable"]):
-            done = cluster.aspenctl(*words)
-            self.assertEqual(done.returncode, 0, done.stderr)
+            must(cluster.aspenctl(*words))
 
     def test_passwords_and_tokens(self):
         cluster = self.cluster(1)
@@ -208,7 +202,7 @@ class ProcessesTest(unittest.TestCase):
         bank = self.bank(store=cluster.client, token=path, role="proxy")
         self.assertEqual(bank.ask("put", "/durable/x")[0], "unauthenticated")
         with open(path, "w") as file:
-            login = post(cluster, "auth/authenticate", {"name": "app", "password": "sesame"})
+            login = call(cluster, "auth/authenticate", {"name": "app", "password": "sesame"})
             print(login["token"], file=file)
         bank.must("put", "/durable/x")
 
@@ -256,15 +250,13 @@ def start_with_root(etcd, writes=0):
     etcd.bootstrap()
     for _ in range(writes):
         etcd.put(0, "k", 60)
-    post(etcd, "auth/user/add", {"name": "root", "password": "sesame"})
-    post(etcd, "auth/user/grant", {"user": "root", "role": "root"})
-    post(etcd, "auth/enable", {})
+    call(etcd, "auth/user/add", {"name": "root", "password": "sesame"})
+    call(etcd, "auth/user/grant", {"user": "root", "role": "root"})
+    call(etcd, "auth/enable", {})
 
 
-def post(cluster, path, body, **headers):
-    url = urllib.request.Request(f"http://{cluster.client[0]}/v3/{path}", headers=headers)
-    with urllib.request.urlopen(url, json.dumps(body).encode(), 60) as answer:
-        return json.load(answer)
+def call(cluster, path, body, **headers):
+    return post(f"http://{cluster.client[0]}", path, body, 60, **headers)
 
 
 if __name__ == "__main__":

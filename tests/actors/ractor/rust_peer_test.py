@@ -13,6 +13,7 @@ import time
 sys.path.insert(0, os.path.join(os.environ["ASPEN_SOURCE"], "tests", "support"))
 import processes  # noqa: E402
 from ports import free_ports  # noqa: E402
+from verdict import run_main, skip_without  # noqa: E402
 
 RUST = os.environ.get("ASPEN_RACTOR_PEER", "")
 OURS = os.path.join(os.environ["ASPEN_BIN"], "ractor-echo")
@@ -118,15 +119,12 @@ def both_dial(folder, ours, theirs):
 
 
 def main():
-    if not RUST:
-        print("ASPEN_RACTOR_PEER names no program")
-        return 77
+    skip_without(not RUST and "a program in ASPEN_RACTOR_PEER")
     with tempfile.TemporaryDirectory(prefix="aspen-ractor-") as folder:
         for case in (rust_dials, aspen_dials, either_is_killed, both_dial):
             case(folder, *free_ports(2))
             print(f"{case.__name__}: passed", flush=True)
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

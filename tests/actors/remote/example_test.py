@@ -6,6 +6,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(os.environ["ASPEN_SOURCE"]) / "tests" / "support"))
 import ports  # noqa: E402
+from verdict import run_main  # noqa: E402
 
 PROGRAM = pathlib.Path(os.environ["ASPEN_BIN"]) / "two-nodes"
 CHILD = pathlib.Path(os.environ["ASPEN_BIN"]) / "child-node"
@@ -33,4 +34,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -17,17 +17,11 @@ import tempfile
 
 SOURCE = pathlib.Path(os.environ["ASPEN_SOURCE"])
 EXAMPLES = SOURCE / "examples"
-failures = []
 
 sys.path.insert(0, str(SOURCE / "tests" / "support"))
 import ports  # noqa: E402
 from certificates import Certificates  # noqa: E402
-
-
-def check(condition, what):
-    if not condition:
-        failures.append(what)
-        print(f"FAILED: {what}", flush=True)
+from verdict import check, run_main  # noqa: E402
 
 
 def run(*command, **options):
@@ -151,8 +145,7 @@ def main(arguments):
                 check_program(folder / "build", name)
             check_components(folder / "build")
             check_durable(folder / "build")
-    return 1 if failures else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    run_main(main, sys.argv[1:])

@@ -17,18 +17,14 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.dirname(HERE))
 from auth_client import enable_auth  # noqa: E402
 from cluster import Cluster, ClusterError, EtcdCluster, processes, wait_until  # noqa: E402
+from verdict import must, need_programs, run_main, skip_without  # noqa: E402
 
-EXIT_SKIPPED = 77
 STEPS = ("lock", "lead", "watch")
 STEPS_AGAIN = 5  # of each kind while a member is down
 LONG_STEPS_AGAIN = {"patroni": 2}  # each of its steps is a dozen requests
 PACKAGES_WAIT_S = 1200  # also for a first Go build on a busy machine
 STEPS_WAIT_S = 300  # the first steps include the start of a JVM
 SCHEMAS = ("auth", "kv", "rpc", "lock", "election")
-
-
-class Missing(Exception):
-    pass
 
 
 def run(command, folder=HERE, **environment):
@@ -42,15 +38,13 @@ def fetched(what, *arguments, **environment):
     try:
         done = run(*arguments, **environment)
     except subprocess.TimeoutExpired:
-        raise Missing(f"{what}: no answer in {PACKAGES_WAIT_S} s") from None
+        skip_without(f"{what}: no answer in {PACKAGES_WAIT_S} s")
     if done.returncode != 0:
-        raise Missing(f"{what}: {(done.stdout.strip().splitlines() or ['no reason'])[-1]}")
+        skip_without(f"{what}: {(done.stdout.strip().splitlines() or ['no reason'])[-1]}")
 
 
 def built(*arguments, **environment):
-    done = run(*arguments, **environment)
-    if done.returncode != 0:
-        raise ClusterError(done.stdout)
+    must(run(*arguments, **environment))
 
 
 def go_program(work):
@@ -62,8 +56,7 @@ def built_by_go(module, package, program):
     """No other toolchain is fetched, and no compiler of C is needed. The programs do little, so
     they are built the quickest way: neither optimised nor for a debugger, by a compiler that seldom
     collects garbage."""
-    if shutil.which("go") is None:
-        raise Missing("there is no go")
+    need_programs("go")
     folder = os.path.join(HERE, module)
     settings = {"GOTOOLCHAIN": "local", "CGO_ENABLED": "0", "GOFLAGS": "-mod=readonly",
                 "GOGC": "400"}
@@ -71,6 +64,13 @@ def built_by_go(module, package, program):
     built(["go", "build", "-buildvcs=false", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s -w",
            "-o", program, package], folder, **settings)
     return program
+
+
+def work_folder(*names):
+    """Beside the built programs, so that it lasts from run to run."""
+    folder = os.path.realpath(os.path.join(os.environ["ASPEN_BIN"], "..", "clients", *names))
+    os.makedirs(folder, exist_ok=True)
+    return folder
 
 
 def packages(work, wanted, fetch):
@@ -128,8 +128,7 @@ def python_program(work):
 def java_program(_):
     """Its command. java compiles the program itself. Maven, which is slow, is asked only if its
     repository lacks something."""
-    if shutil.which("javac") is None or shutil.which("mvn") is None:
-        raise Missing("there is no javac, or no mvn")
+    need_programs("javac", "mvn")
     folder = os.path.join(HERE, "java")
     repository = os.path.expanduser("~/.m2/repository")
     os.makedirs(repository, exist_ok=True)
@@ -148,8 +147,7 @@ def java_program(_):
 
 def node_program(work):
     """Its command, and where its packages are."""
-    if shutil.which("npm") is None:
-        raise Missing("there is no npm")
+    need_programs("npm")
     folder = os.path.join(HERE, "node")
     lock = os.path.join(folder, "package-lock.json")
 
@@ -224,13 +222,7 @@ def main():
     parser.add_argument("--user", action="store_true")
     parser.add_argument("--against-etcd", action="store_true")
     options = parser.parse_args()
-    work = os.path.join(os.environ["ASPEN_BIN"], "..", "clients", options.language)
-    os.makedirs(work, exist_ok=True)
-    try:
-        command, settings = PROGRAMS[options.language](os.path.realpath(work))
-    except Missing as missing:
-        print(f"skipped: {missing}")
-        return EXIT_SKIPPED
+    command, settings = PROGRAMS[options.language](work_folder(options.language))
     os.environ.update(settings)
     flags = ["--auth-token-ttl", "2", "--bcrypt-cost", "4"] if options.user else []
     with (EtcdCluster if options.against_etcd else Cluster)(tls=options.tls,
@@ -243,8 +235,7 @@ def main():
         # What is particular to TLS is the connection, and clients make a new one for each death.
         outlives(cluster, range(1 if options.tls else len(cluster)), command,
                  LONG_STEPS_AGAIN.get(options.language, STEPS_AGAIN))
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

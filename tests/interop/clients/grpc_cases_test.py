@@ -4,22 +4,16 @@ tests/api/grpc_interop/README.md. Exit 77: there is no go, or gRPC's module cann
 """
 import os
 import subprocess
-import sys
 import tempfile
 
-from clients_test import EXIT_SKIPPED, Missing, built_by_go, processes
+from clients_test import built_by_go, processes, work_folder
 from ports import free_ports
+from verdict import run_main
 
 
 def main():
     binaries = os.environ["ASPEN_BIN"]
-    work = os.path.realpath(os.path.join(binaries, "..", "clients"))
-    os.makedirs(work, exist_ok=True)
-    try:
-        program = built_by_go("grpc", ".", os.path.join(work, "grpc-cases"))
-    except Missing as missing:
-        print(f"skipped: {missing}")
-        return EXIT_SKIPPED
+    program = built_by_go("grpc", ".", os.path.join(work_folder(), "grpc-cases"))
     address = f"127.0.0.1:{free_ports(1)[0]}"
     with tempfile.TemporaryDirectory() as folder:
         server = processes.start([os.path.join(binaries, "aspen-test-service"), address],
@@ -31,4 +25,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -7,11 +7,10 @@ Exit 77: there is no go, or grpcurl cannot be had.
 import json
 import os
 import subprocess
-import sys
 
-from clients_test import EXIT_SKIPPED, Missing, built_by_go
+from clients_test import built_by_go, work_folder
 from cluster import Cluster
-from verdict import check, status
+from verdict import check, run_main
 
 PACKAGE = "github.com/fullstorydev/grpcurl/cmd/grpcurl"
 CALL_S = 30
@@ -77,19 +76,12 @@ def serves(grpcurl, wire):
 
 
 def main():
-    work = os.path.realpath(os.path.join(os.environ["ASPEN_BIN"], "..", "clients"))
-    os.makedirs(work, exist_ok=True)
-    try:
-        program = built_by_go("grpcurl", PACKAGE, os.path.join(work, "grpcurl-program"))
-    except Missing as missing:
-        print(f"skipped: {missing}")
-        return EXIT_SKIPPED
+    program = built_by_go("grpcurl", PACKAGE, os.path.join(work_folder(), "grpcurl-program"))
     for wire in ("plaintext", "TLS"):
         with Cluster(1, flags=["--grpc-reflection"], tls=wire == "TLS") as cluster:
             cluster.bootstrap()
             serves(Grpcurl(program, cluster), wire)
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -5,11 +5,11 @@ Exit 77: there is no go, or h2spec cannot be had.
 import os
 import re
 import subprocess
-import sys
 import xml.etree.ElementTree
 
-from clients_test import EXIT_SKIPPED, Missing, built_by_go
+from clients_test import built_by_go, work_folder
 from cluster import Cluster
+from verdict import run_main
 
 PACKAGE = "github.com/summerwind/h2spec/cmd/h2spec"
 FORGOTTEN = "nothing is kept of a call that has ended: what still comes for it is passed over"
@@ -56,13 +56,7 @@ def run(program, address, report):
 
 
 def main():
-    work = os.path.realpath(os.path.join(os.environ["ASPEN_BIN"], "..", "clients"))
-    os.makedirs(work, exist_ok=True)
-    try:
-        program = built_by_go("h2spec", PACKAGE, os.path.join(work, "h2spec-program"))
-    except Missing as missing:
-        print(f"skipped: {missing}")
-        return EXIT_SKIPPED
+    program = built_by_go("h2spec", PACKAGE, os.path.join(work_folder(), "h2spec-program"))
     with Cluster(1) as cluster:
         cluster.bootstrap()
         passed, failed = run(program, cluster.client[0], os.path.join(cluster.dir, "report.xml"))
@@ -73,4 +67,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

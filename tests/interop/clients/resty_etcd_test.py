@@ -13,10 +13,12 @@ import socket
 import sys
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import etcdctl  # noqa: E402
 from auth_client import enable_auth  # noqa: E402
 from cluster import Cluster, EtcdCluster  # noqa: E402
-from differential_test import etcd_missing  # noqa: E402
-from json_gateway_test import EXIT_SKIPPED, b64, normal  # noqa: E402
+from gateway_client import coded  # noqa: E402
+from json_gateway_test import normal  # noqa: E402
+from verdict import run_main  # noqa: E402
 
 OLDEST_ETCD = (3, 4, 0)
 TIMEOUT_S = 30
@@ -113,16 +115,16 @@ class Client:
 
     def get(self, key, range_end=None):
         """It sends what is not asked for, too."""
-        message = {"key": b64(key), "limit": 0, "revision": 0, "sort_order": 0, "sort_target": 0,
+        message = {"key": coded(key), "limit": 0, "revision": 0, "sort_order": 0, "sort_target": 0,
                    "serializable": False, "keys_only": False, "count_only": False,
                    "min_mod_revision": 0, "max_mod_revision": 0, "min_create_revision": 0,
                    "max_create_revision": 0}
-        return self.post("/kv/range", {**message, "range_end": b64(range_end)} if range_end
+        return self.post("/kv/range", {**message, "range_end": coded(range_end)} if range_end
                          else message)
 
     def watch(self, connection, revision):
         """All of APISIX; what its first answer says."""
-        message = {"create_request": {"key": b64("/apisix/"), "range_end": b64("/apisix0"),
+        message = {"create_request": {"key": coded("/apisix/"), "range_end": coded("/apisix0"),
                                       "start_revision": revision}}
         self.told(connection, connection.ask("POST", "/v3/watch", encoded(message)))
 
@@ -143,7 +145,7 @@ def start_apisix(address):
         assert tuple(map(int, version.split("."))) >= OLDEST_ETCD, version
         assert connection.answer.read() == b"", "the connection ends when it was asked to"
     with Connection(address) as connection:
-        body = f'{{"value":"{b64("init_dir")}", "key":"{b64(ROUTES)}"}}'
+        body = f'{{"value":"{coded("init_dir")}", "key":"{coded(ROUTES)}"}}'
         status = connection.ask("POST", "/v3/kv/put", body, fields)
         said = connection.body()
         assert status == 200 and "error" not in said, said
@@ -154,27 +156,27 @@ def requests(client):
     client.get(ROUTES, "/apisix/routes0")
     client.get("/apisix/nothing")
     client.post("/lease/grant", {"TTL": 600, "ID": 0})
-    client.post("/kv/put", {"key": b64(ROUTE), "value": b64('{"uri":"/?"}'), "lease": client.lease,
-                            "prev_kv": True})
+    client.post("/kv/put", {"key": coded(ROUTE), "value": coded('{"uri":"/?"}'),
+                            "lease": client.lease, "prev_kv": True})
     client.post("/lease/keepalive", {"ID": client.lease})
     client.post("/kv/lease/timetolive", {"ID": client.lease, "keys": True})
     client.post("/lease/leases")
-    client.post("/kv/put", {"key": b64(ROUTE), "value": b64("{}"), "prev_kv": True})
+    client.post("/kv/put", {"key": coded(ROUTE), "value": coded("{}"), "prev_kv": True})
     found = client.get(ROUTE)["kvs"][0]
     for revision in (found["mod_revision"], 1):
         client.post("/kv/txn", {
-            "compare": [{"key": b64(ROUTE), "target": "MOD", "result": "EQUAL",
+            "compare": [{"key": coded(ROUTE), "target": "MOD", "result": "EQUAL",
                          "mod_revision": revision}],
-            "success": [{"requestPut": {"key": b64(ROUTE), "value": b64("[]"),
+            "success": [{"requestPut": {"key": coded(ROUTE), "value": coded("[]"),
                                         "lease": client.lease}}]})
     for branch in ("success", "failure"):
         client.post("/kv/txn", {
-            "compare": [{"target": "CREATE", "key": b64(ROUTE), "createRevision": 0}],
-            branch: [{"requestPut": {"key": b64(ROUTE), "value": b64("[1]")}}]})
+            "compare": [{"target": "CREATE", "key": coded(ROUTE), "createRevision": 0}],
+            branch: [{"requestPut": {"key": coded(ROUTE), "value": coded("[1]")}}]})
     client.post("/kv/lease/revoke", {"ID": client.lease})
     client.post("/kv/lease/revoke", {"ID": client.lease})
-    client.post("/kv/deleterange", {"key": b64(ROUTE), "prev_kv": True})
-    client.post("/kv/deleterange", {"key": b64(ROUTE)})
+    client.post("/kv/deleterange", {"key": coded(ROUTE), "prev_kv": True})
+    client.post("/kv/deleterange", {"key": coded(ROUTE)})
     client.post("/auth/authenticate", {"name": "a", "password": "b"})
 
 
@@ -183,9 +185,10 @@ def watches(client, address):
     revision = int(client.get(ROUTES)["header"]["revision"])
     with Connection(address) as connection:
         client.watch(connection, revision + 1)
-        client.post("/kv/put", {"key": b64(ROUTE), "value": b64("{}")})
+        client.post("/kv/put", {"key": coded(ROUTE), "value": coded("{}")})
         client.told(connection)
-        client.post("/kv/deleterange", {"key": b64(ROUTES), "range_end": b64("/apisix/routes0")})
+        client.post("/kv/deleterange",
+                    {"key": coded(ROUTES), "range_end": coded("/apisix/routes0")})
         client.told(connection)
     client.post("/kv/compaction", {"revision": revision})
     with Connection(address) as connection:
@@ -222,10 +225,7 @@ def answers(cluster):
 
 
 def main():
-    missing = etcd_missing()
-    if missing:
-        print(f"skipped: {missing}")
-        return EXIT_SKIPPED
+    etcdctl.need_etcd("3.7")
     with EtcdCluster(1) as etcd, Cluster(1, flags=["--bcrypt-cost", "4"]) as aspen:
         etcd.bootstrap()
         aspen.bootstrap()
@@ -239,4 +239,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The CustomResourceDefinition at a real API server: what it refuses and with which words, what it
 lets pass, what it fills in, and what kubectl shows and scales."""
+import functools
 import json
 import os
 import sys
@@ -8,6 +9,7 @@ import time
 
 import api_server
 from bad_specs import AT_CHANGE, AT_CREATION, BACKUPS, CLIENTS, GOOD, NAMES
+from verdict import check, run_main, skip_without
 
 SOURCE = os.environ.get("ASPEN_SOURCE", os.path.join(os.path.dirname(__file__), "../../.."))
 CRD = os.path.join(SOURCE, "charts/aspen/files/aspenclusters.yaml")
@@ -17,22 +19,27 @@ CLIENTS_CRD = os.path.join(SOURCE, "charts/aspen/files/aspenclients.yaml")
 CLIENT_PATH = "/apis/aspen.io/v1beta1/namespaces/default/aspenclients"
 PROTECTION = "charts/aspen/files/deletion-protection.yaml"
 CLUSTERS = "/apis/aspen.io/v1beta1/namespaces/default/aspenclusters"
+DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 STRICT = "?fieldValidation=Strict"
 
-failures = []
 
-
-def check(condition, what):
-    if not condition:
-        failures.append(what)
-        print(f"FAILED: {what}", flush=True)
-
-
-def cluster(name, spec):
-    body = {"apiVersion": "aspen.io/v1beta1", "kind": "AspenCluster", "metadata": {"name": name}}
+def resource(kind, name, spec):
+    body = {"apiVersion": "aspen.io/v1beta1", "kind": kind, "metadata": {"name": name}}
     if spec is not None:
         body["spec"] = spec
     return body
+
+
+cluster, backup, client = (functools.partial(resource, kind)
+                           for kind in ("AspenCluster", "AspenBackup", "AspenClient"))
+
+
+def definition(server, plural="aspenclusters"):
+    return server.call("GET", f"{DEFINITIONS}/{plural}.aspen.io")[1]
+
+
+def merge(server, path, body):
+    return server.call("PATCH", path, body, "application/merge-patch+json")
 
 
 def refused(title, answer, text):
@@ -56,8 +63,7 @@ def install(server):
                           "crd/aspenclusters.aspen.io")
     if done.returncode != 0:
         sys.exit(f"the definition is not established: {done.stderr}")
-    _, crd = server.call("GET", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
-                         "aspenclusters.aspen.io")
+    crd = definition(server)
     wrong = [c for c in crd["status"]["conditions"]
              if c["type"] == "NonStructuralSchema" and c["status"] == "True"]
     check(not wrong, f"structural: {wrong}")
@@ -95,8 +101,7 @@ def store_unchecked(server, name, spec):
             if time.monotonic() > end:
                 sys.exit("the changed definition does not take effect")
 
-    _, crd = server.call("GET", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
-                         "aspenclusters.aspen.io")
+    crd = definition(server)
     set_rules([], 201)
     server.call("POST", CLUSTERS, cluster(name, spec))
     set_rules(crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["x-kubernetes-validations"],
@@ -110,7 +115,7 @@ def check_auth(server):
                                    for prefix in prefixes]}}
 
     def patch(body, part=""):
-        return server.call("PATCH", f"{CLUSTERS}/auth{part}", body, "application/merge-patch+json")
+        return merge(server, f"{CLUSTERS}/auth{part}", body)
 
     stored = "/apps/{namespace}"
     store_unchecked(server, "auth", allow(stored))
@@ -134,19 +139,19 @@ def check_auth(server):
 
 def check_schedules(server):
     """A schedule that an older definition accepted blocks no update; a new bad one is refused."""
-    def backup(**fields):
+    def scheduled(**fields):
         return {"backup": {"to": {"claim": "b"}, **fields}}
 
     def patch(body, part=""):
-        return server.call("PATCH", f"{CLUSTERS}/old{part}", body, "application/merge-patch+json")
+        return merge(server, f"{CLUSTERS}/old{part}", body)
 
-    store_unchecked(server, "old", backup(schedule="0 0 30 2 *"))
+    store_unchecked(server, "old", scheduled(schedule="0 0 30 2 *"))
     for body, part in (({"status": {"leader": "old-0"}}, "/status"),
                        ({"spec": {"replicas": 5}}, "")):
         status, answer = patch(body, part)
         check(status == 200, f"{body} with a stored schedule: {answer.get('message')}")
-    refused("another one", patch({"spec": backup(schedule="0 0 31 2 *")}), "would never run")
-    status, answer = patch({"spec": backup(timeZone="Europe/Berlni")})
+    refused("another one", patch({"spec": scheduled(schedule="0 0 31 2 *")}), "would never run")
+    status, answer = patch({"spec": scheduled(timeZone="Europe/Berlni")})
     check(status == 422 and "unknown time zone" in answer["message"], f"a misspelt zone: {answer}")
     check(server.call("DELETE", f"{CLUSTERS}/old")[0] == 200, "it is deleted")
 
@@ -230,13 +235,11 @@ def sample_status():
 
 def show(server):
     status = sample_status()
-    code, body = server.call("PATCH", f"{CLUSTERS}/c/status{STRICT}", {"status": status},
-                             "application/merge-patch+json")
+    code, body = merge(server, f"{CLUSTERS}/c/status{STRICT}", {"status": status})
     check(code == 200, f"the status: {body.get('message')}")
     check(body.get("status") == status, f"the status comes back: {body.get('status')}")
     # Of the resource itself the status is no part.
-    server.call("PATCH", f"{CLUSTERS}/c", {"status": {"leader": "x"}},
-                "application/merge-patch+json")
+    merge(server, f"{CLUSTERS}/c", {"status": {"leader": "x"}})
     lines = server.kubectl("get", "aspen").stdout.splitlines()
     check(lines[0].split() == ["NAME", "READY", "MEMBERS", "LEADER", "VERSION", "AGE"], lines)
     check(lines[1].split()[:5] == ["c", "False", "1/3", "c-0", "0.1.0"], lines)
@@ -252,13 +255,7 @@ def back_up(server):
     check(done.returncode == 0 and "Warning" not in done.stderr, f"{done.stdout}{done.stderr}")
     server.kubectl("wait", "--for=condition=Established", "--timeout=60s",
                    "crd/aspenbackups.aspen.io")
-    _, crd = server.call("GET", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
-                         "aspenbackups.aspen.io")
-    look_through(crd)
-
-    def backup(name, spec):
-        return {"apiVersion": "aspen.io/v1beta1", "kind": "AspenBackup", "metadata": {"name": name},
-                "spec": spec}
+    look_through(definition(server, "aspenbackups"))
     for title, spec, text in BACKUPS:
         refused(title, server.call("POST", BACKUP_PATH + STRICT, backup("bad", spec)), text)
     refused("a long name", server.call("POST", BACKUP_PATH, backup("a" * 64, {"cluster": "c"})),
@@ -268,8 +265,8 @@ def back_up(server):
     done = server.kubectl("patch", "aspenbackup", "now", "--type=merge", "-p",
                           '{"spec": {"cluster": "d"}}')
     check("spec is immutable" in done.stderr, f"a change: {done.stderr}")
-    server.call("PATCH", f"{BACKUP_PATH}/now/status{STRICT}",
-                {"status": {"phase": "Succeeded", "revision": 7}}, "application/merge-patch+json")
+    merge(server, f"{BACKUP_PATH}/now/status{STRICT}",
+          {"status": {"phase": "Succeeded", "revision": 7}})
     lines = server.kubectl("get", "aspenbackups").stdout.splitlines()
     check(lines[0].split() == ["NAME", "CLUSTER", "PHASE", "REVISION", "AGE"], lines)
     check(lines[1].split()[:4] == ["now", "c", "Succeeded", "7"], lines)
@@ -281,10 +278,6 @@ def let_in(server):
     check(done.returncode == 0 and "Warning" not in done.stderr, f"{done.stdout}{done.stderr}")
     server.kubectl("wait", "--for=condition=Established", "--timeout=60s",
                    "crd/aspenclients.aspen.io")
-
-    def client(name, spec):
-        return {"apiVersion": "aspen.io/v1beta1", "kind": "AspenClient", "metadata": {"name": name},
-                "spec": spec}
     for title, spec, text in CLIENTS:
         refused(title, server.call("POST", CLIENT_PATH + STRICT, client("bad", spec)), text)
     status, made = server.call("POST", CLIENT_PATH + STRICT,
@@ -293,8 +286,7 @@ def let_in(server):
     done = server.kubectl("patch", "aspenclient", "shop", "--type=merge", "-p",
                           '{"spec": {"secretName": "other"}}')
     check("secretName is immutable" in done.stderr, f"another Secret: {done.stderr}")
-    server.call("PATCH", f"{CLIENT_PATH}/shop/status{STRICT}", {"status": {"ready": True}},
-                "application/merge-patch+json")
+    merge(server, f"{CLIENT_PATH}/shop/status{STRICT}", {"status": {"ready": True}})
     lines = server.kubectl("get", "aspenclients").stdout.splitlines()
     check(lines[0].split() == ["NAME", "CLUSTER", "READY", "AGE"], lines)
     check(lines[1].split()[:3] == ["shop", "c", "true"], lines)
@@ -328,8 +320,7 @@ def protect(server):
 def lower_size(server):
     """As far as the volumes have come, and no further."""
     def patch(path, body):
-        return server.call("PATCH", f"{CLUSTERS}/slip{path}{STRICT}", body,
-                           "application/merge-patch+json")
+        return merge(server, f"{CLUSTERS}/slip{path}{STRICT}", body)
     server.call("POST", CLUSTERS + STRICT, cluster("slip", {"storage": {"size": "100Ti"}}))
     patch("/status", {"status": {"volumeSize": "50Gi"}})
     refused("below the volumes' size", patch("", {"spec": {"storage": {"size": "49Gi"}}}),
@@ -400,20 +391,12 @@ def look_through(crd):
               f"without a maximum: {unbounded(schema['properties'][part], part)}")
 
 
-def inspect(server):
-    _, crd = server.call("GET", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
-                         "aspenclusters.aspen.io")
-    look_through(crd)
-
-
 def main():
-    if api_server.missing():
-        print("skipped: missing " + api_server.missing())
-        return 77
+    skip_without(api_server.missing())
     version = sys.argv[1]
     with api_server.ApiServer() as server:
         install(server)
-        inspect(server)
+        look_through(definition(server))
         tell_bad_ones(server)
         accept_good_ones(server)
         check_schedules(server)
@@ -427,9 +410,7 @@ def main():
         lower_size(server)
         protect(server)
         protect_hooks(server)
-    print(f"{len(failures)} failures")
-    return 1 if failures else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

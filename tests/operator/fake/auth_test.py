@@ -7,8 +7,11 @@ import subprocess
 import sys
 
 import sandbox
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..", "support"))
+from cluster import Cluster
+from objects import KINDS, Kind
+from verdict import must, run_main
+from workloads import BINARIES
+from world import SPACE, World, wait
 
 NAME = "copy"
 AUTH = {"serviceAccounts": False}
@@ -16,8 +19,6 @@ AUTH = {"serviceAccounts": False}
 
 def restore_with_auth(world):
     """Fills the first volume, as the restore Job does."""
-    from cluster import Cluster
-    from world import BINARIES, SPACE, wait
     file = os.path.join(world.folder, "backup.db")
     password = pathlib.Path(world.folder, "password")
     password.write_text("secret")
@@ -26,8 +27,7 @@ def restore_with_auth(world):
         for command in (f"user add root --new-password-file {password}", "role add root",
                         "user grant-role root root", "auth enable",
                         f"--user root --password-file {password} snapshot save {file}"):
-            done = source.aspenctl(*command.split(), limit_s=60)
-            assert done.returncode == 0, done
+            must(source.aspenctl(*command.split(), limit_s=60))
     claim, host = f"data-{NAME}-0", f"{NAME}-0.{NAME}-peer.{SPACE}.svc"
     world.objects.create("persistentvolumeclaims", SPACE, {
         "metadata": {"name": claim, "labels": {"aspen.io/cluster": NAME}},
@@ -39,11 +39,6 @@ def restore_with_auth(world):
 
 
 def live(world, replicas):
-    from world import SPACE, wait
-
-    def set_auth(auth):
-        world.objects.patch("aspenclusters", SPACE, NAME, {"spec": {"auth": auth}})
-
     def shows(enforced, event):
         return (world.condition(NAME, "AuthEnforced")["status"] == str(enforced) and
                 world.operator.metric("aspen_operator_cluster_auth_enforced") == enforced and
@@ -53,25 +48,20 @@ def live(world, replicas):
     world.operator.start()
     world.make(NAME, replicas)
     wait("spec.auth is named", lambda: "spec.auth" in world.condition(NAME, "Degraded")["message"])
-    set_auth(AUTH)
+    world.patch(NAME, auth=AUTH)
     world.wait_ready(NAME, replicas)
     wait("authentication is shown as enforced", lambda: shows(True, "AuthEnabled"))
-    set_auth({"enabled": False})
+    world.patch(NAME, auth={"enabled": False})
     wait("authentication is shown as off", lambda: shows(False, "AuthDisabled"))
     world.wait_ready(NAME, replicas)
 
 
 def main():
     hosts = sandbox.enter()
-    if hosts is None:
-        return 77
-    from objects import KINDS, Kind
-    from world import World
     KINDS["aspenclients"] = Kind("aspen.io", "v1beta1", "aspenclients", "AspenClient")
     with World(hosts) as world:
         live(world, int(sys.argv[1]) if len(sys.argv) > 1 else 1)
-    return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

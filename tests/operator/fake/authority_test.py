@@ -3,14 +3,13 @@
 with files that are as old as they may be: no request fails, and the old CA is refused at last."""
 import os
 import subprocess
-import sys
 import threading
 import time
 
 import sandbox
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..", "support"))
-from verdict import check, say, status  # noqa: E402
+from verdict import check, run_main, say
+from workloads import BINARIES
+from world import World, Writers, wait
 
 NAME = "c"
 GRACE = 15      # seconds that clients have at each step
@@ -27,7 +26,6 @@ class Callers:
         self._thread.start()
 
     def call(self, ordinal, flags):
-        from workloads import BINARIES
         endpoint = f"{NAME}-{ordinal}.{NAME}-peer.default.svc:2379"
         return subprocess.run([os.path.join(BINARIES, "aspenctl"), "--endpoints", endpoint, *flags,
                                "member", "list"], capture_output=True, text=True, check=False)
@@ -48,13 +46,12 @@ class Callers:
 
 
 def end_writers(writers):
-    figures, result = writers.mark(), writers.end()
+    figures = writers.mark()
     check(figures["failed"] == 0, f"{figures['failed']} writes failed: {figures['last_failure']}")
-    check(result["lost"] == 0, f"{result['lost']} acknowledged writes are lost")
+    writers.end_without_loss(NAME)
 
 
 def exchange(world):
-    from world import SPACE, Writers, wait
     old = world.credentials(NAME, "old")
     writers, callers = Writers(world, NAME, 3), Callers(world)
     def told(word):
@@ -68,8 +65,7 @@ def exchange(world):
         end_writers(before)
     began = time.monotonic()
     world.workloads.held.add(f"{NAME}-1")
-    world.objects.patch("aspenclusters", SPACE, NAME,
-                        {"metadata": {"annotations": {"aspen.io/renew-ca": "now"}}})
+    world.annotate(NAME, {"aspen.io/renew-ca": "now"})
     reached("CAAnnounced")
     wait("its kubelet is waited for", told(f"{NAME}-1 has not loaded"))
     world.operator.kill()
@@ -89,19 +85,14 @@ def exchange(world):
 
 
 def main():
-    hosts = sandbox.enter()
-    if hosts is None:
-        return 77
-    from world import World
-    with World(hosts) as world:
+    with World(sandbox.enter()) as world:
         world.operator.arguments = [f"--ca-grace={GRACE}s"]
         world.operator.start()
         world.make(NAME, 3)
         world.wait_ready(NAME, 3)
         exchange(world)
         world.wait_ready(NAME, 3)
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

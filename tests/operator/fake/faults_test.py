@@ -9,15 +9,15 @@ three, always comes to rest, and nothing that was acknowledged is lost.
                                    an hour; in parts: --only late-kills,each-fault,each-watch
 """
 import argparse
-import os
-import sys
 import threading
 import time
 
+import budgets
 import sandbox
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..", "support"))
-from verdict import check, say, status  # noqa: E402
+from api_server import WRITES, Cut, Fault
+from objects import Refused
+from verdict import check, run_main, say
+from world import SPACE, Timeout, World, Writers, wait
 
 NAME = "c"
 
@@ -82,7 +82,6 @@ class Points:
         return False
 
     def _write(self, stage, request):
-        from api_server import Cut
         if self._meet((stage, request.point())) and stage != "answered":
             raise Cut
 
@@ -100,12 +99,10 @@ def claims(world):
 
 def form(world, replicas=3):
     world.make(NAME, replicas)
-    took = world.wait_ready(NAME, replicas)
-    return took
+    return world.wait_ready(NAME, replicas)
 
 
 def grow_and_shrink(world):
-    from world import wait
     cluster_id = world.cluster(NAME)["status"]["clusterId"]
     took = []
     for replicas in (5, 3):
@@ -118,7 +115,6 @@ def grow_and_shrink(world):
 
 
 def remove(world):
-    from world import SPACE, wait
     world.objects.delete("aspenclusters", SPACE, NAME)
     kinds = ("statefulsets", "pods", "persistentvolumeclaims", "services", "configmaps", "secrets",
              "poddisruptionbudgets")
@@ -127,22 +123,16 @@ def remove(world):
 
 def roll(world):
     """New settings, which all pods are made anew for, the leader's last."""
-    from world import SPACE
-    def uids():
-        return {pod["metadata"]["name"]: pod["metadata"]["uid"]
-                for pod in world.objects.list("pods")[0]}
-    before = uids()
-    world.objects.patch("aspenclusters", SPACE, NAME,
-                        {"spec": {"settings": {"electionTimeout": "1100ms"}}})
+    before = world.uids()
+    world.patch(NAME, settings={"electionTimeout": "1100ms"})
     took = world.wait_ready(NAME, 3, 180)
-    same = [name for name, uid in uids().items() if before.get(name) == uid]
+    same = [name for name, uid in world.uids().items() if before.get(name) == uid]
     check(not same, f"pods that were not rolled: {same}")
     return took
 
 
 def lose_disk(world):
     """A follower's, while its process is down."""
-    from world import SPACE, wait
     status = world.cluster(NAME)["status"]
     ids = {member["name"]: member["nodeId"] for member in status["members"]}
     victim = next(name for name in sorted(ids) if name != status["leader"])
@@ -158,19 +148,16 @@ def lose_disk(world):
 
 def renew_authority(world):
     """Another CA, three steps after it was asked for."""
-    from world import SPACE, wait
     def ca():
         return world.objects.get("secrets", SPACE, f"{NAME}-ca")["data"]
     old, began = ca()["tls.crt"], time.monotonic()
-    world.objects.patch("aspenclusters", SPACE, NAME,
-                        {"metadata": {"annotations": {"aspen.io/renew-ca": "now"}}})
+    world.annotate(NAME, {"aspen.io/renew-ca": "now"})
     wait("a new CA alone", lambda: ca()["tls.crt"] == ca()["ca.crt"] != old, 180)
     return time.monotonic() - began
 
 
 def live_late(world, what):
     """What comes later in a life."""
-    from world import Writers
     form(world)
     writers = Writers(world, NAME, 3, clients=1)
     try:
@@ -179,8 +166,7 @@ def live_late(world, what):
             world.scale(NAME, replicas)
             world.wait_ready(NAME, replicas)
     finally:
-        result = writers.end()
-    check(result["lost"] == 0, f"{what}: {result['lost']} acknowledged writes are lost")
+        result = writers.end_without_loss(what)
     renewed = renew_authority(world)
     world.wait_ready(NAME, 3)
     say(f"{what}: rolled in {rolled:.1f} s, a disk replaced in {replaced:.1f} s, scaled to 1 and 3;"
@@ -191,15 +177,13 @@ def live_late(world, what):
 
 def live(world, what):
     """A whole life under what is on at present; and what it came to."""
-    from world import Writers
     before = len(world.server.writes)
     formed = form(world)
     writers = Writers(world, NAME, 5, clients=1)
     try:
         grown, shrunk = grow_and_shrink(world)
     finally:
-        result = writers.end()
-    check(result["lost"] == 0, f"{what}: {result['lost']} acknowledged writes are lost")
+        result = writers.end_without_loss(what)
     check(result["acknowledged"] > 0, f"{what}: no write was acknowledged")
     writes = len(world.server.writes) - before
     check(writes < 1000, f"{what}: {writes} writes to the API")
@@ -219,7 +203,6 @@ def calm(world):
 
 def refusals():
     """One call in so many is refused, for each reason that there is."""
-    from api_server import Fault
     many = 10 ** 6
     return [Fault("write", "*", ("refuse", 409, "Conflict"), many, 1, 11),
             Fault("*", "*", ("refuse", 429, "TooManyRequests", 1), many, 2, 13),
@@ -232,7 +215,6 @@ def refusals():
 
 def cuts():
     """Connections break, of calls before and after their effect, and of watches."""
-    from api_server import Fault
     many = 10 ** 6
     return [Fault("write", "*", ("cut_before",), many, 1, 7),
             Fault("write", "*", ("cut_after",), many, 2, 5),
@@ -254,7 +236,6 @@ def family_cuts(world, _):
 
 def family_slow(world, _):
     """Answers and events are late, each kind in its own way; events come twice, bookmarks never."""
-    from api_server import Fault
     world.server.faults = [Fault("write", "*", ("slow", 0.2), 10 ** 6, 0, 3)]
     world.server.lag = {"pods": 0.6, "statefulsets": 0.2, "aspenclusters": 0.4, "secrets": 0.1}
     world.server.twice, world.server.bookmark_seconds = True, 0
@@ -273,8 +254,6 @@ def family_kills(world, supervisor):
 def family_away(world, supervisor):
     """The API server forgets what it had, is away, and takes no token but a new one, while the
     cluster grows and shrinks."""
-    from api_server import Fault
-    from world import wait
     form(world)
     for plural in ("pods", "statefulsets", "aspenclusters"):
         world.objects.forget_events(plural)
@@ -307,14 +286,14 @@ class Away:
         self._thread.start()
 
     def _see(self, kind, pod):
-        from budgets import is_ready
         name, uid = pod["metadata"]["name"], pod["metadata"]["uid"]
+        ready = budgets.is_ready(pod)
         if kind == "DELETED" or "deletionTimestamp" in pod["metadata"]:
             self._names.setdefault(name, uid)
-        elif is_ready(pod) and self._names.get(name) not in (None, uid):
+        elif ready and self._names.get(name) not in (None, uid):
             del self._names[name]
         self.most = max(self.most, len(self._names))
-        self.trail.append(f"{kind} {name}, ready: {is_ready(pod)}, away: {sorted(self._names)}")
+        self.trail.append(f"{kind} {name}, ready: {ready}, away: {sorted(self._names)}")
 
     def _run(self):
         while not self._ended.is_set():
@@ -336,15 +315,11 @@ class Away:
 def family_drains(world, _):
     """Somebody drains Nodes while the operator rolls the same pods: both ask the budget, so that no
     two are away at a time."""
-    import budgets
-    from objects import Refused
-    from world import SPACE
     form(world)
     # The pod's real period: an election must not make a pod unready, which no budget protects.
     usual_period, world.workloads.probe_seconds = world.workloads.probe_seconds, 2
     away, evicted, refused = Away(world), 0, 0
-    world.objects.patch("aspenclusters", SPACE, NAME,
-                        {"spec": {"settings": {"electionTimeout": "1200ms"}}})
+    world.patch(NAME, settings={"electionTimeout": "1200ms"})
     while evicted < 3:
         try:
             budgets.evict(world.objects, SPACE, f"{NAME}-{evicted}", {})
@@ -375,7 +350,6 @@ WATCH_FAULTS = (("cut", 2), ("gone", 2), ("half_open", 2), ("refuse", 410, "Expi
 def strike(world, supervisor, do, calls):
     """In one life each of these calls meets the fault, the first three times in a row: so a server
     in trouble answers. A half-open watch costs two minutes of silence, so it is one."""
-    from api_server import Fault
     times = 1 if do[0] == "half_open" else 3
     world.server.faults = faults = [Fault(verb, plural, do, times) for verb, plural in calls]
     supervisor.kill()  # it lists and watches anew
@@ -387,7 +361,6 @@ def strike(world, supervisor, do, calls):
 
 
 def each_fault(world, supervisor):
-    from api_server import WRITES
     live_late(world, "without faults")  # what calls there are
     called = sorted(call for call in world.server.calls if call[0] != "watch")
     for do in CALL_FAULTS:
@@ -425,11 +398,7 @@ def main():
     parser.add_argument("--all", action="store_true")
     arguments = parser.parse_args()
     names = [*FAMILIES, *EACH] if arguments.all else arguments.only.split(",")
-    hosts = sandbox.enter()
-    if hosts is None:
-        return 77
-    from world import Timeout, World
-    with World(hosts) as world:
+    with World(sandbox.enter()) as world:
         world.server.token = "first"
         world.operator.arguments = ["--ca-grace=1s"]
         with Supervisor(world) as supervisor:
@@ -442,8 +411,7 @@ def main():
                 print(world.tail(), flush=True)
         if world.operator.ended() is None:
             check(world.operator.stop() == 0, "the operator does not end with 0")
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -6,14 +6,11 @@ stays what it was. It also prints the CPU time of a pass over a healthy cluster.
   rest_test.py --clusters 50 --members 1   as many as the aim names, for a minute
 """
 import argparse
-import os
-import sys
 import time
 
 import sandbox
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..", "support"))
-from verdict import check, say, status  # noqa: E402
+from verdict import check, run_main, say
+from world import World, wait
 
 MEGABYTE = 1e6
 GROWTH_MAX = 20 * MEGABYTE
@@ -25,7 +22,6 @@ def passes(operator):
 
 def until_quiet(world, seconds):
     """No write but the lease's for so long."""
-    from world import wait
     def quiet():
         with_others = [at for at, _, plural, _ in world.server.writes if plural != "leases"]
         return not with_others or time.monotonic() - with_others[-1] > seconds
@@ -59,13 +55,11 @@ def measure_rest(world, seconds):
 
 def measure_passes(world, names, rounds):
     """Each cluster is touched, so that it has a pass of its own."""
-    from world import SPACE, wait
     operator = world.operator
     cpu, done = operator.cpu_seconds(), passes(operator)
     for i in range(rounds):
         for name in names:
-            world.objects.patch("aspenclusters", SPACE, name,
-                                {"metadata": {"annotations": {"touched": str(i)}}})
+            world.annotate(name, {"touched": str(i)})
         aim = done + (i + 1) * len(names)
         wait("passes over all clusters", lambda aim=aim: passes(operator) >= aim)
     count = passes(operator) - done
@@ -80,9 +74,6 @@ def main():
     parser.add_argument("--seconds", type=int, default=0)
     arguments = parser.parse_args()
     hosts = sandbox.enter()
-    if hosts is None:
-        return 77
-    from world import World, wait
     names = [f"c{i}" for i in range(arguments.clusters)]
     seconds = arguments.seconds or (60 if arguments.clusters >= 50 else 15)
     with World(hosts) as world:
@@ -111,8 +102,7 @@ def main():
         after = measure_rest(world, seconds)
         check(after - start_up < GROWTH_MAX, "RSS grew by "
               f"{(after - start_up) / MEGABYTE:.1f} MB over the start-up")
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

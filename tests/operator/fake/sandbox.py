@@ -8,6 +8,9 @@ import subprocess
 import sys
 import tempfile
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..", "support"))
+from verdict import skip_without  # noqa: E402
+
 INSIDE = "ASPEN_TEST_SANDBOX"
 FLAGS = ["--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
 
@@ -32,8 +35,8 @@ def _loopback_up():
 
 
 def enter():
-    """Begins this program anew in a sandbox, unless it is in one. Gives its hosts file, or None
-    after a word about what is missing: then the test is skipped."""
+    """Begins this program anew in a sandbox, unless it is in one. Gives its hosts file. Ends the
+    process as skipped if there can be no sandbox."""
     if os.environ.get(INSIDE):
         _loopback_up()
         handle, hosts = tempfile.mkstemp(prefix="aspen-hosts-")
@@ -41,11 +44,7 @@ def enter():
         subprocess.run(["mount", "--bind", hosts, "/etc/hosts"], check=True)
         os.unlink(hosts)  # the mount keeps it
         return "/etc/hosts"
-    lacks = missing()
-    if lacks:
-        print(f"skipped: this test needs {lacks}")
-        return None
+    skip_without(missing())
     sys.stdout.flush()
     os.environ[INSIDE] = "1"
     os.execvp("unshare", [*_unshare(), sys.executable, *sys.argv])
-    return None

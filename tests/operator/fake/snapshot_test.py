@@ -1,16 +1,14 @@
 #!/usr/bin/env python3
 """A cluster grows by rate-limited snapshots, and its Progressing condition shows their progress."""
-import base64
 import json
 import os
 import re
-import sys
 import urllib.request
 
 import sandbox
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..", "support"))
-from verdict import check, status  # noqa: E402
+from gateway_client import coded
+from verdict import check, run_main
+from world import SPACE, World, wait
 
 NAME = "c"
 PROGRESS = re.compile(r"c-1 is receiving a snapshot: (\d+)% of [\d.]+ MiB, about \d+ s left")
@@ -26,17 +24,12 @@ def fill(address):
 
     for number in range(200):
         value = os.urandom(1 << 20 if number < 12 else 1)
-        post("kv/put", {"key": base64.b64encode(b"key%d" % number).decode(),
-                        "value": base64.b64encode(value).decode()})
+        post("kv/put", {"key": coded(f"key{number}"), "value": coded(value)})
     post("maintenance/snapshot", {})  # flushes the state
 
 
 def main():
-    hosts = sandbox.enter()
-    if hosts is None:
-        return 77
-    from world import SPACE, World, wait
-    with World(hosts) as world:
+    with World(sandbox.enter()) as world:
         world.operator.start()
         world.make(NAME, 1, tls={"mode": "Disabled"}, settings={"snapshotRate": "1MiB"})
         world.wait_ready(NAME, 1)
@@ -52,8 +45,7 @@ def main():
         wait("the cluster has three members", grown, 120)
         check(len(set(percents)) >= 3 and percents == sorted(percents),
               f"the progress did not rise: {percents}")
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

@@ -186,8 +186,18 @@ class World:
         spec = {"replicas": replicas, "storage": {"size": "1Gi"}, **spec}
         self.objects.create("aspenclusters", SPACE, {"metadata": {"name": name}, "spec": spec})
 
+    def patch(self, name, **spec):
+        self.objects.patch("aspenclusters", SPACE, name, {"spec": spec})
+
+    def annotate(self, name, annotations):
+        self.objects.patch("aspenclusters", SPACE, name, {"metadata": {"annotations": annotations}})
+
     def scale(self, name, replicas):
-        self.objects.patch("aspenclusters", SPACE, name, {"spec": {"replicas": replicas}})
+        self.patch(name, replicas=replicas)
+
+    def uids(self, plural="pods"):
+        return {item["metadata"]["name"]: item["metadata"]["uid"]
+                for item in self.objects.list(plural)[0]}
 
     def cluster(self, name):
         return self.objects.get("aspenclusters", SPACE, name)

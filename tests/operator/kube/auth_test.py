@@ -5,28 +5,22 @@ The booking example runs from its manifest with a certificate, and survives the 
 """
 import json
 import os
-import subprocess
-import sys
 import tempfile
 
 import kube
-from kube import kubectl, run, wait
-from verdict import check, say, status
+from kube import kubectl, wait
+from verdict import check, run_main, say
 
 NAMESPACE, SHOP = "aspen-auth", "aspen-auth-shop"
 AUTH = {"allow": [{"namespaces": ["*"], "prefix": "/{namespace}/", "access": "ReadWrite"}]}
-
-
-def resource(kind, space, name, spec):
-    return {"apiVersion": "v1" if kind == "Pod" else "aspen.io/v1beta1", "kind": kind,
-            "metadata": {"namespace": space, "name": name}, "spec": spec}
 
 
 def start_pod(cluster, name, *command, audience=f"aspen.io/{NAMESPACE}/c"):
     """It has the CA and a token, and no certificate."""
     sources = [{"serviceAccountToken": {"audience": audience, "path": "token"}},
                {"secret": {"name": "shop", "items": [{"key": "ca.crt", "path": "ca.crt"}]}}]
-    kube.apply([resource("Pod", SHOP, name, {
+    metadata = {"namespace": SHOP, "name": name}
+    kube.apply([{"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {
         "restartPolicy": "Never", "serviceAccountName": "shop", "terminationGracePeriodSeconds": 1,
         "volumes": [{"name": "login", "projected": {"sources": sources}}],
         "containers": [{
@@ -34,7 +28,7 @@ def start_pod(cluster, name, *command, audience=f"aspen.io/{NAMESPACE}/c"):
             "imagePullPolicy": "IfNotPresent",
             "volumeMounts": [{"name": "login", "mountPath": "/login"}],
             "command": ["aspenctl", "--endpoints", cluster.endpoint(), "--timeout", "30",
-                        "--cacert", "/login/ca.crt", "--token-file", "/login/token", *command]}]})])
+                        "--cacert", "/login/ca.crt", "--token-file", "/login/token", *command]}]}}])
 
 
 def wait_output(pod, text):
@@ -50,13 +44,11 @@ def wait_output(pod, text):
 def live(cluster):
     kubectl("create", "namespace", SHOP)
     kubectl("-n", SHOP, "create", "serviceaccount", "shop")
-    kube.apply([resource("AspenCluster", NAMESPACE, "c", {
-        "replicas": 1, "storage": {"size": "1Gi"}, "clientNamespaces": [SHOP]})])
+    cluster.apply({"replicas": 1, "storage": {"size": "1Gi"}, "clientNamespaces": [SHOP]})
     cluster.wait_ready(1, 180)
     first = cluster.pods()[0]["metadata"]["uid"]
-    kubectl("-n", NAMESPACE, "patch", "aspen", "c", "--type=merge", "-p",
-            json.dumps({"spec": {"auth": AUTH}}))
-    kube.apply([resource("AspenClient", SHOP, "shop", {
+    cluster.patch({"auth": AUTH})
+    kube.apply([kube.aspen_resource("AspenClient", SHOP, "shop", {
         "cluster": "c", "clusterNamespace": NAMESPACE, "serviceAccountName": "shop",
         "access": [{"prefix": f"/{SHOP}/", "access": "ReadWrite"}]})])
     wait("the member restarts", lambda: [p["metadata"]["uid"] for p in cluster.pods()] != [first],
@@ -105,30 +97,19 @@ def run_booking():
 
 
 def main():
-    if lacks := kube.missing():
-        print(f"skipped: this test needs {lacks}")
-        return 77
+    kube.need()
     cluster = kube.Cluster(NAMESPACE, "c")
     try:
-        kube.load_images()
-        kube.remove_definitions()
-        run(["helm", "upgrade", "--install", "aspen", kube.CHART, "-n", NAMESPACE,
-             "--create-namespace", "--set-json",
-             "networkPolicy.clusters=" + json.dumps([{
-                 "namespace": NAMESPACE, "name": "c", "clients": [{"namespaceSelector": {}}]}]),
-             "--wait", "--timeout", "120s"], timeout=180)
-        live(cluster)
-        run_booking()
-    except (kube.Timeout, RuntimeError, subprocess.SubprocessError) as error:
-        print(cluster.describe(), flush=True)
-        check(False, str(error))
+        with kube.reporting(cluster.describe):
+            kube.load_images()
+            kube.install(NAMESPACE, "--set-json", "networkPolicy.clusters=" + json.dumps([{
+                "namespace": NAMESPACE, "name": "c", "clients": [{"namespaceSelector": {}}]}]))
+            live(cluster)
+            run_booking()
     finally:
         kubectl("-n", SHOP, "delete", "pods", "--all", "--wait=false", check=False)
-        kubectl("-n", NAMESPACE, "delete", "aspen", "--all", "--wait=true", check=False)
-        run(["helm", "uninstall", "aspen", "-n", NAMESPACE, "--wait"], check=False, timeout=180)
-        kube.delete_namespaces(NAMESPACE, SHOP)
-    return status()
+        kube.uninstall(NAMESPACE, SHOP)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

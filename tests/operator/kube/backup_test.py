@@ -9,15 +9,12 @@ pods reach it.
 import datetime
 import json
 import os
-import shutil
-import subprocess
-import sys
 import time
 
 import kube
 import life_test
 from kube import kubectl, run, wait
-from verdict import check, say, status
+from verdict import check, run_main, say
 
 NAMESPACE = "aspen-backup"
 STORE = ("AWS_ENDPOINT_URL", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")
@@ -25,6 +22,7 @@ BUCKET = "aspen-backups"
 PLACE = {"s3": {"bucket": BUCKET, "secret": "store", "endpoint": os.environ.get(STORE[0], ""),
                 "region": os.environ.get("AWS_REGION", "us-east-1")},
          "encryptionSecret": "backup-key"}
+STORAGE = {"size": "1Gi"}
 
 
 def store(method, path, *flags, check_it=True):
@@ -49,26 +47,12 @@ def succeeded(name=None):
 
 
 def request_backup(name, cluster):
-    kube.apply([{"apiVersion": "aspen.io/v1beta1", "kind": "AspenBackup",
-                 "metadata": {"name": name, "namespace": NAMESPACE},
-                 "spec": {"cluster": cluster.name}}])
+    kube.apply([kube.aspen_resource("AspenBackup", NAMESPACE, name, {"cluster": cluster.name})])
     wait(f"the backup {name}", lambda: succeeded(name), 120)
 
 
-def cluster_of(name, spec):
-    return {"apiVersion": "aspen.io/v1beta1", "kind": "AspenCluster",
-            "metadata": {"name": name, "namespace": NAMESPACE},
-            "spec": {"storage": {"size": "1Gi"}, **spec}}
-
-
-def etcdctl(cluster, files, *arguments, check_it=True):
-    return run(["etcdctl", "--endpoints", "https://" + cluster.endpoint(), "--cacert",
-                files["ca.crt"], "--cert", files["tls.crt"], "--key", files["tls.key"],
-                *arguments], check=check_it)
-
-
 def content(cluster, files, *flags):
-    answer = json.loads(etcdctl(cluster, files, "get", "", "--prefix", "-w", "json", *flags).stdout)
+    answer = json.loads(cluster.etcdctl(files, "get", "", "--prefix", "-w", "json", *flags).stdout)
     return {pair["key"]: pair["value"] for pair in answer["kvs"]}
 
 
@@ -76,11 +60,11 @@ def pass_a_minute(cluster, files):
     """A time with a value of its own before it and after it."""
     wait("changes are kept", lambda: kube.get("deployments", f"{cluster.name}-changes", NAMESPACE)[
         "status"].get("availableReplicas"), 120)
-    etcdctl(cluster, files, "put", "said", "before")
+    cluster.etcdctl(files, "put", "said", "before")
     time.sleep(3)  # times are known to about a second
     minute = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
     time.sleep(3)
-    etcdctl(cluster, files, "put", "said", "after")
+    cluster.etcdctl(files, "put", "said", "after")
     return minute
 
 
@@ -88,14 +72,12 @@ def begin_with(minute, former, folder):
     """A cluster beside the former one's, with what that had then."""
     cluster = kube.Cluster(NAMESPACE, "then")
     place = {**PLACE, "path": f"{NAMESPACE}/{former.name}"}
-    kube.apply([cluster_of(cluster.name, {
-        "replicas": 1, "bootstrap": {"backup": {"from": place, "until": minute}}})])
+    cluster.apply({"storage": STORAGE, "replicas": 1,
+                   "bootstrap": {"backup": {"from": place, "until": minute}}})
     say(f"a cluster as of {minute} is ready after {cluster.wait_ready(1, 240):.1f} s")
-    os.makedirs(folder)
     files = cluster.credentials(folder)
-    wait("the client Service forwards",
-         lambda: etcdctl(cluster, files, "get", "x", check_it=False).returncode == 0, 60)
-    said = etcdctl(cluster, files, "get", "said", "--print-value-only").stdout.strip()
+    cluster.wait_serving(files, "get", "x")
+    said = cluster.etcdctl(files, "get", "said", "--print-value-only").stdout.strip()
     check(said == "before", f"at {minute} it had said '{said}'")
 
 
@@ -109,9 +91,7 @@ def make_backups(cluster, files):
     good = succeeded()[-1]
     before = content(cluster, files, f"--rev={good['status']['revision']}")
     wait("one more by the schedule", lambda: succeeded()[-1]["status"] != good["status"], 150)
-    result = writers.end()
-    say(f"{result['acknowledged']} writes were acknowledged, {result['lost']} are lost")
-    check(result["lost"] == 0, f"{result['lost']} acknowledged writes are lost")
+    writers.end_without_loss(cluster.name)
     record = cluster.resource()["status"]["backup"]
     check(record["file"] == succeeded()[-1]["status"]["file"], f"the cluster knows it: {record}")
     wait("the window moves on with continuous backup", lambda: window(cluster)[1] > minute, 120)
@@ -139,8 +119,8 @@ def apply_again(name):
 def refuse_another_cluster(cluster, former):
     """A cluster that was not restored from a location neither writes nor prunes there."""
     place = {**PLACE, "path": f"{NAMESPACE}/{former.name}"}
-    kube.apply([cluster_of(cluster.name, {
-        "replicas": 1, "backup": {"schedule": "@yearly", "keep": 1, "to": place}})])
+    cluster.apply({"storage": STORAGE, "replicas": 1,
+                   "backup": {"schedule": "@yearly", "keep": 1, "to": place}})
     wait("the status names the way out", lambda: "spec.backup.to.path" in
          cluster.resource()["status"]["backup"]["message"], 180)
     kubectl("-n", NAMESPACE, "delete", "aspen", cluster.name, "--wait=true")
@@ -166,49 +146,42 @@ def begin_anew(cluster, folder, good, before, revision):
     wait("its volumes are gone", lambda: not kube.get("persistentvolumeclaims",
                                                       space=NAMESPACE)["items"], 120)
     bootstrap = {"backup": {"from": PLACE, "name": os.path.basename(good["status"]["file"])}}
-    kube.apply([cluster_of(cluster.name, {"replicas": 1, "bootstrap": bootstrap,
-                                          "backup": {"to": PLACE}})])
+    cluster.apply({"storage": STORAGE, "replicas": 1, "bootstrap": bootstrap,
+                   "backup": {"to": PLACE}})
     say(f"a new cluster is ready after {cluster.wait_ready(1, 240):.1f} s")
     files = cluster.credentials(folder)
-    wait("the client Service forwards",
-         lambda: etcdctl(cluster, files, "get", "x", check_it=False).returncode == 0, 60)
+    cluster.wait_serving(files, "get", "x")
     after = content(cluster, files)
     check(after == before, f"{len(after)} keys, and {len(before)} at revision "
           f"{good['status']['revision']}")
     told = run(["timeout", "20", os.path.join(kube.BINARIES, "aspenctl"), "--endpoints",
-                "https://" + cluster.endpoint(), "--cacert", files["ca.crt"], "--cert",
-                files["tls.crt"], "--key", files["tls.key"], "watch", "", "--prefix", "--rev",
-                str(revision)], check=False)
+                "https://" + cluster.endpoint(), *kube.tls_flags(files), "watch", "", "--prefix",
+                "--rev", str(revision)], check=False)
     check("compacted" in told.stderr, f"an old watch is told: {told.stdout}{told.stderr}")
     request_backup("successor", cluster)  # a restored cluster goes on using the location
-    kubectl("-n", NAMESPACE, "scale", "aspen", cluster.name, "--replicas=3")
+    cluster.scale(3)
     say(f"three members after {cluster.wait_ready(3, 240):.1f} s")
     check(content(cluster, files) == before, "the others have the same")
 
 
 def live(cluster, folder):
-    kube.remove_definitions()
-    run(["helm", "upgrade", "--install", "aspen", kube.CHART, "-n", NAMESPACE, "--create-namespace",
-         "--wait", "--timeout", "120s"], timeout=180)
+    kube.install(NAMESPACE)
     store("PUT", BUCKET, check_it=False)  # it may be there
     kubectl("-n", NAMESPACE, "create", "secret", "generic", "store",
             *(f"--from-literal={name}={os.environ[name]}" for name in STORE[1:]))
     key = os.path.join(folder, "backup.key")
     run([os.path.join(kube.BINARIES, "aspenctl"), "backup", "key", key])
     kubectl("-n", NAMESPACE, "create", "secret", "generic", "backup-key", f"--from-file=key={key}")
-    kube.apply([cluster_of(cluster.name, {"backup": {"schedule": "* * * * *", "keep": 10,
-                                                     "keepFor": "1d", "timeZone": "Asia/Kathmandu",
-                                                     "to": PLACE, "changes": True}})])
+    cluster.apply({"storage": STORAGE,
+                   "backup": {"schedule": "* * * * *", "keep": 10, "keepFor": "1d",
+                              "timeZone": "Asia/Kathmandu", "to": PLACE, "changes": True}})
     cluster.wait_ready(3, 300)
     files = cluster.credentials(folder)
-    # Who forwards the Service's address hears of its endpoints later than the resource does.
-    wait("the client Service forwards",
-         lambda: etcdctl(cluster, files, "put", "hello", "world", check_it=False).returncode == 0,
-         60)
+    cluster.wait_serving(files, "put", "hello", "world")
     good, before, minute = make_backups(cluster, files)
     apply_again("by-hand")
     refuse_another_cluster(kube.Cluster(NAMESPACE, "stranger"), cluster)
-    revision = json.loads(etcdctl(cluster, files, "get", "x", "-w", "json").stdout)
+    revision = json.loads(cluster.etcdctl(files, "get", "x", "-w", "json").stdout)
     for each in reversed(succeeded()):
         if each["status"]["revision"] <= good["status"]["revision"]:
             break
@@ -218,26 +191,13 @@ def live(cluster, folder):
 
 
 def main():
-    lacks = kube.missing() or ", ".join(name for name in STORE if not os.environ.get(name))
-    if lacks:
-        print(f"skipped: this test needs {lacks}")
-        return 77
-    folder = kube.temporary()
+    kube.need(STORE)
     cluster = kube.Cluster(NAMESPACE, "shop")
-    try:
-        kube.load_images()
-        live(cluster, folder)
-    except (kube.Timeout, RuntimeError, subprocess.SubprocessError) as error:
-        check(False, str(error))
-        print(cluster.describe(), flush=True)
-        print(kubectl("-n", NAMESPACE, "describe", "aspenbackups,jobs", check=False), flush=True)
-    finally:
-        kubectl("-n", NAMESPACE, "delete", "aspen", "--all", "--wait=true", check=False)
-        run(["helm", "uninstall", "aspen", "-n", NAMESPACE, "--wait"], check=False, timeout=180)
-        kube.delete_namespaces(NAMESPACE)
-        shutil.rmtree(folder, ignore_errors=True)
-    return status()
+    with kube.workspace(NAMESPACE) as folder:
+        with kube.reporting(lambda: cluster.describe("aspenbackups,jobs")):
+            kube.load_images()
+            live(cluster, folder)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

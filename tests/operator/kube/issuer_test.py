@@ -9,16 +9,14 @@ import base64
 import os
 import shutil
 import subprocess
-import sys
 import threading
 import time
 
 import kube
 import life_test
-from backup_test import etcdctl
 from kube import kubectl, run, wait
-from outages import patch
-from verdict import check, say, status
+from gateway_client import coded
+from verdict import check, run_main, say
 
 NAMESPACE = "aspen-issuer"
 COMPANY = os.environ.get("ASPEN_CERT_MANAGER", "")
@@ -36,7 +34,6 @@ class Callers:
         self.calls, self.failures = 0, []
         self._ended = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
-        os.makedirs(folder)
         self._thread.start()
 
     def _run(self):
@@ -45,7 +42,7 @@ class Callers:
             if time.monotonic() - read > READ_EVERY:
                 files, read = self.cluster.credentials(self.folder), time.monotonic()
                 files["ca.crt"] = self.trusted or files["ca.crt"]
-            done = etcdctl(self.cluster, files, "get", "hello", check_it=False)
+            done = self.cluster.etcdctl(files, "get", "hello", check=False)
             self.calls += 1
             if done.returncode != 0:
                 self.failures.append(done.stdout + done.stderr)
@@ -65,7 +62,7 @@ def make_root(folder):
     data = {}
     for name, path in (("tls.crt", certificate), ("tls.key", key)):
         with open(path, "rb") as file:
-            data[name] = base64.b64encode(file.read()).decode("ascii")
+            data[name] = coded(file.read())
     return certificate, {"apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/tls",
                          "metadata": {"name": "company", "namespace": NAMESPACE}, "data": data}
 
@@ -106,8 +103,7 @@ def refuse_colleague(cluster, folder, root):
         with open(files[name], "wb") as file:
             file.write(base64.b64decode(secret["data"][name]))
     done = run([os.path.join(kube.BINARIES, "aspenctl"), "--endpoints", cluster.endpoint(),
-                "--cacert", files["ca.crt"], "--cert", files["tls.crt"], "--key", files["tls.key"],
-                "member", "list"], check=False)
+                *kube.tls_flags(files), "member", "list"], check=False)
     check(done.returncode != 0, "whoever the company has signed gets in")
     say(f"a colleague: {(done.stdout + done.stderr).strip()}")
 
@@ -124,7 +120,7 @@ class Writing:
         check(figures["failed"] == 0, f"{what}: {figures['failed']} writes failed")
         before = self.writers
         self.writers = life_test.Writers(self.cluster, self.cluster.credentials(self.folder))
-        check(before.end()["lost"] == 0, f"{what}: acknowledged writes are lost")
+        before.end_without_loss(what)
 
 
 def exchange(clusters, folder, root):
@@ -139,7 +135,7 @@ def exchange(clusters, folder, root):
     kubectl("-n", NAMESPACE, "patch", "certificate", "shop-issued-ca", "--subresource=status",
             "--type=json", "-p", '[{"op": "add", "path": "/status/conditions/-", "value": '
             '{"type": "Issuing", "status": "True", "reason": "ManuallyTriggered"}}]')
-    patch(old, {"tls": {"issuerRef": {"name": "company"}}})
+    old.patch({"tls": {"issuerRef": {"name": "company"}}})
     began = time.monotonic()
     for reason in ("CAAnnounced", "CAExchanged", "CARenewed"):
         for each, writers in zip(clusters, writing):
@@ -155,11 +151,8 @@ def exchange(clusters, folder, root):
 def live(folder):
     shop, old = (kube.Cluster(NAMESPACE, name) for name in ("shop", "old"))
     root, secret = make_root(folder)
-    for each in (shop, old):
-        kube.apply([{"apiVersion": "aspen.io/v1beta1", "kind": "AspenCluster",
-                     "metadata": {"name": each.name, "namespace": NAMESPACE},
-                     "spec": {**SPEC, "tls": (
-                         {"issuerRef": {"name": "company"}} if each is shop else {})}}])
+    shop.apply({**SPEC, "tls": {"issuerRef": {"name": "company"}}})
+    old.apply({**SPEC, "tls": {}})
     told(shop, "needs cert-manager")
     old.wait_ready(3, 300)
     cert_manager = start_cert_manager()
@@ -170,18 +163,16 @@ def live(folder):
                              "spec": {"ca": {"secretName": "company"}}}])
         say(f"ready {shop.wait_ready(3, 300):.0f} s after there was an issuer")
         for each in (shop, old):
-            os.makedirs(os.path.join(folder, each.name))
             files = each.credentials(os.path.join(folder, each.name))
             if each is shop:
                 files["ca.crt"] = root
-            wait(f"{each.name} serves", lambda c=each, f=files: etcdctl(
-                c, f, "put", "hello", "world", check_it=False).returncode == 0, 60)
+            each.wait_serving(files, "put", "hello", "world")
         refuse_colleague(shop, folder, root)
         exchange((shop, old), folder, root)
         files = {**old.credentials(os.path.join(folder, "old")), "ca.crt": root}
-        wait("who trusts the root alone gets into the other cluster, too",
-             lambda: etcdctl(old, files, "get", "hello", check_it=False).returncode == 0, 240)
-        patch(shop, {"tls": {"issuerRef": None}})
+        # Who trusts the root alone gets into the other cluster, too.
+        old.wait_serving(files, "get", "hello", seconds=240)
+        shop.patch({"tls": {"issuerRef": None}})
         wait("nothing is left of an issuer that is not asked for any more", lambda: (
             shop.get("secrets", "shop-issued-ca") is None), 120)
         wait("the operator signs again", lambda: reasons(shop).count("CAAnnounced") > 0, 60)
@@ -198,28 +189,15 @@ def live(folder):
 
 
 def main():
-    lacks = kube.missing() or ("" if COMPANY else "ASPEN_CERT_MANAGER")
-    if lacks:
-        print(f"skipped: this test needs {lacks}")
-        return 77
-    folder = kube.temporary()
+    kube.need(["ASPEN_CERT_MANAGER"])
     try:
-        kube.load_images()
-        kube.remove_definitions()
-        run(["helm", "upgrade", "--install", "aspen", kube.CHART, "-n", NAMESPACE,
-             "--create-namespace", "--set", "ca.grace=20s", "--wait", "--timeout", "120s"],
-            timeout=180)
-        live(folder)
-    except (kube.Timeout, RuntimeError, subprocess.SubprocessError) as error:
-        check(False, str(error))
+        with kube.workspace(NAMESPACE) as folder, kube.reporting():
+            kube.load_images()
+            kube.install(NAMESPACE, "--set", "ca.grace=20s")
+            live(folder)
     finally:
-        kubectl("-n", NAMESPACE, "delete", "aspen", "--all", "--wait=true", check=False)
-        run(["helm", "uninstall", "aspen", "-n", NAMESPACE, "--wait"], check=False, timeout=180)
-        kube.delete_namespaces(NAMESPACE)
         kubectl("delete", "-f", os.path.join(COMPANY, "crds"), "--ignore-not-found", check=False)
-        shutil.rmtree(folder, ignore_errors=True)
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

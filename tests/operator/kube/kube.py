@@ -1,5 +1,6 @@
 """A Kubernetes, by kubectl and helm as the environment gives them, and the images of this build."""
 import base64
+import contextlib
 import json
 import os
 import shutil
@@ -13,7 +14,7 @@ import yaml
 from api import get  # also for those who import this
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..", "support"))
-from verdict import say  # noqa: E402
+from verdict import check, need_programs, say, skip_without  # noqa: E402
 
 SOURCE = os.environ.get("ASPEN_SOURCE", os.path.join(os.path.dirname(__file__), "../../.."))
 BINARIES = os.environ.get("ASPEN_BIN", os.path.join(SOURCE, "build/release/bin"))
@@ -23,11 +24,11 @@ with open(os.path.join(CHART, "Chart.yaml"), encoding="utf-8") as _file:
     VERSION = yaml.safe_load(_file)["appVersion"]
 
 
-def missing():
-    """What this test lacks; empty: nothing."""
-    lacks = [name for name in ("KUBECONFIG", "ASPEN_IMAGE_LOAD") if not os.environ.get(name)]
-    lacks += [name for name in ("kubectl", "helm", "etcdctl") if shutil.which(name) is None]
-    return ", ".join(lacks)
+def need(variables=(), programs=()):
+    """Ends the process as skipped without a Kubernetes, or without one of these."""
+    variables = ("KUBECONFIG", "ASPEN_IMAGE_LOAD", *variables)
+    skip_without(", ".join(name for name in variables if not os.environ.get(name)))
+    need_programs("kubectl", "helm", "etcdctl", *programs)
 
 
 def run(arguments, stdin=None, timeout=120, check=True):
@@ -45,6 +46,16 @@ def kubectl(*arguments, **options):
 def apply(objects):
     text = "\n---\n".join(json.dumps(each) for each in objects)
     kubectl("apply", "-f", "-", stdin=text)
+
+
+def aspen_resource(kind, namespace, name, spec):
+    return {"apiVersion": "aspen.io/v1beta1", "kind": kind,
+            "metadata": {"name": name, "namespace": namespace}, "spec": spec}
+
+
+def tls_flags(files):
+    """Of a client, for the files that Cluster.credentials() returns."""
+    return ["--cacert", files["ca.crt"], "--cert", files["tls.crt"], "--key", files["tls.key"]]
 
 
 class Timeout(Exception):
@@ -67,6 +78,17 @@ def wait(what, condition, seconds):
         time.sleep(0.3)
 
 
+@contextlib.contextmanager
+def reporting(describe=None):
+    """A timeout or a failed command ends the block as a failed check. describe() is printed."""
+    try:
+        yield
+    except (Timeout, RuntimeError, subprocess.SubprocessError) as error:
+        check(False, str(error))
+        if describe:
+            print(describe(), flush=True)
+
+
 def delete_namespaces(*names):
     """Once their pods are gone: a namespace that has some looks again after half of their grace."""
     for name in names:
@@ -83,6 +105,35 @@ def remove_definitions():
                          ("validatingadmissionpolicybinding", "deletion-protection.aspen.io"),
                          ("validatingadmissionpolicy", "deletion-protection.aspen.io")):
         run(["kubectl", "delete", kind, *names, "--ignore-not-found", "--timeout=60s"], check=False)
+
+
+def helm_upgrade(namespace, *flags, chart=CHART):
+    """Installs or upgrades the release `aspen`, and waits for it."""
+    run(["helm", "upgrade", "--install", "aspen", chart, "-n", namespace, "--create-namespace",
+         "--wait", "--timeout", "120s", *flags], timeout=180)
+
+
+def install(namespace, *flags, chart=CHART):
+    remove_definitions()
+    helm_upgrade(namespace, *flags, chart=chart)
+
+
+def uninstall(namespace, *others):
+    """Deletes its clusters, the release, the namespace and the other namespaces."""
+    kubectl("-n", namespace, "delete", "aspen", "--all", "--wait=true", check=False)
+    run(["helm", "uninstall", "aspen", "-n", namespace, "--wait"], check=False, timeout=180)
+    delete_namespaces(namespace, *others)
+
+
+@contextlib.contextmanager
+def workspace(namespace):
+    """A temporary folder. It goes at the end of the block, after all in the namespace."""
+    folder = temporary()
+    try:
+        yield folder
+    finally:
+        uninstall(namespace)
+        shutil.rmtree(folder, ignore_errors=True)
 
 
 def load_images():
@@ -168,6 +219,16 @@ class Cluster:
     def resource(self):
         return self.get("aspenclusters")
 
+    def apply(self, spec):
+        apply([aspen_resource("AspenCluster", self.namespace, self.name, spec)])
+
+    def patch(self, spec):
+        kubectl("-n", self.namespace, "patch", "aspen", self.name, "--type=merge", "-p",
+                json.dumps({"spec": spec}))
+
+    def scale(self, replicas):
+        kubectl("-n", self.namespace, "scale", "aspen", self.name, f"--replicas={replicas}")
+
     def condition(self, type_):
         for each in self.resource()["status"].get("conditions", []):
             if each["type"] == type_:
@@ -188,13 +249,17 @@ class Cluster:
         roles = [member["role"] for member in status["members"]]
         return sum(role in ("Leader", "Voter") for role in roles) == voters
 
-    def wait_ready(self, replicas, seconds):
+    def wait(self, what, condition, seconds):
+        """As wait(), and describes the cluster if the time runs out."""
         try:
-            return wait(f"{self.name} ready with {replicas}", lambda: self.ready(replicas),
-                        seconds)[1]
+            return wait(what, condition, seconds)
         except Timeout:
             print(self.describe(), flush=True)
             raise
+
+    def wait_ready(self, replicas, seconds):
+        what = f"{self.name} ready with {replicas}"
+        return self.wait(what, lambda: self.ready(replicas), seconds)[1]
 
     def pods(self):
         labels = f"app.kubernetes.io/instance={self.name},app.kubernetes.io/component=node"
@@ -209,18 +274,23 @@ class Cluster:
     def claim(self, ordinal):
         return self.get("persistentvolumeclaims", f"data-{self.name}-{ordinal}")
 
-    def describe(self):
+    def describe(self, *more):
+        """`more` are the arguments of another `kubectl describe` in its namespace."""
         text = kubectl("-n", self.namespace, "describe", "aspen", self.name, check=False)
         text += kubectl("-n", self.namespace, "get", "pods,pvc,sts", "-o", "wide", check=False)
         for pod in self.pods():
             name = pod["metadata"]["name"]
             text += f"--- {name}\n" + run(["kubectl", "-n", self.namespace, "logs", "--tail=15",
                                            name], check=False).stdout
-        return text + describe_operators()
+        text += describe_operators()
+        if more:
+            text += kubectl("-n", self.namespace, "describe", *more, check=False)
+        return text
 
     def credentials(self, folder):
         """Files of c-client-tls."""
         secret = self.get("secrets", f"{self.name}-client-tls")
+        os.makedirs(folder, exist_ok=True)
         paths = {}
         for key in ("ca.crt", "tls.crt", "tls.key"):
             paths[key] = os.path.join(folder, key)
@@ -230,6 +300,16 @@ class Cluster:
 
     def endpoint(self):
         return f"{self.name}-client.{self.namespace}.svc:2379"
+
+    def etcdctl(self, files, *arguments, check=True):
+        return run(["etcdctl", "--endpoints", "https://" + self.endpoint(), *tls_flags(files),
+                    *arguments], check=check)
+
+    def wait_serving(self, files, *command, seconds=60):
+        """Until a command of etcdctl succeeds. Who forwards the client Service's address hears of
+        its endpoints later than the resource does."""
+        wait(f"{self.name} serves {command}",
+             lambda: self.etcdctl(files, *command, check=False).returncode == 0, seconds)
 
 
 def temporary():

@@ -13,8 +13,6 @@ import argparse
 import json
 import os
 import shutil
-import subprocess
-import sys
 import threading
 import time
 
@@ -24,7 +22,7 @@ import kube
 import outages
 import troubles
 from kube import kubectl, run, wait
-from verdict import check, say, status
+from verdict import check, run_main, say
 from writers import WriterProcess
 
 NAMESPACE = "aspen-life"
@@ -36,8 +34,7 @@ class Writers(WriterProcess):
         # A test that sets the election timeout tolerates stalls, and so must its clients.
         settings = cluster.resource()["spec"].get("settings", {})
         flags = ["--long-timeout"] if "electionTimeout" in settings else []
-        super().__init__(kube.BINARIES, "--endpoints", cluster.endpoint(), "--cacert",
-                         files["ca.crt"], "--cert", files["tls.crt"], "--key", files["tls.key"],
+        super().__init__(kube.BINARIES, "--endpoints", cluster.endpoint(), *kube.tls_flags(files),
                          *flags)
         super().mark()
 
@@ -51,18 +48,10 @@ class Writers(WriterProcess):
         return figures
 
 
-def wait_or_describe(cluster, what, condition):
-    try:
-        return wait(what, condition, 300)[1]
-    except kube.Timeout:
-        print(cluster.describe(), flush=True)
-        raise
-
-
 # ---- parts
 
 def scale(cluster, writers, replicas):
-    kubectl("-n", NAMESPACE, "scale", "aspen", cluster.name, f"--replicas={replicas}")
+    cluster.scale(replicas)
     took = cluster.wait_ready(replicas, 300)
     for ordinal in range(replicas, 5):
         if cluster.claim(ordinal) is not None:
@@ -111,7 +100,7 @@ def part_disk(cluster, writers):
     def replaced():
         member = cluster.resource()["status"]["members"][ordinal]
         return member["nodeId"] != before and cluster.ready(3)
-    took = wait_or_describe(cluster, "the member replaced", replaced)
+    took = cluster.wait("the member replaced", replaced, 300)[1]
     check(took > 29, f"a lost disk was replaced after {took:.1f} s, without a second look")
     writers.mark(f"the disk of {victim} lost: replaced after {took:.1f} s")
 
@@ -130,8 +119,7 @@ def part_roll(life):
     image = f"docker.io/aspen/node:{kube.VERSION}"
     leader = cluster.leader()
     uids = {pod["metadata"]["name"]: pod["metadata"]["uid"] for pod in cluster.pods()}
-    kubectl("-n", NAMESPACE, "patch", "aspen", cluster.name, "--type=merge", "-p",
-            json.dumps({"spec": {"image": image, "peerTransport": "quic"}}))
+    cluster.patch({"image": image, "peerTransport": "quic"})
     order = []
     def rolled():
         for pod in cluster.pods():
@@ -139,7 +127,7 @@ def part_roll(life):
             if pod["metadata"]["uid"] != uids[name] and name not in order:
                 order.append(name)
         return len(order) == 3 and cluster.ready(3)
-    took = wait_or_describe(cluster, "all pods rolled", rolled)
+    took = cluster.wait("all pods rolled", rolled, 300)[1]
     figures = writers.mark(f"rolled {', '.join(order)} in {took:.1f} s")
     images = {pod["spec"]["containers"][0]["image"] for pod in cluster.pods()}
     check(images == {image}, f"pods run {images}")
@@ -164,7 +152,7 @@ def part_drain(cluster, writers):
 def part_operator(cluster, writers):
     """The operator is killed again and again while the cluster grows and shrinks."""
     for replicas in (5, 3):
-        kubectl("-n", NAMESPACE, "scale", "aspen", cluster.name, f"--replicas={replicas}")
+        cluster.scale(replicas)
         for _ in range(3):
             kubectl("-n", NAMESPACE, "delete", "pod", "-l", "app.kubernetes.io/component=operator",
                     "--grace-period=0", "--force")
@@ -216,13 +204,6 @@ def operator_name():
     return items[0]["metadata"]["name"]
 
 
-def install():
-    kube.remove_definitions()
-    run(["helm", "upgrade", "--install", RELEASE, kube.CHART, "-n", NAMESPACE,
-         "--create-namespace", "--wait", "--timeout", "120s"], timeout=180)
-    say("the operator is installed")
-
-
 def form(cluster, spec):
     with open(kube.SAMPLE, encoding="utf-8") as sample:
         resource = yaml.safe_load(sample)
@@ -239,19 +220,9 @@ def look(cluster, files):
     line = kubectl("-n", NAMESPACE, "get", "aspen", cluster.name)
     say("kubectl get aspen\n" + line.rstrip())
     check("3/3" in line and "True" in line, f"kubectl get aspen shows no 3/3 and True: {line}")
-    tls = ["--cacert", files["ca.crt"], "--cert", files["tls.crt"], "--key", files["tls.key"]]
-    etcdctl = ["etcdctl", "--endpoints", "https://" + cluster.endpoint(), *tls]
-    # Who forwards the Service's address hears of its endpoints later than the resource does.
-    wait("the client Service forwards",
-         lambda: run(etcdctl + ["put", "hello", "world"], check=False).returncode == 0, 60)
-    check(run(etcdctl + ["get", "hello", "--print-value-only"]).stdout.strip() == "world",
+    cluster.wait_serving(files, "put", "hello", "world")
+    check(cluster.etcdctl(files, "get", "hello", "--print-value-only").stdout.strip() == "world",
           "etcdctl does not read what it wrote")
-
-
-def clean():
-    kubectl("-n", NAMESPACE, "delete", "aspen", "--all", "--wait=true", check=False)
-    run(["helm", "uninstall", RELEASE, "-n", NAMESPACE, "--wait"], check=False, timeout=180)
-    kube.delete_namespaces(NAMESPACE, f"{NAMESPACE}-refused")
 
 
 class Life:
@@ -266,10 +237,8 @@ class Life:
     def beside(self, *parts):
         """Each on its own, until join()."""
         def run_part(part):
-            try:
+            with kube.reporting():
                 part(self.cluster)
-            except (kube.Timeout, RuntimeError, subprocess.SubprocessError) as error:
-                check(False, str(error))
         for part in parts:
             self.threads.append(threading.Thread(target=run_part, args=(part,)))
             self.threads[-1].start()
@@ -277,6 +246,10 @@ class Life:
     def join(self):
         while self.threads:
             self.threads.pop().join()
+
+    def credentials(self, name):
+        """As they are now, in a folder of that name."""
+        return self.cluster.credentials(os.path.join(self.folder, name))
 
     def write(self, files):
         """From here on with these credentials."""
@@ -293,16 +266,14 @@ class Life:
             check(code == 0, f"the operator ended by itself with {code}")
 
     def end_writers(self):
-        if self.writers is None:
-            return
-        result = self.writers.end()
-        self.writers = None
-        say(f"{result['acknowledged']} writes were acknowledged, {result['lost']} are lost")
-        check(result["lost"] == 0, f"{result['lost']} acknowledged writes are lost")
+        if self.writers is not None:
+            self.writers.end_without_loss(self.cluster.name)
+            self.writers = None
 
 
 def live(life, parts, spec):
-    install()
+    kube.install(NAMESPACE)
+    say("the operator is installed")
     form(life.cluster, spec)
     files = life.cluster.credentials(life.folder)
     look(life.cluster, files)
@@ -325,25 +296,19 @@ def main():
     parser.add_argument("--keep", action="store_true")
     parser.add_argument("--spec", type=json.loads, default={})
     arguments = parser.parse_args()
-    lacks = kube.missing()
-    if lacks:
-        print(f"skipped: this test needs {lacks}")
-        return 77
+    kube.need()
     folder = kube.temporary()
     cluster = kube.Cluster(NAMESPACE, "demo")
     try:
-        kube.load_images()
-        live(Life(cluster, folder), [part for part in arguments.only.split(",") if part],
-             arguments.spec)
-    except (kube.Timeout, RuntimeError, subprocess.SubprocessError) as error:
-        check(False, str(error))
-        print(kube.describe_operators(), flush=True)
+        with kube.reporting(kube.describe_operators):
+            kube.load_images()
+            live(Life(cluster, folder), [part for part in arguments.only.split(",") if part],
+                 arguments.spec)
     finally:
         if not arguments.keep:
-            clean()
+            kube.uninstall(NAMESPACE, f"{NAMESPACE}-refused")
         shutil.rmtree(folder, ignore_errors=True)
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

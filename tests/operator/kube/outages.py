@@ -12,6 +12,7 @@ import time
 
 import kube
 from kube import kubectl, run, wait
+from gateway_client import coded
 from verdict import check, say
 
 
@@ -68,9 +69,9 @@ def part_api(cluster, writers):
         tool("ASPEN_KUBE_COMPONENT", "apiserver", "resume")
     took = cluster.wait_ready(3, 180)
     writers.mark(f"ready {took:.1f} s after it was back")
-    kubectl("-n", cluster.namespace, "scale", "aspen", cluster.name, "--replicas=5")
+    cluster.scale(5)
     took = cluster.wait_ready(5, 300)
-    kubectl("-n", cluster.namespace, "scale", "aspen", cluster.name, "--replicas=3")
+    cluster.scale(3)
     cluster.wait_ready(3, 300)
     writers.mark(f"and scaled to 5 in {took:.1f} s, and back")
 
@@ -99,11 +100,6 @@ def part_node(cluster, writers):
         reboot(node)
 
 
-def patch(cluster, spec):
-    kubectl("-n", cluster.namespace, "patch", "aspen", cluster.name, "--type=merge", "-p",
-            json.dumps({"spec": spec}))
-
-
 def part_silent(cluster, writers):
     """A Node is cut off for longer than spec.replaceAfter: its member is removed, then
     made anew on another Node. It comes back, and what is left of the old pod does no harm."""
@@ -117,7 +113,7 @@ def part_silent(cluster, writers):
         return next(each for each in cluster.resource()["status"]["members"]
                     if each["name"] == victim)
     before = member()["nodeId"]
-    patch(cluster, {"replaceAfter": "60s"})
+    cluster.patch({"replaceAfter": "60s"})
     cut_off(node)
     try:
         took = wait("the member of the silent Node replaced",
@@ -129,7 +125,7 @@ def part_silent(cluster, writers):
         expect_writes(writers, f"{node} silent: {victim} replaced after {took:.1f} s")
     finally:
         control_node(node, "heal")
-        patch(cluster, {"replaceAfter": None})
+        cluster.patch({"replaceAfter": None})
     replaced = member()["nodeId"]
     wait_for_node(node)
     cluster.wait_ready(3, 120)
@@ -143,12 +139,12 @@ def part_hibernate(cluster, writers):
         status = cluster.resource()["status"]
         return status["clusterId"], [member["nodeId"] for member in status["members"]]
     before = state()
-    patch(cluster, {"hibernated": True})
+    cluster.patch({"hibernated": True})
     took = wait("the cluster hibernates",
                 lambda: cluster.condition("Hibernated")["status"] == "True", 180)[1]
     check(not cluster.pods(), f"pods of a hibernated cluster: {len(cluster.pods())}")
     check(cluster.condition("Degraded")["status"] == "False", "it is degraded while it sleeps")
-    patch(cluster, {"hibernated": False})
+    cluster.patch({"hibernated": False})
     back = cluster.wait_ready(3, 300)
     check(state() == before, f"another cluster came back: {state()}")
     writers.mark(f"asleep after {took:.1f} s, ready again after {back:.1f} s")
@@ -166,20 +162,17 @@ def new_authority(folder):
         return first.read(), second.read()
 
 
+def hello(cluster, files):
+    return cluster.etcdctl(files, "get", "hello", "--print-value-only", check=False)
+
+
 def part_renewal(life):
     """The operator exchanges its CA when it is asked to, while clients write that take the new
     credentials at each step: no request fails, and the old ones are refused at the end."""
     cluster = life.cluster
-    def credentials(name):
-        os.makedirs(os.path.join(life.folder, name))
-        return cluster.credentials(os.path.join(life.folder, name))
-    def get(paths):
-        return run(["etcdctl", "--endpoints", "https://" + cluster.endpoint(),
-                    "--cacert", paths["ca.crt"], "--cert", paths["tls.crt"],
-                    "--key", paths["tls.key"], "get", "hello", "--print-value-only"], check=False)
     def reasons():
         return [event["reason"] for event in kube.get("events", space=cluster.namespace)["items"]]
-    old = credentials("renewal-old")
+    old = life.credentials("renewal-old")
     kubectl("-n", cluster.namespace, "annotate", "aspen", cluster.name, "--overwrite",
             "aspen.io/renew-ca=now")
     for reason in ("CAAnnounced", "CAExchanged", "CARenewed"):
@@ -188,9 +181,10 @@ def part_renewal(life):
         figures = life.writers.mark(f"{reason} after {took:.0f} s")
         check(figures["failed"] == 0, f"{reason}: {figures['failed']} writes failed")
         check(cluster.condition("Ready")["status"] == "True", f"{reason}: the cluster is not ready")
-        life.write(credentials(reason))
-    wait("the old CA is refused", lambda: get(old).returncode != 0, 240)
-    check(get(credentials("renewal-new")).stdout.strip() == "world", "the new CA is refused")
+        life.write(life.credentials(reason))
+    wait("the old CA is refused", lambda: hello(cluster, old).returncode != 0, 240)
+    new = life.credentials("renewal-new")
+    check(hello(cluster, new).stdout.strip() == "world", "the new CA is refused")
 
 
 def part_authority(life):
@@ -201,8 +195,7 @@ def part_authority(life):
     def text_of(name, entry):
         return base64.b64decode(cluster.get("secrets", name)["data"][entry]).decode()
     def set_authority(**entries):
-        data = {name.replace("_", "."): base64.b64encode(text.encode()).decode()
-                for name, text in entries.items()}
+        data = {name.replace("_", "."): coded(text) for name, text in entries.items()}
         kubectl("-n", cluster.namespace, "patch", "secret", secret, "--type=merge", "-p",
                 json.dumps({"data": data}))
     def spread(what):
@@ -218,10 +211,7 @@ def part_authority(life):
         return serial(pem[:pem.index("-----END CERTIFICATE-----") + 25] + "\n")
     old = text_of(secret, "ca.crt")
     key, certificate = new_authority(folder)
-    def credentials(name):
-        os.makedirs(os.path.join(folder, name))
-        return cluster.credentials(os.path.join(folder, name))
-    old_files = credentials("old")
+    old_files = life.credentials("old")
     for step, entries in (
             ("both trusted", {"ca_crt": old + certificate}),
             ("the new one signs", {"tls_crt": certificate, "tls_key": key})):
@@ -233,19 +223,15 @@ def part_authority(life):
         spread(first(text_of(f"{cluster.name}-peer-tls", "tls.crt")))
         figures = life.writers.mark(f"{step}: everywhere after {time.monotonic() - began:.0f} s")
         check(figures["failed"] == 0, f"{step}: {figures['failed']} writes failed")
-        life.write(credentials(step))
-    def get(paths):
-        return run(["etcdctl", "--endpoints", "https://" + cluster.endpoint(),
-                    "--cacert", paths["ca.crt"], "--cert", paths["tls.crt"],
-                    "--key", paths["tls.key"], "get", "hello", "--print-value-only"], check=False)
+        life.write(life.credentials(step))
     before = text_of(f"{cluster.name}-peer-tls", "tls.crt")
     set_authority(ca_crt=certificate)
     wait("certificates anew", lambda: text_of(
         f"{cluster.name}-peer-tls", "tls.crt") != before, 60)
     spread(first(text_of(f"{cluster.name}-peer-tls", "tls.crt")))
-    files = credentials("new")
-    wait("the old CA is refused", lambda: get(old_files).returncode != 0, 120)
-    check(get(files).stdout.strip() == "world", "the new CA alone is refused")
+    files = life.credentials("new")
+    wait("the old CA is refused", lambda: hello(cluster, old_files).returncode != 0, 120)
+    check(hello(cluster, files).stdout.strip() == "world", "the new CA alone is refused")
     cluster.wait_ready(3, 120)
     figures = life.writers.mark("the new CA alone")
     check(figures["failed"] == 0, f"the new CA alone: {figures['failed']} writes failed")

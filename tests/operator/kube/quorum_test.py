@@ -3,19 +3,14 @@
 minute, a recovery is refused while they may come back, and then goes on from the newest data that
 is left. Needs ASPEN_KUBE_NODE (outages.py), and three Nodes at least."""
 import contextlib
-import os
 import re
-import shutil
-import subprocess
-import sys
 import time
 
 import kube
 import life_test
-from backup_test import etcdctl
-from kube import kubectl, run, wait
-from outages import control_node, patch, reboot
-from verdict import check, say, status
+from kube import kubectl, wait
+from outages import control_node, reboot
+from verdict import check, run_main, say
 
 NAMESPACE = "aspen-quorum"
 WRITERS = 16
@@ -26,7 +21,7 @@ def message(cluster):
 
 
 def ask(cluster, survivor, cluster_id):
-    patch(cluster, {"recovery": {"survivor": survivor, "clusterId": cluster_id}})
+    cluster.patch({"recovery": {"survivor": survivor, "clusterId": cluster_id}})
 
 
 def lose(cluster, cleanup):
@@ -71,58 +66,36 @@ def recover(cluster, lost, left):
 
 
 def live(cluster, folder, cleanup):
-    kube.remove_definitions()
-    run(["helm", "upgrade", "--install", "aspen", kube.CHART, "-n", NAMESPACE, "--create-namespace",
-         "--wait", "--timeout", "120s"], timeout=180)
+    kube.install(NAMESPACE)
     nodes = [each["metadata"]["name"] for each in kube.get("nodes")["items"]]
     replicas = len(nodes) if len(nodes) % 2 else len(nodes) - 1
-    kube.apply([{"apiVersion": "aspen.io/v1beta1", "kind": "AspenCluster",
-                 "metadata": {"name": cluster.name, "namespace": NAMESPACE},
-                 "spec": {"replicas": replicas, "storage": {"size": "1Gi"}}}])
+    cluster.apply({"replicas": replicas, "storage": {"size": "1Gi"}})
     cluster.wait_ready(replicas, 300)
     files = cluster.credentials(folder)
-    wait("the client Service forwards",
-         lambda: etcdctl(cluster, files, "put", "hello", "world", check_it=False).returncode == 0,
-         60)
+    cluster.wait_serving(files, "put", "hello", "world")
     writers = life_test.Writers(cluster, files)
     time.sleep(5)  # for so long clients write
     lost, left = lose(cluster, cleanup)
     survivor = recover(cluster, lost, left)
-    wait("it serves", lambda: etcdctl(cluster, files, "put", "hello", "again",
-                                      check_it=False).returncode == 0, 60)
+    cluster.wait_serving(files, "put", "hello", "again")
     result = writers.end()
     say(f"{result['acknowledged']} writes were acknowledged, {result['lost']} are lost, which only "
         f"lost members had; {survivor} had the newest data")
     check(result["lost"] <= WRITERS, f"{result['lost']} acknowledged writes are lost")
-    kubectl("-n", NAMESPACE, "scale", "aspen", cluster.name, "--replicas=1")
+    cluster.scale(1)
     say(f"alone, and ready after {cluster.wait_ready(1, 300):.0f} s")
-    kubectl("-n", NAMESPACE, "scale", "aspen", cluster.name, "--replicas=3")
+    cluster.scale(3)
     say(f"three members after {cluster.wait_ready(3, 300):.0f} s")
 
 
 def main():
-    lacks = kube.missing() or ("" if os.environ.get("ASPEN_KUBE_NODE") else "ASPEN_KUBE_NODE")
-    if lacks:
-        print(f"skipped: this test needs {lacks}")
-        return 77
-    folder = kube.temporary()
+    kube.need(["ASPEN_KUBE_NODE"])
     cluster = kube.Cluster(NAMESPACE, "shop")
-    cleanup = contextlib.ExitStack()
-    try:
-        kube.load_images()
-        live(cluster, folder, cleanup)
-    except (kube.Timeout, RuntimeError, subprocess.SubprocessError) as error:
-        check(False, str(error))
-        print(cluster.describe(), flush=True)
-        print(kubectl("-n", NAMESPACE, "describe", "jobs,pvc", check=False), flush=True)
-    finally:
-        cleanup.close()
-        kubectl("-n", NAMESPACE, "delete", "aspen", "--all", "--wait=true", check=False)
-        run(["helm", "uninstall", "aspen", "-n", NAMESPACE, "--wait"], check=False, timeout=180)
-        kube.delete_namespaces(NAMESPACE)
-        shutil.rmtree(folder, ignore_errors=True)
-    return status()
+    with kube.workspace(NAMESPACE) as folder, contextlib.ExitStack() as cleanup:
+        with kube.reporting(lambda: cluster.describe("jobs,pvc")):
+            kube.load_images()
+            live(cluster, folder, cleanup)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

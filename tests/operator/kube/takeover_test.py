@@ -3,23 +3,18 @@
 switches at a word; whatever the etcd accepted is there.
 
 Needs etcd and etcdctl on PATH, and that pods reach this machine."""
-import base64
 import json
 import os
-import shutil
 import socket
 import ssl
-import subprocess
-import sys
 import threading
 import time
-import urllib.error
-import urllib.request
 
 import kube
 from cluster import EtcdCluster
 from kube import kubectl, run, wait
-from verdict import check, say, status
+from gateway_client import coded, post
+from verdict import check, run_main, say
 
 NAMESPACE = "aspen-takeover"
 KEYS = int(os.environ.get("ASPEN_TAKEOVER_KEYS", "2000"))
@@ -47,9 +42,7 @@ class Etcd(EtcdCluster):
         self.tls.load_cert_chain(self.certificates.cert, self.certificates.key)
 
     def call(self, path, body):
-        request = urllib.request.Request(f"{self.url}/v3/{path}", json.dumps(body).encode())
-        with urllib.request.urlopen(request, timeout=10, context=self.tls) as answer:
-            return json.load(answer)
+        return post(self.url, path, body, 10, self.tls)
 
     def answers(self):
         try:
@@ -70,10 +63,6 @@ class Etcd(EtcdCluster):
             self.call("kv/txn", {"success": puts})
 
 
-def coded(text):
-    return base64.b64encode(text.encode()).decode()
-
-
 class Writer(threading.Thread):
     """Writes to the etcd until that refuses it."""
 
@@ -92,7 +81,7 @@ class Writer(threading.Thread):
             try:
                 self.etcd.put(key, str(number))
                 self.accepted[key] = str(number)
-            except (urllib.error.HTTPError, OSError):
+            except OSError:
                 self.refused_at = time.monotonic()
             time.sleep(max(0, begun + number / WRITES_A_SECOND - time.monotonic()))
 
@@ -115,23 +104,18 @@ def live(cluster, folder, etcd):
     etcd.start_all()
     wait("the etcd answers", etcd.answers, 30)
     etcd.fill()
-    kube.remove_definitions()
-    run(["helm", "upgrade", "--install", "aspen", kube.CHART, "-n", NAMESPACE, "--create-namespace",
-         "--wait", "--timeout", "120s"], timeout=180)
+    kube.install(NAMESPACE)
     etcd_files = (etcd.certificates.ca, etcd.certificates.cert, etcd.certificates.key)
     kubectl("-n", NAMESPACE, "create", "secret", "generic", "old-etcd",
             *(f"--from-file={file}" for file in etcd_files))  # as ca.crt, tls.crt and tls.key
     source = {"endpoints": [etcd.url], "secret": "old-etcd"}
-    kube.apply([{"apiVersion": "aspen.io/v1beta1", "kind": "AspenCluster",
-                 "metadata": {"name": cluster.name, "namespace": NAMESPACE},
-                 "spec": {"storage": {"size": "1Gi", "log": {"size": "1Gi"}},
-                          "bootstrap": {"etcd": source}}}])
+    cluster.apply({"storage": {"size": "1Gi", "log": {"size": "1Gi"}},
+                   "bootstrap": {"etcd": source}})
     cluster.wait_ready(3, 240)
     writer = Writer(etcd)
     _, took = wait("it follows", lambda: phase(cluster) == "Following", 240)
     say(f"{KEYS} keys are copied {took:.1f} s after the cluster was ready")
-    kubectl("-n", NAMESPACE, "patch", "aspen", cluster.name, "--type=merge", "-p",
-            json.dumps({"spec": {"bootstrap": {"etcd": {"switch": True}}}}))
+    cluster.patch({"bootstrap": {"etcd": {"switch": True}}})
     wait("it has switched", lambda: phase(cluster) == "Switched", 120)
     switched_at = time.monotonic()
     writer.join(30)
@@ -164,30 +148,14 @@ def lose_status(cluster):
 
 
 def main():
-    lacks = kube.missing() or ", ".join(name for name in ("etcd", "openssl")
-                                        if shutil.which(name) is None)
-    if lacks:
-        print(f"skipped: this test needs {lacks}")
-        return 77
-    folder = kube.temporary()
+    kube.need(programs=["etcd", "openssl"])
     cluster = kube.Cluster(NAMESPACE, "new")
     kube.load_images()
-    etcd = Etcd(folder)
-    try:
-        live(cluster, folder, etcd)
-    except (kube.Timeout, RuntimeError, subprocess.SubprocessError) as error:
-        check(False, str(error))
-        print(cluster.describe(), flush=True)
-        print(kubectl("-n", NAMESPACE, "describe", "jobs,pods", "-l",
-                      "app.kubernetes.io/component=takeover", check=False), flush=True)
-    finally:
-        etcd.stop_all()
-        kubectl("-n", NAMESPACE, "delete", "aspen", "--all", "--wait=true", check=False)
-        run(["helm", "uninstall", "aspen", "-n", NAMESPACE, "--wait"], check=False, timeout=180)
-        kube.delete_namespaces(NAMESPACE)
-        shutil.rmtree(folder, ignore_errors=True)
-    return status()
+    importer = ("jobs,pods", "-l", "app.kubernetes.io/component=takeover")
+    with kube.workspace(NAMESPACE) as folder, Etcd(folder) as etcd:
+        with kube.reporting(lambda: cluster.describe(*importer)):
+            live(cluster, folder, etcd)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

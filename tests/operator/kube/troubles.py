@@ -14,17 +14,9 @@ HOSTNAME = "kubernetes.io/hostname"
 
 def make(cluster, name, spec, space=None):
     """Another cluster of one member."""
-    space = space or cluster.namespace
-    base = {"replicas": 1, "storage": {"size": "256Mi"}}
-    kube.apply([{"apiVersion": "aspen.io/v1beta1", "kind": "AspenCluster",
-                 "metadata": {"name": name, "namespace": space},
-                 "spec": {**base, **spec}}])
-    return Cluster(space, name)
-
-
-def patch(cluster, spec):
-    kubectl("-n", cluster.namespace, "patch", "aspen", cluster.name, "--type=merge", "-p",
-            json.dumps({"spec": spec}))
+    other = Cluster(space or cluster.namespace, name)
+    other.apply({"replicas": 1, "storage": {"size": "256Mi"}, **spec})
+    return other
 
 
 def delete(cluster):
@@ -43,11 +35,7 @@ def shows(cluster, type_, reason, word):
     def there():
         condition = cluster.condition(type_)
         return condition if condition["reason"] == reason and word in condition["message"] else None
-    try:
-        return wait(f"{type_} {reason} with '{word}'", there, 150)[0]
-    except kube.Timeout:
-        print(cluster.describe(), flush=True)
-        raise
+    return cluster.wait(f"{type_} {reason} with '{word}'", there, 150)[0]
 
 
 def disk_of(node, path):
@@ -108,7 +96,7 @@ def part_refused(cluster):
     kube.apply([{"apiVersion": "v1", "kind": "ResourceQuota",
                  "metadata": {"name": "small", "namespace": space},
                  "spec": {"hard": {"persistentvolumeclaims": "1"}}}])
-    kubectl("-n", space, "scale", "aspen", other.name, "--replicas=3")
+    other.scale(3)
     condition = shows(other, "Degraded", "PodRefused", "exceeded quota: small")
     say(f"the right class: ready after {took:.1f} s; a quota: {condition['message']}")
     delete(other)
@@ -152,7 +140,7 @@ def part_image(cluster):
     condition = shows(other, "Ready", "Bootstrap", "unpulled-0")
     message = other.resource()["status"]["members"][0]["message"]
     say(f"an image that cannot be pulled: {message}; Ready: {condition['message']}")
-    patch(other, {"image": None})  # the default
+    other.patch({"image": None})  # the default
     took = other.wait_ready(1, 120)
     delete(other)
     wait("its volume is gone", lambda: other.claim(0) is None, 60)
@@ -183,7 +171,7 @@ def part_foreign(cluster):
     again = other.wait_ready(1, 120)
     check(other.claim(0)["metadata"]["uid"] == uid, "the volume is another")
     check(other.resource()["status"]["clusterId"] == identity, "the cluster has another identity")
-    patch(other, {"storage": {"size": "256Mi", "retention": "Delete"}})
+    other.patch({"storage": {"size": "256Mi", "retention": "Delete"}})
     say(f"the foreign object gone: ready after {took:.1f} s; deleted with its data retained and "
         f"made again: ready after {again:.1f} s")
 
@@ -203,7 +191,7 @@ def part_rights(cluster):
                 json.dumps([{"op": "replace", "path": "/rules", "value": value}]))
     set_rules(less)
     try:
-        kubectl("-n", cluster.namespace, "scale", "aspen", other.name, "--replicas=3")
+        other.scale(3)
         condition = shows(other, "Ready", "ReconcileFailed", "statefulsets")
         say(f"RBAC: {condition['message']}")
         wait("an event tells of the missing right",

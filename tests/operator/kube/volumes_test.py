@@ -5,14 +5,12 @@ before writes are refused."""
 import json
 import os
 import shutil
-import subprocess
-import sys
 import threading
 import time
 
 import kube
 from kube import kubectl, run, wait
-from verdict import check, say, status
+from verdict import check, run_main, say
 from writers import WriterProcess
 
 NAMESPACE = "aspen-volumes"
@@ -35,9 +33,7 @@ def make_fixed_class():
 
 
 def form(cluster, storage):
-    kube.apply([{"apiVersion": "aspen.io/v1beta1", "kind": "AspenCluster",
-                 "metadata": {"name": cluster.name, "namespace": NAMESPACE},
-                 "spec": {"storage": storage}}])
+    cluster.apply({"storage": storage})
     cluster.wait_ready(3, 240)
 
 
@@ -54,8 +50,7 @@ class Writing:
     def __init__(self, cluster):
         self.folder = kube.temporary()
         files = cluster.credentials(self.folder)
-        self.flags = ["--endpoints", cluster.endpoint(), "--cacert", files["ca.crt"],
-                      "--cert", files["tls.crt"], "--key", files["tls.key"]]
+        self.flags = ["--endpoints", cluster.endpoint(), *kube.tls_flags(files)]
         self.process = WriterProcess(kube.BINARIES, "--clients", "4", *self.flags)
         self.name = cluster.name
 
@@ -66,10 +61,8 @@ class Writing:
         return self
 
     def __exit__(self, *_):
-        result = self.process.end()
+        self.process.end_without_loss(self.name)
         shutil.rmtree(self.folder, ignore_errors=True)
-        say(f"{self.name}: {result['acknowledged']} writes acknowledged, {result['lost']} lost")
-        check(result["lost"] == 0, f"{result['lost']} acknowledged writes are lost")
 
 
 def part_exchanged(cluster):
@@ -85,8 +78,7 @@ def part_exchanged(cluster):
         return len(order) == 3 and cluster.ready(3)
 
     with Writing(cluster):
-        kubectl("-n", NAMESPACE, "patch", "aspen", cluster.name, "--type=merge", "-p",
-                '{"spec":{"storage":{"size":"2Gi"}}}')
+        cluster.patch({"storage": {"size": "2Gi"}})
         _, took = wait("all volumes are exchanged", exchanged, 400)
         say(f"{cluster.name}: volumes exchanged in the order {order} in {took:.1f} s")
     check(order[-1] == leader, f"the volume of the leader {leader} was not the last: {order}")
@@ -96,10 +88,6 @@ def part_exchanged(cluster):
 def part_taken_back(cluster):
     """A quota refuses 100Ti: no claim is deleted for it, and the size can be lowered again. Claims
     gain and lose labels on the way."""
-    def patch(storage):
-        kubectl("-n", cluster.namespace, "patch", "aspen", cluster.name, "--type=merge", "-p",
-                json.dumps({"spec": {"storage": storage}}))
-
     def labels():
         return cluster.claim(0)["metadata"]["labels"]
 
@@ -107,10 +95,10 @@ def part_taken_back(cluster):
                  "metadata": {"name": "storage", "namespace": NAMESPACE},
                  "spec": {"hard": {"requests.storage": "1Ti"}}}])
     before = sizes(cluster)
-    patch({"size": "100Ti", "labels": {"team": "kv"}})
+    cluster.patch({"storage": {"size": "100Ti", "labels": {"team": "kv"}}})
     wait("the quota is named", lambda: "quota" in cluster.condition("Degraded")["message"], 120)
     wait("the claims have the label", lambda: "team" in labels(), 30)
-    patch({"size": before[0][0], "labels": None})
+    cluster.patch({"storage": {"size": before[0][0], "labels": None}})
     wait("the size is taken back", lambda: (
         cluster.ready(3) and cluster.condition("Degraded")["status"] == "False"
         and "100Ti" not in json.dumps(cluster.get("statefulsets")["spec"])), 120)
@@ -148,11 +136,8 @@ def part_grown(cluster):
 
 def at_once(*parts):
     def attempt(part, cluster):
-        try:
+        with kube.reporting(cluster.describe):
             part(cluster)
-        except (kube.Timeout, RuntimeError, subprocess.SubprocessError) as error:
-            check(False, f"{cluster.name}: {error}")
-            print(cluster.describe(), flush=True)
 
     threads = [threading.Thread(target=attempt, args=each) for each in parts]
     for thread in threads:
@@ -162,31 +147,22 @@ def at_once(*parts):
 
 
 def main():
-    lacks = kube.missing()
-    if lacks:
-        print(f"skipped: this test needs {lacks}")
-        return 77
+    kube.need()
     try:
-        kube.load_images()
-        classes = make_fixed_class()
-        kube.remove_definitions()
-        run(["helm", "upgrade", "--install", "aspen", kube.CHART, "-n", NAMESPACE,
-             "--create-namespace", "--wait", "--timeout", "120s"], timeout=180)
-        parts = [(part_exchanged, kube.Cluster(NAMESPACE, "fixed"))]
-        if EXACT in classes:
-            parts.append((part_grown, kube.Cluster(NAMESPACE, "growing")))
-        else:
-            print(f"skipped: growing a volume needs the storage class {EXACT}")
-        at_once(*parts)
-    except (kube.Timeout, RuntimeError, subprocess.SubprocessError) as error:
-        check(False, str(error))
+        with kube.reporting():
+            kube.load_images()
+            classes = make_fixed_class()
+            kube.install(NAMESPACE)
+            parts = [(part_exchanged, kube.Cluster(NAMESPACE, "fixed"))]
+            if EXACT in classes:
+                parts.append((part_grown, kube.Cluster(NAMESPACE, "growing")))
+            else:
+                print(f"skipped: growing a volume needs the storage class {EXACT}")
+            at_once(*parts)
     finally:
-        kubectl("-n", NAMESPACE, "delete", "aspen", "--all", "--wait=true", check=False)
-        run(["helm", "uninstall", "aspen", "-n", NAMESPACE, "--wait"], check=False, timeout=180)
+        kube.uninstall(NAMESPACE)
         kubectl("delete", "storageclass", FIXED, check=False)
-        kube.delete_namespaces(NAMESPACE)
-    return status()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_main(main)

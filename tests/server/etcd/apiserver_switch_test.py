@@ -16,6 +16,7 @@ from members import MembersTest, start_cluster, wait_until
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "operator",
                                 "crd"))
 import api_server  # noqa: E402
+from verdict import skip_without  # noqa: E402
 
 OBJECTS = "/api/v1/namespaces/default/configmaps"
 
@@ -81,7 +82,5 @@ class Switch(MembersTest):
 
 
 if __name__ == "__main__":
-    if api_server.missing() or not ETCD or not can_restore():
-        print("etcd, etcdutl or kube-apiserver is missing")
-        sys.exit(77)
+    skip_without(api_server.missing() or (not (ETCD and can_restore()) and "etcd and etcdutl"))
     unittest.main()

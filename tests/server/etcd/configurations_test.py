@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
 """What starts etcd 3.7 starts aspen-etcd. ASPEN_ORACLE=etcd runs the same cases on etcd 3.7."""
-import contextlib
-import http.client
 import os
 import unittest
 
 from members import ASPEN_ETCD, MembersTest, free_ports, initial_cluster, wait_until
-from security_test import admits, call, mutual_tls, openssl, path, setUpModule, tls  # noqa: F401
+from certificates import openssl
+from security_test import admits, call, connect, mutual_tls, path, setUpModule, tls  # noqa: F401
 
 PROGRAM = os.environ.get("ASPEN_ORACLE", ASPEN_ETCD)
 aspen_only = unittest.skipIf(PROGRAM != ASPEN_ETCD, "etcd differs")
@@ -17,10 +16,7 @@ def https(url):
 
 
 def status(member, target, host="127.0.0.1", context=None):
-    address = member.client_url.split("//")[1]
-    connection = (http.client.HTTPSConnection(address, timeout=60, context=context)
-                  if context else http.client.HTTPConnection(address, timeout=60))
-    with contextlib.closing(connection):
+    with connect(member, context) as connection:
         body = '{"key":"YQ=="}' if target.startswith("/v3") else None
         connection.request("POST" if body else "GET", target, body, {"Host": host})
         return connection.getresponse().status

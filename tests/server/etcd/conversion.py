@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import urllib.request
 
-from members import coded, initial_cluster, wait_until
+from members import coded, initial_cluster, start_cluster, wait_until
 
 ETCD = shutil.which(os.environ.get("ASPEN_ETCD", "etcd"))
 ASPENCTL = os.path.join(os.environ["ASPEN_BIN"], "aspenctl")
@@ -27,10 +27,7 @@ def can_restore():
 
 
 def start_etcd(members, *flags):
-    for member in members:
-        member.start(initial_cluster(members), *flags, program=ETCD)
-    for member in members:
-        member.wait_ready()
+    start_cluster(members, *flags, program=ETCD)
 
 
 def restore_etcd(members, file):

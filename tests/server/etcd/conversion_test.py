@@ -4,13 +4,13 @@ Exit 77: no etcd ($ASPEN_ETCD, or on PATH) or no etcdctl."""
 import glob
 import os
 import shutil
-import sys
 import threading
 import unittest
 
 from conversion import (ASPENCTL, ETCD, RESTORER, can_restore, etcd_hashes, events, pairs,
                         restore_etcd, run, start_etcd)
 from members import MembersTest, coded, initial_cluster, start_cluster, wait_until
+from verdict import skip_without
 
 COMPACTED = 40
 # A killed etcd then has everything since its start in the WAL alone.
@@ -231,7 +231,5 @@ class Conversion(MembersTest):
 
 
 if __name__ == "__main__":
-    if not ETCD or not shutil.which("etcdctl"):
-        print("etcd or etcdctl is missing")
-        sys.exit(77)
+    skip_without(not (ETCD and shutil.which("etcdctl")) and "etcd and etcdctl")
     unittest.main()

@@ -2,21 +2,21 @@
 """What etcd and its tools do to member/ gives what it gives with etcd, or a refusal whose advice
 works. Exit 77: no etcd, or nothing that restores its snapshots."""
 import glob
-import lzma
 import os
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
 from conversion import ASPENCTL, ETCD, RESTORER, can_restore, run, start_etcd
 from members import (READY, MembersTest, initial_cluster, run_once, start_cluster, wait_until)
+import releases
+from verdict import skip_without
 
 EXISTING = "--initial-cluster-state=existing"
 FENCED = "etcd cannot start on this directory"
 FAST = ["--election-timeout=500", "--heartbeat-interval=50"]
-RELEASED = os.path.join(os.environ.get("ASPEN_RELEASED", ""), "09a013e", "aspen-etcd.xz")
+RELEASE = "09a013e"
 
 
 def tree(folder):
@@ -262,16 +262,13 @@ class Cluster(DirectoryTest):
         self.assertNotIn(FENCED, self.one.log())
 
 
-@unittest.skipUnless(os.path.exists(RELEASED), "no ASPEN_RELEASED/09a013e/aspen-etcd.xz")
+@unittest.skipIf(releases.missing(RELEASE, ["aspen-etcd"]), "no released aspen-etcd")
 class Released(DirectoryTest):
     @classmethod
     def setUpClass(cls):
-        folder = tempfile.mkdtemp(prefix="aspen-released-")
-        cls.addClassCleanup(shutil.rmtree, folder)
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="aspen-released-"))
+        releases.unpack(RELEASE, folder, ["aspen-etcd"])
         cls.old = f"{folder}/aspen-etcd"
-        with lzma.open(RELEASED) as packed, open(cls.old, "wb") as program:
-            shutil.copyfileobj(packed, program)
-        os.chmod(cls.old, 0o755)
         if subprocess.run([cls.old, "--version"], capture_output=True).returncode != 0:
             raise unittest.SkipTest("the libraries of the released program are missing")
 
@@ -326,7 +323,6 @@ class Released(DirectoryTest):
 
 
 if __name__ == "__main__":
-    if not ETCD or not shutil.which("etcdctl") or not can_restore():
-        print("etcd, etcdctl or etcdutl is missing")
-        sys.exit(77)
+    found = ETCD and shutil.which("etcdctl") and can_restore()
+    skip_without(not found and "etcd, etcdctl and etcdutl")
     unittest.main()

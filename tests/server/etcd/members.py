@@ -1,25 +1,19 @@
 """Members that are started with etcd's flags, and talked to through the JSON gateway."""
 import base64
-import json
 import os
-import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
-import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "support"))
 import processes  # noqa: E402
 from cluster import wait_until  # noqa: E402
+from gateway_client import coded, post  # noqa: E402
 from ports import free_ports  # noqa: E402
 
 ASPEN_ETCD = os.path.join(os.environ["ASPEN_BIN"], "aspen-etcd")
 READY = "ready to serve client requests"
-
-
-def coded(text):
-    return base64.b64encode(text.encode()).decode()
 
 
 class Member:
@@ -74,9 +68,7 @@ class Member:
 
     def call(self, path, **body):
         """The answer; OSError if there is none, or a refusal."""
-        with urllib.request.urlopen(f"{self.client_url}/v3/{path}", json.dumps(body).encode(),
-                                    timeout=20, context=self.context) as answer:
-            return json.load(answer)
+        return post(self.client_url, path, body, 20, self.context)
 
     def put(self, key, value):
         """The revision. Retries through an election."""
@@ -110,8 +102,7 @@ def run_once(*arguments):
 
 class MembersTest(unittest.TestCase):
     def setUp(self):
-        self.folder = tempfile.mkdtemp(prefix="aspen-etcd-")
-        self.addCleanup(shutil.rmtree, self.folder)
+        self.folder = self.enterContext(tempfile.TemporaryDirectory(prefix="aspen-etcd-"))
 
     def new_members(self, *names):
         members = [Member(self.folder, name) for name in names]

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 """A member of aspen-etcd starts under a new name and publishes it; aspen-node refuses."""
-import lzma
 import os
 import unittest
 
 from members import ASPEN_ETCD, MembersTest, initial_cluster, start_cluster, wait_until
 from security_test import path, setUpModule  # noqa: F401
+import releases
 
-RELEASED = os.path.join(os.environ.get("ASPEN_RELEASED", ""), "09a013e", "aspen-etcd.xz")
+RELEASE = "09a013e"
 
 
 def rename(member, name, *flags):
@@ -60,12 +60,10 @@ class Rename(MembersTest):
         rename(a, "reset", "--force-new-cluster", *flags)
         wait_names([a])
 
-    @unittest.skipUnless(os.path.exists(RELEASED), "no released aspen-etcd in ASPEN_RELEASED")
+    @unittest.skipIf(releases.missing(RELEASE, ["aspen-etcd"]), "no released aspen-etcd")
     def test_beside_a_released_member(self):
-        released = os.path.join(self.folder, "released")
-        with lzma.open(RELEASED) as packed, open(released, "wb") as file:
-            file.write(packed.read())
-        os.chmod(released, 0o755)
+        releases.unpack(RELEASE, self.folder, ["aspen-etcd"])
+        released = os.path.join(self.folder, "aspen-etcd")
         members = old, new = self.new_members("old", "new")
         old.start(initial_cluster(members), program=released)
         new.start(initial_cluster(members))

@@ -1,24 +1,19 @@
 #!/usr/bin/env python3
 """aspen-etcd honours etcd's flags for TLS, JWT, request limits and the quota."""
-import base64
 import contextlib
 import hmac
 import http.client
 import json
 import os
 import ssl
-import subprocess
 import tempfile
 import time
 import unittest
 
 from members import READY, MembersTest, coded, initial_cluster, wait_until
+from certificates import openssl, raw_signature, url_base64
 
 BAD_TOKEN = "etcdserver: invalid auth token"
-
-
-def openssl(*words, data=None):
-    return subprocess.run(["openssl", *words], input=data, capture_output=True, check=True).stdout
 
 
 def write(path, data):
@@ -58,11 +53,6 @@ def tls(name=None, version=None, ciphers=None):
     return context
 
 
-def url_base64(data):
-    data = data if isinstance(data, bytes) else json.dumps(data).encode()
-    return base64.urlsafe_b64encode(data).decode().rstrip("=")
-
-
 def jwt(method, key, **claims):
     text = url_base64({"alg": method}) + "." + url_base64(claims)
     if method == "HS256":
@@ -74,18 +64,21 @@ def jwt(method, key, **claims):
     else:
         padding = ["-sigopt", "rsa_padding_mode:pss"] if method.startswith("PS") else []
         signature = openssl("dgst", "-sha" + method[2:], "-sign", key, *padding, data=text.encode())
-    if method == "ES256":  # from DER to two numbers of 32 bytes
-        parts = signature[4:4 + signature[3]], signature[6 + signature[3]:]
-        signature = b"".join(int.from_bytes(part, "big").to_bytes(32, "big") for part in parts)
+    if method == "ES256":
+        signature = raw_signature(signature)
     return text + "." + url_base64(signature)
+
+
+def connect(member, context=None):
+    """For `with`. Over TLS if there is a context."""
+    address = member.client_url.split("//")[1]
+    return contextlib.closing(http.client.HTTPSConnection(address, timeout=60, context=context)
+                              if context else http.client.HTTPConnection(address, timeout=60))
 
 
 def call(member, path, context=None, token=None, **body):
     """The response, or the text of the error."""
-    address = member.client_url.split("//")[1]
-    connection = (http.client.HTTPSConnection(address, timeout=60, context=context)
-                  if context else http.client.HTTPConnection(address, timeout=60))
-    with contextlib.closing(connection):
+    with connect(member, context) as connection:
         connection.request("POST", "/v3/" + path, json.dumps(body),
                            {"Authorization": token} if token else {})
         answer = json.load(connection.getresponse())
@@ -118,9 +111,7 @@ def mutual_tls():
 
 
 def setUpModule():
-    folder = tempfile.TemporaryDirectory()
-    unittest.addModuleCleanup(folder.cleanup)
-    os.chdir(folder.name)
+    os.chdir(unittest.enterModuleContext(tempfile.TemporaryDirectory()))
     for name in ("ca", "server", "a", "b", "c", "d"):
         issue(name)
 

@@ -9,6 +9,7 @@ import unittest
 
 from conversion import ETCD, pairs, run, start_etcd
 from members import MembersTest, coded, initial_cluster
+from verdict import skip_without
 
 ASPENCTL, ETCDUTL = (os.path.join(sys.argv[1], name) for name in ("aspenctl", "etcdutl"))
 
@@ -41,7 +42,5 @@ class WayBack(MembersTest):
 
 
 if __name__ == "__main__":
-    if not ETCD:
-        print("skipped: it needs etcd")
-        sys.exit(77)
+    skip_without(not ETCD and "etcd")
     unittest.main(argv=sys.argv[:1])

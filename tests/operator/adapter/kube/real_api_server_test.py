@@ -7,6 +7,7 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "..", "crd"))
 import api_server  # noqa: E402
+from verdict import run_main, skip_without  # noqa: E402
 
 KUBECONFIG = """apiVersion: v1
 kind: Config
@@ -27,10 +28,7 @@ users:
 
 
 def main(program):
-    lacking = api_server.missing()
-    if lacking:
-        print(f"missing: {lacking}")
-        return 77
+    skip_without(api_server.missing())
     with api_server.ApiServer() as server:
         path = os.path.join(server.folder, "kubeconfig")
         with open(path, "w") as file:
@@ -41,4 +39,4 @@ def main(program):
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1]))
+    run_main(main, sys.argv[1])

@@ -1,14 +1,21 @@
 """A client of the JSON gateway: calls of etcd's API, with keys and values as text."""
 import base64
 import json
-import urllib.error
 import urllib.request
 
 FIRST = base64.b64encode(b"\0").decode()  # as key and range_end: every key
 
 
-def coded(text):
-    return base64.b64encode(text.encode()).decode()
+def coded(data):
+    """Text or bytes, as the gateway takes them."""
+    return base64.b64encode(data.encode() if isinstance(data, str) else data).decode()
+
+
+def post(url, path, body, timeout_s, context=None, **headers):
+    """The answer; OSError if there is none, or a refusal."""
+    request = urllib.request.Request(f"{url}/v3/{path}", json.dumps(body).encode(), headers)
+    with urllib.request.urlopen(request, timeout=timeout_s, context=context) as answer:
+        return json.load(answer)
 
 
 class GatewayClient:
@@ -16,10 +23,7 @@ class GatewayClient:
         self.address = address
 
     def call(self, path, **body):
-        """The answer; OSError if there is none, or a refusal."""
-        with urllib.request.urlopen(f"http://{self.address}/v3/{path}", json.dumps(body).encode(),
-                                    timeout=10) as answer:
-            return json.load(answer)
+        return post(f"http://{self.address}", path, body, 10)
 
     def everything(self):
         """(revision, pairs) of all keys at one moment."""
