@@ -27,7 +27,7 @@ void check(const control::Json& object) {
   ASPEN_MAYBE(plan::matches(claim.nodes, "host", host.labels));
   ASPEN_MAYBE(control::size_of_new_claims(object).empty());
   ASPEN_MAYBE(control::condition_that_holds(object, "Failed"));
-  ASPEN_MAYBE(control::newest_message({object}).empty());
+  ASPEN_MAYBE(control::newest_message({object}).text.empty());
   ASPEN_MAYBE(control::newest_refusal({object, object}, 0).empty());
   ASPEN_ASSERT(!control::is_controlled_by(object, "u") || control::is_owned_by(object, "u"));
   ASPEN_MAYBE(control::is_owned_by_another(object, "u"));

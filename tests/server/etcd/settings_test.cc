@@ -128,7 +128,7 @@ TEST(EtcdSettings, ABadValueIsRefusedWithItsFlag) {
 }
 
 TEST(EtcdSettings, EachFlagThatIsNotHonouredIsLoggedOrRefused) {
-  for (const Flag& flag : config::all_flags()) {
+  for (const config::Flag& flag : config::all_flags()) {
     if (flag.treatment == config::Treatment::honoured) continue;
     const std::string name = "--" + std::string(flag.name);
     const char* value = flag.type == config::FlagType::duration ? "=1s" : "=1";
