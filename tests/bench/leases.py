@@ -77,8 +77,7 @@ def main():
     parser.add_argument("--together", type=int, default=50_000)
     arguments = parser.parse_args()
     good = True
-    with Cluster(3, segment=None) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(3, segment=None) as cluster:
         if arguments.renewed:
             good &= through_a_death(cluster, arguments.renewed)
         if arguments.together:

@@ -18,8 +18,7 @@ FLAGS = ["--election-timeout", f"{ELECTION_TIMEOUT_S}s", "--heartbeat-interval",
 
 class Failover(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(Cluster(flags=FLAGS))
-        self.cluster.bootstrap()
+        self.cluster = self.enterContext(Cluster.formed(flags=FLAGS))
 
     def test_one_write_outlasts_the_death_of_the_leader(self):
         cluster = self.cluster

@@ -81,8 +81,7 @@ def main():
     shipped_programs()
     os.environ.update(GOFAIL_HTTP=f"127.0.0.1:{PORT}", GOFAIL_FAILPOINTS="walAfterSync=off",
                       ASPEN_SEGMENT_BYTES="16MiB")
-    with EtcdCluster(1, binary=PROGRAM) as cluster:
-        cluster.bootstrap()
+    with EtcdCluster.formed(1, binary=PROGRAM) as cluster:
         cluster.put(0, "first", 60)
         bad_input()
         actions(cluster)

@@ -47,8 +47,7 @@ def a_browser_shows_what_was_restarted(cluster):
 
 
 def main():
-    with Cluster(1) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(1) as cluster:
         run_steps((the_busiest_are_listed, an_actor_says_what_it_holds,
                    a_browser_shows_what_was_restarted), cluster)
 

@@ -116,8 +116,7 @@ def compare(clients, watcher):
 
 def main():
     skip_without(api_server.missing())
-    with clusters.Cluster() as cluster:
-        cluster.bootstrap()
+    with clusters.Cluster.formed() as cluster:
         stores = ",".join(f"http://{address}" for address in cluster.client)
         with api_server.ApiServer(stores) as server:
             _, known = server.call("GET", OBJECTS)

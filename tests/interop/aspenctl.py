@@ -101,6 +101,5 @@ def expect(got, wanted, what):
 def main(cases):
     """Runs each of cases(cluster) on three nodes; `--against-etcd` proves them on etcd itself."""
     options, _ = etcdctl.command_line()
-    with options.cluster() as cluster:
-        cluster.bootstrap()
+    with options.cluster.formed() as cluster:
         run_cases(cases, cluster)

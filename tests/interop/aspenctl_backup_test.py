@@ -106,8 +106,7 @@ def the_last_member_is_saved_when_that_is_wished(cluster):
 
 
 def main():
-    with Cluster(4, founders=3) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(4, founders=3) as cluster:
         run_steps((an_endpoint_that_is_down_is_passed_over, one_of_many_savers_gets_the_name,
                    files_are_named_for_what_they_are, a_removed_member_gives_no_backup,
                    the_last_member_is_saved_when_that_is_wished), cluster)

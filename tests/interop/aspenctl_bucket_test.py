@@ -131,8 +131,7 @@ def paths_are_signed_as_sent(cluster, paths):
 
 
 def all_cases(cluster, damage):
-    with Cluster(1) as empty:
-        empty.bootstrap()
+    with Cluster.formed(1) as empty:
         paths_are_signed_as_sent(empty, ["a b/c+d=e/v1.2/..f/größe/日本", "%2B&?#*~(x):@,;"])
     a_row_of_backups(cluster)
     what_is_wrong_is_said(cluster)
@@ -184,8 +183,7 @@ def on_versitygw(cluster, binary):
 
 
 def main():
-    with Cluster(2, founders=1) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(2, founders=1) as cluster:
         names_of_the_future_displace_nothing(cluster)
         on_our_server(cluster)
         print("our server: done", flush=True)

@@ -51,8 +51,7 @@ class Terminal:
 class Daily(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(Cluster(1))
-        cls.cluster.bootstrap()
+        cls.cluster = cls.enterClassContext(Cluster.formed(1))
         cls.endpoint = cls.cluster.client[0]
         cls.folder = cls.enterClassContext(tempfile.TemporaryDirectory())
 
@@ -177,8 +176,7 @@ class Daily(unittest.TestCase):
         restored = self.on_terminal("snapshot", "restore", file, "--data-dir", file + ".data",
                                     "--member", self.cluster.member_argument(0))
         self.assertRegex(restored, r"verifying \[.*restoring \[")
-        with Cluster(1) as other:
-            other.bootstrap()
+        with Cluster.formed(1) as other:
             terminal = Terminal(aspenctl.BINARY, "--endpoints", other.client[0], "import", "etcd",
                                 "--from", self.endpoint)
             self.assertEqual(terminal.finish(), 0, terminal.text)

@@ -211,8 +211,7 @@ def only_what_is_needed_stays(world, last):
 
 
 def main():
-    with Cluster(4, founders=3) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(4, founders=3) as cluster:
         world = World(cluster)
         first = killed_at_any_moment(world)
         say("followers were killed")

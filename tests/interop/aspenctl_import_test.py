@@ -112,8 +112,7 @@ def an_import_that_slept_copies_what_ended_meanwhile(etcd, aspen):
 
 
 def an_etcd_that_asks_for_certificates(_, aspen):
-    with EtcdCluster(1, tls=True) as etcd:
-        etcd.bootstrap()
+    with EtcdCluster.formed(1, tls=True) as etcd:
         shown = etcd.certificates
         files = (("cacert", shown.ca), ("cert", shown.cert), ("key", shown.key))
         ask(etcd.endpoints(), *(word for name, path in files for word in (f"--{name}", path)),
@@ -174,8 +173,7 @@ def a_copy_outlives_an_etcd_that_lost_its_disk(_, aspen):
 
 
 def a_copy_outlives_an_etcd_that_was_put_back(_, aspen):
-    with EtcdCluster(1) as source:
-        source.bootstrap()
+    with EtcdCluster.formed(1) as source:
         ask(source.endpoints(), "put", "aged/old", "x")
         source.kill(0)
         backup = source.data_dir(0) + ".backup"

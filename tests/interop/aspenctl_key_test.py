@@ -74,8 +74,7 @@ def a_cluster_comes_back(cluster, place):
 
 def main():
     need_programs("age")
-    with Cluster(2, founders=1) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(2, founders=1) as cluster:
         key = os.path.join(cluster.dir, "backup.key")
         made = answer(cluster, "backup", "key", key)
         assert made["public_key"].startswith("age1"), made

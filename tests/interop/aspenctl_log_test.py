@@ -77,8 +77,7 @@ def released():
 
 
 def main():
-    with Cluster(1) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(1) as cluster:
         entries = running(cluster)
         cluster.kill(0)
         directory = cluster.data_dir(0)

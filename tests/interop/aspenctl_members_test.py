@@ -161,8 +161,7 @@ def shrinks(cluster):
 
 
 def main():
-    with Cluster(5, founders=1) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(5, founders=1) as cluster:
         run_steps((refusals_of_one, grows, a_lagging_learner_is_not_promoted, init_is_refused,
                    leaders_move, a_node_is_drained, a_node_moves, a_lost_disk_is_replaced,
                    shrinks), cluster)

@@ -26,8 +26,7 @@ cluster = None
 
 def setUpModule():
     global cluster
-    cluster = unittest.enterModuleContext(Cluster(1))
-    cluster.bootstrap()
+    cluster = unittest.enterModuleContext(Cluster.formed(1))
 
 
 def refusing(status, code, **headers):

@@ -31,8 +31,7 @@ class Shell(unittest.TestCase):
     def setUpClass(cls):
         for number in (signal.SIGINT, signal.SIGHUP):  # children inherit an ignored signal
             signal.signal(number, signal.default_int_handler)
-        cls.cluster = cls.enterClassContext(Cluster(1))
-        cls.cluster.bootstrap()
+        cls.cluster = cls.enterClassContext(Cluster.formed(1))
         cls.ctl = [aspenctl.BINARY, "--endpoints", cls.cluster.client[0], "--timeout", "30"]
 
     def ask(self, *arguments):

@@ -36,8 +36,7 @@ def next_second():
 
 
 def point_in_time(folder):
-    with Cluster(1, flags=FLAGS) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(1, flags=FLAGS) as cluster:
         root = enable_auth(cluster)
         early = root.add_tenant("early")
         ctl(cluster, "role", "limit", "early", "--prefix", "early/", "--max-keys", "9")

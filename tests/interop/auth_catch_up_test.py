@@ -43,8 +43,7 @@ def purge_log(cluster, root):
 
 
 def main():
-    with Cluster(2, founders=1, flags=FLAGS) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(2, founders=1, flags=FLAGS) as cluster:
         cluster.start_live(1)
         must(cluster.aspenctl("--timeout", "30", "member", "add", "--learner", "--member",
                               cluster.member_argument(1), limit_s=60))

@@ -109,8 +109,7 @@ def a_watch_outlives_only_the_password(root):
 
 
 def a_token_in_use_stays_valid():
-    with Cluster(1, flags=["--bcrypt-cost", "4", "--auth-token-ttl", "1s"]) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(1, flags=["--bcrypt-cost", "4", "--auth-token-ttl", "1s"]) as cluster:
         root = enable_auth(cluster)
 
         def outlives_its_ttl():

@@ -86,8 +86,7 @@ def a_stream_counts_once(cluster, root):
 
 
 def main():
-    with Cluster(1, flags=["--bcrypt-cost", "4"]) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(1, flags=["--bcrypt-cost", "4"]) as cluster:
         root = enable_auth(cluster)
         run_steps((every_shape_counts, deletes_work_beyond_the_rate,
                    a_stream_counts_once), cluster, root)

@@ -23,8 +23,7 @@ def restore(cluster, folder, revision):
 
 
 def to_a_revision(folder):
-    with Cluster(1, flags=FLAGS) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(1, flags=FLAGS) as cluster:
         with login(), aspenctl.Running(cluster.endpoints(), "backup", "follow", folder,
                                        "--interval", "1") as follow:
             def wait_archived(text):
@@ -75,8 +74,7 @@ def through_an_etcd_snapshot(folder):
         text = ".".join(map(url_base64, ({"alg": "HS256"},
                                          {"username": "shop", "revision": revision})))
         return text + "." + url_base64(hmac.digest(b"k" * 32, text.encode(), "sha256"))
-    with Cluster(1, flags=FLAGS) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(1, flags=FLAGS) as cluster:
         root = enable_auth(cluster)
         root.add_tenant("shop")
         withdrawn = token(root)

@@ -231,8 +231,7 @@ def a_stalled_audit_log_blocks_no_request():
 
 
 def expiry_ends_no_watch():
-    with Cluster(1, flags=["--bcrypt-cost", "4", "--auth-token-ttl", "1s"]) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(1, flags=["--bcrypt-cost", "4", "--auth-token-ttl", "1s"]) as cluster:
         nobody = User(cluster.client[0])
         for name in "ab":
             nobody.add_user(name, {"permType": "READWRITE", **prefix(name + "/")})
@@ -254,8 +253,7 @@ def expiry_ends_no_watch():
 
 
 def certificates_are_users():
-    with Cluster(1, tls=True, flags=["--client-certificate", "optional"]) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(1, tls=True, flags=["--client-certificate", "optional"]) as cluster:
         without = (cluster.endpoints(), "--cacert", cluster.certificates.ca, "get", "k")
         assert "a client certificate is required" in aspenctl.run(*without).stderr
         for words in (("user", "add", "root", "--no-password"), ("role", "add", "r"),

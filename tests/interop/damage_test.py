@@ -198,8 +198,7 @@ def member_ids(cluster):
 
 
 def repair():
-    with clusters.Cluster(3) as cluster:
-        cluster.bootstrap()
+    with clusters.Cluster.formed(3) as cluster:
         fill(GatewayClient(cluster.client[0]), random.Random(1), 0)
         members = member_ids(cluster)
         writer = Writer(cluster)

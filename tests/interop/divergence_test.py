@@ -103,8 +103,7 @@ def copy_does_not_outvote(cluster):
 
 
 def main():
-    with clusters.Cluster(3) as cluster:
-        cluster.bootstrap()
+    with clusters.Cluster.formed(3) as cluster:
         wait_until(lambda: GatewayClient(cluster.client[0]).call(
             "kv/put", key=coded("account"), value=coded(RIGHT)), "the put")
         for i in range(3):

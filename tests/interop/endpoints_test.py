@@ -103,8 +103,7 @@ class Rolling:
 
 def main():
     _, tools = etcdctl.command_line(against_etcd=False)
-    with Cluster(NODES) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(NODES) as cluster:
         writers = [etcdctl_writer(*tool, cluster.endpoints()) for tool in tools]
         staying = [staying_writer(*tool, cluster.endpoints()) for tool in tools]
         rolling = Rolling(cluster, writers, staying)

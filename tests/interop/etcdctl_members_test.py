@@ -130,8 +130,7 @@ def main():
              if options.record or os.path.exists(file)}
     skip_without(not files and "a transcript for this version of etcdctl; --record writes it")
     for binary, file in files.items():
-        with options.cluster(NODES, founders=FOUNDERS) as cluster:
-            cluster.bootstrap()
+        with options.cluster.formed(NODES, founders=FOUNDERS) as cluster:
             actual = transcript(binary, cluster)
         if options.record:
             with open(file, "w") as out:

@@ -168,8 +168,7 @@ def check_medium_load(binary, cluster):
 
 def main():
     options, tools = etcdctl.command_line("--perf", "--perf-medium")
-    with options.cluster() as cluster:
-        cluster.bootstrap()
+    with options.cluster.formed() as cluster:
         newest = tools[-1][1]
         if options.perf:
             check_small_load(newest, cluster)

@@ -159,8 +159,7 @@ def over_every_wire():
         return 0
     wrong = 0
     for tls in (False, True):
-        with Cluster(1, tls=tls) as cluster:
-            cluster.bootstrap()
+        with Cluster.formed(1, tls=tls) as cluster:
             shown = cluster.certificates
             own = ["--cert", shown.cert, "--key", shown.key] if shown else []
             for wire, version in (("--http1.1", "1.1"), ("--http2-prior-knowledge", "2")):

@@ -7,8 +7,7 @@ from verdict import run_main
 
 
 def main():
-    with Cluster(1, flags=["--election-timeout=5s"]) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(1, flags=["--election-timeout=5s"]) as cluster:
         client = BulkClient(cluster.client[0])
         client.call("lease/grant", ID=7, TTL=3600)
         # The limit of a revision is in bytes, so long keys stand for many.

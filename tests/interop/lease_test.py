@@ -73,8 +73,7 @@ class Cases(etcdctl.Cases):
 
 def main():
     options, tools = etcdctl.command_line()
-    with options.cluster() as cluster:
-        cluster.bootstrap()
+    with options.cluster.formed() as cluster:
         for i in range(len(cluster)):  # the first lease may come long after the first start
             cluster.restart(i)
         cluster.wait_ready()

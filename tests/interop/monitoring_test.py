@@ -37,8 +37,7 @@ def put(cluster, member, key):
 
 class Monitoring(unittest.TestCase):
     def start(self, nodes, *flags):
-        self.cluster = self.enterContext(Cluster(nodes, flags=flags))
-        self.cluster.bootstrap()
+        self.cluster = self.enterContext(Cluster.formed(nodes, flags=flags))
         return self.cluster
 
     def status(self, member, path):

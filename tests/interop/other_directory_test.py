@@ -12,8 +12,7 @@ ROLLBACK = "lost log entries that it had acknowledged"
 class OtherDirectory(unittest.TestCase):
     def setUp(self):
         # A long timeout, so that a busy machine causes no election.
-        self.cluster = self.enterContext(Cluster(flags=["--election-timeout=3s"]))
-        self.cluster.bootstrap()
+        self.cluster = self.enterContext(Cluster.formed(flags=["--election-timeout=3s"]))
         self.leader = self.cluster.wait_leader()
         self.follower = (self.leader + 1) % 3
         self.directory = self.cluster.data_dir(self.follower)

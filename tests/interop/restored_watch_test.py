@@ -125,8 +125,7 @@ class Story:
 
 def main():
     _, tools = etcdctl.command_line(against_etcd=False)
-    with Cluster() as cluster:
-        cluster.bootstrap()
+    with Cluster.formed() as cluster:
         Story(cluster, tools).tell()
 
 

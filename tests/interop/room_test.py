@@ -84,8 +84,7 @@ def small_values_deleted_among_large_ones(store):
 
 def writes_return_when_there_is_room(binary, full_of):
     flags = [f"--quota-bytes={QUOTA_MIB}MiB", "--memory-limit=300MiB"]
-    with clusters.Cluster(flags=flags) as cluster:
-        cluster.bootstrap()
+    with clusters.Cluster.formed(flags=flags) as cluster:
         store = Store(cluster, binary)
         full_of(store)
         store.writes_return_after_a_compaction(full_of.__name__)
@@ -95,8 +94,7 @@ def writes_return_when_there_is_room(binary, full_of):
 
 
 def history_goes_by_itself():
-    with clusters.Cluster(1, flags=["--auto-compaction=50"]) as cluster:
-        cluster.bootstrap()
+    with clusters.Cluster.formed(1, flags=["--auto-compaction=50"]) as cluster:
         for number in range(100):
             must(cluster.aspenctl("put", "key", str(number)))
 

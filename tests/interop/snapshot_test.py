@@ -107,8 +107,7 @@ def restore(cluster, file, saved):
 
 def main():
     _, found = etcdctl.command_line(against_etcd=False)
-    with clusters.Cluster() as cluster:
-        cluster.bootstrap()
+    with clusters.Cluster.formed() as cluster:
         cluster.wait_leader()
         for i in range(KEYS):
             put(cluster, f"key{i}", f"value{i}" * 50)

@@ -11,8 +11,7 @@ def revision(answer):
 
 
 def main():
-    with clusters.Cluster(3) as cluster:
-        cluster.bootstrap()
+    with clusters.Cluster.formed(3) as cluster:
         client = GatewayClient(cluster.client[0])
         for _ in range(20):
             put = clusters.wait_until(lambda: client.call("kv/put", key=coded("key")), "a put")

@@ -146,8 +146,7 @@ class Cases(etcdctl.Cases):
 
 def main():
     options, tools = etcdctl.command_line()
-    with options.cluster() as cluster:
-        cluster.bootstrap()
+    with options.cluster.formed() as cluster:
         for version, binary in tools:
             cases = Cases(cluster, version, binary)
             cases.run_cases(cases.on_every_member, cases.from_the_past, cases.behind_a_compaction,

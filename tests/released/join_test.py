@@ -13,8 +13,7 @@ ADVICE = "upgrade it to the release of the other members"
 
 def main():
     with programs_of("a351925") as folder:
-        with clusters.Cluster(2, founders=1) as cluster:
-            cluster.bootstrap()
+        with clusters.Cluster.formed(2, founders=1) as cluster:
             client = GatewayClient(cluster.client[0])
             client.call("auth/role/add", name="reader")
             cluster.programs[1] = folder

@@ -4,6 +4,7 @@ Only this module knows how a cluster is formed, so that a new flag or step chang
 `Cluster` runs aspen-node and `EtcdCluster` runs etcd. They share an interface, so that a test's
 expectations can be checked against etcd itself. A node dies with the thread that started it.
 """
+import contextlib
 import json
 import os
 import re
@@ -78,6 +79,14 @@ class _BaseCluster:
         self.processes = [None] * nodes
         for i in range(nodes):
             os.makedirs(self.data_dir(i), mode=0o700, exist_ok=True)
+
+    @classmethod
+    @contextlib.contextmanager
+    def formed(cls, *arguments, **options):
+        """For `with`: a new cluster after bootstrap()."""
+        with cls(*arguments, **options) as cluster:
+            cluster.bootstrap()
+            yield cluster
 
     def __enter__(self):
         return self

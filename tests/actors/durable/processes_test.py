@@ -50,8 +50,7 @@ class Tellers:
 
 class ProcessesTest(unittest.TestCase):
     def cluster(self, nodes, **options):
-        cluster = self.enterContext(Cluster(nodes, **options))
-        cluster.bootstrap()
+        cluster = self.enterContext(Cluster.formed(nodes, **options))
         return cluster
 
     def bank(self, **options):

@@ -78,8 +78,7 @@ def serves(grpcurl, wire):
 def main():
     program = built_by_go("grpcurl", PACKAGE, os.path.join(work_folder(), "grpcurl-program"))
     for wire in ("plaintext", "TLS"):
-        with Cluster(1, flags=["--grpc-reflection"], tls=wire == "TLS") as cluster:
-            cluster.bootstrap()
+        with Cluster.formed(1, flags=["--grpc-reflection"], tls=wire == "TLS") as cluster:
             serves(Grpcurl(program, cluster), wire)
 
 

@@ -57,8 +57,7 @@ def run(program, address, report):
 
 def main():
     program = built_by_go("h2spec", PACKAGE, os.path.join(work_folder(), "h2spec-program"))
-    with Cluster(1) as cluster:
-        cluster.bootstrap()
+    with Cluster.formed(1) as cluster:
         passed, failed = run(program, cluster.client[0], os.path.join(cluster.dir, "report.xml"))
     print(f"{len(passed)} passed, {len(failed & EXCUSED.keys())} are excused")
     for package, case in sorted(failed - EXCUSED.keys()):

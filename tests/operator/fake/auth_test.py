@@ -22,8 +22,7 @@ def restore_with_auth(world):
     file = os.path.join(world.folder, "backup.db")
     password = pathlib.Path(world.folder, "password")
     password.write_text("secret")
-    with Cluster(1, flags=["--election-timeout", "200ms", "--bcrypt-cost", "4"]) as source:
-        source.bootstrap()
+    with Cluster.formed(1, flags=["--election-timeout", "200ms", "--bcrypt-cost", "4"]) as source:
         for command in (f"user add root --new-password-file {password}", "role add root",
                         "user grant-role root root", "auth enable",
                         f"--user root --password-file {password} snapshot save {file}"):

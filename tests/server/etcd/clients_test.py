@@ -80,8 +80,7 @@ class Clients(MembersTest):
         self.port = int(self.member.client_url.rsplit(":", 1)[1])
 
     def start(self, *flags):
-        self.member.start(*flags)
-        self.member.wait_ready()
+        self.member.start_ready(*flags)
 
     def start_with_tls(self, address="127.0.0.1"):
         files = Certificates(self.folder, address)

@@ -41,8 +41,7 @@ class Configurations(MembersTest):
 
     def start(self, *flags, **variables):
         self.one.kill()
-        self.one.start(*flags, program=PROGRAM, **variables)
-        self.one.wait_ready()
+        self.one.start_ready(*flags, program=PROGRAM, **variables)
 
     def test_values_beyond_the_limits(self):
         self.start("--max-request-bytes=33_554_432", "--max-txn-ops=100000", "--bcrypt-cost=99",

@@ -39,8 +39,7 @@ class DirectoryTest(MembersTest):
 
     def serves(self, value, *flags, then=None, save=False, **options):
         """One run of the member. It has `value`, and writes `then` before it saves a snapshot."""
-        self.one.start(*FAST, *flags, **options)
-        self.one.wait_ready()
+        self.one.start_ready(*FAST, *flags, **options)
         self.assertEqual(self.one.get("k"), value)
         if then:
             self.one.put("k", then)
@@ -253,8 +252,7 @@ class Cluster(DirectoryTest):
         self.one.put("k", "new")
         wait_until(lambda: self.one.call("cluster/member/add", peerURLs=[members[1].peer_url],
                                          isLearner=True), "member add")
-        members[1].start(initial_cluster(members), EXISTING, *FAST)
-        members[1].wait_ready()
+        members[1].start_ready(initial_cluster(members), EXISTING, *FAST)
         self.one.kill()
         self.swap_in(old)
         self.one.start(initial_cluster(members), EXISTING)
@@ -312,8 +310,7 @@ class Released(DirectoryTest):
 
     def test_kubeadm_puts_its_copy_back_after_the_upgrade(self):
         self.convert_a_restore()
-        self.one.start(program=self.old)
-        self.one.wait_ready()
+        self.one.start_ready(program=self.old)
         self.one.kill()
         run("cp", "-r", self.one.data_dir, f"{self.folder}/copy")
         self.serves("later", then="upgraded")

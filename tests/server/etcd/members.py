@@ -34,6 +34,10 @@ class Member:
     def start(self, *flags, program=ASPEN_ETCD, **variables):
         self.run([program, *self.flags(), *flags], **variables)
 
+    def start_ready(self, *flags, **options):
+        self.start(*flags, **options)
+        self.wait_ready()
+
     def run(self, command, **variables):
         """The log is of this run alone."""
         open(self.log_file, "w").close()

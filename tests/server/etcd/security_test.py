@@ -192,8 +192,7 @@ class Tls(SecurityTest):
             wait_until(lambda: why in first.log() + third.log(), f"a peer's certificate {why}")
             self.assertNotIn(READY, third.log())
         third.kill()
-        third.start(*flags("c"))
-        third.wait_ready()
+        third.start_ready(*flags("c"))
         self.assertEqual(third.get("d"), "v")
 
     def test_auto_tls_keeps_its_certificate(self):
@@ -204,8 +203,7 @@ class Tls(SecurityTest):
         address = second.client_url.split("//")[1].split(":")
         before = ssl.get_server_certificate(address)
         second.kill()
-        second.start(*flags)
-        second.wait_ready()
+        second.start_ready(*flags)
         self.assertEqual(second.get("k"), "v")
         self.assertEqual(ssl.get_server_certificate(address), before)
 
@@ -276,8 +274,7 @@ class Limits(SecurityTest):
         low.kill()
         wait_until(lambda: high.call("kv/txn", success=puts[:5000]), "5,000 operations")
         high.put("missed", large)
-        low.start(*lowered)
-        low.wait_ready()
+        low.start_ready(*lowered)
         hashes = set()
         for member in members:
             self.assertTrue(member.get("k") == member.get("missed") == large, member.name)

@@ -62,8 +62,7 @@ class Cluster(MembersTest):
         """Adds the last of `members`, and starts it. Returns its id."""
         added = wait_until(lambda: through.call(
             "cluster/member/add", peerURLs=[members[-1].peer_url], **options), "member add")
-        members[-1].start(initial_cluster(members), EXISTING)
-        members[-1].wait_ready()
+        members[-1].start_ready(initial_cluster(members), EXISTING)
         return added["member"]["ID"]
 
     def test_it_waits_for_members_with_the_same_token(self):
@@ -73,8 +72,7 @@ class Cluster(MembersTest):
         b.start(initial_cluster(members), "--initial-cluster-token=other")
         a.wait_log("--initial-cluster-token")
         b.stop()
-        b.start(initial_cluster(members))
-        b.wait_ready()
+        b.start_ready(initial_cluster(members))
         self.assertEqual(a.members()["b"]["clientURLs"], [b.client_url])
 
     def test_the_founder_loses_its_disk_and_is_replaced(self):
@@ -130,8 +128,7 @@ class Cluster(MembersTest):
         for member in members:
             member.kill()
         for _ in range(2):
-            a.start(initial_cluster(members), "--force-new-cluster")
-            a.wait_ready()
+            a.start_ready(initial_cluster(members), "--force-new-cluster")
             self.assertEqual(list(a.members()), ["a"])
             self.assertEqual(a.get("k"), "v")
             self.assertGreater(a.put("other", "v"), revision)
@@ -175,8 +172,7 @@ class OneMember(MembersTest):
         self.assertEqual(wrong.returncode, 2)
         self.assertIn("--election-timeout 'fast': expected a whole number", wrong.stderr)
         self.assertFalse(os.path.exists(self.one.data_dir))
-        self.one.start()
-        self.one.wait_ready()
+        self.one.start_ready()
         second = run_once(*self.one.flags())
         self.assertEqual(second.returncode, 2)
         self.assertIn("is in use by another process", second.stderr)
@@ -193,8 +189,7 @@ class OneMember(MembersTest):
     def test_a_live_copy_that_is_put_back_after_a_restart_is_ignored(self):
         copy = self.live_copy()
         self.one.stop()
-        self.one.start()
-        self.one.wait_ready()
+        self.one.start_ready()
         self.one.kill()
         shutil.copytree(copy, self.one.data_dir, dirs_exist_ok=True)
         self.one.start()
