@@ -9,7 +9,10 @@ namespace aspen::wire {
 
 namespace {
 
-using PbfWriter = protozero::basic_pbf_writer<protozero::fixed_size_buffer_adaptor>;
+using PbfBuffer = protozero::fixed_size_buffer_adaptor;
+struct PbfWriter : protozero::basic_pbf_writer<PbfBuffer> {
+  PbfBuffer& buffer;
+};
 
 // Counts what a PbfWriter would write. Every field number here is below 16, and takes one byte.
 struct PbfSize {
@@ -33,8 +36,8 @@ std::size_t size_of(const auto& fields) {
 Bytes encoded(const auto& fields) {
   const std::size_t size = size_of(fields);
   BytesBuilder builder(size);
-  protozero::fixed_size_buffer_adaptor buffer(builder.spare().data(), size);
-  PbfWriter out(buffer);
+  PbfBuffer buffer(builder.spare().data(), size);
+  PbfWriter out{protozero::basic_pbf_writer<PbfBuffer>(buffer), buffer};
   fields(out);
   builder.filled(size);
   return builder.finish();
@@ -43,11 +46,12 @@ Bytes encoded(const auto& fields) {
 void put_message(PbfSize& out, std::uint32_t tag, const auto& fields) {
   out.add_bytes(tag, nullptr, size_of(fields));
 }
+// Not with a nested writer: protozero 1.7 allows one submessage of a known size for each parent.
 void put_message(PbfWriter& out, std::uint32_t tag, const auto& fields) {
-  const std::size_t size = size_of(fields);
-  if (size == 0) return out.add_bytes(tag, "", 0);  // protozero takes 0 for an unknown size
-  PbfWriter inner(out, tag, size);
-  fields(inner);
+  constexpr auto wire_type = static_cast<std::uint32_t>(protozero::pbf_wire_type::length_delimited);
+  protozero::add_varint_to_buffer(&out.buffer, (tag << 3U) | wire_type);
+  protozero::add_varint_to_buffer(&out.buffer, size_of(fields));
+  fields(out);
 }
 
 struct Pair {
