@@ -1,7 +1,12 @@
 #include "node/backup/snapshot.h"
 
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <atomic>
+#include <cerrno>
 #include <utility>
 
 #include "node/backup/failure.h"
@@ -81,13 +86,28 @@ bool is_of_content(const Error& error) {
   return error.code == Code::corrupt || error.code == Code::unsupported;
 }
 
+// bbolt holds an flock on its database for as long as etcd runs.
+bool is_in_use(const std::string& file) {
+  const int fd = ::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (fd < 0) return false;
+  const bool locked = ::flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  ::close(fd);
+  return locked;
+}
+
 // Also replays the WAL, if the file is the database of an etcd member.
 tl::expected<RestoredSnapshot, data_directory::RestoreFailure> restore_file(
     const BackupStore& store, FileSystem& files, data_directory::RestoreRequest request) {
   platform::posix::PosixEntropy entropy;
   etcd_files::Replayed replayed;
+  const bool was_in_use = is_in_use(request.file);
   request.catch_up = [&](const etcd_files::EtcdBackup& database, StateStore& state) {
     if (database.is_snapshot()) return Result<void>();
+    // Its pages may be of several commits, so that no position in the WAL matches them.
+    if (was_in_use || is_in_use(request.file)) {
+      replayed.gap = "etcd is running on it, so the copy may be inconsistent";
+      return Result<void>();
+    }
     // etcd keeps member/wal beside member/snap/db.
     const auto wal = store.is_local() ? etcd_files::WalReader::open(
                                             files, directory_of(request.file) + "/../wal")

@@ -45,7 +45,8 @@ constexpr auto pages = std::to_array<Page>({
      "aspenctl snapshot restore backup.db --data-dir /var/lib/aspen \\\n"
      "      --member name=n1,peer=10.0.0.1:2380,client=10.0.0.1:2379",
      "cluster_id, node_id, name, revision (of the new cluster), old_revision (of the snapshot),\n"
-     "warning (if an etcd database may lack writes), auth_enabled (if there are users)"},
+     "warning (if an etcd database may lack writes), auth_enabled (if there are users),\n"
+     "replayed_from_wal (requests, if an etcd database lacked any)"},
     {"backup create",
      "AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=... AWS_REGION=eu-central-1 \\\n"
      "      aspenctl --endpoints 10.0.0.1:2379 backup create s3://backups/shop --keep 30\n\n"

@@ -84,6 +84,7 @@ def check_databases():
 
         etcd.bootstrap()
         put(etcd, "key", "only in the WAL")
+        assert "etcd is running" in report("verify", database)["warning"]
         etcd.kill(0)
         assert "lacks the last entries" in report("verify", database)["warning"]
         restored = report("restore", database, "--data-dir", aspen.data_dir(0), "--member",

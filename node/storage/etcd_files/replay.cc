@@ -391,8 +391,8 @@ Result<Replayed> replay_available(const EtcdBackup& database, const Result<WalRe
   if (!store) return tl::unexpected(store.error());
   Replayer replayer(state, std::move(*store), entropy);
   const Result<void> done = replayer.run(database, *wal);
-  if (done) return Replayed{replayer.executed()};
-  if (done.error() == errors::damaged_wal)
+  if (done && wal->ends_cleanly()) return Replayed{replayer.executed()};
+  if (done || done.error() == errors::damaged_wal)
     return Replayed{replayer.executed(), "its WAL is damaged"};
   if (done.error().code != errors::uncertain.code) return tl::unexpected(done.error());
   return Replayed{replayer.executed(), "its WAL has a request that only etcd can apply"};

@@ -145,9 +145,18 @@ Result<void> WalReader::scan(const File& file, bool is_last) {
     const std::optional<Record> record = unframe(frame->substr(0, length), begin);
     if (!record && is_torn(*frame, begin)) return cut_short();
     if (!record || !take(*record)) return tl::unexpected(errors::damaged_wal);
-    at = begin + padded;
+    end_ = at = begin + padded;
   }
   return {};
+}
+
+bool WalReader::ends_cleanly() const {
+  std::string part(std::size_t{1} << 20U, '\0');
+  for (std::uint64_t at = end_;; at += part.size()) {
+    const auto got = files_.back()->read(at, part);
+    if (!got || part.find_first_not_of('\0') < *got) return false;
+    if (*got < part.size()) return true;
+  }
 }
 
 // {1: type, 2: CRC, 3: data}

@@ -45,6 +45,9 @@ class WalReader {
   // Precondition: the log has the entry. Possible errors: corrupt, io_error.
   [[nodiscard]] Result<WalEntry> read(Index index) const;
 
+  // Whether only zeros follow the last record; otherwise a write was torn, or a sector is lost.
+  [[nodiscard]] bool ends_cleanly() const;
+
  private:
   struct Place {
     Term term;
@@ -67,6 +70,7 @@ class WalReader {
   void install_snapshot();
 
   std::vector<std::unique_ptr<File>> files_;
+  std::uint64_t end_ = 0;  // of the last record, in the last file
   std::uint32_t crc_ = 0;
   std::uint64_t cluster_id_ = 0;
   std::uint64_t member_id_ = 0;

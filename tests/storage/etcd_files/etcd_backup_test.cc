@@ -95,7 +95,8 @@ TEST(EtcdBackup, TheEmptyEntryOfABumpedRevisionIsNoChange) {
 
 // What a restore gets of a WAL whose entries from 3 on the database lacks: "REQUESTS" or
 // "REQUESTS: why some may be missing".
-std::string replayed(const std::vector<std::string>& entries, const char* member = "7") {
+std::string replayed(const std::vector<std::string>& entries, const char* member = "7",
+                     const std::string& tail = "") {
   EtcdSample sample;
   sample.add("meta", {{"consistent_index", be64(2)}});
   sample.add("members", {{member, "{}"}});
@@ -105,7 +106,7 @@ std::string replayed(const std::vector<std::string>& entries, const char* member
   contract::SimFileSystem files;
   files.replace("db", sample.database());
   EXPECT_TRUE(files.create_directory("wal"));
-  if (!entries.empty()) files.replace("wal/0-0.wal", wal.take());
+  if (!entries.empty()) files.replace("wal/0-0.wal", wal.take() + std::string(512, '\0') + tail);
   contract::MemoryStateStore state;
   sim::SimEntropy entropy(Prng(1));
   const Replayed done = replay_available(EtcdBackup::open(files, "db").value(),
@@ -121,6 +122,7 @@ TEST(EtcdBackup, ARestoreReplaysWhatItCanOfTheWal) {
   EXPECT_EQ(replayed({"\x08\x01\x12\x04QGET"}), "0") << "nor is a request to the v2 store";
   EXPECT_EQ(replayed({}), "0: its WAL could not be read");
   EXPECT_EQ(replayed({put}, "8"), "0: the WAL beside it does not belong to it");
+  EXPECT_EQ(replayed({put}, "7", "records behind a lost sector"), "1: its WAL is damaged");
   EXPECT_EQ(replayed({put, "\xff", put}), "1: its WAL is damaged");
   EXPECT_EQ(replayed({put, ProtoWriter().bytes(77, "").take(), put}),
             "1: its WAL has a request that only etcd can apply");
