@@ -172,7 +172,7 @@ Failure none_is_current(const std::vector<Failure>& refusals, const SaveOptions&
   if (answered && !save.allow_stale) {
     text += "\nAfter permanent quorum loss, use --allow-stale to save the newest surviving data";
   }
-  return refusal(text, Code::ok);
+  return {client::Conclusion::refused, text, "", Code::ok, 0, client::joined(refusals).reason};
 }
 
 }  // namespace

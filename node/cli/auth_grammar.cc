@@ -44,7 +44,7 @@ AuthVerb with_new_password(Parsed& parsed, ChangeKind kind) {
   return [&parsed, kind](client::Client& client) -> client::Outcome<Report> {
     const Password password = parsed.change.no_password ? Password() : new_password(parsed);
     if (!password) {
-      return tl::unexpected(client::Failure{client::Conclusion::refused, password.error(), ""});
+      return client::refused(password.error());
     }
     parsed.change.secret = *password;
     return changing(parsed, kind)(client);

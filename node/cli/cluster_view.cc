@@ -6,7 +6,6 @@
 #include <string_view>
 #include <tuple>
 
-#include "node/base/assert.h"
 #include "node/base/ids.h"
 
 namespace aspen::cli {

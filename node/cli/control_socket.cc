@@ -14,8 +14,7 @@ client::Outcome<std::string> control_endpoint(const std::string& data_dir) {
   namespace fs = std::filesystem;
   const std::string socket = data_dir + "/" + data_directory::control_socket;
   const auto wrong = [&data_dir](const std::string& what) {
-    const std::string text = "--data-dir " + data_dir + ": " + what;
-    return tl::unexpected(client::Failure{client::Conclusion::refused, text, "", Code::ok});
+    return client::refused("--data-dir " + data_dir + ": " + what);
   };
   if (socket.size() >= sizeof(sockaddr_un::sun_path)) {
     return wrong(

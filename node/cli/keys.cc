@@ -61,8 +61,7 @@ client::Outcome<Report> get(client::Client& client, const GetArguments& argument
   if (!response) return tl::unexpected(response.error());
   Report report;
   if (arguments.values == Values::raw && response->kvs().empty()) {
-    return tl::unexpected(client::Failure{client::Conclusion::refused,
-                                          "key '" + printable(arguments.key) + "' not found", ""});
+    return client::refused("key '" + printable(arguments.key) + "' not found");
   }
   if (arguments.values == Values::raw || arguments.values == Values::lines) {
     const char* const end = arguments.values == Values::lines ? "\n" : "";

@@ -14,10 +14,9 @@ std::string hex_of(std::int64_t lease) {
 }
 
 tl::unexpected<client::Failure> no_lease(std::int64_t id) {
-  return tl::unexpected(client::Failure{
-      client::Conclusion::refused,
-      "lease " + hex_of(id) + " not found: it expired, was revoked, or never existed", "",
-      Code::not_found});
+  return client::refused(
+      "lease " + hex_of(id) + " not found: it expired, was revoked, or never existed",
+      Code::not_found);
 }
 
 }  // namespace

@@ -24,10 +24,6 @@ bool passes(const client::Failure& failure) {
           (failure.code == Code::unavailable || failure.code == Code::no_leader));
 }
 
-tl::unexpected<client::Failure> refused(const std::string& message) {
-  return tl::unexpected(client::Failure{client::Conclusion::refused, message, "", Code::ok});
-}
-
 // The name if it has one, else the id.
 std::string called(const aspen::v1::Member& member) {
   return member.name().empty() ? to_hex(member.node_id()) : member.name();
@@ -41,12 +37,12 @@ client::Outcome<aspen::v1::Member> find(const aspen::v1::StateResponse& state,
     if (to_hex(member.node_id()) == who) return member;
     if (member.name() != who) continue;
     if (found != nullptr) {
-      return refused("several members are named '" + who + "': specify the member ID");
+      return client::refused("several members are named '" + who + "': specify the member ID");
     }
     found = &member;
   }
   if (found != nullptr) return *found;
-  return refused("no member has the name or ID '" + who + "'; see `aspenctl member list`");
+  return client::refused("no member has the name or ID '" + who + "'; see `aspenctl member list`");
 }
 
 // Of a node that knows the members. One that starts will know them soon.

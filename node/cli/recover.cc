@@ -59,9 +59,8 @@ client::Outcome<Report> recover(const RecoverArguments& arguments) {
     return report_of(*remains);
   }
   if (arguments.cluster_id == arguments.given_up) {
-    return tl::unexpected(client::Failure{
-        client::Conclusion::refused,
-        "--cluster-id must differ from --give-up: the new cluster needs a new id", ""});
+    return client::refused(
+        "--cluster-id must differ from --give-up: the new cluster needs a new id");
   }
   platform::posix::PosixEntropy entropy;
   const auto recovered = data_directory::recover(

@@ -109,19 +109,16 @@ client::Outcome<void> check_takes_password(client::Client& client, const std::st
     return user.name == name && user.no_password;
   };
   if (!policy || std::ranges::none_of(policy->users, ignores_it)) return {};
-  return tl::unexpected(
-      client::Failure{client::Conclusion::refused,
-                      "the user " + name +
-                          " was created with --no-password and cannot have one: add another user "
-                          "with a password, and grant it the same roles",
-                      ""});
+  return client::refused("the user " + name +
+                         " was created with --no-password and cannot have one: add another user "
+                         "with a password, and grant it the same roles");
 }
 
 }  // namespace
 
 client::Outcome<Report> change_auth(client::Client& client, const auth::Change& change) {
   if (!is_valid_utf8(change.user) || !is_valid_utf8(change.role) || !is_valid_utf8(change.secret)) {
-    return tl::unexpected(client::Failure{client::Conclusion::refused, not_utf8, ""});
+    return client::refused(not_utf8);
   }
   if (change.kind == AuthKind::change_password) {
     if (const auto takes = check_takes_password(client, change.user); !takes)
@@ -211,9 +208,8 @@ client::Outcome<Report> role_limit(client::Client& client, const std::string& na
                             arguments.watches.value_or(old.max_watches())};
   const bool had_quota = old.max_bytes() > 0 || old.max_keys() > 0;
   if (limits.has_quota() && !had_quota && !arguments.prefix) {
-    return tl::unexpected(client::Failure{
-        client::Conclusion::refused,
-        "a quota needs --prefix, the keys that it counts (--prefix '' counts all keys)", ""});
+    return client::refused(
+        "a quota needs --prefix, the keys that it counts (--prefix '' counts all keys)");
   }
   return change_auth(client, {.kind = AuthKind::set_limits, .role = name, .limits = limits})
       .and_then([&](const Report&) { return role_get(client, name); });

@@ -48,9 +48,8 @@ bool show(const mvccpb::Event& event, Previous previous, Feed& feed) {
 client::Outcome<int> watch(client::Client& client, const WatchArguments& arguments,
                            const Live& live) {
   if (arguments.key.empty() && arguments.extent == Extent::one_key) {
-    return tl::unexpected(client::Failure{client::Conclusion::refused,
-                                          "the key is empty: add --prefix to watch all keys", "",
-                                          Code::invalid_argument});
+    return client::refused("the key is empty: add --prefix to watch all keys",
+                           Code::invalid_argument);
   }
   const std::stop_token stop = live.interruption.token();
   client::Watch watch(client, range_of(arguments));

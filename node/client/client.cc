@@ -149,6 +149,7 @@ Failure joined(const std::vector<Failure>& failures) {
   bool alike = true;
   for (const Failure& one : failures) {
     each.append(each.empty() ? "" : "; ").append(one.endpoint).append(": ").append(one.message);
+    if (all.reason == Reason::none) all.reason = one.reason;
     alike = alike && one.message == all.message;
     if (&one != &failures.front()) all.endpoint.append(", ").append(one.endpoint);
   }

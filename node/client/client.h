@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
+#include <utility>
 #include <vector>
 
 #include "aspen/v1/access.pb.h"
@@ -70,6 +71,11 @@ struct Failure {
 
 template <class T>
 using Outcome = tl::expected<T, Failure>;
+
+// A failure that no server was involved in.
+[[nodiscard]] inline tl::unexpected<Failure> refused(std::string message, Code code = Code::ok) {
+  return tl::unexpected(Failure{Conclusion::refused, std::move(message), "", code});
+}
 
 // One failure of those of several endpoints; a reason that they share is said once. Precondition:
 // there is one. Its conclusion is that of the first.

@@ -14,8 +14,7 @@ Outcome<std::string> read_token(const std::string& path) {
   std::ifstream(path) >> token;
   const bool printable = std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; });
   if (!token.empty() && printable) return token;
-  return tl::unexpected(
-      Failure{Conclusion::refused, "cannot read a token from " + path, "", Code::invalid_argument});
+  return refused("cannot read a token from " + path, Code::invalid_argument);
 }
 
 }  // namespace

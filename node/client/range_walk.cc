@@ -51,10 +51,9 @@ Outcome<void> RangeWalk::read_page() {
   }
   if (!page) return tl::unexpected(page.error());
   if (cluster() != 0 && page->header().cluster_id() != cluster()) {
-    return tl::unexpected(
-        Failure{Conclusion::refused,
-                "the cluster ID changed during the read: the endpoint serves a different cluster",
-                "", Code::wrong_cluster});
+    return refused(
+        "the cluster ID changed during the read: the endpoint serves a different cluster",
+        Code::wrong_cluster);
   }
   page_ = std::move(*page);
   at_ = 0;

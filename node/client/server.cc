@@ -73,14 +73,10 @@ std::string words_of(const ::grpc::Status& status, Code code) {
   return status.error_message();
 }
 
-tl::unexpected<Failure> wrong_options(const std::string& message) {
-  return tl::unexpected(Failure{Conclusion::refused, message, "", Code::ok});
-}
-
 Outcome<std::string> read(const std::string& path, const std::string& otherwise) {
   if (path.empty()) return otherwise;
   std::ifstream file(path, std::ios::binary);
-  if (!file) return wrong_options("cannot read " + path);
+  if (!file) return refused("cannot read " + path);
   return std::string(std::istreambuf_iterator<char>(file), {});
 }
 
@@ -99,7 +95,7 @@ Outcome<std::shared_ptr<::grpc::ChannelCredentials>> load_tls(const Credentials&
   const bool has_cert = has_certificate(credentials);
   const bool has_key = !credentials.key_file.empty() || !credentials.key.empty();
   if (has_cert != has_key) {
-    return wrong_options("a client certificate and its key must be given together");
+    return refused("a client certificate and its key must be given together");
   }
   return ::grpc::SslCredentials({*ca, *key, *cert});
 }
@@ -113,8 +109,7 @@ Outcome<Security> security_of(const Endpoint& endpoint, const Credentials& crede
   if (endpoint.scheme == Scheme::https) return Security::tls;
   if (!certified) return Security::plain;
   if (endpoint.scheme == Scheme::none) return Security::tls;
-  return wrong_options("TLS certificates cannot be used with " + endpoint.text() +
-                       ": use https://");
+  return refused("TLS certificates cannot be used with " + endpoint.text() + ": use https://");
 }
 
 // gRPC tells why a server cannot be reached to a call that does not wait.
@@ -185,14 +180,14 @@ void add_stubs(Server& server) {
 }  // namespace
 
 Outcome<std::unique_ptr<Servers>> open_servers(const Options& options) {
-  if (options.endpoints.empty()) return wrong_options("no endpoint was given");
+  if (options.endpoints.empty()) return refused("no endpoint was given");
   const auto tls = load_tls(options.credentials);
   if (!tls) return tl::unexpected(tls.error());
   auto servers = std::make_unique<Servers>(options.credentials);
   servers->timeout = options.timeout;
   for (const std::string& text : options.endpoints) {
     const auto parsed = parse_endpoint(text);
-    if (!parsed) return wrong_options(parsed.error());
+    if (!parsed) return refused(parsed.error());
     const auto security = security_of(*parsed, options.credentials);
     if (!security) return tl::unexpected(security.error());
     Server& server = servers->all.emplace_back();

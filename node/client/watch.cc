@@ -206,8 +206,13 @@ std::optional<Failure> Watch::take(const etcdserverpb::WatchResponse& response,
   }
   if (response.canceled()) {
     const std::string& reason = response.cancel_reason();
-    return Failure{Conclusion::refused, reason.empty() ? "the server rejected the watch" : reason,
-                   server, Code::invalid_argument};
+    // A watch that the server rejects has no trailers: as in etcd, its text is all there is.
+    return Failure{Conclusion::refused,
+                   reason.empty() ? "the server rejected the watch" : reason,
+                   server,
+                   Code::invalid_argument,
+                   0,
+                   legacy_reason(reason)};
   }
   cluster_ = cluster;
   std::int64_t told = response.header().revision();

@@ -112,6 +112,19 @@ TEST(Watch, GoesOnBehindTheLastChangeItWasTold) {
   EXPECT_NE(end.message.find("begins at revision 30"), std::string::npos) << end.message;
 }
 
+// The client logs in again by it.
+TEST(Watch, ARejectionHasAReason) {
+  WatchResponse rejected = created_at(9);
+  rejected.set_canceled(true);
+  rejected.set_cancel_reason(
+      "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token");
+  ScriptedWatch service(ScriptedWatch::Script(1, {rejected}));
+  const FakeMember member(service);
+  const auto client = client_of_members({member.address()});
+  Watch watch(*client, {});
+  EXPECT_EQ(told_by(watch).second.reason, Reason::token_invalid);
+}
+
 // Otherwise a change between the loss and the next member would be missed.
 TEST(Watch, FromNowOnMeansWhenTheFirstMemberTookIt) {
   ScriptedWatch service({{created_at(9)}, {created_at(50), progress_at(60)}, {compacted_at(99)}});
