@@ -166,15 +166,9 @@ std::string flag_of(CertificateUse use, std::string_view part) {
 }
 
 bool names_a_host(X509* certificate) {
-  using NamesPtr = std::unique_ptr<GENERAL_NAMES, FreedBy<&::GENERAL_NAMES_free>>;
-  const NamesPtr names(static_cast<GENERAL_NAMES*>(
-      ::X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
-  const int count = names == nullptr ? 0 : sk_GENERAL_NAME_num(names.get());
-  for (int i = 0; i < count; ++i) {
-    const int kind = sk_GENERAL_NAME_value(names.get(), i)->type;
-    if (kind == GEN_DNS || kind == GEN_IPADD) return true;
-  }
-  return false;
+  return std::ranges::any_of(alternative_names(certificate), [](const AlternativeName& name) {
+    return name.kind == GEN_DNS || name.kind == GEN_IPADD;
+  });
 }
 
 bool names_one_of(const Certificates& certificates, const std::vector<std::string>& names) {

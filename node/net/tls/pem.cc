@@ -1,5 +1,6 @@
 #include "node/net/tls/pem.h"
 
+#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
@@ -230,6 +231,27 @@ std::vector<CrlPtr> parse_crls(std::string_view content) {
   }
   if (std::ranges::any_of(lists, [](const CrlPtr& list) { return list == nullptr; })) lists.clear();
   return lists;
+}
+
+std::vector<AlternativeName> alternative_names(const X509* certificate) {
+  const std::unique_ptr<GENERAL_NAMES, FreedBy<&::GENERAL_NAMES_free>> all(
+      static_cast<GENERAL_NAMES*>(
+          ::X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
+  std::vector<AlternativeName> names;
+  for (int i = 0; all != nullptr && i < sk_GENERAL_NAME_num(all.get()); ++i) {
+    int kind = 0;
+    const void* value = ::GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(all.get(), i), &kind);
+    if (kind != GEN_DNS && kind != GEN_IPADD && kind != GEN_URI && kind != GEN_EMAIL) continue;
+    const auto* string = static_cast<const ASN1_STRING*>(value);
+    const std::string_view bytes(reinterpret_cast<const char*>(::ASN1_STRING_get0_data(string)),
+                                 static_cast<std::size_t>(::ASN1_STRING_length(string)));
+    char address[INET6_ADDRSTRLEN] = "";
+    if (kind == GEN_IPADD && (bytes.size() == 4 || bytes.size() == 16)) {
+      ::inet_ntop(bytes.size() == 4 ? AF_INET : AF_INET6, bytes.data(), address, sizeof(address));
+    }
+    names.push_back({kind, std::string(kind == GEN_IPADD ? address : bytes)});
+  }
+  return names;
 }
 
 }  // namespace aspen::net::tls

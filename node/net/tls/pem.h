@@ -38,4 +38,11 @@ struct PemContent {
 // The certificate revocation lists in it; empty if there is none or one is damaged.
 [[nodiscard]] std::vector<CrlPtr> parse_crls(std::string_view content);
 
+struct AlternativeName {
+  int kind = 0;      // GEN_DNS, GEN_IPADD, GEN_URI or GEN_EMAIL
+  std::string text;  // empty for a malformed IP address
+};
+// The SANs of these kinds.
+[[nodiscard]] std::vector<AlternativeName> alternative_names(const X509* certificate);
+
 }  // namespace aspen::net::tls

@@ -1,15 +1,14 @@
 #include "node/net/tls/tls_stream.h"
 
-#include <arpa/inet.h>
 #include <openssl/err.h>
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/net/tls/certificate_check.h"
+#include "node/net/tls/pem.h"
 #include "node/net/tls/policy.h"
 #include "node/net/tls/tls_context.h"
 #include "node/net/tls/tls_transport.h"
@@ -25,19 +24,6 @@ constexpr std::size_t pending_bytes_hard_max =
     limits::tls_pending_bytes_max + 2 * limits::tls_chain_bytes_max;
 static_assert(limits::tls_pending_bytes_max >= 2 * record_bytes_max);
 
-std::string text_of(const GENERAL_NAME* name) {
-  if (name->type == GEN_DNS) {
-    const auto* text = reinterpret_cast<const char*>(::ASN1_STRING_get0_data(name->d.dNSName));
-    return std::string(text, static_cast<std::size_t>(::ASN1_STRING_length(name->d.dNSName)));
-  }
-  if (name->type != GEN_IPADD) return {};
-  const int family = ::ASN1_STRING_length(name->d.iPAddress) == 4 ? AF_INET : AF_INET6;
-  if (family == AF_INET6 && ::ASN1_STRING_length(name->d.iPAddress) != 16) return {};
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  ::inet_ntop(family, ::ASN1_STRING_get0_data(name->d.iPAddress), text.data(), text.size());
-  return text.data();
-}
-
 }  // namespace
 
 CertifiedIdentity::CertifiedIdentity(CertificatePtr certificate, std::string binding, bool verified)
@@ -51,15 +37,11 @@ bool CertifiedIdentity::names(std::string_view name) const {
 }
 
 std::string CertifiedIdentity::describe() const {
-  constexpr int names_max = 8;
-  using NamesPtr = std::unique_ptr<GENERAL_NAMES, FreedBy<&::GENERAL_NAMES_free>>;
-  const NamesPtr names(static_cast<GENERAL_NAMES*>(
-      ::X509_get_ext_d2i(certificate_.get(), NID_subject_alt_name, nullptr, nullptr)));
   std::string text;
-  const int count = names == nullptr ? 0 : sk_GENERAL_NAME_num(names.get());
-  for (int i = 0; i < std::min(count, names_max); ++i) {
-    const std::string one = text_of(sk_GENERAL_NAME_value(names.get(), i));
-    if (!one.empty()) text += (text.empty() ? "" : ", ") + one;
+  int left = 8;
+  for (const auto& [kind, name] : alternative_names(certificate_.get())) {
+    const bool is_host = !name.empty() && (kind == GEN_DNS || kind == GEN_IPADD);
+    if (is_host && left-- > 0) text += (text.empty() ? "" : ", ") + name;
   }
   return text.empty() ? "no host" : text;
 }

@@ -269,20 +269,9 @@ void add_leaf_extensions(X509* leaf, X509* issuer, const CertificateRequest& req
 }
 
 void take_names(X509* certificate, CertificateFacts& facts) {
-  void* found = ::X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr);
-  const NamesPtr names(static_cast<GENERAL_NAMES*>(found));
-  const int count = names == nullptr ? 0 : sk_GENERAL_NAME_num(names.get());
-  for (int i = 0; i < count; ++i) {
-    int kind = 0;
-    const void* value = ::GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names.get(), i), &kind);
-    const auto* string = static_cast<const ASN1_STRING*>(value);
-    if (kind == GEN_DNS) facts.dns_names.push_back(text_of(string));
-    const int size_bytes = kind == GEN_IPADD ? ::ASN1_STRING_length(string) : 0;
-    if (size_bytes != 4 && size_bytes != 16) continue;
-    std::array<char, INET6_ADDRSTRLEN> text{};
-    const int family = size_bytes == 4 ? AF_INET : AF_INET6;
-    ::inet_ntop(family, ::ASN1_STRING_get0_data(string), text.data(), text.size());
-    facts.ip_addresses.emplace_back(text.data());
+  for (const auto& [kind, text] : net::tls::alternative_names(certificate)) {
+    if (kind == GEN_DNS) facts.dns_names.push_back(text);
+    if (kind == GEN_IPADD && !text.empty()) facts.ip_addresses.push_back(text);
   }
 }
 
