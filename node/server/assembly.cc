@@ -27,6 +27,9 @@
 
 namespace aspen {
 
+static_assert(kv::newest_command_format != wire::provenance_format,
+              "builds announce this number without the command: take one above announced_format");
+
 namespace {
 
 constexpr std::size_t consensus_worker = 0;

@@ -74,7 +74,7 @@ std::string Settings::parse_error(const std::vector<std::string>& arguments) con
       if (word.starts_with('-') && is_flag(flag.substr(1))) {
         return ("'" + flag + "': flags begin with two dashes: expected -").append(flag);
       }
-      if (command == nullptr)
+      if (command == nullptr || word.starts_with('-'))
         return "'" + word + "' is not a flag: expected --KEY VALUE (see --help)";
       if (word != command) return "unknown command '" + word + "'; did you mean '" + command + "'?";
       continue;
