@@ -234,9 +234,10 @@ Result<void> remove_other_parts(FileSystem& files, const std::string& root,
   const std::string kept = keep ? crypto::to_hex(*keep) : std::string("none");
   const auto directories = files.list_directories(root);
   if (!directories) return tl::unexpected(directories.error());
+  const std::string in_root = root + "/";
   for (const std::string& name : *directories) {
     if (!name.ends_with(part_suffix) || name.starts_with(kept)) continue;
-    if (auto removed = remove_with_files(files, root + "/" + name); !removed) return removed;
+    if (auto removed = remove_with_files(files, in_root + name); !removed) return removed;
   }
   const auto names = files.list(root);
   if (!names) return tl::unexpected(names.error());
