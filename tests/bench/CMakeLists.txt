@@ -15,6 +15,13 @@ aspen_program(aspen-bench
                    aspen_proto aspen_test_cluster aspen_version PkgConfig::NGHTTP2
                    CLI11::CLI11 fmt::fmt)
 aspen_python_test(kubernetes_bench_test LABEL interop EXTENDED NEEDS aspen-bench aspen-node)
+add_library(aspen_copy_counter SHARED copy_counter.cc)
+target_compile_options(aspen_copy_counter PRIVATE ${ASPEN_WARNINGS})
+target_link_libraries(aspen_copy_counter PRIVATE ${CMAKE_DL_LIBS})
+set_target_properties(aspen_copy_counter PROPERTIES
+                      LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+aspen_python_test(copies_test SCRIPT copies.py LABEL interop
+                  NEEDS aspen-bench aspen-node aspen_copy_counter)
 aspen_program(actor_bench
               SOURCES actor_bench.cc actor_contenders.cc actor_workloads.cc ref_workloads.cc
                       remote_workloads.cc

@@ -1,0 +1,116 @@
+// Preloaded into a node (LD_PRELOAD) by copies.py. Adds the bytes of large copies and the number of
+// allocations to two counters in the file $ASPEN_COPY_COUNTS, which all members share.
+//
+// It misses copies that the compiler inlines, and those inside libc, LZ4 and the kernel.
+#include <dlfcn.h>
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+
+namespace {
+
+constexpr std::size_t copy_bytes_min = 1024;  // a quarter of the values that copies.py writes
+
+struct Counts {
+  std::atomic<std::uint64_t> copied_bytes;
+  std::atomic<std::uint64_t> allocations;
+};
+
+constinit Counts before_start{};  // other libraries allocate before this one is initialized
+constinit Counts* counts = &before_start;
+
+[[gnu::constructor]] void map_counts() {
+  const char* const path = std::getenv("ASPEN_COPY_COUNTS");
+  const int file = path == nullptr ? -1 : ::open(path, O_RDWR | O_CLOEXEC);
+  void* const mapped = ::mmap(nullptr, sizeof(Counts), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+  if (mapped == MAP_FAILED) std::abort();
+  ::close(file);
+  counts = static_cast<Counts*>(mapped);
+}
+
+// Calls the definition of `name` that `replacement` hides.
+template <auto replacement, class... Arguments>
+auto call_next(const char* name, Arguments... arguments) {
+  // A guarded static would abort if dlsym() came back here.
+  static constinit std::atomic<void*> next = nullptr;
+  if (next == nullptr) next = ::dlsym(RTLD_NEXT, name);
+  return reinterpret_cast<decltype(replacement)>(next.load())(arguments...);
+}
+
+template <auto replacement, class... Arguments>
+auto allocate(const char* name, Arguments... arguments) {
+  ++counts->allocations;
+  return call_next<replacement>(name, arguments...);
+}
+
+}  // namespace
+
+// The labels give the functions their symbols without redeclaring those of the standard headers.
+#define ASPEN_REPLACE(result, name, symbol, ...)                           \
+  [[gnu::visibility("default")]] result name(__VA_ARGS__) __asm__(symbol); \
+  result name(__VA_ARGS__)
+
+namespace aspen::bench {
+
+ASPEN_REPLACE(void*, move, "memmove", void* to, const void* from, std::size_t bytes) {
+  if (bytes >= copy_bytes_min) counts->copied_bytes += bytes;
+  return call_next<move>("memmove", to, from, bytes);
+}
+
+ASPEN_REPLACE(void*, copy, "memcpy", void* to, const void* from, std::size_t bytes) {
+  return move(to, from, bytes);
+}
+
+// These two ignore their fourth argument, the size of the destination.
+ASPEN_REPLACE(void*, move_checked, "__memmove_chk", void* to, const void* from, std::size_t bytes) {
+  return move(to, from, bytes);
+}
+
+ASPEN_REPLACE(void*, copy_checked, "__memcpy_chk", void* to, const void* from, std::size_t bytes) {
+  return move(to, from, bytes);
+}
+
+ASPEN_REPLACE(void*, plain, "malloc", std::size_t bytes) {
+  return allocate<plain>("malloc", bytes);
+}
+
+ASPEN_REPLACE(void*, zeroed, "calloc", std::size_t count, std::size_t bytes) {
+  return allocate<zeroed>("calloc", count, bytes);
+}
+
+ASPEN_REPLACE(void*, resized, "realloc", void* old, std::size_t bytes) {
+  return allocate<resized>("realloc", old, bytes);
+}
+
+ASPEN_REPLACE(void*, aligned, "aligned_alloc", std::size_t alignment, std::size_t bytes) {
+  return allocate<aligned>("aligned_alloc", alignment, bytes);
+}
+
+ASPEN_REPLACE(int, posix, "posix_memalign", void** out, std::size_t alignment, std::size_t bytes) {
+  return allocate<posix>("posix_memalign", out, alignment, bytes);
+}
+
+// The forms of operator new. jemalloc's bypass malloc and libstdc++'s call it, so forwarding to
+// them would count twice in a build without jemalloc.
+ASPEN_REPLACE(void*, object, "_Znwm", std::size_t bytes) {
+  return plain(bytes);
+}
+
+ASPEN_REPLACE(void*, array, "_Znam", std::size_t bytes) {
+  return plain(bytes);
+}
+
+ASPEN_REPLACE(void*, object_or_null, "_ZnwmRKSt9nothrow_t", std::size_t bytes) {
+  return plain(bytes);
+}
+
+ASPEN_REPLACE(void*, aligned_object, "_ZnwmSt11align_val_t", std::size_t bytes, std::size_t to) {
+  return aligned(to, bytes);
+}
+
+}  // namespace aspen::bench
