@@ -81,6 +81,20 @@ void add_load_flags(CLI::App& app, Arguments& arguments) {
       ->capture_default_str();
 }
 
+// The flags that `load` has and `compare` lacks.
+void add_request_flags(CLI::App& app, bench::Load& load) {
+  app.add_option("--clients", load.clients, "requests outstanding")
+      ->check(CLI::PositiveNumber)
+      ->capture_default_str();
+  auto* operations = app.add_option("--operations", load.operations, "end after so many instead");
+  app.add_option("--rate", load.rate, "open loop: requests a second, timed from when each is due")
+      ->check(CLI::Range(0.001, 1e7))
+      ->excludes(operations);
+  app.add_option("--compact-every", load.compact_every, "compact after every so many puts");
+  app.add_flag("--in-order", load.in_order, "use the keys in turn, not at random");
+  app.add_flag("--pods", load.pods, "put values that compress like Kubernetes objects");
+}
+
 void add_lease_flags(CLI::App& app, Arguments& arguments) {
   app.add_option("--endpoints", arguments.endpoints, "host:port separated by commas")
       ->envname("ASPEN_ENDPOINTS")
@@ -157,6 +171,10 @@ void add_kubernetes_flags(CLI::App& app, Arguments& arguments) {
   app.add_option("--phases", load.phases, "phases to run after create (default: all)")
       ->delimiter(',')
       ->check(CLI::IsMember(bench::kubernetes_phases()));
+  app.add_option("--offered", load.offered_percents,
+                 "then update in an open loop at these percentages of etcd's rate, as in 25,50,90")
+      ->delimiter(',')
+      ->check(CLI::Range(0.1, 10'000.0));
 }
 
 int run_load(Arguments& arguments) {
@@ -175,12 +193,17 @@ int run_load(Arguments& arguments) {
   const auto& latencies = result->latencies;
   std::printf(
       "ops %llu  ops/s %.0f  p50 %.3f ms  p99 %.3f ms  p99.9 %.3f ms  max %.3f ms  errors %llu\n",
-      static_cast<unsigned long long>(latencies.count()), result->per_second(),
+      static_cast<unsigned long long>(result->succeeded()), result->per_second(),
       milliseconds(latencies.quantile(0.5)), milliseconds(latencies.quantile(0.99)),
       milliseconds(latencies.quantile(0.999)), milliseconds(latencies.max()),
       static_cast<unsigned long long>(result->error_count()));
   for (const auto& [text, count] : result->errors) {
     std::printf("  %llu x %s\n", static_cast<unsigned long long>(count), text.c_str());
+  }
+  if (result->unanswered > 0) {
+    std::fprintf(stderr, "aspen-bench: the rate was not sustained: %llu requests are unanswered\n",
+                 static_cast<unsigned long long>(result->unanswered));
+    return exit_failed;
   }
   if (!result->failed()) return 0;
   std::fprintf(stderr, "aspen-bench: more than 1 %% of the requests failed\n");
@@ -289,12 +312,7 @@ int main(int argc, char** argv) {
   load->add_option("--op", arguments.operation, "put, get or get-serializable")
       ->check(CLI::IsMember({"put", "get", "get-serializable"}))
       ->capture_default_str();
-  load->add_option("--clients", arguments.load.clients, "requests outstanding")
-      ->check(CLI::PositiveNumber)
-      ->capture_default_str();
-  load->add_option("--operations", arguments.load.operations, "end after so many instead");
-  load->add_option("--compact-every", arguments.load.compact_every,
-                   "compact after every so many puts");
+  add_request_flags(*load, arguments.load);
   add_load_flags(*load, arguments);
 
   auto* leases = app.add_subcommand("leases", "hold many leases of a running cluster");

@@ -242,18 +242,21 @@ tl::expected<void, std::string> run_rows(const Comparison& comparison,
   return judge(cells);
 }
 
-tl::expected<void, std::string> run_phases(const Comparison& comparison, const KubernetesLoad& load,
+tl::expected<void, std::string> run_phases(const Comparison& comparison, KubernetesLoad load,
                                            const std::vector<System>& systems) {
   std::vector<KubernetesResults> results(systems.size());
+  // The first run sets the offered rates of all runs, so etcd starts if there are any.
+  const std::size_t first = load.offered_percents.empty() ? 0 : systems.size() - 1;
   for (std::size_t round = 0; round < comparison.rounds; ++round) {
     for (std::size_t i = 0; i < systems.size(); ++i) {
-      const std::size_t index = (i + round) % systems.size();
+      const std::size_t index = (first + i + round) % systems.size();
       const System& system = systems[index];
       fmt::print(stderr, "round {} of {}: {}\n", round + 1, comparison.rounds, system.name);
       if (auto formed = system.cluster->bootstrap(); !formed) return formed;
       results[index].system = system.name;
       const auto done = run_kubernetes(load, *system.cluster, results[index].phases);
       if (!done) return tl::unexpected(fmt::format("{}: {}", system.name, done.error()));
+      load.full_rate = update_rate(results[first].phases);
       for (std::size_t node = 0; node < comparison.members; ++node) {
         system.cluster->kill(node);
         system.cluster->wipe(node);
@@ -264,6 +267,10 @@ tl::expected<void, std::string> run_phases(const Comparison& comparison, const K
              comparison.members, load.objects, load.object_bytes,
              std::chrono::duration<double>(load.duration).count(), comparison.rounds);
   fmt::print("{}\n", kubernetes_table(results));
+  if (load.offered_percents.empty()) return {};
+  fmt::print(
+      "updates in an open loop; 100 % is {:.0f}/s, the rate of {} in its first round\n\n{}\n",
+      load.full_rate, systems[first].name, latency_table(results));
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include <nghttp2/nghttp2.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -23,6 +24,7 @@ namespace {
 constexpr std::size_t frame_head_bytes = 5;  // of a gRPC message
 constexpr std::int32_t window_bytes = 64 * 1024 * 1024;
 constexpr std::size_t large_response_bytes = 64 * 1024;
+constexpr std::uint64_t alarm_event = UINT64_MAX;  // other events carry the index of a connection
 
 struct Call {
   Caller* caller = nullptr;
@@ -275,9 +277,15 @@ void LoadConnection::flush() {
 }
 
 ConnectionPool::ConnectionPool(std::vector<std::string> endpoints)
-    : endpoints_(std::move(endpoints)), epoll_(::epoll_create1(EPOLL_CLOEXEC)) {}
+    : endpoints_(std::move(endpoints)),
+      epoll_(::epoll_create1(EPOLL_CLOEXEC)),
+      alarm_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC)) {
+  epoll_event event{EPOLLIN, {.u64 = alarm_event}};
+  ::epoll_ctl(epoll_, EPOLL_CTL_ADD, alarm_, &event);
+}
 
 ConnectionPool::~ConnectionPool() {
+  ::close(alarm_);
   ::close(epoll_);
 }
 
@@ -307,8 +315,21 @@ LoadConnection& ConnectionPool::of(std::size_t client) {
   return *connections_[index];
 }
 
+void ConnectionPool::at(std::chrono::steady_clock::time_point time, std::function<void()> task) {
+  timers_.emplace(time, std::move(task));
+}
+
 void ConnectionPool::after(Duration delay, std::function<void()> task) {
-  timers_.emplace(std::chrono::steady_clock::now() + delay, std::move(task));
+  at(std::chrono::steady_clock::now() + delay, std::move(task));
+}
+
+// Setting a timerfd also clears its readiness, and the time zero disarms it.
+void ConnectionPool::set_alarm() {
+  const auto time = timers_.empty() ? decltype(alarm_time_){} : timers_.begin()->first;
+  if (time == std::exchange(alarm_time_, time)) return;
+  const std::int64_t ns = time.time_since_epoch() / std::chrono::nanoseconds(1);
+  const itimerspec setting{{}, {ns / 1'000'000'000, ns % 1'000'000'000}};
+  ::timerfd_settime(alarm_, TFD_TIMER_ABSTIME, &setting, nullptr);
 }
 
 void ConnectionPool::poll() {
@@ -319,15 +340,13 @@ void ConnectionPool::poll() {
     connection->flush();
     if (connection->has_unsent()) timeout = milliseconds(1);
   }
-  if (!timers_.empty()) {
-    const auto due = std::chrono::ceil<milliseconds>(timers_.begin()->first - steady_clock::now());
-    timeout = std::clamp(due, milliseconds(0), timeout);
-  }
+  set_alarm();
   std::array<epoll_event, 64> events;
   const int found =
       ::epoll_wait(epoll_, events.data(), events.size(), static_cast<int>(timeout.count()));
   for (int i = 0; i < found; ++i) {
-    connections_[events[static_cast<std::size_t>(i)].data.u64]->read();
+    const std::uint64_t source = events[static_cast<std::size_t>(i)].data.u64;
+    if (source != alarm_event) connections_[source]->read();
   }
   while (!timers_.empty() && timers_.begin()->first <= steady_clock::now()) {
     timers_.extract(timers_.begin()).mapped()();

@@ -76,15 +76,19 @@ class ConnectionPool {
   // The connection of a client. Reconnects if it was lost, so do not call this while a lost
   // connection reports to its callers; retry with after().
   [[nodiscard]] LoadConnection& of(std::size_t client);
+  void at(std::chrono::steady_clock::time_point time, std::function<void()> task);
   void after(Duration delay, std::function<void()> task);
   // Sends the requests, waits up to 100 ms, delivers the responses and runs the due timers.
   void poll();
 
  private:
   [[nodiscard]] tl::expected<void, std::string> open_one(std::size_t index);
+  void set_alarm();
 
   std::vector<std::string> endpoints_;
   int epoll_;
+  int alarm_;  // a timerfd: the timeout of epoll has coarse steps and fires late by the timer slack
+  std::chrono::steady_clock::time_point alarm_time_;
   std::vector<std::unique_ptr<LoadConnection>> connections_;
   std::multimap<std::chrono::steady_clock::time_point, std::function<void()>> timers_;
 };

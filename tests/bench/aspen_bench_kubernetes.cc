@@ -9,6 +9,7 @@
 #include <deque>
 #include <functional>
 #include <iterator>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -16,6 +17,7 @@
 #include "node/base/assert.h"
 #include "node/base/prng.h"
 #include "tests/bench/aspen_bench_connection.h"
+#include "tests/bench/aspen_bench_schedule.h"
 
 namespace aspen::bench {
 namespace {
@@ -52,30 +54,6 @@ void set_prefix(Request& request, std::string prefix) {
   request.set_range_end(std::move(prefix));
 }
 
-// Values are slices of this text. A few field names with random ids between them compress about as
-// well as real objects do.
-std::string object_text() {
-  constexpr std::size_t bytes = 64 * 1024 * 1024;
-  constexpr std::array<std::string_view, 10> fields{R"("f:metadata":{"f:labels":{".":{},)",
-                                                    R"("f:spec":{"f:containers":)",
-                                                    "app.kubernetes.io/name",
-                                                    "kube-api-access",
-                                                    "/var/run/secrets/kubernetes.io/serviceaccount",
-                                                    "ContainersReady",
-                                                    "lastTransitionTime",
-                                                    "IfNotPresent",
-                                                    "node.kubernetes.io/not-ready",
-                                                    "terminationMessagePath"};
-  Prng random(1);
-  std::string text;
-  while (text.size() < bytes) {
-    text += fields[random.below(fields.size())];
-    text += fields[random.below(fields.size())];
-    fmt::format_to(std::back_inserter(text), "{:012x}", random.next() >> 16);
-  }
-  return text;
-}
-
 class KubernetesRun {
  public:
   KubernetesRun(const KubernetesLoad& load, const support::Cluster& cluster,
@@ -97,6 +75,7 @@ class KubernetesRun {
         if (failure_.empty() && selected(phase.name)) measure(phase);
       }
       results_.push_back(total_);
+      measure_open_loops();
     }
     if (!failure_.empty()) return tl::unexpected(failure_);
     return {};
@@ -109,6 +88,7 @@ class KubernetesRun {
     std::size_t clients;
     Until until;
     void (KubernetesRun::*request)(Client&);
+    double offered_rate = 0;  // not 0: an open loop
   };
 
   // The phases after create.
@@ -134,6 +114,7 @@ class KubernetesRun {
     steady_clock::time_point began = steady_clock::now();
     std::size_t running = 0;
     LoadResult result{};
+    std::optional<Schedule> schedule{};
   };
 
   // Has one call outstanding.
@@ -164,7 +145,19 @@ class KubernetesRun {
       return load_.phases.empty() || std::ranges::count(load_.phases, phase) > 0;
     };
     if (name == "watch-history") return listed(name) && updates_ > 0;
-    return listed(name) || (name == "update" && listed("watch-history"));
+    const bool needs_update = listed("watch-history") || !load_.offered_percents.empty();
+    return listed(name) || (name == "update" && needs_update);
+  }
+
+  // Each starts without a backlog, because measure() waits for the watch events of its phase.
+  void measure_open_loops() {
+    const double full_rate = load_.full_rate > 0 ? load_.full_rate : update_rate(results_);
+    for (const double percent : load_.offered_percents) {
+      expect(full_rate > 0, "no update succeeded, so there is no rate to offer");
+      if (!failure_.empty()) return;
+      measure({"update-offered", clients, Until::duration, &KubernetesRun::update,
+               full_rate * percent / 100});
+    }
   }
 
   void measure(const Phase& phase) {
@@ -203,7 +196,8 @@ class KubernetesRun {
         group.result,
         used - used_,
         take_peak_resident_bytes(cluster_),
-        static_cast<double>(std::exchange(put_bytes_, 0) * cluster_.nodes().size())};
+        static_cast<double>(std::exchange(put_bytes_, 0) * cluster_.nodes().size()),
+        group.phase.offered_rate};
     used_ = used;
     results_.push_back(result);
     total_.use.written_bytes += result.use.written_bytes;
@@ -212,7 +206,7 @@ class KubernetesRun {
     total_.peak_resident_bytes = std::max(total_.peak_resident_bytes, result.peak_resident_bytes);
     fmt::print(stderr,
                "  {:<17} {:>8} requests in {:6.2f} s; CPU: servers {:.2f} s, load {:.2f} s\n",
-               result.name, result.requests.latencies.count(),
+               result.name, result.requests.succeeded(),
                std::chrono::duration<double>(result.requests.elapsed).count(),
                result.use.cpu_seconds, own_cpu_seconds);
     for (const auto& [text, times] : result.requests.errors) {
@@ -223,6 +217,9 @@ class KubernetesRun {
   Group& start(const Phase& phase) {
     Group& group = groups_.emplace_back(Group{phase});
     group.running = phase.clients;
+    if (phase.offered_rate > 0) {
+      group.schedule.emplace(phase.offered_rate, group.began, group.began + load_.duration);
+    }
     for (std::size_t i = 0; i < phase.clients; ++i) next(clients_.emplace_back(*this, &group, i));
     return group;
   }
@@ -269,10 +266,23 @@ class KubernetesRun {
 
   void next(Client& client) {
     Group& group = *client.group;
+    if (group.schedule) return next_scheduled(client, *group.schedule);
     client.began = steady_clock::now();
     if (!finished(client)) return (this->*group.phase.request)(client);
     --group.running;
     group.result.elapsed = client.began - group.began;
+  }
+
+  void next_scheduled(Client& client, Schedule& schedule) {
+    Group& group = *client.group;
+    const auto now = steady_clock::now();
+    if (schedule.expired(now)) schedule.abandon(now, group.result);
+    if (const auto due = schedule.take()) {
+      client.began = *due;
+      return pool_.at(*due, [this, &client] { (this->*client.group->phase.request)(client); });
+    }
+    --group.running;
+    group.result.elapsed = std::max<Duration>(now - group.began, load_.duration);
   }
 
   void on_answer(Client& client, const CallEnd& end) {
@@ -553,6 +563,11 @@ std::vector<std::string> kubernetes_phases() {
   std::vector<std::string> names{"create"};
   for (const auto& phase : KubernetesRun::phases()) names.emplace_back(phase.name);
   return names;
+}
+
+double update_rate(const std::vector<PhaseResult>& results) {
+  const auto found = std::ranges::find(results, "update", &PhaseResult::name);
+  return found == results.end() ? 0 : found->requests.per_second();
 }
 
 tl::expected<void, std::string> run_kubernetes(const KubernetesLoad& load,

@@ -27,6 +27,9 @@ struct KubernetesLoad {
   std::size_t object_bytes = 4096;
   Duration duration = std::chrono::seconds(5);
   std::vector<std::string> phases;  // empty: all. A phase also runs if a selected one needs it
+  // After those phases, updates run in an open loop at each of these percentages of `full_rate`.
+  std::vector<double> offered_percents;
+  double full_rate = 0;  // 0: that of the phase update in the same run
 };
 
 // One phase of one round.
@@ -38,7 +41,8 @@ struct PhaseResult {
   // cannot be told from that of the lists beside it.
   Use use;
   double peak_resident_bytes = 0;
-  double put_bytes = 0;  // keys and values, times the number of members
+  double put_bytes = 0;     // keys and values, times the number of members
+  double offered_rate = 0;  // not 0: an open loop
 };
 
 struct KubernetesResults {
@@ -48,6 +52,9 @@ struct KubernetesResults {
 
 // The names that KubernetesLoad::phases accepts.
 [[nodiscard]] std::vector<std::string> kubernetes_phases();
+
+// The rate of the first phase update among `results`; 0 if there is none.
+[[nodiscard]] double update_rate(const std::vector<PhaseResult>& results);
 
 // Runs the phases on an empty cluster, appends their results, and prints progress to stderr.
 // Refused requests are counted in the results; if the pods cannot be created, the other phases are
@@ -59,5 +66,8 @@ struct KubernetesResults {
 // A Markdown table of the medians over the rounds, with the lead of the first system over the
 // second, if there is one.
 [[nodiscard]] std::string kubernetes_table(const std::vector<KubernetesResults>& systems);
+
+// A Markdown table of the open loops: the medians over the rounds for each offered rate.
+[[nodiscard]] std::string latency_table(const std::vector<KubernetesResults>& systems);
 
 }  // namespace aspen::bench

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,8 @@ struct Medians {
   double per_second = 0;
   double p50_ms = 0;
   double p99_ms = 0;
+  double p999_ms = 0;
+  double unanswered = 0;
   double cpu_us = 0;
   double peak_mib = 0;
   double write_amplification = 0;
@@ -40,11 +43,12 @@ double thread_share_of(const PhaseResult& result) {
   return quotient(result.use.busiest_thread().cpu_seconds, result.use.cpu_seconds);
 }
 
-Medians medians_of(const KubernetesResults& system, const std::string& phase) {
+Medians medians_of(const KubernetesResults& system, const std::string& phase,
+                   double offered_rate = 0) {
   Medians medians;
   std::vector<const PhaseResult*> rounds;
   for (const PhaseResult& result : system.phases) {
-    if (result.name != phase) continue;
+    if (result.name != phase || result.offered_rate != offered_rate) continue;
     rounds.push_back(&result);
     if (!result.requests.failed()) continue;
     medians.problem = "refused: " + result.requests.errors.begin()->first;
@@ -61,6 +65,8 @@ Medians medians_of(const KubernetesResults& system, const std::string& phase) {
   medians.per_second = of([](const auto& r) { return r.requests.per_second(); });
   medians.p50_ms = of([](const auto& r) { return quantile_ms(r, 0.5); });
   medians.p99_ms = of([](const auto& r) { return quantile_ms(r, 0.99); });
+  medians.p999_ms = of([](const auto& r) { return quantile_ms(r, 0.999); });
+  medians.unanswered = of([](const auto& r) { return static_cast<double>(r.requests.unanswered); });
   medians.cpu_us = of([](const auto& r) {
     return quotient(r.use.cpu_seconds * 1e6, static_cast<double>(r.requests.latencies.count()));
   });
@@ -105,6 +111,7 @@ std::string kubernetes_table(const std::vector<KubernetesResults>& systems) {
   std::vector<std::string> phases;
   for (const KubernetesResults& system : systems) {
     for (const PhaseResult& result : system.phases) {
+      if (result.offered_rate > 0) continue;
       if (std::ranges::count(phases, result.name) == 0) phases.push_back(result.name);
     }
   }
@@ -117,6 +124,27 @@ std::string kubernetes_table(const std::vector<KubernetesResults>& systems) {
       const Medians rival = i + 1 < systems.size() ? medians_of(systems[i + 1], phase) : Medians{};
       table += fmt::format("| {} | {} | {} |\n", phase, systems[i].system,
                            cells_of(medians_of(systems[i], phase), rival));
+    }
+  }
+  return table;
+}
+
+std::string latency_table(const std::vector<KubernetesResults>& systems) {
+  std::set<double> rates;
+  for (const KubernetesResults& system : systems) {
+    for (const PhaseResult& result : system.phases) rates.insert(result.offered_rate);
+  }
+  rates.erase(0);
+  std::string table =
+      "| server | offered, /s | achieved, /s | p50, ms | p99, ms | p99.9, ms | unanswered |\n"
+      "|---|--:|--:|--:|--:|--:|--:|\n";
+  for (const double rate : rates) {
+    for (const KubernetesResults& system : systems) {
+      const Medians own = medians_of(system, "update-offered", rate);
+      table += fmt::format(
+          "| {} | {} | {} | {} | {} | {} | {:.0f} |\n", system.system, cell_of(rate),
+          own.problem.empty() ? cell_of(own.per_second) : own.problem, cell_of(own.p50_ms),
+          cell_of(own.p99_ms), cell_of(own.p999_ms), own.unanswered);
     }
   }
   return table;
