@@ -51,65 +51,65 @@ auto allocate(const char* name, Arguments... arguments) {
 }  // namespace
 
 // The labels give the functions their symbols without redeclaring those of the standard headers.
-#define ASPEN_REPLACE(result, name, symbol, ...)                           \
-  [[gnu::visibility("default")]] result name(__VA_ARGS__) __asm__(symbol); \
-  result name(__VA_ARGS__)
+#define ASPEN_REPLACE(symbol, signature)                    \
+  [[gnu::visibility("default")]] signature __asm__(symbol); \
+  signature
 
 namespace aspen::bench {
 
-ASPEN_REPLACE(void*, move, "memmove", void* to, const void* from, std::size_t bytes) {
+ASPEN_REPLACE("memmove", void* move(void* to, const void* from, std::size_t bytes)) {
   if (bytes >= copy_bytes_min) counts->copied_bytes += bytes;
   return call_next<move>("memmove", to, from, bytes);
 }
 
-ASPEN_REPLACE(void*, copy, "memcpy", void* to, const void* from, std::size_t bytes) {
+ASPEN_REPLACE("memcpy", void* copy(void* to, const void* from, std::size_t bytes)) {
   return move(to, from, bytes);
 }
 
 // These two ignore their fourth argument, the size of the destination.
-ASPEN_REPLACE(void*, move_checked, "__memmove_chk", void* to, const void* from, std::size_t bytes) {
+ASPEN_REPLACE("__memmove_chk", void* move_checked(void* to, const void* from, std::size_t bytes)) {
   return move(to, from, bytes);
 }
 
-ASPEN_REPLACE(void*, copy_checked, "__memcpy_chk", void* to, const void* from, std::size_t bytes) {
+ASPEN_REPLACE("__memcpy_chk", void* copy_checked(void* to, const void* from, std::size_t bytes)) {
   return move(to, from, bytes);
 }
 
-ASPEN_REPLACE(void*, plain, "malloc", std::size_t bytes) {
+ASPEN_REPLACE("malloc", void* plain(std::size_t bytes)) {
   return allocate<plain>("malloc", bytes);
 }
 
-ASPEN_REPLACE(void*, zeroed, "calloc", std::size_t count, std::size_t bytes) {
+ASPEN_REPLACE("calloc", void* zeroed(std::size_t count, std::size_t bytes)) {
   return allocate<zeroed>("calloc", count, bytes);
 }
 
-ASPEN_REPLACE(void*, resized, "realloc", void* old, std::size_t bytes) {
+ASPEN_REPLACE("realloc", void* resized(void* old, std::size_t bytes)) {
   return allocate<resized>("realloc", old, bytes);
 }
 
-ASPEN_REPLACE(void*, aligned, "aligned_alloc", std::size_t alignment, std::size_t bytes) {
+ASPEN_REPLACE("aligned_alloc", void* aligned(std::size_t alignment, std::size_t bytes)) {
   return allocate<aligned>("aligned_alloc", alignment, bytes);
 }
 
-ASPEN_REPLACE(int, posix, "posix_memalign", void** out, std::size_t alignment, std::size_t bytes) {
+ASPEN_REPLACE("posix_memalign", int posix(void** out, std::size_t alignment, std::size_t bytes)) {
   return allocate<posix>("posix_memalign", out, alignment, bytes);
 }
 
 // The forms of operator new. jemalloc's bypass malloc and libstdc++'s call it, so forwarding to
 // them would count twice in a build without jemalloc.
-ASPEN_REPLACE(void*, object, "_Znwm", std::size_t bytes) {
+ASPEN_REPLACE("_Znwm", void* object(std::size_t bytes)) {
   return plain(bytes);
 }
 
-ASPEN_REPLACE(void*, array, "_Znam", std::size_t bytes) {
+ASPEN_REPLACE("_Znam", void* array(std::size_t bytes)) {
   return plain(bytes);
 }
 
-ASPEN_REPLACE(void*, object_or_null, "_ZnwmRKSt9nothrow_t", std::size_t bytes) {
+ASPEN_REPLACE("_ZnwmRKSt9nothrow_t", void* object_or_null(std::size_t bytes)) {
   return plain(bytes);
 }
 
-ASPEN_REPLACE(void*, aligned_object, "_ZnwmSt11align_val_t", std::size_t bytes, std::size_t to) {
+ASPEN_REPLACE("_ZnwmSt11align_val_t", void* aligned_object(std::size_t bytes, std::size_t to)) {
   return aligned(to, bytes);
 }
 
