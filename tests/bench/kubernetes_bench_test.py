@@ -1,4 +1,6 @@
-"""`aspen-bench kubernetes` at a tiny size: its table, a refused phase and a wrong response."""
+"""`aspen-bench kubernetes` at a tiny size: its table, a refused phase and a wrong response.
+Also the open loop, there and in `aspen-bench load`.
+"""
 import base64
 import json
 import os
@@ -6,10 +8,16 @@ import pathlib
 import re
 import shlex
 import shutil
+import signal
 import subprocess
+import sys
 import tempfile
+import time
 import unittest
 import urllib.request
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
+from cluster import Cluster, wait_until  # noqa: E402
 
 BIN = pathlib.Path(os.environ["ASPEN_BIN"])
 ETCD = shutil.which(os.environ.get("ASPEN_ETCD", "etcd"))
@@ -28,13 +36,19 @@ class KubernetesBench(unittest.TestCase):
 
     def table(self, *flags, **size):
         """The rows by phase and server, each by column."""
-        ended = subprocess.run(self.command("--seconds", "0.1", *flags, **size),
+        seconds = [] if "--seconds" in flags else ["--seconds", "0.1"]
+        ended = subprocess.run(self.command(*seconds, *flags, **size),
                                capture_output=True, encoding="utf-8", timeout=200)
         self.assertEqual(ended.returncode, 0, ended.stderr)
         self.assertEqual(list(self.folder.iterdir()), [])
         self.printed = ended.stdout
+        return self.rows(0)
+
+    def rows(self, index):
+        """The rows of a printed table by their first two cells, each by column."""
+        table = re.findall(r"(?:^\|.*\n)+", self.printed, re.M)[index]
         header, _, *rows = ([cell.strip() for cell in line.split("|")[1:-1]]
-                            for line in ended.stdout.splitlines() if line.startswith("|"))
+                            for line in table.splitlines())
         self.assertEqual({len(row) for row in rows}, {len(header)})
         return {(row[0], row[1]): dict(zip(header, row)) for row in rows}
 
@@ -68,6 +82,27 @@ class KubernetesBench(unittest.TestCase):
             self.assertAlmostEqual(aspen, min(400, 400 * ratio), delta=1)
             self.assertAlmostEqual(etcd, min(400, 400 / ratio), delta=1)
 
+    @unittest.skipUnless(ETCD, "etcd is not installed")
+    def test_both_stores_are_offered_shares_of_the_rate_of_etcd(self):
+        table = self.table("--members", "1", "--rounds", "1", "--phases", "create",
+                           "--offered", "25,50")
+        full = float(table["update", "etcd"]["rate or time"].removesuffix("/s"))
+        rows = self.rows(1)
+        self.assertEqual([server for server, _ in rows], ["aspen", "etcd"] * 2)
+        for (_, offered), share in zip(rows, (0.25, 0.25, 0.5, 0.5)):
+            self.assertAlmostEqual(float(offered) / full, share, delta=0.01)
+        chart = subprocess.check_output([pathlib.Path(__file__).with_name("chart"), "--latency"],
+                                        input=self.printed, encoding="utf-8")
+        self.assertEqual(len(re.findall(r'<polyline points="\S+ \S+"', chart)), 6)
+
+    def test_an_overloaded_store_leaves_requests_unanswered(self):
+        self.table("--etcd", "", "--members", "1", "--rounds", "1", "--phases", "update",
+                   "--offered", "10000", "--seconds", "0.5")
+        [row] = self.rows(1).values()
+        self.assertGreater(int(row["unanswered"]), 0)
+        self.assertLess(float(row["achieved, /s"]), float(row["offered, /s"]) / 2)
+        self.assertGreater(float(row["p50, ms"]), 1000)
+
     def test_a_refused_phase_is_reported(self):
         # Far more than fits, so that the node notices the quota before create ends.
         table = self.table("--etcd", "", "--members", "1", "--rounds", "1",
@@ -97,6 +132,38 @@ class KubernetesBench(unittest.TestCase):
                 self.assertEqual(bench.wait(), 1)
             finally:
                 bench.kill()
+
+
+class OpenLoop(unittest.TestCase):
+    def load(self, stall_s):
+        """The exit status and output of 600 puts in 3 s, during which the server stalls."""
+        cluster = self.enterContext(Cluster.formed(1))
+        command = [BIN / "aspen-bench", "load", "--endpoints", cluster.endpoints(), "--rate=200",
+                   "--clients=1", "--seconds=3", "--warmup=0"]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              text=True) as bench:
+            wait_until(lambda: int(cluster.raft_status(0)["header"]["revision"]) > 1, "a put")
+            os.kill(cluster.pid(0), signal.SIGSTOP)
+            try:
+                if stall_s is None:
+                    bench.wait(60)
+                else:
+                    time.sleep(stall_s)
+            finally:
+                os.kill(cluster.pid(0), signal.SIGCONT)
+            return bench.wait(60), bench.stdout.read()
+
+    def test_a_stall_counts_for_every_request_that_was_due_in_it(self):
+        # In a closed loop, one request of the 600 would be slow, which is below the p99.
+        _, printed = self.load(stall_s=1)
+        self.assertGreater(float(re.search(r"p99 (\S+)", printed)[1]), 900)
+        counts = re.findall(r"ops (\d+)", printed) + re.findall(r"(\d+) requests are", printed)
+        self.assertEqual(sum(map(int, counts)), 600, printed)
+
+    def test_the_load_ends_and_fails_if_the_server_hangs(self):
+        status, printed = self.load(stall_s=None)
+        self.assertEqual(status, 1)
+        self.assertRegex(printed, r"the rate was not sustained: \d+ requests are unanswered")
 
 
 if __name__ == "__main__":
