@@ -179,6 +179,7 @@ inline constexpr std::size_t audit_text_bytes_max = 1024;
 // ---- durable files of our own
 inline constexpr std::size_t small_file_bytes_max = 64 * 1024;  // an identity
 inline constexpr std::uint64_t log_segment_bytes_default = 64 * 1024 * 1024;
+inline constexpr std::uint64_t log_segment_bytes_initial = 8 * 1024 * 1024;  // if they may grow
 inline constexpr std::uint64_t log_segment_bytes_min = 16 * 1024;  // tests; entries must fit
 inline constexpr std::uint64_t log_segment_bytes_max = 256 * 1024 * 1024;
 inline constexpr std::size_t log_segments_max = 65'536;

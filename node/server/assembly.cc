@@ -135,6 +135,7 @@ Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) 
   options.cluster = of.cluster;
   options.self = of.self;
   options.segment_bytes = config.segment_bytes;
+  if (config.segments_grow) options.initial_segment_bytes = limits::log_segment_bytes_initial;
   options.keep_free_bytes = config.segment_bytes;
   options.creation = of.started ? storage::wal::Creation::never : storage::wal::Creation::if_absent;
   LogDamage damage;

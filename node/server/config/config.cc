@@ -171,6 +171,7 @@ Wrong check_sizes(const Settings& settings, NodeConfig& config) {
   if (auto wrong = check_size(settings, "segment-bytes", segment, config.segment_bytes)) {
     return wrong;
   }
+  config.segments_grow = settings["segment-bytes"].empty();
   config.log_keep_bytes = log_segments_default * config.segment_bytes;
   const std::uint64_t kept_min = log_segments_min * config.segment_bytes;
   const SizeRange kept{kept_min, log_keep_bytes_max,

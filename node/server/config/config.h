@@ -89,6 +89,7 @@ struct NodeConfig {
   std::size_t request_bytes_max = limits::request_bytes_max;
   std::size_t txn_operations_max = limits::txn_operations_max;
   bool etcd_snapshots = false;  // Maintenance.Snapshot answers in etcd's format
+  bool segments_grow = false;   // log segments start small; segment_bytes is their largest size
 };
 
 // What the command line asks for.

@@ -1,6 +1,7 @@
 #include "node/storage/wal/segment_log.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -55,7 +56,8 @@ struct SegmentLog::Chunk {
 
 struct SegmentLog::Plan {
   std::vector<Chunk> chunks;
-  std::size_t segments = 0;  // that have to be begun
+  std::size_t segments = 0;         // that have to be begun
+  std::uint64_t segment_bytes = 0;  // the least size of these
 };
 
 SegmentLog::SegmentLog(FileSystem& files, SegmentLogOptions options, Recovery recovery,
@@ -72,7 +74,8 @@ SegmentLog::SegmentLog(FileSystem& files, SegmentLogOptions options, Recovery re
       segments_(recovery.segments.begin(), recovery.segments.end()),
       tail_(recovery.tail),
       pool_(files, {.directory = options_.directory,
-                    .segment_bytes = options_.segment_bytes,
+                    .segment_bytes_min = options_.initial_segment_bytes,
+                    .segment_bytes_max = options_.segment_bytes,
                     .keep_free_bytes = options_.keep_free_bytes,
                     .preparation = options_.preparation}) {
   if (!segments_.empty()) salt_ = segment_salt(options_.self, segments_.back().generation);
@@ -88,6 +91,10 @@ Result<std::unique_ptr<SegmentLog>> SegmentLog::open(FileSystem& files, SegmentL
                 options.segment_bytes);
   }
   options.segment_bytes -= options.segment_bytes % header_block_bytes;
+  std::uint64_t& initial = options.initial_segment_bytes;
+  ASPEN_ASSERT(initial == 0 ||
+               (initial >= limits::log_segment_bytes_min && std::has_single_bit(initial)));
+  if (initial == 0 || initial > options.segment_bytes) initial = options.segment_bytes;
   if (auto made = files.create_directory(options.directory); !made) {
     return tl::unexpected(made.error());
   }
@@ -160,7 +167,7 @@ Result<void> SegmentLog::append_planned(const LogBatch& batch, Index before) {
       return fail(Code::no_space, "the log has too many segments");
     }
     const Reserve reserve = batch.entries.empty() ? Reserve::use : Reserve::keep;
-    auto taken = pool_.take(planned.segments, reserve);
+    auto taken = pool_.take(planned.segments, reserve, planned.segment_bytes);
     if (!taken && taken.error().code == Code::no_space) return tl::unexpected(taken.error());
     if (!taken) return poison(taken.error());
     spares = std::move(*taken);
@@ -179,16 +186,22 @@ Result<void> SegmentLog::append_planned(const LogBatch& batch, Index before) {
   return {};
 }
 
+std::uint64_t SegmentLog::segment_bytes_for(const LogBatch& batch) const {
+  const std::uint64_t bytes = batch_record_bytes(batch, batch.entries) + 2 * header_block_bytes;
+  return std::clamp(std::bit_ceil(bytes), options_.initial_segment_bytes, options_.segment_bytes);
+}
+
 SegmentLog::Plan SegmentLog::plan(const LogBatch& batch) const {
   const LogBatch nothing;
-  const std::uint64_t fresh_bytes = records_end(options_.segment_bytes) - header_block_bytes;
+  Plan planned;
+  planned.segment_bytes = segment_bytes_for(batch);
+  const std::uint64_t fresh_bytes = records_end(planned.segment_bytes) - header_block_bytes;
   // While no spare is ready, entries leave room for votes and purge marks.
   const bool keeps_margin = !batch.entries.empty() && pool_.ready() == 0;
   const std::uint64_t capacity = records_end(segments_.back().segment_bytes);
   const std::uint64_t margin = keeps_margin ? margin_of(capacity) : 0;
   std::uint64_t left = capacity - std::min(capacity, tail_ + margin);
 
-  Plan planned;
   std::span<const Entry> rest = batch.entries;
   do {
     const LogBatch& state = planned.chunks.empty() ? batch : nothing;
@@ -265,11 +278,14 @@ Result<void> SegmentLog::begin_segment(Spare spare) {
   header.generation = 1;
   header.first_index = index_.last() + 1;
   header.chain_start = chain_;
-  header.segment_bytes = options_.segment_bytes;
+  header.segment_bytes = spare.size_bytes;
   if (!segments_.empty()) {
     if (auto synced = sync_now(); !synced) return synced;
     header.generation = segments_.back().generation + 1;
     header.previous_bytes = tail_;
+    // Between two purges the log holds what the state has not flushed, so its size follows the
+    // load.
+    pool_.resize(std::bit_floor(size_bytes() / 2));
   }
   const std::string block = encode_header(header);
   const std::string_view part = block;
@@ -408,14 +424,13 @@ std::uint64_t SegmentLog::size_bytes() const {
 
 // The rest of the newest segment without its margin, and the spares but the one in reserve.
 std::uint64_t SegmentLog::room_bytes() const {
-  const std::size_t spares = pool_.ready();
+  const std::uint64_t spare_bytes = pool_.room_bytes(header_block_bytes + hint_bytes);
   const std::lock_guard lock(mutex_);
   ASPEN_ASSERT(!segments_.empty());
   const std::uint64_t capacity = records_end(segments_.back().segment_bytes);
   const std::uint64_t used = tail_ + margin_of(capacity);
   const std::uint64_t left = capacity - std::min(capacity, used);
-  const std::uint64_t fresh_bytes = records_end(options_.segment_bytes) - header_block_bytes;
-  return left + (spares > 1 ? (spares - 1) * fresh_bytes : 0);
+  return left + spare_bytes;
 }
 
 std::optional<LogDamage> SegmentLog::damage() const {

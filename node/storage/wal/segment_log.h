@@ -1,4 +1,4 @@
-// The log of one replica in segments: files of a fixed size, written once from front to back,
+// The log of one replica in segments: preallocated files, written once from front to back,
 // prezeroed in the background and recycled after a purge, so that a sync of appended records
 // changes no metadata. One stream of chained, checksummed records holds entries, hard state,
 // truncations and purge marks in the order of the calls (format.h).
@@ -52,6 +52,8 @@ struct SegmentLogOptions {
   std::uint64_t keep_free_bytes = 0;
   Creation creation = Creation::if_absent;
   Preparation preparation = Preparation::background;
+  // Segments begin at this size and grow with the log, up to segment_bytes. 0: they do not grow.
+  std::uint64_t initial_segment_bytes = 0;
 };
 
 // An open segment. Only the file's content changes.
@@ -98,6 +100,8 @@ class SegmentLog final : public LogStore {
              std::unique_ptr<FileLock> lock);
 
   [[nodiscard]] Result<void> start(const std::vector<std::string>& spares);
+  // The least size of segments that are begun for this batch.
+  [[nodiscard]] std::uint64_t segment_bytes_for(const LogBatch& batch) const;
   [[nodiscard]] Plan plan(const LogBatch& batch) const;
   // Precondition: the batch goes on behind `before`.
   [[nodiscard]] Result<void> append_planned(const LogBatch& batch, Index before);

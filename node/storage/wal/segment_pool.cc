@@ -18,6 +18,9 @@ constexpr std::string_view unfinished_suffix = ".new";
 constexpr std::chrono::milliseconds retry_interval{100};
 // While so many more segments fit on the disk, spares beyond those needed are kept.
 constexpr std::uint64_t free_segments_plenty = 4;
+// They are kept for so many intervals after the last one was taken.
+constexpr std::chrono::milliseconds surplus_interval{1000};
+constexpr std::size_t surplus_looks_max = 30;
 
 bool is_finished(const std::string& name) noexcept {
   return !name.ends_with(unfinished_suffix);
@@ -26,7 +29,7 @@ bool is_finished(const std::string& name) noexcept {
 }  // namespace
 
 SegmentPool::SegmentPool(FileSystem& files, Options options)
-    : files_(files), options_(std::move(options)), wanted_(limits::log_spares_ready) {}
+    : files_(files), options_(std::move(options)), new_bytes_(options_.segment_bytes_min) {}
 
 SegmentPool::~SegmentPool() {
   {
@@ -53,9 +56,8 @@ Result<void> SegmentPool::adopt(const std::vector<std::string>& names) {
     if (!file) return tl::unexpected(file.error());
     auto size = (*file)->size_bytes();
     if (!size) return tl::unexpected(size.error());
-    if (is_finished(name) && *size == options_.segment_bytes &&
-        ready_.size() < limits::log_spares_max) {
-      ready_.push_back({name, std::move(*file)});
+    if (is_finished(name) && allows(*size) && ready_.size() < limits::log_spares_max) {
+      ready_.push_back({name, std::move(*file), *size});
       continue;
     }
     if (auto removed = files_.remove(path(name)); !removed) return removed;
@@ -70,12 +72,30 @@ void SegmentPool::start() {
   }
 }
 
-Result<std::vector<Spare>> SegmentPool::take(std::size_t count, Reserve reserve) {
+bool SegmentPool::allows(std::uint64_t size_bytes) const noexcept {
+  return options_.segment_bytes_min <= size_bytes && size_bytes <= options_.segment_bytes_max;
+}
+
+void SegmentPool::resize(std::uint64_t segment_bytes) {
+  const std::lock_guard lock(mutex_);
+  new_bytes_ = std::clamp(segment_bytes, options_.segment_bytes_min, options_.segment_bytes_max);
+}
+
+bool SegmentPool::meets(const Demand& demand) const noexcept {
+  const auto large = [&demand](const Spare& each) { return each.size_bytes >= demand.large_bytes; };
+  return ready_.size() >= demand.spares &&
+         std::cmp_greater_equal(std::ranges::count_if(ready_, large), demand.large);
+}
+
+Result<std::vector<Spare>> SegmentPool::take(std::size_t count, Reserve reserve,
+                                             std::uint64_t bytes_min) {
+  ASPEN_ASSERT(bytes_min <= options_.segment_bytes_max);
   std::unique_lock lock(mutex_);
-  const std::size_t needed = count + (reserve == Reserve::keep ? 1 : 0);
-  wanted_ = std::max(needed, limits::log_spares_ready);
+  const Demand needed{count + (reserve == Reserve::keep ? 1 : 0), count, bytes_min};
+  wanted_ = {std::max(needed.spares, limits::log_spares_ready), count, bytes_min};
+  looks_since_take_ = 0;
   if (options_.preparation == Preparation::in_line) full_ = false;
-  while (ready_.size() < needed) {
+  while (!meets(needed)) {
     if (error_) return tl::unexpected(*error_);
     if (full_ && recycled_.empty()) {
       return fail(Code::no_space, "the disk is full: no space for another log segment");
@@ -89,11 +109,15 @@ Result<std::vector<Spare>> SegmentPool::take(std::size_t count, Reserve reserve)
     ASPEN_ASSERT(worked);
   }
   std::vector<Spare> taken;
-  for (std::size_t i = 0; i < count; ++i) {
-    taken.push_back(std::move(ready_.front()));
-    ready_.pop_front();
+  for (auto spare = ready_.begin(); taken.size() < count;) {
+    if (spare->size_bytes < bytes_min) {
+      ++spare;
+      continue;
+    }
+    taken.push_back(std::move(*spare));
+    spare = ready_.erase(spare);
   }
-  wanted_ = limits::log_spares_ready;
+  wanted_ = {};
   changed_.notify_all();
   return taken;
 }
@@ -110,6 +134,14 @@ void SegmentPool::recycle(std::vector<std::string> names) {
 std::size_t SegmentPool::ready() const {
   const std::lock_guard lock(mutex_);
   return ready_.size();
+}
+
+std::uint64_t SegmentPool::room_bytes(std::uint64_t overhead_bytes) const {
+  const std::lock_guard lock(mutex_);
+  std::uint64_t bytes = 0;
+  for (std::size_t i = 0; i + 1 < ready_.size(); ++i)
+    bytes += ready_[i].size_bytes - overhead_bytes;
+  return bytes;
 }
 
 bool SegmentPool::lacks_room() const {
@@ -133,30 +165,34 @@ void SegmentPool::run() {
     }
     if (!full_ && ready_.size() <= limits::log_spares_ready) {
       changed_.wait(lock);
-    } else if (changed_.wait_for(lock, retry_interval) == std::cv_status::timeout) {
+    } else if (changed_.wait_for(lock, full_ ? retry_interval : surplus_interval) ==
+               std::cv_status::timeout) {
       if (full_) prepare(lock);
-      trim(lock);
+      ++looks_since_take_;
+      while (trim(lock)) changed_.notify_all();
       changed_.notify_all();
     }
   }
 }
 
 // Spares beyond those that are needed give way when the disk gets short of room, so that they do
-// not count as use that nothing can end.
-void SegmentPool::trim(std::unique_lock<std::mutex>& lock) {
-  if (error_ || ready_.size() <= std::max(wanted_, limits::log_spares_ready)) return;
+// not count as use that nothing can end, and when the load has ended.
+bool SegmentPool::trim(std::unique_lock<std::mutex>& lock) {
+  if (error_ || ready_.size() <= wanted_.spares || !meets(wanted_)) return false;
+  const bool unused = looks_since_take_ > surplus_looks_max;
   Spare spare = std::move(ready_.back());
   ready_.pop_back();
   lock.unlock();
   const auto free = files_.free_bytes(options_.directory);
   const std::uint64_t plenty_bytes =
-      options_.keep_free_bytes + free_segments_plenty * options_.segment_bytes;
-  const bool scarce = free.has_value() && *free < plenty_bytes;
+      options_.keep_free_bytes + free_segments_plenty * options_.segment_bytes_max;
+  const bool goes = unused || (free.has_value() && *free < plenty_bytes);
   Result<void> removed;
-  if (scarce) removed = files_.remove(path(spare.name));
+  if (goes) removed = files_.remove(path(spare.name));
   lock.lock();
-  if (!scarce) ready_.push_back(std::move(spare));
+  if (!goes) ready_.push_back(std::move(spare));
   if (!removed) error_ = removed.error();
+  return goes;
 }
 
 bool SegmentPool::work(std::unique_lock<std::mutex>& lock) {
@@ -164,15 +200,16 @@ bool SegmentPool::work(std::unique_lock<std::mutex>& lock) {
     recycle_one(lock);
     return true;
   }
-  if (full_ || ready_.size() >= wanted_) return false;
+  if (full_ || meets(wanted_)) return false;
   prepare(lock);
   return true;
 }
 
 void SegmentPool::prepare(std::unique_lock<std::mutex>& lock) {
   const std::string name = next_name();
+  const std::uint64_t size_bytes = std::max(new_bytes_, wanted_.large_bytes);
   lock.unlock();
-  auto spare = create(name);
+  auto spare = create(name, size_bytes);
   lock.lock();
   full_ = !spare && spare.error().code == Code::no_space;
   if (spare) {
@@ -182,26 +219,28 @@ void SegmentPool::prepare(std::unique_lock<std::mutex>& lock) {
   }
 }
 
-Result<Spare> SegmentPool::create(const std::string& name) {
+Result<Spare> SegmentPool::create(const std::string& name, std::uint64_t size_bytes) {
   auto free = files_.free_bytes(options_.directory);
   if (!free) return tl::unexpected(free.error());
-  if (*free < options_.segment_bytes + options_.keep_free_bytes) {
+  if (*free < size_bytes + options_.keep_free_bytes) {
     return fail(Code::no_space, "the disk is full: no space for another log segment");
   }
   const std::string unfinished = name + std::string(unfinished_suffix);
   auto file = files_.open(path(unfinished), OpenMode::create_new);
   if (!file) return tl::unexpected(file.error());
-  auto made = (*file)->allocate_zeroed(options_.segment_bytes);
+  auto made = (*file)->allocate_zeroed(size_bytes);
   if (made) made = (*file)->sync();
   file->reset();
-  Result<Spare> spare = made ? rename_to_spare(unfinished, name) : tl::unexpected(made.error());
+  Result<Spare> spare =
+      made ? rename_to_spare(unfinished, name, size_bytes) : tl::unexpected(made.error());
   // What was allocated in vain must not fill the disk further. After the rename there is nothing
   // to remove, and the error that came then is the one that counts.
   if (!spare) static_cast<void>(files_.remove(path(unfinished)));
   return spare;
 }
 
-Result<Spare> SegmentPool::rename_to_spare(const std::string& from, const std::string& name) {
+Result<Spare> SegmentPool::rename_to_spare(const std::string& from, const std::string& name,
+                                           std::uint64_t size_bytes) {
   if (auto renamed = files_.rename(path(from), path(name)); !renamed) {
     return tl::unexpected(renamed.error());
   }
@@ -210,7 +249,7 @@ Result<Spare> SegmentPool::rename_to_spare(const std::string& from, const std::s
   }
   auto file = files_.open(path(name), OpenMode::existing);
   if (!file) return tl::unexpected(file.error());
-  return Spare{name, std::move(*file)};
+  return Spare{name, std::move(*file), size_bytes};
 }
 
 void SegmentPool::recycle_one(std::unique_lock<std::mutex>& lock) {
@@ -218,22 +257,24 @@ void SegmentPool::recycle_one(std::unique_lock<std::mutex>& lock) {
   recycled_.pop_front();
   const bool wanted = ready_.size() < limits::log_spares_max;
   const std::string name = next_name();
+  const std::uint64_t new_bytes = new_bytes_;
   lock.unlock();
-  auto spare = wanted ? reuse(from, name) : remove_old(from);
+  auto spare = wanted ? reuse(from, name, new_bytes) : remove_old(from);
   lock.lock();
   if (!spare) error_ = spare.error();
   if (spare && *spare) ready_.push_back(std::move(**spare));
   full_ = false;
 }
 
-// A segment begun under another setting must not become one of the present size.
-Result<std::optional<Spare>> SegmentPool::reuse(const std::string& from, const std::string& name) {
+Result<std::optional<Spare>> SegmentPool::reuse(const std::string& from, const std::string& name,
+                                                std::uint64_t new_bytes) {
   auto file = files_.open(path(from), OpenMode::existing);
   if (!file) return tl::unexpected(file.error());
   auto size = (*file)->size_bytes();
   if (!size) return tl::unexpected(size.error());
-  if (*size != options_.segment_bytes) return remove_old(from);
-  auto spare = rename_to_spare(from, name);
+  // With some tolerance, so that a log whose size oscillates does not zero new files all the time.
+  if (!allows(*size) || *size < new_bytes / 2 || *size > 2 * new_bytes) return remove_old(from);
+  auto spare = rename_to_spare(from, name, *size);
   if (!spare) return tl::unexpected(spare.error());
   return std::move(*spare);
 }

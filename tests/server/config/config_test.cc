@@ -62,6 +62,8 @@ TEST(Config, DefaultsAreThoseOfTheContract) {
   EXPECT_EQ(line.config->hang_after, seconds(60));
   EXPECT_EQ(line.config->watch_progress_interval, seconds(600));
   EXPECT_EQ(line.config->segment_bytes, 64U << 20U);
+  EXPECT_TRUE(line.config->segments_grow);
+  EXPECT_FALSE(parse({"--segment-bytes=64MiB"}).config->segments_grow);
   EXPECT_EQ(line.config->log_keep_bytes, 512U << 20U);
   EXPECT_EQ(line.config->snapshot_bytes_per_second, 64U << 20U);
 }

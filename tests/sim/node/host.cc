@@ -160,6 +160,7 @@ Result<std::shared_ptr<LogStore>> Host::open_log(const Identity& identity) {
   options.cluster = identity.cluster;
   options.self = identity.self;
   options.segment_bytes = world_.plan().disk.segment_bytes;
+  options.initial_segment_bytes = limits::log_segment_bytes_min;
   options.keep_free_bytes = options.segment_bytes;
   options.creation =
       identity.started ? storage::wal::Creation::never : storage::wal::Creation::if_absent;

@@ -179,5 +179,59 @@ TEST(SegmentLog, TheLargestEntryFits) {
   EXPECT_TRUE((*log)->read(Index(1), Index(7), UINT64_MAX).value() == entries);
 }
 
+// A log whose segments grow from 16 KiB to 256 KiB.
+class GrowingSegments : public testing::Test {
+ protected:
+  static constexpr std::uint64_t initial_bytes = limits::log_segment_bytes_min;
+  static constexpr std::uint64_t largest_bytes = 16 * initial_bytes;
+
+  GrowingSegments() { open(initial_bytes); }
+  void open(std::uint64_t initial) {
+    SegmentLogOptions options = simulated_options();
+    options.segment_bytes = largest_bytes;
+    options.initial_segment_bytes = initial;
+    log_.reset();
+    log_ = SegmentLog::open(files_, options).value();
+  }
+  void append(std::uint64_t count, std::size_t bytes) {
+    const LogId id{Term(1), log_->last() + 1};
+    ASSERT_TRUE(log_->append({{}, {}, make_entries(id, log_->last() + count, bytes)}));
+    log_->sync([](Result<void> done) { ASSERT_TRUE(done.has_value()); });
+  }
+  std::uint64_t newest_segment_bytes() {
+    std::string newest;
+    const std::vector<std::string> names = files_.list("log").value();
+    for (const std::string& name : names) {
+      if (name.ends_with(".log")) newest = name;
+    }
+    return files_.content("log/" + newest).size();
+  }
+
+  SimFileSystem files_;
+  std::unique_ptr<SegmentLog> log_;
+};
+
+TEST_F(GrowingSegments, FollowTheSizeOfTheLog) {
+  EXPECT_EQ(newest_segment_bytes(), initial_bytes);
+  for (int i = 0; i < 500; ++i) append(1, 4'000);
+  EXPECT_EQ(newest_segment_bytes(), largest_bytes);
+  for (int i = 0; i < 2'000; ++i) {
+    append(1, 4'000);
+    ASSERT_TRUE(log_->purge(log_->last()));
+  }
+  EXPECT_LE(newest_segment_bytes(), 2 * initial_bytes);
+}
+
+TEST_F(GrowingSegments, TakeEntriesAndBatchesAboveTheirSize) {
+  append(1, 10 * initial_bytes);
+  append(100, initial_bytes / 2);
+  append(1, 100);
+  // Also with a fixed size, as a release that knows no other opens them.
+  for (const std::uint64_t initial : {initial_bytes, std::uint64_t{0}}) {
+    open(initial);
+    EXPECT_EQ(log_->read(Index(1), Index(102), UINT64_MAX).value().size(), 102U);
+  }
+}
+
 }  // namespace
 }  // namespace aspen::storage::wal
