@@ -13,14 +13,33 @@ namespace aspen {
 
 struct Bytes::Block {
   std::atomic<std::uint32_t> references{1};
+  bool adopted = false;  // a StringBlock; otherwise the bytes follow this header
+  std::size_t capacity_bytes = 0;
 };
+
+struct Bytes::StringBlock : Block {
+  std::string text;
+};
+
+Bytes Bytes::adopt(std::string&& text) {
+  Bytes bytes;
+  if (text.empty()) return bytes;
+  auto block = std::make_unique<StringBlock>();
+  block->text = std::move(text);
+  block->adopted = true;
+  block->capacity_bytes = block->text.capacity();
+  bytes.view_ = block->text;
+  bytes.block_ = block.release();
+  ASPEN_ASSERT(bytes.retained_bytes() >= bytes.size());
+  return bytes;
+}
 
 Bytes::Bytes(std::string_view text) {
   if (text.empty()) return;
   BytesBuilder builder(text.size());
   builder.append(text);
   *this = builder.finish();
-  ASPEN_ASSERT(view_ == text);
+  ASPEN_ASSERT(size() == text.size());
 }
 
 Bytes::Bytes(const Bytes& other) noexcept : block_(other.block_), view_(other.view_) {
@@ -44,7 +63,9 @@ void Bytes::release() noexcept {
   ASPEN_ASSERT(block_ != nullptr);
   const std::uint32_t before = block_->references.fetch_sub(1, std::memory_order_acq_rel);
   ASPEN_ASSERT(before > 0);
-  if (before == 1) {
+  if (before == 1 && block_->adopted) {
+    std::default_delete<StringBlock>()(static_cast<StringBlock*>(block_));
+  } else if (before == 1) {
     std::destroy_at(block_);
     std::free(block_);
   }
@@ -59,11 +80,21 @@ Bytes Bytes::slice(std::size_t offset, std::size_t size_bytes) const noexcept {
   return part;
 }
 
+std::size_t Bytes::retained_bytes() const noexcept {
+  return block_ == nullptr ? 0 : block_->capacity_bytes;
+}
+
+Bytes Bytes::compact() const {
+  ASPEN_ASSERT(size() <= retained_bytes());
+  return size() >= retained_bytes() - size() ? *this : Bytes(view_);
+}
+
 BytesBuilder::BytesBuilder(std::size_t capacity_bytes) : capacity_bytes_(capacity_bytes) {
   if (capacity_bytes == 0) return;
   void* memory = std::malloc(sizeof(Bytes::Block) + capacity_bytes);
   ASPEN_ASSERT(memory != nullptr);
   bytes_.block_ = std::construct_at(static_cast<Bytes::Block*>(memory));
+  bytes_.block_->capacity_bytes = capacity_bytes;
 }
 
 // Behind the view, ours alone, and writable.

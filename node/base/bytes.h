@@ -23,6 +23,8 @@ class Bytes {
   Bytes() noexcept = default;
   // Copies `text` into memory of its own (one allocation; none for an empty text).
   explicit Bytes(std::string_view text);
+  // Takes over the memory of `text`, without a copy.
+  [[nodiscard]] static Bytes adopt(std::string&& text);
   Bytes(const Bytes& other) noexcept;
   Bytes(Bytes&& other) noexcept
       : block_(std::exchange(other.block_, nullptr)), view_(std::exchange(other.view_, {})) {}
@@ -38,12 +40,17 @@ class Bytes {
   [[nodiscard]] bool empty() const noexcept { return view_.empty(); }
   // Shares this memory. Precondition: offset + size_bytes <= size().
   [[nodiscard]] Bytes slice(std::size_t offset, std::size_t size_bytes) const noexcept;
+  // The memory that this keeps alive: for a slice, that of the whole.
+  [[nodiscard]] std::size_t retained_bytes() const noexcept;
+  // For long storage: shares the memory if it uses at least half of it, and copies otherwise.
+  [[nodiscard]] Bytes compact() const;
 
   friend bool operator==(const Bytes& a, const Bytes& b) noexcept { return a.view_ == b.view_; }
 
  private:
   friend class BytesBuilder;
   struct Block;
+  struct StringBlock;
   void release() noexcept;
 
   Block* block_ = nullptr;

@@ -113,8 +113,11 @@ Result<PutResponse> BatchBuilder::write_put(const PutRequest& request) {
   meta.create = known->live ? known->meta.create : meta.mod;
   meta.version = known->live ? known->meta.version + 1 : 1;
   meta.lease = request.ignore_lease ? known->meta.lease : request.lease;
-  const auto written =
-      write_version(request.key, *known, meta, request.ignore_value ? old->value : request.value);
+  // The batch, the recent keys and the watches' history all keep this one buffer.
+  Bytes value = request.shared_value.compact();
+  if (request.ignore_value || value.empty())
+    value = Bytes(request.ignore_value ? old->value : request.value);
+  const auto written = write_version(request.key, *known, meta, std::move(value));
   if (!written) return tl::unexpected(written.error());
   ASPEN_ASSERT(changed());
   if (request.prev_kv) response.prev_kv = std::move(old);
@@ -135,14 +138,15 @@ Result<BatchBuilder::Before> BatchBuilder::before(std::string_view key) const {
 }
 
 Result<void> BatchBuilder::write_version(std::string_view key, const Before& before,
-                                         const layout::Meta& meta, std::string_view value) {
+                                         const layout::Meta& meta, Bytes value) {
   ASPEN_ASSERT(meta.mod == next_revision());
   ASPEN_ASSERT(meta.create <= meta.mod);
   if (auto charged = charge(key, value.size()); !charged) return charged;
   mark_superseded(key);
   attach(key, before.live ? before.meta.lease : 0, meta.lease);
   const Pending pending{true, meta, sub_, batch_.size()};
-  batch_.put(layout::version_row(key, meta.mod), layout::encode_version(meta, value));
+  batch_.put(layout::version_row(key, meta.mod), layout::encode_version(meta, {}),
+             std::move(value));
   const bool replaces = before.live && before.meta.mod < meta.mod;
   return write_change(key, {false, false, replaces ? before.meta.mod : 0, key}, pending);
 }
@@ -159,10 +163,11 @@ void BatchBuilder::mark_superseded(std::string_view key) {
   if (!earlier->live) return;
   // Safety: this row is not charged. Older releases do not write it, and all members must refuse
   // the same commands. It has a budget of its own; the history omits a put beyond that.
-  if (!superseded_.take(batch_[earlier->operation].value.size())) return;
-  const std::size_t bytes_before = batch_.size_bytes();
   const std::string version(batch_[earlier->operation].value);
-  batch_.put(layout::superseded_row({earlier->meta.mod, earlier->sub}), version);
+  Bytes value = batch_.tail(earlier->operation);
+  if (!superseded_.take(version.size() + value.size())) return;
+  const std::size_t bytes_before = batch_.size_bytes();
+  batch_.put(layout::superseded_row({earlier->meta.mod, earlier->sub}), version, std::move(value));
   charged_text_bytes_ += batch_.size_bytes() - bytes_before;
 }
 

@@ -135,7 +135,7 @@ class BatchBuilder {
 
   [[nodiscard]] Result<Before> before(std::string_view key) const;
   [[nodiscard]] Result<void> write_version(std::string_view key, const Before& before,
-                                           const layout::Meta& meta, std::string_view value);
+                                           const layout::Meta& meta, Bytes value);
   [[nodiscard]] Result<void> write_tombstone(std::string_view key, const layout::Meta& meta);
   // If this command has changed the key before, that change's version leaves the `v` table.
   void mark_superseded(std::string_view key);

@@ -11,14 +11,14 @@ namespace aspen::kv {
 namespace {
 
 // All of a command but its header.
-Result<void> decode_body(std::string_view text, Command& command) {
+Result<void> decode_body(std::string_view text, const Bytes* source, Command& command) {
   if (Reader in(text); in.u8() == caller_tag) {
     auto caller = auth::decode<auth::Caller>(in.bytes());
     if (!caller) return tl::unexpected(caller.error());
     command.caller = std::move(*caller);
     text = in.rest();
   }
-  auto request = decode_request(text);
+  auto request = decode_request(text, source);
   if (!request) return tl::unexpected(request.error());
   ASPEN_ASSERT(!text.empty());
   command.request = std::move(*request);
@@ -32,9 +32,11 @@ std::string encode_caller(const auth::Caller& caller) {
   return out.u8(caller_tag).bytes(auth::encode(caller)).take();
 }
 
-Result<CommandTraits> decode_traits(std::string_view text) {
+Result<CommandTraits> decode_traits(const Bytes& request) {
+  const std::string_view text = request.view();
   Command command;
-  if (const auto body = decode_body(text, command); !body) return tl::unexpected(body.error());
+  if (const auto body = decode_body(text, &request, command); !body)
+    return tl::unexpected(body.error());
   CommandTraits traits = traits_of(command.request);
   ASPEN_ASSERT(traits.format <= command_format_of(text));
   traits.format = command_format_of(text);
@@ -64,7 +66,7 @@ std::optional<Origin> command_origin(const Bytes& bytes) {
   return origin;
 }
 
-Result<Command> decode_command(const Bytes& bytes) {
+Result<Command> decode_command(const Bytes& bytes, Values values) {
   Reader in(bytes.view());
   const std::uint8_t format = in.u8();
   if (in.ok() && format > newest_command_format) {
@@ -77,7 +79,9 @@ Result<Command> decode_command(const Bytes& bytes) {
   if (!in.ok() || format < command_format_first)
     return fail(Code::corrupt, "malformed command header");
   ASPEN_ASSERT(in.left() == bytes.size() - command_header_bytes);
-  if (const auto body = decode_body(in.rest(), command); !body) return tl::unexpected(body.error());
+  const Bytes* source = values == Values::shared ? &bytes : nullptr;
+  if (const auto body = decode_body(in.rest(), source, command); !body)
+    return tl::unexpected(body.error());
   if (format != command_format_of(bytes.view().substr(command_header_bytes))) {
     return fail(Code::corrupt, "a command's format does not match its request");
   }

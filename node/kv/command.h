@@ -61,18 +61,20 @@ struct CommandTraits {
 [[nodiscard]] std::string encode_caller(const auth::Caller& caller);
 [[nodiscard]] std::string encode_request(const Request& request,
                                          const auth::Caller* caller = nullptr);
-// Of a request without a caller.
+// Of a request without a caller. With a `source`, which ends with `text`, the values of puts are
+// slices of it (PutRequest::shared_value).
 // Possible errors: corrupt (malformed, nested deeper than limits::txn_depth_max).
-[[nodiscard]] Result<Request> decode_request(std::string_view text);
+[[nodiscard]] Result<Request> decode_request(std::string_view text, const Bytes* source = nullptr);
 // The traits of an encoded request, with or without a caller. Possible errors: the same.
-[[nodiscard]] Result<CommandTraits> decode_traits(std::string_view text);
+[[nodiscard]] Result<CommandTraits> decode_traits(const Bytes& request);
 
 // Whose command this is, without decoding it; nothing if it is no command of a known format.
 [[nodiscard]] std::optional<Origin> command_origin(const Bytes& bytes);
 
 // One allocation. Precondition: encoded_request is what encode_request() gave.
 [[nodiscard]] Bytes encode_command(const CommandHeader& header, std::string_view encoded_request);
+enum class Values : std::uint8_t { copied, shared };
 // Possible errors: corrupt, unsupported (a newer format; detail: its number).
-[[nodiscard]] Result<Command> decode_command(const Bytes& bytes);
+[[nodiscard]] Result<Command> decode_command(const Bytes& bytes, Values values = Values::copied);
 
 }  // namespace aspen::kv

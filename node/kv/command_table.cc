@@ -28,7 +28,7 @@ constexpr std::uint8_t wide_txn_tag = 14;
 
 constexpr auto put_fields = [](auto& io, auto& m) {
   io.text(m.key);
-  io.text(m.value);
+  io.value(m);
   io.number(m.lease);
   io.flags(m.prev_kv, m.ignore_value, m.ignore_lease);
 };
@@ -374,9 +374,9 @@ std::size_t etcd_size_bytes(const Request& request) {
 std::string encode_request(const Request& request, const auth::Caller* caller) {
   Writer out;
   const std::string front = caller == nullptr ? std::string() : encode_caller(*caller);
-  if (const auto* put = std::get_if<PutRequest>(&request)) {
-    out.reserve(front.size() + put->key.size() + put->value.size() + 32);
-  }
+  // Enough for ordinary requests, so that a value is not copied again as the text grows.
+  constexpr std::size_t slack_bytes = 64;
+  out.reserve(front.size() + etcd_size_bytes(request) + slack_bytes);
   out.raw(front);
   FieldWriter io{out};
   if (const auto* txn = std::get_if<TxnRequest>(&request); txn != nullptr && is_wide(*txn)) {
@@ -389,10 +389,11 @@ std::string encode_request(const Request& request, const auth::Caller* caller) {
   return out.take();
 }
 
-Result<Request> decode_request(std::string_view text) {
+Result<Request> decode_request(std::string_view text, const Bytes* source) {
+  ASPEN_ASSERT(source == nullptr || source->size() >= text.size());
   Reader in(text);
   const TagEntry& entry = entries_by_tag[in.u8()];
-  FieldReader io{in};
+  FieldReader io{.in = in, .source = source};
   Request request;
   io.require(entry.format != 0);
   if (in.ok()) entry.decode(io, request);

@@ -13,6 +13,7 @@
 #include "node/base/bytes.h"
 #include "node/base/ids.h"
 #include "node/base/limits.h"
+#include "node/kv/request.h"
 
 namespace aspen::kv {
 
@@ -21,6 +22,7 @@ struct FieldWriter {
   static constexpr std::size_t operations_max = limits::txn_operations_ceiling;
 
   void text(const std::string& v) { out.bytes(v); }
+  void value(const PutRequest& put) { out.bytes(put.value_view()); }
   void id(NodeId v) { out.varint(v.value); }
   void byte(auto v) { out.u8(static_cast<std::uint8_t>(v)); }
   // A signed integer or enumeration, in zigzag encoding: small numbers of either sign stay short.
@@ -47,8 +49,15 @@ struct FieldReader {
   Reader& in;
   std::size_t depth = 0;  // of lists within lists
   std::size_t operations_max = limits::txn_operations_max;
+  const Bytes* source =
+      nullptr;  // ends where the input ends; values share it. Null: they are copied
 
   void text(std::string& v) { v = in.bytes(); }
+  void value(PutRequest& put) {
+    if (source == nullptr) return text(put.value);
+    const std::size_t size = in.bytes().size();
+    if (size > 0) put.shared_value = source->slice(source->size() - in.left() - size, size);
+  }
   void id(NodeId& v) { v = NodeId(in.varint()); }
   template <class T>
   void byte(T& v) {

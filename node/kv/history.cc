@@ -1,6 +1,7 @@
 #include "node/kv/history.h"
 
 #include <algorithm>
+#include <limits>
 #include <map>
 #include <optional>
 #include <string>
@@ -83,6 +84,16 @@ std::string row_of_put(const layout::ChangeId& id, const layout::Change& change)
                            : layout::version_row(change.key, id.revision);
 }
 
+// Without a copy of the value. A malformed row is added whole, for events_of() to report.
+void add_version(StateBatch& rows, const std::string& row, std::string&& version) {
+  const Bytes text = Bytes::adopt(std::move(version));
+  const auto decoded = layout::decode_version(std::numeric_limits<Revision>::max(), text.view());
+  const std::size_t size = decoded ? decoded->value.size() : 0;
+  ASPEN_ASSERT(size <= text.size());
+  const std::size_t head = text.size() - size;
+  rows.put(row, text.view().substr(0, head), text.slice(head, size));
+}
+
 // `before` is the row in front of the change. Returns no event for a superseded put whose value was
 // not stored, as by an older release.
 Result<std::optional<Event>> event_of(const layout::ChangeId& id, const layout::Change& change,
@@ -96,7 +107,7 @@ Result<std::optional<Event>> event_of(const layout::ChangeId& id, const layout::
   if (!version) return tl::unexpected(version.error());
   if (version->tombstone) return fail(Code::corrupt, "state store: a put without its version");
   event.meta = version->meta;
-  event.value = version->value;
+  event.value = before.tail.empty() ? version->value : before.tail;
   return event;
 }
 
@@ -144,7 +155,7 @@ Result<History> read_history(const StateView& view, const HistoryRange& range,
   ASPEN_ASSERT(range.from > 0 && range.from <= range.last);
   const auto page = read_changes(view, range, bytes_max);
   if (!page) return tl::unexpected(page.error());
-  History history{range.from, page->last, {}, page->next_change};
+  History history{range.from, page->last, {}, page->next_change, {}, true};
   for (std::size_t i = 0; i < page->ids.size(); ++i) {
     const layout::ChangeId id = page->ids[i];
     // A revision is whole, however large.
@@ -161,12 +172,12 @@ Result<History> read_history(const StateView& view, const HistoryRange& range,
     if (!change) return tl::unexpected(change.error());
     if (!change->tombstone) {
       const std::string row = row_of_put(id, *change);
-      const auto version = view.get(row);
+      auto version = view.get(row);
       if (!version) return tl::unexpected(version.error());
       if (!*version && !change->superseded) {
         return fail(Code::corrupt, "state store: a version is missing");
       }
-      if (*version) history.rows.put(row, **version);
+      if (*version) add_version(history.rows, row, std::move(**version));
     }
     history.rows.put(layout::change_row(id), page->changes[i]);
   }
@@ -174,29 +185,32 @@ Result<History> read_history(const StateView& view, const HistoryRange& range,
   return history;
 }
 
-const KeyValue* replaced_by(const History& history, const Event& event) noexcept {
-  const auto found = std::ranges::lower_bound(history.replaced, event.key, {}, &KeyValue::key);
+std::size_t History::size_bytes() const noexcept {
+  std::size_t bytes = rows.size_bytes();
+  for (const Replaced& each : replaced) bytes += sizeof(each) + each.key.size() + each.value.size();
+  return bytes;
+}
+
+const Replaced* replaced_by(const History& history, const Event& event) noexcept {
+  const auto found = std::ranges::lower_bound(history.replaced, event.key, {}, &Replaced::key);
   const bool is_it = found != history.replaced.end() && found->key == event.key &&
-                     found->mod_revision == event.previous;
+                     found->meta.mod == event.previous;
   return is_it ? &*found : nullptr;
 }
 
-Result<std::optional<KeyValue>> pair_before(const StateView& view, const Event& event) {
-  if (event.previous == 0) return std::optional<KeyValue>();
-  const auto row = view.get(layout::version_row(event.key, event.previous));
+Result<std::optional<Replaced>> pair_before(const StateView& view, const Event& event,
+                                            Reread reread) {
+  if (event.previous == 0) return std::optional<Replaced>();
+  const std::string name = layout::version_row(event.key, event.previous);
+  auto row = reread == Reread::likely ? view.get(name) : view.get_once(name);
   if (!row) return tl::unexpected(row.error());
-  if (!*row) return std::optional<KeyValue>();
-  const auto version = layout::decode_version(event.previous, **row);
+  if (!*row) return std::optional<Replaced>();
+  const Bytes text = Bytes::adopt(std::move(**row));
+  const auto version = layout::decode_version(event.previous, text.view());
   if (!version) return tl::unexpected(version.error());
   if (version->tombstone) return fail(Code::corrupt, "state store: a deleted key was replaced");
-  KeyValue pair;
-  pair.key = event.key;
-  pair.create_revision = version->meta.create;
-  pair.mod_revision = version->meta.mod;
-  pair.version = version->meta.version;
-  pair.value = version->value;
-  pair.lease = version->meta.lease;
-  return std::optional<KeyValue>(std::move(pair));
+  const std::size_t size = version->value.size();
+  return Replaced{std::string(event.key), version->meta, text.slice(text.size() - size, size)};
 }
 
 }  // namespace aspen::kv

@@ -1,5 +1,5 @@
 // What successive revisions changed, for those who watch: taken from the batch that wrote it, or
-// read from the store. Both hold the same rows, in one block of memory, and give the same events.
+// read from the store. Both hold the same rows, and give the same events.
 #pragma once
 
 #include <cstddef>
@@ -9,6 +9,7 @@
 
 #include "node/base/error.h"
 #include "node/kv/layout.h"
+#include "node/kv/recent_keys.h"
 #include "node/kv/request.h"
 #include "node/port/state_store.h"
 
@@ -30,9 +31,11 @@ struct History {
   // > 0: this is a part of one large delete, and the rest of it begins with this change.
   std::uint32_t next_change = 0;
   // Versions that these changes replaced, by key: those that the writer had in memory anyway.
-  std::vector<KeyValue> replaced{};
+  std::vector<Replaced> replaced{};
+  bool from_disk = false;
 
   [[nodiscard]] bool empty() const noexcept { return last < first; }
+  [[nodiscard]] std::size_t size_bytes() const noexcept;
 };
 
 // One change of one key. The views point into the History.
@@ -55,11 +58,12 @@ struct Event {
                                            std::size_t bytes_max);
 
 // Null if it is not among `history.replaced`; then pair_before() reads it.
-[[nodiscard]] const KeyValue* replaced_by(const History& history, const Event& event) noexcept;
+[[nodiscard]] const Replaced* replaced_by(const History& history, const Event& event) noexcept;
 
+enum class Reread : std::uint8_t { likely, unlikely };
 // The pair as it was before `event`; none if there was none, or a compaction has removed it.
 // Possible errors: io_error, corrupt.
-[[nodiscard]] Result<std::optional<KeyValue>> pair_before(const StateView& view,
-                                                          const Event& event);
+[[nodiscard]] Result<std::optional<Replaced>> pair_before(const StateView& view, const Event& event,
+                                                          Reread reread = Reread::likely);
 
 }  // namespace aspen::kv

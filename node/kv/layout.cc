@@ -260,7 +260,7 @@ Result<Meta> decode_meta(std::string_view text) {
 std::string encode_version(const Meta& meta, std::string_view value) {
   ASPEN_ASSERT(meta.create <= meta.mod && meta.version > 0);
   Writer out;
-  out.reserve(value.size() + 32);
+  if (!value.empty()) out.reserve(value.size() + 32);
   out.u8(0).varint(bits(meta.create)).varint(bits(meta.version)).varint(bits(meta.lease));
   out.raw(value);
   return out.take();

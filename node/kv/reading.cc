@@ -83,8 +83,7 @@ Result<std::optional<Found>> Reading::find(std::string_view key) const {
   return Found{*meta, std::nullopt};
 }
 
-const std::string* Reading::known_value(std::string_view key,
-                                        const layout::Meta& meta) const noexcept {
+const Bytes* Reading::known_value(std::string_view key, const layout::Meta& meta) const noexcept {
   if (under_way_.known == nullptr) return nullptr;
   const RecentKeys::Slot* slot = under_way_.known->find(key);
   const bool has_it = slot != nullptr && slot->has_value && slot->meta.mod == meta.mod;
@@ -94,12 +93,9 @@ const std::string* Reading::known_value(std::string_view key,
 Result<std::string> Reading::value(std::string_view key, const Found& found) const {
   if (found.operation) {
     ASPEN_ASSERT(under_way_.batch != nullptr);
-    const auto operation = (*under_way_.batch)[*found.operation];
-    const auto version = layout::decode_version(found.meta.mod, operation.value);
-    ASPEN_ASSERT(version.has_value() && !version->tombstone);
-    return std::string(version->value);
+    return std::string(under_way_.batch->tail(*found.operation).view());
   }
-  if (const std::string* text = known_value(key, found.meta)) return *text;
+  if (const Bytes* text = known_value(key, found.meta)) return std::string(text->view());
   const auto row = view_.get(layout::version_row(key, found.meta.mod));
   if (!row) return tl::unexpected(row.error());
   if (!*row) return tl::unexpected(missing_version());
@@ -172,9 +168,9 @@ Result<std::size_t> Reading::fetch_some(std::span<FoundKey> found) const {
       one.value = std::move(*text);
       continue;
     }
-    if (const std::string* text = known_value(one.key, one.found.meta)) {
+    if (const Bytes* text = known_value(one.key, one.found.meta)) {
       bytes += text->size();
-      one.value = *text;
+      one.value.emplace(text->view());
       continue;
     }
     bytes += one.key.size();

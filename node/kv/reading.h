@@ -147,8 +147,8 @@ class Reading {
   [[nodiscard]] Result<void> fetch_rows(std::span<FoundKey* const> owners,
                                         std::span<const std::string> rows, std::size_t& done) const;
   // Null if it has to be read.
-  [[nodiscard]] const std::string* known_value(std::string_view key,
-                                               const layout::Meta& meta) const noexcept;
+  [[nodiscard]] const Bytes* known_value(std::string_view key,
+                                         const layout::Meta& meta) const noexcept;
   [[nodiscard]] Result<bool> satisfies_one(const Compare& compare, std::string_view key,
                                            const Found& found) const;
 

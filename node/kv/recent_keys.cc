@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
@@ -15,6 +16,10 @@ constexpr std::size_t text_overhead_bytes = 16;
 std::size_t heap_bytes(const std::string& text) noexcept {
   const bool inside = text.capacity() < sizeof(std::string) / 2;
   return inside ? 0 : text.capacity() + text_overhead_bytes;
+}
+
+std::size_t heap_bytes(const Bytes& value) noexcept {
+  return value.empty() ? 0 : value.retained_bytes() + 2 * text_overhead_bytes;
 }
 
 std::uint32_t tag_of(std::uint64_t hash) noexcept {
@@ -66,16 +71,21 @@ RecentKeys::Slot* RecentKeys::place_for(std::string_view key) {
   return &slot;
 }
 
-std::optional<KeyValue> RecentKeys::take(std::string_view key) {
+std::optional<Replaced> RecentKeys::take(std::string_view key) {
   Slot* slot = slot_of(key);
   if (slot == nullptr || !slot->has_value) return std::nullopt;
   ASPEN_ASSERT(slot->live);
-  bytes_ -= heap_bytes(slot->value);
-  slot->has_value = false;
-  const layout::Meta& meta = slot->meta;
-  KeyValue pair{slot->key, meta.create, meta.mod, meta.version, {}, meta.lease};
-  pair.value.swap(slot->value);
-  return pair;
+  Replaced replaced{slot->key, slot->meta, slot->value};
+  drop_value(*slot);
+  return replaced;
+}
+
+bool RecentKeys::touch(std::string_view key) noexcept {
+  Slot* slot = slot_of(key);
+  if (slot == nullptr || !slot->has_value) return false;
+  ASPEN_ASSERT(slot->live);
+  slot->used = true;
+  return true;
 }
 
 void RecentKeys::set(std::string_view key, bool live, const layout::Meta& meta) {
@@ -87,24 +97,38 @@ void RecentKeys::set(std::string_view key, bool live, const layout::Meta& meta) 
   slot->meta = meta;
 }
 
-void RecentKeys::set_live(std::string_view key, const layout::Meta& meta, std::string_view value) {
+void RecentKeys::set_live(std::string_view key, const layout::Meta& meta, Bytes value) {
   ASPEN_ASSERT(meta.mod > 0);
   if (value.size() > value_bytes_max) return set(key, true, meta);
   Slot* slot = place_for(key);
   if (slot == nullptr) return;
   slot->live = true;
   slot->meta = meta;
-  bytes_ -= heap_bytes(slot->value);
-  slot->value.assign(value);
-  slot->has_value = true;
+  drop_value(*slot);
+  slot->value = std::move(value);
+  slot->has_value = slot->used = true;
+  ++values_;
   bytes_ += heap_bytes(slot->value);
   drop_some_values();
 }
 
 void RecentKeys::drop_value(Slot& slot) noexcept {
-  bytes_ -= heap_bytes(slot.value);
-  std::string().swap(slot.value);  // an assignment would keep its memory
-  slot.has_value = false;
+  if (!std::exchange(slot.has_value, false)) return;
+  ASPEN_ASSERT(values_ > 0);
+  --values_;
+  bytes_ -= heap_bytes(std::exchange(slot.value, {}));
+}
+
+void RecentKeys::age() noexcept {
+  age_ = (age_ + 1) % ages;
+  const std::size_t end = groups_.size() * (age_ + 1) / ages;
+  ASPEN_ASSERT(end <= groups_.size());
+  for (std::size_t i = groups_.size() * age_ / ages; i < end && values_ > 0; ++i) {
+    if (groups_[i] == nullptr) continue;
+    for (Slot& slot : groups_[i]->slots) {
+      if (!std::exchange(slot.used, false)) drop_value(slot);
+    }
+  }
 }
 
 // Until all is within the bound.
@@ -121,6 +145,7 @@ void RecentKeys::drop_some_values() noexcept {
 void RecentKeys::clear() noexcept {
   for (std::unique_ptr<Group>& group : groups_) group.reset();
   bytes_ = 0;
+  values_ = 0;
 }
 
 }  // namespace aspen::kv

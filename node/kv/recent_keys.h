@@ -5,7 +5,8 @@
 // A key has eight places to be at; where they are taken, it takes that of the one that came first.
 //
 // Owned by a Store. Bound: `bytes_max`, which it takes as it fills. Half of it is for the keys; for
-// values there is what those leave, and old ones go first, more or less.
+// values there is what those leave, and old ones go first, more or less. Values that nobody uses
+// expire, so its size follows the load.
 #pragma once
 
 #include <array>
@@ -17,9 +18,17 @@
 #include <string_view>
 #include <vector>
 
+#include "node/base/bytes.h"
 #include "node/kv/layout.h"
 
 namespace aspen::kv {
+
+// A version that a change replaced.
+struct Replaced {
+  std::string key;
+  layout::Meta meta;
+  Bytes value;
+};
 
 class RecentKeys {
  public:
@@ -27,13 +36,15 @@ class RecentKeys {
   static constexpr std::size_t bytes_min = 64 * 1024;
   static constexpr std::size_t key_bytes_max = 128;
   static constexpr std::size_t value_bytes_max = 32 * 1024;
+  static constexpr std::size_t ages = 16;
 
   struct Slot {
     std::string key;  // empty: a free place
-    std::string value;
+    Bytes value;
     layout::Meta meta;
     bool live = false;
     bool has_value = false;  // of a live key: `value` is that of the newest version
+    bool used = false;       // since age() last came by
   };
 
   // Precondition: bytes_max >= bytes_min.
@@ -41,12 +52,16 @@ class RecentKeys {
 
   // Null if the key is not known here, which says nothing about the store.
   [[nodiscard]] const Slot* find(std::string_view key) const noexcept { return slot_of(key); }
-  void set_live(std::string_view key, const layout::Meta& meta, std::string_view value);
+  void set_live(std::string_view key, const layout::Meta& meta, Bytes value);
+  // Whether the key's value is here; then it counts as used.
+  [[nodiscard]] bool touch(std::string_view key) noexcept;
   // The newest version, if its value is here; afterwards the value is not.
-  [[nodiscard]] std::optional<KeyValue> take(std::string_view key);
+  [[nodiscard]] std::optional<Replaced> take(std::string_view key);
   // Its value is not known, or the key was deleted.
   void set(std::string_view key, bool live, const layout::Meta& meta);
   void clear() noexcept;
+  // Drops a value that was not used for `ages` calls, or at most twice as many.
+  void age() noexcept;
 
   [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
 
@@ -68,6 +83,8 @@ class RecentKeys {
   std::size_t bytes_max_;
   std::size_t bytes_ = 0;
   std::size_t hand_ = 0;  // the next group that loses its values
+  std::size_t values_ = 0;
+  std::size_t age_ = 0;  // which share of the groups age() visits next
 };
 
 }  // namespace aspen::kv

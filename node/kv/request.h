@@ -10,10 +10,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
 #include "node/auth/types.h"
+#include "node/base/bytes.h"
 #include "node/base/ids.h"
 
 namespace aspen::kv {
@@ -67,6 +69,12 @@ struct PutRequest {
   bool prev_kv = false;
   bool ignore_value = false;
   bool ignore_lease = false;
+  // In place of `value`, where the request was decoded with Values::shared.
+  Bytes shared_value{};
+
+  [[nodiscard]] std::string_view value_view() const noexcept {
+    return shared_value.empty() ? std::string_view(value) : shared_value.view();
+  }
   friend bool operator==(const PutRequest&, const PutRequest&) = default;
 };
 
@@ -179,7 +187,7 @@ struct AuthRequest {
 // The newest format that a command has. A member announces one number, and with it claims every
 // format up to that number, of commands and of the messages between nodes
 // (node/actors/wire/frame.h). A new command therefore takes a number that no build has announced
-// yet: the next one is 6.
+// yet: one above replica::announced_format.
 inline constexpr std::uint8_t newest_command_format = 5;
 
 // The replicated commands. Each has a row in the table of command_table.cc.

@@ -18,8 +18,8 @@
 namespace aspen::kv {
 namespace {
 
-// What a put's rows cost beside key (three times) and value.
-constexpr std::size_t put_overhead_bytes = 128;
+// What the rows of an ordinary put take in a batch, which does not copy the value.
+constexpr std::size_t put_rows_bytes = 256;
 
 std::string encode(const AppliedConfig& config) {
   ASPEN_ASSERT(config.id.index.value > 0);
@@ -44,13 +44,6 @@ bool is_erasure(const Entry& entry) {
   if (entry.kind != EntryKind::command || entry.payload.size() <= command_header_bytes)
     return false;
   return is_erase(entry.payload.view().substr(command_header_bytes));
-}
-
-std::size_t batch_bytes_expected(std::span<const Entry> entries) {
-  std::size_t bytes = 0;
-  for (const Entry& entry : entries) bytes += entry.payload.size() + put_overhead_bytes;
-  ASPEN_ASSERT(bytes >= entries.size());
-  return std::min(bytes, limits::apply_batch_bytes_max);
 }
 
 // Erases by range, not change by change: an older release compacts the changes and leaves these.
@@ -106,7 +99,7 @@ Result<Applied> Store::apply(std::span<const Entry> entries) {
   ASPEN_ASSERT(entries.front().id.term >= state_.applied.term);
   if (is_erasure(entries.front())) return erase_some(entries.front());
   BatchBuilder builder(*store_, state_, {known_, ends_, auth_});
-  builder.batch().reserve(batch_bytes_expected(entries));
+  builder.batch().reserve((entries.size() + 1) * put_rows_bytes);
   Applied applied;
   std::optional<AppliedConfig> config;
   for (const Entry& entry : entries) {
@@ -151,9 +144,8 @@ void Store::remember(const Overlay& overlay, History& history) {
       known_.set(key, false, pending.meta);
       continue;
     }
-    const auto version = layout::decode_version(pending.meta.mod, rows[pending.operation].value);
-    ASPEN_ASSERT(version.has_value() && !version->tombstone);
-    known_.set_live(key, pending.meta, version->value);
+    ASPEN_ASSERT(rows[pending.operation].key.starts_with('v'));
+    known_.set_live(key, pending.meta, rows.tail(pending.operation));
   }
 }
 
@@ -239,7 +231,7 @@ Result<UsageChanges> Store::usage_after(const EraseRequest& erase) const {
 
 Result<Store::Step> Store::apply_command(BatchBuilder& builder, const Entry& entry,
                                          Applied& applied) {
-  auto command = decode_command(entry.payload);
+  auto command = decode_command(entry.payload, Values::shared);
   if (!command) return tl::unexpected(command.error());
   const bool own_batch = std::holds_alternative<EraseRequest>(command->request) ||
                          builder.must_start_a_batch(command->request);
@@ -287,10 +279,9 @@ Result<RangeResponse> Store::read_one(const RangeRequest& request) {
   if (!response || !newest || response->kvs.empty()) return response;
   // It may be asked for again.
   const KeyValue& pair = response->kvs.front();
-  const RecentKeys::Slot* slot = known_.find(pair.key);
-  if (request.keys_only || (slot != nullptr && slot->has_value)) return response;
+  if (request.keys_only || known_.touch(pair.key)) return response;
   known_.set_live(pair.key, {pair.create_revision, pair.mod_revision, pair.version, pair.lease},
-                  pair.value);
+                  Bytes(pair.value));
   return response;
 }
 

@@ -118,6 +118,9 @@ class Store {
   // Possible errors, and then nothing changed: no_space, io_error, corrupt.
   [[nodiscard]] Result<void> clean(std::size_t rows_max);
 
+  // Call it about once a second; see RecentKeys::age().
+  void age_cache() noexcept { known_.age(); }
+
   // From here on, apply() fills History::replaced.
   void keep_replaced() noexcept { keeps_replaced_ = true; }
 

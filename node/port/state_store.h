@@ -16,12 +16,13 @@
 #include <utility>
 #include <vector>
 
+#include "node/base/bytes.h"
 #include "node/base/error.h"
 #include "node/base/ids.h"
 
 namespace aspen {
 
-// Operations in order, in one block of memory; the last one on a key wins.
+// Operations in order; the last one on a key wins.
 class StateBatch {
  public:
   // erase_range: `key` is the first that goes, `value` the first that stays.
@@ -31,9 +32,16 @@ class StateBatch {
     Kind kind;
     std::string_view key;
     std::string_view value;
+    std::string_view tail{};  // a put stores `value` followed by this
   };
 
   void put(std::string_view key, std::string_view value) { append(Kind::put, key, value); }
+  // Stores `value` followed by `tail`, whose memory is shared instead of copied.
+  void put(std::string_view key, std::string_view value, Bytes tail) {
+    append(Kind::put, key, value);
+    tail_bytes_ += tail.size();
+    heads_.back().tail = std::move(tail);
+  }
   void erase(std::string_view key) { append(Kind::erase, key, {}); }
   // Any number of keys, [lower, upper), for the price of one. Precondition: lower <= upper.
   void erase_range(std::string_view lower, std::string_view upper) {
@@ -43,25 +51,23 @@ class StateBatch {
   // The number of operations.
   [[nodiscard]] std::size_t size() const noexcept { return heads_.size(); }
   [[nodiscard]] bool empty() const noexcept { return heads_.empty(); }
-  [[nodiscard]] std::size_t size_bytes() const noexcept { return text_.size(); }
+  [[nodiscard]] std::size_t size_bytes() const noexcept { return text_.size() + tail_bytes_; }
   // Precondition: i < size().
   [[nodiscard]] Operation operator[](std::size_t i) const noexcept {
     const Head& head = heads_[i];
     const std::string_view text = std::string_view(text_).substr(head.offset);
     return {head.kind, text.substr(0, head.key_bytes),
-            text.substr(head.key_bytes, head.value_bytes)};
+            text.substr(head.key_bytes, head.value_bytes), head.tail.view()};
   }
+  [[nodiscard]] const Bytes& tail(std::size_t i) const noexcept { return heads_[i].tail; }
 
   void reserve(std::size_t size_bytes) { text_.reserve(size_bytes); }
-  void clear() noexcept {
-    heads_.clear();
-    text_.clear();
-  }
+  void clear() noexcept { truncate(0); }
   // Takes back all but the first `size` operations. Precondition: size <= size().
   void truncate(std::size_t size) noexcept {
     if (size == heads_.size()) return;
     text_.resize(heads_[size].offset);
-    heads_.resize(size);
+    for (; heads_.size() > size; heads_.pop_back()) tail_bytes_ -= heads_.back().tail.size();
   }
 
  private:
@@ -70,6 +76,7 @@ class StateBatch {
     std::uint32_t key_bytes = 0;
     std::uint32_t value_bytes = 0;
     Kind kind = Kind::put;
+    Bytes tail{};
   };
   void append(Kind kind, std::string_view key, std::string_view value) {
     heads_.push_back({text_.size(), static_cast<std::uint32_t>(key.size()),
@@ -79,6 +86,7 @@ class StateBatch {
 
   std::vector<Head> heads_;
   std::string text_;
+  std::size_t tail_bytes_ = 0;
 };
 
 // Walks keys in byte order. A view stays valid until the next call that moves the iterator.
@@ -102,6 +110,10 @@ class StateView {
   virtual ~StateView() = default;
   // Possible errors: io_error, corrupt. An absent key is nullopt, no error.
   [[nodiscard]] virtual Result<std::optional<std::string>> get(std::string_view key) const = 0;
+  // The same for a row that will hardly be read again: it does not enter the caches.
+  [[nodiscard]] virtual Result<std::optional<std::string>> get_once(std::string_view key) const {
+    return get(key);
+  }
   // The values of the first of `keys`, in their order: of as many as fit into bytes_max, and at
   // least of one. Precondition: keys is not empty. Possible errors: as get().
   [[nodiscard]] virtual Result<std::vector<std::optional<std::string>>> multi_get(
@@ -145,6 +157,8 @@ class StateStore : public StateView {
   // Applies all operations or none. Possible errors: io_error, corrupt, no_space.
   [[nodiscard]] virtual Result<void> write(const StateBatch& batch) = 0;
   [[nodiscard]] virtual std::unique_ptr<StateView> snapshot() const = 0;
+  // A snapshot for reading everything once: what it reads does not enter the caches.
+  [[nodiscard]] virtual std::unique_ptr<StateView> scan_snapshot() const { return snapshot(); }
 
   // The value of `key` as it would be found after a crash now.
   [[nodiscard]] virtual Result<std::optional<std::string>> get_durable(

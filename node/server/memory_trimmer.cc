@@ -29,6 +29,8 @@ void trim_until(const std::stop_token& stop, std::uint64_t limit_bytes) {
   for (;;) {
     const std::uint64_t left = limit_bytes - std::min(limit_bytes, resident_bytes());
     if (left < limit_bytes / 4) mallctl(purge_all_arenas, nullptr, nullptr, nullptr, 0);
+    // jemalloc returns unused pages only as an arena allocates, which an idle thread's never does.
+    mallctl("arena.4096.decay", nullptr, nullptr, nullptr, 0);
     const std::chrono::milliseconds pause(
         std::clamp<std::uint64_t>(left / growth_bytes_per_ms, 5, 1000));
     if (!sleep_unless_stopped(stop, pause)) return;

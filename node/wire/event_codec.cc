@@ -88,11 +88,11 @@ auto range_pairs(std::span<const kv::KeyValue> pairs) {
 
 }  // namespace
 
-Bytes encode_event(const kv::Event& event, const kv::KeyValue* before) {
+Bytes encode_event(const kv::Event& event, const kv::Replaced* before) {
   const auto fields = [&event, before](auto& out) {
     if (event.erased) out.add_uint64(1, 1);  // type: DELETE
     put_pair(out, 2, {event.key, event.meta, event.value});
-    if (before != nullptr) put_pair(out, 3, view_of(*before));
+    if (before != nullptr) put_pair(out, 3, {before->key, before->meta, before->value.view()});
   };
   return encoded([&fields](auto& out) { put_message(out, 11, fields); });  // WatchResponse.events
 }

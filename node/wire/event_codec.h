@@ -11,7 +11,7 @@ namespace aspen::wire {
 
 // The field `events` of a WatchResponse. `before`: the pair that the change replaced, for those who
 // asked for it; null: none.
-[[nodiscard]] Bytes encode_event(const kv::Event& event, const kv::KeyValue* before = nullptr);
+[[nodiscard]] Bytes encode_event(const kv::Event& event, const kv::Replaced* before = nullptr);
 // The field `kvs` of a RangeResponse.
 [[nodiscard]] Bytes encode_range_pairs(std::span<const kv::KeyValue> pairs);
 [[nodiscard]] std::size_t range_pairs_bytes(std::span<const kv::KeyValue> pairs);

@@ -111,5 +111,22 @@ TEST(BytesBuilder, CollectsPiecesInOrder) {
   EXPECT_TRUE(BytesBuilder(4).finish().empty());
 }
 
+TEST(Bytes, AdoptsAStringWithoutACopy) {
+  std::string text(100, 'x');
+  const char* const memory = text.data();
+  const Bytes slice = Bytes::adopt(std::move(text)).slice(0, 60);
+  EXPECT_EQ(slice.data(), memory);
+  EXPECT_EQ(Bytes::adopt("short").view(), "short");
+  EXPECT_TRUE(Bytes::adopt("").empty());
+}
+
+TEST(Bytes, ACompactSliceRetainsAtMostTwiceItsSize) {
+  const Bytes whole(std::string(100, 'x'));
+  EXPECT_EQ(whole.slice(50, 50).compact().data(), whole.data() + 50);
+  EXPECT_EQ(whole.slice(0, 49).retained_bytes(), 100U);
+  EXPECT_EQ(whole.slice(0, 49).compact().retained_bytes(), 49U);
+  EXPECT_EQ(whole.slice(7, 0).compact().retained_bytes(), 0U);
+}
+
 }  // namespace
 }  // namespace aspen

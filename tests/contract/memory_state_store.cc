@@ -199,7 +199,8 @@ Result<void> MemoryStateStore::write(const StateBatch& batch) {
       continue;
     }
     std::optional<std::string> value;
-    if (operation.kind == StateBatch::Kind::put) value.emplace(operation.value);
+    if (operation.kind == StateBatch::Kind::put)
+      value.emplace(operation.value).append(operation.tail);
     undo.push_back({std::string(operation.key), exchange(rows, operation.key, std::move(value))});
   }
   ++writes_;

@@ -78,6 +78,20 @@ TEST_P(StateStoreContract, TheLastOperationOfABatchOnAKeyWins) {
   EXPECT_EQ(rows(store()), "a=2 c= ");
 }
 
+TEST_P(StateStoreContract, AValueInTwoPartsIsStoredWhole) {
+  StateBatch batch;
+  batch.put("a", "1", Bytes("23"));
+  batch.put("b", "", Bytes("4"));
+  batch.put("c", "5", Bytes("678"));
+  batch.truncate(2);
+  EXPECT_EQ(batch.size_bytes(), 6U);
+  ASSERT_TRUE(store().write(batch).has_value());
+  const auto scan = store().scan_snapshot();
+  put("a", "9");
+  EXPECT_EQ(rows(*scan), "a=123 b=4 ");
+  EXPECT_EQ(store().get_once("a").value(), "9");
+}
+
 TEST_P(StateStoreContract, ARangeGoesInOnePiece) {
   for (const char* key : {"a", "b", "c", "d"}) put(key, "1");
   auto before = store().snapshot();

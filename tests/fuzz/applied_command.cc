@@ -17,7 +17,7 @@ std::vector<Entry> entries_of(Reader in) {
   std::vector<Entry> entries;
   while (in.left() > 0 && entries.size() < requests_max) {
     const std::string_view text = in.bytes();
-    if (!in.ok() || !kv::decode_traits(text)) break;
+    if (!in.ok() || !kv::decode_traits(Bytes(text))) break;
     const std::uint64_t index = entries.size() + 1;
     entries.push_back(
         {{Term(1), Index(index)}, EntryKind::command, kv::encode_command({{1, index}, 0}, text)});

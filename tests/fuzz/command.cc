@@ -11,8 +11,12 @@ namespace {
 
 void check_request(std::string_view text) {
   const auto encode = [](const kv::Request& request) { return kv::encode_request(request); };
-  ASPEN_MAYBE(kv::decode_traits(text).has_value());
-  if (!comes_back(text, kv::decode_request, encode)) return;
+  ASPEN_MAYBE(kv::decode_traits(Bytes(text)).has_value());
+  const auto decode = [](std::string_view input) { return kv::decode_request(input); };
+  if (!comes_back(text, decode, encode)) return;
+  const Bytes shared(text);
+  ASPEN_ASSERT(encode(kv::decode_request(shared.view(), &shared).value()) ==
+               encode(decode(text).value()));
   const kv::Request request = kv::decode_request(text).value();
   ASPEN_ASSERT(kv::decode_request(kv::encode_request(request)).value() == request);
   const auto sound = kv::validate(request);
@@ -21,7 +25,8 @@ void check_request(std::string_view text) {
 }
 
 void check_command(const Bytes& bytes) {
-  const bool accepted = comes_back(bytes, kv::decode_command, [](const kv::Command& command) {
+  const auto decode = [](const Bytes& input) { return kv::decode_command(input); };
+  const bool accepted = comes_back(bytes, decode, [](const kv::Command& command) {
     return kv::encode_command(
         command.header,
         kv::encode_request(command.request, command.caller ? &*command.caller : nullptr));

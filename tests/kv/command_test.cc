@@ -84,7 +84,7 @@ TEST(Command, UnknownTagsFlagsAndValuesThatCannotBeAppliedAreRefused) {
            "\x0a\0\1l"sv,                                // a large delete without a key
            "\3\1\x80\x80\x80\x80\x10\0\1k\0\0\0\0\0"sv,  // an enumeration beyond 32 bits
        }) {
-    const auto traits = decode_traits(bytes);
+    const auto traits = decode_traits(Bytes(bytes));
     ASSERT_FALSE(traits.has_value()) << testing::PrintToString(bytes);
     EXPECT_EQ(traits.error().code, Code::corrupt);
   }
@@ -106,8 +106,8 @@ TEST(Command, AlarmsComeBackAndUnknownOnesAreRefused) {
     for (const bool found : {false, true}) {
       const AlarmRequest request{!found, {NodeId(UINT64_MAX), kind, found}};
       const std::string text = encode_request(request);
-      EXPECT_TRUE(decode_traits(text).value().changes_alarms);
-      EXPECT_EQ(decode_traits(text).value().format, 2);
+      EXPECT_TRUE(decode_traits(Bytes(text)).value().changes_alarms);
+      EXPECT_EQ(decode_traits(Bytes(text)).value().format, 2);
       EXPECT_EQ(decode_request(text).value(), Request(request));
     }
   }
@@ -159,7 +159,7 @@ std::uint8_t format_after_round_trip(const Request& request, const auth::Caller*
   const std::string text = encode_request(request, caller);
   const Bytes entry = encode_command({}, text);
   EXPECT_TRUE(decode_command(entry).value().request == request);
-  EXPECT_EQ(decode_traits(text).value().format, entry.view()[0]);
+  EXPECT_EQ(decode_traits(Bytes(text)).value().format, entry.view()[0]);
   return static_cast<std::uint8_t>(entry.view()[0]);
 }
 

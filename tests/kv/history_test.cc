@@ -93,7 +93,8 @@ TEST(History, ADeletionIsToldWithoutItsValueAndThePairBeforeItIsThere) {
   EXPECT_TRUE(events->front().erased);
   const auto before = pair_before(state, events->front());
   ASSERT_TRUE(before.has_value() && before->has_value());
-  EXPECT_EQ(**before, (KeyValue{"a", 2, 2, 1, "1", 0}));
+  EXPECT_EQ((*before)->meta, (layout::Meta{2, 2, 1, 0}));
+  EXPECT_EQ((*before)->value.view(), "1");
 }
 
 TEST(History, APageReadsFewChangesAhead) {
@@ -116,8 +117,30 @@ TEST(History, TheWriterPassesOnTheVersionsThatItHadInMemory) {
   const std::vector<Event> events = events_of(history).value();
   ASSERT_EQ(events.size(), 2U);
   ASSERT_NE(replaced_by(history, events[0]), nullptr);
-  EXPECT_EQ(*replaced_by(history, events[0]), (KeyValue{"a", 2, 2, 1, "1", 0}));
+  EXPECT_EQ(replaced_by(history, events[0])->meta, (layout::Meta{2, 2, 1, 0}));
+  EXPECT_EQ(replaced_by(history, events[0])->value.view(), "1");
   EXPECT_EQ(replaced_by(history, events[1]), nullptr) << "that version is of the same batch";
+}
+
+TEST(History, AValueIsSharedFromItsLogEntryToThePreviousVersion) {
+  MemoryStateStore state;
+  Machine machine(state);
+  machine.store().keep_replaced();
+  const std::string value(1000, 'v');
+  const Entry entry = command_entry(1, put("a", value));
+  const char* const in_entry = entry.payload.data() + entry.payload.view().find(value);
+  machine.append(entry);
+  const History first = machine.apply_some(1).value().history;
+  EXPECT_EQ(events_of(first).value().front().value.data(), in_entry);
+  machine.append(put("a", "2"));
+  EXPECT_EQ(machine.apply_some(1).value().history.replaced.at(0).value.data(), in_entry);
+}
+
+TEST(History, ASmallValueDoesNotRetainALargeEntry) {
+  MemoryStateStore state;
+  Machine machine(state);
+  machine.append(TxnRequest{{}, {{put("a", "1")}}, {{put("a", std::string(100'000, 'v'))}}});
+  EXPECT_EQ(machine.apply_some(1).value().history.rows.tail(0).retained_bytes(), 1U);
 }
 
 // etcd lets a delete without an upper bound pass beside a put of the same transaction.

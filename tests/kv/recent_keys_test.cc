@@ -31,7 +31,7 @@ TEST(RecentKeys, WhatItKnowsIsWhatWasPutInLastAndItsBoundHolds) {
     const LastWord now{
         i % 3 != 0, {1, i, i, 0}, std::string(prng.below(2000), static_cast<char>('a' + i % 26))};
     if (now.live) {
-      recent.set_live(key, now.meta, now.value);
+      recent.set_live(key, now.meta, Bytes(now.value));
     } else {
       recent.set(key, false, now.meta);
     }
@@ -46,7 +46,7 @@ TEST(RecentKeys, WhatItKnowsIsWhatWasPutInLastAndItsBoundHolds) {
     ASSERT_EQ(slot->meta, expected.meta);
     if (!slot->has_value) continue;
     ++valued;
-    ASSERT_EQ(slot->value, expected.value);
+    ASSERT_EQ(slot->value.view(), expected.value);
   }
   EXPECT_GT(known, static_cast<std::size_t>(rounds) / 10);
   EXPECT_GT(valued, static_cast<std::size_t>(rounds) / 50);
@@ -56,7 +56,7 @@ TEST(RecentKeys, KeysWithoutValuesKeepToTheBoundToo) {
   constexpr std::size_t bytes_max = 1024 * 1024;
   constexpr int keys = 1000;
   RecentKeys recent(bytes_max);
-  const std::string value(RecentKeys::value_bytes_max, 'v');
+  const Bytes value(std::string(RecentKeys::value_bytes_max, 'v'));
   for (int i = 1; i <= keys; ++i) recent.set_live(std::to_string(i), {1, i, i, 0}, value);
   for (int i = 1; i <= keys; ++i) {
     std::string key = std::to_string(i);
@@ -68,27 +68,41 @@ TEST(RecentKeys, KeysWithoutValuesKeepToTheBoundToo) {
 
 TEST(RecentKeys, AValueOfAnEarlierVersionIsForgotten) {
   RecentKeys recent(RecentKeys::bytes_default);
-  recent.set_live("a", {1, 1, 1, 0}, "first");
+  recent.set_live("a", {1, 1, 1, 0}, Bytes("first"));
   ASSERT_TRUE(recent.find("a")->has_value);
   recent.set("a", true, {1, 2, 2, 0});
   EXPECT_FALSE(recent.find("a")->has_value);
-  recent.set_live("a", {1, 3, 3, 0}, std::string(RecentKeys::value_bytes_max + 1, 'v'));
+  recent.set_live("a", {1, 3, 3, 0}, Bytes(std::string(RecentKeys::value_bytes_max + 1, 'v')));
   EXPECT_FALSE(recent.find("a")->has_value);
   EXPECT_EQ(recent.find("a")->meta.mod, 3);
+}
+
+TEST(RecentKeys, ValuesThatNobodyUsesExpire) {
+  RecentKeys recent(RecentKeys::bytes_min);
+  recent.set_live("used", {1, 1, 1, 0}, Bytes("1"));
+  recent.set_live("unused", {2, 2, 1, 0}, Bytes("2"));
+  for (std::size_t i = 0; i < 2 * RecentKeys::ages; ++i) {
+    EXPECT_TRUE(i >= RecentKeys::ages || recent.find("unused")->has_value) << i;
+    ASSERT_TRUE(recent.touch("used"));
+    recent.age();
+  }
+  EXPECT_TRUE(recent.touch("used"));
+  EXPECT_FALSE(recent.touch("unused"));
+  EXPECT_EQ(recent.find("unused")->meta.mod, 2);
 }
 
 TEST(RecentKeys, LongKeysAreNotKept) {
   RecentKeys recent(RecentKeys::bytes_default);
   const std::string longest(RecentKeys::key_bytes_max, 'k');
-  recent.set_live(longest, {1, 1, 1, 0}, "value");
-  recent.set_live(longest + "k", {1, 1, 1, 0}, "value");
+  recent.set_live(longest, {1, 1, 1, 0}, Bytes("value"));
+  recent.set_live(longest + "k", {1, 1, 1, 0}, Bytes("value"));
   EXPECT_NE(recent.find(longest), nullptr);
   EXPECT_EQ(recent.find(longest + "k"), nullptr);
 }
 
 TEST(RecentKeys, NothingIsLeftOfWhatIsCleared) {
   RecentKeys recent(RecentKeys::bytes_default);
-  recent.set_live("a", {1, 1, 1, 0}, "value");
+  recent.set_live("a", {1, 1, 1, 0}, Bytes("value"));
   recent.clear();
   EXPECT_EQ(recent.find("a"), nullptr);
   EXPECT_EQ(recent.bytes(), 0U);

@@ -28,7 +28,7 @@ TEST(EventCodec, TheBytesAreThoseOfProtobuf) {
   const std::string value = expected.kv().value();
   const kv::Event event{false, {2, 300, 7, -5}, 299, key, value};
   EXPECT_EQ(encode_event(event).view(), piece.SerializeAsString());
-  kv::KeyValue before{key, 2, 299, 6, "old", 0};
+  const kv::Replaced before{key, {2, 299, 6, 0}, Bytes("old")};
   expected.mutable_prev_kv()->set_key(key);
   expected.mutable_prev_kv()->set_create_revision(2);
   expected.mutable_prev_kv()->set_mod_revision(299);

@@ -165,14 +165,14 @@ void ReplicaBackend::propose(const kv::Request& request, const RequestContext& c
   if (context.policy != nullptr) {
     caller = context.principal.caller != nullptr ? context.principal.caller.get() : &node;
   }
-  const std::string encoded = kv::encode_request(request, caller);
+  Bytes encoded = Bytes::adopt(kv::encode_request(request, caller));
   // Very many tiny operations take more space in a log entry than in etcd's encoding.
   const std::size_t bytes_max =
       context.request_limits.request_bytes + limits::entry_header_bytes_max;
   if (encoded.size() + kv::command_header_bytes > bytes_max) {
     return done(tl::unexpected<Error>(kv::errors::request_too_large));
   }
-  traits.format = kv::command_format_of(encoded);
+  traits.format = kv::command_format_of(encoded.view());
   if (traits.format == kv::command_format_large) {
     done = [done = std::move(done)](Result<Reply<kv::Response>>&& reply) {
       if (!reply && reply.error() == kv::errors::not_capable) {
@@ -186,7 +186,7 @@ void ReplicaBackend::propose(const kv::Request& request, const RequestContext& c
   const auto* compact = std::get_if<kv::CompactRequest>(&request);
   const bool physical = compact != nullptr && compact->physical;
   parts_.raft.ask_from_outside(
-      replica::Propose{Bytes(encoded), context.deadline, physical, traits, true},
+      replica::Propose{std::move(encoded), context.deadline, physical, traits, true},
       [this, finish = replying(std::move(done), [](auto& reply) {
                return std::move(reply.response);
              })](auto&& reply) {

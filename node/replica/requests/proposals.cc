@@ -57,7 +57,7 @@ void Proposals::add(Propose&& message, CommandResponder&& responder) noexcept {
   const bool own = !message.from_client || mutant_active(Mutant::client_write_trusted);
   if (own && parts_.admission.auth_enabled()) name_node_as_caller(message);
   const Result<kv::CommandTraits> traits =
-      message.traits ? *message.traits : kv::decode_traits(message.request.view());
+      message.traits ? *message.traits : kv::decode_traits(message.request);
   if (!traits) return refuse(std::move(responder), error_malformed);
   const std::uint64_t bytes = message.request.size();
   if (own_.full(bytes)) return refuse(std::move(responder), error_overloaded);

@@ -58,7 +58,7 @@ void Auditor::on(AuditNow&&, Context& context) noexcept {
 void Auditor::on(AuditStep&&, Context& context) noexcept {
   if (parts_.state.damage()) return begin_pass(audit_rest_max, context);
   const Instant start = parts_.clock.now();
-  const Result<bool> done = audit_.step(*parts_.state.snapshot(), audit_step_bytes);
+  const Result<bool> done = audit_.step(*parts_.state.scan_snapshot(), audit_step_bytes);
   const Instant end = parts_.clock.now();
   // Another error, such as a lack of file descriptors, passes.
   if (!done) report_if_damage(parts_.state, done.error());

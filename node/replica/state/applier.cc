@@ -27,27 +27,30 @@ Result<Config> members_for(const ExecuteReads& asked, const kv::Store& store) {
 constexpr Duration applier_tick_interval = std::chrono::milliseconds(100);
 constexpr Duration report_interval = std::chrono::milliseconds(10);
 constexpr std::uint64_t ticks_per_measurement = 10;
+// After a second without work, that many ticks come as one.
+constexpr Duration idle_tick_interval = applier_tick_interval * std::int64_t{ticks_per_measurement};
 constexpr std::size_t clean_rows = 512;
 constexpr std::size_t entries_per_batch = 1024;
+
+bool reads_all(const ReadOperation& operation) {
+  return std::holds_alternative<HashKvRead>(operation) ||
+         std::holds_alternative<HashRead>(operation) ||
+         std::holds_alternative<DigestRead>(operation);
+}
 
 // The Reader checks the keys of leases.
 auth::Footprint keys_of(const ReadOperation& operation) {
   if (const auto* range = std::get_if<kv::RangeRequest>(&operation))
     return kv::footprint_of(*range);
   if (const auto* txn = std::get_if<kv::TxnRequest>(&operation)) return kv::footprint_of(*txn);
-  return {.admin = std::holds_alternative<HashKvRead>(operation) ||
-                   std::holds_alternative<HashRead>(operation) ||
-                   std::holds_alternative<DigestRead>(operation)};
+  return {.admin = reads_all(operation)};
 }
 
 // Counts `history` for as long as the result lives. Null if it does not fit.
 std::shared_ptr<const void> charge_history(const std::shared_ptr<MemoryBudget>& budget,
                                            const kv::History& history) {
   ASPEN_ASSERT(budget != nullptr);
-  std::size_t bytes = history.rows.size_bytes();
-  for (const kv::KeyValue& pair : history.replaced) {
-    bytes += sizeof(pair) + pair.key.size() + pair.value.size();
-  }
+  const std::size_t bytes = history.size_bytes();
   if (!budget->take_or_alone(bytes)) return nullptr;
   return {budget.get(), [budget, bytes](const void*) { budget->give_back(bytes); }};
 }
@@ -134,6 +137,7 @@ std::uint64_t Applier::backlog() const noexcept {
 }
 
 void Applier::batch_end(Context& context) noexcept {
+  pace_ticks(context);
   if (ended_) return;
   apply_backlog(context);
   serve_reads(context);
@@ -142,6 +146,17 @@ void Applier::batch_end(Context& context) noexcept {
   const bool due =
       context.now() - reported_.at >= report_interval || reported_.alarms != store_->state().alarms;
   if (!ended_ && due) report(context);
+}
+
+void Applier::pace_ticks(Context& context) noexcept {
+  const bool busy =
+      ended_ || backlog() > 0 || store_->clean_pending() || !defragmenter_.idle() ||
+      !revocations_.empty() || installed_.has_value() ||
+      std::ranges::any_of(reads_, [this](const auto& each) { return each.index > committed_; });
+  if (busy) busy_at_tick_ = ticks_;
+  const bool idle = ticks_ >= busy_at_tick_ + ticks_per_measurement;
+  if (std::exchange(idle_, idle) == idle) return;
+  tick_ = context.every(idle ? idle_tick_interval : applier_tick_interval, ApplierTick{});
 }
 
 // Few batches a turn, so that reads, reports and a stop wait for those alone.
@@ -366,7 +381,9 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
 void Applier::delegate(PendingRead&& read, Term term) noexcept {
   // The first of the least busy: a client that reads page after page stays with one reader's cache.
   const auto least = std::ranges::min_element(scans_, {}, &ScanToken::use_count);
-  ScanRead scan{parts_.state.snapshot(), std::move(read), header(term), *least};
+  const StateStore& state = parts_.state;
+  ScanRead scan{reads_all(read.operation) ? state.scan_snapshot() : state.snapshot(),
+                std::move(read), header(term), *least};
   if (store_->auth().policy->enabled()) scan.policy = store_->auth().policy;
   const auto reader = static_cast<std::size_t>(least - scans_.begin());
   const Result<void> sent = parts_.readers[reader].tell(std::move(scan));
@@ -383,7 +400,8 @@ void Applier::on(ApplierTick&&, Context& context) noexcept {
   if (stalled_) defragmenter_.fail(error_no_space);
   stalled_ = false;
   ++ticks_;
-  if (ticks_ % ticks_per_measurement == 0) {
+  if (idle_ || ticks_ % ticks_per_measurement == 0) {
+    store_->age_cache();
     sizes_ = parts_.state.sizes();
     role_metrics_.update(store_->auth());
   }

@@ -89,6 +89,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   };
 
   [[nodiscard]] std::uint64_t backlog() const noexcept;
+  void pace_ticks(Context& context) noexcept;
   void apply_backlog(Context& context) noexcept;
   [[nodiscard]] bool load_more() noexcept;
   [[nodiscard]] bool apply_once(Context& context) noexcept;
@@ -143,6 +144,8 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   Told told_;           // to the watches
   std::uint64_t lease_commands_ = 0;
   std::uint64_t ticks_ = 0;
+  std::uint64_t busy_at_tick_ = 0;
+  bool idle_ = false;  // ticks come rarely
   bool clean_scheduled_ = false;
   bool more_scheduled_ = false;
   bool stalled_ = false;  // the store has no room; until the next tick

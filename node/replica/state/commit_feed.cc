@@ -1,6 +1,7 @@
 #include "node/replica/state/commit_feed.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -36,7 +37,11 @@ void CommitFeed::queue(ApplyCommitted&& apply) {
   }
   ASPEN_ASSERT(next_->range.through == apply.range.after);
   next_->range.through = apply.range.through;
-  next_->range.entries.clear();  // read from the log
+  // The entries of a range are its newest ones, without a gap; older ones are read from the log.
+  std::vector<Entry>& entries = next_->range.entries;
+  if (apply.range.entries.size() < distance(apply.range.after, apply.range.through))
+    entries.clear();
+  std::ranges::move(apply.range.entries, std::back_inserter(entries));
   next_->term = apply.term;
   for (Waiting& each : apply.waiting) next_->waiting.push_back(std::move(each));
   ASPEN_ASSERT(next_->waiting.size() <= distance(next_->range.after, next_->range.through));

@@ -25,7 +25,7 @@ class CommitFeed {
   void start(Index applied, kv::Revision revision) noexcept;
   // Entries that follow the last ones. `waiting`: who waits for some of them, ascending.
   void add(raft::CommitRange&& range, std::vector<Waiting>&& waiting, Term term);
-  // To be sent to the Applier; reset when it has accepted it.
+  // To be sent to the Applier; reset when it has accepted it. Until then later ranges join it.
   [[nodiscard]] std::optional<ApplyCommitted>& next() noexcept { return next_; }
   void applied(const AppliedUpTo& message) noexcept;
   // The state is that of a snapshot now. Whoever waits for what it covers gets `unknown`.

@@ -21,6 +21,7 @@ class Defragmenter {
   // Takes the next step, without blocking. Returns the requests that are complete.
   [[nodiscard]] Responders advance(const kv::Store& store, StateStore& state);
   void fail(const Error& error) noexcept;
+  [[nodiscard]] bool idle() const noexcept { return cleaning_.empty() && reclaiming_.empty(); }
 
  private:
   std::multimap<kv::Revision, actor::Responder<Defragmented>> cleaning_;

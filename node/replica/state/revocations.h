@@ -21,6 +21,7 @@ class Revocations {
   // Fails all when nothing has been applied for long, as after a loss of the quorum.
   void tick() noexcept;
   void fail(const Error& error) noexcept;
+  [[nodiscard]] bool empty() const noexcept { return waiting_.empty(); }
 
  private:
   std::multimap<kv::LeaseId, CommandResponder> waiting_;

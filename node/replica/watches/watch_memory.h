@@ -44,6 +44,7 @@ class WatchMemory {
   [[nodiscard]] bool fits(std::size_t revision_bytes) const noexcept {
     return revision_bytes < left_bytes(revision_bytes);
   }
+  [[nodiscard]] bool plentiful() const noexcept { return used_bytes_ < bytes_max_ / 8; }
   // The most that one watch gathers of one revision.
   [[nodiscard]] std::size_t revision_bytes_max(bool fragments) const noexcept {
     return fragments ? bytes_max_ / 16 : bytes_max_ / 4 * 3;

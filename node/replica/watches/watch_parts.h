@@ -66,6 +66,7 @@ struct Watches::Stream {
   std::map<WatchId, std::unique_ptr<Watch>> watches{};
   WatchId next_id = 0;
   std::size_t outstanding_bytes = 0;
+  std::size_t window_factor = 1;         // see WatchTuning
   std::vector<WatchMessage> messages{};  // of this call
   bool blocked = false;                  // some lag and wait for room
 

@@ -18,6 +18,8 @@ namespace {
 
 // Of changes that lie in memory, told before others have their turn.
 constexpr std::size_t turn_bytes = 64 * 1024;
+// Changes stay in memory at least this long, size permitting, for a client that reconnects.
+constexpr Duration recent_age = std::chrono::seconds(5);
 // From the disk: enough for several clients that are at different places.
 constexpr std::size_t pages_held = 4;
 constexpr std::size_t page_held_bytes_max = 4 * 1024 * 1024;
@@ -307,8 +309,10 @@ void Watches::taken(StreamId id, std::size_t bytes) {
 }
 
 void Watches::unblock(Stream& stream) {
-  if (!stream.blocked || stream.outstanding_bytes > tuning_.window_bytes / 2) return;
+  if (!stream.blocked || stream.outstanding_bytes > window_of(stream) / 2) return;
   stream.blocked = false;
+  // The client reads, and the window was in its way.
+  stream.window_factor = std::min(2 * stream.window_factor, tuning_.window_factor_max);
   for (const auto& [number, watch] : stream.watches) {
     const bool queued = watch->ready || watch->in_page || watch->needs_bytes > 0;
     if (watch->lags && !queued) make_ready(*watch);
@@ -317,6 +321,11 @@ void Watches::unblock(Stream& stream) {
 
 void Watches::tick(Instant now) {
   relieve(now);
+  if (now >= recent_expires_ && lagging_ == 0) {
+    while (!recent_.empty() && recent_.front()->last <= expiring_) drop_oldest_recent();
+    expiring_ = revision_;
+    recent_expires_ = now + recent_age;
+  }
   for (const auto& [id, stream] : streams_) {
     for (const auto& [number, watch] : stream->watches) {
       const bool due = watch->progress && now - watch->asked >= tuning_.progress_interval;
@@ -339,9 +348,13 @@ void Watches::fall_behind(Watch& watch, Revision next) {
   if (watch.needs_bytes == 0) make_ready(watch);
 }
 
+std::size_t Watches::window_of(const Stream& stream) const noexcept {
+  return tuning_.window_bytes * (memory_.plentiful() ? stream.window_factor : 1);
+}
+
 bool Watches::has_room(const Watch& watch) const noexcept {
   const Stream& stream = watch.stream;
-  return stream.outstanding_bytes < tuning_.window_bytes &&
+  return stream.outstanding_bytes < window_of(stream) &&
          (stream.streaming == nullptr || stream.streaming == &watch);
 }
 
@@ -366,12 +379,14 @@ void Watches::all_fall_behind(Revision newest) {
 }
 
 void Watches::keep_recent(std::shared_ptr<const kv::History> history) {
-  recent_bytes_ += history->rows.size_bytes();
+  recent_bytes_ += history->size_bytes();
   recent_.push_back(std::move(history));
-  while (recent_bytes_ > tuning_.recent_bytes && recent_.size() > 1) {
-    recent_bytes_ -= recent_.front()->rows.size_bytes();
-    recent_.pop_front();
-  }
+  while (recent_bytes_ > tuning_.recent_bytes && recent_.size() > 1) drop_oldest_recent();
+}
+
+void Watches::drop_oldest_recent() noexcept {
+  recent_bytes_ -= recent_.front()->size_bytes();
+  recent_.pop_front();
 }
 
 std::shared_ptr<const kv::History> Watches::held(Revision revision) const noexcept {
@@ -410,10 +425,10 @@ Result<void> Watches::changed(kv::History&& history, Revision revision, Revision
   if (history.empty()) return {};
   ASPEN_ASSERT(history.last == revision);
   const auto kept = std::make_shared<kv::History>(std::move(history));
-  keep_recent(kept);
   Result<void> told;
   if (follows && watches_ != lagging_) told = spread(*kept, true);
-  kept->replaced = std::vector<kv::KeyValue>();  // they are not counted in `recent_bytes_`
+  if (lagging_ == 0) kept->replaced = std::vector<kv::Replaced>();
+  keep_recent(kept);
   return told;
 }
 
@@ -450,9 +465,11 @@ Result<void> Watches::offer(Watch& watch, const kv::Event& event, Encoded& encod
   const bool with_previous = watch.previous && event.previous > 0 && revision > compacted_;
   std::optional<Bytes>& bytes = with_previous ? encoded.with_previous : encoded.plain;
   if (!bytes) {
-    const kv::KeyValue* before = with_previous ? kv::replaced_by(encoded.history, event) : nullptr;
-    Result<Bytes> made =
-        before != nullptr ? wire::encode_event(event, before) : encode_stored(event, with_previous);
+    const kv::Replaced* before = with_previous ? kv::replaced_by(encoded.history, event) : nullptr;
+    // Several watches that catch up may want the same old versions; of a live change, none.
+    const kv::Reread reread = encoded.history.from_disk ? kv::Reread::likely : kv::Reread::unlikely;
+    Result<Bytes> made = before != nullptr ? wire::encode_event(event, before)
+                                           : encode_stored(event, with_previous, reread);
     if (!made) return tl::unexpected(made.error());
     bytes = std::move(*made);
   }
@@ -463,9 +480,10 @@ Result<void> Watches::offer(Watch& watch, const kv::Event& event, Encoded& encod
   return {};
 }
 
-Result<Bytes> Watches::encode_stored(const kv::Event& event, bool previous) const {
+Result<Bytes> Watches::encode_stored(const kv::Event& event, bool previous,
+                                     kv::Reread reread) const {
   if (!previous) return wire::encode_event(event, nullptr);
-  const auto before = kv::pair_before(state_, event);
+  const auto before = kv::pair_before(state_, event, reread);
   if (!before) return tl::unexpected(before.error());
   return wire::encode_event(event, *before ? &**before : nullptr);
 }

@@ -8,7 +8,7 @@
 // Each change is encoded once, for all who watch it. A large delete is told as one revision, too,
 // but read and encoded part by part.
 //
-// Owner: the WatchActor. A value without a clock and without threads. Bounds: window_bytes are
+// Owner: the WatchActor. A value without a clock and without threads. Bounds: its window is
 // outstanding on a stream, and one revision more; memory_bytes on all streams (watch_limits.cc);
 // recent_bytes of changes lie in memory, and pages_held pages from the disk while somebody lags.
 #pragma once
@@ -125,10 +125,12 @@ class Watches {
   // From `next` on this watch is told page by page.
   void fall_behind(Watch& watch, Revision next);
   void make_ready(Watch& watch);
+  [[nodiscard]] std::size_t window_of(const Stream& stream) const noexcept;
   [[nodiscard]] bool has_room(const Watch& watch) const noexcept;
   void unblock(Stream& stream);
   void all_fall_behind(Revision newest);
   void keep_recent(std::shared_ptr<const kv::History> history);
+  void drop_oldest_recent() noexcept;
   // Of those in memory, the one with this revision; null: it is on the disk alone.
   [[nodiscard]] std::shared_ptr<const kv::History> held(Revision revision) const noexcept;
   void keep_read(std::shared_ptr<const kv::History> page);
@@ -152,7 +154,8 @@ class Watches {
   // Gives up beyond `bytes_max`.
   [[nodiscard]] Result<EncodedPart> encode_part(std::span<const kv::Event> events, bool previous,
                                                 std::size_t bytes_max) const;
-  [[nodiscard]] Result<Bytes> encode_stored(const kv::Event& event, bool previous) const;
+  [[nodiscard]] Result<Bytes> encode_stored(const kv::Event& event, bool previous,
+                                            kv::Reread reread = kv::Reread::likely) const;
   // This watch waits for the rest no more.
   void leave_large_delete(Watch& watch);
 
@@ -202,6 +205,8 @@ class Watches {
   Term term_;
   std::deque<std::shared_ptr<const kv::History>> recent_;  // without gaps, up to revision_
   std::size_t recent_bytes_ = 0;
+  Revision expiring_ = 0;  // recent_ up to here is dropped at recent_expires_
+  Instant recent_expires_;
   // From the disk, oldest first: whose window is smaller than a page takes the rest from here.
   std::deque<std::shared_ptr<const kv::History>> read_;
 

@@ -1,17 +1,12 @@
 #include "node/storage/rocksdb/blob_file.h"
 
 #include <bit>
-#include <cstring>
 #include <memory>
 
 #include <rocksdb/compression_type.h>
-#ifdef __SSE4_2__
-#include <nmmintrin.h>
-#else
-#include <boost/crc.hpp>
-#endif
 
 #include "node/base/bytes.h"
+#include "node/storage/rocksdb/crc32c.h"
 
 // The format is that of RocksDB's db/blob/blob_log_format.h.
 namespace aspen::storage::rocksdb {
@@ -81,28 +76,10 @@ class BlobReader {
   Status status_;
 };
 
-// The scrub passes every value through this, and a lookup table is far slower than the instruction.
-std::uint32_t crc32c_of(std::string_view bytes) noexcept {
-#ifdef __SSE4_2__
-  std::uint64_t wide = ~0U;
-  for (std::uint64_t word = 0; bytes.size() >= sizeof word; bytes.remove_prefix(sizeof word)) {
-    std::memcpy(&word, bytes.data(), sizeof word);
-    wide = _mm_crc32_u64(wide, word);
-  }
-  auto crc = static_cast<std::uint32_t>(wide);
-  for (const char byte : bytes) crc = _mm_crc32_u8(crc, static_cast<std::uint8_t>(byte));
-  return ~crc;
-#else
-  boost::crc_optimal<32, 0x1edc6f41U, ~0U, ~0U, true, true> crc;
-  crc.process_bytes(bytes.data(), bytes.size());
-  return crc.checksum();
-#endif
-}
-
 }  // namespace
 
 std::uint32_t masked_crc32c(std::string_view bytes) noexcept {
-  return std::rotr(crc32c_of(bytes), 15) + 0xa282ead8U;
+  return std::rotr(extend_crc32c(0, bytes), 15) + 0xa282ead8U;
 }
 
 Status verify_blob_file(::rocksdb::Env& env, const std::string& path) {

@@ -8,6 +8,7 @@
 #include <rocksdb/metadata.h>
 
 #include "node/base/assert.h"
+#include "node/storage/rocksdb/blob_cache.h"
 #include "node/storage/rocksdb/blob_file.h"
 #include "node/storage/rocksdb/failed_loads.h"
 #include "node/storage/rocksdb/format_file.h"
@@ -49,7 +50,11 @@ class Iterator final : public StateIterator {
  public:
   Iterator(std::shared_ptr<Database> database, ::rocksdb::ReadOptions options,
            std::string_view lower, std::string_view upper)
-      : database_(std::move(database)), lower_(lower), upper_(upper) {
+      : database_(std::move(database)),
+        lower_(lower),
+        upper_(upper),
+        bypasses_cache_(!options.fill_cache) {
+    options.fill_cache = options.fill_cache || iterators_drop_errors;
     if (!lower_.empty()) options.iterate_lower_bound = &lower_slice_;
     if (!upper_.empty()) options.iterate_upper_bound = &upper_slice_;
     if (database_->db() == nullptr) failure_ = error_damaged;
@@ -84,6 +89,7 @@ class Iterator final : public StateIterator {
   template <class Call>
   void move(const Call& call) {
     if (failure_) return;
+    const BlobCacheBypass bypass(bypasses_cache_);
     const std::uint64_t before = failed_loads_of_thread();
     call();
     if (failed_loads_of_thread() == before && (rows_->Valid() || rows_->status().ok())) return;
@@ -96,6 +102,7 @@ class Iterator final : public StateIterator {
   // RocksDB keeps pointers to the slices.
   const std::string lower_;
   const std::string upper_;
+  const bool bypasses_cache_;
   const ::rocksdb::Slice lower_slice_{lower_};
   const ::rocksdb::Slice upper_slice_{upper_};
   std::unique_ptr<::rocksdb::Iterator> rows_;
@@ -183,10 +190,11 @@ Result<void> Database::verify_file(const std::string& name) {
 
 // ---- DatabaseView
 
-DatabaseView::DatabaseView(std::shared_ptr<Database> database, Of of)
+DatabaseView::DatabaseView(std::shared_ptr<Database> database, Of of, Cache cache)
     : database_(std::move(database)) {
   // Skips the write buffers, as long as there is no write-ahead log that holds them too.
   if (of == Of::durable) options_.read_tier = ::rocksdb::kPersistedTier;
+  options_.fill_cache = cache == Cache::fill;
   if (of != Of::snapshot || database_->db() == nullptr) return;
   options_.snapshot = database_->db()->GetSnapshot();
   ASPEN_ASSERT(options_.snapshot != nullptr);

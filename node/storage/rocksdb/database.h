@@ -77,7 +77,8 @@ class Database {
 class DatabaseView final : public StateView {
  public:
   enum class Of : std::uint8_t { snapshot, newest, durable };
-  DatabaseView(std::shared_ptr<Database> database, Of of);
+  enum class Cache : std::uint8_t { fill, bypass };  // for what is read from the files
+  DatabaseView(std::shared_ptr<Database> database, Of of, Cache cache = Cache::fill);
   ~DatabaseView() override;
   DatabaseView(const DatabaseView&) = delete;
   DatabaseView& operator=(const DatabaseView&) = delete;

@@ -1,7 +1,5 @@
 #include "node/storage/rocksdb/failed_loads.h"
 
-#include <rocksdb/version.h>
-
 namespace aspen::storage::rocksdb {
 namespace {
 
@@ -31,8 +29,7 @@ class FailedLoads final : public ::rocksdb::Statistics {
 }  // namespace
 
 std::shared_ptr<::rocksdb::Statistics> count_failed_loads() {
-  constexpr bool drops_errors = ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR < 807;
-  return drops_errors ? std::make_shared<FailedLoads>() : nullptr;
+  return iterators_drop_errors ? std::make_shared<FailedLoads>() : nullptr;
 }
 
 std::uint64_t failed_loads_of_thread() noexcept {

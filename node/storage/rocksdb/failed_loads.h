@@ -16,10 +16,13 @@
 #include <memory>
 
 #include <rocksdb/statistics.h>
+#include <rocksdb/version.h>
 
 namespace aspen::storage::rocksdb {
 
-// For Options::statistics. Null from RocksDB 8.7 on.
+inline constexpr bool iterators_drop_errors = ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR < 807;
+
+// For Options::statistics. Null unless iterators_drop_errors.
 [[nodiscard]] std::shared_ptr<::rocksdb::Statistics> count_failed_loads();
 
 // Differs before and after a call of an iterator if that call failed to load a block or table.

@@ -13,10 +13,12 @@
 #include <rocksdb/env.h>
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_batch.h>
+#include <array>
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/port/thread_name.h"
+#include "node/storage/rocksdb/background_priority.h"
 #include "node/storage/rocksdb/database.h"
 #include "node/storage/rocksdb/format_file.h"
 #include "node/storage/rocksdb/live_directory.h"
@@ -26,8 +28,6 @@
 namespace aspen::storage::rocksdb {
 namespace {
 
-constexpr std::size_t batch_protection_bytes = 8;
-
 class NoLog final : public ::rocksdb::Logger {
  public:
   using ::rocksdb::Logger::Logv;
@@ -36,8 +36,11 @@ class NoLog final : public ::rocksdb::Logger {
 
 ::rocksdb::Status add(::rocksdb::WriteBatch& writes, const StateBatch::Operation& operation) {
   switch (operation.kind) {
-    case StateBatch::Kind::put:
-      return writes.Put(operation.key, operation.value);
+    case StateBatch::Kind::put: {
+      const ::rocksdb::Slice key(operation.key);
+      const std::array<::rocksdb::Slice, 2> value{operation.value, operation.tail};
+      return writes.Put(::rocksdb::SliceParts(&key, 1), ::rocksdb::SliceParts(value.data(), 2));
+    }
     case StateBatch::Kind::erase:
       return writes.Delete(operation.key);
     case StateBatch::Kind::erase_range:
@@ -97,6 +100,7 @@ Result<std::shared_ptr<Database>> RocksdbStateStore::open_database(const std::st
   const auto stalls = std::make_shared<StalledWrites>();
   ::rocksdb::Options options = settings_->options;
   options.listeners.push_back(stalls);
+  options.listeners.push_back(std::make_shared<BackgroundPriority>());
   // RocksDB names the threads that flush and compact, but not the one that keeps its timers.
   do_on_thread("rocksdb:timer", [&] { status = ::rocksdb::DB::Open(options, path, &opened); });
   if (!status.ok()) {
@@ -132,6 +136,10 @@ Result<std::optional<std::string>> RocksdbStateStore::get(std::string_view key) 
   return DatabaseView(live(), DatabaseView::Of::newest).get(key);
 }
 
+Result<std::optional<std::string>> RocksdbStateStore::get_once(std::string_view key) const {
+  return DatabaseView(live(), DatabaseView::Of::newest, DatabaseView::Cache::bypass).get(key);
+}
+
 Result<std::vector<std::optional<std::string>>> RocksdbStateStore::multi_get(
     std::span<const std::string> keys, std::size_t bytes_max) const {
   return DatabaseView(live(), DatabaseView::Of::newest).multi_get(keys, bytes_max);
@@ -162,8 +170,9 @@ Result<void> RocksdbStateStore::write(const StateBatch& batch) {
   const std::shared_ptr<Database> database = live();
   if (database->db() == nullptr) return tl::unexpected(error_damaged);
   constexpr std::size_t operation_overhead_bytes = 16;
-  ::rocksdb::WriteBatch writes(batch.size_bytes() + batch.size() * operation_overhead_bytes,
-                               0 /* no limit */, batch_protection_bytes, 0 /* no timestamps */);
+  // Without checksums of its own, for which RocksDB would copy each value once more. The batch
+  // lives for microseconds, and the memtable computes its checksums as it takes the rows.
+  ::rocksdb::WriteBatch writes(batch.size_bytes() + (batch.size() + 1) * operation_overhead_bytes);
   bool erases_ranges = false;
   for (std::size_t i = 0; i < batch.size(); ++i) {
     erases_ranges = erases_ranges || batch[i].kind == StateBatch::Kind::erase_range;
@@ -177,6 +186,11 @@ Result<void> RocksdbStateStore::write(const StateBatch& batch) {
 
 std::unique_ptr<StateView> RocksdbStateStore::snapshot() const {
   return std::make_unique<DatabaseView>(live(), DatabaseView::Of::snapshot);
+}
+
+std::unique_ptr<StateView> RocksdbStateStore::scan_snapshot() const {
+  return std::make_unique<DatabaseView>(live(), DatabaseView::Of::snapshot,
+                                        DatabaseView::Cache::bypass);
 }
 
 Result<std::optional<std::string>> RocksdbStateStore::get_durable(std::string_view key) const {

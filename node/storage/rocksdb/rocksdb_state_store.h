@@ -65,6 +65,7 @@ class RocksdbStateStore final : public StateStore {
   ~RocksdbStateStore() override;
 
   [[nodiscard]] Result<std::optional<std::string>> get(std::string_view key) const override;
+  [[nodiscard]] Result<std::optional<std::string>> get_once(std::string_view key) const override;
   [[nodiscard]] Result<std::vector<std::optional<std::string>>> multi_get(
       std::span<const std::string> keys, std::size_t bytes_max) const override;
   [[nodiscard]] std::unique_ptr<StateIterator> iterator(std::string_view lower,
@@ -76,6 +77,7 @@ class RocksdbStateStore final : public StateStore {
   void discard() override;
   [[nodiscard]] Result<void> write(const StateBatch& batch) override;
   [[nodiscard]] std::unique_ptr<StateView> snapshot() const override;
+  [[nodiscard]] std::unique_ptr<StateView> scan_snapshot() const override;
   [[nodiscard]] Result<std::optional<std::string>> get_durable(std::string_view key) const override;
   [[nodiscard]] Result<void> flush() override;
   [[nodiscard]] StateSizes sizes() const override;

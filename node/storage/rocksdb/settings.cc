@@ -12,6 +12,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/storage/rocksdb/blob_cache.h"
 #include "node/storage/rocksdb/compactor.h"
 #include "node/storage/rocksdb/failed_loads.h"
 #include "node/storage/rocksdb/portable_manifest.h"
@@ -87,9 +88,8 @@ void set_blobs(::rocksdb::Options& o, const std::shared_ptr<::rocksdb::Cache>& c
   o.enable_blob_files = true;
   o.min_blob_size = blob_bytes_min;
   o.blob_file_size = 128 * mib;
-  // Values get what tables leave of the cache. A new one is read soon, as a previous value.
-  o.blob_cache = cache;
-  o.prepopulate_blob_cache = ::rocksdb::PrepopulateBlobCache::kFlushOnly;
+  // Values get what tables leave of the cache. A flush adds none: kv::RecentKeys has the new ones.
+  o.blob_cache = blob_cache_in(cache);
   // Each file is in key order, so a list reads all of them front to back: the kernel may read
   // ahead.
   o.advise_random_on_open = false;
@@ -176,7 +176,6 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
   ::rocksdb::Options options = settings.options;
   options.create_if_missing = false;
   options.blob_cache = nullptr;
-  options.prepopulate_blob_cache = ::rocksdb::PrepopulateBlobCache::kDisable;
   constexpr int one_shard = 0;
   set_tables(options, ::rocksdb::NewLRUCache(checkpoint_cache_bytes, one_shard));
   return options;

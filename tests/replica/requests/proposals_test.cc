@@ -200,7 +200,7 @@ TEST_F(ProposalsTest, AForwardIsTakenInItsTermAloneAndWithAReasonOtherwise) {
   pieces_.lead();
   const Term term = pieces_.consensus.soft.term;
   const auto refusal_of = [&](const wire::Forward& forward) {
-    proposals_.forwarded({node_member(2).peer, forward}, kv::decode_traits(forward.request.view()));
+    proposals_.forwarded({node_member(2).peer, forward}, kv::decode_traits(forward.request));
     const auto casts = pieces_.take_casts();
     return casts.empty() ? Code::ok : wire::decode_forward_reply(casts.at(0).payload)->code;
   };

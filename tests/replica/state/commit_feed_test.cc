@@ -24,7 +24,7 @@ std::vector<Waiting> waiter(std::uint64_t index, Answered<CommandReply>& answer)
   return waiting;
 }
 
-TEST(CommitFeed, WhatTheApplierDoesNotTakeIsOneMessageAndReadFromTheLog) {
+TEST(CommitFeed, WhatTheApplierDoesNotTakeIsOneMessage) {
   CommitFeed feed;
   Answered<CommandReply> first;
   Answered<CommandReply> second;
@@ -32,8 +32,16 @@ TEST(CommitFeed, WhatTheApplierDoesNotTakeIsOneMessageAndReadFromTheLog) {
   feed.add(range(2, 3), waiter(3, second), Term(1));
   ASSERT_TRUE(feed.next().has_value());
   EXPECT_EQ(feed.next()->range.through, Index(3));
-  EXPECT_TRUE(feed.next()->range.entries.empty());
+  EXPECT_EQ(feed.next()->range.entries, range(0, 3).entries);
   EXPECT_EQ(feed.next()->waiting.size(), 2U);
+}
+
+TEST(CommitFeed, JoinedEntriesHaveNoGap) {
+  CommitFeed feed;
+  feed.add(range(0, 2), {}, Term(1));
+  feed.add({Index(2), Index(5), range(3, 5).entries}, {}, Term(1));
+  feed.add(range(5, 6), {}, Term(1));
+  EXPECT_EQ(feed.next()->range.entries, range(3, 6).entries);
 }
 
 TEST(CommitFeed, EntriesBeyondItsBoundAreNotHeldInMemory) {

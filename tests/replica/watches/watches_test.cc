@@ -401,5 +401,28 @@ TEST_F(WatchesTest, EveryStreamHearsOfTheEnd) {
   EXPECT_EQ(watches_.counts().watches, 0U);
 }
 
+TEST_F(WatchesTest, TheWindowGrowsForAClientThatReads) {
+  watch(all());
+  for (int i = 0; i < 200; ++i) write(put("a", std::string(100, 'v')));
+  const std::size_t first = client_->outstanding;
+  EXPECT_LT(first, 2 * tuning_.window_bytes);
+  for (int i = 0; i < 3; ++i) {
+    watches_.taken(stream_, std::exchange(client_->outstanding, 0));
+    catch_up();
+  }
+  EXPECT_GT(client_->outstanding, 4 * first);
+}
+
+TEST_F(WatchesTest, RecentChangesLeaveMemoryAfterSomeSeconds) {
+  write(put("a", "1"));
+  for (const int disk_reads : {0, 1}) {
+    watches_.tick(now_);
+    watch(all(2));
+    catch_up();
+    EXPECT_EQ(pages_read_, disk_reads);
+    now_ = now_ + seconds(5);
+  }
+}
+
 }  // namespace
 }  // namespace aspen::replica

@@ -91,6 +91,29 @@ TEST(RocksdbStateStore, ACleanStopLosesNothing) {
   EXPECT_EQ(**must_open(options)->get("a"), "1");
 }
 
+TEST(RocksdbStateStore, AScanReadsColdFilesWholeAndLeavesTheirValuesOutOfTheCache) {
+  constexpr std::uint64_t rows = 1'000;
+  constexpr std::size_t value_bytes = 8'000;
+  const support::TemporaryFolder directory;
+  RocksdbOptions options = options_for(directory.path());
+  options.on_close = RocksdbOptions::OnClose::flush;
+  StateBatch batch;
+  for (std::uint64_t i = 0; i < rows; ++i) batch.put(std::to_string(i), noise(value_bytes, i));
+  ASSERT_TRUE(must_open(options)->write(batch).has_value());
+  const auto store = must_open(options);
+  const auto cached_by = [&store](const StateView& view) {
+    const std::uint64_t before = store->sizes().memory_bytes;
+    const auto at = view.iterator("", "");
+    std::size_t bytes = 0;
+    for (at->seek(""); at->valid(); at->next()) bytes += at->value().size();
+    EXPECT_TRUE(at->status().has_value());
+    EXPECT_EQ(bytes, rows * value_bytes);
+    return store->sizes().memory_bytes - before;
+  };
+  EXPECT_LT(cached_by(*store->scan_snapshot()), rows * value_bytes / 10);
+  EXPECT_GT(cached_by(*store->snapshot()), rows * value_bytes / 2);
+}
+
 class StalledDisk final : public ::rocksdb::FileSystemWrapper {
  public:
   StalledDisk() : FileSystemWrapper(::rocksdb::FileSystem::Default()) {}
