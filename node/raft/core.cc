@@ -238,7 +238,9 @@ Effects Core::State::flush() {
     effects.config = configs.empty() ? LoggedConfig{} : configs.back();
   }
   if (soft() != soft_told) effects.soft = soft_told = soft();
-  log.evict(std::min(disk.stable(), delivered), tuning.tail_bytes);
+  const Index settled = std::min(disk.stable(), delivered);
+  log.evict(std::min(settled, held), 0);  // no member will ask for these
+  log.evict(settled, tuning.tail_bytes);
   ASPEN_ASSERT(disk.written() == log.last().index || disk.full());
   ASPEN_ASSERT(!hard_state_dirty || disk.full());
   return effects;

@@ -24,11 +24,15 @@ enum class Lane : std::uint8_t {
   bulk,  // gives way to all else, and keeps an order of its own
 };
 
+// What a cast is, as far as it may wait for others to the same peer (driver/coalescer.h).
+enum class Urgency : std::uint8_t { immediate, entries, commit_index };
+
 struct OutgoingCast {
   NodeId to;
   wire::CastType type = 0;
   Bytes payload;
   Lane lane = Lane::normal;
+  Urgency urgency = Urgency::immediate;
 };
 
 class Peers {

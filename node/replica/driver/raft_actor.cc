@@ -34,6 +34,10 @@ void RaftActor::on(PeerMessage&& message, Context&) noexcept {
   if (std::holds_alternative<raft::TimeoutNow>(message.message)) {
     hand_overs_.disks().handed_over(now);
   }
+  const auto* reply = std::get_if<raft::AppendReply>(&message.message);
+  if (reply != nullptr && reply->accepted) coalescer_.acknowledged(message.from.id, reply->match);
+  if (std::holds_alternative<raft::ReadIndex>(message.message))
+    coalescer_.has_clients(message.from.id, now);
   consensus_.core->step(raft::Received{message.from, std::move(message.message)});
 }
 
@@ -41,14 +45,12 @@ void RaftActor::on(PeerLinkChanged&& message, Context&) noexcept {
   // Links may be there before the log is open.
   if (message.up) ports_.memory->peer_formats.linked(message.peer.id, message.format);
   if (!consensus_.core.has_value()) return;
+  if (children_.importer) ASPEN_MAYBE(children_.importer.tell(message).has_value());
   if (message.refused) return on_peer_down(message.peer.id);
   consensus_.core->step(raft::PeerLink{message.peer, message.up});
   if (!message.up) return;
   if (message.peer.id == consensus_.core->soft().leader) proposals_.reconnected();
   users_announced_ = false;
-  if (children_.importer) {
-    ASPEN_MAYBE(children_.importer.tell(PeerLinkChanged{message.peer, true}).has_value());
-  }
   // Forwards that did not leave for want of this link wait no longer than it.
   if (message.peer.id == consensus_.core->soft().leader) route_waiting();
 }
@@ -189,7 +191,11 @@ void RaftActor::on(RaftTick&&, Context&) noexcept {
   if (passed(ticks_per_publication)) every_tenth_tick();
 }
 
-void RaftActor::batch_end(Context&) noexcept {
+void RaftActor::on(BatchDue&&, Context&) noexcept {
+  held_until_ = Instant::never();
+}
+
+void RaftActor::batch_end(Context& context) noexcept {
   renewals_.propose();
   if (!consensus_.core.has_value()) return;
   announce_users();
@@ -204,6 +210,18 @@ void RaftActor::batch_end(Context&) noexcept {
     if (!consensus_.asked) break;
   }
   hand_overs_.note_others();
+  schedule_held(context);
+}
+
+void RaftActor::schedule_held(Context& context) noexcept {
+  Instant until = coalescer_.deadline();
+  if (feed_.next()) until = std::min(until, applies_.deadline());
+  if (std::exchange(held_until_, until) == until) return;
+  held_timer_.cancel();
+  if (until == Instant::never()) return;
+  // The deadline has passed only if the applier's mailbox is full.
+  const Duration left = until - consensus_.now();
+  held_timer_ = context.after(left > Duration::zero() ? left : Throttle::interval, BatchDue{});
 }
 
 void RaftActor::describe(actor::Description& of) const {
@@ -235,10 +253,7 @@ void RaftActor::dispatch(raft::Effects&& effects) noexcept {
   if (term != watch_term_ && children_.watches.tell(TermChanged{term})) watch_term_ = term;
   for (const raft::Completion& completion : effects.completions) complete(completion);
   if (effects.commit.after < effects.commit.through) feed(std::move(effects.commit));
-  std::optional<ApplyCommitted>& apply = feed_.next();
-  if (apply && children_.applier.tell(std::move(*apply))) apply.reset();
-  execute(reads_.take_local());
-  execute(reads_.take_granted(effects.reads));
+  apply_and_read(effects.reads);
   flush_casts();  // clients wait for the state, nobody for the news that entries are committed
   if (effects.soft && effects.soft->leader.value != 0) route_waiting();
   if (effects.soft && effects.soft->removed) seal();
@@ -248,6 +263,23 @@ void RaftActor::dispatch(raft::Effects&& effects) noexcept {
     // A permission that is lost is given again with the next.
     ASPEN_MAYBE(children_.log_writer.tell(PurgeLog{*effects.purge}).has_value());
   }
+}
+
+void RaftActor::apply_and_read(const std::vector<raft::ReadGrant>& grants) noexcept {
+  ExecuteReads local = reads_.take_local();
+  ExecuteReads granted = reads_.take_granted(grants);
+  read_index_ = std::max(read_index_, granted.index);
+  if (std::optional<ApplyCommitted>& apply = feed_.next()) {
+    const Instant now = consensus_.now();
+    const bool awaited =
+        !apply->waiting.empty() || !local.reads.empty() || apply->range.after < read_index_;
+    if ((awaited || applies_.open(now)) && children_.applier.tell(std::move(*apply))) {
+      apply.reset();
+      applies_.passed(now);
+    }
+  }
+  execute(std::move(local));
+  execute(std::move(granted));
 }
 
 void RaftActor::log_rollback(const raft::Rollback& rollback) noexcept {
@@ -270,8 +302,11 @@ void RaftActor::send(raft::Send&& each) noexcept {
     return;
   }
   raft::Message& message = std::get<raft::Message>(each.what);
+  if (const auto* reply = std::get_if<raft::AppendReply>(&message))
+    needs_snapshot_ = !reply->accepted;
   if (each.after == raft::IoId() || mutant_active(Mutant::answers_not_parked)) {
-    consensus_.cast(each.to.id, wire::cast_raft, wire::encode(message));
+    consensus_.casts.push_back(
+        {each.to.id, wire::cast_raft, wire::encode(message), Lane::normal, urgency_of(message)});
   } else {
     parked_.add(each.after, each.to.id, std::move(message));
   }
@@ -288,6 +323,7 @@ void RaftActor::write(raft::LogIo&& io) noexcept {
 }
 
 void RaftActor::flush_casts() noexcept {
+  coalescer_.exchange(consensus_.casts, consensus_.now());
   if (consensus_.casts.empty()) return;
   ASPEN_FAILPOINT_IF("raftBeforeLeaderSend", consensus_.leads());
   ASPEN_FAILPOINT_IF("raftBeforeFollowerSend", !consensus_.leads());
@@ -309,6 +345,7 @@ void RaftActor::on_config(const Config& config) noexcept {
   const std::shared_ptr<const Config> former = place_.follow(config);
   hand_overs_.disks().forget();
   ports_.memory->peer_formats.follow(config);
+  coalescer_.follow(config, place_.identity.self.id);
   roster_.follow(former.get());
 }
 
@@ -332,7 +369,6 @@ void RaftActor::on_soft(const raft::SoftState& soft) noexcept {
   if (led && !leads) {
     lease_clock_.follow();
     hand_overs_.disks().forget();
-    if (children_.exporter) ASPEN_MAYBE(children_.exporter.tell(StopSending{}));
   }
   search_.follow(soft.leader, consensus_.now());
   controls_.note_leader();

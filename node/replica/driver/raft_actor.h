@@ -21,6 +21,7 @@
 
 #include "node/actors/runtime/actor.h"
 #include "node/replica/driver/children.h"
+#include "node/replica/driver/coalescer.h"
 #include "node/replica/driver/consensus.h"
 #include "node/replica/driver/parked.h"
 #include "node/replica/driver/replica_ports.h"
@@ -97,6 +98,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   void on(LogRead&& message, Context& context) noexcept;
   void on(AppliedUpTo&& message, Context& context) noexcept;
   void on(RaftTick&& message, Context& context) noexcept;
+  void on(BatchDue&& message, Context& context) noexcept;
 
   // Snapshots.
   void on(TakeSnapshot&& message, actor::Responder<SnapshotTaken>&& responder,
@@ -156,7 +158,9 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   void send(raft::Send&& send) noexcept;
   void write(raft::LogIo&& io) noexcept;
   void feed(raft::CommitRange&& range) noexcept;
+  void apply_and_read(const std::vector<raft::ReadGrant>& grants) noexcept;
   void flush_casts() noexcept;
+  void schedule_held(Context& context) noexcept;
   void on_peer_down(NodeId peer) noexcept;
   void on_config(const Config& config) noexcept;
   void on_soft(const raft::SoftState& soft) noexcept;
@@ -209,6 +213,11 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   DiskRoom disk_;
   LogReads log_reads_;
   ParkedMessages parked_;
+  Coalescer coalescer_;
+  Throttle applies_;  // of entries that no client of this node waits for
+  Index read_index_;  // the highest that a read waits for
+  Instant held_until_ = Instant::never();
+  actor::TimerHandle held_timer_;
   std::deque<WriteLog> writes_;  // not accepted by the log writer's mailbox yet
   CommitFeed feed_;
   LeaseClock lease_clock_;
@@ -218,6 +227,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   std::string no_room_for_snapshot_;  // for people
   std::optional<SnapshotProgress> snapshot_progress_;
   LogRetention retention_;
+  bool needs_snapshot_ = true;  // false from an accepted append or an installation to a refusal
   Repair repair_;
 
   LeaderSearch search_;

@@ -120,7 +120,8 @@ void RaftActor::on(HandOver&& message, actor::Responder<HandedOver>&& responder,
 // ---- between this node and the leader
 
 void RaftActor::on(ForwardReceived&& message, Context&) noexcept {
-  proposals_.forwarded(message, kv::decode_traits(message.forward.request.view()));
+  coalescer_.has_clients(message.from.id, consensus_.now());
+  proposals_.forwarded(message, kv::decode_traits(message.forward.request));
 }
 
 void RaftActor::on(ForwardRefused&& message, Context&) noexcept {

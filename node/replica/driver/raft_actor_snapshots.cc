@@ -12,6 +12,11 @@
 
 namespace aspen::replica {
 
+namespace {
+// Release 0.3.0 introduced both this format and the sender's audit.
+constexpr std::uint8_t audited_snapshots_format = kv::command_format_large;
+}  // namespace
+
 // ---- the sending side
 
 void RaftActor::request_snapshots(const std::vector<raft::SnapshotRequest>& requests) noexcept {
@@ -77,12 +82,14 @@ void RaftActor::on(SnapshotReceived&& message, Context&) noexcept {
   const bool to_sender = std::holds_alternative<snapshot::Want>(message.message) ||
                          std::holds_alternative<snapshot::Verdict>(message.message);
   if (to_sender) {
+    retention_.heard(message.from.id, consensus_.now());
     ASPEN_MAYBE(children_.exporter.tell(std::move(message)).has_value());
     return;
   }
-  const auto* offer = std::get_if<snapshot::Offer>(&message.message);
-  const bool of_former_leader = offer != nullptr && offer->term < consensus_.core->soft().term;
-  if (of_former_leader && !repair_.active()) return;
+  // Safety: a snapshot holds committed state only, so it may come from a former leader.
+  message.needed = needs_snapshot_ || repair_.active();
+  message.audited =
+      ports_.memory->peer_formats.understands(message.from.id, audited_snapshots_format);
   if (repair_.active()) repair_.receiving(message.from.id);
   message.applied = repair_.active() ? repair_.at_least() - 1 : feed_.applied();
   ASPEN_MAYBE(children_.importer.tell(std::move(message)).has_value());
@@ -139,6 +146,8 @@ void RaftActor::on(StateInstalled&& message, Context& context) noexcept {
 void RaftActor::settle_installation(const Result<void>& result) noexcept {
   ASPEN_ASSERT(installation_.has_value());
   installation_.reset();
+  // The leader may be another one than the sender. It has to try the log before its own snapshot.
+  if (result) needs_snapshot_ = false;
   // It waits for nothing else; one that has ended takes the replica with it.
   ASPEN_MAYBE(children_.importer.tell(ArrivalSettled{result}).has_value());
 }

@@ -105,12 +105,17 @@ struct AppliedUpTo {
   Index applied;
   Index durable;
   kv::Revision revision = 0;
-  std::optional<StateSizes> sizes;  // when they were measured anew
+  std::optional<StateSizes> sizes;  // if they were just measured
   LeaseNews leases{};
   std::vector<kv::Alarm> alarms{};
 };
 
 struct RaftTick {
+  static constexpr actor::Priority priority = actor::Priority::high;
+};
+
+// Messages or committed entries that were held back for batching are due.
+struct BatchDue {
   static constexpr actor::Priority priority = actor::Priority::high;
 };
 

@@ -14,11 +14,13 @@ namespace aspen::replica {
 
 class Checkpoint;
 
-// What a peer says in a transfer; the RaftActor adds how far the state is and hands it on.
+// What a peer says in a transfer; the RaftActor adds what it knows and hands it on.
 struct SnapshotReceived {
   PeerId from;
   snapshot::Message message;
   Index applied = {};
+  bool needed = true;    // the log cannot bring this node up to date
+  bool audited = false;  // the sender's release audits what it sends
 };
 // To the RaftActor: how a transfer that it asked for has ended.
 struct SnapshotEnded {
@@ -64,7 +66,7 @@ struct SendSnapshot {
   Index at_least;
   Term term;
 };
-// This node leads no more.
+// This node's state is damaged.
 struct StopSending {};
 // A snapshot for a client of this node. Possible errors: overloaded, no_space, io_error,
 // failed_precondition (nothing was applied yet).

@@ -38,6 +38,10 @@ void LogRetention::update(const std::vector<raft::PeerMetrics>& peers, Instant n
   });
 }
 
+void LogRetention::heard(NodeId member, Instant now) {
+  if (const auto found = tracked_.find(member); found != tracked_.end()) found->second.heard = now;
+}
+
 LogRetention::Purge LogRetention::purge(const LogStore& log, const Sizes& sizes) {
   Purge purge{log.purge_for(options_.keep_bytes)};
   // `caught_up` counts entries, and a few large ones can exceed keep_bytes.

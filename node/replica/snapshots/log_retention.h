@@ -41,6 +41,8 @@ class LogRetention {
   // A member stays tracked for snapshot_resume_timeout after its last contact, so that its
   // transfer survives its restart, and the re-election of this leader.
   void update(const std::vector<raft::PeerMetrics>& peers, Instant now);
+  // The member goes on with a transfer, which a former leader's metrics do not show.
+  void heard(NodeId member, Instant now);
   // How far the log may be purged. Stops tracking members that have caught up.
   [[nodiscard]] Purge purge(const LogStore& log, const Sizes& sizes);
 

@@ -23,6 +23,14 @@ constexpr Duration report_again_delay = std::chrono::milliseconds(50);
 // Of the state's content; the state row says its own.
 constexpr std::uint64_t state_format = 1;
 
+// The time in which the rate limit would let the bytes of the largest step through.
+Duration longest_pause(std::uint64_t bytes_per_second) {
+  if (bytes_per_second == 0) return Duration::zero();
+  constexpr std::uint64_t step_bytes = 4 * snapshot_chunks_per_step * limits::snapshot_chunk_bytes;
+  const std::chrono::milliseconds pause(step_bytes * 1000 / bytes_per_second);
+  return std::min<Duration>(pause, prepare_pause_max);
+}
+
 }  // namespace
 
 SnapshotExporter::SnapshotExporter(Parts parts)
@@ -59,6 +67,7 @@ void SnapshotExporter::on(SendSnapshot&& message, Context& context) noexcept {
                        usable(served->second.checkpoint, message.at_least);
     if (helps) {
       served->second.request = message;
+      sender_.renew(message.to, message.term);
       return;
     }
     sender_.cancel(served->second.request.to);
@@ -222,9 +231,10 @@ void SnapshotExporter::on(DescribeMore&&, Context& context) noexcept {
                                 : making_->describer->step(snapshot_chunks_per_step);
   if (!done) return give_up_making(context.now(), done.error());
   // Hashing and auditing read the whole state. Pausing as long as each step took leaves clients
-  // half of the disk's time, whatever its speed.
+  // half of the disk's time, whatever its speed. A high rate limit says that speed matters more.
   const Duration took = parts_.clock.now() - start;
-  making_->next_step = context.now() + took + std::min(took, prepare_pause_max);
+  making_->next_step =
+      context.now() + took + std::min(took, longest_pause(parts_.bytes_per_second));
   if (*done && std::exchange(making_->hashed, true))
     made(context.now(), making_->describer->take());
 }

@@ -54,16 +54,21 @@ Result<void> SnapshotImporter::pre_start(Context&) noexcept {
 
 void SnapshotImporter::on(SnapshotReceived&& message, Context& context) noexcept {
   receiver_.set_applied(message.applied);
+  receiver_.set_needed(message.needed);
+  const auto* offer = std::get_if<snapshot::Offer>(&message.message);
   const auto* piece = std::get_if<snapshot::Piece>(&message.message);
   if (piece != nullptr && piece->part == snapshot::Part::content) {
     metrics_.received_bytes.add(static_cast<double>(piece->content.size()));
   }
   receiver_.receive(context.now(), message.from, message.message);
+  if (offer != nullptr && message.audited && receiver_.takes(offer->digest))
+    audited_ = offer->digest;
   work(context.now());
 }
 
 void SnapshotImporter::on(PeerLinkChanged&& message, Context& context) noexcept {
   if (message.up) receiver_.linked(context.now(), message.peer);
+  if (message.refused) receiver_.lost(message.peer.id);
   work(context.now());
 }
 
@@ -183,6 +188,8 @@ void SnapshotImporter::checked(Instant now) {
     auto content =
         whole ? open_content() : fail(Code::corrupt, "a chunk of the snapshot is damaged");
     if (!content) return finished(now, tl::unexpected<Error>(content.error()));
+    // The chunks have the hashes of bytes that passed the sender's audit.
+    if (audited_ && receiver_.takes(*audited_)) return finished(now, {});
     ended.content = std::move(*content);
     checking_ = std::move(ended);
     return;

@@ -1,7 +1,7 @@
-// Takes snapshots from peers: pulls their chunks into a directory of its own, checks them and
-// audits their content, and hands the whole to the RaftActor, which has it installed and the log go
-// on behind it. Only when that is durable the sender is told (rule P8). What has arrived survives a
-// restart of this process.
+// Takes snapshots from peers: pulls their chunks into a directory of its own, checks them,
+// audits their content unless the sender has, and hands the whole to the RaftActor, which has it
+// installed and the log go on behind it. Only when that is durable the sender is told (rule P8).
+// What has arrived survives a restart of this process.
 //
 // Owner: the RaftActor, on a worker that the disk may block. Bounds: those of SnapshotReceiver; one
 // snapshot at a time.
@@ -95,10 +95,11 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
   std::deque<snapshot::ReceiverWork> work_;
   std::unique_ptr<snapshot::PartDirectory> part_;
   std::optional<Checking> checking_;
-  bool arrived_ = false;       // the RaftActor has it
-  Instant begun_;              // at the offer
-  bool check_on_way_ = false;  // a CheckMore
-  std::string no_room_;        // as it was said last
+  std::optional<snapshot::Digest> audited_;  // by its sender
+  bool arrived_ = false;                     // the RaftActor has it
+  Instant begun_;                            // at the offer
+  bool check_on_way_ = false;                // a CheckMore
+  std::string no_room_;                      // as it was said last
   std::optional<SnapshotProgress> reported_;
   actor::TimerHandle timer_;
 };

@@ -19,7 +19,7 @@ using TransferId = Id<struct TransferIdTag>;
 
 struct Offer {
   TransferId transfer;
-  Term term;  // the sender leads it
+  Term term;  // the last one in which the sender led
   LogId id;   // what the snapshot stands for
   Digest digest{};
   std::uint64_t manifest_bytes = 0;

@@ -52,7 +52,7 @@ void SnapshotReceiver::on_offer(Instant now, const PeerId& from, const Offer& of
     return answer(Outcome::failed);
   }
   if (phase_ == Phase::idle) {
-    return writing_.empty() ? begin(now, from, offer) : answer(Outcome::busy);
+    return needed_ && writing_.empty() ? begin(now, from, offer) : answer(Outcome::busy);
   }
   if (offer.digest == offer_.digest) {
     if (offer.term < offer_.term) return answer(Outcome::busy);
@@ -73,7 +73,10 @@ void SnapshotReceiver::on_offer(Instant now, const PeerId& from, const Offer& of
     effects_.send.push_back({from_, Want{offer_.transfer, Part::manifest, {}}});
     return;
   }
-  const bool replaces = offer.term > offer_.term || from == from_ || stale(now);
+  // A sender that is alive repeats a lost piece within one request timeout.
+  const bool silent = now - progress_at_ >= 2 * options_.request_timeout;
+  const bool replaces =
+      needed_ && (from == from_ || stale(now) || (silent && offer.term > offer_.term));
   // Work of the driver is under way in these phases, and its answer is still to come.
   const bool interruptible = phase_ == Phase::manifest || phase_ == Phase::content;
   if (!replaces || !interruptible || !writing_.empty()) return answer(Outcome::busy);
@@ -269,6 +272,11 @@ void SnapshotReceiver::linked(Instant now, const PeerId& peer) {
   next_ask_ = 0;
   ASPEN_ASSERT(offer_.manifest_bytes > 0);
   ask(now);
+}
+
+void SnapshotReceiver::lost(NodeId peer) {
+  const bool receives = phase_ == Phase::manifest || phase_ == Phase::content;
+  if (receives && peer == from_.id) give_up(Outcome::failed);
 }
 
 void SnapshotReceiver::tick(Instant now) {

@@ -1,7 +1,8 @@
 // The receiving end of snapshot transfers, as a state machine: the driver keeps the files (a
 // PartDirectory), carries messages and tells the time. One snapshot at a time. It asks for what is
 // missing, in a window, and whoever offers the same digest goes on where another stopped: what has
-// arrived is kept until another snapshot is taken up or this one is installed.
+// arrived is kept until another snapshot is taken up or this one is installed. A transfer that
+// makes progress is not replaced by another sender's, so it survives a change of leader.
 //
 // Phases: idle -> opening (what is there already?) -> manifest -> content -> finishing (all checked
 // and durable) -> installing -> idle. Owner: the driver, one thread. Memory: the manifest and
@@ -71,6 +72,8 @@ class SnapshotReceiver {
 
   // What the state holds already: offers of no more are answered as installed.
   void set_applied(Index applied) noexcept { applied_ = applied; }
+  // While no snapshot is needed, no new transfer begins: offers are answered as busy.
+  void set_needed(bool needed) noexcept { needed_ = needed; }
   // A message of a sender; what is malformed, late or not wanted is ignored.
   void receive(Instant now, const PeerId& from, const Message& message);
 
@@ -83,10 +86,16 @@ class SnapshotReceiver {
   void tick(Instant now);
   // There is a new link to the sender: what was on its way is lost.
   void linked(Instant now, const PeerId& peer);
+  // The peer's process has exited: its transfer ends, so that another sender's can begin.
+  void lost(NodeId peer);
 
   // What is to be done; empty afterwards.
   [[nodiscard]] ReceiverEffects take() noexcept;
   [[nodiscard]] Instant next_deadline() const noexcept;
+  // Whether this snapshot is being received.
+  [[nodiscard]] bool takes(const Digest& digest) const noexcept {
+    return phase_ != Phase::idle && offer_.digest == digest;
+  }
   // Absent until the manifest is known and the chunks of an earlier attempt are counted.
   [[nodiscard]] std::optional<SnapshotProgress> progress(Instant now) const noexcept;
 
@@ -115,6 +124,7 @@ class SnapshotReceiver {
 
   const ReceiverOptions options_;
   Index applied_;
+  bool needed_ = true;
   Phase phase_ = Phase::idle;
   PeerId from_;
   Offer offer_;

@@ -175,6 +175,12 @@ void SnapshotSender::chunk_read(Instant now, const ReadChunk& read, const Result
   serve(now);
 }
 
+void SnapshotSender::renew(const PeerId& to, Term term) noexcept {
+  for (Transfer& transfer : transfers_) {
+    if (transfer.to == to) transfer.offer.term = term;
+  }
+}
+
 void SnapshotSender::cancel(const PeerId& to) {
   const auto found =
       std::ranges::find_if(transfers_, [&](const Transfer& one) { return one.to == to; });

@@ -256,18 +256,53 @@ TEST_F(TransferTest, AnOlderOrForeignOfferIsNotTakenUp) {
   EXPECT_EQ(transfers->senders.at(other_leader).ended.front().outcome, Outcome::failed);
 }
 
-TEST_F(TransferTest, ANewerSnapshotOfANewLeaderReplacesAnUnfinishedOne) {
-  begin(1, {.bytes_per_second = 1024 * 1024});
-  offer_and_run(leader, Term(4), seconds(4));
-  ASSERT_FALSE(transfers->installed());
-  const Manifest newer = make_sample(transfers->there, "newer", 2);
-  transfers->add_sender(other_leader, "newer", newer);
+// A transfer is under way when a new leader has another snapshot to offer.
+class NewLeaderTest : public TransferTest {
+ protected:
+  void SetUp() override {
+    begin(1, {.bytes_per_second = 1024 * 1024});
+    Manifest newer = transfers->senders.at(leader).manifest;
+    newer.id.index = newer.id.index + 1;
+    transfers->add_sender(other_leader, "state", newer);
+    offer_and_run(leader, Term(4), seconds(4));
+    ASSERT_FALSE(transfers->installed());
+  }
+  Outcome outcome_of(const PeerId& sender) {
+    return transfers->senders.at(sender).ended.back().outcome;
+  }
+};
+
+TEST_F(NewLeaderTest, TheFormerLeaderFinishes) {
   offer_and_run(other_leader, Term(5), seconds(60));
-  ASSERT_TRUE(transfers->installed());
-  EXPECT_TRUE(transfers->here.content("installed/a.sst") ==
-              transfers->there.content("newer/a.sst"));
+  expect_installed();
+  EXPECT_EQ(outcome_of(other_leader), Outcome::busy);
+  EXPECT_EQ(outcome_of(leader), Outcome::installed);
+  EXPECT_EQ(transfers->chunks_sent.size(), sample_chunks);
+}
+
+TEST_F(NewLeaderTest, AFormerLeaderThatHasExitedIsReplacedAtOnce) {
+  transfers->receiver->lost(leader.id);
+  offer_and_run(other_leader, Term(5), seconds(60));
+  expect_installed();
+  EXPECT_EQ(outcome_of(other_leader), Outcome::installed);
   EXPECT_TRUE(transfers->here.list_directories("snapshots").value().empty())
       << "nothing is left of the other";
+}
+
+TEST_F(NewLeaderTest, ASilentFormerLeaderIsReplaced) {
+  transfers->add_sender(leader, "state", transfers->senders.at(leader).manifest);
+  transfers->run(seconds(16));
+  offer_and_run(other_leader, Term(5), seconds(60));
+  expect_installed();
+  EXPECT_EQ(outcome_of(other_leader), Outcome::installed);
+}
+
+TEST_F(TransferTest, NoTransferBeginsWhileTheLogServes) {
+  begin();
+  transfers->receiver->set_needed(false);
+  offer_and_run(leader, Term(4), seconds(30));
+  EXPECT_EQ(transfers->senders.at(leader).ended.front().outcome, Outcome::busy);
+  EXPECT_TRUE(transfers->chunks_sent.empty());
 }
 
 TEST_F(TransferTest, AFileThatIsDamagedAtTheSenderIsNotInstalled) {
