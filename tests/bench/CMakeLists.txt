@@ -22,6 +22,9 @@ set_target_properties(aspen_copy_counter PROPERTIES
                       LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 aspen_python_test(copies_test SCRIPT copies.py LABEL interop
                   NEEDS aspen-bench aspen-node aspen_copy_counter)
+aspen_python_test(join_test LABEL interop NEEDS aspen-bench aspen-node aspenctl
+                  SCRIPT join_time.py --mib 100 --snapshot-rate 16MiB --move-leader-every 2
+                         --limit 60)
 aspen_program(actor_bench
               SOURCES actor_bench.cc actor_contenders.cc actor_workloads.cc ref_workloads.cc
                       remote_workloads.cc

@@ -19,8 +19,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import verdict  # noqa: E402
 
 # With a margin, because the figures depend on the size of the batches, and so on the machine.
-COPIES_MAX = 50
-ALLOCATIONS_MAX = 210
+COPIES_MAX = 34
+ALLOCATIONS_MAX = 200
 
 VALUE_BYTES = 4096
 COUNTS = struct.Struct("QQ")  # Counts of copy_counter.cc

@@ -36,24 +36,33 @@ def founders_of(cluster: Cluster) -> str:
     return ",".join(cluster.client[:cluster.founders])
 
 
-def read_bytes(cluster: Cluster, node: int) -> int:
-    """rchar: it includes reads from the page cache, but neither mmap nor recv()."""
-    return int(pathlib.Path(f"/proc/{cluster.pid(node)}/io").read_text().split()[1])
+def io_bytes(cluster: Cluster, node: int, counter: str) -> int:
+    """rchar and wchar include the page cache, but neither mmap nor recv() and send()."""
+    words = pathlib.Path(f"/proc/{cluster.pid(node)}/io").read_text().split()
+    return int(words[words.index(f"{counter}:") + 1])
 
 
 def settled(cluster: Cluster) -> bool:
-    """Whether compactions have ended; their reads would count as those of the join."""
-    before = sum(read_bytes(cluster, node) for node in range(cluster.founders))
+    """Whether compactions have ended. Reads never end: members check their data all the time."""
+    def written() -> int:
+        return sum(io_bytes(cluster, node, "wchar") for node in range(cluster.founders))
+
+    before = written()
     time.sleep(SETTLE_S)
-    return sum(read_bytes(cluster, node) for node in range(cluster.founders)) - before < MIB
+    return written() - before < MIB
 
 
 def copy_state(cluster: Cluster) -> tuple[int, float]:
     """The bytes of a member's state, and the seconds that a durable copy of it takes."""
     copy = pathlib.Path(cluster.dir, "copy")
-    began = time.monotonic()
-    subprocess.run(["cp", "-r", "--reflink=never", f"{cluster.data_dir(0)}/state", copy],
-                   check=True)
+    for _ in range(5):  # a compaction may remove a file under cp
+        shutil.rmtree(copy, ignore_errors=True)
+        began = time.monotonic()
+        copied = subprocess.run(["cp", "-r", "--reflink=never", f"{cluster.data_dir(0)}/state",
+                                 copy], capture_output=True)
+        if copied.returncode == 0:
+            break
+    copied.check_returncode()
     files = list(copy.rglob("*"))
     subprocess.run(["sync", copy, *files], check=True)
     seconds = time.monotonic() - began
@@ -99,9 +108,9 @@ def measure(cluster: Cluster, options: argparse.Namespace) -> dict[str, str]:
     size, copy_s = copy_state(cluster)
     cluster.start_live(cluster.founders)
     changes = cluster.metric(0, "aspen_leader_changes_seen_total")
-    read = [read_bytes(cluster, node) for node in range(len(cluster))]
+    read = [io_bytes(cluster, node, "rchar") for node in range(len(cluster))]
     join_s = join(cluster, options.move_leader_every, options.limit)
-    read = [read_bytes(cluster, node) - before for node, before in enumerate(read)]
+    read = [io_bytes(cluster, node, "rchar") - before for node, before in enumerate(read)]
     changes = cluster.metric(0, "aspen_leader_changes_seen_total") - changes
     sent = sum(cluster.metric(node, "aspen_snapshot_sent_bytes_total") for node in founders)
     amounts = {"read by the founders": sum(read[:-1]), "read by the learner": read[-1],
