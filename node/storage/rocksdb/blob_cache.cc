@@ -6,6 +6,9 @@
 #include <utility>
 
 #include <rocksdb/version.h>
+#if ROCKSDB_MAJOR >= 9
+#include <rocksdb/advanced_cache.h>
+#endif
 
 namespace aspen::storage::rocksdb {
 namespace {
@@ -56,16 +59,45 @@ class BlobCache final : public ::rocksdb::Cache {
  private:
   const std::shared_ptr<Cache> cache_;
 };
+#elif ROCKSDB_MAJOR >= 9
+class BlobCache final : public ::rocksdb::CacheWrapper {
+ public:
+  using CacheWrapper::CacheWrapper;
+
+  ::rocksdb::Status Insert(const ::rocksdb::Slice& key, ObjectPtr value,
+                           const CacheItemHelper* helper, std::size_t charge, Handle** handle,
+                           Priority priority, const ::rocksdb::Slice& compressed,
+                           ::rocksdb::CompressionType type) override {
+    ::rocksdb::Status status =
+        target_->Insert(key, value, helper, charge, handle, priority, compressed, type);
+    if (bypasses_blob_cache) target_->Erase(key);
+    return status;
+  }
+  const char* Name() const override { return target_->Name(); }
+};
 #endif
+
+// RocksDB calls it on the thread that flushes.
+class BusyFlushes final : public ::rocksdb::EventListener {
+ public:
+  void OnFlushBegin(::rocksdb::DB*, const ::rocksdb::FlushJobInfo& flush) override {
+    bypasses_blob_cache = flush.flush_reason != ::rocksdb::FlushReason::kWriteBufferFull &&
+                          flush.flush_reason != ::rocksdb::FlushReason::kWriteBufferManager;
+  }
+};
 
 }  // namespace
 
 std::shared_ptr<::rocksdb::Cache> blob_cache_in(std::shared_ptr<::rocksdb::Cache> cache) {
-#if ROCKSDB_MAJOR < 8
+#if ROCKSDB_MAJOR != 8
   return std::make_shared<BlobCache>(std::move(cache));
 #else
   return cache;
 #endif
+}
+
+std::shared_ptr<::rocksdb::EventListener> cache_busy_flushes() {
+  return std::make_shared<BusyFlushes>();
 }
 
 BlobCacheBypass::BlobCacheBypass(bool active) noexcept

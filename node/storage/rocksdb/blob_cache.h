@@ -1,5 +1,6 @@
-// Keeps the values of a scan out of the cache on RocksDB 7. Its iterators must read with fill_cache
-// there (failed_loads.h), which would copy every large value of the store into the cache.
+// Keeps large values out of the cache where they would only take memory: those of a scan on RocksDB
+// 7, whose iterators must read with fill_cache (failed_loads.h), and those of a quiet member's
+// flush.
 //
 // Any thread.
 #pragma once
@@ -7,6 +8,7 @@
 #include <memory>
 
 #include <rocksdb/cache.h>
+#include <rocksdb/listener.h>
 
 namespace aspen::storage::rocksdb {
 
@@ -25,5 +27,9 @@ class BlobCacheBypass {
  private:
   bool before_;
 };
+
+// A listener that lets only the flush of a full write buffer put its values into the cache. So the
+// first list of a busy member is fast, and a quiet member stays small.
+[[nodiscard]] std::shared_ptr<::rocksdb::EventListener> cache_busy_flushes();
 
 }  // namespace aspen::storage::rocksdb

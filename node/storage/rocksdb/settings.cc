@@ -88,8 +88,10 @@ void set_blobs(::rocksdb::Options& o, const std::shared_ptr<::rocksdb::Cache>& c
   o.enable_blob_files = true;
   o.min_blob_size = blob_bytes_min;
   o.blob_file_size = 128 * mib;
-  // Values get what tables leave of the cache. A flush adds none: kv::RecentKeys has the new ones.
+  // Values get what tables leave of the cache.
   o.blob_cache = blob_cache_in(cache);
+  o.prepopulate_blob_cache = ::rocksdb::PrepopulateBlobCache::kFlushOnly;
+  o.listeners.push_back(cache_busy_flushes());
   // Each file is in key order, so a list reads all of them front to back: the kernel may read
   // ahead.
   o.advise_random_on_open = false;
