@@ -54,6 +54,24 @@ bool all_expired(const Chain& authorities, WallTime now) {
   });
 }
 
+// The chain is trusted until the last of its issuers in the bundle expires. A bundle without one
+// is for the other side's certificates, and serves until all of it has expired.
+Expiry end_of_trust(const Chain& chain, const Chain& authorities) {
+  const auto issued_chain = [&chain](const CertificatePtr& authority) {
+    return std::ranges::any_of(chain, [&authority](const CertificatePtr& each) {
+      return ::X509_check_issued(authority.get(), each.get()) == X509_V_OK;
+    });
+  };
+  const bool has_issuer = std::ranges::any_of(authorities, issued_chain);
+  Expiry last;
+  for (const CertificatePtr& authority : authorities) {
+    const ASN1_TIME* end = ::X509_get0_notAfter(authority.get());
+    if ((!has_issuer || issued_chain(authority)) && last.at < time_of(end))
+      last = {time_of(end), text_of(end)};
+  }
+  return last;
+}
+
 // X509_V_OK or why the chain does not lead to one of the authorities.
 int verify(const Chain& chain, const Chain& authorities, WallTime now) {
   ASPEN_ASSERT(!chain.empty());
@@ -127,6 +145,8 @@ Checked<AcceptedCertificates> parse_files(const Certificates& files, const Certi
     const NamedContent bundle{flag_of(use, "ca") + " " + paths.ca, files.ca};
     const Checked<Chain> trusted = check_authorities(bundle, now);
     if (!trusted) return tl::unexpected(trusted.error());
+    if (Expiry trust = end_of_trust(own->chain, *trusted); trust.at < expiry->at)
+      accepted.expiry = std::move(trust);
     certificates.ca = pem_of(*trusted);
     certificates.ca_file = checksum64(files.ca);
   }

@@ -67,10 +67,10 @@ const char* unenforceable(const FileCertificates::Options& options) {
 FileCertificates::FileCertificates(Options options, Ports ports)
     : options_(std::move(options)),
       ports_(ports),
-      expiry_seconds_(ports.telemetry.gauge(
-          {"aspen_certificate_expiry_seconds",
-           "Expiry time of the certificate in use, in seconds since the Unix epoch.",
-           labels(options_.use)})),
+      expiry_seconds_(ports.telemetry.gauge({"aspen_certificate_expiry_seconds",
+                                             "Expiry time of the certificate in use, or of its CA "
+                                             "if that is earlier, in seconds since the Unix epoch.",
+                                             labels(options_.use)})),
       reload_failures_(ports.telemetry.counter(
           {"aspen_certificate_reload_failures_total",
            "Total number of certificate reloads that failed and left the old certificate in use.",

@@ -63,7 +63,7 @@ class CertificateFiles : public testing::Test {
   double failures() { return telemetry.value("aspen_certificate_reload_failures_total use=peer"); }
 
   std::string folder;
-  CertificateAuthority authority{"authority"};
+  CertificateAuthority authority{"authority", hours(1000)};
   CertificateAuthority foreign{"foreign"};
   SteadyClock clock;
   KeptLog log;
@@ -79,6 +79,19 @@ TEST_F(CertificateFiles, AreLoadedAndTheirExpiryIsAMetric) {
   const double expected = static_cast<double>(clock.wall().ns) / 1e9 + seconds(hours(100)).count();
   EXPECT_NEAR(expiry, expected, 60);
   EXPECT_EQ(failures(), 0);
+}
+
+TEST_F(CertificateFiles, ExpireWithTheirCaIfThatIsEarlier) {
+  CertificateAuthority brief("brief", hours(50));
+  const auto hours_left = [this] {
+    EXPECT_TRUE(load());
+    const double expiry = telemetry.value("aspen_certificate_expiry_seconds use=peer");
+    return (expiry - static_cast<double>(clock.wall().ns) / 1e9) / 3600;
+  };
+  write(brief.issue(spec()), brief.certificate() + authority.certificate());
+  EXPECT_NEAR(hours_left(), 50, 0.1);
+  write(authority.issue(spec()), brief.certificate() + authority.certificate());
+  EXPECT_NEAR(hours_left(), 100, 0.1);
 }
 
 constexpr const char* encrypted_key =
