@@ -45,6 +45,7 @@ foreach(folder
     node/net/tcp node/net/tls node/net/quic node/net/http node/actors
     node/storage/snapshot node/wire node/replica
     node/storage/wal node/storage/rocksdb node/storage/etcd_files node/storage/data_directory
+    node/observability node/diagnosis
     node/api/pipeline node/api/security node/api/json node/api/rpc node/api/services node/api
     node/client node/backup/s3 node/backup/age node/backup node/cli
     node/server/config node/server node/server/etcd

@@ -4,6 +4,7 @@ set(services
     aspen/v1/access.proto
     aspen/v1/actors.proto
     aspen/v1/cluster.proto
+    aspen/v1/diagnostics.proto
     etcd/election.proto
     etcd/lock.proto
     etcd/rpc.proto

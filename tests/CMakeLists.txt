@@ -4,6 +4,7 @@ set(folders
     replica platform/posix platform/prometheus platform/log
     storage/wal storage/rocksdb storage/data_directory storage/etcd_files
     net/tcp net/tls net/quic net/http
+    observability diagnosis
     api/pipeline api/security api/rpc api/services api/json api/grpc api/grpc_interop
     client backup/s3 backup/age backup cli
     server/config server/etcd server failpoints robustness operator contract sim fuzz bench

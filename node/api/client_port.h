@@ -46,6 +46,7 @@ class ClientPort {
     net::tcp::Admission* admission = nullptr;
     const net::http::PageSources* pages = nullptr;
     std::function<DiskSpace()> disk = {};
+    services::Diagnostics* diagnostics = nullptr;
   };
 
   // Possible errors: those of net::http::Server::open().

@@ -19,24 +19,8 @@ using ExportSource = std::unique_ptr<UnpackedSnapshot>;
 Outcome<ExportSource> unpack_stored(const BackupStore& target, const ExportOptions& request) {
   const auto store = open_store(request.from);
   if (!store) return tl::unexpected(store.error());
-  const auto unreadable = [&](const Error& error) {
-    return tl::unexpected((*store)->read_failure(request.from, error));
-  };
-  FileSystem& files = (*store)->files();
-  if (const auto sound = snapshot::verify_container(files, request.from); !sound) {
-    return unreadable(sound.error());
-  }
-  const auto file = files.open(request.from, OpenMode::existing);
-  if (!file) return unreadable(file.error());
   auto unpacked = std::make_unique<UnpackedSnapshot>(target, request.file, request.stop);
-  std::string piece(std::size_t{1024} * 1024, '\0');
-  for (std::uint64_t offset = 0;;) {
-    const auto got = (*file)->read(offset, piece);
-    if (!got) return unreadable(got.error());
-    if (*got == 0 || !unpacked->accept(std::string_view(piece).substr(0, *got))) break;
-    offset += *got;
-  }
-  return unpacked->check().map([&unpacked] { return std::move(unpacked); });
+  return unpacked->read(**store, request.from).map([&unpacked] { return std::move(unpacked); });
 }
 
 // `options` has one endpoint.

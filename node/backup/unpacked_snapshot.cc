@@ -69,4 +69,26 @@ Outcome<void> UnpackedSnapshot::check() {
   return {};
 }
 
+Outcome<void> UnpackedSnapshot::read(BackupStore& from, const std::string& path,
+                                     const Meter& meter) {
+  const auto unreadable = [&](const Error& error) {
+    return tl::unexpected(from.read_failure(path, error));
+  };
+  if (const auto sound = snapshot::verify_container(from.files(), path); !sound) {
+    return unreadable(sound.error());
+  }
+  const auto file = from.files().open(path, OpenMode::existing);
+  if (!file) return unreadable(file.error());
+  const std::uint64_t size_bytes = (*file)->size_bytes().value_or(0);
+  std::string piece(std::size_t{1024} * 1024, '\0');
+  for (std::uint64_t offset = 0;;) {
+    const auto got = (*file)->read(offset, piece);
+    if (!got) return unreadable(got.error());
+    if (*got == 0 || !accept(std::string_view(piece).substr(0, *got))) break;
+    offset += *got;
+    if (meter) meter({"unpacking", offset, size_bytes});
+  }
+  return check();
+}
+
 }  // namespace aspen::backup

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "node/backup/failure.h"
+#include "node/backup/meter.h"
 #include "node/backup/scratch.h"
 #include "node/platform/posix/file_system.h"
 #include "node/storage/data_directory/checked_state.h"
@@ -33,6 +34,9 @@ class UnpackedSnapshot {
   [[nodiscard]] const Outcome<void>& accept(std::string_view piece);
   // Call it once, after the last piece.
   [[nodiscard]] Outcome<void> check();
+  // Both steps for a stored snapshot, after its checksums.
+  [[nodiscard]] Outcome<void> read(BackupStore& from, const std::string& path,
+                                   const Meter& meter = {});
 
   // Precondition of both: check() succeeded.
   [[nodiscard]] const snapshot::Manifest& manifest() const { return *head_sink_.manifest(); }

@@ -1,9 +1,14 @@
 aspen_module(cli WAITS
              DEPS aspen_base aspen_auth aspen_client aspen_proto aspen_version aspen_posix
-                  aspen_tls aspen_backup aspen_data_directory aspen_kv aspen_wal
+                  aspen_tls aspen_backup aspen_data_directory aspen_kv aspen_wal aspen_diagnosis
              SYSTEM_DEPS CLI11::CLI11 nlohmann_json::nlohmann_json)
 get_target_property(cli_sources aspen_cli SOURCES)
 list(FILTER cli_sources EXCLUDE REGEX "main\\.cc$")
 set_target_properties(aspen_cli PROPERTIES SOURCES "${cli_sources}")
 
 aspen_program(aspenctl SOURCES main.cc DEPS aspen_cli)
+# Under this name it is a plugin of kubectl.
+file(MAKE_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+file(CREATE_LINK aspenctl ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/kubectl-aspen SYMBOLIC)
+install(FILES ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/kubectl-aspen DESTINATION ${CMAKE_INSTALL_BINDIR}
+        COMPONENT aspenctl)

@@ -161,14 +161,6 @@ void add_auth_commands(CLI::App& app, Parsed& parsed) {
   add_verb(*auth, parsed, {"disable", "give every client all permissions"},
            changing(parsed, ChangeKind::disable));
   add_verb(*auth, parsed, {"status", "show whether authentication is enabled"}, auth_status);
-  add_verb(
-      app, parsed, {"top", "show the busiest clients of the endpoints, and role quotas"},
-      [&parsed](client::Client& client) { return top(client, duration_of(parsed.top.seconds)); })
-      ->add_option("--interval", parsed.top.seconds,
-                   "sampling interval, in seconds or with a unit (500ms)")
-      ->transform(as_seconds())
-      ->check(CLI::Range(0.01, 600.0))
-      ->capture_default_str();
 }
 
 }  // namespace aspen::cli

@@ -1,11 +1,9 @@
-// cluster status: all members are asked at the same time, so that a dead one costs its own deadline
-// only.
+#include "node/cli/cluster_status.h"
+
 #include <algorithm>
 #include <thread>
 
 #include "node/base/limits.h"
-#include "node/cli/cluster_view.h"
-#include "node/cli/membership.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::cli {
@@ -21,7 +19,7 @@ Answer ask(client::Options options, const Addresses& addresses, Named named) {
   Answer answer;
   answer.named = named;
   options.endpoints = addresses;
-  const auto client = client::Client::create(options);
+  auto client = client::Client::create(options);
   if (!client) {
     answer.endpoint = addresses.front();
     answer.state = tl::unexpected(client.error());
@@ -33,6 +31,8 @@ Answer ask(client::Options options, const Addresses& addresses, Named named) {
     if (!answer.state) continue;
     answer.metrics = (*client)->metrics(i);
     answer.status = (*client)->status(i);
+    answer.index = i;
+    answer.connection = std::move(*client);
     break;
   }
   return answer;
@@ -69,7 +69,8 @@ std::vector<Addresses> with_scheme_of(const std::vector<std::string>& endpoints,
 
 }  // namespace
 
-client::Outcome<Report> cluster_status(const client::Options& options) {
+client::Outcome<std::vector<Answer>> ask_cluster(const ClusterAccess& access) {
+  client::Options options = access.options;
   std::vector<Addresses> given;
   for (const std::string& endpoint : options.endpoints) given.push_back({endpoint});
   std::vector<Answer> answers = ask_all(options, given, Named::by_user);
@@ -78,13 +79,18 @@ client::Outcome<Report> cluster_status(const client::Options& options) {
     if (!answer.state) failures.push_back(answer.state.error());
   }
   if (failures.size() == answers.size()) return tl::unexpected(client::joined(failures));
+  if (access.of_members) options.credentials = *access.of_members;
   for (int round = 1; round < rounds_max; ++round) {
     const auto members = with_scheme_of(options.endpoints, not_asked(answers));
     for (Answer& answer : ask_all(options, members, Named::by_member)) {
       answers.push_back(std::move(answer));
     }
   }
-  return describe_clusters(answers);
+  return answers;
+}
+
+client::Outcome<Report> cluster_status(const ClusterAccess& access) {
+  return ask_cluster(access).map(describe_clusters);
 }
 
 }  // namespace aspen::cli

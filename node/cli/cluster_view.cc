@@ -38,12 +38,6 @@ std::string address_of(const std::string& client_address) {
   return endpoint ? endpoint->name : client_address;
 }
 
-bool has_address(const aspen::v1::Member& member, const std::string& address) {
-  return std::ranges::any_of(member.client_addresses(), [&address](const std::string& known) {
-    return address_of(known) == address;
-  });
-}
-
 const aspen::v1::Member* find_member(const aspen::v1::StateResponse& state, std::uint64_t id) {
   const auto found = std::ranges::find_if(
       state.members(), [id](const auto& member) { return member.node_id() == id; });
@@ -64,21 +58,6 @@ std::vector<Cluster> clusters_of(const std::vector<Answer>& answers) {
     if (!was_removed(state) && state.members_size() > 0 && newer) cluster->newest = &state;
   }
   return clusters;
-}
-
-std::string role_of(const Answer& answer) {
-  if (answer.state->role() == aspen::v1::MEMBER_ROLE_LEARNER) return "learner";
-  switch (static_cast<int>(answer.state->raft_state())) {
-    case aspen::v1::RAFT_STATE_LEADER:
-      return "leader";
-    case aspen::v1::RAFT_STATE_FOLLOWER:
-      return "follower";
-    case aspen::v1::RAFT_STATE_CANDIDATE:
-    case aspen::v1::RAFT_STATE_PRE_CANDIDATE:
-      return "candidate";
-    default:
-      return "-";
-  }
 }
 
 std::string condition_of(const Answer& answer) {
@@ -213,6 +192,27 @@ Report report_of(const Cluster& cluster, std::vector<Row> rows) {
 }
 
 }  // namespace
+
+bool has_address(const aspen::v1::Member& member, const std::string& address) {
+  return std::ranges::any_of(member.client_addresses(), [&address](const std::string& known) {
+    return address_of(known) == address;
+  });
+}
+
+std::string role_of(const Answer& answer) {
+  if (answer.state->role() == aspen::v1::MEMBER_ROLE_LEARNER) return "learner";
+  switch (static_cast<int>(answer.state->raft_state())) {
+    case aspen::v1::RAFT_STATE_LEADER:
+      return "leader";
+    case aspen::v1::RAFT_STATE_FOLLOWER:
+      return "follower";
+    case aspen::v1::RAFT_STATE_CANDIDATE:
+    case aspen::v1::RAFT_STATE_PRE_CANDIDATE:
+      return "candidate";
+    default:
+      return "-";
+  }
+}
 
 std::vector<std::vector<std::string>> not_asked(const std::vector<Answer>& answers) {
   std::set<std::uint64_t> known;

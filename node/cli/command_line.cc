@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdlib>
 #include <exception>
+#include <filesystem>
 #include <optional>
 #include <ostream>
 
@@ -11,8 +12,10 @@
 #include "node/base/utf8.h"
 #include "node/cli/checked_output.h"
 #include "node/cli/completion.h"
+#include "node/cli/control_socket.h"
 #include "node/cli/empty_values.h"
 #include "node/cli/grammar.h"
+#include "node/cli/kubectl_plugin.h"
 #include "node/cli/manual.h"
 #include "node/cli/password.h"
 #include "node/cli/progress_bar.h"
@@ -179,10 +182,37 @@ client::Outcome<Report> run_with_progress(Parsed& parsed, const Environment& env
   return parsed.command();
 }
 
-// Exit status of what was parsed and is ready to run.
-int run_command(Parsed& parsed, const Environment& environment, CheckedOutput& out) {
-  ASPEN_ASSERT(parsed.command);
-  std::vector<std::string> doubts;
+// Inside a member's pod, a command that names no endpoint and no login uses the control socket, and
+// reaches the other members with this one's certificate. The paths are the operator's.
+void use_own_member(Parsed& parsed) {
+  const Flags& flags = parsed.flags;
+  const std::string given = flags.endpoints + flags.cacert + flags.cert + flags.user +
+                            flags.token_file + variable("ASPEN_USER");
+  const auto socket = control_endpoint("/var/lib/aspen/data");
+  if (!given.empty() || !socket) return;
+  parsed.flags.endpoints = *socket;
+  const std::string tls = "/etc/aspen/tls/";
+  std::error_code unreadable;
+  if (std::filesystem::exists(tls + "tls.key", unreadable)) {
+    parsed.member_credentials = {tls + "ca.crt", tls + "tls.crt", tls + "tls.key"};
+  }
+}
+
+// The cluster's own certificate is used unless the flags give one.
+void use_tunnel(const KubeTunnel& tunnel, Parsed& parsed) {
+  parsed.options.endpoints = tunnel.endpoints;
+  parsed.backups = tunnel.backups;
+  client::Credentials& credentials = parsed.options.credentials;
+  if (credentials.ca.empty()) credentials.ca = tunnel.credentials.ca;
+  if (!credentials.cert.empty()) return;
+  credentials.cert = tunnel.credentials.cert;
+  credentials.key = tunnel.credentials.key;
+}
+
+// Returns 0, or the exit status of what is wrong.
+int read_connection_flags(Parsed& parsed, const Environment& environment,
+                          std::vector<std::string>& doubts) {
+  if (environment.in_member_pod) use_own_member(parsed);
   struct Reached {
     const Flags& flags;
     const char* flag;
@@ -212,13 +242,24 @@ int run_command(Parsed& parsed, const Environment& environment, CheckedOutput& o
     }
     each.options.credentials = std::move(*credentials);
   }
+  return 0;
+}
+
+// Exit status of what was parsed and is ready to run.
+int run_command(Parsed& parsed, const Environment& environment, CheckedOutput& out,
+                const KubeTunnel* tunnel) {
+  ASPEN_ASSERT(parsed.command);
+  std::vector<std::string> doubts;
+  if (const int status = read_connection_flags(parsed, environment, doubts)) return status;
+  if (tunnel != nullptr) use_tunnel(*tunnel, parsed);
+  parsed.output_is_terminal = environment.out_is_terminal;
   parsed.input = environment.in;
   parsed.input_is_terminal = environment.in_is_terminal;
   if (const std::string error = parsed.read_input(); !error.empty()) {
     environment.err << "aspenctl: " << error << "\n";
     return exit_usage;
   }
-  const Format format = parsed.flags.format == "json" ? Format::json : Format::table;
+  const Format format = parsed.flags.output();
   parsed.out = &out.stream();
   parsed.err = &environment.err;
   parsed.feed.emplace(out.stream(), format);
@@ -241,6 +282,24 @@ int run_command(Parsed& parsed, const Environment& environment, CheckedOutput& o
   return parsed.exit_status;
 }
 
+int run_on_kubernetes(const KubeTarget& target, Parsed& parsed, const Environment& environment,
+                      CheckedOutput& out) {
+  if (parsed.asks != Asks::cluster) {
+    environment.err
+        << "kubectl aspen: this command does not reach a cluster: run it with aspenctl\n";
+    return exit_usage;
+  }
+  if (target.cluster.empty()) {
+    environment.err
+        << "kubectl aspen: name the cluster after the command, as in `kubectl aspen status demo`\n";
+    return exit_usage;
+  }
+  const auto tunnel = open_tunnel(target);
+  if (tunnel) return run_command(parsed, environment, out, &*tunnel);
+  environment.err << "kubectl aspen: " << tunnel.error() << "\n";
+  return exit_refused;
+}
+
 int parse_and_run(std::vector<std::string> arguments, const Environment& environment,
                   CheckedOutput& out) {
   CLI::App app("Command-line client for Aspen clusters", "aspenctl");
@@ -255,7 +314,13 @@ int parse_and_run(std::vector<std::string> arguments, const Environment& environ
     out.stream() << complete(app, std::span(arguments).subspan(1));
     return 0;
   }
+  std::optional<KubeTarget> target;
+  if (environment.is_kubectl_plugin) target = take_kube_target(app, arguments);
   put_help_last(arguments);
+  if (target && (arguments.empty() || arguments.front() == "--help" || arguments.front() == "-h")) {
+    out.stream() << plugin_help;
+    return 0;
+  }
   if (auto program = take_program(arguments)) {
     if (program->empty()) {
       environment.err << "aspenctl: expected a command after --\nsee `aspenctl lock --help`\n";
@@ -275,7 +340,8 @@ int parse_and_run(std::vector<std::string> arguments, const Environment& environ
     return exit_usage;
   }
   try {
-    return run_command(parsed, environment, out);
+    if (target) return run_on_kubernetes(*target, parsed, environment, out);
+    return run_command(parsed, environment, out, nullptr);
   } catch (const std::exception& error) {
     // The machine refuses memory or threads, at any point of the command.
     environment.err << "aspenctl: " << error.what() << "\n";

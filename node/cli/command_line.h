@@ -18,6 +18,9 @@ struct Environment {
   bool in_is_terminal = false;
   // The width of the terminal behind `err`. Empty: no terminal, so no progress bar.
   std::function<std::size_t()> err_columns{};
+  bool out_is_terminal = false;
+  bool is_kubectl_plugin = false;
+  bool in_member_pod = false;  // of an AspenCluster
 };
 
 // Exit status: 0 done, 1 refused, 2 usage, 3 outcome unknown. `arguments` are without the program's

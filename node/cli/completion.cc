@@ -30,16 +30,6 @@ if [[ $funcstack[1] == _aspenctl ]]; then _aspenctl "$@"; else compdef _aspenctl
 
 using Candidates = std::vector<std::pair<std::string, std::string>>;
 
-// Null unless `word` is a flag that takes a value.
-const CLI::Option* flag_with_value(const CLI::App* command, const std::string& word) {
-  for (; command != nullptr && word.starts_with('-'); command = command->get_parent()) {
-    for (const CLI::Option* option : command->get_options()) {
-      if (option->check_name(word)) return option->get_items_expected_max() > 0 ? option : nullptr;
-    }
-  }
-  return nullptr;
-}
-
 const CLI::App* command_named(const CLI::App* command, const std::string& word) {
   for (const CLI::App* below : command->get_subcommands({})) {
     if (below->get_name() == word) return below;
@@ -87,6 +77,15 @@ Candidates word_candidates(const CLI::App& command) {
 }
 
 }  // namespace
+
+const CLI::Option* flag_with_value(const CLI::App* command, const std::string& word) {
+  for (; command != nullptr && word.starts_with('-'); command = command->get_parent()) {
+    for (const CLI::Option* option : command->get_options()) {
+      if (option->check_name(word)) return option->get_items_expected_max() > 0 ? option : nullptr;
+    }
+  }
+  return nullptr;
+}
 
 std::string completion_script(const std::string& shell) {
   return shell == "bash" ? bash_script : zsh_script;

@@ -15,4 +15,7 @@ namespace aspen::cli {
 // completes file names.
 [[nodiscard]] std::string complete(const CLI::App& app, std::span<const std::string> words);
 
+// Null unless `word` is a flag of the command, or of one above it, that takes a value.
+[[nodiscard]] const CLI::Option* flag_with_value(const CLI::App* command, const std::string& word);
+
 }  // namespace aspen::cli

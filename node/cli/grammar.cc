@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "node/base/flag_words.h"
+#include "node/cli/cluster_status.h"
 #include "node/cli/completion.h"
 #include "node/cli/control_socket.h"
 #include "node/cli/join_meter.h"
@@ -64,8 +65,11 @@ void add_cluster_commands(CLI::App& app, Parsed& parsed) {
         parsed, [&parsed](client::Client& client) { return cluster_init(client, parsed.init); });
   });
   auto* status = cluster->add_subcommand("status", "show the role and health of every member");
-  status->callback(
-      [&parsed] { parsed.command = [&parsed] { return cluster_status(parsed.options); }; });
+  status->callback([&parsed] {
+    parsed.command = [&parsed] {
+      return cluster_status({parsed.options, parsed.member_credentials});
+    };
+  });
   auto* transfer =
       cluster->add_subcommand("transfer-leader", "transfer leadership to another voter");
   transfer->add_option("member", parsed.who,
@@ -258,6 +262,7 @@ void add_grammar(CLI::App& app, Parsed& parsed) {
   add_kv_commands(app, parsed);
   add_coordination_commands(app, parsed);
   add_auth_commands(app, parsed);
+  add_diagnosis_commands(app, parsed);
   add_import_command(app, parsed);
   add_completion_command(app, parsed);
 }

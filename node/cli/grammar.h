@@ -20,6 +20,7 @@
 #include "node/cli/users.h"
 #include "node/cli/watch.h"
 #include "node/client/client.h"
+#include "node/diagnosis/survey.h"
 
 namespace aspen::cli {
 
@@ -33,6 +34,8 @@ struct Flags {
   std::string token_file;
   std::string format = "table";
   double timeout_seconds = 5;
+
+  [[nodiscard]] Format output() const { return format == "json" ? Format::json : Format::table; }
 };
 
 using Command = std::function<client::Outcome<Report>()>;
@@ -45,6 +48,8 @@ struct Parsed {
   Flags flags;
   Asks asks = Asks::cluster;
   client::Options options;  // made of the flags before the command runs, if it asks a cluster
+  std::optional<client::Credentials> member_credentials;  // see ClusterAccess
+  std::optional<diagnosis::BackupSurvey> backups;         // as Kubernetes knows them
   std::vector<std::string> member_texts;
   InitArguments init;
   GetArguments get;
@@ -100,6 +105,7 @@ struct Parsed {
   std::ostream* err = nullptr;
   std::istream* input = nullptr;
   bool input_is_terminal = false;
+  bool output_is_terminal = false;
   // Runs before `command`, and after a password was read from stdin. Returns a usage error, or "".
   std::function<std::string()> read_input = [] { return std::string(); };
   std::optional<Feed> feed;  // there when the command runs, as `progress` is
@@ -129,6 +135,7 @@ void add_grammar(CLI::App& app, Parsed& parsed);
 void add_coordination_commands(CLI::App& app, Parsed& parsed);
 void add_kv_commands(CLI::App& app, Parsed& parsed);
 void add_auth_commands(CLI::App& app, Parsed& parsed);
+void add_diagnosis_commands(CLI::App& app, Parsed& parsed);
 void add_import_command(CLI::App& app, Parsed& parsed);
 void add_snapshot_commands(CLI::App& app, Parsed& parsed);
 void add_backup_commands(CLI::App& app, Parsed& parsed);

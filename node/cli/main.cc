@@ -16,9 +16,9 @@ std::size_t stderr_columns() {
   return ::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : usual;
 }
 
-bool stderr_can_redraw() {
+bool can_redraw(int descriptor) {
   const char* const term = std::getenv("TERM");
-  return ::isatty(STDERR_FILENO) != 0 && (term == nullptr || std::string_view(term) != "dumb");
+  return ::isatty(descriptor) != 0 && (term == nullptr || std::string_view(term) != "dumb");
 }
 
 }  // namespace
@@ -35,6 +35,10 @@ int main(int argc, char** argv) {
                                       STDOUT_FILENO,
                                       &std::cin,
                                       ::isatty(STDIN_FILENO) != 0};
-  if (stderr_can_redraw()) environment.err_columns = stderr_columns;
+  if (can_redraw(STDERR_FILENO)) environment.err_columns = stderr_columns;
+  environment.out_is_terminal = can_redraw(STDOUT_FILENO);
+  environment.is_kubectl_plugin = argc > 0 && std::string_view(argv[0]).ends_with("kubectl-aspen");
+  environment.in_member_pod =
+      std::getenv("KUBERNETES_SERVICE_HOST") != nullptr && std::getenv("ASPEN_NAME") != nullptr;
   return aspen::cli::run(std::vector<std::string>(argv + 1, argv + argc), environment);
 }

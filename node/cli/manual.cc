@@ -161,9 +161,27 @@ constexpr auto pages = std::to_array<Page>({
     {"auth enable", "aspenctl user add root\n  aspenctl auth enable", "enabled"},
     {"auth disable", "aspenctl --user root auth disable", "enabled"},
     {"auth status", "aspenctl --user root auth status", "enabled, auth_revision"},
-    {"top", "aspenctl --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379 top",
+    {"status", "aspenctl status --backups s3://backups/main",
+     "cluster_id, leader, revision, authentication, certificates, backups, members[]: name, role,\n"
+     "version, lag_entries, size_bytes, capacity_bytes, condition"},
+    {"diagnose", "aspenctl diagnose --report report.html --redact",
+     "cluster_id, not_checked[], findings[]: check, severity (warning, critical), summary,\n"
+     "evidence, advice. The exit code is 4 for warnings, and 5 for a critical finding"},
+    {"usage", "aspenctl usage /registry/ --depth 1",
+     "revision, compact_revision, keys, live_bytes, history_versions, history_bytes,\n"
+     "compaction_frees_bytes, omitted_prefixes, prefixes[]: prefix, keys, live_bytes,\n"
+     "history_versions, history_bytes; largest_keys[]: key and the last three"},
+    {"top", "aspenctl top --window 10m",
      "interval_ms, clients[]: principal or address, waiting, and during the interval: requests,\n"
-     "refused, received_bytes, sent_bytes; limits[]: roles[]: role and the limits of role get"},
+     "refused, received_bytes, sent_bytes; window_seconds, prefixes[] and keys[]: prefix or key,\n"
+     "access (write, read, list, watch), operations, bytes, main_client; lagging_watches[]:\n"
+     "watcher, keys, lag_revisions, unread_bytes, stalled_seconds; limits[]: roles[]: role and\n"
+     "the limits of role get; not_included[] (only if a member is left out: why)"},
+    {"slow", "aspenctl slow --window 10m",
+     "window_seconds, slow_requests, not_included[], requests[]: start, endpoint, operation, "
+     "keys,\n"
+     "request_bytes, response_bytes, client, status, took_ms, queue_ms, disk_ms, consensus_ms,\n"
+     "apply_ms, read_ms, send_ms"},
     {"import etcd",
      "aspenctl import etcd --from https://10.0.1.1:2379 --from-cacert ca.crt --follow",
      "keys, revision (source revision that the copy matches), written, deleted, leases"},
@@ -211,7 +229,7 @@ constexpr auto topics = std::to_array<Topic>({
     {"Backup", " snapshot backup recover "},
     {"Migration", " import mirror "},
     {"Access", " user role auth "},
-    {"Diagnosis", " top actors log "},
+    {"Diagnosis", " status diagnose usage top slow actors log "},
     {"Other", ""},  // every command that is not listed above
 });
 

@@ -29,10 +29,6 @@ struct InitArguments {
 [[nodiscard]] client::Outcome<Report> cluster_init(client::Client& client,
                                                    const InitArguments& arguments);
 
-// Every member of every cluster that the endpoints belong to: cluster_view.h. Fails only if no
-// endpoint answers.
-[[nodiscard]] client::Outcome<Report> cluster_status(const client::Options& options);
-
 [[nodiscard]] client::Outcome<Report> member_list(client::Client& client);
 
 // How a new member ends: it votes once it has caught up, or it goes on as a learner.

@@ -6,6 +6,7 @@
 #include "node/base/assert.h"
 #include "node/base/base64.h"
 #include "node/base/printable.h"
+#include "node/base/size_text.h"
 #include "node/base/text.h"
 #include "node/base/utf8.h"
 
@@ -26,7 +27,11 @@ void add(Json& object, const std::string& key, const Cell& cell) {
   std::visit(
       [&object, &key](const auto& value) {
         using T = std::decay_t<decltype(value)>;
-        if constexpr (!std::is_same_v<T, Bytes> && !std::is_same_v<T, Absent>) object[key] = value;
+        if constexpr (std::is_same_v<T, Size>) {
+          object[key] = value.bytes;
+        } else if constexpr (!std::is_same_v<T, Bytes> && !std::is_same_v<T, Absent>) {
+          object[key] = value;
+        }
       },
       cell);
 }
@@ -42,6 +47,7 @@ Json json_of(const Report& report) {
     }
     object[report.list] = std::move(rows);
   }
+  for (const Report& section : report.sections) object.update(json_of(section));
   if (!report.others.empty()) {
     Json others = Json::array();
     for (const Report& other : report.reports) others.push_back(json_of(other));
@@ -92,6 +98,9 @@ std::string render_one(const Report& report) {
 std::string render_table(const Report& report) {
   std::string out = report.note.empty() ? "" : report.note + "\n\n";
   out += render_one(report);
+  for (const Report& section : report.sections) {
+    if (!section.rows.empty()) out += "\n" + render_one(section);
+  }
   for (const Report& other : report.reports) out += "\n" + render_table(other);
   return out;
 }
@@ -106,6 +115,8 @@ std::string text_of(const Cell& cell) {
           return printable(value);
         } else if constexpr (std::is_same_v<T, Bytes>) {
           return printable(value.text);
+        } else if constexpr (std::is_same_v<T, Size>) {
+          return size_text(value.bytes);
         } else if constexpr (std::is_same_v<T, Absent>) {
           return "";
         } else if constexpr (std::is_same_v<T, bool>) {

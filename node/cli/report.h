@@ -15,11 +15,15 @@ namespace aspen::cli {
 struct Bytes {
   std::string text;
 };
+// A number of bytes: in a table with a unit.
+struct Size {
+  std::uint64_t bytes = 0;
+};
 // Empty in a table, left out of JSON.
 struct Absent {};
 
 using Cell = std::variant<std::string, std::uint64_t, std::int64_t, bool, Bytes,
-                          std::vector<std::string>, Absent>;
+                          std::vector<std::string>, Size, Absent>;
 using Facts = std::vector<std::pair<std::string, Cell>>;
 
 struct Report {
@@ -27,10 +31,11 @@ struct Report {
   std::string list;                  // the rows' JSON key; empty: no rows
   std::vector<std::string> columns;  // as long as each row
   std::vector<std::vector<Cell>> rows;
-  std::string note;               // for people: stands above the table, not in JSON
-  std::string others;             // the JSON key of `reports`; empty: there never are any
-  std::vector<Report> reports{};  // the same about others, in tables of their own
-  std::string verbatim{};         // the whole output of a report without facts and rows
+  std::string note;                // for people: stands above the table, not in JSON
+  std::string others;              // the JSON key of `reports`; empty: there never are any
+  std::vector<Report> reports{};   // the same about others, in tables of their own
+  std::string verbatim{};          // the whole output of a report without facts and rows
+  std::vector<Report> sections{};  // further lists: in JSON beside `list`
 };
 
 // Receives lines about what a command is doing.

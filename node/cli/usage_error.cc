@@ -85,7 +85,11 @@ std::string about_unused(const Meant& meant, const std::string& word) {
 
 std::string usage_error(const CLI::App& app, const CLI::Error& error,
                         const std::vector<std::string>& arguments) {
-  const Meant meant = meant_by(app);
+  // In `clustre status` the second word is a command too, but not the one that was meant.
+  const Meant meant = app.remaining_size() > 0 && !app.remaining().front().starts_with('-') &&
+                              app.remaining().front() == arguments.front()
+                          ? Meant{&app, app.get_name()}
+                          : meant_by(app);
   std::vector<std::string> unused = app.remaining(true);
   std::erase(unused, "--");
   const auto below = commands_below(*meant.command);

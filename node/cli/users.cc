@@ -1,14 +1,11 @@
 #include "node/cli/users.h"
 
 #include <algorithm>
-#include <array>
-#include <map>
 #include <vector>
 
 #include "node/auth/codec.h"
 #include "node/base/utf8.h"
 #include "node/cli/password.h"
-#include "node/port/sleep.h"
 
 namespace aspen::cli {
 namespace {
@@ -40,62 +37,6 @@ Report name_list(const char* list, const char* column, const Names& names) {
   report.list = list;
   report.columns = {column};
   for (const std::string& name : names) report.rows.push_back({name});
-  return report;
-}
-
-Report role_table(const aspen::v1::UsageResponse& usage) {
-  Report report;
-  report.list = "roles";
-  for (const auto& [key, cell] : facts_of({})) report.columns.push_back(key);
-  for (const aspen::v1::RoleUsage& role : usage.roles()) {
-    std::vector<Cell>& row = report.rows.emplace_back();
-    for (auto& [key, cell] : facts_of(role)) row.push_back(std::move(cell));
-  }
-  return report;
-}
-
-using Counters = std::array<std::uint64_t, 4>;
-using ClientName = std::pair<std::string, std::string>;  // principal, address
-struct ClientLoad {
-  Counters during{};
-  std::uint64_t waiting = 0;
-};
-
-Counters counters_of(const aspen::v1::ClientUsage& use) {
-  return {use.requests(), use.refused(), use.received_bytes(), use.sent_bytes()};
-}
-
-void add_load(const aspen::v1::UsageResponse& before, const aspen::v1::UsageResponse& after,
-              std::map<ClientName, ClientLoad>& loads) {
-  std::map<ClientName, Counters> earlier;
-  for (const auto& use : before.clients()) {
-    earlier[{use.principal(), use.address()}] = counters_of(use);
-  }
-  for (const auto& use : after.clients()) {
-    const ClientName name{use.principal(), use.address()};
-    const Counters now = counters_of(use);
-    const Counters& then = earlier[name];
-    ClientLoad& load = loads[name];
-    for (std::size_t i = 0; i < now.size(); ++i) {
-      load.during[i] += now[i] >= then[i] ? now[i] - then[i] : now[i];
-    }
-    load.waiting += use.waiting();
-  }
-}
-
-Report client_table(const std::map<ClientName, ClientLoad>& loads) {
-  std::vector<std::pair<ClientName, ClientLoad>> sorted(loads.begin(), loads.end());
-  std::ranges::stable_sort(sorted, std::greater(),
-                           [](const auto& each) { return each.second.during; });
-  Report report;
-  report.list = "clients";
-  report.columns = {"principal",      "address",    "requests", "refused",
-                    "received_bytes", "sent_bytes", "waiting"};
-  for (const auto& [name, load] : sorted) {
-    const auto& [requests, refused, received, sent] = load.during;
-    report.rows.push_back(
-        {Bytes{name.first}, name.second, requests, refused, received, sent, load.waiting});
-  }
   return report;
 }
 
@@ -215,27 +156,14 @@ client::Outcome<Report> role_limit(client::Client& client, const std::string& na
       .and_then([&](const Report&) { return role_get(client, name); });
 }
 
-client::Outcome<Report> top(client::Client& client, Duration interval) {
-  std::vector<aspen::v1::UsageResponse> before;
-  for (std::size_t i = 0; i < client.endpoints().size(); ++i) {
-    auto usage = client.usage(i);
-    if (!usage) return tl::unexpected(usage.error());
-    before.push_back(std::move(*usage));
+Report role_table(const aspen::v1::UsageResponse& usage) {
+  Report report;
+  report.list = "roles";
+  for (const auto& [key, cell] : facts_of({})) report.columns.push_back(key);
+  for (const aspen::v1::RoleUsage& role : usage.roles()) {
+    std::vector<Cell>& row = report.rows.emplace_back();
+    for (auto& [key, cell] : facts_of(role)) row.push_back(std::move(cell));
   }
-  static_cast<void>(sleep_unless_stopped({}, interval));
-  std::map<ClientName, ClientLoad> loads;
-  Report roles;
-  for (std::size_t i = 0; i < before.size(); ++i) {
-    const auto after = client.usage(i);
-    if (!after) return tl::unexpected(after.error());
-    add_load(before[i], *after, loads);
-    roles = role_table(*after);
-  }
-  Report report = client_table(loads);
-  const auto milliseconds = std::chrono::duration_cast<std::chrono::milliseconds>(interval);
-  report.facts = {{"interval_ms", std::int64_t{milliseconds.count()}}};
-  report.others = "limits";
-  if (!roles.rows.empty()) report.reports.push_back(std::move(roles));
   return report;
 }
 

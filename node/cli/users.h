@@ -8,7 +8,6 @@
 #include <string>
 
 #include "node/auth/types.h"
-#include "node/base/time.h"
 #include "node/cli/report.h"
 #include "node/client/client.h"
 
@@ -37,7 +36,7 @@ struct LimitArguments {
 [[nodiscard]] client::Outcome<Report> role_limit(client::Client& client, const std::string& name,
                                                  const LimitArguments& arguments);
 
-// The busiest clients of all endpoints during the interval, and the usage of roles with limits.
-[[nodiscard]] client::Outcome<Report> top(client::Client& client, Duration interval);
+// The roles that have limits, with their usage.
+[[nodiscard]] Report role_table(const aspen::v1::UsageResponse& usage);
 
 }  // namespace aspen::cli

@@ -27,9 +27,6 @@ using AccessStub = aspen::v1::Access::Stub;
 using ClusterStub = aspen::v1::Cluster::Stub;
 using ActorsStub = aspen::v1::Actors::Stub;
 
-template <class Response>
-using Invoke = std::function<::grpc::Status(Server&, ::grpc::ClientContext&, Response&)>;
-
 template <class Stub, class Request, class Response>
 Invoke<Response> unary(std::unique_ptr<Stub> Server::*stub,
                        ::grpc::Status (Stub::*method)(::grpc::ClientContext*, const Request&,
@@ -46,29 +43,9 @@ struct Client::State {
   std::unique_ptr<Servers> servers;
   std::vector<std::string> names;
 
-  // One attempt at one endpoint. `invoke(endpoint, context, response)` makes the call.
-  template <class Response>
-  Outcome<Response> attempt(std::size_t i, SystemTime deadline, const Invoke<Response>& invoke) {
-    ASPEN_ASSERT(i < servers->all.size());
-    Server& endpoint = servers->all[i];
-    if (const auto failure = connect(endpoint, deadline)) return tl::unexpected(*failure);
-    for (bool renewed = false;; renewed = true) {
-      const Outcome<std::string> token = servers->login.token(endpoint, deadline);
-      if (!token) return tl::unexpected(token.error());
-      ::grpc::ClientContext context;
-      context.set_deadline(deadline);
-      add_token(*token, context);
-      Response response{};
-      const ::grpc::Status status = invoke(endpoint, context, response);
-      if (status.ok()) return response;
-      const Failure failure = failure_of(endpoint, context, status);
-      if (renewed || !servers->login.renews_after(failure)) return tl::unexpected(failure);
-    }
-  }
-
   template <class Response>
   Outcome<Response> at(std::size_t i, Limits limits, const Invoke<Response>& invoke) {
-    return concluded(attempt<Response>(i, deadline_of(limits), invoke), limits.repeat);
+    return concluded(attempt<Response>(*servers, i, deadline_of(limits), invoke), limits.repeat);
   }
 
   [[nodiscard]] SystemTime deadline_of(const Limits& limits) const {
@@ -95,7 +72,7 @@ struct Client::State {
     std::vector<Failure> silent;
     for (std::size_t tried = 0; tried < servers->all.size(); ++tried) {
       const std::size_t i = (first + tried) % servers->all.size();
-      Outcome<Response> latest = attempt<Response>(i, deadline, invoke);
+      Outcome<Response> latest = attempt<Response>(*servers, i, deadline, invoke);
       if (latest) servers->next.store(i);
       if (!latest && latest.error().status == ::grpc::StatusCode::DEADLINE_EXCEEDED) {
         // It may have stopped without a word: the next call begins elsewhere.

@@ -10,6 +10,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,6 +20,7 @@
 #include "aspen/v1/actors.grpc.pb.h"
 #include "aspen/v1/cluster.grpc.pb.h"
 #include "etcd/rpc.grpc.pb.h"
+#include "node/base/assert.h"
 #include "node/client/client.h"
 #include "node/client/connect_failure.h"
 #include "node/client/http_proxy.h"
@@ -64,5 +66,29 @@ struct Servers {
 // Of a call to it that is over. Precondition: not status.ok().
 [[nodiscard]] Failure failure_of(const Server& server, const ::grpc::ClientContext& context,
                                  const ::grpc::Status& status);
+
+template <class Response>
+using Invoke = std::function<::grpc::Status(Server&, ::grpc::ClientContext&, Response&)>;
+
+// One attempt at one endpoint, which connects and logs in as needed. `invoke` makes the call.
+template <class Response>
+[[nodiscard]] Outcome<Response> attempt(Servers& servers, std::size_t i, SystemTime deadline,
+                                        const Invoke<Response>& invoke) {
+  ASPEN_ASSERT(i < servers.all.size());
+  Server& endpoint = servers.all[i];
+  if (const auto failure = connect(endpoint, deadline)) return tl::unexpected(*failure);
+  for (bool renewed = false;; renewed = true) {
+    const Outcome<std::string> token = servers.login.token(endpoint, deadline);
+    if (!token) return tl::unexpected(token.error());
+    ::grpc::ClientContext context;
+    context.set_deadline(deadline);
+    add_token(*token, context);
+    Response response{};
+    const ::grpc::Status status = invoke(endpoint, context, response);
+    if (status.ok()) return response;
+    const Failure failure = failure_of(endpoint, context, status);
+    if (renewed || !servers.login.renews_after(failure)) return tl::unexpected(failure);
+  }
+}
 
 }  // namespace aspen::client

@@ -8,12 +8,14 @@
 #include <memory>
 
 #include "node/base/time.h"
+#include "node/port/stage_timer.h"
 
 namespace aspen {
 
 struct ClientWait {
   Instant deadline{};                             // never: the client has set none
   std::weak_ptr<const std::atomic<bool>> gone{};  // expired: there is no client
+  StageTimerRef stages{};
 
   [[nodiscard]] bool waits_at(Instant now) const noexcept {
     const auto left = gone.lock();

@@ -11,11 +11,13 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "node/base/bytes.h"
 #include "node/base/error.h"
 #include "node/base/ids.h"
+#include "node/base/time.h"
 
 namespace aspen::auth {
 struct Caller;
@@ -68,6 +70,15 @@ struct WatchMessage {
   }
 };
 
+// The watch of a stream that is furthest behind. The views are valid during the call.
+struct WatchLag {
+  std::string_view key;
+  std::string_view range_end;
+  std::int64_t revisions = 0;
+  std::size_t unread_bytes = 0;  // of the stream
+  Duration stalled{};            // since the client last took a message
+};
+
 // Where the messages of a stream go. Called by one thread at a time, perhaps before the stream is
 // known to who opened it; must not block.
 class WatchSink {
@@ -78,6 +89,8 @@ class WatchSink {
   virtual void end(const Error& error) noexcept = 0;
   // Like end(), and frees the unread messages without waiting for the client.
   virtual void abort(const Error& error) noexcept { end(error); }
+  // About once a second, while a watch is behind or the client takes nothing.
+  virtual void lags(const WatchLag& /*lag*/) noexcept {}
 };
 
 // The client's end of a stream; destroying it closes the stream. Any thread may call; nothing

@@ -306,6 +306,7 @@ std::string Assembly::Parts::metrics() {
                 {}})
         .set(static_cast<double>(space.free_bytes));
   }
+  diagnostics->refresh_metrics();
   return telemetry.serialize();
 }
 
@@ -320,7 +321,7 @@ std::string Assembly::Parts::control_socket() const {
   return {};
 }
 
-std::unique_ptr<StartFailure> Assembly::Parts::serve() {
+void Assembly::Parts::make_pipeline() {
   using pipeline::ReplicaBackend;
   ReplicaBackend::MakeReader etcd_reader;
   if (config.etcd_snapshots) {
@@ -337,7 +338,14 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
   requests = std::make_unique<pipeline::Pipeline>(
       *backend, security->for_pipeline(),
       RequestLimits{config.request_bytes_max, config.txn_operations_max});
+}
+
+std::unique_ptr<StartFailure> Assembly::Parts::serve() {
+  make_pipeline();
   actors = std::make_unique<services::SystemActors>(*system);
+  diagnostics = std::make_unique<DiagnosticsParts>(
+      config, listeners, observability::RequestMonitor::Ports{clock, entropy, telemetry, log},
+      observability::UsageSource{*state, state->row_heads()});
   pages = {[this] { return metrics(); }, [this] { return backend->health(); }, version};
   pages.actors = [this] { return actors_json(*actors, clock.now()); };
   api::ClientPort::Options options;
@@ -357,7 +365,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
   Result<std::unique_ptr<api::ClientPort>> served = api::ClientPort::start(
       options, {*requests, clock, telemetry, client_certificates.get(), &log, actors.get(),
                 peer_certificates.get(), client_admission.get(), &pages,
-                [this] { return disk.measure(clock.now()); }});
+                [this] { return disk.measure(clock.now()); }, &diagnostics->for_services()});
   if (!served) {
     const std::uint64_t at = served.error().detail;
     const char* control = config.control_dir ? "--control-dir " : "--data-dir ";
@@ -504,6 +512,7 @@ void Assembly::stop() {
   }
   parts.security.reset();
   parts.client_port.reset();
+  parts.diagnostics.reset();
   parts.state.reset();
 }
 

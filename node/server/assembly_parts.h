@@ -33,6 +33,7 @@
 #include "node/server/assembly.h"
 #include "node/server/bootstrap.h"
 #include "node/server/cluster_peers.h"
+#include "node/server/diagnostics_parts.h"
 #include "node/server/disk_gauge.h"
 #include "node/server/health_board.h"
 #include "node/server/memory_trimmer.h"
@@ -72,6 +73,7 @@ struct Assembly::Parts {
   [[nodiscard]] std::unique_ptr<StartFailure> serve();
   [[nodiscard]] std::unique_ptr<StartFailure> start_bootstrap();
   void guard_etcd_data();
+  void make_pipeline();
   [[nodiscard]] Result<std::shared_ptr<LogStore>> open_log(const Identity& identity);
   [[nodiscard]] std::uint64_t memory_limit() const;
   [[nodiscard]] std::string metrics();
@@ -126,6 +128,7 @@ struct Assembly::Parts {
   std::unique_ptr<pipeline::Pipeline> requests;
   std::unique_ptr<SecurityParts> security;
   std::unique_ptr<services::SystemActors> actors;
+  std::unique_ptr<DiagnosticsParts> diagnostics;
   net::http::PageSources pages;
   std::unique_ptr<api::ClientPort> client_port;
   std::unique_ptr<net::http::ProbeServer> http;

@@ -36,6 +36,12 @@ aspen_python_test(auth_differential_test LABEL interop EXTENDED NEEDS aspen-node
 aspen_python_test(etcd_backup_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(actors_page_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT actors_test.py)
+aspen_python_test(usage_test LABEL interop NEEDS aspen-node aspenctl aspen-bench)
+aspen_python_test(diagnose_test LABEL interop NEEDS aspen-node aspenctl aspen-bench aspen_slow_sync)
+aspen_python_test(diagnose_report_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
+  SCRIPT diagnose_test.py report)
+aspen_python_test(tracing_test LABEL clients EXTENDED TIMEOUT 1800 NEEDS aspen-node aspenctl
+  SCRIPT clients/tracing_test.py)
 aspen_python_test(refusals_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(endpoints_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(monitoring_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)

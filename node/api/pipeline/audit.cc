@@ -106,6 +106,9 @@ AuditRecord describe(const RequestRef& request, const RequestContext& context) {
 }
 
 bool is_audited(const RequestRef& request, const Operation* called, AuditLevel level) {
+  if (called != nullptr && called->service == diagnostics_service) {
+    return level == AuditLevel::reads && request_as<StartCall>(request) != nullptr;
+  }
   // A change that submits no request, such as killing an actor, has only its start.
   if (called != nullptr && called->requests == 0) return called->effect != Effect::read;
   if (const auto* part = request_as<RangePart>(request); part != nullptr && part->continues)

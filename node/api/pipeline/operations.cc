@@ -155,6 +155,10 @@ constexpr Operation table[] = {
     {access_service, "Usage", unary, admin, read, of<ReadAuth>},
     {access_service, "Export", unary, admin, read, of<ReadAuth>},
 
+    {diagnostics_service, "KeyUsage", server_stream, user, read, of<ReadAuth>},
+    {diagnostics_service, "Activity", unary, admin, read, none},
+    {diagnostics_service, "Describe", unary, admin, read, none},
+
     {health_service, "Check", unary, anyone, read, none},
     {health_service, "Watch", server_stream, anyone, read, none},
     {reflection_service, "ServerReflectionInfo", bidi, anyone, read, none},

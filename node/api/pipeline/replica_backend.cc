@@ -185,14 +185,15 @@ void ReplicaBackend::propose(const kv::Request& request, const RequestContext& c
   }
   const auto* compact = std::get_if<kv::CompactRequest>(&request);
   const bool physical = compact != nullptr && compact->physical;
-  parts_.raft.ask_from_outside(
-      replica::Propose{std::move(encoded), context.deadline, physical, traits, true},
-      [this, finish = replying(std::move(done), [](auto& reply) {
-               return std::move(reply.response);
-             })](auto&& reply) {
-        if (!reply && reply.error().code == Code::no_space) own_alarm_disarmed_ = false;
-        finish(reply);
-      });
+  parts_.raft.ask_from_outside(replica::Propose{std::move(encoded), context.deadline, physical,
+                                                traits, true, context.client_wait.stages},
+                               [this, finish = replying(std::move(done), [](auto& reply) {
+                                        return std::move(reply.response);
+                                      })](auto&& reply) {
+                                 if (!reply && reply.error().code == Code::no_space)
+                                   own_alarm_disarmed_ = false;
+                                 finish(reply);
+                               });
 }
 
 void ReplicaBackend::disarm_no_space(const kv::AlarmRequest& request, const RequestContext& context,

@@ -19,8 +19,10 @@ Call::Call(const Parts& parts, CallMetadata&& metadata)
     : route_(parts.route),
       pipeline_(route_.shared.pipeline),
       executor_(parts.executor),
+      observer_(route_.shared.observer),
       unary_(route_.operation.shape == pipeline::Shape::unary),
       started_(route_.shared.clock.now()),
+      stages_(started_),
       metadata_(std::move(metadata)),
       transport_(&parts.transport) {
   pipeline::RequestContext& context = metadata_.context;
@@ -37,6 +39,7 @@ Call& Call::start(const Parts& parts, CallMetadata&& metadata, std::string_view 
   call->self_ = call;
   call->metadata_.context.client_wait.gone =
       std::shared_ptr<const std::atomic<bool>>(call, &call->detached_);
+  call->metadata_.context.client_wait.stages = std::shared_ptr<StageTimer>(call, &call->stages_);
   parts.executor.hold();
   call->begin(request);
   return *call;
@@ -45,6 +48,7 @@ Call& Call::start(const Parts& parts, CallMetadata&& metadata, std::string_view 
 void Call::begin(std::string_view request) {
   route_.metrics.on_started();
   route_.metrics.on_received(request.size());
+  received_bytes_ = request.size();
   if (metadata_.connection == nullptr) metadata_.connection = std::make_shared<CallConnection>();
   admit(request);
 }
@@ -120,6 +124,8 @@ void Call::take_turn(std::string_view request) {
 }
 
 void Call::serve(std::string_view request) {
+  // Other operations execute without entering stages of their own.
+  if (!route_.operation.queues()) stages_.enter(RequestStage::apply, route_.shared.clock.now());
   if (!unary_) {
     const auto leader =
         metadata_.requires_leader ? pipeline::LeaderNeeded::yes : pipeline::LeaderNeeded::no;
@@ -153,6 +159,16 @@ pipeline::RequestContext Call::context() const {
   pipeline::RequestContext context = metadata_.context;
   if (!unary_) context.deadline = pipeline_.latest_deadline();
   return context;
+}
+
+observability::Requester Call::requester() const noexcept {
+  const pipeline::RequestContext& context = metadata_.context;
+  return {context.principal.name(), context.client ? context.client->address : std::string_view()};
+}
+
+void Call::note_keys(std::vector<observability::KeyAccess> keys) {
+  const std::lock_guard lock(mutex_);
+  if (!end_) keys_ = std::move(keys);
 }
 
 // ---- requests
@@ -205,6 +221,7 @@ void Call::send(Message message) {
       return end(Error{Code::overloaded}, etcd_status);
     }
     unread_bytes_ += size_bytes(message);
+    stages_.enter(RequestStage::send, route_.shared.clock.now());
   }
   messages_.push_back(std::move(message));
   if (messages_.size() == 1) write_next();
@@ -292,6 +309,7 @@ void Call::finish() {
       status_.metadata.emplace_back(wire::reason_metadata, to_string(reason));
   }
   const Instant now = route_.shared.clock.now();
+  stages_.enter(RequestStage::send, now);
   route_.metrics.on_handled(status_.code, now - started_);
   executor_.post([this, now] {
     finished_ = true;
@@ -332,8 +350,32 @@ void Call::on_detached() {
   if (std::exchange(writing_, false)) written(false);
 }
 
+// Other streams, long polls and Actors.Top last as long as their clients want.
+void Call::report() {
+  const pipeline::Operation& operation = route_.operation;
+  const bool bounded =
+      (unary_ || operation.queues()) && operation.service != pipeline::actors_service;
+  if (observer_ == nullptr || !bounded) return;
+  const Instant now = route_.shared.clock.now();
+  observer_->on_finished(
+      {.service = operation.service,
+       .method = operation.method,
+       .requester = requester(),
+       .keys = keys_,
+       .request_bytes = received_bytes_,
+       .response_bytes = streamed_bytes_ + (response_ ? size_bytes(*response_) : 0),
+       .status_code = static_cast<std::uint32_t>(status_.code),
+       .status = code_name(status_.code),
+       .denied = auth::errors::is_denial(*end_),
+       .start = started_,
+       .end = now,
+       .stages = stages_.finish(now),
+       .parent = metadata_.trace_parent});
+}
+
 void Call::close() {
   const std::shared_ptr<Call> last = std::move(self_);
+  report();
   executor_.release();
   if (response_) route_.shared.responses.give_back(size_bytes(*response_));
   response_.reset();

@@ -29,6 +29,7 @@
 #include "node/base/error.h"
 #include "node/base/time.h"
 #include "node/net/http/executor.h"
+#include "node/observability/request_observer.h"
 
 namespace aspen::pipeline {
 class Pipeline;
@@ -97,6 +98,7 @@ struct CallMetadata {
   bool requires_leader = false;  // etcd's `hasleader: true`
   bool go_client = false;        // etcd's Go client, which retries by the text of a status
   std::shared_ptr<CallConnection> connection{};  // null: it shares nothing
+  std::optional<observability::TraceParent> trace_parent{};
 };
 
 class Call final : public std::enable_shared_from_this<Call> {
@@ -128,6 +130,11 @@ class Call final : public std::enable_shared_from_this<Call> {
   // long poll gets its own.
   [[nodiscard]] pipeline::RequestContext context() const;
   [[nodiscard]] bool ended() const;
+  // Null if there is none. It may be used until the call has closed.
+  [[nodiscard]] observability::RequestObserver* observer() const noexcept { return observer_; }
+  [[nodiscard]] observability::Requester requester() const noexcept;
+  // The keys of the request, for the observer.
+  void note_keys(std::vector<observability::KeyAccess> keys);
   // Runs `action` unless the call has ended. Meanwhile the server cannot be destroyed.
   void unless_ended(const std::function<void()>& action);
 
@@ -161,6 +168,7 @@ class Call final : public std::enable_shared_from_this<Call> {
   void begin_with_leader(std::string_view request);
   void written(bool ok);
   void close();
+  void report();
   // Preconditions: the lock is held, and no message is being written.
   void write_next();
   // Once, when `end_` is set and no message is left.
@@ -169,8 +177,10 @@ class Call final : public std::enable_shared_from_this<Call> {
   Route& route_;
   pipeline::Pipeline& pipeline_;
   net::http::Executor& executor_;
+  observability::RequestObserver* const observer_;
   const bool unary_;
   const Instant started_;
+  StageTimer stages_;
   CallMetadata metadata_;  // constant once the handler runs
   std::atomic<bool> detached_{false};
 
@@ -181,7 +191,8 @@ class Call final : public std::enable_shared_from_this<Call> {
   bool finished_ = false;       // the transport has the end
   std::shared_ptr<Flow> flow_;  // from admission until close()
   FairQueue::Ticket ticket_;
-  std::size_t request_bytes_ = 0;  // in the budget for requests
+  std::size_t request_bytes_ = 0;   // in the budget for requests
+  std::size_t received_bytes_ = 0;  // of the first request
   std::size_t streamed_bytes_ = 0;
   bool has_turn_ = false;  // it has entered the fair queue
 
@@ -193,6 +204,7 @@ class Call final : public std::enable_shared_from_this<Call> {
   std::optional<Error> end_;
   Status status_;
   std::optional<Message> response_;
+  std::vector<observability::KeyAccess> keys_;
 };
 
 using CallPtr = std::shared_ptr<Call>;

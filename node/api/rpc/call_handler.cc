@@ -65,6 +65,9 @@ void CallHandler::start_call(std::string_view request) {
   call.requires_leader = metadata("hasleader") == "true";
   call.go_client = route_->operation.effect == pipeline::Effect::any_member_write &&
                    metadata("user-agent").value_or("").find("grpc-go/") != std::string_view::npos;
+  if (const auto* observer = route_->shared.observer; observer != nullptr && observer->traces()) {
+    call.trace_parent = observability::parse_traceparent(headers_.find("traceparent").value_or(""));
+  }
   call_ = &Call::start({*route_, *this, connection_.server.executor}, std::move(call), request);
   headers_ = {};
 }

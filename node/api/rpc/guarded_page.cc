@@ -24,7 +24,7 @@ std::string without_users(std::string_view metrics) {
     const auto has = [line](std::string_view text) {
       return line.find(text) != std::string_view::npos;
     };
-    if (!has("principal=\"") && !has("role=\"")) shown += line;
+    if (!has("principal=\"") && !has("role=\"") && !has("prefix=\"")) shown += line;
     metrics.remove_prefix(end);
   }
   return shown;

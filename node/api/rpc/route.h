@@ -52,6 +52,7 @@ struct Route {
     FairQueue& queue;
     ResponseBudget responses;
     MemoryBudget requests;  // large ones, until they are answered
+    observability::RequestObserver* observer = nullptr;
   };
 
   const pipeline::Operation& operation;

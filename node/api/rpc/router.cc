@@ -40,7 +40,8 @@ Router::Router(const Ports& ports, std::size_t response_bytes_max, MemoryBudget*
               *streams_,
               queue_,
               ResponseBudget(response_bytes_max, client_memory),
-              MemoryBudget(request_memory(client_memory))} {}
+              MemoryBudget(request_memory(client_memory)),
+              ports.observer} {}
 
 Router::~Router() = default;
 

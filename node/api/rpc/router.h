@@ -29,6 +29,7 @@ class Router final : public net::http::Router {
     const Clock& clock;
     Telemetry& telemetry;
     const net::http::PageSources* pages = nullptr;  // null: there are none
+    observability::RequestObserver* observer = nullptr;
   };
   Router(const Ports& ports, std::size_t response_bytes_max, MemoryBudget* client_memory = nullptr);
   ~Router();

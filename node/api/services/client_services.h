@@ -21,6 +21,7 @@
 namespace aspen::services {
 
 class Actors;
+struct Diagnostics;
 struct Environment;
 
 enum class Reflection : std::uint8_t { off, on };
@@ -44,6 +45,7 @@ struct Ports {
   std::function<void()> on_drained = {};          // a client has drained the node
   std::function<DiskSpace()> disk = {};           // of the data directory; empty: unknown
   const net::http::PageSources* pages = nullptr;  // null: there are none
+  Diagnostics* diagnostics = nullptr;             // null: aspen.v1.Diagnostics is unsupported
 };
 
 class ClientServices {

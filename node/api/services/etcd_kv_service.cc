@@ -1,6 +1,7 @@
 #include <memory>
 #include <utility>
 
+#include "node/api/services/key_accesses.h"
 #include "node/api/services/range_stream.h"
 #include "node/api/services/services.h"
 #include "node/api/services/watch_handler.h"
@@ -9,11 +10,18 @@
 namespace aspen::services {
 namespace {
 
+template <class Request>
+auto decode_noting_keys(const CallPtr& call, Request& request) {
+  auto typed = wire::decode(std::move(request));
+  call->note_keys(accesses_of(typed));
+  return typed;
+}
+
 // For methods whose messages node/wire/etcd_codec converts.
 template <class Request, class Response>
 rpc::Handler kv_handler() {
   return on<Request>([](const CallPtr& call, Request& request) {
-    serve<Response>(call, wire::decode(std::move(request)),
+    serve<Response>(call, decode_noting_keys(call, request),
                     [](auto& body, Response& out) { wire::encode(std::move(body), out); });
   });
 }
@@ -21,11 +29,11 @@ rpc::Handler kv_handler() {
 void range(const CallPtr& call, etcdserverpb::RangeRequest& request) {
   if (request.range_end().empty()) {
     return serve<etcdserverpb::RangeResponse>(
-        call, wire::decode(std::move(request)),
+        call, decode_noting_keys(call, request),
         [](auto& body, auto& out) { wire::encode(std::move(body), out); });
   }
   // Encoded messages may be concatenated. The fields stay in the order of their numbers.
-  submit(call, pipeline::EncodedRange{wire::decode(std::move(request))},
+  submit(call, pipeline::EncodedRange{decode_noting_keys(call, request)},
          [to = call.get()](pipeline::Reply<pipeline::EncodedRangeResponse>& reply) {
            etcdserverpb::RangeResponse before;
            set_header(reply.header, *before.mutable_header());
@@ -40,7 +48,7 @@ void range(const CallPtr& call, etcdserverpb::RangeRequest& request) {
 }
 
 void range_stream(const CallPtr& call, etcdserverpb::RangeRequest& request) {
-  call->attach(std::make_shared<RangeStream>(call, wire::decode(std::move(request))));
+  call->attach(std::make_shared<RangeStream>(call, decode_noting_keys(call, request)));
 }
 
 void watch(const CallPtr& call, std::string_view) {

@@ -58,6 +58,7 @@ void add_auth_service(rpc::Router& router);
 void add_access_service(rpc::Router& router);
 void add_aspen_cluster_service(rpc::Router& router, Environment& environment);
 void add_actors_service(rpc::Router& router, const Environment& environment);
+void add_diagnostics_service(rpc::Router& router, Environment& environment);
 // SERVING while the node is live, for the whole server ("") and for each service.
 void add_health_service(rpc::Router& router, Environment& environment);
 // v1, and the older v1alpha.

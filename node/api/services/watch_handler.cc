@@ -132,7 +132,18 @@ void WatchHandler::deliver(std::vector<WatchMessage>&& messages) noexcept {
 }
 
 void WatchHandler::send_first() {
-  if (!messages_.empty()) call_->send(encode_watch(header_, messages_.front()));
+  if (messages_.empty()) return;
+  const WatchMessage& message = messages_.front();
+  if (call_->observer() != nullptr && !message.events.empty()) {
+    call_->observer()->on_events(call_->requester(), message.events);
+  }
+  call_->send(encode_watch(header_, message));
+}
+
+void WatchHandler::lags(const WatchLag& lag) noexcept {
+  const std::lock_guard lock(mutex_);
+  if (!closed_ && call_->observer() != nullptr)
+    call_->observer()->on_lag(call_->requester(), this, lag);
 }
 
 void WatchHandler::on_sent() {

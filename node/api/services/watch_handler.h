@@ -53,6 +53,7 @@ class WatchHandler final : public WatchingCall {
   // From the node.
   void deliver(std::vector<WatchMessage>&& messages) noexcept override;
   void abort(const Error& error) noexcept override { call_->abort(error); }
+  void lags(const WatchLag& lag) noexcept override;
 
  private:
   void on_session() override { call_->receive(); }

@@ -51,9 +51,10 @@ class SpdlogSink final : public LogSink {
   }
 
  private:
-  // Who asks for every detail gets every line.
+  // Who asks for every detail gets every line. The log of slow requests limits its own rate, and
+  // its lines differ only in their numbers.
   [[nodiscard]] bool admit(Line& line) {
-    if (options_.level == LogLevel::debug) return true;
+    if (options_.level == LogLevel::debug || line.component == "requests") return true;
     const auto since_start = std::chrono::steady_clock::now().time_since_epoch();
     const std::lock_guard lock(mutex_);
     const std::optional<std::uint64_t> left_out =

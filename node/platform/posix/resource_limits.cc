@@ -79,6 +79,20 @@ std::uint64_t memory_limit_bytes(const std::string& root) {
   return smallest < physical ? smallest : physical / 2;
 }
 
+CpuThrottling cpu_throttling(const std::string& root) {
+  for (const std::string& path : limit_files(root, {"cpu", "cpu.stat", "cpu.stat"})) {
+    std::ifstream file(path);
+    CpuThrottling found;
+    std::uint64_t number = 0;
+    for (std::string name; file >> name >> number;) {
+      if (name == "nr_periods") found.periods = number;
+      if (name == "nr_throttled") found.throttled_periods = number;
+    }
+    if (found.periods > 0) return found;
+  }
+  return {};
+}
+
 std::size_t cpu_limit(const std::string& root) {
   cpu_set_t allowed;
   const bool known = ::sched_getaffinity(0, sizeof(allowed), &allowed) == 0;

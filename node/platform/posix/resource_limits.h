@@ -15,4 +15,12 @@ namespace aspen::platform::posix {
 // that is less. At least 1.
 [[nodiscard]] std::size_t cpu_limit(const std::string& root);
 
+// The scheduler's periods in which the process's cgroup ran, and those in which it used up its CPU
+// quota: of the innermost cgroup that has a quota. Zero without one.
+struct CpuThrottling {
+  std::uint64_t periods = 0;
+  std::uint64_t throttled_periods = 0;
+};
+[[nodiscard]] CpuThrottling cpu_throttling(const std::string& root);
+
 }  // namespace aspen::platform::posix

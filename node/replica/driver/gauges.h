@@ -19,6 +19,7 @@ namespace aspen::replica {
 // Series that the children fill, so that they are there before a child is.
 inline void register_early(Telemetry& telemetry) {
   ASPEN_MAYBE(&fsync_seconds_of(telemetry));
+  ASPEN_MAYBE(&recent_fsync_seconds_of(telemetry));
   ASPEN_MAYBE(&log_bytes_of(telemetry));
   ASPEN_MAYBE(&apply_seconds_of(telemetry));
   ASPEN_MAYBE(SnapshotMetrics(telemetry));

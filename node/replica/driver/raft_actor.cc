@@ -124,6 +124,7 @@ void RaftActor::on(LogDone&& message, Context&) noexcept {
   if (!is_current(message.boot)) return;
   ASPEN_FAILPOINT("raftAfterSave");
   consensus_.core->step(raft::LogDurable{message.io});
+  proposals_.written(message.io);
   hand_overs_.disks().own_disk_holds(message.io, consensus_.now());
   parked_.release(message.io, consensus_.casts);
   if (installation_ && installation_->durable(message.io)) settle_installation({});
@@ -318,6 +319,7 @@ void RaftActor::write(raft::LogIo&& io) noexcept {
     installation_->reset_by(io);
   }
   hand_overs_.note_write(io);
+  proposals_.writing(io);
   writes_.push_back(WriteLog{std::move(io)});
   ASPEN_ASSERT(writes_.size() <= limits::log_writes_waiting_max);
 }

@@ -1,5 +1,6 @@
 #include "node/replica/log/log_writer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -17,6 +18,7 @@ constexpr Duration quiet_delay = std::chrono::milliseconds(20);
 LogWriter::LogWriter(Parts parts)
     : parts_(std::move(parts)),
       fsync_seconds_(fsync_seconds_of(parts_.telemetry)),
+      recent_fsync_seconds_(recent_fsync_seconds_of(parts_.telemetry)),
       log_bytes_(log_bytes_of(parts_.telemetry)) {
   ASPEN_ASSERT(parts_.log != nullptr);
 }
@@ -78,8 +80,12 @@ void LogWriter::sync() noexcept {
   if (ended_) return;
   durable_ = appended_;
   unnoted_ = true;
-  const Duration took = parts_.clock.now() - start;
-  fsync_seconds_.observe(std::chrono::duration<double>(took).count());
+  std::shift_right(recent_fsyncs_.begin(), recent_fsyncs_.end(), 1);
+  recent_fsyncs_.front() = std::chrono::duration<double>(parts_.clock.now() - start).count();
+  fsync_seconds_.observe(recent_fsyncs_.front());
+  auto sorted = recent_fsyncs_;
+  std::ranges::sort(sorted);
+  recent_fsync_seconds_.set(sorted[sorted.size() / 2]);
 }
 
 void LogWriter::report(Context& context) noexcept {

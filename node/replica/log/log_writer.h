@@ -7,6 +7,7 @@
 // failed write or fsync ends the process.
 #pragma once
 
+#include <array>
 #include <deque>
 #include <memory>
 
@@ -51,8 +52,10 @@ class LogWriter final : public actor::Actor<LogWriter, LogWriterProtocol> {
 
   Parts parts_;
   Histogram& fsync_seconds_;
+  Gauge& recent_fsync_seconds_;
   Gauge& log_bytes_;
-  std::deque<WaitingBatch> waiting_;  // not appended yet, in order
+  std::array<double, 9> recent_fsyncs_{};  // in seconds, newest first
+  std::deque<WaitingBatch> waiting_;       // not appended yet, in order
   raft::IoId appended_;
   raft::IoId durable_;
   raft::IoId reported_;

@@ -46,6 +46,7 @@ struct Propose {
   std::optional<kv::CommandTraits> traits = {};
   // A client's request names its caller already, or is anonymous. Any other is the node's own.
   bool from_client = false;
+  StageTimerRef stages{};
 };
 
 // Answered when the lease lives for its whole time again; `ttl_s` 0: there is no such lease.

@@ -64,7 +64,9 @@ void Proposals::add(Propose&& message, CommandResponder&& responder) noexcept {
   const auto source = responder ? Admission::Source::client : Admission::Source::internal;
   const Result<void> admitted = parts_.admission.admit(*traits, bytes, source);
   if (!admitted) return refuse(std::move(responder), admitted.error());
-  Proposal proposal{std::move(message.request), *traits, std::move(responder), message.physical};
+  enter_stage(message.stages, RequestStage::consensus, parts_.consensus.now());
+  Proposal proposal{std::move(message.request), *traits, std::move(responder), message.physical,
+                    std::move(message.stages)};
   route(own_.add({std::move(proposal), message.deadline}, bytes));
 }
 
@@ -172,14 +174,45 @@ void Proposals::refused(const wire::ForwardReply& reply) noexcept {
   fail(std::move(*own_.take(reply.sequence)), error);
 }
 
+std::optional<std::uint64_t> Proposals::own_sequence(const Entry& entry) const noexcept {
+  if (entry.kind != EntryKind::command) return std::nullopt;
+  const std::optional<kv::Origin> origin = kv::command_origin(entry.payload);
+  if (!origin.has_value() || origin->boot != parts_.consensus.boot) return std::nullopt;
+  return origin->sequence;
+}
+
+void Proposals::enter(std::uint64_t sequence, RequestStage stage, Instant now) noexcept {
+  if (const Request* request = own_.find(sequence)) enter_stage(request->what.stages, stage, now);
+}
+
+void Proposals::writing(const raft::LogIo& io) noexcept {
+  if (own_.size() == 0) return;
+  const Instant now = parts_.consensus.now();
+  for (const Entry& entry : io.append) {
+    const std::optional<std::uint64_t> sequence = own_sequence(entry);
+    if (!sequence) continue;
+    writing_.emplace_back(io.id, *sequence);
+    enter(*sequence, RequestStage::disk, now);
+  }
+}
+
+void Proposals::written(raft::IoId io) noexcept {
+  if (writing_.empty()) return;
+  const Instant now = parts_.consensus.now();
+  for (; !writing_.empty() && writing_.front().first <= io; writing_.pop_front()) {
+    enter(writing_.front().second, RequestStage::consensus, now);
+  }
+}
+
 std::vector<Waiting> Proposals::take_committed(const std::vector<Entry>& entries) noexcept {
   std::vector<Waiting> waiting;
+  const Instant now = parts_.consensus.now();
   for (const Entry& entry : entries) {
-    if (entry.kind != EntryKind::command) continue;
-    const std::optional<kv::Origin> origin = kv::command_origin(entry.payload);
-    if (!origin.has_value() || origin->boot != parts_.consensus.boot) continue;
-    std::optional<Request> request = own_.take(origin->sequence);
+    const std::optional<std::uint64_t> sequence = own_sequence(entry);
+    if (!sequence) continue;
+    std::optional<Request> request = own_.take(*sequence);
     if (!request.has_value()) continue;  // it timed out
+    enter_stage(request->what.stages, RequestStage::apply, now);
     waiting.push_back({entry.id.index, std::move(request->what.responder), request->deadline,
                        request->what.physical});
   }

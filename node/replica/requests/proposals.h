@@ -10,6 +10,9 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "node/kv/command.h"
@@ -51,6 +54,9 @@ class Proposals {
   void complete(std::uint64_t number, const raft::Completion& completion) noexcept;
   // The leader's.
   void refused(const wire::ForwardReply& reply) noexcept;
+  // This member's log writes these entries, and has made all up to `io` durable.
+  void writing(const raft::LogIo& io) noexcept;
+  void written(raft::IoId io) noexcept;
   // Those whose entries these are; the applier answers them.
   [[nodiscard]] std::vector<Waiting> take_committed(const std::vector<Entry>& entries) noexcept;
 
@@ -83,6 +89,7 @@ class Proposals {
     kv::CommandTraits traits;
     CommandResponder responder;
     bool physical = false;
+    StageTimerRef stages{};
     Instant overdue_at = Instant::never();
   };
   using Request = LeaderRequests<Proposal>::Request;
@@ -92,6 +99,9 @@ class Proposals {
     wire::ForwardReply refusal;  // complete but for its code
   };
 
+  // Nothing unless this boot proposed it.
+  [[nodiscard]] std::optional<std::uint64_t> own_sequence(const Entry& entry) const noexcept;
+  void enter(std::uint64_t sequence, RequestStage stage, Instant now) noexcept;
   void route(std::uint64_t sequence) noexcept;
   void propose(raft::RequestId request, const kv::Origin& origin, const Bytes& encoded,
                const kv::CommandTraits& traits) noexcept;
@@ -102,6 +112,7 @@ class Proposals {
   const Parts parts_;
   LeaderRequests<Proposal> own_;
   SequenceTable<Forwarded> forwarded_;
+  std::deque<std::pair<raft::IoId, std::uint64_t>> writing_;  // own entries that are not durable
   Term applied_term_;  // of the last entry that the applier got
 };
 

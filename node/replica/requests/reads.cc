@@ -37,11 +37,12 @@ void Reads::add(Read&& message, ReadResponder&& responder) noexcept {
   const std::uint64_t bytes = size_bytes(message.operation);
   if (linearizable_.full(bytes)) return responder.fail(error_overloaded);
   const Instant deadline = message.deadline;
-  route(linearizable_.add(
-      {Linearizable{std::move(message.operation), consensus_.now(), std::move(responder),
-                    std::move(message.caller), std::move(message.client)},
-       deadline},
-      bytes));
+  const Instant now = consensus_.now();
+  enter_stage(message.client.stages, RequestStage::consensus, now);
+  route(linearizable_.add({Linearizable{std::move(message.operation), now, std::move(responder),
+                                        std::move(message.caller), std::move(message.client)},
+                           deadline},
+                          bytes));
 }
 
 void Reads::add_local(LocalRead&& message, ReadResponder&& responder) noexcept {
@@ -94,6 +95,8 @@ ExecuteReads Reads::take_local() noexcept {
 
 ExecuteReads Reads::take_granted(const std::vector<raft::ReadGrant>& grants) noexcept {
   ExecuteReads granted{Index(), {}, consensus_.soft.term, place_.config};
+  if (grants.empty()) return granted;
+  const Instant now = consensus_.now();
   for (const raft::ReadGrant& each : grants) {
     if (kind_of(each.request) == RequestKind::freshness) {
       freshness_.granted(number_of(each.request), each.index);
@@ -103,7 +106,8 @@ ExecuteReads Reads::take_granted(const std::vector<raft::ReadGrant>& grants) noe
     std::optional<Request> request = linearizable_.take(number_of(each.request));
     if (!request.has_value()) continue;  // it timed out
     Linearizable& read = request->what;
-    if (consensus_.now() - read.arrived > slow_read) slow_.add(1);
+    if (now - read.arrived > slow_read) slow_.add(1);
+    enter_stage(read.client.stages, RequestStage::apply, now);
     freshness_.answers_at(each.index);
     granted.index = std::max(granted.index, each.index);
     granted.reads.push_back({std::move(read.operation), std::move(read.responder),

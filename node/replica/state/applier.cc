@@ -372,6 +372,7 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
   }
   const auto* range = std::get_if<kv::RangeRequest>(&read.operation);
   if (range == nullptr || !range->range_end.empty()) return delegate(std::move(read), asked.term);
+  enter_stage(read.client.stages, RequestStage::read, parts_.clock.now());
   Result<kv::RangeResponse> response = store_->read_one(*range);
   if (!response) report_if_damage(parts_.state, response.error());
   if (!response) return read.responder.fail(response.error());
@@ -379,6 +380,7 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
 }
 
 void Applier::delegate(PendingRead&& read, Term term) noexcept {
+  enter_stage(read.client.stages, RequestStage::queue, parts_.clock.now());
   // The first of the least busy: a client that reads page after page stays with one reader's cache.
   const auto least = std::ranges::min_element(scans_, {}, &ScanToken::use_count);
   const StateStore& state = parts_.state;

@@ -104,6 +104,7 @@ void Reader::on(ScanRead&& message, Context& context) noexcept {
   if (!message.hashed.under_way() && message.read.deadline <= start) {
     return message.read.responder.fail(error_late);
   }
+  enter_stage(message.read.client.stages, RequestStage::read, start);
   const auto halt = [this, &context, &asked = message.read, start]() -> std::optional<Error> {
     if (context.stop_wanted()) return error_stopping;
     const Instant now = parts_.clock.now();

@@ -130,6 +130,21 @@ void Watches::relieve(Instant now) {
   }
 }
 
+void Watches::report_lag(const Stream& stream, Instant now) const {
+  const bool stalled = stream.stalled_since < now;
+  if (!stalled && lagging_ == 0) return;
+  const auto lag_of = [this](const auto& each) {
+    return each.second->lags ? std::max<Revision>(revision_ - each.second->next + 1, 0) : 0;
+  };
+  const auto worst = std::ranges::max_element(stream.watches, {}, lag_of);
+  if (worst == stream.watches.end() || (!stalled && lag_of(*worst) == 0)) return;
+  const KeyRange& range = worst->second->range;
+  std::string_view end = range.end ? std::string_view(*range.end) : std::string_view("\0", 1);
+  if (range.end == range.begin + '\0') end = {};
+  stream.sink->lags({range.begin, end, lag_of(*worst), stream.outstanding_bytes,
+                     stalled ? now - stream.stalled_since : Duration::zero()});
+}
+
 Watches::Stream* Watches::find_asking(StreamId id) {
   Stream* const stream = find(id);
   if (stream == nullptr) return nullptr;

@@ -327,6 +327,7 @@ void Watches::tick(Instant now) {
     recent_expires_ = now + recent_age;
   }
   for (const auto& [id, stream] : streams_) {
+    report_lag(*stream, now);
     for (const auto& [number, watch] : stream->watches) {
       const bool due = watch->progress && now - watch->asked >= tuning_.progress_interval;
       if (!due) continue;

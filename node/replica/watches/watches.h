@@ -171,6 +171,7 @@ class Watches {
   [[nodiscard]] bool wait_is_over() const noexcept;
   void end_waits();
   void relieve(Instant now);
+  void report_lag(const Stream& stream, Instant now) const;
   // Like find(), but ends a stream that keeps asking and reads no answers.
   [[nodiscard]] Stream* find_asking(StreamId id);
   void evict(Stream& stream);

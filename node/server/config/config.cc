@@ -331,6 +331,8 @@ Wrong check(const Settings& settings, NodeConfig& config) {
   if (auto wrong = check_sizes(settings, config)) return wrong;
   if (auto wrong = check_history(settings, config)) return wrong;
   if (auto wrong = check_keepalive(settings, config)) return wrong;
+  if (auto wrong = read_diagnostics_settings(settings, config.diagnostics)) return wrong;
+  config.shown_settings = shown_settings(settings);
   return check_log(settings, config);
 }
 

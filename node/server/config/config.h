@@ -12,6 +12,7 @@
 #include "node/base/time.h"
 #include "node/port/certificates.h"
 #include "node/server/config/auth_settings.h"
+#include "node/server/config/diagnostics_settings.h"
 #include "node/server/config/initial_cluster.h"
 
 namespace aspen::config {
@@ -90,6 +91,8 @@ struct NodeConfig {
   std::size_t txn_operations_max = limits::txn_operations_max;
   bool etcd_snapshots = false;  // Maintenance.Snapshot answers in etcd's format
   bool segments_grow = false;   // log segments start small; segment_bytes is their largest size
+  observability::Options diagnostics{};
+  std::vector<ShownSetting> shown_settings{};
 };
 
 // What the command line asks for.

@@ -21,8 +21,6 @@ constexpr std::string_view no_gateway_tls =
     "Aspen's JSON gateway makes no TLS connection of its own";
 constexpr std::string_view one_metrics = "Aspen has one set of metrics and no pprof endpoint";
 constexpr std::string_view one_logger = "Aspen has one logger and does not rotate files";
-constexpr std::string_view slow_requests = "Aspen reports slow requests in its latency histograms";
-constexpr std::string_view no_traces = "Aspen exports no traces";
 constexpr std::string_view of_discovery = "It only applies to discovery";
 constexpr std::string_view of_proxy = "It only applies to the v2 proxy";
 constexpr std::string_view no_discovery =
@@ -88,6 +86,20 @@ constexpr Flag flag_table[] = {
      "--grpc-keepalive-timeout"},
     {"watch-progress-notify-interval", duration, "10m", honoured, "From 100ms to 24h",
      "--watch-progress-interval"},
+    {"warning-unary-request-duration", duration, "300ms", honoured,
+     "Requests that take longer are logged", "--slow-request-threshold"},
+    {"warning-apply-duration", duration, "100ms", honoured,
+     "Requests that take longer to apply or read are logged", "--slow-apply-threshold"},
+    {"enable-distributed-tracing", boolean, "false", honoured, "Exports spans by OTLP over gRPC",
+     "--tracing-endpoint"},
+    {"distributed-tracing-address", text, "localhost:4317", honoured, "Address of the collector",
+     "--tracing-endpoint"},
+    {"distributed-tracing-service-name", text, "etcd", honoured, "service.name of the spans",
+     "--tracing-service-name"},
+    {"distributed-tracing-instance-id", text, "", honoured,
+     "service.instance.id of the spans, by default the member's name", "--tracing-instance-id"},
+    {"distributed-tracing-sampling-rate", number, "0", honoured,
+     "Traces per million requests that bring no trace context", "--tracing-sampling-rate"},
     {"cert-file", text, "", honoured, "Certificate of the client port; reloaded when it changes",
      "--client-tls-cert"},
     {"key-file", text, "", honoured, "Its private key", "--client-tls-key"},
@@ -184,13 +196,6 @@ constexpr Flag flag_table[] = {
     {"log-package-levels", text, "", ignored, one_logger},
     {"enable-log-rotation", boolean, "", ignored, one_logger},
     {"log-rotation-config-json", text, "", ignored, one_logger},
-    {"warning-apply-duration", duration, "", ignored, slow_requests},
-    {"warning-unary-request-duration", duration, "", ignored, slow_requests},
-    {"enable-distributed-tracing", boolean, "", ignored, no_traces},
-    {"distributed-tracing-address", text, "", ignored, no_traces},
-    {"distributed-tracing-service-name", text, "", ignored, no_traces},
-    {"distributed-tracing-instance-id", text, "", ignored, no_traces},
-    {"distributed-tracing-sampling-rate", number, "", ignored, no_traces},
     {"discovery-fallback", text, "", ignored, of_discovery},
     {"discovery-proxy", text, "", ignored, of_discovery},
     {"discovery-srv-name", text, "", ignored, of_discovery},

@@ -9,6 +9,7 @@
 #include "node/base/limits.h"
 #include "node/base/membership.h"
 #include "node/base/text.h"
+#include "node/base/written_address.h"
 #include "node/net/tls/policy.h"
 #include "node/server/config/etcd_flags.h"
 #include "node/server/etcd/urls.h"
@@ -55,6 +56,7 @@ class Translation {
     system_ca_ = system_ca_file(environment);
     offer_basics();
     offer_numbers();
+    offer_diagnostics();
     for (const auto step :
          {&Translation::read_addresses, &Translation::offer_client_tls,
           &Translation::offer_peer_tls, &Translation::offer_compaction, &Translation::offer_log}) {
@@ -133,6 +135,27 @@ class Translation {
     if (given > std::chrono::hours(24)) used = "24h";
     if (used != flags_[flag]) note(flag, "out of range; using " + used);
     offer("watch-progress-interval", flag, used);
+  }
+
+  void offer_diagnostics() {
+    // As in etcd, 0 is the default.
+    for (const auto& [key, flag] :
+         {std::pair("slow-request-threshold", "warning-unary-request-duration"),
+          {"slow-apply-threshold", "warning-apply-duration"}}) {
+      const Duration given = duration_of(flags_[flag]).value_or(Duration::zero());
+      if (given > Duration::zero()) offer(key, flag, std::to_string(given.count()) + "ns");
+    }
+    if (!flags_.on("enable-distributed-tracing")) return;
+    // etcd starts with any address, and only fails to export.
+    constexpr const char* address = "distributed-tracing-address";
+    const auto collector = parse_written_address(flags_[address]);
+    if (!collector)
+      return note(address, std::string(collector.error().what) + "; no traces are exported");
+    offer("tracing-endpoint", address);
+    offer("tracing-service-name", "distributed-tracing-service-name");
+    offer("tracing-instance-id", "distributed-tracing-instance-id");
+    constexpr const char* rate = "distributed-tracing-sampling-rate";
+    offer("tracing-sampling-rate", rate, std::to_string(flags_.number(rate)));
   }
 
   Refusal read_addresses() {

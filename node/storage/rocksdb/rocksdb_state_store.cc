@@ -23,6 +23,7 @@
 #include "node/storage/rocksdb/format_file.h"
 #include "node/storage/rocksdb/live_directory.h"
 #include "node/storage/rocksdb/reclaimer.h"
+#include "node/storage/rocksdb/row_heads.h"
 #include "node/storage/rocksdb/settings.h"
 
 namespace aspen::storage::rocksdb {
@@ -148,6 +149,12 @@ Result<std::vector<std::optional<std::string>>> RocksdbStateStore::multi_get(
 std::unique_ptr<StateIterator> RocksdbStateStore::iterator(std::string_view lower,
                                                            std::string_view upper) const {
   return DatabaseView(live(), DatabaseView::Of::newest).iterator(lower, upper);
+}
+
+ReadRowHeads RocksdbStateStore::row_heads() const {
+  return [this](std::string_view lower, std::string_view upper) {
+    return read_row_heads(live(), lower, upper);
+  };
 }
 
 std::vector<std::string> RocksdbStateStore::files() const {

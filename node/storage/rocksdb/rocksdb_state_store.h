@@ -19,6 +19,7 @@
 
 #include "node/base/error.h"
 #include "node/base/limits.h"
+#include "node/port/row_head.h"
 #include "node/port/state_store.h"
 
 namespace rocksdb {
@@ -90,6 +91,9 @@ class RocksdbStateStore final : public StateStore {
   [[nodiscard]] Result<void> install(const std::string& directory) override;
   [[nodiscard]] std::uint64_t unverified_copy() const override;
   void verify_copy(std::uint64_t copy) override;
+
+  // The result must not outlive the store.
+  [[nodiscard]] ReadRowHeads row_heads() const;
 
  private:
   RocksdbStateStore(std::string directory, std::unique_ptr<RocksdbSettings> settings);

@@ -78,6 +78,28 @@ TEST(Config, TheLogThatIsKeptGrowsWithTheSegmentsUnlessItIsGiven) {
   EXPECT_TRUE(parse({"--segment-bytes=16MiB", "--log-keep-bytes=32MiB"}).config.has_value());
 }
 
+TEST(Config, DiagnosticsHaveEtcdsThresholdsAndRefuseBadValues) {
+  const observability::Options usual = parse({}).config->diagnostics;
+  EXPECT_EQ(usual.slow_request, milliseconds(300));
+  EXPECT_EQ(usual.slow_apply, milliseconds(100));
+  EXPECT_EQ(usual.tracing_url, "");
+  EXPECT_EQ(parse({"--slow-request-threshold=0"}).config->diagnostics.slow_request, seconds(0));
+  EXPECT_EQ(parse({"--tracing-endpoint=otel:4317"}).config->diagnostics.tracing_url,
+            "http://otel:4317");
+  for (const char* flag :
+       {"--slow-apply-threshold=5", "--log-keys=some", "--prefix-depth=0", "--prefix-metrics=101",
+        "--tracing-endpoint=otel", "--tracing-sampling-rate=0.5"}) {
+    EXPECT_EQ(parse({flag}).exit_status, 2) << flag;
+  }
+}
+
+TEST(Config, ShownSettingsHideTheClusterToken) {
+  const auto shown = parse({"--initial-cluster-token=sesame"}).config->shown_settings;
+  EXPECT_EQ(std::ranges::count(shown, "sesame", &ShownSetting::value), 0);
+  EXPECT_TRUE(std::ranges::find(shown, "data-dir", &ShownSetting::name)->identifying);
+  EXPECT_FALSE(std::ranges::find(shown, "election-timeout", &ShownSetting::name)->identifying);
+}
+
 TEST(Config, FlagBeatsEnvironmentBeatsFile) {
   const ConfigFile file(
       "election-timeout = \"2s\"\nlog-level = \"warn\"\nsegment-bytes = \"32MiB\"\n");

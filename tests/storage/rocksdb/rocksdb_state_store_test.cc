@@ -543,5 +543,63 @@ TEST_P(FullDisk, RefusesWritesThatWaitForRoomToMergeTables) {
   EXPECT_EQ(**store->get("key"), "after");
 }
 
+// The write buffer has 4 MiB.
+TEST(RocksdbStateStore, OnlyTheFlushOfAFullWriteBufferFillsTheCache) {
+  const auto cached_after = [](std::size_t values_between_flushes) {
+    const support::TemporaryFolder folder;
+    const auto store = must_open(options_for(folder.path() + "/state"));
+    constexpr std::size_t values = 1536;
+    for (std::size_t i = 1; i <= values; ++i) {
+      StateBatch batch;
+      const std::string key = "v" + std::to_string(i);
+      batch.put(key, std::string(16 * 1024, 'x'));
+      EXPECT_TRUE(store->write(batch).has_value());
+      if (i % values_between_flushes != 0) continue;
+      EXPECT_TRUE(store->checkpoint(folder.path() + "/" + key).has_value());
+    }
+    return store->sizes().memory_bytes;
+  };
+  EXPECT_LT(cached_after(128), 12 * mib);
+  EXPECT_GT(cached_after(1536), 16 * mib);
+}
+
+TEST(RocksdbStateStore, RowHeadsAgreeWithAnIterator) {
+  const support::TemporaryFolder folder;
+  const auto store = must_open(options_for(folder.path() + "/state"));
+  Prng prng(1);
+  const auto some_key = [&prng] { return "v" + std::to_string(100'000 + prng.below(20'000)); };
+  for (int round = 0; round < 4; ++round) {
+    StateBatch batch;
+    for (int i = 0; i < 4000; ++i) {
+      std::string value(prng.below(i % 500 == 0 ? 300'000 : 2000), 'a');
+      const std::uint64_t letters = i % 2 == 0 ? 256 : 2;
+      for (char& c : value) c = static_cast<char>(prng.below(letters));
+      prng.chance(1, 10) ? batch.erase(some_key()) : batch.put(some_key(), value);
+    }
+    const std::string lower = some_key();
+    batch.erase_range(lower.substr(0, 4), lower);
+    ASSERT_TRUE(store->write(batch).has_value());
+    if (round < 3) {
+      ASSERT_TRUE(store->checkpoint(folder.path() + "/" + std::to_string(round)).has_value());
+    }
+  }
+  const auto rows = store->iterator("v101", "v119");
+  rows->seek("v101");
+  for (std::string from = "v101";;) {
+    const auto heads = store->row_heads()(from, "v119");
+    ASSERT_TRUE(heads.has_value());
+    if (heads->empty()) break;
+    for (const RowHead& head : *heads) {
+      ASSERT_TRUE(rows->valid());
+      ASSERT_EQ(head.key, rows->key());
+      ASSERT_EQ(head.value_bytes, rows->value().size());
+      ASSERT_EQ(head.head, rows->value().substr(0, RowHead::head_bytes));
+      rows->next();
+    }
+    from = heads->back().key + '\0';
+  }
+  EXPECT_FALSE(rows->valid());
+}
+
 }  // namespace
 }  // namespace aspen::contract

@@ -1,0 +1,118 @@
+#include "node/storage/rocksdb/row_heads.h"
+
+#include <lz4.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <tuple>
+
+#include <rocksdb/utilities/debug.h>
+
+#include "node/base/bytes.h"
+#include "node/storage/rocksdb/database.h"
+
+// The formats are those of RocksDB's db/dbformat.h, db/blob/blob_index.h and util/compression.h.
+namespace aspen::storage::rocksdb {
+namespace {
+
+constexpr std::size_t heads_per_read = 4096;
+constexpr int type_value = 0x1;
+constexpr int type_blob_index = 0x11;
+constexpr std::uint8_t index_of_blob = 1;
+
+struct BlobPlace {
+  std::size_t row = 0;
+  std::uint64_t file = 0;  // 0: an index of another kind
+  std::uint64_t offset = 0;
+  std::uint64_t stored_bytes = 0;
+};
+
+BlobPlace place_of(std::size_t row, std::string_view index) {
+  Reader in(index);
+  const std::uint8_t kind = in.u8();
+  const BlobPlace place{row, in.varint(), in.varint(), in.varint()};
+  const bool known = kind == index_of_blob && in.u8() == ::rocksdb::kLZ4Compression && in.done();
+  return known ? place : BlobPlace{row};
+}
+
+std::string blob_file_name(std::uint64_t number) {
+  constexpr std::size_t digits_min = 6;
+  const std::string digits = std::to_string(number);
+  return std::string(digits_min - std::min(digits.size(), digits_min), '0') + digits + ".blob";
+}
+
+// A blob is its size before compression and an LZ4 block. The block may begin with a run of
+// literals, whose length takes one byte for every 255.
+bool read_head(const ::rocksdb::RandomAccessFile& file, const BlobPlace& place, RowHead& row) {
+  std::string space(
+      std::min(place.stored_bytes, 3 * RowHead::head_bytes + place.stored_bytes / 255), '\0');
+  ::rocksdb::Slice got;
+  if (!file.Read(place.offset, space.size(), &got, space.data()).ok()) return false;
+  Reader in(got.ToStringView());
+  row.value_bytes = in.varint();
+  row.head.resize(RowHead::head_bytes);
+  constexpr int wanted = RowHead::head_bytes;
+  return in.ok() &&
+         ::LZ4_decompress_safe_partial(in.rest().data(), row.head.data(),
+                                       static_cast<int>(in.left()), wanted, wanted) == wanted;
+}
+
+// A compaction may have moved a blob or erased its row meanwhile: then the row is read as usual.
+Result<void> fill_heads(Database& database, const StateView& view, std::vector<BlobPlace> places,
+                        std::vector<RowHead>& rows) {
+  std::ranges::sort(places, {},
+                    [](const BlobPlace& each) { return std::tie(each.file, each.offset); });
+  std::unique_ptr<::rocksdb::RandomAccessFile> file;
+  std::uint64_t opened = 0;
+  for (const BlobPlace& place : places) {
+    if (std::exchange(opened, place.file) != place.file) {
+      const std::string path = database.db()->GetName() + "/" + blob_file_name(place.file);
+      if (!database.db()->GetEnv()->NewRandomAccessFile(path, &file, {}).ok()) file.reset();
+    }
+    RowHead& row = rows[place.row];
+    if (file != nullptr && read_head(*file, place, row)) continue;
+    const auto value = view.get(row.key);
+    if (!value) return tl::unexpected(value.error());
+    row = *value ? RowHead(row.key, **value) : RowHead({}, {});
+  }
+  std::erase_if(rows, [](const RowHead& row) { return row.key.empty(); });
+  return {};
+}
+
+}  // namespace
+
+Result<std::vector<RowHead>> read_row_heads(const std::shared_ptr<Database>& database,
+                                            std::string_view lower, std::string_view upper) {
+  const DatabaseView view(database, DatabaseView::Of::newest, DatabaseView::Cache::bypass);
+  std::vector<RowHead> rows;
+  std::string from(lower);
+  while (rows.empty() && database->db() != nullptr) {
+    std::vector<::rocksdb::KeyVersion> entries;  // for each key, the newest first
+    const auto read =
+        ::rocksdb::GetAllKeyVersions(database->db(), from, upper, heads_per_read, &entries);
+    if (!read.ok()) return tl::unexpected(database->read_failed(read));
+    std::erase_if(entries, [upper](const auto& entry) { return entry.user_key >= upper; });
+    if (entries.empty()) break;
+    std::vector<BlobPlace> places;
+    for (std::size_t i = 0; i < entries.size(); ++i) {
+      const ::rocksdb::KeyVersion& entry = entries[i];
+      if (i > 0 && entries[i - 1].user_key == entry.user_key) continue;
+      if (entry.type == type_blob_index) places.push_back(place_of(rows.size(), entry.value));
+      if (entry.type == type_blob_index || entry.type == type_value)
+        rows.emplace_back(entry.user_key, entry.value);
+    }
+    if (const auto filled = fill_heads(*database, view, std::move(places), rows); !filled) {
+      return tl::unexpected(filled.error());
+    }
+    from = entries.back().user_key + '\0';
+  }
+  if (!rows.empty()) return rows;
+  // GetAllKeyVersions() takes a failed read for the end.
+  const auto rest = view.iterator(from, upper);
+  rest->seek(from);
+  if (rest->valid()) rows.emplace_back(rest->key(), rest->value());
+  return rest->status().map([&rows] { return std::move(rows); });
+}
+
+}  // namespace aspen::storage::rocksdb

@@ -1,0 +1,1 @@
+aspen_test(diagnosis_test LABEL unit DEPS aspen_diagnosis)

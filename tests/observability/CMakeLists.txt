@@ -1,0 +1,1 @@
+aspen_test(observability_test LABEL unit DEPS aspen_observability)
