@@ -90,6 +90,9 @@ Settings read_settings(const Json& settings) {
   out.snapshot_rate = text_of(settings, "snapshotRate");
   out.segment_bytes = text_of(settings, "segmentBytes");
   out.log_level = text_of(settings, "logLevel");
+  out.log_keys = text_of(settings, "logKeys");
+  out.tracing_endpoint = text_of(settings, "tracingEndpoint");
+  if (settings.contains("prefixMetrics")) out.prefix_metrics = settings["prefixMetrics"].dump();
   return out;
 }
 

@@ -68,6 +68,9 @@ struct Settings {
   std::string auto_compaction{};
   std::string watch_progress_interval{};
   std::string snapshot_rate{};
+  std::string log_keys{};
+  std::string prefix_metrics{};
+  std::string tracing_endpoint{};
 };
 
 struct Placement {

@@ -72,6 +72,9 @@ std::string config_file(const api::Cluster& cluster) {
   line(text, "snapshot-rate", spec.settings.snapshot_rate);
   log_files(text, spec);
   line(text, "log-level", spec.settings.log_level);
+  line(text, "log-keys", spec.settings.log_keys);
+  line(text, "prefix-metrics", spec.settings.prefix_metrics);
+  line(text, "tracing-endpoint", spec.settings.tracing_endpoint);
   line(text, "log-format", "json");
   // Left out where it says nothing new: no pod restarts for it.
   if (spec.peer_transport == api::PeerTransport::quic) line(text, "peer-transport", "quic");

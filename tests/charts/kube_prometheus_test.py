@@ -60,7 +60,9 @@ def set_up():
     run(["kubectl", "create", "namespace", SPACE], check=False)
     run(["helm", "upgrade", "--install", "aspen", kube.CHART, "--namespace", SYSTEM,
          "--create-namespace", "--wait", "--timeout", "110s"])
-    kubectl("apply", "-n", SPACE, "-f", kube.SAMPLE)
+    sample = kubectl("patch", "--local", "-f", kube.SAMPLE, "--type=merge", "-o", "json", "-p",
+                     json.dumps({"spec": {"settings": {"prefixMetrics": 5}}}))
+    kubectl("apply", "-n", SPACE, "-f", "-", stdin=sample)
     cluster = kube.Cluster(SPACE, "demo")
     cluster.wait_ready(3, 120)
     return cluster

@@ -124,7 +124,8 @@ def main():
     need_programs("prometheus", "etcdctl")
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Operator)
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    with tempfile.TemporaryDirectory() as home, cluster.Cluster() as nodes:
+    flags = ["--prefix-metrics", "5"]
+    with tempfile.TemporaryDirectory() as home, cluster.Cluster(flags=flags) as nodes:
         nodes.bootstrap()
         load = Load(nodes.endpoints())
         load.start()

@@ -147,6 +147,12 @@ spec:
                 - rule: "!has(self.auth) || !has(self.version) || !self.version.matches('^v?0[.][01][.]')"
                   message: auth needs version 0.3.0 or later
                   fieldPath: .auth
+                - rule: >-
+                    !has(self.settings) || !has(self.version) || !self.version.matches('^v?0[.][0-3][.]') ||
+                    !(has(self.settings.logKeys) || has(self.settings.prefixMetrics) ||
+                    has(self.settings.tracingEndpoint))
+                  message: logKeys, prefixMetrics and tracingEndpoint need version 0.4.0 or later
+                  fieldPath: .settings
                 - rule: has(self.auth) || !has(oldSelf.auth) || !oldSelf.auth.enabled
                   message: set auth.enabled to false before you remove auth
                   fieldPath: .auth
@@ -640,6 +646,24 @@ spec:
                       type: string
                       enum: [debug, info, warn, error]
                       description: Minimum severity of the members' log messages. Defaults to info.
+                    logKeys:
+                      type: string
+                      enum: [full, prefix, none]
+                      description: What slow requests and traces show of keys. Defaults to full.
+                    prefixMetrics:
+                      type: integer
+                      minimum: 0
+                      maximum: 100
+                      description: >-
+                        Number of the largest and of the busiest key prefixes that get metrics. Anyone who can
+                        scrape a member sees their names. Defaults to 0.
+                    tracingEndpoint:
+                      type: string
+                      maxLength: 270
+                      pattern: '^(https?://)?[A-Za-z0-9]([-.A-Za-z0-9]*[A-Za-z0-9])?:([1-9][0-9]{0,3}|[1-5][0-9]{4})$'
+                      description: >-
+                        HOST:PORT of an OTLP/gRPC collector, with https:// for TLS. Members export the spans of
+                        requests that their clients trace. Defaults to no tracing.
                 placement:
                   type: object
                   default: {}

@@ -33,14 +33,14 @@ def missing():
 class ApiServer:
     """Begins with `with`; ends its processes at its end. `stores`: as ASPEN_STORES."""
 
-    def __init__(self, stores=os.environ.get("ASPEN_STORES")):
+    def __init__(self, stores=os.environ.get("ASPEN_STORES"), flags=()):
         self.assets = os.environ["KUBEBUILDER_ASSETS"]
         self.folder = tempfile.mkdtemp(prefix="aspen-crd-")
         self.port = free_ports(1)[0]
         self.url = f"https://127.0.0.1:{self.port}"
         self._processes = []
         self._context = ssl._create_unverified_context()
-        self._start_server(stores or self._start_etcd())
+        self._start_server(stores or self._start_etcd(), flags)
 
     def __enter__(self):
         self._wait_ready()
@@ -65,7 +65,7 @@ class ApiServer:
         self._processes += etcd.processes
         return f"http://{etcd.client[0]}"
 
-    def _start_server(self, stores):
+    def _start_server(self, stores, flags):
         with open(self._path("tokens"), "w") as tokens:
             tokens.write(f'{TOKEN},admin,admin,"system:masters"\n')
         subprocess.run(["openssl", "genrsa", "-out", self._path("sa.key"), "2048"], check=True,
@@ -78,7 +78,7 @@ class ApiServer:
                     "--service-account-key-file=" + self._path("sa.key"),
                     "--service-account-signing-key-file=" + self._path("sa.key"),
                     "--service-cluster-ip-range=10.0.0.0/24",
-                    "--disable-admission-plugins=ServiceAccount")
+                    "--disable-admission-plugins=ServiceAccount", *flags)
 
     def _wait_ready(self):
         deadline = time.monotonic() + 120

@@ -130,6 +130,8 @@ AT_CREATION = [
      "must be an age such as 1h, or a number of revisions"),
     ("progress notifications too often", {"settings": {"watchProgressInterval": "10ms"}},
      "must be a duration from 100ms to 24h"),
+    ("prefix metrics of an older version", {"version": "0.3.0", "settings": {"prefixMetrics": 5}},
+     "need version 0.4.0 or later"),
     ("a snapshot rate too low", {"settings": {"snapshotRate": "64KiB"}},
      "must be a size of at least 1MiB"),
     ("segments too small", {"settings": {"segmentBytes": "8MiB"}},

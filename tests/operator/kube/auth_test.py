@@ -9,7 +9,7 @@ import tempfile
 
 import kube
 from kube import kubectl, wait
-from verdict import check, run_main, say
+from verdict import check, run_main, say, told
 
 NAMESPACE, SHOP = "aspen-auth", "aspen-auth-shop"
 AUTH = {"allow": [{"namespaces": ["*"], "prefix": "/{namespace}/", "access": "ReadWrite"}]}
@@ -69,6 +69,24 @@ def live(cluster):
     check(cluster.ready(1), "the operator still reaches the cluster")
 
 
+def diagnostics_need_no_flags():
+    """Through kubectl, and inside the pod."""
+    os.environ["PATH"] += os.pathsep + kube.BINARIES
+
+    def plugin(*words):
+        return kube.run(["kubectl", "aspen", *words, "-n", NAMESPACE], check=False)
+    told(plugin("status", "c"), 0, "authentication: enabled", "valid until", "not configured")
+    told(plugin("usage", "c", f"/{SHOP}/"), 0, f"/{SHOP}/key")
+    told(plugin("top", "c", "--window", "1h"), 0, f"/{SHOP}/key", "write")
+    told(plugin("status", "absent"), 1, "kubectl get aspenclusters")
+    findings = json.loads(plugin("diagnose", "c", "-o", "json", "--interval", "1").stdout)
+    check(not findings["not_checked"], findings)
+    check("open_port" not in [each["check"] for each in findings["findings"]], findings)
+    inside = ["kubectl", "-n", NAMESPACE, "exec", "c-0", "--", "aspenctl"]
+    told(kube.run([*inside, "status"], check=False), 0, "authentication: enabled")
+    told(kube.run([*inside, "get", f"/{SHOP}/key"], check=False), 0, "hello")
+
+
 def run_booking():
     with tempfile.TemporaryDirectory() as folder:
         image = kube.load_program(folder, os.path.join(kube.BINARIES, "booking"))
@@ -105,6 +123,7 @@ def main():
             kube.install(NAMESPACE, "--set-json", "networkPolicy.clusters=" + json.dumps([{
                 "namespace": NAMESPACE, "name": "c", "clients": [{"namespaceSelector": {}}]}]))
             live(cluster)
+            diagnostics_need_no_flags()
             run_booking()
     finally:
         kubectl("-n", SHOP, "delete", "pods", "--all", "--wait=false", check=False)

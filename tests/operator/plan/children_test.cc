@@ -437,6 +437,19 @@ TEST(Config, HasTheWatchProgressIntervalOnlyIfItIsSet) {
   EXPECT_NE(config_text(cluster).find("watch-progress-interval = \"5s\"\n"), std::string::npos);
 }
 
+TEST(Config, HasDiagnosticsOnlyIfTheyAreSet) {
+  api::Cluster cluster = cluster_of(3);
+  EXPECT_EQ(config_text(cluster).find("prefix-metrics"), std::string::npos);
+  cluster.spec.settings =
+      api::decode_spec(
+          {{"settings",
+            {{"logKeys", "none"}, {"prefixMetrics", 5}, {"tracingEndpoint", "otel:4317"}}}})
+          ->settings;
+  EXPECT_NE(config_text(cluster).find(
+                "log-keys = \"none\"\nprefix-metrics = \"5\"\ntracing-endpoint = \"otel:4317\"\n"),
+            std::string::npos);
+}
+
 TEST(Config, HasTheSnapshotRateOnlyIfItIsSet) {
   api::Cluster cluster = cluster_of(3);
   EXPECT_EQ(config_text(cluster).find("snapshot-rate"), std::string::npos);
