@@ -34,8 +34,9 @@ std::optional<Complaint> check_settings(const Json& settings) {
     const auto& text = value.get_ref<const std::string&>();
     const bool plain = std::ranges::all_of(
         text, [](char c) { return c >= ' ' && c < '\x7f' && c != '"' && c != '\\'; });
-    if (!plain || text.size() > setting_bytes_max) {
-      return "spec.settings." + key + ": expected at most " + std::to_string(setting_bytes_max) +
+    const std::size_t bytes_max = key == "tracingEndpoint" ? 270 : setting_bytes_max;
+    if (!plain || text.size() > bytes_max) {
+      return "spec.settings." + key + ": expected at most " + std::to_string(bytes_max) +
              " ASCII characters without quotes and backslashes";
     }
   }

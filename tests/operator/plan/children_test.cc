@@ -441,13 +441,15 @@ TEST(Config, HasDiagnosticsOnlyIfTheyAreSet) {
   api::Cluster cluster = cluster_of(3);
   EXPECT_EQ(config_text(cluster).find("prefix-metrics"), std::string::npos);
   cluster.spec.settings =
-      api::decode_spec(
-          {{"settings",
-            {{"logKeys", "none"}, {"prefixMetrics", 5}, {"tracingEndpoint", "otel:4317"}}}})
+      api::decode_spec({{"settings",
+                         {{"logKeys", "none"},
+                          {"prefixMetrics", 5},
+                          {"tracingEndpoint", "otel-collector.monitoring.svc:4317"}}}})
           ->settings;
-  EXPECT_NE(config_text(cluster).find(
-                "log-keys = \"none\"\nprefix-metrics = \"5\"\ntracing-endpoint = \"otel:4317\"\n"),
-            std::string::npos);
+  EXPECT_NE(
+      config_text(cluster).find("log-keys = \"none\"\nprefix-metrics = \"5\"\ntracing-endpoint = "
+                                "\"otel-collector.monitoring.svc:4317\"\n"),
+      std::string::npos);
 }
 
 TEST(Config, HasTheSnapshotRateOnlyIfItIsSet) {
