@@ -27,6 +27,7 @@ control::Controller::Options controller_options(const OperatorOptions& options) 
   out.namespaces = options.watch_namespaces;
   out.lease = {options.own_namespace, lease_name};
   out.identity = options.identity;
+  out.concurrent_backups = options.concurrent_backups;
   const ImageName image = split_image(options.node_image);
   out.defaults = {image.repository,
                   image.tag.empty() ? std::string(version) : image.tag,

@@ -49,6 +49,7 @@ constexpr platform::Flag flags[] = {
     {"ca-grace", "TIME",
      "Time that clients get to reload their certificates at each of the two steps of a CA rotation",
      "24h"},
+    {"max-concurrent-backups", "N", "Number of clusters that are backed up at a time", "10"},
     {"log-format", "text|json", "Log format: text or json", "json"},
     {"log-level", "LEVEL", "Log level: debug, info, warn or error", "info"},
 };
@@ -201,6 +202,10 @@ Wrong check(const Settings& settings, const Surroundings& surroundings, Operator
   }
   if (auto wrong = check_pod_user(settings, options)) return wrong;
   if (auto wrong = check_grace(settings, options)) return wrong;
+  options.concurrent_backups =
+      parse_number<std::size_t>(settings["max-concurrent-backups"]).value_or(0);
+  if (options.concurrent_backups == 0)
+    return settings.refuse("max-concurrent-backups", "expected a number of at least 1");
   options.identity = settings["identity"];
   if (options.identity.empty()) options.identity = identity_of(surroundings);
   if (auto wrong = check_namespaces(settings, surroundings, options)) return wrong;

@@ -4,6 +4,7 @@
 // Pure: what the machine says comes in.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -25,6 +26,7 @@ struct OperatorOptions {
   std::vector<std::string> node_pull_secrets;
   std::optional<int> pod_user;        // user and group of the nodes' pods; absent: not set
   std::int64_t ca_grace_seconds = 0;  // that clients have at each step of the exchange of a CA
+  std::size_t concurrent_backups = 0;
   OperatorLogFormat log_format = OperatorLogFormat::json;
   std::string log_level = "info";
 };

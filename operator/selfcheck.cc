@@ -137,9 +137,7 @@ class Check {
   std::string text_;
 };
 
-}  // namespace
-
-const std::vector<Right>& rights_at(Where where) {
+const std::vector<Right>& rights_in_watched_namespaces() {
   // An apply that makes its object needs `create` beside `patch`.
   constexpr const char* backups = "backup and restore do not work";
   constexpr const char* clients = "AspenClients get no credentials";
@@ -161,16 +159,16 @@ const std::vector<Right>& rights_at(Where where) {
       {"", "secrets", {"delete"}, "an AspenClient that loses its permission keeps its Secret"},
       {"", "services", {"delete"}, adoption},
       {"", "configmaps", {"delete"}, adoption},
-      {"aspen.io", "aspenclients", {"list"}, clients},
+      {"aspen.io", "aspenclients", {"list", "watch"}, clients},
       {"aspen.io", "aspenclients/status", {"patch"}, clients},
-      {"aspen.io", "aspenbackups", {"list", "create", "delete"}, backups},
+      {"aspen.io", "aspenbackups", {"list", "watch", "create", "delete"}, backups},
       {"aspen.io", "aspenbackups/status", {"patch"}, backups},
       {"aspen.io", "aspenbackups", {"patch"}, "copies of finished AspenBackups run again"},
       {"", "pods/log", {"get"}, "the status does not show the progress of continuous backup"},
-      {"batch", "jobs", {"list", "create", "delete"}, backups},
+      {"batch", "jobs", {"list", "watch", "create", "delete"}, backups},
       {"apps",
        "deployments",
-       {"list", "create", "patch", "delete"},
+       {"list", "watch", "create", "patch", "delete"},
        "continuous backup does not work"},
       {"", "persistentvolumeclaims", {"create"}, "clusters cannot bootstrap from a backup"},
       {"events.k8s.io", "events", {"create", "patch"}},
@@ -180,12 +178,22 @@ const std::vector<Right>& rights_at(Where where) {
        "conditions do not say why Kubernetes refuses a pod or a volume"},
       {"", "pods", {"patch"}, "migration from etcd does not work"},
       {"batch", "jobs", {"patch"}, "migration from etcd does not work"},
+      {"networking.k8s.io",
+       "networkpolicies",
+       {"get", "list", "watch", "create", "patch", "delete"},
+       "spec.networkPolicy does not work"},
       {"cert-manager.io", "certificates", {"get", "create", "patch", "delete"}, issuers},
       {"cert-manager.io",
        "certificaterequests",
        {"list"},
        "conditions do not say why an issuer has not signed the CA"},
   };
+  return watched;
+}
+
+}  // namespace
+
+const std::vector<Right>& rights_at(Where where) {
   static const std::vector<Right> own{
       {"coordination.k8s.io", "leases", {"get", "create", "update"}},
   };
@@ -200,7 +208,7 @@ const std::vector<Right>& rights_at(Where where) {
   };
   switch (where) {
     case Where::watched_namespaces:
-      return watched;
+      return rights_in_watched_namespaces();
     case Where::own_namespace:
       return own;
     case Where::everywhere:

@@ -25,6 +25,9 @@ nodeImage:
 # the admission controller assigns the IDs. auto means none on OpenShift and 65532 elsewhere.
 podUser: auto
 
+# -- Number of clusters that are backed up at a time. The others wait their turn.
+maxConcurrentBackups: 10
+
 ca:
   # -- How long clients have to reload their certificates at each of the two waits in a CA rotation,
   # such as 90s, 10m, 24h or 7d. At most 366d.
@@ -88,6 +91,10 @@ podDisruptionBudget:
   # -- Create a PodDisruptionBudget that keeps one operator pod running. Applies if replicas > 1.
   enabled: true
 
+# -- Admit spec.image, ServiceAccounts, backup locations and bootstrap sources only from users who may
+# create pods in that namespace. Needs Kubernetes 1.30 or newer.
+requirePodPermission: false
+
 networkPolicy:
   # -- Create a NetworkPolicy for the operator that limits ingress to its metrics and health port,
   # and egress to DNS, the API server and the members.
@@ -97,6 +104,7 @@ networkPolicy:
   apiServerPorts: []
   # -- AspenClusters whose members get a NetworkPolicy, each with `namespace`, `name` and `clients`:
   # the NetworkPolicy peers that may connect to the client port besides the operator and its Jobs.
+  # `monitoring` limits the metrics port likewise. A cluster's owner can set spec.networkPolicy instead.
   clusters: []
 
 metrics:

@@ -26,7 +26,7 @@ std::uint64_t whole_seconds(Duration time) {
 
 // Without the port, so that a client that reconnects stays the same.
 std::string client_of(const Requester& requester) {
-  const std::string host(requester.address.substr(0, requester.address.rfind(':')));
+  std::string host(requester.address.substr(0, requester.address.rfind(':')));
   if (requester.principal.empty()) return host;
   return truncated(requester.principal, principal_bytes_max) + "@" + host;
 }

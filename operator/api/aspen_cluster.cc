@@ -91,6 +91,7 @@ Settings read_settings(const Json& settings) {
   out.snapshot_rate = text_of(settings, "snapshotRate");
   out.segment_bytes = text_of(settings, "segmentBytes");
   out.log_level = text_of(settings, "logLevel");
+  out.audit_level = text_of(settings, "auditLog");
   out.log_keys = text_of(settings, "logKeys");
   out.tracing_endpoint = text_of(settings, "tracingEndpoint");
   if (settings.contains("prefixMetrics")) out.prefix_metrics = settings["prefixMetrics"].dump();
@@ -126,6 +127,15 @@ std::optional<Complaint> read_issuer(const Json& tls, Spec& out) {
   return std::nullopt;
 }
 
+NetworkAccess read_network_access(const Json& policy) {
+  const auto peers = [&policy](const char* name) {
+    const auto found = policy.find(name);
+    return found != policy.end() && found->is_array() ? std::optional<Json>(std::in_place, *found)
+                                                      : std::nullopt;
+  };
+  return {peers("clients"), peers("monitoring")};
+}
+
 // What pods, Services and certificates have beside what the operator gives them.
 std::optional<Complaint> read_extras(const Json& spec, Spec& out) {
   out.pod_labels = texts_of(child_of(spec, "podLabels"));
@@ -136,6 +146,9 @@ std::optional<Complaint> read_extras(const Json& spec, Spec& out) {
   const Json& tls = child_of(spec, "tls");
   out.extra_names = list_of_texts(tls, "extraNames");
   out.client_namespaces = list_of_texts(spec, "clientNamespaces");
+  out.service_account = text_of(spec, "serviceAccountName");
+  if (spec.contains("networkPolicy"))
+    out.network_policy = read_network_access(child_of(spec, "networkPolicy"));
   if (spec.contains("auth")) {
     auto auth = decode_auth(child_of(spec, "auth"));
     if (!auth) return auth.error();

@@ -71,6 +71,7 @@ struct Settings {
   std::string log_keys{};
   std::string prefix_metrics{};
   std::string tracing_endpoint{};
+  std::string audit_level{};  // empty: no audit log
 };
 
 struct Placement {
@@ -94,6 +95,12 @@ struct IssuerRef {
 struct ClientService {
   std::string type = "ClusterIP";
   std::map<std::string, std::string> annotations;
+};
+
+// Lists of NetworkPolicy peers.
+struct NetworkAccess {
+  std::optional<Json> clients;     // nothing: the namespaces that may have AspenClients
+  std::optional<Json> monitoring;  // nothing: anyone
 };
 
 // What is left of a cluster that has lost its majority for good becomes a new one.
@@ -120,6 +127,8 @@ struct Spec {
   ClientService client_service;
   std::vector<std::string> client_namespaces{};  // whose AspenClients get credentials; "*": all
   std::optional<AuthSpec> auth{};  // nothing: the operator leaves users and roles alone
+  std::string service_account{};   // of the members; empty: the default one
+  std::optional<NetworkAccess> network_policy{};
   std::optional<BackupWish> backup{};
   std::optional<RestoreWish> restore{};  // spec.bootstrap.backup
   std::optional<TakeoverWish> etcd{};    // spec.bootstrap.etcd

@@ -1,13 +1,30 @@
 #include "operator/api/auth.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/quantity.h"
+#include "operator/api/json_text.h"
 
 namespace aspen::api {
 
-using Json = nlohmann::json;
+namespace {
+
+tl::expected<NamespaceLimits, std::string> decode_limits(const Json& limits) {
+  const auto count = [&limits](const char* name) {
+    return static_cast<std::uint64_t>(std::max<std::int64_t>(number_of(limits, name), 0));
+  };
+  const Result<std::uint64_t> bytes =
+      limits.contains("maxBytes") ? parse_size(text_of(limits, "maxBytes")) : 0;
+  if (!bytes)
+    return tl::unexpected(std::string("spec.auth.allow.limits.maxBytes: ") + bytes.error().what);
+  return NamespaceLimits{*bytes, count("maxKeys"), count("maxLeases"),
+                         count("maxRequestsPerSecond"), count("maxWatches")};
+}
+
+}  // namespace
 
 tl::expected<std::vector<PrefixAccess>, std::string> decode_access(const Json& list,
                                                                    const std::string& path) {
@@ -40,7 +57,17 @@ tl::expected<AuthSpec, std::string> decode_auth(const Json& auth) {
     for (const Json& space : rules[i].value("namespaces", Json::array())) {
       if (space.is_string()) rule.namespaces.push_back(space.get<std::string>());
     }
+    if (!rules[i].contains("limits")) continue;
+    const auto limits = decode_limits(child_of(rules[i], "limits"));
+    if (!limits) return tl::unexpected(limits.error());
+    rule.limits = *limits;
   }
+  out.issuer = text_of(child_of(auth, "oidc"), "issuer");
+  out.jwks_url = text_of(child_of(auth, "oidc"), "jwksUrl");
+  // They go into the members' configuration file.
+  if (std::ranges::any_of(out.issuer + out.jwks_url,
+                          [](char c) { return c <= ' ' || c == '"' || c == '\\' || c == '\x7f'; }))
+    return tl::unexpected(std::string("spec.auth.oidc: expected https:// URLs"));
   return out;
 }
 

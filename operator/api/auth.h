@@ -2,7 +2,9 @@
 // (spec.access). Decoding fails with the field's path and what is accepted.
 #pragma once
 
+#include <cstdint>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
@@ -15,15 +17,27 @@ struct PrefixAccess {
   bool write = false;
 };
 
+// Of each namespace that a rule applies to. 0: no limit.
+struct NamespaceLimits {
+  std::uint64_t bytes = 0;
+  std::uint64_t keys = 0;
+  std::uint64_t leases = 0;
+  std::uint64_t requests_per_second = 0;
+  std::uint64_t watches = 0;
+};
+
 struct AllowRule {
   std::vector<std::string> namespaces;  // "*": all
   PrefixAccess access;                  // {namespace} in its prefix is the client's namespace
+  std::optional<NamespaceLimits> limits{};
 };
 
 struct AuthSpec {
   bool enabled = true;
   bool service_accounts = true;
   std::vector<AllowRule> allow{};
+  std::string issuer{};    // of service account tokens; empty: the API server
+  std::string jwks_url{};  // empty: from the issuer's discovery document
 };
 
 [[nodiscard]] tl::expected<AuthSpec, std::string> decode_auth(const nlohmann::json& auth);

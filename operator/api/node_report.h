@@ -80,6 +80,7 @@ struct NodeReport {
   PortCertificates peer_port;
   std::optional<SnapshotProgress> snapshot;  // that it is receiving
   std::optional<bool> auth_enforced;         // nothing: unknown. Only a leader is asked
+  std::uint64_t auth_version = 0;  // changes with users, roles and enforcement; 0: unknown
   bool denied = false;  // of an unreachable node: it runs, but the operator has no rights there
   friend bool operator==(const NodeReport&, const NodeReport&) = default;
 };

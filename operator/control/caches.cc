@@ -5,6 +5,7 @@
 
 #include "node/base/assert.h"
 #include "node/port/thread_name.h"
+#include "operator/control/secrets.h"
 
 namespace aspen::control {
 
@@ -18,8 +19,9 @@ Caches::~Caches() {
   stop();
 }
 
-void Caches::add(const ApiResource& resource, const Selection& selection) {
-  const auto [entry, added] = stores_.emplace(resource.plural, std::make_unique<Store>(resource));
+void Caches::add(const ApiResource& resource, const Selection& selection, Need need) {
+  const auto [entry, added] =
+      stores_.emplace(resource.cache_name(), std::make_unique<Store>(resource));
   ASPEN_ASSERT(added);
   Store& store = *entry->second;
   // What has no namespace is one scope, whatever namespaces are watched.
@@ -30,8 +32,28 @@ void Caches::add(const ApiResource& resource, const Selection& selection) {
     scoped.space = space;
     auto follower = std::make_unique<Follower>();
     follower->selection = scoped;
+    follower->need = need;
     follower->informer = std::make_unique<Informer>(ports_, store, scoped, sink_);
-    followers_.emplace_back(resource.plural, std::move(follower));
+    followers_.emplace_back(resource.cache_name(), std::move(follower));
+  }
+}
+
+void Caches::add_all() {
+  add(resources::aspen_clusters, {});
+  const Selection members{{}, cluster_label, {}};
+  for (const ApiResource* resource :
+       {&resources::stateful_sets, &resources::pods, &resources::claims, &resources::services,
+        &resources::config_maps, &resources::secrets, &resources::disruption_budgets}) {
+    add(*resource, members);
+  }
+  add(resources::network_policies, members, Need::optional);
+  add(resources::aspen_backups, {}, Need::optional);
+  add(resources::aspen_clients, {}, Need::optional);
+  add(resources::client_secrets, {{}, client_selector, {}}, Need::optional);
+  for (const ApiResource* resource :
+       {&resources::jobs, &resources::job_pods, &resources::deployments}) {
+    add(*resource, {{}, "app.kubernetes.io/managed-by=aspen-operator,!aspen.io/cluster", {}},
+        Need::optional);
   }
 }
 
@@ -62,14 +84,15 @@ void Caches::stop() {
 }
 
 const Store& Caches::store(const ApiResource& resource) const {
-  const auto found = stores_.find(resource.plural);
+  const auto found = stores_.find(resource.cache_name());
   ASPEN_ASSERT(found != stores_.end());
   return *found->second;
 }
 
 bool Caches::synced(std::string_view space) const {
-  return std::ranges::all_of(stores_,
-                             [space](const auto& each) { return each.second->synced(space); });
+  return std::ranges::all_of(followers_, [this, space](const auto& each) {
+    return each.second->need == Need::optional || stores_.at(each.first)->synced(space);
+  });
 }
 
 bool Caches::usable() const {
@@ -88,11 +111,11 @@ bool Caches::usable() const {
   return some;
 }
 
-std::vector<Caches::Trouble> Caches::troubles() const {
+std::vector<Caches::Trouble> Caches::troubles(Need need) const {
   std::vector<Trouble> troubles;
   for (const auto& [plural, follower] : followers_) {
     const InformerStatus status = follower->informer->status();
-    if (status.error) {
+    if (status.error && follower->need == need) {
       troubles.push_back({std::string(plural), follower->selection.space, *status.error});
     }
   }

@@ -16,6 +16,10 @@
 
 namespace aspen::control {
 
+// Clusters are reconciled without the optional caches, so that a missing CRD or permission stops
+// only backups, clients or migrations.
+enum class Need { required, optional };
+
 class Caches {
  public:
   // Namespaces to watch; empty: all of them.
@@ -25,7 +29,9 @@ class Caches {
   Caches& operator=(const Caches&) = delete;
 
   // Precondition: not started, and no other store of that kind. `selection.space` is ignored.
-  void add(const ApiResource& resource, const Selection& selection);
+  void add(const ApiResource& resource, const Selection& selection, Need need = Need::required);
+  // All that the reconcilers read.
+  void add_all();
   void start();
   // One LIST, or one WATCH to its end, for each store in turn on the caller's thread: for those who
   // have no threads. Precondition: not started.
@@ -34,11 +40,11 @@ class Caches {
   void stop();
 
   [[nodiscard]] bool has(const ApiResource& resource) const {
-    return stores_.contains(resource.plural);
+    return stores_.contains(resource.cache_name());
   }
   // Precondition: it was added.
   [[nodiscard]] const Store& store(const ApiResource& resource) const;
-  // Whether everything of this namespace was listed at least once.
+  // Whether everything required of this namespace was listed at least once.
   [[nodiscard]] bool synced(std::string_view space) const;
   // Whether that holds for each namespace that may be listed, and there is one.
   [[nodiscard]] bool usable() const;
@@ -47,12 +53,13 @@ class Caches {
     std::string space;
     ApiError error;
   };
-  // What its informers could not do last.
-  [[nodiscard]] std::vector<Trouble> troubles() const;
+  // What these informers could not do last.
+  [[nodiscard]] std::vector<Trouble> troubles(Need need = Need::required) const;
 
  private:
   struct Follower {
     Selection selection;
+    Need need = Need::required;
     std::unique_ptr<Informer> informer;
     std::jthread thread;
   };
@@ -60,7 +67,7 @@ class Caches {
   Informer::Ports ports_;
   std::vector<std::string> namespaces_;
   Informer::Sink sink_;
-  std::map<std::string_view, std::unique_ptr<Store>> stores_;  // by plural
+  std::map<std::string_view, std::unique_ptr<Store>> stores_;  // by cache name
   std::vector<std::pair<std::string_view, std::unique_ptr<Follower>>> followers_;
 };
 

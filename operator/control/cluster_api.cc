@@ -40,6 +40,10 @@ ApiResult<Json> ClusterApi::get(const ApiResource& resource, const std::string& 
   return ports_.api.get(resource, place_of(resource, name), stop_);
 }
 
+ApiResult<std::string> ClusterApi::log_tail(const std::string& pod, const std::string& container) {
+  return ports_.api.log_tail(place_of(resources::pods, pod), container, stop_);
+}
+
 ApiResult<ObjectList> ClusterApi::list(const ApiResource& resource, Selection selection) {
   selection.space = place_of(resource, {}).space;
   return ports_.api.list(resource, selection, stop_);

@@ -34,13 +34,15 @@ class ClusterApi {
 
   // ---- what the caches show: nothing of a kind that none of them follows
   [[nodiscard]] Object seen(const ApiResource& resource, const std::string& name) const;
-  // Those with the cluster's label. Precondition: there is a cache of the kind, also for the next.
+  // Those of the cluster. Precondition: there is a cache of the kind, also for the next.
   [[nodiscard]] std::vector<Object> all_seen(const ApiResource& resource) const;
   // The version of the last write of that kind, if its cache does not show it yet.
   [[nodiscard]] std::optional<std::string> unseen_version(const ApiResource& resource) const;
 
   // ---- reads past the caches
   [[nodiscard]] ApiResult<Json> get(const ApiResource& resource, const std::string& name);
+  [[nodiscard]] ApiResult<std::string> log_tail(const std::string& pod,
+                                                const std::string& container);
   // `selection.space` is ignored.
   [[nodiscard]] ApiResult<ObjectList> list(const ApiResource& resource, Selection selection = {});
 

@@ -4,14 +4,12 @@
 #include <utility>
 #include <vector>
 
-#include "node/base/assert.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
 
 namespace aspen::control {
 
 namespace {
-constexpr Duration report_deadline = std::chrono::seconds(2);
 constexpr const char* front_of_claims = "data-";
 }  // namespace
 
@@ -140,21 +138,21 @@ std::string ClusterObserver::refusal_of(const std::string& uid) {
   return events ? newest_refusal(events->items, facts_.now) : std::string();
 }
 
-void ClusterObserver::ask_nodes(NodeControl& nodes, const NodeCredentials& credentials) {
-  NodeTargets targets;
-  targets.credentials = credentials;
+bool ClusterObserver::ask_nodes(ReportRound& round, const ReportRound::Ports& ports,
+                                const NodeCredentials& credentials) {
+  ReportQuestion question{{{}, credentials}, {}};
   std::vector<int> ordinals;
   for (const auto& [ordinal, pod] : facts_.pods) {
     if (pod.host.empty()) continue;  // it has no address
     ordinals.push_back(ordinal);
-    targets.endpoints.push_back(plan::client_address(facts_.cluster, ordinal));
+    question.targets.endpoints.push_back(plan::client_address(facts_.cluster, ordinal));
+    question.pod_uids.push_back(pod.uid);
   }
-  if (ordinals.empty()) return;
-  std::vector<api::NodeReport> reports = nodes.report(targets, report_deadline);
-  ASPEN_ASSERT(reports.size() == ordinals.size());
-  for (std::size_t i = 0; i < ordinals.size(); ++i) {
-    facts_.reports[ordinals[i]] = std::move(reports[i]);
+  auto reports = round.take(ports, std::move(question));
+  for (std::size_t i = 0; reports && i < ordinals.size(); ++i) {
+    facts_.reports[ordinals[i]] = std::move((*reports)[i]);
   }
+  return reports.has_value();
 }
 
 }  // namespace aspen::control

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "operator/control/cluster_api.h"
+#include "operator/control/report_round.h"
 #include "operator/plan/facts.h"
-#include "operator/port/node_control.h"
 
 namespace aspen::control {
 
@@ -21,8 +21,9 @@ class ClusterObserver {
   void observe_objects(const Json& resource);
   // Why pods and volumes are missing. Precondition: observe_objects().
   void observe_refusals();
-  // Precondition: observe_objects().
-  void ask_nodes(NodeControl& nodes, const NodeCredentials& credentials);
+  // False if the reports have yet to arrive. Precondition: observe_objects().
+  [[nodiscard]] bool ask_nodes(ReportRound& round, const ReportRound::Ports& ports,
+                               const NodeCredentials& credentials);
 
  private:
   void observe_pods();

@@ -1,7 +1,10 @@
 #include "operator/control/cluster_reconciler.h"
 
+#include <algorithm>
+
 #include "node/base/assert.h"
 #include "operator/control/fields.h"
+#include "operator/control/observe.h"
 #include "operator/control/pass.h"
 
 namespace aspen::control {
@@ -24,7 +27,7 @@ ReconcileResult ClusterReconciler::reconcile(const NamespacedName& key,
     return {};
   }
   ClusterRecord& record = records_.of(key);
-  if (!record.own_writes.shown(ports_.clock.now())) return {false, caches_follow};
+  if (!record.own_writes.shown(ports_.clock.now())) return ReconcileResult::suspend(caches_follow);
   auto cluster = api::decode_cluster(*resource);
   if (!cluster) {
     // The schema lets nothing of this kind through; it may be older than the schema.
@@ -35,7 +38,32 @@ ReconcileResult ClusterReconciler::reconcile(const NamespacedName& key,
     return {false, never_mind};
   }
   if (cluster->deleting) return {};  // its objects follow it by their owner references
-  return Pass({ports_, defaults_, metrics_, record}, std::move(*cluster), resource, stop).run();
+  const ReportRound::Ports reports = report_ports(*cluster, record);
+  if (record.reports.awaits(reports, record.at_rest)) return ReconcileResult::suspend();
+  const ReconcileResult result =
+      Pass({ports_, defaults_, metrics_, record, reports}, std::move(*cluster), resource, stop)
+          .run();
+  if (!result.suspended && !result.failed && record.reports.missed_change())
+    ports_.wake({WorkKind::cluster, key}, Priority::routine);
+  return result;
+}
+
+ReportRound::Ports ClusterReconciler::report_ports(const api::Cluster& cluster,
+                                                   const ClusterRecord& record) const {
+  const NamespacedName key{cluster.space, cluster.name};
+  const auto is_ready = [](const Object& pod) { return observe_pod(*pod).ready; };
+  ReportLane lane = ReportLane::healthy;
+  if (cluster.generation != cluster.status.observed_generation) {
+    lane = ReportLane::changed;
+  } else if (cluster.status.operation) {
+    lane = ReportLane::operating;
+  } else if (record.reports.had_silence() ||
+             !std::ranges::all_of(ports_.caches.store(resources::pods).of_cluster(key), is_ready)) {
+    lane = ReportLane::degraded;
+  }
+  return {ports_.nodes, ports_.clock, lane, [this, key] {
+            ports_.wake({WorkKind::cluster, key}, Priority::resumed);
+          }};
 }
 
 void ClusterReconciler::explain(const NamespacedName& key, const std::string& why,
@@ -47,7 +75,9 @@ void ClusterReconciler::explain(const NamespacedName& key, const std::string& wh
   if (!record.own_writes.shown(ports_.clock.now())) return;
   auto cluster = api::decode_cluster(*resource);
   if (!cluster || cluster->deleting) return;
-  Pass({ports_, defaults_, metrics_, record}, std::move(*cluster), resource, stop).explain(why);
+  const ReportRound::Ports reports = report_ports(*cluster, record);
+  Pass({ports_, defaults_, metrics_, record, reports}, std::move(*cluster), resource, stop)
+      .explain(why);
 }
 
 }  // namespace aspen::control

@@ -6,10 +6,9 @@
 // since when a disk is seen as lost) stands there before anything follows from it.
 //
 // Owner: the assembly. Thread: any, but one at a time for one cluster, as WorkQueue gives them. A
-// pass blocks on the network: limits of the transport for each call, report_seconds for the nodes.
+// pass blocks on the API server and on its step, but is suspended while members are asked.
 #pragma once
 
-#include <chrono>
 #include <stop_token>
 #include <string>
 
@@ -26,9 +25,6 @@ class ClusterReconciler {
   ClusterReconciler(const ClusterReconciler&) = delete;
   ClusterReconciler& operator=(const ClusterReconciler&) = delete;
 
-  // In which the caches have likely shown what is newer than them.
-  static constexpr Duration caches_follow = std::chrono::milliseconds(200);
-
   [[nodiscard]] ReconcileResult reconcile(const NamespacedName& key, const std::stop_token& stop);
 
   // Why there can be no pass, in the condition Degraded and an event; nothing else is looked at.
@@ -37,9 +33,12 @@ class ClusterReconciler {
   [[nodiscard]] PassMetrics& metrics() noexcept { return metrics_; }
 
  private:
+  [[nodiscard]] ReportRound::Ports report_ports(const api::Cluster& cluster,
+                                                const ClusterRecord& record) const;
+
   ReconcilerPorts ports_;
   plan::Defaults defaults_;
-  ClusterRecords records_;
+  Records<ClusterRecord> records_;
   PassMetrics metrics_;
 };
 

@@ -1,10 +1,11 @@
 #include "operator/control/controller.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "node/base/assert.h"
 #include "node/port/thread_name.h"
-#include "operator/control/fields.h"
+#include "operator/control/wakeups.h"
 
 namespace aspen::control {
 
@@ -40,28 +41,25 @@ Controller::Controller(const Ports& ports, Options options)
       caches_(
           {api_, ports.clock, ports.sleeper, ports.log, ports.telemetry, prng_of(ports.entropy)},
           options_.namespaces, [this](const Change& change) { enqueue(change); }),
-      reconciler_ports_{api_,
-                        caches_,
-                        ports.nodes,
-                        ports.authority,
-                        events_,
-                        ports.clock,
-                        ports.entropy,
-                        ports.log,
-                        ports.telemetry,
-                        [this] { return elector_.leads(); },
-                        ports.time_zones},
+      reconciler_ports_{
+          api_,
+          caches_,
+          ports.nodes,
+          ports.authority,
+          events_,
+          ports.clock,
+          ports.entropy,
+          ports.log,
+          ports.telemetry,
+          [this] { return elector_.leads(); },
+          ports.time_zones,
+          [this](const WorkKey& key, Priority priority) { queue_.add(key, priority); }},
       clusters_(reconciler_ports_, options_.defaults),
-      backups_(reconciler_ports_, options_.defaults),
+      backups_(reconciler_ports_, options_.defaults, options_.concurrent_backups),
       clients_(reconciler_ports_),
-      migrations_(reconciler_ports_, options_.defaults) {
-  if (options_.namespaces.empty()) options_.namespaces.emplace_back();
-  caches_.add(resources::aspen_clusters, {});
-  for (const ApiResource* resource :
-       {&resources::stateful_sets, &resources::pods, &resources::claims, &resources::services,
-        &resources::config_maps, &resources::secrets, &resources::disruption_budgets}) {
-    caches_.add(*resource, {{}, cluster_label, {}});
-  }
+      migrations_(reconciler_ports_, options_.defaults),
+      volume_jobs_(reconciler_ports_, options_.defaults) {
+  caches_.add_all();
 }
 
 Controller::~Controller() {
@@ -114,12 +112,10 @@ Health Controller::health() const {
 // On the elector's thread: the lease is held now.
 void Controller::start_workers() {
   ASPEN_ASSERT(workers_.empty());
-  for (const Object& object : caches_.store(resources::aspen_clusters).all()) {
-    queue_.add({WorkKind::cluster, namespaced_name(*object)});
-  }
-  for (const std::string& space : options_.namespaces) {
-    queue_.add({WorkKind::backups, {space, {}}});
-    queue_.add({WorkKind::clients, {space, {}}});
+  for (const ApiResource* resource :
+       {&resources::aspen_clusters, &resources::aspen_backups, &resources::aspen_clients}) {
+    for (const PackedObject& object : caches_.store(*resource).all())
+      enqueue({resource, ChangeKind::added, object, {}});
   }
   for (std::size_t i = 0; i < queue_.workers(); ++i) {
     workers_.emplace_back([this, i](const std::stop_token& stop) {
@@ -129,7 +125,7 @@ void Controller::start_workers() {
   }
 }
 
-// Cancels the calls to the API server. Calls to nodes run into their timeouts.
+// Cancels the calls to the API server. Changes of nodes run into their timeouts.
 void Controller::stop_workers() {
   for (std::jthread& worker : workers_) worker.request_stop();
   workers_.clear();
@@ -137,14 +133,23 @@ void Controller::stop_workers() {
 
 // On an informer's thread.
 void Controller::enqueue(const Change& change) {
-  if (*change.resource == resources::aspen_clusters) {
-    queue_.add({WorkKind::cluster, change.name});
-    // This key requeues itself for as long as the cluster exists.
-    if (change.kind == ChangeKind::added) queue_.add({WorkKind::migration, change.name});
-    return;
-  }
-  const std::string cluster = text_field(*change.object, {"metadata", "labels", cluster_label});
-  if (!cluster.empty()) queue_.add({WorkKind::cluster, {change.name.space, cluster}});
+  for (const auto& [key, priority] : keys_to_wake(change, caches_)) queue_.add(key, priority);
+}
+
+// With an empty cache, a reconciler would take every object for missing.
+bool Controller::has_caches_for(const WorkKey& key) const {
+  const auto synced = [&](const ApiResource& resource) {
+    return caches_.store(resource).synced(key.name.space);
+  };
+  // An AspenClient may refer to a namespace that is not watched.
+  const bool watched =
+      options_.namespaces.empty() || std::ranges::count(options_.namespaces, key.name.space) > 0;
+  if (key.kind == WorkKind::clients)
+    return !watched || (caches_.synced(key.name.space) && synced(resources::aspen_clients));
+  if (!caches_.synced(key.name.space)) return false;
+  if (key.kind == WorkKind::migration) return true;
+  return synced(resources::jobs) && synced(resources::job_pods) &&
+         (key.kind == WorkKind::volume_jobs || synced(resources::aspen_backups));
 }
 
 std::string Controller::denied(const NamespacedName& key) const {
@@ -159,11 +164,13 @@ std::string Controller::denied(const NamespacedName& key) const {
 
 ReconcileResult Controller::reconcile(const WorkKey& key, const std::stop_token& stop) {
   if (key.kind == WorkKind::cluster) return reconcile_cluster(key.name, stop);
-  // With an empty cache, every AspenBackup and AspenClient would report a missing cluster.
-  const std::string& space = key.name.space;
-  if (!caches_.store(resources::aspen_clusters).synced(space)) return {false, retry_unsynced};
-  if (key.kind == WorkKind::backups) return backups_.reconcile(space, stop);
-  if (key.kind == WorkKind::clients) return clients_.reconcile(space, stop);
+  if (!has_caches_for(key)) {
+    const bool failing = !caches_.troubles(Need::optional).empty() || !caches_.troubles().empty();
+    return ReconcileResult::suspend(failing ? retry_denied : retry_unsynced);
+  }
+  if (key.kind == WorkKind::backups) return backups_.reconcile(key.name, stop);
+  if (key.kind == WorkKind::clients) return clients_.reconcile(key.name, stop);
+  if (key.kind == WorkKind::volume_jobs) return volume_jobs_.reconcile(key.name, stop);
   return migrations_.reconcile(key.name, stop);
 }
 
@@ -177,7 +184,7 @@ ReconcileResult Controller::reconcile_cluster(const NamespacedName& key,
   if (!caches_.synced(key.space)) return {false, retry_unsynced};
   const Instant began = ports_.clock.now();
   const ReconcileResult result = clusters_.reconcile(key, stop);
-  clusters_.metrics().passed(result_of(result), ports_.clock.now() - began);
+  if (!result.suspended) clusters_.metrics().passed(result_of(result), ports_.clock.now() - began);
   return result;
 }
 

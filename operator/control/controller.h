@@ -25,6 +25,7 @@
 #include "operator/control/kube_api.h"
 #include "operator/control/leader_elector.h"
 #include "operator/control/migration_reconciler.h"
+#include "operator/control/volume_job_reconciler.h"
 #include "operator/control/work_queue.h"
 #include "operator/port/kube_transport.h"
 #include "operator/port/sleeper.h"
@@ -49,6 +50,7 @@ class Controller {
     NamespacedName lease;
     std::string identity;  // of this process, unlike every other one's
     plan::Defaults defaults;
+    std::size_t concurrent_backups = 10;
   };
   Controller(const Ports& ports, Options options);
   ~Controller();
@@ -66,6 +68,7 @@ class Controller {
 
  private:
   void enqueue(const Change& change);
+  [[nodiscard]] bool has_caches_for(const WorkKey& key) const;
   void start_workers();
   void stop_workers();
   [[nodiscard]] ReconcileResult reconcile(const WorkKey& key, const std::stop_token& stop);
@@ -86,6 +89,7 @@ class Controller {
   BackupReconciler backups_;
   ClientReconciler clients_;
   MigrationReconciler migrations_;
+  VolumeJobReconciler volume_jobs_;
   bool started_ = false;
   std::jthread election_;
   std::jthread recording_;

@@ -20,7 +20,7 @@ constexpr std::uint64_t watch_seconds_min = 300;
 constexpr std::uint64_t watch_seconds_max = 600;
 
 MetricSpec metric(const char* name, const char* help, const Store& store) {
-  return {name, help, {{"resource", std::string(store.resource().plural)}}};
+  return {name, help, {{"resource", std::string(store.resource().cache_name())}}};
 }
 
 // With several namespaces a watch that lives must not hide one that does not.
@@ -53,7 +53,8 @@ Informer::Informer(const Ports& ports, Store& store, Selection selection, Sink s
       selection_(std::move(selection)),
       sink_(std::move(sink)),
       backoff_(backoff_bounds),
-      jitter_(ports.prng.split(std::string(store.resource().plural) + "/" + selection_.space)),
+      jitter_(
+          ports.prng.split(std::string(store.resource().cache_name()) + "/" + selection_.space)),
       restarts_(ports.telemetry.counter(
           metric("aspen_operator_watch_restarts_total", "Watches started.", store))),
       malformed_(ports.telemetry.counter(metric("aspen_operator_watch_malformed_total",
@@ -65,7 +66,7 @@ Informer::Informer(const Ports& ports, Store& store, Selection selection, Sink s
       objects_(ports.telemetry.gauge(
           metric("aspen_operator_cache_objects", "Objects in the cache.", store))) {
   store_.add_scope(selection_.space);
-  ports_.prng = ports.prng.split(std::string(store.resource().plural), 1);
+  ports_.prng = ports.prng.split(std::string(store.resource().cache_name()), 1);
 }
 
 InformerStatus Informer::status() const {
@@ -96,21 +97,21 @@ Duration Informer::step(const std::stop_token& stop) {
 }
 
 Duration Informer::list(const std::stop_token& stop) {
-  auto list = ports_.api.list(store_.resource(), selection_, stop);
+  auto list = ports_.api.list_packed(store_.resource(), selection_, stop);
   if (!list) {
     if (stop.stop_requested()) return Duration{0};
     note(list.error());
     ports_.log.warn("informer", "list failed",
-                    {{"resource", std::string(store_.resource().plural)},
+                    {{"resource", std::string(store_.resource().cache_name())},
                      {"namespace", selection_.space},
                      {"error", to_string(list.error())}});
     return wait_after(list.error());
   }
   version_ = list->resource_version;
-  const auto replaced = store_.replace(selection_.space, std::move(list->items), version_);
+  const auto replaced = store_.replace(selection_.space, list->items, version_);
   if (replaced.refused > 0) {
     ports_.log.error("informer", "the cache is full",
-                     {{"resource", std::string(store_.resource().plural)},
+                     {{"resource", std::string(store_.resource().cache_name())},
                       {"refused", std::uint64_t{replaced.refused}}});
   }
   note(std::nullopt);
@@ -191,7 +192,7 @@ Duration Informer::conclude(const Session& session, const std::optional<ApiError
     // Normal after a long silence of a rare kind: no more than a hint for people.
     version_.clear();
     ports_.log.info("informer", "resource version expired, listing again",
-                    {{"resource", std::string(store_.resource().plural)}});
+                    {{"resource", std::string(store_.resource().cache_name())}});
     return session.events > 0 ? Duration{0} : backoff_.next_full_jitter(jitter_);
   }
   if (error) {
@@ -200,7 +201,7 @@ Duration Informer::conclude(const Session& session, const std::optional<ApiError
     // coming.
     if (error->kind == ApiErrorKind::forbidden) version_.clear();
     ports_.log.warn("informer", "watch failed",
-                    {{"resource", std::string(store_.resource().plural)},
+                    {{"resource", std::string(store_.resource().cache_name())},
                      {"namespace", selection_.space},
                      {"lived_ms", std::uint64_t(lived / std::chrono::milliseconds(1))},
                      {"events", std::uint64_t{session.events}},

@@ -15,9 +15,12 @@ constexpr TokenBucket::Rate retry_rate{10, 100};
 
 KeyQueue::KeyQueue(Prng prng) : prng_(prng), retries_(retry_rate) {}
 
-void KeyQueue::add(const NamespacedName& key, Instant now) {
-  if (!dirty_.emplace(key, now).second) return;
-  if (!processing_.contains(key)) queue_.push_back(key);
+void KeyQueue::add(const NamespacedName& key, Instant now, Priority priority) {
+  const Place place{urgent_.contains(key) ? Priority::urgent : priority, ++arrivals_};
+  const auto [dirty, added] = dirty_.emplace(key, Dirty{place, now});
+  if (!added && dirty->second.place.priority >= place.priority) return;
+  queue_.erase(std::exchange(dirty->second.place, place));
+  if (!processing_.contains(key)) queue_.emplace(place, key);
   ASPEN_ASSERT(queue_.size() <= dirty_.size());
 }
 
@@ -58,11 +61,12 @@ void KeyQueue::move_due(Instant now) {
 std::optional<KeyQueue::Turn> KeyQueue::try_take(Instant now) {
   move_due(now);
   if (queue_.empty()) return std::nullopt;
-  const NamespacedName key = queue_.front();
-  queue_.pop_front();
+  const NamespacedName key = queue_.begin()->second;
+  if (queue_.begin()->first.priority == Priority::urgent) urgent_.insert(key);
+  queue_.erase(queue_.begin());
   const auto dirty = dirty_.find(key);
   ASPEN_ASSERT(dirty != dirty_.end());
-  const Duration waited = std::max(Duration{0}, now - dirty->second);
+  const Duration waited = std::max(Duration{0}, now - dirty->second.since);
   dirty_.erase(dirty);
   const bool began = processing_.insert(key).second;
   ASPEN_ASSERT(began);
@@ -74,8 +78,8 @@ void KeyQueue::done(const NamespacedName& key, Instant now) {
   ASPEN_ASSERT(ended == 1);
   const auto dirty = dirty_.find(key);
   if (dirty == dirty_.end()) return;
-  dirty->second = now;
-  queue_.push_back(key);
+  dirty->second = {{dirty->second.place.priority, ++arrivals_}, now};
+  queue_.emplace(dirty->second.place, key);
 }
 
 Instant KeyQueue::next_due() const noexcept {
@@ -84,13 +88,12 @@ Instant KeyQueue::next_due() const noexcept {
 
 void KeyQueue::invariants() const {
   ASPEN_ASSERT(due_.size() == waiting_.size());
-  for (const NamespacedName& key : queue_) {
+  for (const auto& [place, key] : queue_) {
     ASPEN_ASSERT(dirty_.contains(key));
     ASPEN_ASSERT(!processing_.contains(key));
   }
-  for (const auto& [key, since] : dirty_) {
-    const auto times = std::count(queue_.begin(), queue_.end(), key);
-    ASPEN_ASSERT(times == (processing_.contains(key) ? 0 : 1));
+  for (const auto& [key, dirty] : dirty_) {
+    ASPEN_ASSERT(queue_.contains(dirty.place) != processing_.contains(key));
   }
 }
 

@@ -8,7 +8,7 @@
 #pragma once
 
 #include <cstddef>
-#include <deque>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -21,11 +21,17 @@
 
 namespace aspen::control {
 
+// A higher one goes first: a reconcile that has its members' reports, and before that what a user
+// has just asked for.
+enum class Priority : std::uint8_t { routine, resumed, urgent };
+
 class KeyQueue {
  public:
   explicit KeyQueue(Prng prng);
 
-  void add(const NamespacedName& key, Instant now);
+  // A key that was taken as urgent stays urgent until settle().
+  void add(const NamespacedName& key, Instant now, Priority priority = Priority::routine);
+  void settle(const NamespacedName& key) { urgent_.erase(key); }
   // Keeps the earliest time of a key. A time that is over is `add`.
   void add_at(const NamespacedName& key, Instant at, Instant now);
   // After its back-off: 5 ms, doubled with each call until forget(), at most 120 s, half of it
@@ -56,8 +62,21 @@ class KeyQueue {
 
   Prng prng_;
   TokenBucket retries_;
-  std::deque<NamespacedName> queue_;
-  std::map<NamespacedName, Instant> dirty_;  // to be taken, and since when
+  struct Place {
+    Priority priority;
+    std::uint64_t arrival;
+    bool operator<(const Place& other) const noexcept {
+      return priority != other.priority ? priority > other.priority : arrival < other.arrival;
+    }
+  };
+  struct Dirty {
+    Place place;
+    Instant since;
+  };
+  std::uint64_t arrivals_ = 0;
+  std::map<Place, NamespacedName> queue_;
+  std::map<NamespacedName, Dirty> dirty_;  // to be taken
+  std::set<NamespacedName> urgent_;
   std::set<NamespacedName> processing_;
   std::map<NamespacedName, Instant> waiting_;
   std::set<std::pair<Instant, NamespacedName>> due_;

@@ -1,6 +1,7 @@
 #include "operator/control/kube_api.h"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -10,7 +11,7 @@
 namespace aspen::control {
 namespace {
 
-constexpr TokenBucket::Rate client_rate{20, 40};
+constexpr TokenBucket::Rate client_rate{100, 200};
 constexpr Duration hold_max = std::chrono::seconds(30);
 // As many as the cache may hold, if none had more than ten objects.
 constexpr std::size_t pages_max = limits::kube_objects_max / 10;
@@ -105,6 +106,13 @@ void complete(const ApiResource& resource, Json& item) {
   if (!item.contains("kind")) item["kind"] = resource.kind;
 }
 
+void add_item(const ApiResource&, Json item, ObjectList& list) {
+  list.items.push_back(std::move(item));
+}
+void add_item(const ApiResource& resource, Json item, PackedList& list) {
+  list.items.emplace_back(resource, std::move(item));
+}
+
 }  // namespace
 
 KubeApi::KubeApi(const Ports& ports) : ports_(ports), bucket_(client_rate) {}
@@ -186,19 +194,33 @@ ApiResult<std::string> KubeApi::log_tail(const NamespacedName& pod, const std::s
   return std::move(reply->body);
 }
 
-ApiResult<ObjectList> KubeApi::list(const ApiResource& resource, const Selection& selection,
-                                    const std::stop_token& stop) {
-  auto list = list_once(resource, selection, stop);
+template <class Item>
+ApiResult<ListOf<Item>> KubeApi::list_all(const ApiResource& resource, const Selection& selection,
+                                          const std::stop_token& stop) {
+  auto list = list_once<Item>(resource, selection, stop);
   // Only a continuation can be gone, as no version is asked for.
   if (!list && list.error().kind == ApiErrorKind::gone) {
-    list = list_once(resource, selection, stop);
+    list = list_once<Item>(resource, selection, stop);
   }
   return list;
 }
 
-ApiResult<ObjectList> KubeApi::list_once(const ApiResource& resource, const Selection& selection,
-                                         const std::stop_token& stop) {
-  ObjectList list;
+ApiResult<ObjectList> KubeApi::list(const ApiResource& resource, const Selection& selection,
+                                    const std::stop_token& stop) {
+  return list_all<Json>(resource, selection, stop);
+}
+
+ApiResult<PackedList> KubeApi::list_packed(const ApiResource& resource, const Selection& selection,
+                                           const std::stop_token& stop) {
+  return list_all<PackedObject>(resource, selection, stop);
+}
+
+template <class Item>
+ApiResult<ListOf<Item>> KubeApi::list_once(const ApiResource& resource, const Selection& selection,
+                                           const std::stop_token& stop) {
+  constexpr bool packs = std::is_same_v<Item, PackedObject>;
+  constexpr std::size_t page_size = packs ? limits::kube_list_page / 10 : limits::kube_list_page;
+  ListOf<Item> list;
   std::string next;
   // A page may be empty and not the last, where what it had is filtered out.
   for (std::size_t pages = 0; pages == 0 || !next.empty(); ++pages) {
@@ -206,7 +228,7 @@ ApiResult<ObjectList> KubeApi::list_once(const ApiResource& resource, const Sele
     KubeRequest request;
     request.path = path_of(resource, {selection.space, {}});
     add_selection(selection, request);
-    request.query.emplace_back("limit", std::to_string(limits::kube_list_page));
+    request.query.emplace_back("limit", std::to_string(page_size));
     if (!next.empty()) request.query.emplace_back("continue", next);
     auto page = send_for_object(request, stop);
     if (!page) return tl::unexpected(page.error());
@@ -220,7 +242,7 @@ ApiResult<ObjectList> KubeApi::list_once(const ApiResource& resource, const Sele
       for (Json& item : *items) {
         if (!item.is_object()) continue;
         complete(resource, item);
-        list.items.push_back(std::move(item));
+        add_item(resource, std::move(item), list);
       }
     }
     list.resource_version = text_field(*page, {"metadata", "resourceVersion"});

@@ -1,5 +1,5 @@
 // Typed calls to the Kubernetes API: what a request means, over a transport that only carries it.
-// Every call waits for its turn in a client-side rate (20 a second, bursts of 40), and
+// Every call waits for its turn in a client-side rate (100 a second, bursts of 200), and
 // after a 429 as long as the server asks for.
 //
 // Objects are JSON as the server gives them, with apiVersion and kind also in the items of lists.
@@ -22,13 +22,12 @@
 #include "node/port/telemetry.h"
 #include "operator/control/api_error.h"
 #include "operator/control/names.h"
+#include "operator/control/packed_object.h"
 #include "operator/control/token_bucket.h"
 #include "operator/port/kube_transport.h"
 #include "operator/port/sleeper.h"
 
 namespace aspen::control {
-
-using Json = nlohmann::json;
 
 // What server-side apply calls us: once for specs, once for status.
 inline constexpr std::string_view field_manager = "aspen-operator";
@@ -40,10 +39,13 @@ struct Selection {
   std::string field_selector{};
 };
 
-struct ObjectList {
-  std::vector<Json> items;
+template <class Item>
+struct ListOf {
+  std::vector<Item> items;
   std::string resource_version;
 };
+using ObjectList = ListOf<Json>;
+using PackedList = ListOf<PackedObject>;
 
 enum class PatchType { merge, json };
 
@@ -86,6 +88,11 @@ class KubeApi {
   // limits::kube_objects_max. Begins once more if the server forgot a continuation.
   [[nodiscard]] ApiResult<ObjectList> list(const ApiResource& resource, const Selection& selection,
                                            const std::stop_token& stop);
+
+  // The same for a cache: in small pages, so that few objects are parsed at a time.
+  [[nodiscard]] ApiResult<PackedList> list_packed(const ApiResource& resource,
+                                                  const Selection& selection,
+                                                  const std::stop_token& stop);
 
   // The whole intent, by force; creates what is absent. With metadata.uid in `object`: only that
   // one (`conflict` if there is another or none, `not_found` never); with
@@ -140,8 +147,12 @@ class KubeApi {
   ApiResult<KubeReply> send(const KubeRequest& request, const std::stop_token& stop);
   ApiResult<Json> send_for_object(const KubeRequest& request, const std::stop_token& stop);
   ApiResult<Json> send_apply(const KubeRequest& request, const std::stop_token& stop);
-  ApiResult<ObjectList> list_once(const ApiResource& resource, const Selection& selection,
-                                  const std::stop_token& stop);
+  template <class Item>
+  ApiResult<ListOf<Item>> list_once(const ApiResource& resource, const Selection& selection,
+                                    const std::stop_token& stop);
+  template <class Item>
+  ApiResult<ListOf<Item>> list_all(const ApiResource& resource, const Selection& selection,
+                                   const std::stop_token& stop);
   ApiResult<void> wait_for_turn(const KubeRequest& request, const std::stop_token& stop);
   void count(KubeMethod method, int status, Instant began);
   // The server has too much to do: all calls wait so long.

@@ -16,7 +16,6 @@ using plan::TakeoverStep;
 
 namespace {
 
-constexpr Duration migration_poll = std::chrono::seconds(5);
 constexpr Duration migration_retry = std::chrono::seconds(1);
 constexpr Duration cutover_poll = std::chrono::milliseconds(300);
 
@@ -82,14 +81,15 @@ ReconcileResult MigrationReconciler::reconcile(const NamespacedName& key,
   const auto cluster = api::decode_cluster(*resource);
   const bool migrates = cluster && !cluster->deleting &&
                         (cluster->spec.etcd || cluster->takeover.phase != TakeoverPhase::none);
-  if (!migrates || !ports_.leads()) return {false, migration_poll};
+  if (!migrates) return {};
+  if (!ports_.leads()) return {true, migration_retry};
   const ApiResult<bool> cutover = advance(*cluster, resource, stop);
   const std::string error = cutover ? "" : to_string(cutover.error());
   if (errors_.is_new(to_string(key), error)) {
     ports_.log.warn("takeover", error, {{"cluster", to_string(key)}});
   }
   if (!cutover) return {true, migration_retry};
-  return {false, *cutover ? cutover_poll : migration_poll};
+  return {false, *cutover ? cutover_poll : Duration()};
 }
 
 ApiResult<std::optional<MigrationReconciler::ImportJob>> MigrationReconciler::find_job(
@@ -220,7 +220,7 @@ ApiResult<void> MigrationReconciler::write_status(const api::Cluster& cluster,
   only_as_seen(patch.body, cluster.uid, cluster.resource_version);
   const ApiResult<Json> written =
       ports_.api.patch(resources::aspen_clusters, {cluster.space, cluster.name}, patch, stop);
-  if (!written && written.error().kind == ApiErrorKind::conflict) return {};  // retried by polling
+  if (!written && written.error().kind == ApiErrorKind::conflict) return {};  // the change wakes it
   if (!written) return tl::unexpected(written.error());
   const bool restored = cluster.takeover.phase == TakeoverPhase::none;
   if (record.phase != TakeoverPhase::switched || restored) return {};

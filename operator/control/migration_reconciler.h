@@ -2,8 +2,8 @@
 // status.etcd, and signals the cutover to its pod. plan::plan_takeover() makes the decisions.
 //
 // The key is an AspenCluster, separate from that cluster's own key because clients cannot write
-// during a cutover, so it must not wait for a member that does not answer. Jobs are not watched, so
-// the key polls. For a cluster without a migration, that makes no call to the API server.
+// during a cutover. A change of the cluster, its claims or its Job starts a reconcile, which reads
+// them past the caches. Only the cutover polls.
 //
 // Owner and thread: see reconciler.h; one reconcile at a time.
 #pragma once

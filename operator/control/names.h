@@ -26,6 +26,11 @@ struct ApiResource {
   std::string_view plural;
   std::string_view kind;
   ResourceScope scope = ResourceScope::namespaced;
+  std::string_view subset{};  // the name of a second cache of the kind
+
+  [[nodiscard]] constexpr std::string_view cache_name() const {
+    return subset.empty() ? plural : subset;
+  }
   friend bool operator==(const ApiResource&, const ApiResource&) = default;
 };
 
@@ -54,6 +59,13 @@ inline constexpr ApiResource storage_classes{"storage.k8s.io", "v1", "storagecla
 inline constexpr ApiResource nodes{"", "v1", "nodes", "Node", ResourceScope::cluster};
 inline constexpr ApiResource disruption_budgets{"policy", "v1", "poddisruptionbudgets",
                                                 "PodDisruptionBudget"};
+inline constexpr ApiResource network_policies{"networking.k8s.io", "v1", "networkpolicies",
+                                              "NetworkPolicy"};
+inline constexpr ApiResource client_secrets{
+    "", "v1", "secrets", "Secret", ResourceScope::namespaced, "client-secrets"};
+// Of Jobs and of continuous backup.
+inline constexpr ApiResource job_pods{"",        "v1", "pods", "Pod", ResourceScope::namespaced,
+                                      "job-pods"};
 inline constexpr ApiResource jobs{"batch", "v1", "jobs", "Job"};
 inline constexpr ApiResource events{"events.k8s.io", "v1", "events", "Event"};
 // Of cert-manager, which may not be there: no cache follows them.

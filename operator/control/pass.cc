@@ -18,13 +18,13 @@ constexpr Duration look_at_the_other = std::chrono::seconds(60);
 constexpr Duration after_step = std::chrono::milliseconds(500);
 // A budget changes when a pod is ready again, which is seen; this is for what is not.
 constexpr Duration for_budget = std::chrono::seconds(5);
-constexpr std::int64_t nanoseconds_in_second = 1'000'000'000;
 
 plan::Facts first_facts(const Pass::Context& context, api::Cluster cluster) {
   plan::Facts facts;
   facts.cluster = std::move(cluster);
-  facts.now = context.ports.clock.wall().ns / nanoseconds_in_second;
+  facts.now = unix_seconds(context.ports.clock);
   while (facts.fresh_cluster_id == 0) facts.fresh_cluster_id = context.ports.entropy.u64();
+  facts.clusters = context.ports.caches.store(resources::aspen_clusters).size();
   facts.operator_version = context.defaults.version;
   facts.client_grace = context.defaults.client_grace_seconds;
   return facts;
@@ -33,7 +33,7 @@ plan::Facts first_facts(const Pass::Context& context, api::Cluster cluster) {
 ReconcileResult outcome_of(const Obstacle& obstacle) {
   switch (obstacle.kind) {
     case Obstacle::Kind::outdated:
-      return {false, ClusterReconciler::caches_follow, true};
+      return {false, caches_follow, true};
     case Obstacle::Kind::budget:
       return {false, for_budget};
     case Obstacle::Kind::foreign:
@@ -60,6 +60,7 @@ Pass::Pass(const Context& context, api::Cluster cluster, Object resource,
       workload_({api_, children_, events_, context.defaults, context.record.pods}, facts_) {}
 
 ReconcileResult Pass::run() {
+  context_.record.at_rest = false;
   ClusterObserver observer(api_, facts_);
   observer.observe_objects(*resource_);
   if (!ports_.leads()) return {true, {}};
@@ -68,8 +69,10 @@ ReconcileResult Pass::run() {
   facts_.issuance = issuance();
   facts_.certificate = certificates_.first_to_end();
   facts_.authority = certificates_.authority();
+  if (!observer.ask_nodes(context_.record.reports, context_.reports, certificates_.credentials()))
+    return ReconcileResult::suspend();
+  follow_auth_version();
   observer.observe_refusals();
-  observer.ask_nodes(ports_.nodes, certificates_.credentials());
   if (!facts_.cluster.spec.paused) grow_full_volumes(api_, events_, facts_);
   facts_.failing = context_.record.step.lasting(facts_.now);
   const plan::Plan plan = plan::plan(facts_);
@@ -148,6 +151,14 @@ std::optional<plan::Issuance> Pass::issuance() {
   return found;
 }
 
+void Pass::follow_auth_version() {
+  for (const auto& [ordinal, report] : facts_.reports) {
+    if (report.auth_version == 0 || report.auth_version == context_.record.auth_version) continue;
+    context_.record.auth_version = report.auth_version;
+    ports_.wake({WorkKind::clients, key_}, Priority::routine);
+  }
+}
+
 StepResult<> Pass::write_status(const api::Status& status) {
   if (status == facts_.cluster.status) return {};
   if (!ports_.leads()) return Obstacle::failed("another operator holds the leader lease");
@@ -168,6 +179,7 @@ void Pass::explain(const std::string& why) {
 
 ReconcileResult Pass::rest(const plan::Plan& plan) {
   context_.record.step.forget();
+  context_.record.at_rest = !plan.status.operation;
   const api::Condition* const degraded = plan.status.condition("Degraded");
   if (degraded != nullptr && degraded->status == api::Truth::yes) {
     context_.metrics.deferred(degraded->reason);

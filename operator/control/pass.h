@@ -25,6 +25,7 @@ class Pass {
     const plan::Defaults& defaults;
     PassMetrics& metrics;
     ClusterRecord& record;
+    ReportRound::Ports reports;
   };
   // `resource`: what `cluster` was read from.
   Pass(const Context& context, api::Cluster cluster, Object resource, const std::stop_token& stop);
@@ -43,6 +44,8 @@ class Pass {
   bool settle(const StepResult<>& written, StepResult<>& end);
   // What an issuer of cert-manager owes the cluster, with how long it has done so.
   [[nodiscard]] std::optional<plan::Issuance> issuance();
+  // Has the users and roles checked if somebody has changed them.
+  void follow_auth_version();
   [[nodiscard]] StepResult<> write_status(const api::Status& status);
   [[nodiscard]] ReconcileResult rest(const plan::Plan& plan);
   [[nodiscard]] ReconcileResult step(const plan::Plan& plan);

@@ -6,8 +6,11 @@
 // is held. `stop` cancels the calls to the API server at shutdown and when the lease is lost.
 #pragma once
 
+#include <chrono>
+#include <cstdint>
 #include <functional>
 #include <map>
+#include <mutex>
 #include <string>
 #include <utility>
 
@@ -37,9 +40,38 @@ struct ReconcilerPorts {
   Telemetry& telemetry;
   std::function<bool()> leads;  // whether this operator may write: ask before each step
   TimeZones time_zones{};       // empty: none is known
+  // Queues a key, from any thread.
+  std::function<void(const WorkKey&, Priority)> wake = [](const WorkKey&, Priority) {};
 };
 
-// The last error of each subject, so that a reconciler that polls logs a lasting error once.
+// In this time the caches have likely shown what is newer than them.
+inline constexpr Duration caches_follow = std::chrono::milliseconds(200);
+
+[[nodiscard]] inline std::int64_t unix_seconds(const Clock& clock) {
+  return clock.wall().ns / 1'000'000'000;
+}
+
+// What a reconciler remembers of each cluster. Thread: any; a record is used by one at a time, as
+// WorkQueue gives out keys. Bound: one for each cluster that exists or is referred to.
+template <class Record>
+class Records {
+ public:
+  // Begins empty. Valid until it is forgotten.
+  [[nodiscard]] Record& of(const NamespacedName& cluster) {
+    const std::lock_guard lock(mutex_);
+    return records_[cluster];
+  }
+  void forget(const NamespacedName& cluster) {
+    const std::lock_guard lock(mutex_);
+    records_.erase(cluster);
+  }
+
+ private:
+  std::mutex mutex_;  // guards the map, not what is in the records
+  std::map<NamespacedName, Record> records_;
+};
+
+// The last error of each subject, so that a reconciler that retries logs a lasting error once.
 // Bound: one entry for each subject whose last attempt failed.
 class LastErrors {
  public:

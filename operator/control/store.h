@@ -9,37 +9,25 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <mutex>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "operator/control/names.h"
+#include "operator/control/packed_object.h"
 
 namespace aspen::control {
-
-using Json = nlohmann::json;
-using Object = std::shared_ptr<const Json>;
-
-// The label that says which cluster an object is part of.
-inline constexpr const char* cluster_label = "aspen.io/cluster";
 
 enum class ChangeKind : std::uint8_t { added, modified, removed };
 
 struct Change {
   const ApiResource* resource;  // one of `resources`
   ChangeKind kind;
-  NamespacedName name;
-  Object object;  // the newest that is known; of a removed one the last
-  Object before;  // null for an added one
+  PackedObject object;                 // the newest that is known; of a removed one the last
+  std::optional<PackedObject> before;  // nothing for an added one
 };
-
-// Resource versions compare as integers. Null if it is none.
-[[nodiscard]] std::optional<std::uint64_t> parse_resource_version(std::string_view text);
 
 class Store {
  public:
@@ -51,12 +39,13 @@ class Store {
 
   // ---- readers
   [[nodiscard]] Object find(const NamespacedName& name) const;  // null if there is none
-  // Those with the label cluster_label, by name.
+  // By name; see PackedObject::cluster().
   [[nodiscard]] std::vector<Object> of_cluster(const NamespacedName& cluster) const;
-  [[nodiscard]] std::vector<Object> all() const;
+  [[nodiscard]] std::vector<PackedObject> all() const;
   [[nodiscard]] std::size_t size() const;
   // Whether the scope of this namespace was listed at least once.
   [[nodiscard]] bool synced(std::string_view space) const;
+  [[nodiscard]] std::set<std::string> synced_scopes() const;
   // Whether everything up to this version has been seen in that namespace. A version that is no
   // integer counts as reached.
   [[nodiscard]] bool has_reached(std::string_view space, std::string_view version) const;
@@ -69,7 +58,8 @@ class Store {
     std::vector<Change> changes;
     std::size_t refused = 0;
   };
-  Replaced replace(const std::string& scope, std::vector<Json> objects, std::string_view version);
+  Replaced replace(const std::string& scope, const std::vector<PackedObject>& objects,
+                   std::string_view version);
   // One event of a watch. Null if it changes nothing: older than what is here, or no room.
   std::optional<Change> put(const std::string& scope, Json object);
   std::optional<Change> remove(const std::string& scope, Json object);
@@ -77,11 +67,15 @@ class Store {
   void reach(const std::string& scope, std::string_view version);
 
  private:
-  struct Entry {
-    Object object;
-    std::optional<std::uint64_t> version;
-    std::string cluster;
+  struct ByName {
+    using is_transparent = void;
+    bool operator()(const PackedObject& a, const PackedObject& b) const {
+      return a.name() < b.name();
+    }
+    bool operator()(const PackedObject& a, const NamespacedName& b) const { return a.name() < b; }
+    bool operator()(const NamespacedName& a, const PackedObject& b) const { return a < b.name(); }
   };
+  using Objects = std::set<PackedObject, ByName>;
   struct Scope {
     bool listed = false;
     std::optional<std::uint64_t> reached;
@@ -92,15 +86,14 @@ class Store {
   // The one that has the objects of that namespace. Precondition: the mutex is held.
   [[nodiscard]] Scopes::const_iterator scope_of(std::string_view space) const;
   void advance(const std::string& scope, std::string_view version);
-  std::optional<Change> put_locked(Json object);
-  std::optional<Change> remove_locked(const NamespacedName& name, Object last);
-  void index(const NamespacedName& name, const std::string& cluster);
-  void unindex(const NamespacedName& name, const std::string& cluster);
+  // Whatever its version. Null if there is no room.
+  std::optional<Change> put_locked(const PackedObject& object);
+  void erase_locked(const PackedObject& object);
 
   const ApiResource& resource_;
   mutable std::mutex mutex_;
-  std::map<NamespacedName, Entry> objects_;
-  std::map<NamespacedName, std::set<std::string>> clusters_;  // names of a cluster's objects
+  Objects objects_;
+  std::map<NamespacedName, Objects> clusters_;
   Scopes scopes_;
 };
 

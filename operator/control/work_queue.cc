@@ -14,7 +14,7 @@ double seconds(Duration duration) {
 }
 
 bool has_free_worker(WorkKind kind, const KeyQueue& queue) {
-  return queue.processing() < (kind == WorkKind::cluster ? WorkQueue::cluster_workers : 1);
+  return queue.processing() < WorkQueue::workers_of(kind);
 }
 
 }  // namespace
@@ -39,10 +39,16 @@ WorkQueue::WorkQueue(const Clock& clock, Telemetry& telemetry, Prng prng)
                                          "Time taken to process an item of the work queue.",
                                          {}},
                                         Buckets::request_seconds)) {
-  for (const WorkKind kind :
-       {WorkKind::cluster, WorkKind::backups, WorkKind::clients, WorkKind::migration}) {
+  for (const WorkKind kind : {WorkKind::cluster, WorkKind::backups, WorkKind::clients,
+                              WorkKind::migration, WorkKind::volume_jobs}) {
     queues_.emplace(kind, KeyQueue(prng));
   }
+}
+
+std::size_t WorkQueue::workers() const {
+  std::size_t sum = 0;
+  for (const auto& [kind, queue] : queues_) sum += workers_of(kind);
+  return sum;
 }
 
 Duration WorkQueue::publish_locked() const {
@@ -61,9 +67,9 @@ void WorkQueue::wake_locked() {
   changed_.notify_all();
 }
 
-void WorkQueue::add(const WorkKey& key) {
+void WorkQueue::add(const WorkKey& key, Priority priority) {
   const std::lock_guard lock(mutex_);
-  queues_.at(key.kind).add(key.name, clock_.now());
+  queues_.at(key.kind).add(key.name, clock_.now(), priority);
   if (key.kind == WorkKind::cluster) adds_.add(1);
   wake_locked();
 }
@@ -110,12 +116,13 @@ void WorkQueue::done(const WorkKey& key, const ReconcileResult& result) {
   const bool cluster = key.kind == WorkKind::cluster;
   KeyQueue& queue = queues_.at(key.kind);
   queue.done(key.name, now);
+  if (!result.suspended) queue.settle(key.name);
   if (result.failed || result.outdated) {
     queue.add_after_failure(key.name, now, result.again);
     if (cluster) retries_.add(1);
-    if (!cluster) queue.add_at(key.name, now + poll_backoff_max, now);
+    if (!cluster) queue.add_at(key.name, now + short_backoff_max, now);
   } else {
-    queue.forget(key.name);
+    if (!result.suspended) queue.forget(key.name);
     if (result.again > Duration{0}) queue.add_at(key.name, now + result.again, now);
     if (result.again > Duration{0} && cluster) adds_.add(1);
   }

@@ -1,11 +1,8 @@
 // The one queue from which workers take all reconciles. No key is given to two workers at once.
 //
-// Each kind of key has its own FIFO, back-off and limit of concurrent reconciles, and there are as
-// many workers as the limits add up to. So a kind that blocks, such as clusters whose nodes do not
-// answer, never holds a worker that another kind needs.
-//
-// The metrics (aspen_operator_workqueue_*) count clusters only: the other kinds poll at a fixed
-// rate, which would hide the load that dashboards show.
+// Each kind of key has its own queue, back-off and limit of concurrent reconciles, and there are as
+// many workers as the limits add up to. So a kind that blocks never holds a worker that another
+// kind needs. The metrics (aspen_operator_workqueue_*) count the kind `cluster` only.
 //
 // Owner: the controller. Thread: any. take() sleeps by real time, whatever clock it is given.
 #pragma once
@@ -25,12 +22,11 @@
 
 namespace aspen::control {
 
-enum class WorkKind : std::uint8_t { cluster, backups, clients, migration };
+enum class WorkKind : std::uint8_t { cluster, backups, clients, migration, volume_jobs };
 
 struct WorkKey {
   WorkKind kind;
-  // An AspenCluster. For backups and clients, only a watched namespace; empty: all namespaces.
-  NamespacedName name;
+  NamespacedName name;  // of an AspenCluster, which may not exist
 };
 
 struct ReconcileResult {
@@ -39,24 +35,31 @@ struct ReconcileResult {
   // The caches are behind the server. This backs off too, because a dead watch is noticed late, but
   // it does not count as an error.
   bool outdated = false;
+  // It goes on when something has arrived, and keeps its back-off and priority until then.
+  bool suspended = false;
+
+  [[nodiscard]] static ReconcileResult suspend(Duration again = {}) {
+    return {false, again, false, true};
+  }
 };
 
 class WorkQueue {
  public:
-  // Every other kind has one worker, so its reconciler needs no locks.
-  static constexpr std::size_t cluster_workers = 4;
-  // The longest back-off of the other kinds, so that schedules and renewals resume soon after an
-  // outage: no watch event wakes their keys.
-  static constexpr Duration poll_backoff_max = std::chrono::seconds(10);
+  [[nodiscard]] static constexpr std::size_t workers_of(WorkKind kind) {
+    return kind == WorkKind::migration || kind == WorkKind::volume_jobs ? 1 : 4;
+  }
+  // The longest back-off of the kinds other than `cluster`, so that revocations and schedules
+  // resume soon after an outage.
+  static constexpr Duration short_backoff_max = std::chrono::seconds(10);
 
   WorkQueue(const Clock& clock, Telemetry& telemetry, Prng prng);
   WorkQueue(const WorkQueue&) = delete;
   WorkQueue& operator=(const WorkQueue&) = delete;
 
   // How many threads must call take() so that no kind waits for another.
-  [[nodiscard]] std::size_t workers() const { return cluster_workers + queues_.size() - 1; }
+  [[nodiscard]] std::size_t workers() const;
 
-  void add(const WorkKey& key);
+  void add(const WorkKey& key, Priority priority = Priority::routine);
   // Blocks until a key is due; null when stopped. Call done() afterwards.
   [[nodiscard]] std::optional<WorkKey> take(const std::stop_token& stop);
   [[nodiscard]] std::optional<WorkKey> try_take();

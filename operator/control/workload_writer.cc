@@ -1,12 +1,14 @@
 #include "operator/control/workload_writer.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "node/base/assert.h"
 #include "operator/control/claims.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
+#include "operator/plan/network_policy.h"
 #include "operator/plan/pod_design.h"
 
 namespace aspen::control {
@@ -88,6 +90,12 @@ StepResult<> WorkloadWriter::write() {
     StepResult<> done = ports_.children.drop(resources::disruption_budgets, cluster.name);
     if (!done) return done;
   }
+  StepResult<> restricted =
+      cluster.spec.network_policy
+          ? ports_.children.apply(resources::network_policies,
+                                  plan::network_policy(cluster, ports_.defaults))
+          : ports_.children.drop(resources::network_policies, cluster.name);
+  if (!restricted) return restricted;
   return write_stateful_set(replicas);
 }
 
@@ -118,12 +126,15 @@ void WorkloadWriter::design_pods() {
   const Object live = ports_.api.seen(resources::stateful_sets, cluster.name);
   plan::Present present;
   if (live != nullptr && is_controlled_by(*live, cluster.uid)) present.stateful_set = live.get();
-  if (ports_.record.cluster_uid == cluster.uid) present.remembered = &ports_.record.design;
+  std::optional<plan::PodDesign> remembered;
+  if (present.stateful_set == nullptr && ports_.record.cluster_uid == cluster.uid)
+    remembered = plan::parse_design(ports_.record.design);
+  if (remembered) present.remembered = &*remembered;
   // The log files were sized for volumes that the cluster never got.
   const bool unformed = !cluster.status.is("Initialized");
   if (unformed && live != nullptr && size_was_lowered(*live, cluster)) present = {};
   design_ = plan::design_pods(cluster, ports_.defaults, present);
-  ports_.record = {cluster.uid, design_};
+  ports_.record = {cluster.uid, plan::to_text(design_)};
 }
 
 // A StatefulSet keeps the size that it was made with.

@@ -18,7 +18,7 @@ namespace aspen::control {
 // operator that starts between the two draws pods anew, which may restart them one by one.
 struct DesignRecord {
   std::string cluster_uid;  // empty: none yet
-  plan::PodDesign design;
+  std::string design;       // as text, which is much smaller
 };
 
 class WorkloadWriter {

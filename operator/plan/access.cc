@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
 #include "node/base/key_prefix.h"
+#include "operator/plan/namespace_limits.h"
 #include "operator/plan/prefix_rules.h"
 
 namespace aspen::plan {
@@ -35,26 +37,33 @@ bool narrows(const auth::Permission& from, const auth::Permission& to) {
          from.mode == auth::Mode::read_write && to.mode != from.mode;
 }
 
+// The namespace in the name of a role that has this prefix; otherwise empty.
+std::string namespace_in(const std::string& role, std::string_view prefix) {
+  if (!role.starts_with(prefix)) return {};
+  return role.substr(prefix.size(), role.find_first_of("/:", prefix.size()) - prefix.size());
+}
+
 class AccessPlanner {
  public:
-  explicit AccessPlanner(const auth::Policy& policy) : policy_(policy) {}
+  AccessPlanner(const auth::Policy& policy, const NamespaceFilter& known)
+      : policy_(policy), known_(known) {}
 
   // `wanted`: the users of each role.
-  void withdraw(const std::map<std::string, const ClientGrant*>& wanted, const std::string& scope) {
-    ASPEN_ASSERT(scope.starts_with(client_role_prefix));
+  void withdraw(const std::map<std::string, const ClientGrant*>& wanted) {
+    ASPEN_ASSERT(steps.empty());
+    std::set<std::string> wanted_users;
+    for (const auto& [role, grant] : wanted)
+      wanted_users.insert(grant->users.begin(), grant->users.end());
     for (const auth::User* user : policy_.users()) {
       std::vector<std::string> stale = user->roles;
       std::erase_if(stale, [&](const std::string& role) {
         const auto grant = wanted.find(role);
-        return !role.starts_with(scope) ||
+        return !manages(role, client_role_prefix) ||
                (grant != wanted.end() && std::ranges::count(grant->second->users, user->name) > 0);
       });
       ASPEN_ASSERT(stale.size() <= user->roles.size());
-      const bool generated = user->no_password && (user->name.starts_with(service_account_prefix) ||
-                                                   user->name.find('/') != std::string::npos);
-      if (generated && !stale.empty() && stale.size() == user->roles.size()) {
-        steps.push_back({{AuthChange::delete_user, user->name}, stale.front(), true});
-        exists_[user->name] = false;
+      if (!wanted_users.contains(user->name) && is_generated(*user)) {
+        steps.push_back({{AuthChange::delete_user, user->name}, user->roles.front(), true});
         continue;
       }
       for (const std::string& role : stale) {
@@ -62,18 +71,68 @@ class AccessPlanner {
       }
     }
     for (const auth::Role* role : policy_.roles()) {
-      if (!role->name.starts_with(scope)) continue;
-      const auto grant = wanted.find(role->name);
-      if (grant == wanted.end()) revoke({AuthChange::delete_role, {}, role->name});
-      if (grant != wanted.end()) withdraw_permissions(*role, *grant->second);
+      if (!manages(role->name, client_role_prefix)) continue;
+      if (const auto grant = wanted.find(role->name); grant != wanted.end()) {
+        withdraw_permissions(*role, *grant->second);
+      } else if (role->limits != auth::Limits{role->limits.prefix}) {
+        // An administrator has limited it, and the AspenClient may come back.
+        withdraw_permissions(*role, {role->name});
+      } else {
+        revoke({AuthChange::delete_role, {}, role->name});
+      }
     }
   }
 
+  // For the namespaces that have AspenClients, or once had.
+  void set_limits(const api::AuthSpec& allowed, const std::vector<ClientGrant>& grants) {
+    for (const ClientGrant& grant : grants) limits_.try_emplace(grant.space);
+    for (const auth::Role* role : policy_.roles()) {
+      if (manages(role->name, limit_role_prefix))
+        limits_.try_emplace(namespace_in(role->name, limit_role_prefix));
+    }
+    for (auto& [space, roles] : limits_) {
+      roles = namespace_limits(allowed, space);
+      for (const auto& [name, limits] : roles) {
+        const auth::Role* role = policy_.role(name);
+        if (role == nullptr) steps.push_back({{AuthChange::add_role, {}, name}, limits_of(space)});
+        if (role != nullptr && role->limits == limits) continue;
+        steps.push_back(
+            {{.kind = AuthChange::set_limits, .role = name, .limits = limits}, limits_of(space)});
+      }
+    }
+  }
+
+  // After their successors are in force.
+  void lift_limits() {
+    for (const auth::Role* role : policy_.roles()) {
+      const std::string space = namespace_in(role->name, limit_role_prefix);
+      if (manages(role->name, limit_role_prefix) && !limits_.at(space).contains(role->name))
+        steps.push_back({{AuthChange::delete_role, {}, role->name}, limits_of(space)});
+    }
+  }
+
+  // A user gets its limits before its permissions.
   void grant(const ClientGrant& grant) {
     ASPEN_ASSERT(!grant.role.empty() && !grant.users.empty());
+    ASPEN_ASSERT(grant.role == auth::root || limits_.contains(grant.space));
     const auth::Role* role = policy_.role(grant.role);
-    const auto add = [&](auth::Change change) { steps.push_back({std::move(change), grant.role}); };
+    const auto add = [&](auth::Change change) {
+      steps.push_back({std::move(change), grant.role, false, limits_of(grant.space)});
+    };
     if (role == nullptr) add({AuthChange::add_role, {}, grant.role});
+    for (const std::string& name : grant.users) {
+      const auth::User* user = policy_.user(name);
+      const auto give = [&](const std::string& wanted) {
+        if (user == nullptr || std::ranges::count(user->roles, wanted) == 0)
+          add({AuthChange::grant_role, name, wanted});
+      };
+      if (user == nullptr && added_users_.insert(name).second)
+        add({.kind = AuthChange::add_user, .user = name, .no_password = true});
+      if (const auto limits = limits_.find(grant.space); limits != limits_.end()) {
+        for (const auto& limit : limits->second) give(limit.first);
+      }
+      give(grant.role);
+    }
     for (const auth::Permission& permission : grant.permissions) {
       const auto settled = [&permission](const auth::Permission& held) {
         return held == permission || narrows(held, permission);  // withdraw() narrows it
@@ -81,20 +140,31 @@ class AccessPlanner {
       if (role != nullptr && std::ranges::any_of(role->permissions, settled)) continue;
       add({.kind = AuthChange::grant_permission, .role = grant.role, .permission = permission});
     }
-    for (const std::string& name : grant.users) {
-      const auth::User* user = policy_.user(name);
-      if (!std::exchange(exists_.try_emplace(name, user != nullptr).first->second, true)) {
-        add({.kind = AuthChange::add_user, .user = name, .no_password = true});
-      }
-      if (user == nullptr || std::ranges::count(user->roles, grant.role) == 0) {
-        add({AuthChange::grant_role, name, grant.role});
-      }
-    }
   }
 
   std::vector<AccessStep> steps;
 
  private:
+  [[nodiscard]] bool manages(const std::string& role, std::string_view prefix) const {
+    const std::string space = namespace_in(role, prefix);
+    return !space.empty() && known_(space);
+  }
+
+  // What the steps for a namespace's limits serve.
+  static std::string limits_of(const std::string& space) {
+    return std::string(limit_role_prefix) + space;
+  }
+
+  // By this operator, and nobody else has given it a role.
+  [[nodiscard]] bool is_generated(const auth::User& user) const {
+    return user.no_password && !user.roles.empty() &&
+           (user.name.starts_with(service_account_prefix) ||
+            user.name.find('/') != std::string::npos) &&
+           std::ranges::all_of(user.roles, [this](const std::string& role) {
+             return manages(role, client_role_prefix) || manages(role, limit_role_prefix);
+           });
+  }
+
   void revoke(const auth::Change& change) { steps.push_back({change, change.role, true}); }
 
   // A grant for the same keys replaces the mode, so that watches survive a widening.
@@ -117,7 +187,9 @@ class AccessPlanner {
   }
 
   const auth::Policy& policy_;
-  std::map<std::string, bool> exists_;  // of users, after `steps`
+  const NamespaceFilter& known_;
+  std::set<std::string> added_users_;
+  std::map<std::string, std::map<std::string, auth::Limits>> limits_;  // by namespace and role
 };
 
 }  // namespace
@@ -146,6 +218,7 @@ std::string token_audience(const api::Cluster& cluster) {
 ClientGrant grant_of(const api::Client& client, const api::AuthSpec& allowed) {
   ASPEN_ASSERT(!client.space.empty() && !client.name.empty());
   ClientGrant grant{client_role(client), {client_common_name(client)}};
+  grant.space = client.space;
   if (!client.service_account.empty() && allowed.service_accounts) {
     grant.users.push_back(std::string(service_account_prefix) + client.space + ":" +
                           client.service_account);
@@ -157,7 +230,9 @@ ClientGrant grant_of(const api::Client& client, const api::AuthSpec& allowed) {
     api::PrefixAccess missing = asked;
     bool crosses = false;
     for (const api::AllowRule& rule : allowed.allow) {
-      const Coverage found = coverage(rule, allowed.allow, client.space, asked.prefix);
+      Coverage found = coverage(rule, allowed.allow, client.space, asked.prefix);
+      if (found == Coverage::covered && quota_crosses_namespaces(rule, allowed, client.space))
+        found = Coverage::crosses_namespaces;
       crosses = crosses || found == Coverage::crosses_namespaces;
       if (found != Coverage::covered) continue;
       missing.read = missing.read && !rule.access.read;
@@ -178,23 +253,24 @@ ClientGrant grant_of(const api::Client& client, const api::AuthSpec& allowed) {
 }
 
 std::vector<AccessStep> plan_access(const api::Cluster& cluster, const auth::Policy& policy,
-                                    const std::vector<ClientGrant>& grants,
-                                    const std::string& space) {
+                                    const ClientGrants& grants) {
   ASPEN_ASSERT(cluster.spec.auth.has_value());
-  AccessPlanner planner(policy);
+  AccessPlanner planner(policy, grants.complete_for);
   const std::string root(auth::root);
   if (!cluster.spec.auth->enabled && !policy.enabled()) return {};
   std::map<std::string, const ClientGrant*> wanted;
-  for (const ClientGrant& grant : grants) wanted[grant.role] = &grant;
-  ASPEN_ASSERT(wanted.size() == grants.size());
-  planner.withdraw(wanted, std::string(client_role_prefix) + (space.empty() ? "" : space + "/"));
+  for (const ClientGrant& grant : grants.all) wanted[grant.role] = &grant;
+  ASPEN_ASSERT(wanted.size() == grants.all.size());
+  planner.withdraw(wanted);
   if (!cluster.spec.auth->enabled) {
     planner.steps.push_back({{AuthChange::disable}, root});
     return planner.steps;
   }
   // The operator has a user, too: members learn --root-common-name only when they restart.
   planner.grant({root, {root, admin_common_name(cluster)}});
-  for (const ClientGrant& grant : grants) planner.grant(grant);
+  planner.set_limits(*cluster.spec.auth, grants.all);
+  for (const ClientGrant& grant : grants.all) planner.grant(grant);
+  planner.lift_limits();
   // Last, so that running applications keep their access.
   if (!policy.enabled()) planner.steps.push_back({{AuthChange::enable}, root});
   return planner.steps;

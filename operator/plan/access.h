@@ -1,8 +1,10 @@
 // The users and roles that follow from spec.auth and from AspenClients, and the changes that lead
-// to them. Each AspenClient has one role, named aspenclient:NAMESPACE/NAME; other roles are left
-// alone. Any prefix of the changes is a safe state, so a failed pass is simply repeated.
+// to them. Each AspenClient has one role, named aspenclient:NAMESPACE/NAME, and the roles of its
+// namespace's limits; other roles are left alone. Any prefix of the changes is a safe state, so a
+// failed pass is simply repeated.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -24,6 +26,7 @@ struct ClientGrant {
   std::vector<std::string> users{};
   std::vector<auth::Permission> permissions{};
   std::string refusal{};  // the first thing that it asks for in vain; for people
+  std::string space{};
 };
 [[nodiscard]] ClientGrant grant_of(const api::Client& client, const api::AuthSpec& allowed);
 
@@ -33,13 +36,18 @@ struct AccessStep {
   // steps.
   std::string role;
   bool withdraws = false;  // it only takes rights away, so it is always safe
+  std::string needs{};     // the `role` of other earlier steps that it depends on
 };
 
-// `grants` are those of all AspenClients in the namespace `space`; empty: in all namespaces.
+using NamespaceFilter = std::function<bool(const std::string& space)>;
+struct ClientGrants {
+  std::vector<ClientGrant> all;
+  NamespaceFilter complete_for;  // the roles of other namespaces are left alone
+};
+
 // Precondition: the cluster has spec.auth.
 [[nodiscard]] std::vector<AccessStep> plan_access(const api::Cluster& cluster,
                                                   const auth::Policy& policy,
-                                                  const std::vector<ClientGrant>& grants,
-                                                  const std::string& space);
+                                                  const ClientGrants& grants);
 
 }  // namespace aspen::plan

@@ -10,8 +10,6 @@
 
 namespace aspen::plan {
 
-// Of all Jobs here, so that nothing else is looked at.
-inline constexpr const char* job_selector = "app.kubernetes.io/component=backup";
 // On a claim that is filled from a backup: what became of that.
 inline constexpr const char* restore_annotation = "aspen.io/restore";
 inline constexpr const char* restore_done = "done";
@@ -41,8 +39,6 @@ inline constexpr const char* recovery_job_stage = "Recovering";
 // cluster wants it. Precondition: spec.backup.
 [[nodiscard]] api::Json changes_deployment(const api::Cluster& cluster, const Defaults& defaults);
 [[nodiscard]] std::string changes_name(const api::Cluster& cluster);
-// Of all of these.
-inline constexpr const char* changes_selector = "app.kubernetes.io/component=changes";
 
 // The claim of the first member, and the Job that fills it. Precondition: spec.restore.
 [[nodiscard]] api::Json restored_claim(const api::Cluster& cluster, const Defaults& defaults);

@@ -18,6 +18,9 @@ using api::BackupPhase;
 
 constexpr int failures_kept = 3;  // of those that nobody asked for by hand
 
+// Clusters with one schedule start spread over a tenth of its period, and at most over this time.
+constexpr std::int64_t spread_seconds_max = 300;
+
 std::string location_field(const Backup& backup) {
   return backup.to ? "spec.to" : "spec.backup.to";
 }
@@ -36,6 +39,7 @@ class Planner {
     start_next();
     summarise();
     let_go();
+    plan_.running = running_;
     return std::move(plan_);
   }
 
@@ -57,7 +61,12 @@ class Planner {
                              "does not run: expected a name such as Europe/Berlin");
     }
     schedule_ = *due;
-    const std::int64_t last = due->until(facts_.now);
+    const std::int64_t period = due->after(facts_.now) - due->until(facts_.now);
+    const auto window =
+        static_cast<std::uint64_t>(std::clamp<std::int64_t>(period / 10, 1, spread_seconds_max));
+    const auto delay = static_cast<std::int64_t>(facts_.spread % window);
+    const std::int64_t last = due->until(facts_.now - delay);
+    plan_.next_run = due->after(last) + delay;
     ASPEN_ASSERT(last <= facts_.now);
     last_due_ = last;
     // The first one is made at once, so that there is one.
@@ -224,6 +233,10 @@ class Planner {
       } else if (same != stuck_.end()) {
         status.message = "waiting for AspenBackup " + (*same)->name +
                          " to the same location: " + (*same)->status.message;
+      } else if (!facts_.may_start) {
+        status.message =
+            "waiting for the backups of other clusters: see the operator's "
+            "--max-concurrent-backups";
       } else {
         plan_.steps.emplace_back(StartJob{backup});
         running_ = true;

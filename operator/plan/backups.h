@@ -54,7 +54,9 @@ struct BackupFacts {
   std::vector<api::Backup> backups;  // of this cluster
   std::map<std::string, BackupJob> jobs;
   ChangeLog changes{};
-  UtcOffset zone{};  // of spec.backup.timeZone; empty: there is none of that name
+  UtcOffset zone{};          // of spec.backup.timeZone; empty: there is none of that name
+  std::uint64_t spread = 0;  // a hash of the cluster, which sets the delay of its scheduled runs
+  bool may_start = true;     // false: the operator runs as many backups as it may
 };
 
 // All may be repeated without harm: names are fixed.
@@ -81,6 +83,8 @@ struct BackupPlan {
   std::vector<BackupStep> steps;
   api::BackupRecord record;     // for status.backup, once the steps are taken
   std::int64_t late_since = 0;  // a backup has been due since then and is not there; 0: none is
+  std::int64_t next_run = 0;    // of the schedule; 0: there is none
+  bool running = false;         // a Job runs or is started, and is not stuck
 };
 
 [[nodiscard]] BackupPlan plan_backups(const BackupFacts& facts);

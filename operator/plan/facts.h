@@ -4,6 +4,7 @@
 // Members are told apart by ordinal: pod c-0 is ordinal 0, and the member of the name c-0 is its.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -140,6 +141,7 @@ struct Facts {
   std::int64_t now = 0;                // Unix seconds
   std::uint64_t fresh_cluster_id = 0;  // random, not 0: to choose from
   std::string operator_version;
+  std::size_t clusters = 1;  // that the operator has
 
   // By ordinal.
   std::map<int, Pod> pods;

@@ -63,7 +63,9 @@ Decision decide(const View& view) {
   }
   Decision decision;
   // What a member lacks, such as its disk or room on it, is no event: its node is asked.
-  decision.again_seconds = view.all_ready() ? 30 : 10;
+  // A large fleet is checked at five clusters a second. Pods and specs announce their changes.
+  const int seconds = std::max(30, static_cast<int>(view.facts().clusters / 5));
+  decision.again_seconds = view.all_ready() ? seconds : seconds / 3;
   if (auth_is_pending(view)) decision.again_seconds = 2;
   return decision;
 }

@@ -40,16 +40,7 @@ std::string image_in(const Json& pod) {
 std::optional<PodDesign> read_design(const Json* stateful_set) {
   const Json* const text = look(stateful_set, {"metadata", "annotations", design_annotation});
   if (text == nullptr || !text->is_string()) return std::nullopt;
-  const Json written = api::parse_json(text->get_ref<const std::string&>()).value_or(Json());
-  const Json* const asked = look(&written, {"asked"});
-  const Json* const config = look(&written, {"config"});
-  const Json* const pod = look(&written, {"pod"});
-  const Json* const spec = look(pod, {"spec"});
-  const bool runs = !of_container(spec, "name").empty() && !of_container(spec, "image").empty();
-  const bool whole =
-      runs && asked != nullptr && asked->is_object() && config != nullptr && config->is_string();
-  if (!whole) return std::nullopt;
-  return PodDesign{*asked, config->get<std::string>(), *pod};
+  return parse_design(text->get_ref<const std::string&>());
 }
 
 std::optional<PodDesign> last_design(const Present& present) {
@@ -122,6 +113,19 @@ PodDesign design_pods(const api::Cluster& cluster, const Defaults& defaults,
   if (image_in(design.pod.at("spec")) != image_in(*pod)) return draw_pods(cluster, defaults);
   if (first) add_scratch(design.pod.at("spec"));
   return design;
+}
+
+std::optional<PodDesign> parse_design(const std::string& text) {
+  const Json written = api::parse_json(text).value_or(Json());
+  const Json* const asked = look(&written, {"asked"});
+  const Json* const config = look(&written, {"config"});
+  const Json* const pod = look(&written, {"pod"});
+  const Json* const spec = look(pod, {"spec"});
+  const bool runs = !of_container(spec, "name").empty() && !of_container(spec, "image").empty();
+  const bool whole =
+      runs && asked != nullptr && asked->is_object() && config != nullptr && config->is_string();
+  if (!whole) return std::nullopt;
+  return PodDesign{*asked, config->get<std::string>(), *pod};
 }
 
 std::string to_text(const PodDesign& design) {

@@ -7,6 +7,7 @@
 // release wrote none: its pods stay as it made them.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "operator/plan/pods.h"
@@ -25,5 +26,7 @@ struct Present {
                                     const Present& present);
 // As the annotation has it.
 [[nodiscard]] std::string to_text(const PodDesign& design);
+// Nothing if it is incomplete.
+[[nodiscard]] std::optional<PodDesign> parse_design(const std::string& text);
 
 }  // namespace aspen::plan

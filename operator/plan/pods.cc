@@ -54,7 +54,9 @@ void auth_settings(std::string& text, const api::Cluster& cluster) {
   if (cluster.spec.auth) line(text, "root-common-name", admin_common_name(cluster));
   if (!takes_tokens(cluster.spec)) return;
   line(text, "client-certificate", "optional");
-  line(text, "oidc-issuer", "kubernetes");
+  line(text, "oidc-issuer",
+       cluster.spec.auth->issuer.empty() ? "kubernetes" : cluster.spec.auth->issuer);
+  line(text, "oidc-jwks", cluster.spec.auth->jwks_url);
   line(text, "oidc-audience", token_audience(cluster));
 }
 
@@ -75,6 +77,8 @@ std::string config_file(const api::Cluster& cluster) {
   line(text, "log-keys", spec.settings.log_keys);
   line(text, "prefix-metrics", spec.settings.prefix_metrics);
   line(text, "tracing-endpoint", spec.settings.tracing_endpoint);
+  if (!spec.settings.audit_level.empty()) line(text, "audit-log", "-");
+  line(text, "audit-level", spec.settings.audit_level);
   line(text, "log-format", "json");
   // Left out where it says nothing new: no pod restarts for it.
   if (spec.peer_transport == api::PeerTransport::quic) line(text, "peer-transport", "quic");
@@ -211,7 +215,8 @@ Json pod_spec(const api::Cluster& cluster, const Defaults& defaults) {
   ASPEN_ASSERT(placement.tolerations.is_array());
   ASPEN_ASSERT(!cluster.name.empty());
   // With its own token a member fetches the keys that verify those of its clients.
-  Json spec = {{"automountServiceAccountToken", takes_tokens(cluster.spec)},
+  Json spec = {{"automountServiceAccountToken",
+                takes_tokens(cluster.spec) && cluster.spec.auth->issuer.empty()},
                {"enableServiceLinks", false},
                {"terminationGracePeriodSeconds", 60},
                {"securityContext", security(defaults.pod_user)},
@@ -224,6 +229,8 @@ Json pod_spec(const api::Cluster& cluster, const Defaults& defaults) {
   if (Json constraints = spread(cluster); !constraints.empty()) {
     spec["topologySpreadConstraints"] = std::move(constraints);
   }
+  if (!cluster.spec.service_account.empty())
+    spec["serviceAccountName"] = cluster.spec.service_account;
   if (!placement.node_selector.empty()) spec["nodeSelector"] = placement.node_selector;
   if (!placement.tolerations.empty()) spec["tolerations"] = placement.tolerations;
   if (!placement.priority_class.empty()) spec["priorityClassName"] = placement.priority_class;

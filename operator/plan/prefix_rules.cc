@@ -11,13 +11,6 @@ namespace {
 
 constexpr std::string_view placeholder = "{namespace}";
 
-std::string expand_rule(const api::AllowRule& rule, const std::string& space) {
-  ASPEN_ASSERT(!space.empty());
-  std::string text = rule.access.prefix;
-  replace_all(text, placeholder, space);
-  return text;
-}
-
 // The position of the next character that the name of a namespace cannot have, or the size.
 std::size_t next_separator(const std::string& text, std::size_t from) {
   ASPEN_ASSERT(from <= text.size());
@@ -54,6 +47,13 @@ bool gives_to_others(const api::AllowRule& rule, const std::string& space,
 }
 
 }  // namespace
+
+std::string expand_rule(const api::AllowRule& rule, const std::string& space) {
+  ASPEN_ASSERT(!space.empty());
+  std::string text = rule.access.prefix;
+  replace_all(text, placeholder, space);
+  return text;
+}
 
 Coverage coverage(const api::AllowRule& rule, const std::vector<api::AllowRule>& rules,
                   const std::string& space, const std::string& prefix) {

@@ -11,6 +11,8 @@ namespace aspen::plan {
 
 enum class Coverage { none, crosses_namespaces, covered };
 
+// The rule's prefix for one namespace.
+[[nodiscard]] std::string expand_rule(const api::AllowRule& rule, const std::string& space);
 // `rule` is one of `rules`.
 [[nodiscard]] Coverage coverage(const api::AllowRule& rule,
                                 const std::vector<api::AllowRule>& rules, const std::string& space,

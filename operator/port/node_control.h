@@ -1,9 +1,10 @@
 // The nodes of a cluster as the operator asks and changes them: aspen.v1.Cluster over gRPC.
 //
-// Owner: the assembly; it outlives its users. Thread: any; calls block until their deadline.
+// Owner: the assembly; it outlives its users. Thread: any; changes block until their deadline.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <tl/expected.hpp>
@@ -27,6 +28,7 @@ struct NodeCredentials {
 struct NodeTargets {
   std::vector<std::string> endpoints;
   NodeCredentials credentials;
+  friend bool operator==(const NodeTargets&, const NodeTargets&) = default;
 };
 
 struct MemberAddresses {
@@ -61,14 +63,20 @@ using ChangeResult = tl::expected<void, ChangeFailure>;
 // Nothing: the known version is current.
 using PolicyResult = tl::expected<std::optional<auth::Update>, ChangeFailure>;
 
+// A connection takes memory, so only so many clusters of each lane are asked at a time. Silent
+// members then delay no cluster of another lane.
+enum class ReportLane : std::uint8_t { changed, operating, healthy, degraded };
+
 class NodeControl {
  public:
   virtual ~NodeControl() = default;
 
-  // One report for each endpoint, in their order; all are asked at once. A node that does not
-  // answer within `deadline` is `unreachable`.
-  [[nodiscard]] virtual std::vector<api::NodeReport> report(const NodeTargets& targets,
-                                                            Duration deadline) = 0;
+  // One report for each endpoint, in their order; all are asked at once, when the lane has room. A
+  // node that does not answer within `deadline` from then is `unreachable`. It does not block:
+  // `done` is called at most once, on any thread, and must not block either.
+  using TakeReports = std::function<void(std::vector<api::NodeReport>)>;
+  virtual void report(const NodeTargets& targets, Duration deadline, ReportLane lane,
+                      TakeReports done) = 0;
 
   // Asks the first endpoint. The same Init again succeeds.
   [[nodiscard]] virtual ChangeResult init(const NodeTargets& targets, std::uint64_t cluster_id,

@@ -6,6 +6,7 @@
 #include "operator/adapter/x509/x509_authority.h"
 #include "tests/contract/clocks.h"
 #include "tests/e2e/test_cluster.h"
+#include "tests/operator/adapter/nodes/await_reports.h"
 #include "tests/support/certificates.h"
 
 namespace aspen::e2e {
@@ -52,7 +53,7 @@ class NodeControlTest : public testing::Test {
     return {node.name, node.peer_address(), {node.client_address()}};
   }
   std::vector<api::NodeReport> look() {
-    std::vector<api::NodeReport> seen = control.report(targets(), seconds(2));
+    std::vector<api::NodeReport> seen = await_reports(control, targets(), seconds(2));
     for (const api::NodeReport& report : seen) watch(report);
     return seen;
   }

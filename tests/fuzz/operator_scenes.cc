@@ -229,11 +229,11 @@ WholeOperator::WholeOperator(const Scene& scene) {
 void WholeOperator::work() {
   static_cast<void>(world.pass());
   const std::stop_token stop = world.source.get_token();
-  static_cast<void>(backups_.reconcile("", stop));
-  static_cast<void>(clients_.reconcile("", stop));
-  for (const control::Object& cluster :
-       world.caches.store(control::resources::aspen_clusters).all()) {
-    static_cast<void>(migrations_.reconcile(control::namespaced_name(*cluster), stop));
+  for (const auto& cluster : world.caches.store(control::resources::aspen_clusters).all()) {
+    static_cast<void>(volume_jobs_.reconcile(cluster.name(), stop));
+    static_cast<void>(backups_.reconcile(cluster.name(), stop));
+    static_cast<void>(clients_.reconcile(cluster.name(), stop));
+    static_cast<void>(migrations_.reconcile(cluster.name(), stop));
   }
 }
 

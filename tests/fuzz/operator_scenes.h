@@ -11,6 +11,7 @@
 #include "operator/control/backup_reconciler.h"
 #include "operator/control/client_reconciler.h"
 #include "operator/control/migration_reconciler.h"
+#include "operator/control/volume_job_reconciler.h"
 #include "tests/operator/control/pass_world.h"
 
 namespace aspen::fuzz {
@@ -38,7 +39,8 @@ class WholeOperator {
 
  private:
   const Instant begun_ = world.clock.now();
-  control::BackupReconciler backups_{world.ports(), world.defaults};
+  control::BackupReconciler backups_{world.ports(), world.defaults, 1};
+  control::VolumeJobReconciler volume_jobs_{world.ports(), world.defaults};
   control::ClientReconciler clients_{world.ports()};
   control::MigrationReconciler migrations_{world.ports(), world.defaults};
 };

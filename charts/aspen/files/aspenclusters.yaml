@@ -153,6 +153,11 @@ spec:
                     has(self.settings.tracingEndpoint))
                   message: logKeys, prefixMetrics and tracingEndpoint need version 0.4.0 or later
                   fieldPath: .settings
+                - rule: >-
+                    !has(self.settings) || !has(self.settings.auditLog) || !has(self.version) ||
+                    !self.version.matches('^v?0[.][0-2][.]')
+                  message: auditLog needs version 0.3.0 or later
+                  fieldPath: .settings
                 - rule: has(self.auth) || !has(oldSelf.auth) || !oldSelf.auth.enabled
                   message: set auth.enabled to false before you remove auth
                   fieldPath: .auth
@@ -646,6 +651,11 @@ spec:
                       type: string
                       enum: [debug, info, warn, error]
                       description: Minimum severity of the members' log messages. Defaults to info.
+                    auditLog:
+                      type: string
+                      enum: [admin, writes, reads]
+                      description: >-
+                        Level of the audit log, which members write to their standard output. Defaults to no audit log.
                     logKeys:
                       type: string
                       enum: [full, prefix, none]
@@ -1865,6 +1875,22 @@ spec:
                       description: >-
                         Whether pods can log in with a projected service account token for the audience
                         aspen.io/NAMESPACE/NAME of this cluster, without a client certificate.
+                    oidc:
+                      type: object
+                      description: >-
+                        Where members get the keys that verify service account tokens, if not from the API server.
+                        Changing it starts a rolling restart.
+                      properties:
+                        issuer:
+                          type: string
+                          maxLength: 512
+                          pattern: '^https://[A-Za-z0-9][-A-Za-z0-9._~:/?&=%+]*$'
+                          description: The issuer in the tokens, an https:// URL with an OIDC discovery document.
+                        jwksUrl:
+                          type: string
+                          maxLength: 512
+                          pattern: '^https://[A-Za-z0-9][-A-Za-z0-9._~:/?&=%+]*$'
+                          description: The https:// URL of the issuer's keys (JWKS).
                     allow:
                       type: array
                       maxItems: 200
@@ -1894,6 +1920,68 @@ spec:
                             type: string
                             enum: [Read, Write, ReadWrite]
                             description: The type of access to the keys with this prefix.
+                          limits:
+                            type: object
+                            description: >-
+                              Quotas and rate limits for each namespace of this rule, which all of its AspenClients share. Of
+                              two rules for one prefix, the one that names the namespace wins over "*".
+                            properties:
+                              maxBytes:
+                                type: string
+                                maxLength: 9
+                                pattern: '^[1-9][0-9]{0,5}[KMGT]iB?$'
+                                description: Size of the current keys and values under the prefix, such as 512Mi or 2GiB.
+                              maxKeys:
+                                type: integer
+                                format: int64
+                                minimum: 1
+                                description: Number of keys under the prefix.
+                              maxLeases:
+                                type: integer
+                                format: int64
+                                minimum: 1
+                                description: Number of leases.
+                              maxWatches:
+                                type: integer
+                                format: int64
+                                minimum: 1
+                                description: Open watches on each member.
+                              maxRequestsPerSecond:
+                                type: integer
+                                format: int64
+                                minimum: 1
+                                description: Request rate on each member.
+                serviceAccountName:
+                  type: string
+                  maxLength: 253
+                  pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                  description: >-
+                    ServiceAccount of the members' pods. Defaults to the namespace's default ServiceAccount. Changing it
+                    starts a rolling restart.
+                networkPolicy:
+                  type: object
+                  description: >-
+                    Creates a NetworkPolicy that restricts ingress to the members. Only members reach the peer port, and
+                    the operator and its Jobs always reach the client port.
+                  properties:
+                    clients:
+                      type: array
+                      maxItems: 100
+                      description: >-
+                        Who may reach the client port. Defaults to the cluster's namespace and clientNamespaces.
+                      items:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        description: A NetworkPolicy peer, with namespaceSelector, podSelector or ipBlock.
+                    monitoring:
+                      type: array
+                      maxItems: 100
+                      description: >-
+                        Who may reach the metrics port. Defaults to anyone; an empty list admits nobody.
+                      items:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        description: A NetworkPolicy peer, with namespaceSelector, podSelector or ipBlock.
                 clientNamespaces:
                   type: array
                   maxItems: 100

@@ -50,6 +50,7 @@ spec:
         - --listen-http=[::]:8080
         - --namespace=$(POD_NAMESPACE)
         - --ca-grace={{ .Values.ca.grace }}
+        - --max-concurrent-backups={{ int64 .Values.maxConcurrentBackups }}
         - --pod-user={{ include "aspen.podUser" . }}
         - --log-format={{ .Values.log.format }}
         - --log-level={{ .Values.log.level }}

@@ -45,4 +45,8 @@ spec:
   # Metrics and health, for Prometheus and the kubelet.
   - ports:
     - {protocol: TCP, port: 2381}
+    {{- with .monitoring }}
+    from:
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 {{- end }}

@@ -35,7 +35,7 @@ client::Outcome<Connections::Client> Connections::get(const std::string& endpoin
 
 void Connections::let_go(Instant now) {
   std::erase_if(kept_, [&](const auto& entry) { return now - entry.second.used > unused_max_; });
-  if (kept_.size() <= limits::node_connections_max) return;
+  if (kept_.size() <= count_max_) return;
   const auto oldest =
       std::ranges::min_element(kept_, {}, [](const auto& entry) { return entry.second.used; });
   kept_.erase(oldest);

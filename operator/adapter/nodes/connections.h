@@ -2,7 +2,7 @@
 // long as they are used.
 //
 // Owner: GrpcNodeControl. Thread: any; connecting is the client's. Bound:
-// limits::node_connections_max; the one that was not used for the longest time gives way.
+// `count_max`; the one that was not used for the longest time gives way.
 #pragma once
 
 #include <cstddef>
@@ -19,10 +19,16 @@
 
 namespace aspen::adapter::nodes {
 
+// Whether the connection may lead to where the node was.
+[[nodiscard]] inline bool is_stale(const client::Failure& failure) {
+  return failure.conclusion == client::Conclusion::unreachable || failure.code == Code::ok;
+}
+
 class Connections {
  public:
   // `clock` outlives it. A client is let go of `unused_max` after its last use.
-  Connections(const Clock& clock, Duration unused_max) : clock_(clock), unused_max_(unused_max) {}
+  Connections(const Clock& clock, Duration unused_max, std::size_t count_max)
+      : clock_(clock), unused_max_(unused_max), count_max_(count_max) {}
 
   using Client = std::shared_ptr<client::Client>;
   // Fails if the credentials cannot be used.
@@ -42,6 +48,7 @@ class Connections {
 
   const Clock& clock_;
   const Duration unused_max_;
+  const std::size_t count_max_;
   mutable std::mutex mutex_;  // guards what follows
   std::multimap<std::string, Kept> kept_;
 };

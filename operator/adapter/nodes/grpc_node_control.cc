@@ -1,15 +1,12 @@
 #include "operator/adapter/nodes/grpc_node_control.h"
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 #include "node/auth/codec.h"
 #include "node/base/assert.h"
-#include "node/base/limits.h"
-#include "node/port/thread_name.h"
 #include "operator/adapter/nodes/connections.h"
-#include "operator/adapter/nodes/node_report.h"
+#include "operator/adapter/nodes/report_lanes.h"
 
 namespace aspen::adapter::nodes {
 
@@ -49,17 +46,14 @@ bool elsewhere(const Failure& failure) {
   return failure.conclusion == Conclusion::refused && client::of_one_endpoint(failure.code);
 }
 
-// The connection may lead to where the node was.
-bool silent(const Failure& failure) {
-  return failure.conclusion == Conclusion::unreachable || failure.code == Code::ok;
-}
-
 }  // namespace
 
 GrpcNodeControl::GrpcNodeControl(const Clock& clock, NodeControlOptions options)
     : clock_(clock),
       options_(options),
-      connections_(std::make_unique<Connections>(clock, options.unused_max)) {}
+      connections_(
+          std::make_unique<Connections>(clock, options.unused_max, options.connections_max)),
+      lanes_(std::make_unique<ReportLanes>(*connections_, options.lane_width)) {}
 
 GrpcNodeControl::~GrpcNodeControl() = default;
 
@@ -67,47 +61,15 @@ std::size_t GrpcNodeControl::connections() const {
   return connections_->count();
 }
 
-std::vector<api::NodeReport> GrpcNodeControl::report(const NodeTargets& targets,
-                                                     Duration deadline) {
-  const Instant until = clock_.now() + deadline;
-  const std::size_t count = targets.endpoints.size();
-  std::vector<api::NodeReport> reports(count, unreachable("too many members to query"));
-  const std::size_t asked = std::min(count, limits::members_max);
-  {
-    std::vector<std::jthread> threads;
-    threads.reserve(asked);
-    for (std::size_t i = 0; i < asked; ++i) {
-      threads.emplace_back([&, i] {
-        name_this_thread("ask-node");
-        reports[i] = report_of(targets.endpoints[i], targets.credentials, until);
-      });
-    }
-  }
-  ASPEN_ASSERT(reports.size() == count);
-  return reports;
-}
-
-api::NodeReport GrpcNodeControl::report_of(const std::string& endpoint,
-                                           const NodeCredentials& credentials, Instant until) {
-  const auto client = connections_->get(endpoint, credentials);
-  if (!client) return unreachable(client.error().message);
-  const auto failed = [&](const Failure& failure) {
-    if (silent(failure)) connections_->drop(*client);
-    api::NodeReport refused = unreachable(failure.message);
-    refused.denied = failure.code == Code::permission_denied;
-    return refused;
-  };
-  const auto state = (*client)->state(0, until - clock_.now());
-  if (!state) return failed(state.error());
-  const auto metrics = (*client)->metrics(0, until - clock_.now());
-  if (!metrics) return failed(metrics.error());
-  api::NodeReport found = node_report_of(*state, *metrics);
-  if (!found.leads) return found;
-  // A leader without quorum does not answer, and the other reports age meanwhile.
-  const auto status =
-      (*client)->auth_status(std::min<Duration>(until - clock_.now(), std::chrono::seconds(1)));
-  if (status) found.auth_enforced = status->enabled();
-  return found;
+void GrpcNodeControl::report(const NodeTargets& targets, Duration deadline, ReportLane lane,
+                             TakeReports done) {
+  if (targets.endpoints.empty()) return done({});
+  const auto round = std::make_shared<ReportLanes::Round>();
+  round->targets = targets;
+  round->deadline = deadline;
+  round->lane = lane;
+  round->done = std::move(done);
+  lanes_->add(round);
 }
 
 template <class Call>
@@ -121,7 +83,7 @@ ChangeResult GrpcNodeControl::change(const NodeTargets& targets, const Call& cal
     if (!client) return tl::unexpected(failure_of(client.error()));
     const auto outcome = call(**client, left);
     if (outcome) return {};
-    if (silent(outcome.error())) connections_->drop(*client);
+    if (is_stale(outcome.error())) connections_->drop(*client);
     // That one node cannot be reached says less than what another one answered.
     const bool answered = outcome.error().conclusion != Conclusion::unreachable;
     if (answered || last.conclusion == ChangeConclusion::unreachable) {

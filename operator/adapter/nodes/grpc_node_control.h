@@ -1,7 +1,7 @@
 // The nodes of clusters over gRPC.
 //
-// Owner: the assembly. Thread: any; calls block until answered or until their deadline. Bound:
-// limits::members_max endpoints of a report, limits::node_connections_max connections.
+// Owner: the assembly. Thread: any; changes block until answered or until their deadline. Bound:
+// limits::members_max endpoints of a report.
 #pragma once
 
 #include <cstddef>
@@ -14,11 +14,16 @@
 
 namespace aspen::adapter::nodes {
 
-class Connections;  // its header would show gRPC to every user of this one
+// Their headers would show gRPC to every user of this one.
+class Connections;
+class ReportLanes;
 
 struct NodeControlOptions {
   Duration change_timeout = std::chrono::seconds(10);  // of a change, all endpoints together
   Duration unused_max = std::chrono::minutes(5);       // then a connection is closed
+  // A gRPC channel with TLS takes about 300 KiB. A larger fleet connects for each report.
+  std::size_t connections_max = 64;
+  std::size_t lane_width = 16;  // clusters that are asked at a time
 };
 
 class GrpcNodeControl final : public NodeControl {
@@ -28,8 +33,8 @@ class GrpcNodeControl final : public NodeControl {
   ~GrpcNodeControl() override;
 
   // Endpoints over limits::members_max are unreachable.
-  [[nodiscard]] std::vector<api::NodeReport> report(const NodeTargets& targets,
-                                                    Duration deadline) override;
+  void report(const NodeTargets& targets, Duration deadline, ReportLane lane,
+              TakeReports done) override;
   [[nodiscard]] ChangeResult init(const NodeTargets& targets, std::uint64_t cluster_id,
                                   const std::vector<MemberAddresses>& members) override;
   [[nodiscard]] ChangeResult add_learner(const NodeTargets& targets, const api::LogPosition& expect,
@@ -48,8 +53,6 @@ class GrpcNodeControl final : public NodeControl {
   [[nodiscard]] std::size_t connections() const;
 
  private:
-  [[nodiscard]] api::NodeReport report_of(const std::string& endpoint,
-                                          const NodeCredentials& credentials, Instant until);
   // `call(client, within)` at the endpoints in turn, until one may have applied it.
   template <class Call>
   [[nodiscard]] ChangeResult change(const NodeTargets& targets, const Call& call);
@@ -57,6 +60,7 @@ class GrpcNodeControl final : public NodeControl {
   const Clock& clock_;
   const NodeControlOptions options_;
   const std::unique_ptr<Connections> connections_;
+  const std::unique_ptr<ReportLanes> lanes_;
 };
 
 }  // namespace aspen::adapter::nodes

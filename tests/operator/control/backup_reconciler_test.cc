@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "operator/control/volume_job_reconciler.h"
 #include "operator/plan/backup_job.h"
 #include "tests/operator/control/pass_world.h"
 
@@ -13,9 +14,10 @@ const Json volume = {{"claim", "backups"}};
 
 class BackupReconcilerTest : public testing::Test {
  protected:
-  void reconcile(const std::string& space = {}) {
+  void reconcile() {
     world_.look();
-    result_ = reconciler_.reconcile(space, world_.source.get_token());
+    static_cast<void>(volume_jobs_.reconcile(world_.key, world_.source.get_token()));
+    result_ = reconciler_.reconcile(world_.key, world_.source.get_token());
     static_cast<void>(world_.events.flush(world_.source.get_token()));
   }
   void form() { world_.form(1); }
@@ -42,10 +44,12 @@ class BackupReconcilerTest : public testing::Test {
   void put_pod(const std::string& job, const Json& status) {
     const std::string uid =
         text_field(world_.kube.get(resources::jobs, {"blue", job}), {"metadata", "uid"});
+    Json labels = plan::client_labels(world_.cluster(), "backup");
+    labels["job-name"] = job;
     const Json metadata = {
         {"namespace", "blue"},
         {"name", job + "-x"},
-        {"labels", {{"job-name", job}}},
+        {"labels", labels},
         {"creationTimestamp", in(0)},
         {"ownerReferences", Json::array({{{"uid", uid}, {"controller", true}}})}};
     world_.kube.put(resources::pods, {{"metadata", metadata}, {"status", status}});
@@ -61,7 +65,8 @@ class BackupReconcilerTest : public testing::Test {
   }
 
   PassWorld world_;
-  BackupReconciler reconciler_{world_.ports(), world_.defaults};
+  BackupReconciler reconciler_{world_.ports(), world_.defaults, 1};
+  VolumeJobReconciler volume_jobs_{world_.ports(), world_.defaults};
   ReconcileResult result_;
 };
 
@@ -235,20 +240,6 @@ TEST_F(BackupReconcilerTest, ABackupWithoutItsClusterWaitsAndSaysSo) {
   EXPECT_EQ(jobs().size(), 1U);
 }
 
-// Goal: an operator that is newer than the definitions or its rights goes on with everything else.
-TEST_F(BackupReconcilerTest, WithoutTheDefinitionOrTheRightItSaysSoOnce) {
-  form();
-  world_.kube.fault = [](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
-    return has(request.path, "aspenbackups")
-               ? std::optional<Result<KubeReply>>(status_of(404, "NotFound"))
-               : std::nullopt;
-  };
-  for (int i = 0; i < 3; ++i) reconcile();
-  EXPECT_EQ(count(world_.log.warnings, "cannot reconcile backups"), 1U);
-  EXPECT_TRUE(result_.failed);
-  EXPECT_TRUE(jobs().empty());
-}
-
 TEST_F(BackupReconcilerTest, AClusterBeginsWithABackup) {
   world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
   static_cast<void>(world_.pass());
@@ -313,15 +304,51 @@ TEST_F(BackupReconcilerTest, AnotherWishEndsTheJobOfTheFormerOne) {
   EXPECT_NE(jobs().front().dump().find("others"), std::string::npos);
 }
 
-TEST_F(BackupReconcilerTest, PollsFasterWhileABackupRuns) {
+TEST_F(BackupReconcilerTest, ListsNothingAndSetsATimerOnlyForWhatNoEventAnnounces) {
   form();
   ask({{"backup", {{"to", volume}}}});
   reconcile();
-  EXPECT_EQ(result_.again, Duration(std::chrono::seconds(10)));
+  EXPECT_EQ(result_.again, Duration());
+  request("one");
+  for (int i = 0; i < 2; ++i) reconcile();
+  world_.look();
+  world_.kube.forget_calls();
+  EXPECT_EQ(reconciler_.reconcile(world_.key, {}).again, job_recheck);
+  EXPECT_EQ(world_.kube.lists(), 0);
+}
+
+TEST_F(BackupReconcilerTest, ACacheThatLagsStartsNoSecondJob) {
+  form();
+  ask({{"backup", {{"to", volume}}}});
   request("one");
   reconcile();
-  EXPECT_EQ(result_.again, Duration(std::chrono::seconds(1)));
-  EXPECT_FALSE(result_.failed);
+  world_.kube.forget_calls();
+  EXPECT_TRUE(reconciler_.reconcile(world_.key, {}).suspended);
+  EXPECT_TRUE(world_.kube.writes().empty());
+}
+
+TEST_F(BackupReconcilerTest, AClusterWaitsForAFreeSlotAndIsWokenWithIt) {
+  form();
+  ask({{"backup", {{"to", volume}}}});
+  Json other = world_.kube.get(resources::aspen_clusters, world_.key);
+  other["metadata"] = {{"namespace", "blue"}, {"name", "d"}};
+  world_.kube.put(resources::aspen_clusters, other);
+  world_.kube.put(resources::aspen_backups, {{"metadata", {{"namespace", "blue"}, {"name", "two"}}},
+                                             {"spec", {{"cluster", "d"}}}});
+  const auto reconcile_other = [this] {
+    world_.look();
+    static_cast<void>(reconciler_.reconcile({"blue", "d"}, {}));
+  };
+  request("one");
+  reconcile();
+  reconcile_other();
+  EXPECT_EQ(jobs().size(), 1U);
+  EXPECT_TRUE(has(text_field(backups().back(), {"status", "message"}), "other clusters"));
+  end_job("one", "Complete", "{}");
+  for (int i = 0; i < 2; ++i) reconcile();
+  EXPECT_EQ(world_.woken.at(0).name.name, "d");
+  reconcile_other();
+  EXPECT_EQ(namespaced_name(jobs().at(0)).name, "two");
 }
 
 TEST_F(BackupReconcilerTest, TwoBackupsOfAClusterRunOneAfterTheOther) {
@@ -329,23 +356,12 @@ TEST_F(BackupReconcilerTest, TwoBackupsOfAClusterRunOneAfterTheOther) {
   ask({{"backup", {{"to", volume}}}});
   request("a");
   request("b");
-  for (int i = 0; i < 3; ++i) reconcile("blue");
+  for (int i = 0; i < 3; ++i) reconcile();
   ASSERT_EQ(jobs().size(), 1U);
   end_job("a", "Complete", "{}");
-  for (int i = 0; i < 3; ++i) reconcile("blue");
+  for (int i = 0; i < 3; ++i) reconcile();
   ASSERT_EQ(jobs().size(), 1U);
   EXPECT_EQ(namespaced_name(jobs().front()).name, "b");
-}
-
-// The listing of another namespace lacks this cluster's Jobs and backups.
-TEST_F(BackupReconcilerTest, AKeyTouchesOnlyTheClustersOfItsNamespace) {
-  form();
-  ask({{"backup", {{"schedule", "@daily"}, {"to", volume}}}});
-  world_.kube.forget_calls();
-  reconcile("green");
-  EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
-  reconcile("blue");
-  EXPECT_EQ(backups().size(), 1U);
 }
 
 TEST_F(BackupReconcilerTest, WritesNothingWithoutTheLease) {

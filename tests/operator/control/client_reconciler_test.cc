@@ -22,7 +22,7 @@ class ClientReconcilerTest : public testing::Test {
   }
   void reconcile() {
     world_.look();
-    result_ = reconciler_.reconcile("", world_.source.get_token());
+    result_ = reconciler_.reconcile(world_.key, world_.source.get_token());
   }
   // The status of the client after a reconcile.
   api::Client::Status look_at(const std::string& space, const std::string& name) {
@@ -38,6 +38,16 @@ class ClientReconcilerTest : public testing::Test {
     const auth::Caller caller{false, user};
     const auto rights = auth::Rights::of(world_.nodes.policy, &caller);
     return rights && rights->covers(mode, {key, {}});
+  }
+  // The number of keys that the user's roles limit it to; 0: none.
+  [[nodiscard]] std::uint64_t max_keys(const std::string& user) const {
+    std::uint64_t keys = 0;
+    for (const std::string& role : world_.nodes.policy.user(user)->roles)
+      keys += world_.nodes.policy.role(role)->limits.keys;
+    return keys;
+  }
+  void allow_rules(const char* rules) {
+    world_.ask_for(1, {{"clientNamespaces", {"*"}}, {"auth", {{"allow", Json::parse(rules)}}}});
   }
   void allow(Json auth = Json::object()) {
     auth["allow"] = Json::parse(R"([
@@ -127,7 +137,7 @@ TEST_F(ClientReconcilerTest, AClientGetsWhatItAsksForWithinWhatItsNamespaceIsAll
   world_.nodes.changes.clear();
   reconcile();
   EXPECT_TRUE(world_.nodes.changes.empty());
-  EXPECT_EQ(result_.again, std::chrono::seconds(2));
+  EXPECT_EQ(result_.again, std::chrono::hours(1));
 }
 
 TEST_F(ClientReconcilerTest, AccessEndsWithTheClientOrItsRequestOrThePermission) {
@@ -142,9 +152,6 @@ TEST_F(ClientReconcilerTest, AccessEndsWithTheClientOrItsRequestOrThePermission)
   EXPECT_FALSE(may(green_app, writing, "/green/shop/a") || may(green_app, reading, "/common/a") ||
                may(green_app, reading, "/green/web/a"));
   EXPECT_EQ(world_.nodes.policy.user("green/web"), nullptr);
-  // The key of another watched namespace does not see these clients.
-  result_ = reconciler_.reconcile("red", world_.source.get_token());
-  EXPECT_TRUE(may("green/shop", reading, "/green/shop/a"));
   world_.ask_for(1, {{"auth", Json::object()}});
   reconcile();
   EXPECT_EQ(world_.nodes.policy.users().size(), 2U) << "root and the operator";
@@ -247,6 +254,8 @@ TEST_F(ClientReconcilerTest, TheCertificateIsRenewedBeforeItEndsAndWithAnotherCA
 TEST_F(ClientReconcilerTest, WhatCannotBeGivenIsSaid) {
   world_.kube.put(resources::aspen_clients, {{"metadata", {{"namespace", "blue"}, {"name", "x"}}},
                                              {"spec", {{"cluster", "d"}}}});
+  world_.look();
+  static_cast<void>(reconciler_.reconcile({"blue", "d"}, {}));
   EXPECT_EQ(look_at("blue", "x").message, "there is no AspenCluster blue/d");
   ask("blue", "plain", Json::object());
   world_.ask_for(1, {{"tls", {{"mode", "Disabled"}}}});
@@ -261,24 +270,96 @@ TEST_F(ClientReconcilerTest, OfTwoClientsThatNameOneSecretTheFirstKeepsIt) {
   EXPECT_EQ(secret("blue", "kv"), first);
 }
 
-TEST_F(ClientReconcilerTest, KeepsPollingWithoutClientsAndWritesNothingWithoutTheLease) {
+TEST_F(ClientReconcilerTest, RestsWithoutClientsAndWritesNothingWithoutTheLease) {
   reconcile();
-  EXPECT_EQ(result_.again, Duration(std::chrono::seconds(10)));
+  EXPECT_EQ(result_.again, Duration());
   ask("blue", "shop", Json::object());
   world_.leads = false;
   reconcile();
   EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
-  EXPECT_EQ(result_.again, Duration(std::chrono::seconds(10)));
 }
 
-TEST_F(ClientReconcilerTest, AListThatFailsIsLoggedOnceAndRetried) {
-  world_.kube.fault = [](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
-    if (!has(request.path, "aspenclients")) return std::nullopt;
-    return status_of(404, "NotFound");
-  };
-  for (int i = 0; i < 3; ++i) reconcile();
-  EXPECT_EQ(count(world_.log.warnings, "cannot list AspenClients"), 1U);
+TEST_F(ClientReconcilerTest, TheRolesOfANamespaceThatWasNotListedAreLeftAlone) {
+  allow();
+  ask_access("green", "shop", {{"/green/", "Read"}});
+  reconcile();
+  const plan::ClientGrants none{{}, [](const std::string& space) { return space == "red"; }};
+  EXPECT_TRUE(plan::plan_access(world_.cluster(), world_.nodes.policy, none).empty());
+}
+
+TEST_F(ClientReconcilerTest, AnOldSecretGetsNoCertificateOfAClusterThatHasYetToEnableAuth) {
+  ask("blue", "shop", Json::object());
+  reconcile();
+  const Json before = secret("blue", "shop");
+  world_.kube.erase(resources::secrets, {"blue", "c-ca"});
+  allow();
+  static_cast<void>(world_.pass());
+  world_.nodes.refused_change = auth::Change::Kind::enable;
+  EXPECT_FALSE(look_at("blue", "shop").ready);
+  EXPECT_EQ(secret("blue", "shop"), before);
+}
+
+constexpr const char* limited_rules = R"([
+    {"namespaces": ["*"], "prefix": "/{namespace}/", "access": "ReadWrite",
+     "limits": {"maxKeys": 5, "maxBytes": "2Mi", "maxLeases": 3}},
+    {"namespaces": ["red"], "prefix": "/{namespace}/", "access": "ReadWrite",
+     "limits": {"maxKeys": 9}}])";
+
+TEST_F(ClientReconcilerTest, TheLimitsOfANamespaceHoldWhateverItDoesWithItsClients) {
+  allow_rules(limited_rules);
+  ask_access("green", "shop", {{"/green/", "ReadWrite"}});
+  ask_access("red", "shop", {{"/red/", "ReadWrite"}});
+  reconcile();
+  const auth::Role role = *world_.nodes.policy.role("aspenlimit:green:/green/");
+  EXPECT_EQ(role.limits, (auth::Limits{"/green/", 2U << 20U, 5, 3}));
+  EXPECT_EQ(max_keys("red/shop"), 9U);
+  // Another client takes over the service account in the same reconcile.
+  world_.kube.erase(resources::aspen_clients, {"green", "shop"});
+  ask_access("green", "web", {{"/green/web/", "ReadWrite"}});
+  reconcile();
+  for (const char* user : {"green/web", green_app}) EXPECT_EQ(max_keys(user), 5U) << user;
+  world_.kube.erase(resources::aspen_clients, {"green", "web"});
+  reconcile();
+  EXPECT_EQ(world_.nodes.policy.user(green_app), nullptr);
+  EXPECT_EQ(*world_.nodes.policy.role(role.name), role);
+  allow();
+  reconcile();
+  EXPECT_EQ(world_.nodes.policy.role(role.name), nullptr);
+  EXPECT_EQ(max_keys("red/shop"), 0U);
+}
+
+TEST_F(ClientReconcilerTest, NoAccessIsGrantedWhileItsLimitsCannotBeSet) {
+  allow_rules(limited_rules);
+  for (const char* name : {"a", "b"}) ask_access("green", name, {{"/green/", "ReadWrite"}});
+  world_.nodes.refused_change = auth::Change::Kind::set_limits;
+  EXPECT_FALSE(look_at("green", "b").ready);
+  EXPECT_FALSE(may("green/b", writing, "/green/a") || may(green_app, writing, "/green/a"));
   EXPECT_TRUE(result_.failed);
+}
+
+TEST_F(ClientReconcilerTest, AQuotaNeverCountsTheKeysOfOtherNamespaces) {
+  allow_rules(R"([
+      {"namespaces": ["*"], "prefix": "/{namespace}/", "access": "Write", "limits": {"maxKeys": 5}},
+      {"namespaces": ["*"], "prefix": "/apps/{namespace}/", "access": "Write"}])");
+  ask_access("apps", "a", {{"/apps/X/", "Write"}});
+  EXPECT_FALSE(look_at("apps", "a").ready);
+  EXPECT_FALSE(may("apps/a", writing, "/apps/X/a"));
+  EXPECT_TRUE(world_.nodes.policy.quotas_of("/apps/shop/a").empty());
+}
+
+TEST_F(ClientReconcilerTest, ALimitThatAnAdministratorHasSetOutlivesTheClient) {
+  allow();
+  ask_access("green", "shop", {{"/green/", "ReadWrite"}});
+  reconcile();
+  const std::string role = "aspenclient:green/shop";
+  ASSERT_TRUE(world_.nodes.change_auth(
+      {}, {.kind = auth::Change::Kind::set_limits, .role = role, .limits = {"/green/", 0, 1}}));
+  world_.kube.erase(resources::aspen_clients, {"green", "shop"});
+  reconcile();
+  EXPECT_TRUE(world_.nodes.policy.role(role)->permissions.empty());
+  ask_access("green", "shop", {{"/green/", "ReadWrite"}});
+  reconcile();
+  EXPECT_EQ(max_keys("green/shop"), 1U);
 }
 
 }  // namespace

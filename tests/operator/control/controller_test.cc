@@ -38,9 +38,11 @@ class RealSleeper final : public Sleeper {
 // Nodes that never answer.
 class SilentNodes final : public NodeControl {
  public:
-  std::vector<api::NodeReport> report(const NodeTargets& targets, Duration) override {
-    return std::vector<api::NodeReport>(targets.endpoints.size());
+  void report(const NodeTargets& targets, Duration, ReportLane, TakeReports done) override {
+    if (targets.endpoints.empty()) return done({});
+    ++asked;
   }
+  std::atomic<int> asked = 0;
   ChangeResult init(const NodeTargets&, std::uint64_t,
                     const std::vector<MemberAddresses>&) override {
     return {};
@@ -77,6 +79,7 @@ class Operator {
   [[nodiscard]] int writes() const { return transport_.writes; }
   // Calls whose path ends like this hang until they are cancelled. Set before start().
   void block(std::vector<std::string> suffixes) { transport_.suffixes = std::move(suffixes); }
+  [[nodiscard]] int unanswered() const { return nodes_.asked; }
   [[nodiscard]] int blocked() const { return transport_.blocked; }
   [[nodiscard]] bool leads() const {
     return telemetry_.value("aspen_operator_leader_election_master_status name=aspen-operator") ==
@@ -285,13 +288,13 @@ TEST_F(Controllers, BlockedClustersDelayNoBackupClientOrMigration) {
   Operator one(kube_, "one");
   one.block(blocked);
   one->start();
-  ASSERT_TRUE(eventually([&] { return one.blocked() == int{WorkQueue::cluster_workers}; }));
+  ASSERT_TRUE(
+      eventually([&] { return one.blocked() == int{WorkQueue::workers_of(WorkKind::cluster)}; }));
   ask_for_migration("m");
   const Json request = {{"metadata", {{"namespace", "blue"}, {"name", "x"}}},
                         {"spec", {{"cluster", "missing"}}}};
   kube_.put(resources::aspen_backups, request);
   kube_.put(resources::aspen_clients, request);
-  // Only the next poll finds these two.
   for (const ApiResource* resource : {&resources::aspen_backups, &resources::aspen_clients}) {
     EXPECT_TRUE(eventually([&] {
       return has(text_field(kube_.get(*resource, {"blue", "x"}), {"status", "message"}), "missing");
@@ -301,24 +304,59 @@ TEST_F(Controllers, BlockedClustersDelayNoBackupClientOrMigration) {
     const Json cluster = kube_.get(resources::aspen_clusters, {"blue", "m"});
     return text_field(cluster, {"status", "etcd", "phase"}) == "Pending";
   }));
-  EXPECT_EQ(one.blocked(), int{WorkQueue::cluster_workers});
+  EXPECT_EQ(one.blocked(), int{WorkQueue::workers_of(WorkKind::cluster)});
 }
 
-TEST_F(Controllers, BlockedPollsDelayNoClusterAndAreCancelledWithTheLeaseAndAtShutdown) {
-  for (const char* name : {"m", "n"}) ask_for_migration(name);
-  Operator one(kube_, "one", 10);
-  one.block({"/aspenbackups", "/aspenclients", "/jobs"});
+TEST_F(Controllers, SilentMembersHoldNoWorker) {
+  for (int i = 0; i < 20; ++i) {
+    const std::string name = "c" + std::to_string(i);
+    ask_for(name, 1);
+    kube_.put(
+        resources::pods,
+        {{"metadata",
+          {{"namespace", "blue"}, {"name", name + "-0"}, {"labels", {{cluster_label, name}}}}},
+         {"spec", {{"nodeName", "lost"}}}});
+  }
+  Operator one(kube_, "one");
   one->start();
-  ASSERT_TRUE(eventually([&] { return one.blocked() == 3; }));
+  ASSERT_TRUE(eventually([&] { return one.unanswered() >= 20; }));
+  ask_for("late", 1);
+  EXPECT_TRUE(eventually([&] { return has_pods("late", 1); }));
+}
+
+TEST_F(Controllers, BlockedBackupsDelayNoClusterAndAreCancelledWithTheLeaseAndAtShutdown) {
+  const Json request = {{"metadata", {{"namespace", "blue"}, {"name", "x"}}},
+                        {"spec", {{"cluster", "missing"}}}};
+  kube_.put(resources::aspen_backups, request);
+  kube_.put(resources::aspen_clients, request);
+  Operator one(kube_, "one", 10);
+  one.block({"/x/status"});
+  one->start();
+  ASSERT_TRUE(eventually([&] { return one.blocked() == 2; }));
   ask_for("c", 1);
   EXPECT_TRUE(eventually([&] { return has_pods("c", 1); }));
-  EXPECT_EQ(one.blocked(), 3);
+  EXPECT_EQ(one.blocked(), 2);
   set_holder("somebody");
   EXPECT_TRUE(eventually([&] { return one.blocked() == 0; }));
   set_holder("");
-  EXPECT_TRUE(eventually([&] { return one.blocked() == 3; })) << "all three resume";
+  EXPECT_TRUE(eventually([&] { return one.blocked() == 2; })) << "both resume";
   one->stop();
   EXPECT_EQ(one.blocked(), 0);
+}
+
+// An operator may be newer than its CRDs or its permissions.
+TEST_F(Controllers, ReconcileClustersWithoutTheOptionalCaches) {
+  kube_.fault = [](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
+    if (has(request.path, "aspenbackups") || has(request.path, "aspenclients"))
+      return status_of(404, "NotFound");
+    if (has(request.path, "jobs") || has(request.path, "networkpolicies"))
+      return status_of(403, "Forbidden");
+    return std::nullopt;
+  };
+  ask_for("c", 1);
+  Operator one(kube_, "one");
+  one->start();
+  EXPECT_TRUE(eventually([&] { return has_pods("c", 1) && one->health().ready; }));
 }
 
 TEST_F(Controllers, ReportNoMissingClusterBeforeTheCacheIsFilled) {

@@ -21,7 +21,7 @@ class InformerTest : public testing::Test {
           const char* kind = change.kind == ChangeKind::added      ? "+"
                              : change.kind == ChangeKind::modified ? "~"
                                                                    : "-";
-          changes_.push_back(kind + change.name.name);
+          changes_.push_back(kind + change.object.name().name);
         });
   }
   Duration step() { return informer_->step(never_); }

@@ -240,12 +240,12 @@ TEST_F(KubeApiTest, AServerThatHasTooMuchToDoIsLeftAloneAsLongAsItAsks) {
 
 TEST_F(KubeApiTest, CallsWaitForTheirTurn) {
   world_.transport.always = [](const KubeRequest&) { return reply_of(200); };
-  for (int i = 0; i < 40; ++i) ASSERT_TRUE(api_.get(resources::pods, {"blue", "a"}, never_));
+  for (int i = 0; i < 200; ++i) ASSERT_TRUE(api_.get(resources::pods, {"blue", "a"}, never_));
   EXPECT_TRUE(world_.sleeper.slept.empty());
   ASSERT_TRUE(api_.get(resources::pods, {"blue", "a"}, never_));
-  EXPECT_EQ(world_.sleeper.slept, std::vector<Duration>{milliseconds(50)});
+  EXPECT_EQ(world_.sleeper.slept, std::vector<Duration>{milliseconds(10)});
   EXPECT_EQ(world_.telemetry.value("aspen_operator_rest_client_requests_total method=GET code=200"),
-            41);
+            201);
 }
 
 TEST_F(KubeApiTest, NothingIsSentAfterAStop) {
@@ -263,7 +263,7 @@ TEST_F(KubeApiTest, NothingIsSentAfterAStop) {
 
 TEST_F(KubeApiTest, TimedCallsCarryTheirLimitAndWaitForNobody) {
   world_.transport.always = [](const KubeRequest&) { return reply_of(200); };
-  for (int i = 0; i < 40; ++i) ASSERT_TRUE(api_.get(resources::pods, {"blue", "a"}, never_));
+  for (int i = 0; i < 200; ++i) ASSERT_TRUE(api_.get(resources::pods, {"blue", "a"}, never_));
   ASSERT_TRUE(api_.within(seconds(3)).get(resources::leases, {"blue", "l"}, never_));
   EXPECT_EQ(last().timeout, Duration(seconds(3)));
   EXPECT_TRUE(world_.sleeper.slept.empty());

@@ -57,17 +57,21 @@ void patch(Json& into, const Json& from) {
   }
 }
 
-// Each of "name" or "name=value", parted by commas.
+// Each of "name", "!name" or "name=value", parted by commas.
 bool selects(const std::string& selector, const Json& object) {
   for (std::size_t begin = 0; begin < selector.size();) {
     const std::size_t end = std::min(selector.find(',', begin), selector.size());
     const std::string_view each = std::string_view(selector).substr(begin, end - begin);
+    begin = end + 1;
+    if (each.starts_with('!')) {
+      if (field(object, {"metadata", "labels", each.substr(1)}) != nullptr) return false;
+      continue;
+    }
     const std::size_t equals = each.find('=');
     const std::string value = text_field(object, {"metadata", "labels", each.substr(0, equals)});
     const bool any = equals == std::string_view::npos && !value.empty();
     if (!any && (equals == std::string_view::npos || value != each.substr(equals + 1)))
       return false;
-    begin = end + 1;
   }
   return true;
 }
@@ -168,6 +172,13 @@ std::vector<std::string> MemoryKube::writes() const {
     found.push_back(std::string(verb_of(call.method)) + " " + call.path);
   }
   return found;
+}
+
+int MemoryKube::lists() const {
+  const std::lock_guard lock(mutex_);
+  return static_cast<int>(std::ranges::count_if(calls_, [](const KubeRequest& call) {
+    return call.method == KubeMethod::get && !names_object(call.path);
+  }));
 }
 
 int MemoryKube::reads() const {
@@ -309,7 +320,8 @@ Result<KubeReply> MemoryKube::stream(const KubeRequest& request, const std::stop
   while (changed_.wait(lock, stop, [&] { return version_ > seen; })) {
     std::vector<std::string> lines;
     for (const Happened& each : history_) {
-      if (each.version > seen && each.path.find(part) != std::string::npos) {
+      if (each.version > seen && each.path.find(part) != std::string::npos &&
+          selects(query_of(request, "labelSelector"), parse_json(each.line)->at("object"))) {
         lines.push_back(each.line);
       }
     }

@@ -41,6 +41,7 @@ class MemoryKube final : public KubeTransport {
   // What was asked for that changes something, but events; "PATCH /api/v1/…".
   [[nodiscard]] std::vector<std::string> writes() const;
   [[nodiscard]] int reads() const;
+  [[nodiscard]] int lists() const;
   void forget_calls();
 
  private:

@@ -233,13 +233,10 @@ TEST_F(MigrationReconcilerTest, AnotherSourceMakesAnotherJob) {
   EXPECT_NE(former, job());
 }
 
-TEST_F(MigrationReconcilerTest, PollsForAsLongAsTheClusterExists) {
-  world_.ask_for(1);
-  reconcile();
-  EXPECT_EQ(result_.again, Duration(std::chrono::seconds(5))) << "a restored status may bring one";
-  world_.kube.erase(resources::aspen_clusters, world_.key);
-  reconcile();
-  EXPECT_EQ(result_.again, Duration(0));
+TEST_F(MigrationReconcilerTest, SetsNoTimerBeforeTheCutover) {
+  ask(wish);
+  EXPECT_EQ(reconcile(), "Pending");
+  EXPECT_EQ(result_.again, Duration());
   EXPECT_FALSE(result_.failed);
 }
 

@@ -150,7 +150,7 @@ class TextAuthority final : public CertificateAuthority {
 // Nodes by endpoint; changes are kept as text and answered as told.
 class ToldNodes final : public NodeControl {
  public:
-  std::vector<api::NodeReport> report(const NodeTargets& targets, Duration) override {
+  void report(const NodeTargets& targets, Duration, ReportLane, TakeReports done) override {
     std::vector<api::NodeReport> found;
     credentials = targets.credentials;
     for (const std::string& endpoint : targets.endpoints) {
@@ -160,7 +160,8 @@ class ToldNodes final : public NodeControl {
       found.push_back(answers ? known->second : api::NodeReport());
       if (!answers) found.back().error = "no answer";
     }
-    return found;
+    if (!delays) return done(std::move(found));
+    delayed.emplace_back([found, done] { done(found); });
   }
   ChangeResult init(const NodeTargets& targets, std::uint64_t cluster_id,
                     const std::vector<MemberAddresses>& members) override {
@@ -186,13 +187,17 @@ class ToldNodes final : public NodeControl {
     return policy.dump();
   }
   ChangeResult change_auth(const NodeTargets& targets, const auth::Change& change) override {
-    if (change.user == refused_user) return tl::unexpected(ChangeFailure{{}, "too many roles"});
+    if (change.user == refused_user || change.kind == refused_change)
+      return tl::unexpected(ChangeFailure{{}, "too many roles"});
     const Result<auth::Update> update = policy.plan(change);
     if (!update) return tl::unexpected(ChangeFailure{{}, update.error().what});
     policy = policy.with(*update);
     return take("auth", targets);
   }
 
+  bool delays = false;  // reports arrive when the test calls `delayed`
+  std::vector<std::function<void()>> delayed;
+  std::optional<auth::Change::Kind> refused_change;
   auth::Policy policy;
   std::optional<std::string> refused_user;
   std::map<std::string, api::NodeReport> reports;
@@ -215,12 +220,7 @@ class PassWorld {
   explicit PassWorld(std::string lease = {}) : defaults{"aspen/node", "0.1.0"} {
     defaults.lease = std::move(lease);
     begin_anew();
-    caches.add(resources::aspen_clusters, {});
-    for (const ApiResource* resource :
-         {&resources::stateful_sets, &resources::pods, &resources::claims, &resources::services,
-          &resources::config_maps, &resources::secrets, &resources::disruption_budgets}) {
-      caches.add(*resource, {{}, cluster_label, {}});
-    }
+    caches.add_all();
   }
 
   ManualClock clock;
@@ -235,14 +235,19 @@ class PassWorld {
   Caches caches{Informer::Ports{api, clock, sleeper, log, telemetry, Prng(1)}, {}, nullptr};
   EventRecorder events{EventRecorder::Ports{api, clock, sleeper, log, telemetry, Prng(2)}, "test"};
   bool leads = true;
+  std::vector<WorkKey> woken;
   plan::Defaults defaults;
   std::unique_ptr<ClusterReconciler> reconciler;
   const NamespacedName key{"blue", "c"};
   std::stop_source source;
 
   [[nodiscard]] ReconcilerPorts ports() {
-    return {api,   caches,  nodes, authority, events,
-            clock, entropy, log,   telemetry, [this] { return leads; }};
+    return {api,       caches,
+            nodes,     authority,
+            events,    clock,
+            entropy,   log,
+            telemetry, [this] { return leads; },
+            {},        [this](const WorkKey& work, Priority) { woken.push_back(work); }};
   }
   // As after a restart of the operator.
   void begin_anew() { reconciler = std::make_unique<ClusterReconciler>(ports(), defaults); }

@@ -15,9 +15,15 @@ std::vector<std::string> changes_of(const Store::Replaced& replaced) {
     const char* kind = change.kind == ChangeKind::added      ? "added "
                        : change.kind == ChangeKind::modified ? "modified "
                                                              : "removed ";
-    texts.push_back(kind + to_string(change.name));
+    texts.push_back(kind + to_string(change.object.name()));
   }
   return texts;
+}
+
+std::vector<PackedObject> packed(std::initializer_list<Json> pods) {
+  std::vector<PackedObject> all;
+  for (const Json& pod : pods) all.emplace_back(resources::pods, pod);
+  return all;
 }
 
 class StoreTest : public testing::Test {
@@ -51,7 +57,7 @@ TEST_F(StoreTest, AnOlderEventChangesNothing) {
   const auto newer = store_.put("", object_of({.name = "a", .version = 10}));
   ASSERT_TRUE(newer);
   EXPECT_EQ(newer->kind, ChangeKind::modified);
-  EXPECT_EQ(newer->before->at("metadata").at("resourceVersion"), "9");
+  EXPECT_EQ(newer->before->unpack()->at("metadata").at("resourceVersion"), "9");
   EXPECT_TRUE(store_.remove("", object_of({.name = "a", .version = 11})));
   EXPECT_EQ(store_.size(), 0U);
 }
@@ -62,8 +68,8 @@ TEST_F(StoreTest, AListShowsWhatWasRemovedMeanwhile) {
   store_.put("", object_of({.name = "c", .version = 3}));
   const auto replaced = store_.replace(
       "",
-      {object_of({.name = "b", .version = 2}), object_of({.name = "c", .version = 7}),
-       object_of({.name = "d", .version = 8})},
+      packed({object_of({.name = "b", .version = 2}), object_of({.name = "c", .version = 7}),
+              object_of({.name = "d", .version = 8})}),
       "9");
   EXPECT_EQ(changes_of(replaced),
             (std::vector<std::string>{"removed blue/a", "modified blue/c", "added blue/d"}));
@@ -71,8 +77,8 @@ TEST_F(StoreTest, AListShowsWhatWasRemovedMeanwhile) {
 
 // An API server whose etcd was set back to a backup.
 TEST_F(StoreTest, AListIsTheTruthThoughItsVersionsAreOlder) {
-  store_.replace("", {object_of({.name = "a", .version = 90})}, "100");
-  const auto replaced = store_.replace("", {object_of({.name = "a", .version = 50})}, "60");
+  store_.replace("", packed({object_of({.name = "a", .version = 90})}), "100");
+  const auto replaced = store_.replace("", packed({object_of({.name = "a", .version = 50})}), "60");
   EXPECT_EQ(changes_of(replaced), std::vector<std::string>{"modified blue/a"});
   EXPECT_FALSE(store_.has_reached("blue", "61"));
 }
@@ -82,10 +88,10 @@ TEST(Store, AListOfOneNamespaceLeavesTheOthers) {
   store.add_scope("blue");
   store.add_scope("green");
   EXPECT_FALSE(store.synced("blue"));
-  store.replace("blue", {object_of({.name = "a"})}, "5");
+  store.replace("blue", packed({object_of({.name = "a"})}), "5");
   EXPECT_TRUE(store.synced("blue"));
   EXPECT_FALSE(store.synced("green")) << "it was not listed";
-  store.replace("green", {object_of({.space = "green", .name = "a"})}, "6");
+  store.replace("green", packed({object_of({.space = "green", .name = "a"})}), "6");
   EXPECT_TRUE(store.synced("green"));
   store.replace("blue", {}, "7");
   EXPECT_FALSE(store.find({"blue", "a"}));
@@ -110,6 +116,19 @@ TEST_F(StoreTest, FindsTheObjectsOfACluster) {
   store_.remove("", object_of({.name = "c-1", .version = 7, .cluster = "d"}));
   EXPECT_EQ(store_.of_cluster({"blue", "d"}).size(), 1U);
   EXPECT_EQ(store_.size(), 3U);
+}
+
+TEST(Store, FindsTheClientsOfAClusterInAllNamespaces) {
+  Store store(resources::aspen_clients);
+  store.add_scope("");
+  for (const char* space : {"blue", "green", "red"}) {
+    Json client = object_of({.space = space, .name = "a"});
+    client["spec"] = {{"cluster", "c"}};
+    if (space == std::string("green")) client["spec"]["clusterNamespace"] = "blue";
+    store.put("", client);
+  }
+  EXPECT_EQ(store.of_cluster({"blue", "c"}).size(), 2U);
+  EXPECT_EQ(store.of_cluster({"red", "c"}).size(), 1U);
 }
 
 TEST_F(StoreTest, BookmarksAndEventsMoveWhatWasReached) {
@@ -167,7 +186,7 @@ TEST_F(OwnWritesTest, ARemovalIsShownByItsAbsenceItsEndOrAnotherOfTheName) {
   const auto pod = [](int version, const std::string& uid) {
     return object_of({.name = "c-0", .version = version, .uid = uid});
   };
-  store_.replace("", {pod(5, "u1")}, "10");
+  store_.replace("", packed({pod(5, "u1")}), "10");
   writes_.removed(store_, pod(5, "u1"), clock_.now());
   EXPECT_FALSE(writes_.shown(clock_.now()));
   Json ending = pod(11, "u1");

@@ -108,25 +108,26 @@ TEST(WorkQueue, ReportsTheLongestRunningReconcile) {
   EXPECT_EQ(queue.longest_running(), Duration{0});
 }
 
-constexpr std::array polling_kinds{WorkKind::backups, WorkKind::clients, WorkKind::migration};
+constexpr std::array other_kinds{WorkKind::backups, WorkKind::clients, WorkKind::migration,
+                                 WorkKind::volume_jobs};
 
 TEST(WorkQueue, NoKindTakesTheWorkersOfAnother) {
   World world;
   WorkQueue queue(world.clock, world.telemetry, Prng(1));
   for (int i = 0; i < 20; ++i) {
     queue.add({WorkKind::cluster, {"blue", std::to_string(i)}});
-    for (const WorkKind kind : polling_kinds) queue.add({kind, {"blue", std::to_string(i)}});
+    for (const WorkKind kind : other_kinds) queue.add({kind, {"blue", std::to_string(i)}});
   }
   std::map<WorkKind, std::size_t> running;
   for (std::size_t i = 0; i < queue.workers(); ++i) ++running[queue.try_take().value().kind];
   EXPECT_FALSE(queue.try_take());
-  EXPECT_EQ(running[WorkKind::cluster], WorkQueue::cluster_workers);
-  for (const WorkKind kind : polling_kinds) EXPECT_EQ(running[kind], 1U);
+  EXPECT_EQ(running[WorkKind::cluster], WorkQueue::workers_of(WorkKind::cluster));
+  for (const WorkKind kind : other_kinds) EXPECT_EQ(running[kind], WorkQueue::workers_of(kind));
   queue.done({WorkKind::clients, {"blue", "0"}}, {});
   EXPECT_EQ(queue.try_take().value().kind, WorkKind::clients);
 }
 
-TEST(WorkQueue, APollingKeyBacksOffNoLongerThanItsLimit) {
+TEST(WorkQueue, ABackupKeyBacksOffNoLongerThanItsLimit) {
   World world;
   WorkQueue queue(world.clock, world.telemetry, Prng(1));
   queue.add({WorkKind::backups, {}});
@@ -136,8 +137,40 @@ TEST(WorkQueue, APollingKeyBacksOffNoLongerThanItsLimit) {
     queue.done(*key, {true, seconds(1)});
     world.clock.advance(milliseconds(999));
     EXPECT_FALSE(queue.try_take());
-    world.clock.advance(WorkQueue::poll_backoff_max - milliseconds(999));
+    world.clock.advance(WorkQueue::short_backoff_max - milliseconds(999));
   }
+}
+
+TEST(WorkQueue, AnUrgentKeyGoesFirstUntilItsReconcileHasEnded) {
+  World world;
+  WorkQueue queue(world.clock, world.telemetry, Prng(1));
+  for (const char* name : {"x", "y", "z", "a"}) queue.add({WorkKind::cluster, {"blue", name}});
+  const auto next = [&queue](const ReconcileResult& result) {
+    const WorkKey key = queue.try_take().value();
+    queue.done(key, result);
+    return key.name.name;
+  };
+  queue.add({WorkKind::cluster, {"blue", "z"}}, Priority::resumed);
+  queue.add(cluster_key, Priority::urgent);
+  EXPECT_EQ(next(ReconcileResult::suspend()), "a");
+  queue.add(cluster_key);
+  EXPECT_EQ(next({}), "a");
+  queue.add(cluster_key);
+  for (const char* name : {"z", "x", "y", "a"}) EXPECT_EQ(next({}), name);
+}
+
+TEST(WorkQueue, ASuspendedReconcileKeepsItsBackOff) {
+  World world;
+  WorkQueue queue(world.clock, world.telemetry, Prng(1));
+  for (int i = 0; i < 20; ++i) {
+    for (const ReconcileResult& result : {ReconcileResult::suspend(), ReconcileResult{true}}) {
+      world.clock.advance(seconds(200));
+      queue.add(cluster_key);
+      queue.done(queue.try_take().value(), result);
+    }
+  }
+  world.clock.advance(seconds(10));
+  EXPECT_FALSE(queue.try_take());
 }
 
 TEST(WorkQueue, MetricsAndLivenessCountOnlyClusters) {
@@ -146,7 +179,7 @@ TEST(WorkQueue, MetricsAndLivenessCountOnlyClusters) {
   const auto metric = [&world](const std::string& name) {
     return world.telemetry.value("aspen_operator_workqueue_" + name);
   };
-  for (const WorkKind kind : polling_kinds) {
+  for (const WorkKind kind : other_kinds) {
     for (const char* name : {"a", "b", "c"}) queue.add({kind, {"blue", name}});
     queue.done(queue.try_take().value(), {true, {}});
     queue.done(queue.try_take().value(), {false, seconds(1)});

@@ -40,7 +40,8 @@ class ApiServer:
         self.url = f"https://127.0.0.1:{self.port}"
         self._processes = []
         self._context = ssl._create_unverified_context()
-        self._start_server(stores or self._start_etcd(), flags)
+        self.stores = stores or self._start_etcd()
+        self._start_server(self.stores, flags)
 
     def __enter__(self):
         self._wait_ready()
@@ -77,7 +78,7 @@ class ApiServer:
                     "--service-account-issuer=https://kubernetes.default.svc",
                     "--service-account-key-file=" + self._path("sa.key"),
                     "--service-account-signing-key-file=" + self._path("sa.key"),
-                    "--service-cluster-ip-range=10.0.0.0/24",
+                    "--service-cluster-ip-range=10.0.0.0/16",
                     "--disable-admission-plugins=ServiceAccount", *flags)
 
     def _wait_ready(self):

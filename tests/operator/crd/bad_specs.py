@@ -11,6 +11,11 @@ def _schedule(text):
     return {"backup": {"schedule": text, "to": {"claim": "backups"}}}
 
 
+def _limits(**limits):
+    rule = {"namespaces": ["*"], "prefix": "/{namespace}/", "access": "Write", "limits": limits}
+    return {"auth": {"allow": [rule]}}
+
+
 def _etcd(*endpoints):
     return {"bootstrap": {"etcd": {"endpoints": list(endpoints)}}}
 
@@ -61,6 +66,11 @@ AT_CREATION = [
     ("an etcd without an address", _etcd(), "spec.bootstrap.etcd.endpoints"),
     ("an etcd without a port", _etcd("https://etcd.example.com"), "must be a host and a port"),
     ("an etcd by another protocol", _etcd("tcp://etcd:2379"), "must be a host and a port"),
+    ("a quota in words", _limits(maxBytes="much"), "maxBytes in body should match"),
+    ("a limit of zero", _limits(maxKeys=0), "greater than or equal to 1"),
+    ("an issuer without TLS", {"auth": {"oidc": {"issuer": "http://a"}}}, "should match"),
+    ("an audit log of an old release", {"version": "0.2.0", "settings": {"auditLog": "admin"}},
+     "auditLog needs version 0.3.0"),
     ("no members", {"replicas": 0}, "spec.replicas in body should be greater than or equal to 1"),
     ("a negative number of members", {"replicas": -3}, "greater than or equal to 1"),
     ("too many members", {"replicas": 65},

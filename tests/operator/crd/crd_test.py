@@ -9,7 +9,8 @@ import time
 
 import api_server
 from bad_specs import AT_CHANGE, AT_CREATION, BACKUPS, CLIENTS, GOOD, NAMES
-from verdict import check, run_main, skip_without
+from cluster import wait_until
+from verdict import check, must, run_main, skip_without, told
 
 SOURCE = os.environ.get("ASPEN_SOURCE", os.path.join(os.path.dirname(__file__), "../../.."))
 CRD = os.path.join(SOURCE, "charts/aspen/files/aspenclusters.yaml")
@@ -18,6 +19,7 @@ BACKUP_PATH = "/apis/aspen.io/v1beta1/namespaces/default/aspenbackups"
 CLIENTS_CRD = os.path.join(SOURCE, "charts/aspen/files/aspenclients.yaml")
 CLIENT_PATH = "/apis/aspen.io/v1beta1/namespaces/default/aspenclients"
 PROTECTION = "charts/aspen/files/deletion-protection.yaml"
+POD_PERMISSION = "charts/aspen/files/pod-permission.yaml"
 CLUSTERS = "/apis/aspen.io/v1beta1/namespaces/default/aspenclusters"
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 STRICT = "?fieldValidation=Strict"
@@ -343,6 +345,30 @@ def protect_hooks(server):
     check(server.call("DELETE", f"{CLUSTERS}/hook")[0] == 200, "a former hook is not deleted")
 
 
+def require_pod_permission(server):
+    """A user who may write clusters, but no pods, cannot choose what their pods run."""
+    must(server.kubectl("apply", "-f", os.path.join(SOURCE, POD_PERMISSION)))
+    must(server.kubectl("create", "role", "owner", "--verb=*",
+                        "--resource=aspenclusters,aspenbackups"))
+    must(server.kubectl("create", "rolebinding", "owner", "--role=owner", "--user=owner"))
+
+    def apply(body):
+        return server.kubectl("--as=owner", "apply", "--dry-run=server", "-f", "-",
+                              text=json.dumps(body))
+    place = {"claim": "backups"}
+    wait_until(lambda: "spec.image needs" in apply(cluster("new", {"image": "a:1"})).stderr,
+               "the policy is in force")
+    for body in (cluster("new", {"serviceAccountName": "admin"}),
+                 cluster("new", {"backup": {"to": place}}),
+                 backup("new", {"cluster": "c", "to": place})):
+        told(apply(body), 1, "needs the permission to create pods")
+    must(apply(cluster("new", {})))
+    must(apply(backup("new", {"cluster": "c"})))
+    approved = {"image": "a:1", "backup": {"to": place}}
+    server.call("POST", CLUSTERS, cluster("approved", approved))
+    must(apply(cluster("approved", {**approved, "replicas": 5})))
+
+
 def scale(server):
     done = server.kubectl("scale", "aspen/c", "--replicas=5")
     check(done.returncode == 0, f"kubectl scale: {done.stderr}")
@@ -410,6 +436,7 @@ def main():
         lower_size(server)
         protect(server)
         protect_hooks(server)
+        require_pod_permission(server)
 
 
 if __name__ == "__main__":

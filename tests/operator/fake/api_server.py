@@ -107,7 +107,10 @@ def selects(selector, item):
     labels = item.get("metadata", {}).get("labels", {})
     for term in filter(None, selector.split(",")):
         key, equals, value = term.partition("=")
-        if key not in labels or (equals and labels[key] != value.lstrip("=")):
+        if key.startswith("!"):
+            if key[1:] in labels:
+                return False
+        elif key not in labels or (equals and labels[key] != value.lstrip("=")):
             return False
     return True
 

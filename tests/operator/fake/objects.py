@@ -26,6 +26,11 @@ class Kind:
 
 KINDS = {kind.plural: kind for kind in (
     Kind("aspen.io", "v1beta1", "aspenclusters", "AspenCluster"),
+    Kind("aspen.io", "v1beta1", "aspenbackups", "AspenBackup"),
+    Kind("aspen.io", "v1beta1", "aspenclients", "AspenClient"),
+    Kind("batch", "v1", "jobs", "Job"),
+    Kind("networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy"),
+    Kind("apps", "v1", "deployments", "Deployment"),
     Kind("apps", "v1", "statefulsets", "StatefulSet"),
     Kind("", "v1", "services", "Service"),
     Kind("", "v1", "configmaps", "ConfigMap"),

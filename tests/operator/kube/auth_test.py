@@ -12,7 +12,8 @@ from kube import kubectl, wait
 from verdict import check, run_main, say, told
 
 NAMESPACE, SHOP = "aspen-auth", "aspen-auth-shop"
-AUTH = {"allow": [{"namespaces": ["*"], "prefix": "/{namespace}/", "access": "ReadWrite"}]}
+RULE = {"namespaces": ["*"], "prefix": "/{namespace}/", "access": "ReadWrite"}
+AUTH = {"allow": [RULE, {**RULE, "namespaces": [SHOP], "limits": {"maxKeys": 1}}]}
 
 
 def start_pod(cluster, name, *command, audience=f"aspen.io/{NAMESPACE}/c"):
@@ -47,7 +48,9 @@ def live(cluster):
     cluster.apply({"replicas": 1, "storage": {"size": "1Gi"}, "clientNamespaces": [SHOP]})
     cluster.wait_ready(1, 180)
     first = cluster.pods()[0]["metadata"]["uid"]
-    cluster.patch({"auth": AUTH})
+    kubectl("-n", NAMESPACE, "create", "serviceaccount", "members")
+    cluster.patch({"auth": AUTH, "serviceAccountName": "members", "networkPolicy": {},
+                   "settings": {"auditLog": "admin"}})
     kube.apply([kube.aspen_resource("AspenClient", SHOP, "shop", {
         "cluster": "c", "clusterNamespace": NAMESPACE, "serviceAccountName": "shop",
         "access": [{"prefix": f"/{SHOP}/", "access": "ReadWrite"}]})])
@@ -63,6 +66,11 @@ def live(cluster):
     wait_output("watch", "hello")
     wait_output("outside", "permission denied")
     wait_output("foreign", "invalid auth token")
+    start_pod(cluster, "beyond", "put", f"/{SHOP}/second", "hello")
+    wait_output("beyond", "role limit exceeded: max-keys")
+    check('"outcome":"denied"' in kubectl("-n", NAMESPACE, "logs", "c-0"), "refusals are audited")
+    check(SHOP in kubectl("-n", NAMESPACE, "get", "networkpolicy", "c", "-o", "json"),
+          "the NetworkPolicy admits the clients' namespace")
     kubectl("-n", SHOP, "delete", "aspenclient", "shop", "--wait=false")
     took = wait_output("watch", "permission denied")
     say(f"the watch ended {took:.1f} s after the deletion")

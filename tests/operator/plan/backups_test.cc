@@ -373,5 +373,19 @@ TEST_F(RestoreTest, AClusterThatHasDataIsNotTouched) {
   EXPECT_EQ(name_of(plan::plan(facts_).step), "SetReplicas");
 }
 
+TEST_F(BackupsTest, ClustersWithOneScheduleStartSpreadOverFiveMinutes) {
+  cluster_.backups.scheduled_at = due_;
+  const std::int64_t next = due_ + 24 * hour;
+  for (const std::uint64_t spread : {0U, 299U, 420U}) {
+    const std::int64_t start = next + static_cast<std::int64_t>(spread % 300);
+    BackupFacts facts{cluster_, start - 1, {}, {}};
+    facts.spread = spread;
+    EXPECT_TRUE(plan_backups(facts).steps.empty());
+    EXPECT_EQ(plan_backups(facts).next_run, start);
+    facts.now = start;
+    EXPECT_EQ(steps<MakeBackup>(plan_backups(facts)).at(0).name, "c-203104020300");
+  }
+}
+
 }  // namespace
 }  // namespace aspen::plan

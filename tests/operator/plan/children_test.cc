@@ -452,6 +452,22 @@ TEST(Config, HasDiagnosticsOnlyIfTheyAreSet) {
       std::string::npos);
 }
 
+TEST(Config, HasTheAuditLogTheIssuerAndTheServiceAccountOfTheSpec) {
+  api::Cluster cluster = cluster_of(3);
+  cluster.spec = api::decode_spec(api::Json::parse(R"({"settings": {"auditLog": "writes"},
+      "serviceAccountName": "members",
+      "auth": {"oidc": {"issuer": "https://a.example", "jwksUrl": "https://a.example/keys"}}})"))
+                     .value();
+  for (const char* lines :
+       {"audit-log = \"-\"\naudit-level = \"writes\"\n",
+        "oidc-issuer = \"https://a.example\"\noidc-jwks = \"https://a.example/keys\"\n"}) {
+    EXPECT_NE(config_text(cluster).find(lines), std::string::npos) << lines;
+  }
+  const api::Json pod = render_pods(cluster, {"aspen/node", "0.4.0"}).pod.at("spec");
+  EXPECT_EQ(pod.at("serviceAccountName"), "members");
+  EXPECT_EQ(pod.at("automountServiceAccountToken"), false);
+}
+
 TEST(Config, HasTheSnapshotRateOnlyIfItIsSet) {
   api::Cluster cluster = cluster_of(3);
   EXPECT_EQ(config_text(cluster).find("snapshot-rate"), std::string::npos);

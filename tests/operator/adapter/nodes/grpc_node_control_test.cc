@@ -14,6 +14,7 @@
 #include "operator/adapter/x509/x509_authority.h"
 #include "tests/client/fake_member.h"
 #include "tests/contract/clocks.h"
+#include "tests/operator/adapter/nodes/await_reports.h"
 #include "tests/support/eventually.h"
 
 namespace aspen::adapter::nodes {
@@ -218,7 +219,7 @@ TEST_F(NodeControlTest, ReportsComeInOrderAndASilentNodeCostsOneDeadlineInAll) {
   // Repeats if a busy machine makes a healthy node miss the deadline.
   ASSERT_TRUE(support::eventually([&] {
     const Instant begin = clock.now();
-    reports = control.report(targets, milliseconds(700));
+    reports = await_reports(control, targets, milliseconds(700));
     return clock.now() - begin >= milliseconds(600) && concurrent && answered(0) && answered(2) &&
            answered(4);
   }));
@@ -232,25 +233,42 @@ TEST_F(NodeControlTest, ReportsComeInOrderAndASilentNodeCostsOneDeadlineInAll) {
   EXPECT_EQ(reports[6].condition, NodeCondition::unreachable);
 }
 
+TEST_F(NodeControlTest, AFullLaneDelaysOnlyItselfAndEndsWithItsOwner) {
+  FakeNode silent;
+  silent.answer = hang;
+  FakeNode healthy;
+  healthy.state = leading_state();
+  GrpcNodeControl narrow(clock, {.lane_width = 2});
+  for (int i = 0; i < 5; ++i)
+    narrow.report({{silent.address()}, {}}, seconds(600), ReportLane::degraded, [](const auto&) {});
+  ASSERT_TRUE(support::eventually([&silent] { return silent.calls == 2; }));
+  for (int i = 0; i < 5; ++i) {
+    EXPECT_EQ(await_reports(narrow, {{healthy.address()}, {}}, seconds(30))[0].condition,
+              NodeCondition::running);
+  }
+  EXPECT_EQ(silent.calls, 2);
+}
+
 TEST_F(NodeControlTest, ConnectionsAreKeptUntilTheyFailOrAreNotUsed) {
   FakeNode node;
   node.state = leading_state();
   const NodeTargets targets{{node.address()}, {}};
   for (int i = 0; i < 20; ++i) {
-    EXPECT_EQ(control.report(targets, seconds(30))[0].condition, NodeCondition::running);
+    EXPECT_EQ(await_reports(control, targets, seconds(30))[0].condition, NodeCondition::running);
   }
   EXPECT_EQ(control.connections(), 1U);
-  EXPECT_EQ(control.report({{nobody}, {}}, seconds(30))[0].condition, NodeCondition::unreachable);
+  EXPECT_EQ(await_reports(control, {{nobody}, {}}, seconds(30))[0].condition,
+            NodeCondition::unreachable);
   EXPECT_EQ(control.connections(), 1U) << "one that leads to nobody is of no use";
   FakeNode other;
   other.state = leading_state();
-  EXPECT_EQ(control.report({{other.address()}, {}}, seconds(30))[0].condition,
+  EXPECT_EQ(await_reports(control, {{other.address()}, {}}, seconds(30))[0].condition,
             NodeCondition::running);
   EXPECT_EQ(control.connections(), 2U);
   clock.ahead = seconds(61);
   FakeNode third;
   third.state = leading_state();
-  EXPECT_EQ(control.report({{third.address()}, {}}, seconds(30))[0].condition,
+  EXPECT_EQ(await_reports(control, {{third.address()}, {}}, seconds(30))[0].condition,
             NodeCondition::running);
   EXPECT_EQ(control.connections(), 1U);
 }
@@ -260,12 +278,12 @@ TEST_F(NodeControlTest, ANodeThatComesBackIsReachedAtTheNextQuestion) {
   node->state = leading_state();
   const int port = node->port();
   const NodeTargets targets{{node->address()}, {}};
-  EXPECT_EQ(control.report(targets, seconds(30))[0].condition, NodeCondition::running);
+  EXPECT_EQ(await_reports(control, targets, seconds(30))[0].condition, NodeCondition::running);
   node.reset();
-  EXPECT_EQ(control.report(targets, seconds(30))[0].condition, NodeCondition::unreachable);
+  EXPECT_EQ(await_reports(control, targets, seconds(30))[0].condition, NodeCondition::unreachable);
   node = std::make_unique<FakeNode>(::grpc::InsecureServerCredentials(), port);
   node->state = leading_state();
-  EXPECT_EQ(control.report(targets, seconds(30))[0].condition, NodeCondition::running);
+  EXPECT_EQ(await_reports(control, targets, seconds(30))[0].condition, NodeCondition::running);
 }
 
 // Goal: a change is never said to be refused that may have been applied, and is not tried at a
@@ -368,7 +386,7 @@ TEST_F(NodeControlTest, MutualTlsWithCertificatesFromMemory) {
   node.state = leading_state();
   request.usage = CertificateUsage::client;
   const auto reached = [&](const NodeCredentials& credentials) {
-    return control.report({{node.address()}, credentials}, seconds(30))[0].condition ==
+    return await_reports(control, {{node.address()}, credentials}, seconds(30))[0].condition ==
            NodeCondition::running;
   };
   const KeyPair client = *issuer.issue(ca, request);
@@ -393,7 +411,7 @@ TEST_F(NodeControlTest, IgnoresTheProxyOfTheEnvironment) {
   ::setenv("no_grpc_proxy", "none.invalid", 1);
   // This machine too, but not a loopback address, which would bypass the proxy anyway.
   const std::string address = "0.0.0.0" + node.address().substr(node.address().rfind(':'));
-  const auto reports = control.report({{address}, {}}, seconds(30));
+  const auto reports = await_reports(control, {{address}, {}}, seconds(30));
   ::unsetenv("grpc_proxy");
   ::unsetenv("no_grpc_proxy");
   EXPECT_EQ(reports.at(0).condition, NodeCondition::running) << reports.at(0).error;

@@ -1,0 +1,3 @@
+{{- if .Values.requirePodPermission }}
+{{ .Files.Get "files/pod-permission.yaml" }}
+{{- end }}

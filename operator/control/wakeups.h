@@ -1,0 +1,17 @@
+// Which reconciles a change of an object calls for. Nothing else starts one, but the timers that
+// reconcilers set for themselves.
+#pragma once
+
+#include <utility>
+#include <vector>
+
+#include "operator/control/caches.h"
+#include "operator/control/work_queue.h"
+
+namespace aspen::control {
+
+using Wakeups = std::vector<std::pair<WorkKey, Priority>>;
+
+[[nodiscard]] Wakeups keys_to_wake(const Change& change, const Caches& caches);
+
+}  // namespace aspen::control
