@@ -61,9 +61,10 @@ void report_orphans(ClusterJobs& jobs) {
   }
 }
 
-bool starts_job(const plan::BackupPlan& plan) {
-  return std::ranges::any_of(
-      plan.steps, [](const auto& step) { return std::holds_alternative<plan::StartJob>(step); });
+template <class Step>
+bool has_step(const plan::BackupPlan& plan) {
+  return std::ranges::any_of(plan.steps,
+                             [](const auto& step) { return std::holds_alternative<Step>(step); });
 }
 
 }  // namespace
@@ -110,22 +111,28 @@ class BackupReconciler::BackupPass {
     });
   }
 
-  // A Job whose pod cannot start takes no slot.
+  // A slot serves one Job. A Job whose pod cannot start takes none.
   plan::BackupPlan plan_within_limit() {
     plan::BackupPlan plan = plan::plan_backups(facts_);
-    if (starts_job(plan)) {
-      facts_.may_start = owner_.slots_.acquire(key_);
-      return facts_.may_start ? plan : plan::plan_backups(facts_);
+    const bool starts = has_step<plan::StartJob>(plan);
+    if (plan.running && !starts) {
+      owner_.slots_.occupy(key_);
+      record_.slot_used = true;
+      return plan;
     }
-    plan.running ? owner_.slots_.occupy(key_) : owner_.release_slot(key_);
-    return plan;
+    // A scheduled backup that replaces a waiting one keeps its place in the queue.
+    if (record_.slot_used || !(starts || has_step<plan::MakeBackup>(plan)))
+      owner_.release_slot(key_);
+    record_.slot_used = starts && owner_.slots_.acquire(key_);
+    facts_.may_start = record_.slot_used;
+    return starts && !facts_.may_start ? plan::plan_backups(facts_) : plan;
   }
 
   [[nodiscard]] Duration wait_after(const plan::BackupPlan& plan) const {
     const bool has_job = std::ranges::any_of(facts_.backups, [this](const api::Backup& backup) {
       return !backup.finished() && facts_.jobs.contains(backup.name);
     });
-    if (has_job || starts_job(plan)) return job_recheck;
+    if (has_job || has_step<plan::StartJob>(plan)) return job_recheck;
     std::int64_t seconds =
         plan.next_run == 0
             ? 0

@@ -32,7 +32,8 @@ class BackupReconciler {
     ContinuousBackup continuous;
     // Jobs that the API server refuses to create, by the uid of their AspenBackup.
     std::map<std::string, plan::BackupJob> refused;
-    bool measured = false;  // it has gauges
+    bool slot_used = false;  // it has started a Job since it last got a slot
+    bool measured = false;   // it has gauges
   };
 
   // The Jobs that a former operator has started count against the limit.

@@ -327,28 +327,61 @@ TEST_F(BackupReconcilerTest, ACacheThatLagsStartsNoSecondJob) {
   EXPECT_TRUE(world_.kube.writes().empty());
 }
 
-TEST_F(BackupReconcilerTest, AClusterWaitsForAFreeSlotAndIsWokenWithIt) {
-  form();
-  ask({{"backup", {{"to", volume}}}});
-  Json other = world_.kube.get(resources::aspen_clusters, world_.key);
-  other["metadata"] = {{"namespace", "blue"}, {"name", "d"}};
-  world_.kube.put(resources::aspen_clusters, other);
-  world_.kube.put(resources::aspen_backups, {{"metadata", {{"namespace", "blue"}, {"name", "two"}}},
-                                             {"spec", {{"cluster", "d"}}}});
-  const auto reconcile_other = [this] {
-    world_.look();
-    static_cast<void>(reconciler_.reconcile({"blue", "d"}, {}));
-  };
-  request("one");
-  reconcile();
-  reconcile_other();
+// Three clusters, c, d and e, share one slot.
+class BackupSlotTest : public BackupReconcilerTest {
+ protected:
+  BackupSlotTest() {
+    form();
+    ask({{"backup", {{"to", volume}}}});
+  }
+  void add_cluster(const std::string& name, const char* schedule = nullptr) {
+    Json other = world_.kube.get(resources::aspen_clusters, world_.key);
+    other["metadata"] = {{"namespace", "blue"}, {"name", name}};
+    if (schedule != nullptr) other["spec"]["backup"]["schedule"] = schedule;
+    world_.kube.put(resources::aspen_clusters, other);
+    if (schedule != nullptr) return;
+    world_.kube.put(resources::aspen_backups,
+                    {{"metadata", {{"namespace", "blue"}, {"name", "of-" + name}}},
+                     {"spec", {{"cluster", name}}}});
+  }
+  void settle(const std::string& cluster) {
+    for (int i = 0; i < 3; ++i) {
+      world_.look();
+      static_cast<void>(reconciler_.reconcile({"blue", cluster}, {}));
+    }
+  }
+};
+
+TEST_F(BackupSlotTest, AWaitingClusterGoesBeforeTheHoldersNextBackup) {
+  add_cluster("d");
+  request("a");
+  settle("c");
+  settle("d");
   EXPECT_EQ(jobs().size(), 1U);
   EXPECT_TRUE(has(text_field(backups().back(), {"status", "message"}), "other clusters"));
-  end_job("one", "Complete", "{}");
-  for (int i = 0; i < 2; ++i) reconcile();
+  request("b");
+  end_job("a", "Failed", "no store");
+  settle("c");
+  ASSERT_EQ(world_.woken.size(), 1U);
   EXPECT_EQ(world_.woken.at(0).name.name, "d");
-  reconcile_other();
-  EXPECT_EQ(namespaced_name(jobs().at(0)).name, "two");
+  settle("d");
+  EXPECT_FALSE(world_.kube.get(resources::jobs, {"blue", "of-d"}).is_null());
+  EXPECT_TRUE(world_.kube.get(resources::jobs, {"blue", "b"}).is_null());
+}
+
+TEST_F(BackupSlotTest, AScheduleKeepsItsPlaceInTheQueue) {
+  request("a");
+  settle("c");
+  add_cluster("d", "* * * * *");
+  settle("d");
+  add_cluster("e");
+  settle("e");
+  world_.clock.advance(std::chrono::minutes(2));
+  settle("d");
+  end_job("a", "Complete", "{}");
+  settle("c");
+  ASSERT_EQ(world_.woken.size(), 1U);
+  EXPECT_EQ(world_.woken.at(0).name.name, "d");
 }
 
 TEST_F(BackupReconcilerTest, TwoBackupsOfAClusterRunOneAfterTheOther) {
