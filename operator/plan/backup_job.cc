@@ -48,7 +48,7 @@ void give_access(const api::BackupPlace& place, Json& pod) {
   // aspenctl verifies a backup by unpacking it in /tmp.
   pod.at("volumes").push_back({{"name", "tmp"}, {"emptyDir", Json::object()}});
   pod.at("containers").at(0).at("volumeMounts").push_back({{"name", "tmp"}, {"mountPath", "/tmp"}});
-  if (!place.service_account.empty()) pod["serviceAccountName"] = place.service_account;
+  set_service_account(place.service_account, pod);
   if (place.bucket) {
     give_bucket_access(*place.bucket, pod);
   } else {

@@ -229,8 +229,7 @@ Json pod_spec(const api::Cluster& cluster, const Defaults& defaults) {
   if (Json constraints = spread(cluster); !constraints.empty()) {
     spec["topologySpreadConstraints"] = std::move(constraints);
   }
-  if (!cluster.spec.service_account.empty())
-    spec["serviceAccountName"] = cluster.spec.service_account;
+  set_service_account(cluster.spec.service_account, spec);
   if (!placement.node_selector.empty()) spec["nodeSelector"] = placement.node_selector;
   if (!placement.tolerations.empty()) spec["tolerations"] = placement.tolerations;
   if (!placement.priority_class.empty()) spec["priorityClassName"] = placement.priority_class;
@@ -273,6 +272,14 @@ Json pod_inputs(api::Cluster cluster) {
 }
 
 }  // namespace
+
+// The API server copies the name to the deprecated field and back, so an apply can remove the name
+// only if it owns both.
+void set_service_account(const std::string& name, Json& pod) {
+  if (name.empty()) return;
+  pod["serviceAccountName"] = name;
+  pod["serviceAccount"] = name;
+}
 
 const char* volume_dir(const api::Spec& spec) noexcept {
   return spec.storage.log ? data_dir : "/var/lib/aspen";

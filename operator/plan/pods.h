@@ -35,6 +35,9 @@ struct Defaults {
   std::optional<int> pod_user = 65'532;
 };
 
+// Sets the pod's ServiceAccount, unless `name` is empty.
+void set_service_account(const std::string& name, api::Json& pod);
+
 struct PodDesign {
   api::Json asked;     // the fields of the spec that it was rendered from
   std::string config;  // aspen.toml

@@ -465,6 +465,7 @@ TEST(Config, HasTheAuditLogTheIssuerAndTheServiceAccountOfTheSpec) {
   }
   const api::Json pod = render_pods(cluster, {"aspen/node", "0.4.0"}).pod.at("spec");
   EXPECT_EQ(pod.at("serviceAccountName"), "members");
+  EXPECT_EQ(pod.at("serviceAccount"), "members");
   EXPECT_EQ(pod.at("automountServiceAccountToken"), false);
 }
 
