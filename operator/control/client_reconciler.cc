@@ -17,6 +17,8 @@ namespace aspen::control {
 namespace {
 
 constexpr Duration renewal_check = std::chrono::hours(1);
+// A first list that is empty announces nothing, but its namespace may have access to lose.
+constexpr Duration unlisted_check = std::chrono::seconds(30);
 constexpr Duration client_retry = std::chrono::seconds(1);
 
 // Why a client that has its certificate cannot do all that it asks for; empty: it can.
@@ -51,6 +53,8 @@ class ClientReconciler::ClientPass {
   ReconcileResult run() {
     // Before the wait: a cache that lags must not delay a revocation.
     const bool current = record_.own_writes.shown(ports_.clock.now());
+    const Store& store = ports_.caches.store(resources::aspen_clients);
+    const bool listed = store.synced_scopes().size() == store.scope_count();
     const KnownClients clients = read_clients();
     write_access(clients);
     if (!current) return ReconcileResult::suspend(caches_follow);
@@ -59,6 +63,7 @@ class ClientReconciler::ClientPass {
       reconcile_client(client);
     }
     if (failed_) return {true, client_retry};
+    if (!listed && cluster_ && cluster_->spec.auth) return {false, unlisted_check};
     return {false, clients.all.empty() ? Duration() : renewal_check};
   }
 

@@ -115,14 +115,18 @@ ApiResult<std::optional<MigrationReconciler::ImportJob>> MigrationReconciler::fi
 
 ApiResult<plan::TakeoverClaims> MigrationReconciler::check_claims(const api::Cluster& cluster,
                                                                   const std::stop_token& stop) {
-  if (!plan::is_final(cluster.takeover.phase)) {
-    // Safety: the cache may not have a claim yet that holds data.
-    const Selection own{cluster.space, std::string(cluster_label) + "=" + cluster.name, {}};
-    const ApiResult<ObjectList> claims = ports_.api.list(resources::claims, own, stop);
-    if (!claims) return tl::unexpected(claims.error());
-    return observe_migration_claims(claims->items);
-  }
-  if (cluster.status.cluster_id.empty()) return plan::TakeoverClaims();
+  if (plan::is_final(cluster.takeover.phase)) return plan::TakeoverClaims();
+  // Safety: the cache may not have a claim yet that holds data.
+  const Selection own{cluster.space, std::string(cluster_label) + "=" + cluster.name, {}};
+  const ApiResult<ObjectList> claims = ports_.api.list(resources::claims, own, stop);
+  if (!claims) return tl::unexpected(claims.error());
+  return observe_migration_claims(claims->items);
+}
+
+ApiResult<void> MigrationReconciler::mark_claims(const api::Cluster& cluster,
+                                                 const std::stop_token& stop) {
+  ApiResult<void> marked;
+  if (!plan::is_final(cluster.takeover.phase) || cluster.status.cluster_id.empty()) return marked;
   Patch patch;
   patch.body["metadata"]["annotations"][plan::takeover_annotation] =
       to_text(api::encode(cluster.takeover));
@@ -131,14 +135,16 @@ ApiResult<plan::TakeoverClaims> MigrationReconciler::check_claims(const api::Clu
     const plan::TakeoverClaims seen = observe_migration_claims(std::vector<Json>(1, *claim));
     if (!seen.exist || seen.ended) continue;
     patch.body["metadata"]["uid"] = text_field(*claim, {"metadata", "uid"});
-    // The next reconcile tries again; a failure must not keep the Job from being suspended.
-    static_cast<void>(ports_.api.patch(resources::claims, namespaced_name(*claim), patch, stop));
+    const auto patched = ports_.api.patch(resources::claims, namespaced_name(*claim), patch, stop);
+    if (!patched) marked = tl::unexpected(patched.error());
   }
-  return plan::TakeoverClaims();
+  return marked;
 }
 
 ApiResult<bool> MigrationReconciler::advance(const api::Cluster& cluster, const Object& resource,
                                              const std::stop_token& stop) {
+  // A failure must not keep the Job from being suspended, so it is returned last.
+  const ApiResult<void> marked = mark_claims(cluster, stop);
   const ApiResult<plan::TakeoverClaims> claims = check_claims(cluster, stop);
   if (!claims) return tl::unexpected(claims.error());
   ApiResult<std::optional<ImportJob>> seen = find_job(cluster, stop);
@@ -160,6 +166,7 @@ ApiResult<bool> MigrationReconciler::advance(const api::Cluster& cluster, const 
       return tl::unexpected(written.error());
     }
   }
+  if (!marked) return tl::unexpected(marked.error());
   return plan.record.phase == TakeoverPhase::switching;
 }
 

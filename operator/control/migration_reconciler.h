@@ -30,9 +30,12 @@ class MigrationReconciler {
   // Takes one step, and returns whether the cutover is in progress.
   [[nodiscard]] ApiResult<bool> advance(const api::Cluster& cluster, const Object& resource,
                                         const std::stop_token& stop);
-  // Reads the members' claims while the migration may run, and marks them once it is over.
+  // Reads the members' claims while the migration may run.
   [[nodiscard]] ApiResult<plan::TakeoverClaims> check_claims(const api::Cluster& cluster,
                                                              const std::stop_token& stop);
+  // Records on them that it is over.
+  [[nodiscard]] ApiResult<void> mark_claims(const api::Cluster& cluster,
+                                            const std::stop_token& stop);
   struct ImportJob {
     Json job;
     std::vector<Json> pods;

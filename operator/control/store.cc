@@ -55,6 +55,11 @@ std::set<std::string> Store::synced_scopes() const {
   return listed;
 }
 
+std::size_t Store::scope_count() const {
+  const std::lock_guard lock(mutex_);
+  return scopes_.size();
+}
+
 Store::Scopes::const_iterator Store::scope_of(std::string_view space) const {
   const auto own = scopes_.find(space);
   return own == scopes_.end() ? scopes_.find(std::string_view()) : own;

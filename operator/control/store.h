@@ -46,6 +46,7 @@ class Store {
   // Whether the scope of this namespace was listed at least once.
   [[nodiscard]] bool synced(std::string_view space) const;
   [[nodiscard]] std::set<std::string> synced_scopes() const;
+  [[nodiscard]] std::size_t scope_count() const;
   // Whether everything up to this version has been seen in that namespace. A version that is no
   // integer counts as reached.
   [[nodiscard]] bool has_reached(std::string_view space, std::string_view version) const;

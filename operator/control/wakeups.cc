@@ -69,6 +69,7 @@ std::vector<WorkKind> readers_of(const ApiResource& resource) {
   if (resource == resources::jobs || resource == resources::job_pods)
     return {backups, migration, volume_jobs};
   if (resource == resources::claims) return {cluster, migration, volume_jobs};
+  if (resource == resources::stateful_sets) return {cluster, volume_jobs};
   if (resource == resources::secrets) return {cluster, clients};
   return {cluster};
 }

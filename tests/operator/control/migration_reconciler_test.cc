@@ -121,7 +121,14 @@ TEST_F(MigrationReconcilerTest, AFinishedMigrationOutlivesAnOldStatusAndItsJob) 
   EXPECT_EQ(reconcile(), "Copying");
   const Json old = world_.kube.get(resources::aspen_clusters, world_.key).at("status");
   play_job({{"conditions", {{{"type", "Complete"}, {"status", "True"}}}}});
+  world_.kube.fault = [](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
+    if (!has(request.path, "/persistentvolumeclaims/")) return std::nullopt;
+    return status_of(500, "InternalError");
+  };
   for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Switched");
+  EXPECT_TRUE(result_.failed) << "the claim is not marked yet";
+  world_.kube.fault = nullptr;
+  EXPECT_EQ(reconcile(), "Switched");
   world_.kube.erase(resources::jobs, {"blue", "c-takeover"});
   set_status(old);
   EXPECT_EQ(reconcile(), "Switched");
