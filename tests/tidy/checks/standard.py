@@ -39,7 +39,7 @@ DECLARES = {
     "map": "erase_if less map multimap",
     "memory": "addressof construct_at destroy_at enable_shared_from_this make_shared make_unique "
               "make_unique_for_overwrite shared_ptr unique_ptr weak_ptr",
-    "mutex": "lock_guard mutex recursive_mutex scoped_lock unique_lock",
+    "mutex": "call_once lock_guard mutex once_flag recursive_mutex scoped_lock unique_lock",
     "new": "launder",
     "numeric": "iota",
     "optional": "nullopt optional",
