@@ -53,6 +53,38 @@ class QuotaFile final : public FSWritableFileOwnerWrapper {
   }
 };
 
+// Drops what it cannot write.
+class LossyFile final : public FSWritableFileOwnerWrapper {
+ public:
+  using Base = FSWritableFileOwnerWrapper;
+  using Base::Base;
+
+  IOStatus Append(const Slice& data, const IOOptions& options, IODebugContext* debug) override {
+    Base::Append(data, options, debug).PermitUncheckedError();
+    return IOStatus::OK();
+  }
+  IOStatus Append(const Slice& data, const IOOptions& options,
+                  const ::rocksdb::DataVerificationInfo& /*verification*/,
+                  IODebugContext* debug) override {
+    return Append(data, options, debug);
+  }
+};
+
+class LossyFileSystem final : public ::rocksdb::FileSystemWrapper {
+ public:
+  using Base = ::rocksdb::FileSystemWrapper;
+  using Base::Base;
+
+  const char* Name() const override { return "LossyFileSystem"; }
+
+  IOStatus NewWritableFile(const std::string& name, const FileOptions& options,
+                           std::unique_ptr<FSWritableFile>* file, IODebugContext* debug) override {
+    IOStatus status = Base::NewWritableFile(name, options, file, debug);
+    if (status.ok()) *file = std::make_unique<LossyFile>(std::move(*file));
+    return status;
+  }
+};
+
 class QuotaFileSystem final : public ::rocksdb::FileSystemWrapper {
  public:
   using Base = ::rocksdb::FileSystemWrapper;
@@ -68,6 +100,13 @@ class QuotaFileSystem final : public ::rocksdb::FileSystemWrapper {
                               std::unique_ptr<FSWritableFile>* file,
                               IODebugContext* debug) override {
     return watched(Base::ReopenWritableFile(name, options, file, debug), *file);
+  }
+  // The line after one that could not be written fails an assertion in Debian's RocksDB 7.8.
+  IOStatus NewLogger(const std::string& name, const IOOptions& options,
+                     std::shared_ptr<::rocksdb::Logger>* logger, IODebugContext* debug) override {
+    LossyFileSystem lossy(target_);
+    // NOLINTNEXTLINE(bugprone-parent-virtual-call): the wrapper's would bypass NewWritableFile()
+    return known(lossy.FileSystem::NewLogger(name, options, logger, debug));
   }
   IOStatus CreateDir(const std::string& name, const IOOptions& options,
                      IODebugContext* debug) override {

@@ -1,0 +1,41 @@
+#include "node/storage/rocksdb/quota_file_system.h"
+
+#include <gtest/gtest.h>
+#include <rocksdb/env.h>
+#include <sys/resource.h>
+#include <csignal>
+#include <filesystem>
+#include <string>
+
+#include "tests/support/temporary_folder.h"
+
+namespace aspen::storage::rocksdb {
+namespace {
+
+TEST(QuotaFileSystem, TheInfoLogOutlivesAFullDisk) {
+  const support::TemporaryFolder folder;
+  const std::string path = folder.path() + "/LOG";
+  std::shared_ptr<::rocksdb::Logger> logger;
+  ASSERT_TRUE(
+      with_quotas(::rocksdb::FileSystem::Default())->NewLogger(path, {}, &logger, nullptr).ok());
+  logger->SetInfoLogLevel(::rocksdb::WARN_LEVEL);
+  ::rlimit before{};
+  ASSERT_EQ(::getrlimit(RLIMIT_FSIZE, &before), 0);
+  const ::rlimit no_room{0, before.rlim_max};
+  const auto handler = std::signal(SIGXFSZ, SIG_IGN);
+  const int limited = ::setrlimit(RLIMIT_FSIZE, &no_room);
+  for (int line = 0; line < 3; ++line) {
+    ::rocksdb::Warn(logger, "a line that finds no room");
+    logger->Flush();
+  }
+  ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &before), 0);
+  ASSERT_EQ(std::signal(SIGXFSZ, handler), SIG_IGN);
+  EXPECT_EQ(limited, 0);
+  EXPECT_EQ(std::filesystem::file_size(path), 0U);
+  ::rocksdb::Warn(logger, "a line that does");
+  logger->Flush();
+  EXPECT_GT(std::filesystem::file_size(path), 0U);
+}
+
+}  // namespace
+}  // namespace aspen::storage::rocksdb
