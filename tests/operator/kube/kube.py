@@ -243,7 +243,11 @@ class Cluster:
             return False
         if self.condition("Ready")["status"] != "True" or "operation" in status:
             return False
-        if status["readyMembers"] != f"{replicas}/{replicas}" or len(self.pods()) != replicas:
+        pods = self.pods()
+        if status["readyMembers"] != f"{replicas}/{replicas}" or len(pods) != replicas:
+            return False
+        # The status may still be that of pods that were replaced a moment ago.
+        if not all(pod["status"].get("containerStatuses", [{}])[0].get("ready") for pod in pods):
             return False
         voters = min(replicas if replicas % 2 else replicas - 1, 7)
         roles = [member["role"] for member in status["members"]]
