@@ -6,6 +6,7 @@
 #include <type_traits>
 #include <vector>
 
+#include "node/auth/fences.h"
 #include "node/base/bytes.h"
 
 namespace aspen::auth {
@@ -48,6 +49,21 @@ void fields(auto& io, Is<Change> auto& m) {
 }
 void fields(auto& io, Is<Update> auto& m) {
   io(m.settings, m.users, m.roles);
+}
+void fields(auto& io, Is<Fence> auto& m) {
+  io(m.prefix, m.state, m.token);
+  io.require(!m.prefix.empty() && m.state > Fence::State::none && m.state <= Fence::State::moved);
+}
+void fields(auto& io, Is<PrefixFloor> auto& m) {
+  io(m.prefix, m.revision);
+  io.require(!m.prefix.empty() && m.revision > 0);
+}
+void fields(auto& io, Is<Fences> auto& m) {
+  io(m.fences, m.floors);
+  const auto disordered = [](const Fence& a, const Fence& b) {
+    return b.prefix < a.prefix || b.prefix.starts_with(a.prefix);
+  };
+  io.require(std::ranges::adjacent_find(m.fences, disordered) == m.fences.end());
 }
 
 struct Encoder {
@@ -122,6 +138,7 @@ template std::string encode(const User&);
 template std::string encode(const Role&);
 template std::string encode(const Usage&);
 template std::string encode(const Update&);
+template std::string encode(const Fences&);
 template Result<Caller> decode(std::string_view);
 template Result<Change> decode(std::string_view);
 template Result<Settings> decode(std::string_view);
@@ -129,5 +146,6 @@ template Result<User> decode(std::string_view);
 template Result<Role> decode(std::string_view);
 template Result<Usage> decode(std::string_view);
 template Result<Update> decode(std::string_view);
+template Result<Fences> decode(std::string_view);
 
 }  // namespace aspen::auth

@@ -50,6 +50,26 @@ inline constexpr Error watches_exceeded{Code::no_space,
 inline constexpr Error rate_exceeded{Code::overloaded,
                                      "etcdserver: role limit exceeded: max-requests-per-second"};
 
+inline constexpr Error prefix_read_only{
+    Code::failed_precondition,
+    "etcdserver: the key prefix is read-only during a restore or move: see `aspenctl prefix list`"};
+inline constexpr Error prefix_moved{Code::failed_precondition,
+                                    "etcdserver: the key prefix has moved to another cluster"};
+// etcd's text, which makes clients list again.
+inline constexpr Error prefix_compacted{Code::compacted,
+                                        "etcdserver: mvcc: required revision has been compacted"};
+inline constexpr Error prefix_not_empty{Code::failed_precondition,
+                                        "etcdserver: the key prefix is not empty"};
+inline constexpr Error fence_overlaps{
+    Code::failed_precondition,
+    "etcdserver: the key prefix overlaps a fenced one: see `aspenctl prefix list`"};
+inline constexpr Error fence_lost{
+    Code::failed_precondition,
+    "etcdserver: another command has lifted or taken over the fence of the key prefix"};
+inline constexpr Error too_many_fences{
+    Code::failed_precondition,
+    "etcdserver: a cluster has at most 10000 fenced key prefixes: unfence some"};
+
 // Whether the caller was refused for who it is, as opposed to what the store holds.
 [[nodiscard]] inline bool is_denial(const Error& error) noexcept {
   return error.code == Code::permission_denied || error == invalid_token || error == user_empty;

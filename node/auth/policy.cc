@@ -25,9 +25,16 @@ Policy Policy::with(Update update) const {
   }
   next.roles_ = roles_.with(std::move(roles), update.deleted_roles);
   next.quotas_ = quotas_;
+  next.fences_ = fences_;
   next.has_rate_limits_ = has_rate_limits_;
   if (limits_change) next.index_limits();
   ASPEN_ASSERT(next.withdrawn_at_ <= next.settings_.version());
+  return next;
+}
+
+Policy Policy::with_fences(Fences fences) const {
+  Policy next = *this;
+  next.fences_ = fences.empty() ? nullptr : std::make_shared<Fences>(std::move(fences));
   return next;
 }
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "node/auth/policy.h"
@@ -27,6 +28,8 @@ struct KeyRange {
 struct Footprint {
   std::vector<KeyRange> reads{};  // compares and previous values are reads
   std::vector<KeyRange> writes{};
+  // Those of `reads` that name a revision.
+  std::vector<std::pair<KeyRange, std::int64_t>> past_reads{};
   // Only the state machine knows which keys a lease holds. A request that lists them reads them. A
   // request that attaches a key to the lease, renews it or revokes it decides when they are
   // deleted.

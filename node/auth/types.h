@@ -91,6 +91,21 @@ struct Caller {
 // Null: trusted.
 using CallerPtr = std::shared_ptr<const Caller>;
 
+// Keeps clients away from a key prefix that is being restored or moved.
+struct Fence {
+  // The numbers are part of the formats, and those of aspen.v1.FenceState.
+  enum class State : std::uint8_t {
+    none,
+    restoring,  // only the holder of the token writes
+    read_only,  // it is about to move
+    moved,      // nobody reads, watches or writes
+  };
+  std::string prefix;
+  State state = State::none;
+  std::uint64_t token = 0;  // the fencing token of the restore or move
+  friend bool operator==(const Fence&, const Fence&) = default;
+};
+
 // One change of users and roles: a method of etcd's Auth service.
 struct Change {
   // The numbers are part of the log's format.

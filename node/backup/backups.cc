@@ -220,6 +220,13 @@ Outcome<BackupList> list_backups(const std::string& where) {
 Outcome<RestoredBackup> restore_backup(const std::string& where,
                                        data_directory::RestoreRequest request,
                                        const RestorePoint& point, const Meter& meter) {
+  const auto restore = [&meter](const auto& each) { return restore_snapshot(each, meter); };
+  return restore_backup_by(restore, where, std::move(request), point);
+}
+
+Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::string& where,
+                                          data_directory::RestoreRequest request,
+                                          const RestorePoint& point) {
   auto location = Location::at(where);
   if (!location) return tl::unexpected(location.error());
   const bool named = !request.file.empty();
@@ -244,7 +251,7 @@ Outcome<RestoredBackup> restore_backup(const std::string& where,
     const auto chosen =
         named ? Outcome<std::string>() : check_choice(*location, each->name, point.cluster);
     if (!chosen) return tl::unexpected(chosen.error());
-    const auto restored = leads ? restore_snapshot(request, meter) : tl::unexpected(leads.error());
+    const auto restored = leads ? restore(request) : tl::unexpected(leads.error());
     if (restored) return RestoredBackup{*restored, request.file, std::move(damaged), *chosen};
     last = restored.error();
     if (last.code != Code::corrupt) break;

@@ -3,6 +3,7 @@
 // Thread: one; calls block.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -67,5 +68,11 @@ struct RestoredBackup {
                                                      data_directory::RestoreRequest request,
                                                      const RestorePoint& point,
                                                      const Meter& meter = {});
+// The same, but `restore` restores each backup that is tried.
+using Restorer = std::function<Outcome<RestoredSnapshot>(const data_directory::RestoreRequest&)>;
+[[nodiscard]] Outcome<RestoredBackup> restore_backup_by(const Restorer& restore,
+                                                        const std::string& where,
+                                                        data_directory::RestoreRequest request,
+                                                        const RestorePoint& point);
 
 }  // namespace aspen::backup

@@ -125,28 +125,6 @@ tl::expected<RestoredSnapshot, data_directory::RestoreFailure> restore_file(
   return out;
 }
 
-// A trial restore, which reads every row: what passes here can be restored.
-Outcome<RestoredSnapshot> try_restore(BackupStore& store, const std::string& file,
-                                      const std::stop_token& stop) {
-  const auto size_bytes =
-      store.files()
-          .open(file, OpenMode::existing)
-          .and_then([](const std::unique_ptr<File>& opened) { return opened->size_bytes(); });
-  if (!size_bytes) return tl::unexpected(store.read_failure(file, size_bytes.error()));
-  const auto scratch = Scratch::make(store, file, *size_bytes, stop);
-  if (!scratch) return tl::unexpected(scratch.error());
-  data_directory::RestoreRequest request{file, (*scratch)->path() + "/data", {}};
-  request.member.name = "verify";
-  request.member.peer_address = "localhost:2380";
-  request.member.client_addresses = {"localhost:2379"};
-  const auto restored = restore_file(store, store.files(), request);
-  if (restored) return *restored;
-  const data_directory::RestoreFailure& failure = restored.error();
-  return tl::unexpected(failure.path == file || is_of_content(failure.error)
-                            ? store.read_failure(file, failure.error)
-                            : (*scratch)->failure(failure.error));
-}
-
 // Every entry is read.
 Outcome<VerifiedSnapshot> verify_etcd(BackupStore& store, const std::string& file,
                                       const RestoredSnapshot& trial) {
@@ -177,7 +155,8 @@ Outcome<VerifiedSnapshot> verify_snapshot(const std::string& file, const std::st
   const auto opened = open_store(file);
   if (!opened) return tl::unexpected(opened.error());
   BackupStore& store = **opened;
-  const auto trial = try_restore(store, file, stop);
+  // It reads every row: what passes here can be restored.
+  const auto trial = restore_temporarily({file, {}, {}}, {}, stop);
   if (!trial) return tl::unexpected(trial.error());
   const bool of_etcd = etcd_files::EtcdBackup::is_one(store.files(), file).value_or(false);
   if (of_etcd) return verify_etcd(store, file, *trial);
@@ -202,6 +181,36 @@ Outcome<RestoredSnapshot> restore_snapshot(const data_directory::RestoreRequest&
                                                          : store.read_failure(path, error));
   }
   return *restored;
+}
+
+Outcome<RestoredSnapshot> restore_temporarily(data_directory::RestoreRequest request,
+                                              const Meter& meter, const std::stop_token& stop) {
+  const auto opened = open_store(request.file);
+  if (!opened) return tl::unexpected(opened.error());
+  BackupStore& store = **opened;
+  const std::string& file = request.file;
+  const auto size_bytes =
+      store.files().open(file, OpenMode::existing).and_then([](const std::unique_ptr<File>& each) {
+        return each->size_bytes();
+      });
+  if (!size_bytes) return tl::unexpected(store.read_failure(file, size_bytes.error()));
+  auto scratch = Scratch::make(store, file, *size_bytes, stop);
+  if (!scratch) return tl::unexpected(scratch.error());
+  request.data_directory = (*scratch)->path() + "/data";
+  request.member.name = "temporary";
+  request.member.peer_address = "localhost:2380";
+  request.member.client_addresses = {"localhost:2379"};
+  MeteredFiles files(store.files(), file, meter);
+  auto restored = restore_file(store, files, request);
+  if (restored) {
+    restored->folder = std::move(*scratch);
+    return *restored;
+  }
+  const data_directory::RestoreFailure& failure = restored.error();
+  if (failure.reached > 0) return tl::unexpected(changes_failure(store, failure));
+  return tl::unexpected(failure.path == file || is_of_content(failure.error)
+                            ? store.read_failure(file, failure.error)
+                            : (*scratch)->failure(failure.error));
 }
 
 }  // namespace aspen::backup

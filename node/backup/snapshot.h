@@ -19,6 +19,7 @@
 
 namespace aspen::backup {
 
+class Scratch;
 class UnpackedSnapshot;
 
 // A cluster that is about to be backed up.
@@ -70,9 +71,15 @@ struct RestoredSnapshot {
   data_directory::Restored state;
   std::optional<std::string> warning{};  // as in EtcdSnapshot
   std::uint64_t replayed = 0;            // requests of etcd's WAL
+  std::shared_ptr<const Scratch>
+      folder{};  // of restore_temporarily(): the data directory is its `data`
 };
 // Creates the data directory of a new single-member cluster.
 [[nodiscard]] Outcome<RestoredSnapshot> restore_snapshot(
     const data_directory::RestoreRequest& request, const Meter& meter = {});
+// Restores to a temporary folder, whatever the request's directory and member.
+[[nodiscard]] Outcome<RestoredSnapshot> restore_temporarily(data_directory::RestoreRequest request,
+                                                            const Meter& meter,
+                                                            const std::stop_token& stop);
 
 }  // namespace aspen::backup

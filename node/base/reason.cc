@@ -27,6 +27,9 @@ constexpr ReasonRow reason_rows[] = {
     {Reason::role_exists, "role_exists", "etcdserver: role name already exists"},
     {Reason::foreign_location, "foreign_location", "belongs to another cluster"},
     {Reason::retrying, "retrying", ""},
+    {Reason::prefix_read_only, "prefix_read_only", ""},
+    {Reason::prefix_moved, "prefix_moved", ""},
+    {Reason::prefix_not_empty, "prefix_not_empty", ""},
 };
 
 ReasonRow find_reason(const auto& matches) {

@@ -20,6 +20,9 @@ enum class Reason : std::uint8_t {
   role_exists,       // of a role that was to be added
   foreign_location,  // the backup location belongs to another cluster
   retrying,          // continuous backup has failed to write, and tries again
+  prefix_read_only,  // a restore or move of the key prefix is under way
+  prefix_moved,      // another cluster serves the key prefix
+  prefix_not_empty,  // a restore or move would replace keys
 };
 
 // Empty for Reason::none.

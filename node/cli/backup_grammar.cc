@@ -92,33 +92,6 @@ void add_retention_flags(CLI::App& create, backup::RetentionPolicy& retention) {
       });
 }
 
-// Where the restore is to end.
-void add_point_flags(CLI::App& restore, Parsed& parsed) {
-  auto* name = restore.add_option("--name", parsed.file,
-                                  "restore this backup from `backup list`, without change logs; "
-                                  "default: the newest intact backup and its change logs");
-  auto* revision = restore
-                       .add_option("--revision", parsed.restore_point.revision,
-                                   "point-in-time recovery: restore the state at this revision")
-                       ->check(CLI::PositiveNumber)
-                       ->excludes(name);
-  restore
-      .add_option_function<std::string>(
-          "--until",
-          [&parsed](const std::string& text) { parsed.restore_point.until = parse_time(text); },
-          "point-in-time recovery: restore the state at this time, such as 2031-04-01T12:30:00Z")
-      ->check([](const std::string& text) {
-        return parse_time(text)
-                   ? std::string()
-                   : "'" + text + "': expected an RFC 3339 time such as 2031-04-01T12:30:00Z";
-      })
-      ->excludes(name)
-      ->excludes(revision);
-  add_id(restore, "--cluster-id", parsed.restore_point.cluster.value,
-         "restore the backups of this cluster, if several clusters share the location")
-      ->excludes(name);
-}
-
 void add_restore_flags(CLI::App& app, Parsed& parsed) {
   app.add_option("--data-dir", parsed.data_directory,
                  "data directory of the new node; must be empty or not exist")
@@ -162,6 +135,32 @@ void add_export_command(CLI::App& snapshot, Parsed& parsed) {
 }
 
 }  // namespace
+
+void add_point_flags(CLI::App& restore, Parsed& parsed) {
+  auto* name = restore.add_option("--name", parsed.file,
+                                  "restore this backup from `backup list`, without change logs; "
+                                  "default: the newest intact backup and its change logs");
+  auto* revision = restore
+                       .add_option("--revision", parsed.restore_point.revision,
+                                   "point-in-time recovery: restore the state at this revision")
+                       ->check(CLI::PositiveNumber)
+                       ->excludes(name);
+  restore
+      .add_option_function<std::string>(
+          "--until",
+          [&parsed](const std::string& text) { parsed.restore_point.until = parse_time(text); },
+          "point-in-time recovery: restore the state at this time, such as 2031-04-01T12:30:00Z")
+      ->check([](const std::string& text) {
+        return parse_time(text)
+                   ? std::string()
+                   : "'" + text + "': expected an RFC 3339 time such as 2031-04-01T12:30:00Z";
+      })
+      ->excludes(name)
+      ->excludes(revision);
+  add_id(restore, "--cluster-id", parsed.restore_point.cluster.value,
+         "restore the backups of this cluster, if several clusters share the location")
+      ->excludes(name);
+}
 
 void add_snapshot_commands(CLI::App& app, Parsed& parsed) {
   auto* snapshot = app.add_subcommand("snapshot", "save, verify, restore or export a snapshot");

@@ -256,6 +256,7 @@ void add_grammar(CLI::App& app, Parsed& parsed) {
   add_node_commands(app, parsed);
   add_snapshot_commands(app, parsed);
   add_backup_commands(app, parsed);
+  add_prefix_commands(app, parsed);
   add_recover_command(app, parsed);
   add_actor_commands(app, parsed);
   add_log_commands(app, parsed);

@@ -137,10 +137,16 @@ void add_kv_commands(CLI::App& app, Parsed& parsed);
 void add_auth_commands(CLI::App& app, Parsed& parsed);
 void add_diagnosis_commands(CLI::App& app, Parsed& parsed);
 void add_import_command(CLI::App& app, Parsed& parsed);
+void add_prefix_commands(CLI::App& app, Parsed& parsed);
 void add_snapshot_commands(CLI::App& app, Parsed& parsed);
 void add_backup_commands(CLI::App& app, Parsed& parsed);
 void add_log_commands(CLI::App& app, Parsed& parsed);
 void add_recover_command(CLI::App& app, Parsed& parsed);
+// How another cluster is reached: --WORD, --WORD-cacert and so on.
+void add_other_cluster(CLI::App& command, Parsed& parsed, const std::string& word,
+                       const std::string& whose);
+// Which backup of a location is restored, and up to where.
+void add_point_flags(CLI::App& restore, Parsed& parsed);
 // Writes what `verb` says to the file of --report, too, if there is one.
 [[nodiscard]] Command reported(Parsed& parsed, std::function<client::Outcome<Report>()> verb);
 [[nodiscard]] std::string what_is_wrong_with_lease(const std::string& text);

@@ -44,7 +44,24 @@ client::Outcome<Report> run_mirror(Parsed& parsed) {
   return backup::import_keys(**from, **to, parsed.import, control).map(import_report);
 }
 
-// How the other cluster is reached: --WORD, --WORD-cacert and so on.
+void add_mirror_command(CLI::App& app, Parsed& parsed) {
+  auto* mirror = app.add_subcommand(
+      "mirror", "replicate this cluster to another Aspen or etcd cluster until interrupted");
+  add_other_cluster(*mirror, parsed, "to", "the destination");
+  mirror->add_option("--prefix", parsed.import.prefix, "copy only the keys with this prefix");
+  mirror->add_flag("--replace", parsed.replaces,
+                   "delete destination keys that this cluster does not have");
+  mirror->callback([&parsed] {
+    parsed.other_flag = "--to";
+    parsed.import.mode = backup::CopyMode::follow;
+    if (parsed.replaces) parsed.import.extra_keys = backup::ExtraKeys::remove;
+    parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
+    parsed.command = [&parsed] { return run_mirror(parsed); };
+  });
+}
+
+}  // namespace
+
 void add_other_cluster(CLI::App& command, Parsed& parsed, const std::string& word,
                        const std::string& whose) {
   const std::string flag = "--" + word;
@@ -61,31 +78,14 @@ void add_other_cluster(CLI::App& command, Parsed& parsed, const std::string& wor
   command.add_option(
       flag + "-password-file", other.password_file,
       "like --password-file, for " + whose + " (default: " + variable + "_PASSWORD)");
-  command.add_option("--prefix", parsed.import.prefix, "copy only the keys with this prefix");
 }
-
-void add_mirror_command(CLI::App& app, Parsed& parsed) {
-  auto* mirror = app.add_subcommand(
-      "mirror", "replicate this cluster to another Aspen or etcd cluster until interrupted");
-  add_other_cluster(*mirror, parsed, "to", "the destination");
-  mirror->add_flag("--replace", parsed.replaces,
-                   "delete destination keys that this cluster does not have");
-  mirror->callback([&parsed] {
-    parsed.other_flag = "--to";
-    parsed.import.mode = backup::CopyMode::follow;
-    if (parsed.replaces) parsed.import.extra_keys = backup::ExtraKeys::remove;
-    parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
-    parsed.command = [&parsed] { return run_mirror(parsed); };
-  });
-}
-
-}  // namespace
 
 void add_import_command(CLI::App& app, Parsed& parsed) {
   auto* import = app.add_subcommand("import", "migrate data from another store");
   import->require_subcommand(1);
   auto* etcd = import->add_subcommand("etcd", "copy the keys and leases of a running etcd cluster");
   add_other_cluster(*etcd, parsed, "from", "etcd");
+  etcd->add_option("--prefix", parsed.import.prefix, "copy only the keys with this prefix");
   auto* follow = etcd->add_flag(
       "--follow", parsed.follows,
       "keep copying changes until interrupted, then verify that both clusters are in sync");

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "node/auth/fences.h"
 #include "node/base/base64.h"
 #include "node/base/membership.h"
 #include "node/base/utf8.h"
@@ -165,6 +166,24 @@ Json request_json(const kv::AuthRequest& request) {
       .add("requests_per_second", change.limits.requests_per_second)
       .add("watches", change.limits.watches)
       .named("auth");
+}
+
+Json request_json(const kv::FenceRequest& request) {
+  return SparseObject()
+      .add("prefix", request.fence.prefix)
+      .always("state", auth::name_of(request.fence.state))
+      .add("token", to_hex(request.fence.token))
+      .add("min_revision", request.revision_min)
+      .add("require_empty", request.require_empty)
+      .named("fence");
+}
+
+Json request_json(const kv::FencedTxnRequest& request) {
+  return SparseObject()
+      .add("prefix", request.prefix)
+      .add("token", to_hex(request.token))
+      .always("txn", request_json(request.txn).at("txn"))
+      .named("fenced_txn");
 }
 
 Result<void> describe_command_entry(const Entry& entry, SparseObject& json) {

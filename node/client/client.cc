@@ -269,6 +269,18 @@ Outcome<aspen::v1::ExportResponse> Client::export_auth(std::uint64_t known_versi
                           unary(&Server::access, &AccessStub::Export, request));
 }
 
+Outcome<aspen::v1::SetFenceResponse> Client::set_fence(const aspen::v1::SetFenceRequest& request) {
+  return state_->anywhere(Repeat::freely, unary(&Server::access, &AccessStub::SetFence, request));
+}
+
+Outcome<aspen::v1::ListFencesResponse> Client::fences() {
+  return state_->anywhere(Repeat::freely, unary(&Server::access, &AccessStub::ListFences));
+}
+
+Outcome<etcdserverpb::TxnResponse> Client::fenced_txn(const aspen::v1::FencedTxnRequest& request) {
+  return state_->anywhere(Repeat::freely, unary(&Server::access, &AccessStub::FencedTxn, request));
+}
+
 Outcome<aspen::v1::UsageResponse> Client::usage(std::size_t endpoint) {
   return state_->at(endpoint, Repeat::freely, unary(&Server::access, &AccessStub::Usage));
 }

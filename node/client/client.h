@@ -144,6 +144,12 @@ class Client {
   [[nodiscard]] Outcome<aspen::v1::RoleUsage> role_limits(const std::string& name);
   [[nodiscard]] Outcome<aspen::v1::ExportResponse> export_auth(std::uint64_t known_version,
                                                                Within within = std::nullopt);
+  [[nodiscard]] Outcome<aspen::v1::SetFenceResponse> set_fence(
+      const aspen::v1::SetFenceRequest& request);
+  [[nodiscard]] Outcome<aspen::v1::ListFencesResponse> fences();
+  // Repeated freely.
+  [[nodiscard]] Outcome<etcdserverpb::TxnResponse> fenced_txn(
+      const aspen::v1::FencedTxnRequest& request);
 
   // The state of the first node that knows of a leader; if none does, of the first that answers.
   [[nodiscard]] Outcome<aspen::v1::StateResponse> any_state();

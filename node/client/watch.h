@@ -38,6 +38,10 @@ class Watch {
   // The first revision whose changes have not been told. 0: no member has taken the watch yet.
   [[nodiscard]] std::int64_t next_revision() const noexcept { return range_.start_revision(); }
 
+  // Makes the next call of next() ask up to where everything has been told. Some releases of etcd
+  // answer that too early.
+  void ask_progress() noexcept { asks_at_ = {}; }
+
   // Blocks until a member has taken the watch, or until `stop`.
   [[nodiscard]] Outcome<void> start(const std::stop_token& stop);
 

@@ -243,6 +243,8 @@ Result<bool> Audit::step(const StateView& view, std::size_t bytes_max) {
   const auto state = read_state(view);
   if (!state) return tl::unexpected(state.error());
   if (const auto config = read_config(view); !config) return tl::unexpected(config.error());
+  if (const auto fences = state->has_fences ? read_fences(view) : auth::Fences(); !fences)
+    return tl::unexpected(fences.error());
   auto erased = ErasedRanges::read(view);
   if (!erased) return tl::unexpected(erased.error());
   if (erased->size() != state->large_deletes) return tl::unexpected(errors::deletes_miscounted);

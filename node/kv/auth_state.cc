@@ -117,6 +117,14 @@ Result<AuthState> read_auth(const StateView& view) {
   return state;
 }
 
+Result<auth::Fences> read_fences(const StateView& view) {
+  const auto row = view.get(layout::fences_row);
+  if (!row) return tl::unexpected(row.error());
+  auto fences = auth::decode<auth::Fences>(row->value_or(""));
+  if (!fences) return fail(Code::corrupt, "state store: the row of fences is missing or malformed");
+  return fences;
+}
+
 Result<void> check_auth_row(std::string_view row, std::string_view text) {
   ASPEN_ASSERT(row.starts_with('u'));
   auth::Update policy;

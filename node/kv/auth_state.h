@@ -38,6 +38,8 @@ struct AuthState {
 };
 
 [[nodiscard]] Result<AuthState> read_auth(const StateView& view);
+// Precondition: State::has_fences. Possible errors: io_error, corrupt.
+[[nodiscard]] Result<auth::Fences> read_fences(const StateView& view);
 // For a restore: replaces all users and roles, and counts their usage again. The writer alone.
 [[nodiscard]] Result<void> replace_auth(StateStore& store, const auth::Update& policy);
 // For the audit. Precondition: the row begins with 'u'.

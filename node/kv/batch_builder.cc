@@ -36,6 +36,8 @@ Result<Response> BatchBuilder::execute(const Command& command) {
   ASPEN_ASSERT(!must_start_a_batch(request));
   ASPEN_ASSERT(!changed());
   if (const auto allowed = authorize(command); !allowed) return tl::unexpected(allowed.error());
+  if (const auto open = check_fences(*policy_, request, rights_); !open)
+    return tl::unexpected(open.error());
   const CommandTraits traits = traits_of(request);
   if (traits.uses_lease_clock) {
     // Never 0: that says that there never was a lease.

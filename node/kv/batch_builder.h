@@ -27,6 +27,9 @@ namespace aspen::kv {
 
 // Possible errors: as auth::Rights::of().
 [[nodiscard]] Result<auth::Rights> rights_of(const auth::Policy& policy, const Command& command);
+// Possible errors: as auth::Fences::permit() and permit_holder().
+[[nodiscard]] Result<void> check_fences(const auth::Policy& policy, const Request& request,
+                                        const auth::Rights& rights);
 
 class BatchBuilder {
  public:
@@ -81,6 +84,9 @@ class BatchBuilder {
   [[nodiscard]] Result<LeaseRevokeResponse> revoke(const LeaseRevokeRequest& request);
   [[nodiscard]] Result<LeaseClockResponse> end_leases();
   [[nodiscard]] Result<AuthResponse> change_auth(const AuthRequest& request);
+  [[nodiscard]] Result<FenceResponse> set_fence(const FenceRequest& request);
+  // Forgets the floors of prefixes that the store's own floor has reached.
+  void prune_floors();
   // For rows other than keys. The view lacks what the batch has written: a command that reads it
   // says `reads_stored_rows` in its row.
   [[nodiscard]] const StateView& view() const noexcept { return view_; }
@@ -132,6 +138,9 @@ class BatchBuilder {
   [[nodiscard]] Result<void> settle_charges();
   [[nodiscard]] Result<void> charge_lease(LeaseId id);
   [[nodiscard]] Result<void> refund_lease(LeaseId id);
+
+  // ---- fences: batch_fences.cc
+  void write_fences(auth::Fences fences);
 
   [[nodiscard]] Result<Before> before(std::string_view key) const;
   [[nodiscard]] Result<void> write_version(std::string_view key, const Before& before,

@@ -116,6 +116,37 @@ void decode_auth(FieldReader& io, AuthRequest& request) {
   if (change) request.change = std::move(*change);
 }
 
+Result<void> validate_fenced_prefix(const std::string& prefix) {
+  if (prefix.empty()) return tl::unexpected(errors::empty_key);
+  if (prefix.size() > limits::permission_key_bytes_max)
+    return tl::unexpected(errors::prefix_too_long);
+  return {};
+}
+
+Result<void> validate_fence(const FenceRequest& request) {
+  const auth::Fence& fence = request.fence;
+  const bool known = fence.state <= auth::Fence::State::moved;
+  const bool held = fence.token != 0 || fence.state == auth::Fence::State::none;
+  if (!known || !held || request.revision_min < 0 || request.revision_min > raised_revision_max)
+    return tl::unexpected(errors::invalid_fence);
+  return validate_fenced_prefix(fence.prefix);
+}
+
+constexpr auto fence_fields = [](auto& io, auto& m) {
+  io.text(m.fence.prefix);
+  io.byte(m.fence.state);
+  io.number(m.fence.token);
+  io.number(m.revision_min);
+  io.flags(m.require_empty);
+  io.require(validate_fence(m).has_value());
+};
+
+constexpr auto fenced_txn_fields = [](auto& io, auto& m) {
+  io.text(m.prefix);
+  io.number(m.token);
+  txn_fields(io, m.txn);
+};
+
 // ---- validation and traits; the checks of a transaction's operations are in validate.cc
 
 Result<void> validate_lease_grant(const LeaseGrantRequest& request) {
@@ -179,6 +210,7 @@ Result<CompactResponse> apply_compact(BatchBuilder& builder, const CompactReques
   if (request.revision <= state.compact_revision) return tl::unexpected(errors::compacted);
   if (request.revision > state.revision) return tl::unexpected(errors::future_revision);
   raise_floor(state, request.revision);
+  builder.prune_floors();
   return CompactResponse{state.revision};
 }
 
@@ -271,6 +303,17 @@ constexpr std::tuple command_rows{
              m.change.kind == auth::Change::Kind::change_password; },
     .validate = [](const AuthRequest& m) { return auth::validate(m.change); },
     .encode = encode_auth, .decode = decode_auth, .apply = method<&BatchBuilder::change_auth>},
+  // Counts as freeing space: a full disk must not keep a prefix fenced.
+  Row<FenceRequest>{.tag = 15, .format = 7, .frees_space = always, .validate = validate_fence,
+    .encode = fence_fields, .decode = fence_fields, .apply = method<&BatchBuilder::set_fence>},
+  Row<FencedTxnRequest>{.tag = 16, .format = 7,
+    .frees_space = [](const FencedTxnRequest& m) { return txn_has_no_put(m.txn); },
+    .reads_stored_rows = [](const FencedTxnRequest& m) { return txn_reads_history(m.txn); },
+    .validate = [](const FencedTxnRequest& m) {
+      return validate_fenced_prefix(m.prefix).and_then([&m] { return validate(m.txn); }); },
+    .etcd_size = [](const FencedTxnRequest& m) { return etcd_size_bytes(m.txn); },
+    .encode = fenced_txn_fields, .decode = fenced_txn_fields,
+    .apply = [](BatchBuilder& builder, const FencedTxnRequest& m) { return builder.txn(m.txn); }},
 };
 // clang-format on
 
@@ -407,11 +450,10 @@ std::uint8_t command_format_of(std::string_view encoded_request) noexcept {
       command_header_bytes + encoded_request.size() > limits::ordinary_entry_bytes_max;
   Reader in(encoded_request);
   const std::uint8_t tag = in.u8();
-  static_assert(command_format_large == newest_command_format, "else take the higher of the two");
-  if (large) return command_format_large;
-  if (tag != caller_tag) return entries_by_tag[tag].format;
+  const std::uint8_t least = large ? command_format_large : std::uint8_t{0};
+  if (tag != caller_tag) return std::max(least, entries_by_tag[tag].format);
   static_cast<void>(in.bytes());
-  return std::max(command_format_auth, entries_by_tag[in.u8()].format);
+  return std::max({least, command_format_auth, entries_by_tag[in.u8()].format});
 }
 
 bool is_erase(std::string_view encoded_request) noexcept {

@@ -36,6 +36,11 @@ inline constexpr Error no_space{Code::no_space, "etcdserver: mvcc: database spac
 // Not etcd's, which keeps alarms of any number.
 inline constexpr Error unknown_alarm{
     Code::invalid_argument, "etcdserver: unknown alarm: there are NOSPACE (1) and CORRUPT (2)"};
+inline constexpr Error prefix_too_long{Code::invalid_argument,
+                                       "etcdserver: a fenced key prefix has at most 4096 bytes"};
+inline constexpr Error invalid_fence{
+    Code::invalid_argument,
+    "etcdserver: a fence needs a known state, a token other than 0, and a revision from 0 to 2^62"};
 // Not etcd's: it has no bound here and would run out of memory.
 inline constexpr Error too_many_alarms{Code::overloaded,
                                        "etcdserver: too many alarms are raised: disarm some"};

@@ -1,7 +1,5 @@
 #include "node/kv/floor.h"
 
-#include <limits>
-
 #include "node/base/assert.h"
 #include "node/kv/layout.h"
 #include "node/kv/read_state.h"
@@ -21,9 +19,7 @@ Result<Revision> raise_revision(StateStore& store, Revision by) {
   ASPEN_ASSERT(by > 0);
   Result<State> state = read_state(store);
   if (!state) return tl::unexpected(state.error());
-  // Half of all revisions stay for what the new cluster will write.
-  constexpr Revision raised_max = std::numeric_limits<Revision>::max() / 2;
-  if (by > raised_max || state->revision > raised_max - by) {
+  if (by > raised_revision_max || state->revision > raised_revision_max - by) {
     return fail(Code::invalid_argument, "the revision would be too large");
   }
   state->revision += by;

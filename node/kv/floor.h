@@ -2,12 +2,17 @@
 // above all that the old one has given out.
 #pragma once
 
+#include <limits>
+
 #include "node/base/error.h"
 #include "node/kv/request.h"
 #include "node/kv/snapshot.h"
 #include "node/port/state_store.h"
 
 namespace aspen::kv {
+
+// No revision is raised above this, so that half of all revisions stay for writes.
+inline constexpr Revision raised_revision_max = std::numeric_limits<Revision>::max() / 2;
 
 // Precondition: the floor is below `to`, and `to` is not above the revision.
 void raise_floor(State& state, Revision to);

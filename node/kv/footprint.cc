@@ -12,6 +12,7 @@ using auth::Footprint;
 
 void add_keys(const RangeRequest& request, Footprint& out) {
   out.reads.push_back({request.key, request.range_end});
+  if (request.revision > 0) out.past_reads.emplace_back(out.reads.back(), request.revision);
 }
 
 void add_keys(const PutRequest& request, Footprint& out) {
@@ -40,7 +41,7 @@ void add_keys(const LeaseRenewRequest& request, Footprint& out) {
 template <class R, class... Types>
 concept OneOf = (std::is_same_v<R, Types> || ...);
 
-template <OneOf<CompactRequest, AlarmRequest, AuthRequest, LeaseClockRequest> R>
+template <OneOf<CompactRequest, AlarmRequest, AuthRequest, LeaseClockRequest, FenceRequest> R>
 void add_keys(const R&, Footprint& out) {
   out.admin = true;
 }
@@ -58,6 +59,11 @@ void add_keys(const TxnRequest& request, Footprint& out) {
       std::visit([&out](const auto& nested) { add_keys(nested, out); }, operation.request);
     }
   }
+}
+
+void add_keys(const FencedTxnRequest& request, Footprint& out) {
+  add_keys(request.txn, out);
+  out.admin = true;
 }
 
 }  // namespace

@@ -408,8 +408,11 @@ std::string encode(const State& state) {
   ASPEN_ASSERT(state.cleaned_revision <= state.compact_revision);
   Writer out;
   const bool first = state.lease_clock_ms == 0 && !state.erasing && state.alarms.empty() &&
-                     state.large_deletes == 0 && !state.has_auth;
-  out.varint(state.has_auth ? format_number : first ? format_first : format_leases);
+                     state.large_deletes == 0 && !state.has_auth && !state.has_fences;
+  const std::uint32_t unfenced = state.has_auth ? format_auth
+                                 : first        ? format_first
+                                                : format_leases;
+  out.varint(state.has_fences ? format_number : unfenced);
   out.varint(state.applied.term.value).varint(state.applied.index.value);
   out.varint(bits(state.revision)).varint(bits(state.compact_revision));
   out.varint(bits(state.cleaned_revision)).varint(bits(state.clean_next_revision));
@@ -419,6 +422,7 @@ std::string encode(const State& state) {
     append(out, state.alarms);
     out.varint(state.large_deletes);
   }
+  if (state.has_fences) out.u8(state.has_auth ? 1 : 0);
   return out.take();
 }
 
@@ -441,7 +445,8 @@ Result<State> decode_state(std::uint64_t format, std::string_view text) {
     if (erasing > 1) in.fail();
     state.alarms = read_alarms(in);
     state.large_deletes = in.varint();
-    state.has_auth = format > format_leases;
+    state.has_fences = format > format_auth;
+    state.has_auth = state.has_fences ? in.u8() != 0 : format == format_auth;
   }
   const bool sound =
       in.done() && state.revision >= revision_initial && state.compact_revision <= state.revision &&

@@ -1,7 +1,7 @@
 // The rows of the store: how keys, versions and changes are laid out in the one ordered key space
 // of a StateStore. Part of the on-disk format: see format_number. Foreign bytes give `corrupt`.
 //
-//   m name                              state (format first), configuration
+//   m name                              state (format first), configuration, fences
 //   k key                               Meta of the newest version, live keys only
 //   v escaped(key) be64(~mod)           one version: a tombstone, or Meta and value; newest first
 //   r be64(revision) be32(sub)          one change: flags, superseded mod revision, key; or some of
@@ -32,12 +32,15 @@ namespace aspen::kv::layout {
 
 // Stands at the beginning of the state row, as a varint; a newer one is refused. A state is of the
 // oldest that can say it: the second has leases, deletes that are under way, and alarms; the
-// third has the same fields, and users or roles.
+// third has the same fields, and users or roles; the fourth has fences, and says whether it has
+// users.
 inline constexpr std::uint32_t format_first = 1;
 inline constexpr std::uint32_t format_leases = 2;
-inline constexpr std::uint32_t format_number = 3;
+inline constexpr std::uint32_t format_auth = 3;
+inline constexpr std::uint32_t format_number = 4;
 inline constexpr std::string_view state_row = "mstate";
 inline constexpr std::string_view config_row = "mconfig";
+inline constexpr std::string_view fences_row = "mfences";    // auth::Fences
 inline constexpr std::string_view lineage_row = "mlineage";  // lineage.h
 
 inline constexpr std::size_t version_suffix_bytes = 8;

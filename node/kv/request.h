@@ -184,16 +184,34 @@ struct AuthRequest {
   friend bool operator==(const AuthRequest&, const AuthRequest&) = default;
 };
 
+// Sets or lifts the fence of a key prefix; see auth::Fences::set().
+struct FenceRequest {
+  using Response = struct FenceResponse;
+  auth::Fence fence;
+  Revision revision_min = 0;   // the revision jumps up to this, if it is lower
+  bool require_empty = false;  // unless an interrupted restore has left its fence
+  friend bool operator==(const FenceRequest&, const FenceRequest&) = default;
+};
+// The writes of a restore, which pass its own fence.
+struct FencedTxnRequest {
+  using Response = struct TxnResponse;
+  std::string prefix;
+  std::uint64_t token = 0;
+  TxnRequest txn;
+  friend bool operator==(const FencedTxnRequest&, const FencedTxnRequest&) = default;
+};
+
 // The newest format that a command has. A member announces one number, and with it claims every
 // format up to that number, of commands and of the messages between nodes
 // (node/actors/wire/frame.h). A new command therefore takes a number that no build has announced
 // yet: one above replica::announced_format.
-inline constexpr std::uint8_t newest_command_format = 5;
+inline constexpr std::uint8_t newest_command_format = 7;
 
 // The replicated commands. Each has a row in the table of command_table.cc.
-using Request = std::variant<PutRequest, DeleteRangeRequest, TxnRequest, CompactRequest,
-                             RangeRequest, LeaseGrantRequest, LeaseRevokeRequest, LeaseRenewRequest,
-                             LeaseClockRequest, EraseRequest, AlarmRequest, AuthRequest>;
+using Request =
+    std::variant<PutRequest, DeleteRangeRequest, TxnRequest, CompactRequest, RangeRequest,
+                 LeaseGrantRequest, LeaseRevokeRequest, LeaseRenewRequest, LeaseClockRequest,
+                 EraseRequest, AlarmRequest, AuthRequest, FenceRequest, FencedTxnRequest>;
 
 // ---- responses
 
@@ -273,9 +291,15 @@ struct AuthResponse {
   friend bool operator==(const AuthResponse&, const AuthResponse&) = default;
 };
 
-using Response = std::variant<PutResponse, DeleteRangeResponse, TxnResponse, CompactResponse,
-                              RangeResponse, LeaseGrantResponse, LeaseRevokeResponse,
-                              LeaseRenewResponse, LeaseClockResponse, AlarmsResponse, AuthResponse>;
+struct FenceResponse {
+  Revision revision = 0;
+  friend bool operator==(const FenceResponse&, const FenceResponse&) = default;
+};
+
+using Response =
+    std::variant<PutResponse, DeleteRangeResponse, TxnResponse, CompactResponse, RangeResponse,
+                 LeaseGrantResponse, LeaseRevokeResponse, LeaseRenewResponse, LeaseClockResponse,
+                 AlarmsResponse, AuthResponse, FenceResponse>;
 
 struct HashKvResponse {
   Revision revision = 0;  // the store's

@@ -40,7 +40,8 @@ struct State {
   std::vector<Alarm> alarms;
   // Whose rows are there.
   std::uint64_t large_deletes = 0;
-  bool has_auth = false;  // there were users or roles at some time (auth_state.h)
+  bool has_auth = false;    // there were users or roles at some time (auth_state.h)
+  bool has_fences = false;  // there is a row of fences
   friend bool operator==(const State&, const State&) = default;
 };
 

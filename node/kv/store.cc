@@ -88,6 +88,12 @@ Result<Store> Store::open(StateStore& state, std::size_t recent_bytes) {
   auto auth = store.state_.has_auth ? read_auth(state) : AuthState();
   if (!auth) return tl::unexpected(auth.error());
   store.auth_ = std::move(*auth);
+  if (store.state_.has_fences) {
+    auto fences = read_fences(state);
+    if (!fences) return tl::unexpected(fences.error());
+    store.auth_.policy =
+        std::make_shared<auth::Policy>(store.auth_.policy->with_fences(*std::move(fences)));
+  }
   ASPEN_ASSERT(store.state_.cleaned_revision <= store.state_.compact_revision);
   ASPEN_ASSERT(store.state_.compact_revision <= store.state_.revision);
   return store;
@@ -156,7 +162,9 @@ Result<Applied> Store::erase_some(const Entry& entry) {
   const auto& erase = std::get<EraseRequest>(command->request);
   if (!erasure_) {
     const Result<void> allowed = rights_of(*auth_.policy, *command).and_then([&](auto&& rights) {
-      return rights.permit(footprint_of(command->request));
+      return rights.permit(footprint_of(command->request)).and_then([&] {
+        return check_fences(*auth_.policy, command->request, rights);
+      });
     });
     if (!allowed) return refuse_erase(entry, *command, allowed.error());
     erasure_.emplace(erase, state_.revision + 1);

@@ -6,7 +6,7 @@ namespace aspen {
 namespace {
 
 TEST(Reason, NamesAreReadAsTheyAreWritten) {
-  for (auto i = static_cast<std::uint8_t>(Reason::retrying); i > 0; --i) {
+  for (auto i = static_cast<std::uint8_t>(Reason::prefix_not_empty); i > 0; --i) {
     EXPECT_EQ(parse_reason(to_string(static_cast<Reason>(i))), static_cast<Reason>(i));
   }
   EXPECT_EQ(parse_reason("of_a_later_release"), Reason::none);

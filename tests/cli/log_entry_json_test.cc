@@ -48,6 +48,10 @@ TEST(LogEntryJsonTest, ShowsEveryKindOfRequest) {
         R"("auth":{"action":"change_password","user":"u"})");
   shows(kv::AuthRequest{{.kind = Kind::set_limits, .role = "r", .limits = {.watches = 2}}},
         R"("auth":{"action":"set_limits","role":"r","watches":2})");
+  shows(kv::FenceRequest{{"/a/", auth::Fence::State::moved, 1}, 9},
+        R"("fence":{"prefix":"/a/","state":"moved","token":"0000000000000001","min_revision":9})");
+  shows(kv::FencedTxnRequest{"/a/", 1, {}},
+        R"("fenced_txn":{"prefix":"/a/","token":"0000000000000001","txn":{}})");
   EXPECT_EQ(kinds.size(), std::variant_size_v<kv::Request>);
 }
 

@@ -79,6 +79,17 @@ std::vector<std::string> seeds() {
     out.bytes(kv::encode_request(request, &user));
   }
   made.push_back(out.take());
+  using State = auth::Fence::State;
+  Writer fenced;
+  for (const kv::Request& request : std::vector<kv::Request>{
+           kv::FenceRequest{{"k", State::restoring, 1}, 100, true},
+           kv::FencedTxnRequest{"k", 1, {{}, {{kv::PutRequest{"k1", "v"}}}, {}}},
+           kv::FenceRequest{{"k", State::none, 1}}, kv::FenceRequest{{"k", State::read_only, 2}},
+           kv::FenceRequest{{"k", State::moved, 2}}, kv::EraseRequest{"k", "l"},
+           kv::CompactRequest{101}}) {
+    fenced.bytes(kv::encode_request(request));
+  }
+  made.push_back(fenced.take());
   return made;
 }
 

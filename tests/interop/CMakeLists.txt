@@ -88,6 +88,8 @@ aspen_python_test(h2spec_test LABEL clients EXTENDED TIMEOUT 1800 NEEDS aspen-no
 aspen_python_test(differential_test LABEL interop EXTENDED TIMEOUT 600
   NEEDS aspen-node aspenctl etcd-diff)
 aspen_python_test(restored_watch_test LABEL interop NEEDS aspen-node aspenctl)
+aspen_python_test(aspenctl_prefix_test LABEL interop TIMEOUT 400 NEEDS aspen-node aspenctl)
+aspen_python_test(hosting_test LABEL kube TIMEOUT 400 NEEDS aspen-node aspenctl)
 aspen_python_test(apiserver_test LABEL kube TIMEOUT 400 NEEDS aspen-node aspenctl)
 aspen_python_test(apiserver_move_test LABEL kube TIMEOUT 400 NEEDS aspen-node aspenctl)
 # Each runs with every version of etcdctl that it finds.

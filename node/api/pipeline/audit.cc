@@ -8,6 +8,7 @@
 
 #include "node/api/pipeline/footprint.h"
 #include "node/auth/errors.h"
+#include "node/auth/fences.h"
 #include "node/base/limits.h"
 #include "node/kv/validate.h"
 
@@ -101,6 +102,11 @@ AuditRecord describe(const RequestRef& request, const RequestContext& context) {
   if (const auto* members = request_as<ChangeMembers>(request)) {
     describe_members(members->change, record);
   }
+  const auto* command = request_as<kv::Request>(request);
+  if (const auto* set = std::get_if<kv::FenceRequest>(command)) {
+    record.details.emplace_back("prefix", bounded(set->fence.prefix, record));
+    record.details.emplace_back("fence", auth::name_of(set->fence.state));
+  }
   describe_keys(footprint_of(request), record);
   return record;
 }
@@ -114,7 +120,9 @@ bool is_audited(const RequestRef& request, const Operation* called, AuditLevel l
   if (const auto* part = request_as<RangePart>(request); part != nullptr && part->continues)
     return false;
   if (const auto* command = request_as<kv::Request>(request)) {
-    if (std::holds_alternative<kv::AlarmRequest>(*command)) return true;
+    if (std::holds_alternative<kv::AlarmRequest>(*command) ||
+        std::holds_alternative<kv::FenceRequest>(*command))
+      return true;
     const auto* txn = std::get_if<kv::TxnRequest>(command);
     const bool read = std::holds_alternative<kv::RangeRequest>(*command) ||
                       (txn != nullptr && kv::is_read_only(*txn));

@@ -120,6 +120,9 @@ Reason reason_of(const Error& error) noexcept {
       {auth::errors::invalid_token, Reason::token_invalid},
       {auth::errors::not_enabled, Reason::auth_disabled},
       {auth::errors::no_root_user, Reason::no_root_user},
+      {auth::errors::prefix_read_only, Reason::prefix_read_only},
+      {auth::errors::prefix_moved, Reason::prefix_moved},
+      {auth::errors::prefix_not_empty, Reason::prefix_not_empty},
       {auth::errors::no_root_role, Reason::no_root_role},
       {auth::errors::role_exists, Reason::role_exists}};
   for (const auto& [known, reason] : reasons) {

@@ -1,12 +1,15 @@
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "aspen/v1/access.pb.h"
 #include "node/api/services/services.h"
 #include "node/auth/codec.h"
 #include "node/auth/errors.h"
+#include "node/wire/etcd_codec.h"
 
 namespace aspen::services {
 namespace {
@@ -99,6 +102,39 @@ void export_policy(const CallPtr& call, const aspen::v1::ExportRequest& request)
          });
 }
 
+void set_fence(const CallPtr& call, const aspen::v1::SetFenceRequest& request) {
+  const aspen::v1::Fence& given = request.fence();
+  const auto state = static_cast<auth::Fence::State>(
+      std::min<unsigned>(static_cast<unsigned>(given.state()), UINT8_MAX));
+  serve<aspen::v1::SetFenceResponse>(
+      call,
+      kv::FenceRequest{
+          {given.prefix(), state, given.token()}, request.min_revision(), request.require_empty()},
+      no_body);
+}
+
+void list_fences(const CallPtr& call, const aspen::v1::ListFencesRequest&) {
+  const auto encode = [](const pipeline::AuthView& view, auto& out) {
+    if (view.policy->fences() == nullptr) return;
+    for (const auth::Fence& fence : view.policy->fences()->fences) {
+      aspen::v1::Fence& each = *out.add_fences();
+      each.set_prefix(fence.prefix);
+      each.set_state(static_cast<aspen::v1::FenceState>(fence.state));
+      each.set_token(fence.token);
+    }
+  };
+  serve<aspen::v1::ListFencesResponse>(call, pipeline::ReadAuth{pipeline::ReadAuth::Scope::all},
+                                       encode);
+}
+
+void fenced_txn(const CallPtr& call, aspen::v1::FencedTxnRequest& request) {
+  serve<etcdserverpb::TxnResponse>(
+      call,
+      kv::FencedTxnRequest{request.prefix(), request.token(),
+                           wire::decode(std::move(*request.mutable_txn()))},
+      [](auto& body, auto& out) { wire::encode(std::move(body), out); });
+}
+
 }  // namespace
 
 void add_access_service(rpc::Router& router) {
@@ -107,6 +143,9 @@ void add_access_service(rpc::Router& router) {
   routes.add("GetLimits", on<aspen::v1::GetLimitsRequest>(get_limits));
   routes.add("Usage", on<aspen::v1::UsageRequest>(get_usage, std::cref(router.fair_queue())));
   routes.add("Export", on<aspen::v1::ExportRequest>(export_policy));
+  routes.add("SetFence", on<aspen::v1::SetFenceRequest>(set_fence));
+  routes.add("ListFences", on<aspen::v1::ListFencesRequest>(list_fences));
+  routes.add("FencedTxn", on<aspen::v1::FencedTxnRequest>(fenced_txn));
 }
 
 }  // namespace aspen::services

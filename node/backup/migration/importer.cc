@@ -52,7 +52,8 @@ class Importer {
         begin_(prefix_start(options.prefix)),
         end_(prefix_end(options.prefix)),
         meter_(options.meter),
-        writes_(to),
+        moves_(options.fence.state != auth::Fence::State::none),
+        writes_(to, options.fence),
         leases_(from, to),
         revision_(options.copied_revision) {}
 
@@ -81,6 +82,8 @@ class Importer {
                                               const std::stop_token& stop = {});
   // Wraps `visit`, so that the meter counts the source's keys.
   [[nodiscard]] Visitor metered(std::string_view stage, Visitor visit);
+  // Follows up to the source's current revision. False: as in follow().
+  [[nodiscard]] Outcome<bool> catch_up(const ImportControl& control);
   [[nodiscard]] Outcome<void> check_age(std::int64_t revision_there) const;
   [[nodiscard]] Outcome<void> copy_differences(const std::stop_token& stop);
   [[nodiscard]] Outcome<void> copy(const mvccpb::KeyValue* there, const mvccpb::KeyValue* here);
@@ -92,6 +95,7 @@ class Importer {
   const std::string begin_;
   const std::string end_;
   const Meter meter_;
+  const bool moves_;  // the source's clients cannot write from before_cutover() on
   WriteBatcher writes_;
   LeaseReplicator leases_;
   std::stop_token lapse_;            // of a lease, since the last pass began
@@ -264,7 +268,8 @@ Outcome<void> Importer::replay_all(const client::Watch::Changes& changes) {
 
 Outcome<bool> Importer::follow(const ImportControl& control, std::int64_t last) {
   constexpr auto progress_interval = std::chrono::seconds(10);
-  constexpr auto quiet = std::chrono::seconds(1);
+  constexpr Duration quiet = std::chrono::seconds(1);
+  constexpr Duration hurried = std::chrono::milliseconds(10);
   etcdserverpb::WatchCreateRequest range;
   range.set_key(begin_);
   range.set_range_end(end_);
@@ -282,7 +287,10 @@ Outcome<bool> Importer::follow(const ImportControl& control, std::int64_t last) 
   auto reported = std::chrono::steady_clock::now();
   const auto reached = [this, last] { return last > 0 && revision_ >= last; };
   while (!over.stop_requested() && !reached()) {
-    const auto changes = watch.next(over.get_token(), quiet);
+    // The last revision may be that of another prefix, which no event tells.
+    const bool hurries = moves_ && last > 0;
+    if (hurries) watch.ask_progress();
+    const auto changes = watch.next(over.get_token(), hurries ? hurried : quiet);
     if (!changes && changes.error().code == Code::compacted) return false;
     if (!changes) return tl::unexpected(changes.error());
     if (std::exchange(lost, false)) {
@@ -305,20 +313,26 @@ Outcome<bool> Importer::follow(const ImportControl& control, std::int64_t last) 
   return control.cutover.stop_requested() || reached();
 }
 
+Outcome<bool> Importer::catch_up(const ImportControl& control) {
+  const auto now =
+      retry_transient([&] { return current_header(from_); }, may_pass_until(control.stop));
+  if (!now) return tl::unexpected(now.error());
+  return follow({control.progress, control.stop}, now->revision());
+}
+
 // The comparison takes seconds, in which people may go on to write there; what is copied after it
 // takes moments.
 Outcome<void> Importer::finish(const ImportControl& control) {
-  const ImportControl undisturbed{control.progress, control.stop};
   for (bool over = false, ready = false; !over;) {
     if (auto equal = synchronize(control.stop); !equal) return equal;
     if (!ready) {
+      const Outcome<bool> near = moves_ ? catch_up(control) : true;
+      if (!near) return tl::unexpected(near.error());
+      if (!*near) continue;
       if (auto done = control.before_cutover(); !done) return done;
       ready = true;
     }
-    const auto now =
-        retry_transient([&] { return current_header(from_); }, may_pass_until(control.stop));
-    if (!now) return tl::unexpected(now.error());
-    const auto copied = follow(undisturbed, now->revision());
+    const auto copied = catch_up(control);
     if (!copied) return tl::unexpected(copied.error());
     over = *copied;
   }

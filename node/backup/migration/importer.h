@@ -27,6 +27,8 @@ struct ImportOptions {
   // refused.
   std::int64_t copied_revision = 0;
   Meter meter{};
+  // Of a move between Aspen clusters: the fence of the prefix in the destination.
+  auth::Fence fence{};
 };
 
 // Callbacks run on the importing thread.

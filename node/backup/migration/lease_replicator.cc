@@ -37,6 +37,20 @@ bool grant_may_pass(const Failure& failure) {
 
 }  // namespace
 
+Outcome<void> renew_or_grant(client::Client& to, std::int64_t id, std::int64_t ttl_s) {
+  etcdserverpb::LeaseGrantRequest request;
+  request.set_id(id);
+  request.set_ttl(ttl_s);
+  const auto make = [&]() -> Outcome<void> {
+    const auto renewed = to.renew_lease(id);
+    if (renewed && renewed->ttl() > 0) return {};
+    const auto granted = to.grant_lease(request, client::Repeat::freely);
+    if (!granted) return tl::unexpected(granted.error());
+    return {};
+  };
+  return retry_transient(make, grant_may_pass);
+}
+
 LeaseReplicator::LeaseReplicator(client::Client& from, client::Client& to)
     : from_(from),
       to_(to),
@@ -59,26 +73,13 @@ Outcome<bool> LeaseReplicator::copy(std::int64_t id) {
   const auto there = retry_transient([&] { return from_.lease_time_to_live(time_of(id)); });
   if (!there) return tl::unexpected(there.error());
   if (has_ended(*there)) return false;
-  if (const auto here = grant(id, there->grantedttl()); !here) return tl::unexpected(here.error());
+  if (const auto here = renew_or_grant(to_, id, there->grantedttl()); !here)
+    return tl::unexpected(here.error());
   const std::lock_guard guard(mutex_);
   copied_.insert(id);
   shortest_ttl_s_ = std::clamp<std::int64_t>(there->grantedttl(), 1, shortest_ttl_s_);
   ASPEN_ASSERT(shortest_ttl_s_ > 0);
   return true;
-}
-
-Outcome<void> LeaseReplicator::grant(std::int64_t id, std::int64_t ttl_s) {
-  etcdserverpb::LeaseGrantRequest request;
-  request.set_id(id);
-  request.set_ttl(ttl_s);
-  const auto make = [&]() -> Outcome<void> {
-    const auto renewed = to_.renew_lease(id);
-    if (renewed && renewed->ttl() > 0) return {};
-    const auto granted = to_.grant_lease(request, client::Repeat::freely);
-    if (!granted) return tl::unexpected(granted.error());
-    return {};
-  };
-  return retry_transient(make, grant_may_pass);
 }
 
 std::size_t LeaseReplicator::count() const {

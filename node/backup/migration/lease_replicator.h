@@ -17,6 +17,9 @@
 
 namespace aspen::backup {
 
+// Afterwards the cluster has a lease with this id, with its whole time to live.
+[[nodiscard]] Outcome<void> renew_or_grant(client::Client& to, std::int64_t id, std::int64_t ttl_s);
+
 class LeaseReplicator {
  public:
   LeaseReplicator(client::Client& from, client::Client& to);
@@ -34,7 +37,6 @@ class LeaseReplicator {
  private:
   using Step = void (LeaseReplicator::*)(const std::stop_token&);
 
-  [[nodiscard]] Outcome<void> grant(std::int64_t id, std::int64_t ttl_s);
   // Takes the step several times within the shortest time to live.
   void repeat(Step step, const std::stop_token& stop);
   void renew(std::int64_t id);

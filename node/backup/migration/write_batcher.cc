@@ -21,9 +21,17 @@ bool depends_on_content(const Failure& failure) {
                                         failure.status == ::grpc::StatusCode::RESOURCE_EXHAUSTED);
 }
 
-// Writes one transaction. A failure names its first key.
-Outcome<void> write_copied(client::Client& to, const etcdserverpb::TxnRequest& txn) {
-  auto written = retry_transient([&] { return to.txn(txn, client::Repeat::freely); });
+}  // namespace
+
+Outcome<void> WriteBatcher::write(const etcdserverpb::TxnRequest& txn) {
+  auto written = retry_transient([&] {
+    if (fence_.state == auth::Fence::State::none) return to_.txn(txn, client::Repeat::freely);
+    aspen::v1::FencedTxnRequest request;
+    request.set_prefix(fence_.prefix);
+    request.set_token(fence_.token);
+    *request.mutable_txn() = txn;
+    return to_.fenced_txn(request);
+  });
   if (written) return {};
   const etcdserverpb::RequestOp& first = txn.success(0);
   std::string what = first.has_request_put()
@@ -35,16 +43,14 @@ Outcome<void> write_copied(client::Client& to, const etcdserverpb::TxnRequest& t
   return tl::unexpected(std::move(written.error()));
 }
 
-Outcome<void> write_one_by_one(client::Client& to, const etcdserverpb::TxnRequest& txn) {
-  for (const etcdserverpb::RequestOp& operation : txn.success()) {
+Outcome<void> WriteBatcher::write_one_by_one() {
+  for (const etcdserverpb::RequestOp& operation : waiting_.success()) {
     etcdserverpb::TxnRequest single;
     *single.add_success() = operation;
-    if (auto written = write_copied(to, single); !written) return written;
+    if (auto written = write(single); !written) return written;
   }
   return {};
 }
-
-}  // namespace
 
 Outcome<void> WriteBatcher::put(const mvccpb::KeyValue& pair) {
   const auto operation = add(pair.key(), pair.key().size() + pair.value().size());
@@ -80,10 +86,10 @@ Outcome<etcdserverpb::RequestOp*> WriteBatcher::add(const std::string& key,
 
 Outcome<void> WriteBatcher::flush() {
   if (keys_.empty()) return {};
-  auto written = write_copied(to_, waiting_);
+  auto written = write(waiting_);
   // The server does not say which operation it refuses. Single writes find the key.
   if (!written && keys_.size() > 1 && depends_on_content(written.error())) {
-    written = write_one_by_one(to_, waiting_);
+    written = write_one_by_one();
   }
   if (!written) return written;
   drop();

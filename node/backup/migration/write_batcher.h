@@ -9,15 +9,19 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "etcd/rpc.pb.h"
+#include "node/auth/types.h"
 #include "node/backup/failure.h"
 
 namespace aspen::backup {
 
 class WriteBatcher {
  public:
-  explicit WriteBatcher(client::Client& to) : to_(to) {}
+  // `fence`: of the restore that the writes belong to, if they do.
+  explicit WriteBatcher(client::Client& to, auth::Fence fence = {})
+      : to_(to), fence_(std::move(fence)) {}
 
   // All fail if what waits has to be written before, and that fails for a minute.
   [[nodiscard]] Outcome<void> put(const mvccpb::KeyValue& pair);
@@ -33,8 +37,12 @@ class WriteBatcher {
   // A transaction may name a key once.
   [[nodiscard]] Outcome<etcdserverpb::RequestOp*> add(const std::string& key,
                                                       std::size_t size_bytes);
+  // A failure names the first key.
+  [[nodiscard]] Outcome<void> write(const etcdserverpb::TxnRequest& txn);
+  [[nodiscard]] Outcome<void> write_one_by_one();
 
   client::Client& to_;
+  const auth::Fence fence_;
   etcdserverpb::TxnRequest waiting_;
   std::set<std::string> keys_;  // of it
   std::size_t bytes_ = 0;

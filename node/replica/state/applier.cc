@@ -234,13 +234,12 @@ bool Applier::apply_once(Context& context) noexcept {
 void Applier::tell_watches(kv::History&& history) noexcept {
   if (!tells_ || damaged_) return;
   const auth::PolicyPtr& policy = store_->auth().policy;
-  const Told now{store_->revision(), store_->compact_revision(), policy->settings().version()};
+  const Told now{store_->revision(), store_->compact_revision(), policy};
   if (now == told_) return;
   std::shared_ptr<const void> charge = charge_history(untold_, history);
   if (parts_.watches.tell(StateChanged{
           charge != nullptr ? std::move(history) : kv::History(), now.revision, now.compacted,
-          parts_.clock.now(), now.policy_version == told_.policy_version ? nullptr : policy,
-          std::move(charge)})) {
+          parts_.clock.now(), policy == told_.policy ? nullptr : policy, std::move(charge)})) {
     told_ = now;
   }
 }
@@ -359,6 +358,10 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
   if (policy.enabled() && !mutant_active(Mutant::read_not_checked)) {
     const auto allowed = auth::authorize(policy, read.caller.get(), keys_of(read.operation));
     if (!allowed) return read.responder.fail(allowed.error());
+  }
+  if (const auth::Fences* fences = policy.fences()) {
+    const Result<void> open = fences->permit(keys_of(read.operation));
+    if (!open) return read.responder.fail(open.error());
   }
   if (const auto* users = std::get_if<AuthRead>(&read.operation)) {
     kv::AuthState state{store_->auth().policy};

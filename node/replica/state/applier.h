@@ -74,7 +74,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   struct Told {
     kv::Revision revision = 0;
     kv::Revision compacted = 0;
-    std::uint64_t policy_version = 0;
+    auth::PolicyPtr policy{};
     friend bool operator==(const Told&, const Told&) noexcept = default;
   };
   // To the RaftActor.

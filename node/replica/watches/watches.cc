@@ -51,6 +51,10 @@ kv::Revision first_untold(kv::Revision revision) {
   return revision;
 }
 
+kv::Revision prefix_floor(const auth::Policy& policy, auth::KeyRange range) {
+  return policy.fences() == nullptr ? 0 : policy.fences()->floor_of(range);
+}
+
 // False if the user may have been deleted in between. A snapshot skips changes, and a user who was
 // deleted and added again looks like one with a new password, unless that was the very next change.
 bool is_same_user(const auth::Policy& before, const auth::Policy& after, const std::string& name) {
@@ -175,6 +179,10 @@ Result<std::vector<auth::RoleId>> Watches::admit(const WatchSpec& spec) const {
   if (!rights->covers(auth::Mode::read, {spec.key, spec.range_end})) {
     return tl::unexpected(auth::errors::permission_denied);
   }
+  if (const auth::Fences* fences = policy_->fences()) {
+    const Result<void> open = fences->permit({.reads = {{spec.key, spec.range_end}}});
+    if (!open) return tl::unexpected(open.error());
+  }
   std::vector<auth::RoleId> roles;
   for (const auth::Role* role : rights->roles()) {
     const auto open = watches_by_role_.find(role->id);
@@ -190,20 +198,29 @@ Result<std::vector<auth::RoleId>> Watches::admit(const WatchSpec& spec) const {
 void Watches::follow(auth::PolicyPtr policy) {
   const bool withdrawn = policy->withdrawn_at() != policy_->withdrawn_at();
   const auth::PolicyPtr before = std::exchange(policy_, std::move(policy));
-  if (!withdrawn || !policy_->enabled() || mutant_active(Mutant::watch_outlives_right)) return;
+  const bool check_rights =
+      withdrawn && policy_->enabled() && !mutant_active(Mutant::watch_outlives_right);
+  const bool check_fences = policy_->fences() != nullptr && policy_->fences() != before->fences();
+  if (!check_rights && !check_fences) return;
   for (const auto& [id, stream] : streams_) {
     for (auto at = stream->watches.begin(); at != stream->watches.end();) {
-      const Watch& watch = *at->second;
-      const std::string end = watch.range.end.value_or(std::string(1, '\0'));
-      const Result<void> allowed =
-          may_go_on(*before, *policy_, watch.caller.get(), {watch.range.begin, end});
       const auto checked = at++;
-      if (allowed) continue;
-      WatchMessage message{watch.id, revision_};
-      message.cancelled = true;
-      message.refusal = allowed.error();
-      remove(*stream, checked);
-      send(*stream, std::move(message));
+      Watch& watch = *checked->second;
+      const std::string end = watch.range.end.value_or(std::string(1, '\0'));
+      const auth::KeyRange range{watch.range.begin, end};
+      Result<void> allowed;
+      if (check_rights) allowed = may_go_on(*before, *policy_, watch.caller.get(), range);
+      if (allowed && check_fences) allowed = policy_->fences()->permit({.reads = {range}});
+      if (!allowed) {
+        WatchMessage message{watch.id, revision_};
+        message.cancelled = true;
+        message.refusal = allowed.error();
+        remove(*stream, checked);
+        send(*stream, std::move(message));
+      } else if (const Revision floor = prefix_floor(*policy_, range);
+                 floor > prefix_floor(*before, range) && floor > watch.next) {
+        cancel_compacted(watch, floor);
+      }
     }
   }
 }
@@ -241,6 +258,9 @@ void Watches::create(StreamId id, WatchSpec&& spec, Instant now) {
   message.created = true;
   send(*stream, std::move(message));
   const bool past = spec.start_revision > 0 && spec.start_revision <= revision_;
+  const Revision floor = prefix_floor(*policy_, {spec.key, spec.range_end});
+  if (spec.start_revision > 0 && spec.start_revision < floor)
+    return cancel_compacted(placed, floor);
   if (past && spec.start_revision < compacted_) return cancel_compacted(placed, compacted_);
   if (past) fall_behind(placed, spec.start_revision);
 }

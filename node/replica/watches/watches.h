@@ -48,8 +48,8 @@ class Watches {
   // before them, whoever watches reads those from the disk. Possible errors: those of the state.
   [[nodiscard]] Result<void> changed(kv::History&& history, Revision revision, Revision compacted);
 
-  // Cancels the watches whose callers lack the right under this policy. Call it before the changes
-  // that were applied with it.
+  // Cancels the watches whose callers lack the right under this policy, and those of a prefix that
+  // has moved or was restored. Call it before the changes that were applied with it.
   void follow(auth::PolicyPtr policy);
 
   // Every message from now on carries this term, or a higher one that was set before.

@@ -320,8 +320,8 @@ Result<Restored> restore_to_empty(FileSystem& files, Entropy& entropy,
   if (Result<void> saved = identities.save(identity); !saved) {
     return tl::unexpected<Error>(saved.error());
   }
-  return Restored{identity.cluster, identity.self,  manifest->id,
-                  *revision,        source.reached, source.report};
+  return Restored{identity.cluster, identity.self, manifest->id,  *revision,
+                  source.reached,   source.report, source.cluster};
 }
 
 // Possible errors: as restore(), of the file.

@@ -80,6 +80,7 @@ struct Restored {
   std::int64_t revision = 0;         // of the new cluster
   std::int64_t source_revision = 0;  // of the old one, as of which this is
   RestoredAuth auth{};
+  ClusterId source_cluster{};  // 0: an etcd
 };
 
 struct RestoreFailure {

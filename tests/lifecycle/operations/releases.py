@@ -14,6 +14,9 @@ class Roll_09a013e(Operation):
     needs = "releases"
     depth = 1
 
+    def possible(self, state):
+        return not state.fenced
+
     def draw(self, dice, state):
         self.order = dice.sample(state.members, len(state.members))
         self.oldest, self.how = dice.choice((1, 2, len(self.order))), dice.choice(SIGNALS)
@@ -52,7 +55,7 @@ class Roll_a351925(Roll_09a013e):
     depth = 2
 
     def possible(self, state):
-        return not state.rights.created and not state.following
+        return not state.fenced and not state.rights.created and not state.following
 
 
 class Roll_794bb6d(Roll_a351925):

@@ -6,8 +6,8 @@ from . import source
 
 # Library headers and where they may appear; tests may use what the module they mirror may.
 ADAPTERS_ONLY = ("rocksdb/", "prometheus/", "cpprest/", "pplx/")
-GRPC_ALSO = ("node/client", "node/cli", "node/backup/migration", "tests/bench",
-             "tests/operator/fleet", "tests/interop", "tests/e2e", "tests/support")
+GRPC_ALSO = ("node/client", "node/cli", "node/backup/migration", "node/backup/prefix",
+             "tests/bench", "tests/operator/fleet", "tests/interop", "tests/e2e", "tests/support")
 PRODUCT = ("node/", "operator/")
 # The border of the actor library, which no line of layers.txt can open. The library sees only
 # itself and what it shares with the server, and the shared modules see nothing of the library.

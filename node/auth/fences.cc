@@ -1,0 +1,134 @@
+#include "node/auth/fences.h"
+
+#include <algorithm>
+#include <array>
+
+#include "node/auth/errors.h"
+#include "node/auth/rights.h"
+#include "node/base/assert.h"
+#include "node/base/key_prefix.h"
+
+namespace aspen::auth {
+namespace {
+
+constexpr std::string_view unbounded("\0", 1);
+
+bool lies_within(KeyRange range, const std::string& prefix) {
+  if (!range.key.starts_with(prefix)) return false;
+  if (range.end.empty() || range.end.starts_with(prefix)) return true;
+  const std::string end = prefix_end(prefix);
+  return end == unbounded || (range.end != unbounded && range.end <= end);
+}
+
+bool covers_prefix(KeyRange range, const std::string& prefix) {
+  if (range.end.empty() || range.key > prefix) return false;
+  const std::string end = prefix_end(prefix);
+  return range.end == unbounded || (end != unbounded && end <= range.end);
+}
+
+// The end of a range is exclusive, and a single key ends behind itself.
+bool begins_before_end(const std::string& prefix, KeyRange range) {
+  if (range.end.empty()) return prefix <= range.key;
+  return range.end == unbounded || prefix < range.end;
+}
+
+Error refusal_by(const Fence& fence) {
+  return fence.state == Fence::State::moved ? errors::prefix_moved : errors::prefix_read_only;
+}
+
+Result<void> check_transition(const Fence& present, const Fence& wanted) {
+  using enum Fence::State;
+  const bool holds = present.token == wanted.token;
+  switch (wanted.state) {
+    case restoring:
+      return {};
+    case read_only:
+      if (present.state == none || present.state == read_only) return {};
+      return tl::unexpected(refusal_by(present));
+    case moved:
+      if (holds && (present.state == read_only || present.state == moved)) return {};
+      break;
+    case none:
+      if (wanted.token == 0 || present.state == none || (holds && present.state != moved))
+        return {};
+      break;
+  }
+  return tl::unexpected(errors::fence_lost);
+}
+
+}  // namespace
+
+const char* name_of(Fence::State state) noexcept {
+  constexpr std::array names{"none", "restoring", "read-only", "moved"};
+  const auto number = static_cast<std::size_t>(state);
+  return number < names.size() ? names[number] : "unknown";
+}
+
+const Fence* Fences::overlapping(KeyRange range) const {
+  const auto first = std::ranges::partition_point(fences, [&range](const Fence& each) {
+    return each.prefix < range.key && !range.key.starts_with(each.prefix);
+  });
+  return first != fences.end() && begins_before_end(first->prefix, range) ? &*first : nullptr;
+}
+
+std::int64_t Fences::floor_of(KeyRange range) const {
+  std::int64_t floor = 0;
+  for (const PrefixFloor& each : floors) {
+    if (each.revision > floor && lies_within(range, each.prefix)) floor = each.revision;
+  }
+  return floor;
+}
+
+Result<void> Fences::permit(const Footprint& footprint, bool admin) const {
+  for (const KeyRange& range : footprint.writes) {
+    const Fence* fence = overlapping(range);
+    for (; fence != nullptr && fence != fences.data() + fences.size(); ++fence) {
+      if (!begins_before_end(fence->prefix, range)) break;
+      const bool drops = fence->state == Fence::State::moved && covers_prefix(range, fence->prefix);
+      if (!admin || !drops) return tl::unexpected(refusal_by(*fence));
+    }
+  }
+  for (const KeyRange& range : footprint.reads) {
+    const Fence* fence = overlapping(range);
+    if (fence != nullptr && fence->state == Fence::State::moved &&
+        lies_within(range, fence->prefix))
+      return tl::unexpected(errors::prefix_moved);
+  }
+  for (const auto& [range, revision] : footprint.past_reads) {
+    if (revision < floor_of(range)) return tl::unexpected(errors::prefix_compacted);
+  }
+  return {};
+}
+
+Result<void> Fences::permit_holder(const Fence& held, const Footprint& footprint) const {
+  ASPEN_ASSERT(held.state == Fence::State::restoring);
+  const Fence* fence = overlapping({held.prefix, {}});
+  const auto inside = [&held](KeyRange range) { return lies_within(range, held.prefix); };
+  if (fence != nullptr && *fence == held && std::ranges::all_of(footprint.writes, inside))
+    return {};
+  return tl::unexpected(errors::fence_lost);
+}
+
+Result<void> Fences::set(const Fence& wanted, std::int64_t revision) {
+  ASPEN_ASSERT(!wanted.prefix.empty());
+  const std::string end = prefix_end(wanted.prefix);
+  const Fence* found = overlapping({wanted.prefix, end});
+  if (found != nullptr && found->prefix != wanted.prefix)
+    return tl::unexpected(errors::fence_overlaps);
+  const Fence present = found == nullptr ? Fence{wanted.prefix} : *found;
+  if (Result<void> allowed = check_transition(present, wanted); !allowed) return allowed;
+  const bool lifts = wanted.state == Fence::State::none;
+  if (found == nullptr && !lifts && fences.size() + floors.size() >= fences_max)
+    return tl::unexpected(errors::too_many_fences);
+  std::erase(fences, present);
+  if (!lifts) {
+    fences.insert(std::ranges::lower_bound(fences, wanted.prefix, {}, &Fence::prefix), wanted);
+  } else if (present.state == Fence::State::restoring) {
+    std::erase_if(floors,
+                  [&wanted](const PrefixFloor& each) { return each.prefix == wanted.prefix; });
+    floors.push_back({wanted.prefix, revision});
+  }
+  return {};
+}
+
+}  // namespace aspen::auth

@@ -1,0 +1,65 @@
+// The fenced key prefixes of a cluster, and the compaction floors that lifted fences have left.
+// They apply to every caller, with or without authentication.
+//
+// A request for more than a prefix may still read it, so that backups of all keys go on.
+//
+// Thread: a value. Bound: fences_max fences and floors together.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/auth/types.h"
+#include "node/base/error.h"
+
+namespace aspen::auth {
+
+struct Footprint;
+struct KeyRange;
+
+inline constexpr std::size_t fences_max = 10'000;
+
+[[nodiscard]] const char* name_of(Fence::State state) noexcept;
+
+// Below `revision`, the history of the prefix counts as compacted: its clients come from another
+// history, and must list again.
+struct PrefixFloor {
+  std::string prefix;
+  std::int64_t revision = 0;
+  friend bool operator==(const PrefixFloor&, const PrefixFloor&) = default;
+};
+
+struct Fences {
+  std::vector<Fence> fences{};  // ascending; no prefix begins with another
+  std::vector<PrefixFloor> floors{};
+
+  [[nodiscard]] bool empty() const noexcept { return fences.empty() && floors.empty(); }
+  // The first fence that shares a key with the range; null if there is none.
+  [[nodiscard]] const Fence* overlapping(KeyRange range) const;
+  // Of a range that lies within one prefix; 0 if there is none.
+  [[nodiscard]] std::int64_t floor_of(KeyRange range) const;
+
+  // An administrator may delete a moved prefix as a whole.
+  // Possible errors: prefix_read_only, prefix_moved, prefix_compacted.
+  [[nodiscard]] Result<void> permit(const Footprint& footprint, bool admin = false) const;
+  // Whether the fence is that of a restore with this token, and the footprint writes only its keys.
+  // Possible errors: fence_lost.
+  [[nodiscard]] Result<void> permit_holder(const Fence& held, const Footprint& footprint) const;
+
+  // Moves a prefix to `wanted.state` at this revision. Repeating it changes nothing. Possible
+  // errors, and then nothing has changed: fence_overlaps, fence_lost, too_many_fences,
+  // prefix_read_only, prefix_moved.
+  //
+  //   restoring  from any state, and takes the fence over
+  //   read_only  from none or read_only, and takes the fence over
+  //   moved      from read_only, with its token
+  //   none       from restoring or read_only with its token; from any state with the token 0
+  [[nodiscard]] Result<void> set(const Fence& wanted, std::int64_t revision);
+
+  friend bool operator==(const Fences&, const Fences&) = default;
+};
+
+}  // namespace aspen::auth

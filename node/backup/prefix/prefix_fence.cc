@@ -1,0 +1,74 @@
+#include "node/backup/prefix/prefix_fence.h"
+
+#include <grpcpp/support/status_code_enum.h>
+
+#include <algorithm>
+#include <random>
+
+#include "node/backup/cluster_calls.h"
+#include "node/base/printable.h"
+
+namespace aspen::backup {
+
+auth::Fence FenceList::of(const std::string& prefix) const {
+  const auto found = std::ranges::find(fences, prefix, &auth::Fence::prefix);
+  return found == fences.end() ? auth::Fence{prefix} : *found;
+}
+
+Outcome<FenceList> list_fences(client::Client& client) {
+  auto listed = client.fences();
+  if (!listed && listed.error().status == ::grpc::StatusCode::UNIMPLEMENTED) {
+    listed.error().message =
+        "this server cannot fence a key prefix: it needs Aspen 0.4.0 or newer on all members";
+  }
+  if (!listed) return tl::unexpected(listed.error());
+  FenceList list{listed->header().cluster_id(), listed->header().revision()};
+  for (const aspen::v1::Fence& each : listed->fences())
+    list.fences.push_back(
+        {each.prefix(), static_cast<auth::Fence::State>(each.state()), each.token()});
+  return list;
+}
+
+std::uint64_t new_fencing_token() {
+  std::random_device device;
+  return std::uniform_int_distribution<std::uint64_t>(1)(device);
+}
+
+Outcome<std::int64_t> PrefixFence::send(auth::Fence::State state,
+                                        aspen::v1::SetFenceRequest request) {
+  aspen::v1::Fence& fence = *request.mutable_fence();
+  fence.set_prefix(prefix_);
+  fence.set_state(static_cast<aspen::v1::FenceState>(state));
+  fence.set_token(token_);
+  return retry_transient([&] { return client_.set_fence(request); }).map([](const auto& set) {
+    return set.header().revision();
+  });
+}
+
+Outcome<std::int64_t> PrefixFence::set(auth::Fence::State state, std::int64_t revision_min) {
+  aspen::v1::SetFenceRequest request;
+  request.set_min_revision(revision_min);
+  return send(state, std::move(request));
+}
+
+Outcome<auth::Fence> PrefixFence::begin_restore(ExistingKeys existing, std::int64_t revision_min) {
+  aspen::v1::SetFenceRequest request;
+  request.set_min_revision(revision_min);
+  request.set_require_empty(existing == ExistingKeys::refuse);
+  auto begun = send(auth::Fence::State::restoring, std::move(request));
+  if (begun) return auth::Fence{prefix_, auth::Fence::State::restoring, token_};
+  if (begun.error().reason == Reason::prefix_not_empty) {
+    begun.error().message = "the destination has keys with the prefix " + printable(prefix_) +
+                            ": pass --replace to replace them all. Nothing was changed";
+  }
+  return tl::unexpected(begun.error());
+}
+
+Failure PrefixFence::unfinished(Failure failure) const {
+  failure.message += ". The prefix " + printable(prefix_) +
+                     " may be incomplete in the destination, where it stays read-only: run the "
+                     "command again, or accept it as it is with `aspenctl prefix unfence`";
+  return failure;
+}
+
+}  // namespace aspen::backup

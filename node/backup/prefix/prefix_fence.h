@@ -1,0 +1,55 @@
+// The fence of one key prefix in one cluster, as a restore or move holds it (node/auth/fences.h).
+//
+// Owner: the caller; the client outlives it. Thread: one; calls block, and retry for a minute.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/auth/types.h"
+#include "node/backup/failure.h"
+
+namespace aspen::backup {
+
+struct FenceList {
+  std::uint64_t cluster = 0;
+  std::int64_t revision = 0;
+  std::vector<auth::Fence> fences{};
+
+  // Its state is `none` if the prefix is not fenced.
+  [[nodiscard]] auth::Fence of(const std::string& prefix) const;
+};
+[[nodiscard]] Outcome<FenceList> list_fences(client::Client& client);
+
+// Never 0.
+[[nodiscard]] std::uint64_t new_fencing_token();
+
+// What a restore or move does with a prefix that has keys.
+enum class ExistingKeys { refuse, replace };
+
+class PrefixFence {
+ public:
+  // With the token 0 it can only lift a fence, but any.
+  PrefixFence(client::Client& client, std::string prefix, std::uint64_t token)
+      : client_(client), prefix_(std::move(prefix)), token_(token) {}
+
+  // Returns the fence that the writes must name. The cluster's revision jumps to `revision_min`.
+  [[nodiscard]] Outcome<auth::Fence> begin_restore(ExistingKeys existing,
+                                                   std::int64_t revision_min);
+  // Returns the cluster's revision.
+  [[nodiscard]] Outcome<std::int64_t> set(auth::Fence::State state, std::int64_t revision_min = 0);
+  // Adds to a failure after begin_restore() how to go on.
+  [[nodiscard]] Failure unfinished(Failure failure) const;
+
+ private:
+  [[nodiscard]] Outcome<std::int64_t> send(auth::Fence::State state,
+                                           aspen::v1::SetFenceRequest request);
+
+  client::Client& client_;
+  const std::string prefix_;
+  const std::uint64_t token_;
+};
+
+}  // namespace aspen::backup

@@ -1,0 +1,110 @@
+// Fenced prefixes in the state machine.
+#include <gtest/gtest.h>
+
+#include "node/auth/errors.h"
+#include "node/kv/audit.h"
+#include "node/kv/errors.h"
+#include "node/kv/layout.h"
+#include "node/kv/validate.h"
+#include "tests/kv/machine.h"
+
+namespace aspen::kv {
+namespace {
+
+class FenceTest : public MachineTest {
+ protected:
+  using FenceState = auth::Fence::State;
+
+  Error refusal(const Request& request) {
+    const Result<Response> response = machine.run(request);
+    return response ? Error{} : response.error();
+  }
+  void fence(FenceState to, Revision revision_min = 0) {
+    ASSERT_EQ(refusal(FenceRequest{{"a/", to, 7}, revision_min}), Error{});
+  }
+  static FencedTxnRequest fenced_put(std::uint64_t token, const std::string& key) {
+    return {"a/", token, {{}, {{put(key, "v")}}, {}}};
+  }
+  [[nodiscard]] char state_format() const { return state.get(layout::state_row).value()->front(); }
+};
+
+TEST_F(FenceTest, OnlyTheRestoreWritesItsPrefixAlsoAfterARestart) {
+  fence(FenceState::restoring);
+  machine.open();
+  for (const Request& write :
+       std::vector<Request>{put("a/1", "v"), del("a", "b"), EraseRequest{"a/", "a0"},
+                            TxnRequest{{}, {}, {{put("a/1", "v")}}}})
+    EXPECT_EQ(refusal(write), auth::errors::prefix_read_only);
+  EXPECT_EQ(refusal(put("b", "v")), Error{});
+  EXPECT_EQ(refusal(fenced_put(8, "a/1")), auth::errors::fence_lost);
+  EXPECT_EQ(refusal(fenced_put(7, "b")), auth::errors::fence_lost);
+  EXPECT_EQ(refusal(fenced_put(7, "a/1")), Error{});
+  fence(FenceState::none);
+  EXPECT_EQ(refusal(fenced_put(7, "a/2")), auth::errors::fence_lost);
+  EXPECT_EQ(refusal(put("a/2", "v")), Error{});
+}
+
+TEST_F(FenceTest, APrefixThatIsNotEmptyIsRefusedAndNothingChanges) {
+  machine.append(put("a/1", "v"));
+  machine.append(FenceRequest{{"a/", FenceState::restoring, 7}, 1000, true});
+  EXPECT_EQ(machine.apply_all().back().response.error(), auth::errors::prefix_not_empty);
+  EXPECT_EQ(machine.store().revision(), 2);
+  EXPECT_FALSE(machine.store().state().has_fences);
+  fence(FenceState::restoring);
+  EXPECT_EQ(refusal(FenceRequest{{"a/", FenceState::restoring, 8}, 0, true}), Error{}) << "resumed";
+}
+
+TEST_F(FenceTest, TheRevisionJumpsAndOtherKeysKeepTheirHistory) {
+  for (const char* value : {"old", "new"}) ASSERT_TRUE(machine.run(put("b", value)));
+  fence(FenceState::restoring, 1'000'000);
+  fence(FenceState::none, 10);
+  EXPECT_EQ(machine.run_as<PutResponse>(put("a/1", "v"))->revision, 1'000'001);
+  EXPECT_EQ(machine.range({.key = "b", .revision = 2})->kvs.at(0).value, "old");
+  EXPECT_EQ(refusal(TxnRequest{{}, {{RangeRequest{.key = "a/1", .revision = 2}}}, {}}),
+            errors::compacted);
+  EXPECT_TRUE(audit(state));
+  EXPECT_EQ(state_format(), 4);
+  ASSERT_TRUE(machine.run(compact(1'000'000)));
+  machine.clean_all();
+  EXPECT_TRUE(audit(state));
+  EXPECT_EQ(state_format(), 1);
+}
+
+TEST_F(FenceTest, AMovedPrefixCanOnlyBeDeletedAsAWhole) {
+  ASSERT_TRUE(machine.run(put("a/1", "v")));
+  fence(FenceState::read_only);
+  EXPECT_EQ(refusal(del("a/", "a0")), auth::errors::prefix_read_only);
+  fence(FenceState::moved);
+  EXPECT_EQ(refusal(del("a/1")), auth::errors::prefix_moved);
+  EXPECT_EQ(refusal(get("a/1")), auth::errors::prefix_moved);
+  EXPECT_EQ(machine.run_as<DeleteRangeResponse>(del("a/", "a0"))->deleted, 1);
+}
+
+TEST_F(FenceTest, AMissingRowIsCorruption) {
+  fence(FenceState::read_only);
+  StateBatch batch;
+  batch.erase(layout::fences_row);
+  ASSERT_TRUE(state.write(batch));
+  EXPECT_EQ(audit(state).error().code, Code::corrupt);
+  EXPECT_EQ(Store::open(state).error().code, Code::corrupt);
+}
+
+TEST_F(FenceTest, MalformedFencesAreRefusedBeforeTheLogAndInIt) {
+  for (const FenceRequest& bad :
+       std::vector<FenceRequest>{{{"", FenceState::restoring, 1}},
+                                 {{"a", FenceState::restoring, 0}},
+                                 {{"a", FenceState(9), 1}},
+                                 {{"a", FenceState::none, 1}, INT64_MAX},
+                                 {{std::string(5000, 'a'), FenceState::restoring, 1}}}) {
+    EXPECT_FALSE(validate(Request(bad)));
+    EXPECT_FALSE(decode_request(encode_request(bad)));
+  }
+  const Request sound = FenceRequest{{"a", FenceState::moved, UINT64_MAX}, 5, true};
+  EXPECT_EQ(decode_request(encode_request(sound)).value(), sound);
+  const Request large =
+      FencedTxnRequest{"a", 1, {{}, {{put("a", std::string(3'000'000, 'v'))}}, {}}};
+  EXPECT_EQ(command_format_of(encode_request(large)), 7);
+}
+
+}  // namespace
+}  // namespace aspen::kv
