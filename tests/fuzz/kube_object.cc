@@ -129,7 +129,8 @@ void attempt(std::string_view input) {
   if (control::text_field(*object, {"kind"}) == "Lease") check_elected(*object);
 }
 
-const Target target{"kube_object", seeds, attempt, {256, 64 * 1024}};
+// A cache compresses each object, for which zlib takes about 270 KiB.
+const Target target{"kube_object", seeds, attempt, {256, 384 * 1024}};
 
 }  // namespace
 }  // namespace aspen::fuzz::kube_object
