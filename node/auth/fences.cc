@@ -120,10 +120,12 @@ Result<void> Fences::set(const Fence& wanted, std::int64_t revision) {
   const bool lifts = wanted.state == Fence::State::none;
   if (found == nullptr && !lifts && fences.size() + floors.size() >= fences_max)
     return tl::unexpected(errors::too_many_fences);
+  const bool other_history =
+      present.state == Fence::State::restoring || present.state == Fence::State::moved;
   std::erase(fences, present);
-  if (!lifts) {
+  if (!lifts)
     fences.insert(std::ranges::lower_bound(fences, wanted.prefix, {}, &Fence::prefix), wanted);
-  } else if (present.state == Fence::State::restoring) {
+  if (wanted.state == Fence::State::restoring || (lifts && other_history)) {
     std::erase_if(floors,
                   [&wanted](const PrefixFloor& each) { return each.prefix == wanted.prefix; });
     floors.push_back({wanted.prefix, revision});

@@ -1,4 +1,4 @@
-// The fenced key prefixes of a cluster, and the compaction floors that lifted fences have left.
+// The fenced key prefixes of a cluster, and the compaction floors that fences have left.
 // They apply to every caller, with or without authentication.
 //
 // A request for more than a prefix may still read it, so that backups of all keys go on.
@@ -57,6 +57,8 @@ struct Fences {
   //   read_only  from none or read_only, and takes the fence over
   //   moved      from read_only, with its token
   //   none       from restoring or read_only with its token; from any state with the token 0
+  //
+  // The beginning and end of `restoring`, and the end of `moved`, raise the prefix's floor.
   [[nodiscard]] Result<void> set(const Fence& wanted, std::int64_t revision);
 
   friend bool operator==(const Fences&, const Fences&) = default;

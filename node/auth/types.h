@@ -103,6 +103,8 @@ struct Fence {
   std::string prefix;
   State state = State::none;
   std::uint64_t token = 0;  // the fencing token of the restore or move
+  // Of `moved`: above the revisions of the other cluster, for clients that come back.
+  std::int64_t return_revision = 0;
   friend bool operator==(const Fence&, const Fence&) = default;
 };
 

@@ -173,6 +173,7 @@ Json request_json(const kv::FenceRequest& request) {
       .add("prefix", request.fence.prefix)
       .always("state", auth::name_of(request.fence.state))
       .add("token", to_hex(request.fence.token))
+      .add("return_revision", request.fence.return_revision)
       .add("min_revision", request.revision_min)
       .add("require_empty", request.require_empty)
       .named("fence");

@@ -78,13 +78,11 @@ client::Outcome<Report> unfence(client::Client& client, const std::string& prefi
     return client::refused("the prefix " + printable(prefix) +
                            " is not fenced: `aspenctl prefix list` shows those that are");
   }
-  return backup::PrefixFence(client, prefix, 0)
-      .set(auth::Fence::State::none)
-      .map([&](std::int64_t) {
-        Report report;
-        report.facts = {{"prefix", Bytes{prefix}}, {"was", std::string(auth::name_of(state))}};
-        return report;
-      });
+  return backup::PrefixFence(client, prefix, 0).lift().map([&](std::int64_t) {
+    Report report;
+    report.facts = {{"prefix", Bytes{prefix}}, {"was", std::string(auth::name_of(state))}};
+    return report;
+  });
 }
 
 std::string refuse_empty(const std::string& value) {

@@ -115,7 +115,7 @@ Result<void> BatchBuilder::charge(std::string_view key, std::optional<std::size_
 }
 
 // A command that does not add to an exceeded quota passes, so that a role can always shrink.
-Result<void> BatchBuilder::settle_charges() {
+Result<void> BatchBuilder::check_charges() const {
   for (const auto& [role, total] : charges_) {
     ASPEN_ASSERT(total.limits != nullptr);
     const auth::Usage used = usage_of(role);
@@ -126,13 +126,16 @@ Result<void> BatchBuilder::settle_charges() {
       return tl::unexpected(auth::errors::bytes_exceeded);
     }
   }
+  return {};
+}
+
+void BatchBuilder::book_charges() {
   for (const auto& [role, total] : charges_) {
     ASPEN_ASSERT(total.added.leases == 0);
     const auth::Usage used = usage_of(role);
     usage_[role] = {std::max<std::int64_t>(used.bytes + total.added.bytes, 0),
                     std::max<std::int64_t>(used.keys + total.added.keys, 0), used.leases};
   }
-  return {};
 }
 
 Result<void> BatchBuilder::charge_lease(LeaseId id) {

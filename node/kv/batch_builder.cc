@@ -28,7 +28,9 @@ Reading BatchBuilder::reading() const noexcept {
 }
 
 bool BatchBuilder::must_start_a_batch(const Request& request) const {
-  return (batch_.size() > 0 || !leases_.empty()) && reads_stored_rows(request);
+  if (batch_.size() == 0 && leases_.empty()) return false;
+  return reads_stored_rows(request) ||
+         (policy_->fences() != nullptr && std::holds_alternative<LeaseRenewRequest>(request));
 }
 
 Result<Response> BatchBuilder::execute(const Command& command) {
@@ -38,6 +40,9 @@ Result<Response> BatchBuilder::execute(const Command& command) {
   if (const auto allowed = authorize(command); !allowed) return tl::unexpected(allowed.error());
   if (const auto open = check_fences(*policy_, request, rights_); !open)
     return tl::unexpected(open.error());
+  if (const auto* revoke = std::get_if<LeaseRevokeRequest>(&request)) {
+    if (const auto open = check_revoke(revoke->id); !open) return tl::unexpected(open.error());
+  }
   const CommandTraits traits = traits_of(request);
   if (traits.uses_lease_clock) {
     // Never 0: that says that there never was a lease.
@@ -65,7 +70,11 @@ Result<Response> BatchBuilder::execute_one(const Request& request) {
   charges_.clear();
   auto response = apply_request(*this, request);
   if (response && !charges_.empty()) {
-    if (const auto fits = settle_charges(); !fits) response = tl::unexpected(fits.error());
+    // A restore may exceed a quota on its way to a state that fits.
+    const auto fits =
+        std::holds_alternative<FencedTxnRequest>(request) ? Result<void>() : check_charges();
+    if (fits) book_charges();
+    if (!fits) response = tl::unexpected(fits.error());
   }
   if (!response) {
     overlay_.roll_back();

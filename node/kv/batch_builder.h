@@ -134,13 +134,20 @@ class BatchBuilder {
   [[nodiscard]] auth::Usage usage_of(auth::RoleId role) const;
   // Before the key gets a value of that size, or is deleted.
   [[nodiscard]] Result<void> charge(std::string_view key, std::optional<std::size_t> value_bytes);
-  // Books the command's charges, or none of them. Possible errors: bytes_exceeded, keys_exceeded.
-  [[nodiscard]] Result<void> settle_charges();
+  // Possible errors: bytes_exceeded, keys_exceeded.
+  [[nodiscard]] Result<void> check_charges() const;
+  void book_charges();
   [[nodiscard]] Result<void> charge_lease(LeaseId id);
   [[nodiscard]] Result<void> refund_lease(LeaseId id);
 
   // ---- fences: batch_fences.cc
   void write_fences(auth::Fences fences);
+  // These three read the keys of the lease from the view, so their commands begin a batch.
+  [[nodiscard]] Result<bool> has_fenced_key(LeaseId id, auth::Fence::State state) const;
+  // Whether it has keys, and all lie in one prefix that has moved.
+  [[nodiscard]] Result<bool> has_moved(LeaseId id) const;
+  // Possible errors: prefix_read_only, prefix_moved, io_error.
+  [[nodiscard]] Result<void> check_revoke(LeaseId id) const;
 
   [[nodiscard]] Result<Before> before(std::string_view key) const;
   [[nodiscard]] Result<void> write_version(std::string_view key, const Before& before,

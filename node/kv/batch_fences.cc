@@ -32,7 +32,9 @@ Result<FenceResponse> BatchBuilder::set_fence(const FenceRequest& request) {
   auth::Fences fences = policy_->fences() == nullptr ? auth::Fences() : *policy_->fences();
   const auth::Fence* present = fences.overlapping({wanted.prefix, {}});
   const bool resumes = present != nullptr && present->state == auth::Fence::State::restoring;
-  const Revision revision = std::max(state_.revision, request.revision_min);
+  const bool returns = present != nullptr && wanted.state == auth::Fence::State::none;
+  const Revision revision =
+      std::max({state_.revision, request.revision_min, returns ? present->return_revision : 0});
   if (const auto set = fences.set(wanted, revision); !set) return tl::unexpected(set.error());
   if (request.require_empty && !resumes) {
     const auto first = range({.key = wanted.prefix,
@@ -46,6 +48,46 @@ Result<FenceResponse> BatchBuilder::set_fence(const FenceRequest& request) {
   state_.revision = revision;
   write_fences(std::move(fences));
   return FenceResponse{revision};
+}
+
+Result<bool> BatchBuilder::has_fenced_key(LeaseId id, auth::Fence::State state) const {
+  if (policy_->fences() == nullptr) return false;
+  const layout::RowRange range = layout::attached_rows(id);
+  const auto rows = view_.iterator(range.lower, range.upper);
+  for (const auth::Fence& fence : policy_->fences()->fences) {
+    if (fence.state != state) continue;
+    const std::string first = layout::attached_row(id, fence.prefix);
+    rows->seek(first);
+    if (rows->valid() && rows->key().starts_with(first)) return true;
+    if (const auto sound = rows->status(); !sound) return tl::unexpected(sound.error());
+  }
+  return false;
+}
+
+Result<bool> BatchBuilder::has_moved(LeaseId id) const {
+  if (policy_->fences() == nullptr) return false;
+  const layout::RowRange range = layout::attached_rows(id);
+  const auto rows = view_.iterator(range.lower, range.upper);
+  rows->seek(range.lower);
+  if (!rows->valid()) return rows->status().map([] { return false; });
+  const auth::Fence* fence =
+      policy_->fences()->overlapping({layout::key_of_attached_row(rows->key()), {}});
+  if (fence == nullptr || fence->state != auth::Fence::State::moved) return false;
+  const std::string end = prefix_end(fence->prefix);
+  if (end == std::string(1, '\0')) return true;
+  rows->seek(layout::attached_row(id, end));
+  return rows->status().map([&rows] { return !rows->valid(); });
+}
+
+Result<void> BatchBuilder::check_revoke(LeaseId id) const {
+  for (const auto state : {auth::Fence::State::restoring, auth::Fence::State::read_only}) {
+    const auto fenced = has_fenced_key(id, state);
+    if (!fenced) return tl::unexpected(fenced.error());
+    if (*fenced) return tl::unexpected(auth::errors::prefix_read_only);
+  }
+  return has_moved(id).and_then([](bool moved) {
+    return moved ? tl::unexpected(auth::errors::prefix_moved) : Result<void>();
+  });
 }
 
 void BatchBuilder::prune_floors() {

@@ -18,6 +18,8 @@ namespace {
 // One revision of a lease's end. A lease with more keys loses them in several: whoever attaches so
 // many to one lease wants them gone rather than kept until all fit.
 constexpr std::size_t end_bytes_max = limits::change_bytes_max / 2;
+// What a renewal takes in a batch.
+constexpr std::size_t renewal_bytes = 256;
 
 layout::Lease lasting(std::int64_t ttl_s, std::uint64_t now_ms) {
   ASPEN_ASSERT(ttl_s > 0 && ttl_s <= limits::lease_seconds_max);
@@ -70,6 +72,7 @@ Result<LeaseGrantResponse> BatchBuilder::grant(const LeaseGrantRequest& request)
 }
 
 Result<LeaseRenewResponse> BatchBuilder::renew(const LeaseRenewRequest& request) {
+  ASPEN_ASSERT(policy_->fences() == nullptr || overlay_.empty());
   LeaseRenewResponse response{state_.revision, {}};
   response.ttls_s.reserve(request.ids.size());
   for (const LeaseId id : request.ids) {
@@ -81,7 +84,10 @@ Result<LeaseRenewResponse> BatchBuilder::renew(const LeaseRenewRequest& request)
       response.ttls_s.push_back(LeaseRenewResponse::denied);
       continue;
     }
-    const bool lives = *known && (*known)->ends_ms > state_.lease_clock_ms;
+    // The holder of a lease that has moved must learn that it renews in vain.
+    const Result<bool> moved = has_moved(id);
+    if (!moved) return tl::unexpected(moved.error());
+    const bool lives = *known && (*known)->ends_ms > state_.lease_clock_ms && !*moved;
     response.ttls_s.push_back(lives ? (*known)->ttl_s : 0);
     if (lives) set_lease(id, **known, lasting((*known)->ttl_s, state_.lease_clock_ms));
   }
@@ -131,6 +137,18 @@ Result<LeaseClockResponse> BatchBuilder::end_leases() {
     const bool full = static_cast<std::size_t>(response.ended) >= limits::lease_ends_max ||
                       memory_bytes_ >= limits::apply_batch_bytes_max;
     if (end.ends_ms > state_.lease_clock_ms || full) break;
+    // Nobody can renew the leases of a prefix that is being restored.
+    const Result<bool> waits =
+        end.ends_ms == 0 ? false : has_fenced_key(end.id, auth::Fence::State::restoring);
+    if (!waits) return tl::unexpected(waits.error());
+    if (*waits) {
+      const auto known = lease(end.id);
+      if (!known) return tl::unexpected(known.error());
+      ASPEN_ASSERT(known->has_value());
+      set_lease(end.id, **known, lasting((*known)->ttl_s, state_.lease_clock_ms));
+      memory_bytes_ += renewal_bytes;
+      continue;
+    }
     const auto ended = execute_one(LeaseRevokeRequest{end.id});
     if (!ended) return tl::unexpected(ended.error());
     ++response.ended;

@@ -127,7 +127,9 @@ Result<void> validate_fence(const FenceRequest& request) {
   const auth::Fence& fence = request.fence;
   const bool known = fence.state <= auth::Fence::State::moved;
   const bool held = fence.token != 0 || fence.state == auth::Fence::State::none;
-  if (!known || !held || request.revision_min < 0 || request.revision_min > raised_revision_max)
+  const auto [low, high] = std::minmax(request.revision_min, fence.return_revision);
+  const bool returns = fence.return_revision == 0 || fence.state == auth::Fence::State::moved;
+  if (!known || !held || !returns || low < 0 || high > raised_revision_max)
     return tl::unexpected(errors::invalid_fence);
   return validate_fenced_prefix(fence.prefix);
 }
@@ -136,10 +138,19 @@ constexpr auto fence_fields = [](auto& io, auto& m) {
   io.text(m.fence.prefix);
   io.byte(m.fence.state);
   io.number(m.fence.token);
+  io.number(m.fence.return_revision);
   io.number(m.revision_min);
   io.flags(m.require_empty);
   io.require(validate_fence(m).has_value());
 };
+
+// Whatever a put could write, a restore can write back.
+std::size_t fenced_txn_bytes(const FencedTxnRequest& request) {
+  const TxnRequest& txn = request.txn;
+  const bool single = txn.success.size() == 1 && txn.compare.empty() && txn.failure.empty();
+  const auto* put = single ? std::get_if<PutRequest>(&txn.success.front().request) : nullptr;
+  return put != nullptr ? etcd_size_bytes(*put) : etcd_size_bytes(txn);
+}
 
 constexpr auto fenced_txn_fields = [](auto& io, auto& m) {
   io.text(m.prefix);
@@ -311,7 +322,7 @@ constexpr std::tuple command_rows{
     .reads_stored_rows = [](const FencedTxnRequest& m) { return txn_reads_history(m.txn); },
     .validate = [](const FencedTxnRequest& m) {
       return validate_fenced_prefix(m.prefix).and_then([&m] { return validate(m.txn); }); },
-    .etcd_size = [](const FencedTxnRequest& m) { return etcd_size_bytes(m.txn); },
+    .etcd_size = fenced_txn_bytes,
     .encode = fenced_txn_fields, .decode = fenced_txn_fields,
     .apply = [](BatchBuilder& builder, const FencedTxnRequest& m) { return builder.txn(m.txn); }},
 };

@@ -34,7 +34,7 @@ TEST(Fences, OnlyTheHolderCompletesAMove) {
   EXPECT_EQ(set(FenceState::none, 2), errors::fence_lost);
   EXPECT_EQ(set(FenceState::read_only, 3), errors::prefix_moved);
   EXPECT_EQ(set(FenceState::none, 0), Error{});
-  EXPECT_TRUE(all.empty());
+  EXPECT_EQ(all, (Fences{{}, {{"a/", 5}}}));
 }
 
 TEST(Fences, ARestoreLeavesAFloorForItsPrefixAlone) {
@@ -43,6 +43,7 @@ TEST(Fences, ARestoreLeavesAFloorForItsPrefixAlone) {
   for (const char* other : {"a", "a/b"})
     EXPECT_EQ(error_of_fences(all.set({other, FenceState::restoring, 2}, 5)),
               errors::fence_overlaps);
+  EXPECT_EQ(all.floor_of({"a/", "a0"}), 5);
   EXPECT_EQ(decode<Fences>(encode(all)).value(), all);
   ASSERT_TRUE(all.set({"a/", FenceState::none, 1}, 9));
   EXPECT_EQ(all.floor_of({"a/", "a0"}), 9);

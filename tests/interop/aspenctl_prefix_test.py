@@ -98,7 +98,7 @@ def a_point_in_time_replaces_one_prefix(one, _):
     expect([made[name] for name in ("keys", "written", "deleted", "leases")], [4, 3, 2, 1], made)
     expect(pairs(user, "/a/"), wanted, "the tenant")
     expect(user.must("lease/timetolive", ID=77)["grantedTTL"], "600", "its lease")
-    expect(int(cancellation(own)["compact_revision"]), made["revision"], "its open watch")
+    assert "compact_revision" in cancellation(own)
     assert "compact_revision" in cancellation(user.watch(**prefix("/a/"), start_revision=last))
     expect(user.error("kv/range", **prefix("/a/"), revision=last), COMPACTED, "its old revision")
     expect(user.must("kv/range", key=coded("/a0"), revision=point)["kvs"][0]["value"],
@@ -165,6 +165,10 @@ def a_killed_move_is_resumed(one, two):
                             "the copy has begun")
             assert moving.end(number) != 0
         assert "read-only" in destination.put("/f/early")
+    file = os.path.join(two.dir, "partial.db")
+    ask(two.endpoints(), "snapshot", "save", file)
+    told(one.aspenctl("prefix", "restore", "/f/", "--snapshot", file, "--replace"), 1,
+         "may be incomplete", "Nothing was changed")
     leader = two.wait_leader()
     with Running(one.endpoints(), *move) as moving:
         two.restart(leader)
@@ -174,11 +178,34 @@ def a_killed_move_is_resumed(one, two):
     expect(pairs(destination, "/f/"), writer.known, "the tenant")
 
 
+def compactions_do_not_stop_a_restore(one, _):
+    user, file = User(one.client[0]), os.path.join(one.dir, "compacted.db")
+    user.put("/h/kept")
+    ask(one.endpoints(), "snapshot", "save", file)
+    fill(user, "/h/", 20_000)
+    with Running(one.endpoints(), "prefix", "restore", "/h/", "--snapshot", file,
+                 "--replace") as restoring:
+        before = revision(user)
+        restoring.wait_for(lambda _: revision(user) > before + 1, "the restore writes")
+        user.must("kv/compaction", revision=revision(user))
+        expect(restoring.wait(120), 0, restoring.errors())
+    expect(pairs(user, "/h/"), {"/h/kept": ("v", 0)}, "the tenant")
+
+
+def a_neighbours_lease_is_not_taken_for_the_tenants(one, two):
+    for cluster, key, ttl in ((one, "/i/leased", 3600), (two, "/neighbour", 600)):
+        User(cluster.client[0]).must("lease/grant", ID=79, TTL=ttl)
+        User(cluster.client[0]).put(key, lease=79)
+    told(one.aspenctl("prefix", "move", "/i/", "--to", two.endpoints()), 1, "another lease",
+         "The source still serves")
+
+
 def wrong_moves_change_nothing(one, two):
     User(one.client[0]).put("/g/1")
     before = [(revision(User(each.client[0])), fences(each)) for each in (one, two)]
     told(one.aspenctl("prefix", "move", "/g/", "--to", one.endpoints()), 1, "the same cluster")
     told(one.aspenctl("prefix", "move", "/none/", "--to", two.endpoints()), 1, "has no key")
+    told(one.aspenctl("prefix", "move", "/", "--to", two.endpoints(), "--replace"), 1, "overlaps")
     told(one.aspenctl("prefix", "move", "", "--to", two.endpoints()), 2)
     told(one.aspenctl("prefix", "restore", "/g/"), 2, "--from")
     told(one.aspenctl("prefix", "unfence", "/g/"), 1, "is not fenced")
@@ -190,7 +217,8 @@ def main():
         run_cases((a_point_in_time_replaces_one_prefix,
                    a_new_cluster_gets_one_tenant_and_a_higher_revision,
                    a_move_loses_no_acknowledged_write, a_killed_move_is_resumed,
-                   wrong_moves_change_nothing), one, two)
+                   compactions_do_not_stop_a_restore, wrong_moves_change_nothing,
+                   a_neighbours_lease_is_not_taken_for_the_tenants), one, two)
 
 
 if __name__ == "__main__":

@@ -59,9 +59,10 @@ TEST_F(FenceTest, TheRevisionJumpsAndOtherKeysKeepTheirHistory) {
   fence(FenceState::restoring, 1'000'000);
   fence(FenceState::none, 10);
   EXPECT_EQ(machine.run_as<PutResponse>(put("a/1", "v"))->revision, 1'000'001);
-  EXPECT_EQ(machine.range({.key = "b", .revision = 2})->kvs.at(0).value, "old");
-  EXPECT_EQ(refusal(TxnRequest{{}, {{RangeRequest{.key = "a/1", .revision = 2}}}, {}}),
-            errors::compacted);
+  EXPECT_EQ(machine.range({.key = "b", .range_end = "", .revision = 2})->kvs.at(0).value, "old");
+  EXPECT_EQ(
+      refusal(TxnRequest{{}, {{RangeRequest{.key = "a/1", .range_end = "", .revision = 2}}}, {}}),
+      errors::compacted);
   EXPECT_TRUE(audit(state));
   EXPECT_EQ(state_format(), 4);
   ASSERT_TRUE(machine.run(compact(1'000'000)));
@@ -78,6 +79,60 @@ TEST_F(FenceTest, AMovedPrefixCanOnlyBeDeletedAsAWhole) {
   EXPECT_EQ(refusal(del("a/1")), auth::errors::prefix_moved);
   EXPECT_EQ(refusal(get("a/1")), auth::errors::prefix_moved);
   EXPECT_EQ(machine.run_as<DeleteRangeResponse>(del("a/", "a0"))->deleted, 1);
+}
+
+TEST_F(FenceTest, ALeaseDoesNotEndWhileItsKeysAreRestored) {
+  const auto tick = [this](std::uint64_t time_ms) {
+    machine.append({{},
+                    EntryKind::command,
+                    encode_command({{}, time_ms}, encode_request(LeaseClockRequest{}))});
+    return std::get<LeaseClockResponse>(machine.apply_all().back().response.value()).ended;
+  };
+  for (const LeaseId id : {1, 2}) ASSERT_TRUE(machine.run(LeaseGrantRequest{id, 5}));
+  ASSERT_TRUE(machine.run(PutRequest{"a/1", "v", 1}));
+  ASSERT_TRUE(machine.run(PutRequest{"b", "v", 2}));
+  fence(FenceState::restoring);
+  EXPECT_EQ(refusal(LeaseRevokeRequest{1}), auth::errors::prefix_read_only);
+  EXPECT_EQ(tick(100'000), 1);
+  EXPECT_EQ(machine.range(get("a", "c"))->kvs.at(0).key, "a/1");
+  EXPECT_TRUE(audit(state));
+  fence(FenceState::none);
+  EXPECT_EQ(tick(104'000), 0);
+  EXPECT_EQ(tick(105'000), 1);
+}
+
+TEST_F(FenceTest, ALeaseThatHasMovedIsNeitherRenewedNorRevoked) {
+  for (const LeaseId id : {1, 2}) ASSERT_TRUE(machine.run(LeaseGrantRequest{id, 500}));
+  ASSERT_TRUE(machine.run(PutRequest{"a/1", "v", 1}));
+  ASSERT_TRUE(machine.run(PutRequest{"a/2", "v", 2}));
+  fence(FenceState::read_only);
+  EXPECT_EQ(refusal(LeaseRevokeRequest{1}), auth::errors::prefix_read_only);
+  fence(FenceState::moved);
+  EXPECT_EQ(refusal(LeaseRevokeRequest{1}), auth::errors::prefix_moved);
+  machine.append(PutRequest{"b", "v", 2});
+  machine.append(LeaseRenewRequest{{1, 2}});
+  EXPECT_EQ(std::get<LeaseRenewResponse>(machine.apply_all().back().response.value()).ttls_s,
+            (std::vector<std::int64_t>{0, 500}));
+}
+
+TEST_F(FenceTest, APrefixThatComesBackIsAboveTheOtherClustersRevisions) {
+  fence(FenceState::read_only);
+  ASSERT_TRUE(machine.run(FenceRequest{{"a/", FenceState::moved, 7, 5000}}));
+  EXPECT_EQ(machine.store().revision(), 1);
+  EXPECT_EQ(machine.run_as<FenceResponse>(FenceRequest{{"a/"}})->revision, 5000);
+  EXPECT_EQ(refusal(RangeRequest{.key = "a/1", .range_end = "", .revision = 4999}),
+            errors::compacted);
+}
+
+TEST_F(FenceTest, ARestoreWritesWhatAPutMayAndPassesQuotas) {
+  ASSERT_TRUE(machine.run(AuthRequest{{.kind = auth::Change::Kind::add_role, .role = "r"}}));
+  ASSERT_TRUE(machine.run(
+      AuthRequest{{.kind = auth::Change::Kind::set_limits, .role = "r", .limits = {"a/", 0, 1}}}));
+  fence(FenceState::restoring);
+  for (const char* key : {"a/1", "a/2"}) EXPECT_EQ(refusal(fenced_put(7, key)), Error{});
+  machine.open();
+  EXPECT_EQ(machine.store().auth().usage.begin()->second.keys, 2);
+  EXPECT_EQ(etcd_size_bytes(Request(fenced_put(7, "a/1"))), etcd_size_bytes(put("a/1", "v")));
 }
 
 TEST_F(FenceTest, AMissingRowIsCorruption) {

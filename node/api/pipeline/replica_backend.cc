@@ -21,6 +21,13 @@ constexpr Duration request_timeout = std::chrono::seconds(5);
 // A delete of any size is answered when it is done; a client with a shorter timeout just leaves.
 constexpr Duration erase_timeout = std::chrono::minutes(10);
 
+constexpr const char* older_member_limits =
+    "etcdserver: a member of an older release accepts at most 1.5 MiB and 128 operations in a "
+    "request: upgrade all members first";
+constexpr const char* older_member =
+    "etcdserver: not capable: every member must run Aspen 0.4.0 or newer: finish the rolling "
+    "upgrade, and start or remove the members that are down";
+
 class CheckpointReader final : public SnapshotReader {
  public:
   CheckpointReader(std::shared_ptr<const replica::Checkpoint> checkpoint,
@@ -173,13 +180,12 @@ void ReplicaBackend::propose(const kv::Request& request, const RequestContext& c
     return done(tl::unexpected<Error>(kv::errors::request_too_large));
   }
   traits.format = kv::command_format_of(encoded.view());
-  if (traits.format == kv::command_format_large) {
-    done = [done = std::move(done)](Result<Reply<kv::Response>>&& reply) {
-      if (!reply && reply.error() == kv::errors::not_capable) {
-        reply = fail(Code::failed_precondition,
-                     "etcdserver: a member of an older release accepts at most 1.5 MiB and 128 "
-                     "operations in a request: upgrade all members first");
-      }
+  if (traits.format >= kv::command_format_large) {
+    const char* const advice =
+        traits.format == kv::command_format_large ? older_member_limits : older_member;
+    done = [advice, done = std::move(done)](Result<Reply<kv::Response>>&& reply) {
+      if (!reply && reply.error() == kv::errors::not_capable)
+        reply = fail(Code::failed_precondition, advice);
       done(std::move(reply));
     };
   }

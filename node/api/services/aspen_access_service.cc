@@ -108,8 +108,9 @@ void set_fence(const CallPtr& call, const aspen::v1::SetFenceRequest& request) {
       std::min<unsigned>(static_cast<unsigned>(given.state()), UINT8_MAX));
   serve<aspen::v1::SetFenceResponse>(
       call,
-      kv::FenceRequest{
-          {given.prefix(), state, given.token()}, request.min_revision(), request.require_empty()},
+      kv::FenceRequest{{given.prefix(), state, given.token(), given.return_revision()},
+                       request.min_revision(),
+                       request.require_empty()},
       no_body);
 }
 
@@ -121,6 +122,7 @@ void list_fences(const CallPtr& call, const aspen::v1::ListFencesRequest&) {
       each.set_prefix(fence.prefix);
       each.set_state(static_cast<aspen::v1::FenceState>(fence.state));
       each.set_token(fence.token);
+      each.set_return_revision(fence.return_revision);
     }
   };
   serve<aspen::v1::ListFencesResponse>(call, pipeline::ReadAuth{pipeline::ReadAuth::Scope::all},

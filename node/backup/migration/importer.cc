@@ -1,7 +1,5 @@
 #include "node/backup/migration/importer.h"
 
-#include <grpcpp/support/status_code_enum.h>
-
 #include <algorithm>
 #include <chrono>
 #include <functional>
@@ -18,11 +16,6 @@
 
 namespace aspen::backup {
 namespace {
-
-// A key was to be written under a lease that has ended here.
-bool lacks_lease(const Failure& failure) {
-  return failure.status == ::grpc::StatusCode::NOT_FOUND;
-}
 
 Failure interrupted() {
   return refusal("interrupted before the copy was complete: run the command again to resume");
@@ -54,7 +47,7 @@ class Importer {
         meter_(options.meter),
         moves_(options.fence.state != auth::Fence::State::none),
         writes_(to, options.fence),
-        leases_(from, to),
+        leases_(from, to, options.prefix),
         revision_(options.copied_revision) {}
 
   [[nodiscard]] Outcome<void> refuse_extra_keys();
@@ -64,7 +57,8 @@ class Importer {
   // Safety: a source that was rolled back would roll the destination back too.
   // Waits for an answer.
   [[nodiscard]] Outcome<void> refuse_older_source(const std::stop_token& stop);
-  // Copies the differences, again if a lease expires here meanwhile. A stop request fails it.
+  // Copies the differences, again if a lease expires here or a side compacts meanwhile. A stop
+  // request fails it.
   [[nodiscard]] Outcome<void> synchronize(const std::stop_token& stop);
   // Replays the source's changes until cutover, or up to revision `last`. False: synchronize() is
   // needed, because the history was compacted or an expired lease deleted keys here.
@@ -221,11 +215,12 @@ Outcome<void> Importer::copy(const mvccpb::KeyValue* there, const mvccpb::KeyVal
 
 Outcome<void> Importer::synchronize(const std::stop_token& stop) {
   constexpr int passes_max = 10;
-  for (int passes = 0; passes < passes_max; ++passes) {
+  for (int passes = 1; passes <= passes_max; ++passes) {
     writes_.drop();  // what the last pass could not write
     leases_.renew_all(stop);
     lapse_ = leases_.next_lapse();
     auto passed = copy_differences(stop);
+    if (!passed && was_compacted(passed.error()) && passes < passes_max) continue;
     if (!passed && !lacks_lease(passed.error())) return passed;
     if (passed && !lapse_.stop_requested()) return {};
   }

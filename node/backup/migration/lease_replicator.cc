@@ -3,9 +3,12 @@
 #include <grpcpp/support/status_code_enum.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "node/backup/cluster_calls.h"
 #include "node/base/assert.h"
+#include "node/base/ids.h"
+#include "node/base/printable.h"
 #include "node/port/sleep.h"
 #include "node/port/thread_name.h"
 
@@ -35,15 +38,31 @@ bool grant_may_pass(const Failure& failure) {
          failure.status == ::grpc::StatusCode::FAILED_PRECONDITION;
 }
 
+Outcome<void> refuse_foreign(client::Client& to, std::int64_t id, const std::string& prefix) {
+  etcdserverpb::LeaseTimeToLiveRequest request = time_of(id);
+  request.set_keys(true);
+  const auto lease = to.lease_time_to_live(request);
+  if (!lease) return tl::unexpected(lease.error());
+  for (const std::string& key : lease->keys()) {
+    if (key.starts_with(prefix)) continue;
+    return client::refused("the destination has another lease with the id " +
+                           to_hex(static_cast<std::uint64_t>(id)) + ", which holds the key " +
+                           printable(key));
+  }
+  return {};
+}
+
 }  // namespace
 
-Outcome<void> renew_or_grant(client::Client& to, std::int64_t id, std::int64_t ttl_s) {
+Outcome<void> renew_or_grant(client::Client& to, std::int64_t id, std::int64_t ttl_s,
+                             const std::string& prefix) {
   etcdserverpb::LeaseGrantRequest request;
   request.set_id(id);
   request.set_ttl(ttl_s);
   const auto make = [&]() -> Outcome<void> {
     const auto renewed = to.renew_lease(id);
-    if (renewed && renewed->ttl() > 0) return {};
+    if (renewed && renewed->ttl() > 0)
+      return renewed->ttl() == ttl_s ? Outcome<void>() : refuse_foreign(to, id, prefix);
     const auto granted = to.grant_lease(request, client::Repeat::freely);
     if (!granted) return tl::unexpected(granted.error());
     return {};
@@ -51,9 +70,10 @@ Outcome<void> renew_or_grant(client::Client& to, std::int64_t id, std::int64_t t
   return retry_transient(make, grant_may_pass);
 }
 
-LeaseReplicator::LeaseReplicator(client::Client& from, client::Client& to)
+LeaseReplicator::LeaseReplicator(client::Client& from, client::Client& to, std::string prefix)
     : from_(from),
       to_(to),
+      prefix_(std::move(prefix)),
       shortest_ttl_s_(ttl_s_max),
       renewer_([this](const std::stop_token& stop) {
         name_this_thread("renew-leases");
@@ -73,7 +93,7 @@ Outcome<bool> LeaseReplicator::copy(std::int64_t id) {
   const auto there = retry_transient([&] { return from_.lease_time_to_live(time_of(id)); });
   if (!there) return tl::unexpected(there.error());
   if (has_ended(*there)) return false;
-  if (const auto here = renew_or_grant(to_, id, there->grantedttl()); !here)
+  if (const auto here = renew_or_grant(to_, id, there->grantedttl(), prefix_); !here)
     return tl::unexpected(here.error());
   const std::lock_guard guard(mutex_);
   copied_.insert(id);

@@ -10,6 +10,7 @@
 #include <mutex>
 #include <set>
 #include <stop_token>
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -17,12 +18,14 @@
 
 namespace aspen::backup {
 
-// Afterwards the cluster has a lease with this id, with its whole time to live.
-[[nodiscard]] Outcome<void> renew_or_grant(client::Client& to, std::int64_t id, std::int64_t ttl_s);
+// Afterwards the cluster has a lease with this id, with its whole time to live. Refuses a lease
+// that is evidently another one: it has another time to live, and keys outside `prefix`.
+[[nodiscard]] Outcome<void> renew_or_grant(client::Client& to, std::int64_t id, std::int64_t ttl_s,
+                                           const std::string& prefix);
 
 class LeaseReplicator {
  public:
-  LeaseReplicator(client::Client& from, client::Client& to);
+  LeaseReplicator(client::Client& from, client::Client& to, std::string prefix = {});
 
   // Makes sure that the lease is here. False: it has ended there, and so have its keys.
   [[nodiscard]] Outcome<bool> copy(std::int64_t id);
@@ -45,6 +48,7 @@ class LeaseReplicator {
 
   client::Client& from_;
   client::Client& to_;
+  const std::string prefix_;  // of the keys that are copied
   mutable std::mutex mutex_;
   std::set<std::int64_t> copied_;  // under the mutex, as the next two
   std::int64_t shortest_ttl_s_;

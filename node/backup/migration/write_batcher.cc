@@ -23,6 +23,14 @@ bool depends_on_content(const Failure& failure) {
 
 }  // namespace
 
+bool lacks_lease(const Failure& failure) {
+  return failure.status == ::grpc::StatusCode::NOT_FOUND;
+}
+
+bool was_compacted(const Failure& failure) {
+  return failure.status == ::grpc::StatusCode::OUT_OF_RANGE;
+}
+
 Outcome<void> WriteBatcher::write(const etcdserverpb::TxnRequest& txn) {
   auto written = retry_transient([&] {
     if (fence_.state == auth::Fence::State::none) return to_.txn(txn, client::Repeat::freely);

@@ -17,6 +17,12 @@
 
 namespace aspen::backup {
 
+// Two failures after which a copy begins another pass. A key was to be written under a lease that
+// has ended:
+[[nodiscard]] bool lacks_lease(const Failure& failure);
+// A compaction has overtaken the revision that is being read.
+[[nodiscard]] bool was_compacted(const Failure& failure);
+
 class WriteBatcher {
  public:
   // `fence`: of the restore that the writes belong to, if they do.

@@ -23,6 +23,11 @@ struct FenceList {
 };
 [[nodiscard]] Outcome<FenceList> list_fences(client::Client& client);
 
+// Gives the leases of the prefix their whole time to live, before its fence is lifted. Returns the
+// numbers of keys and leases.
+[[nodiscard]] Outcome<std::pair<std::uint64_t, std::uint64_t>> renew_leases_of(
+    client::Client& client, const std::string& prefix);
+
 // Never 0.
 [[nodiscard]] std::uint64_t new_fencing_token();
 
@@ -38,10 +43,10 @@ class PrefixFence {
   // Returns the fence that the writes must name. The cluster's revision jumps to `revision_min`.
   [[nodiscard]] Outcome<auth::Fence> begin_restore(ExistingKeys existing,
                                                    std::int64_t revision_min);
-  // Returns the cluster's revision.
-  [[nodiscard]] Outcome<std::int64_t> set(auth::Fence::State state, std::int64_t revision_min = 0);
-  // Adds to a failure after begin_restore() how to go on.
-  [[nodiscard]] Failure unfinished(Failure failure) const;
+  // All return the cluster's revision.
+  [[nodiscard]] Outcome<std::int64_t> make_read_only();
+  [[nodiscard]] Outcome<std::int64_t> mark_moved(std::int64_t return_revision);
+  [[nodiscard]] Outcome<std::int64_t> lift(std::int64_t revision_min = 0);
 
  private:
   [[nodiscard]] Outcome<std::int64_t> send(auth::Fence::State state,

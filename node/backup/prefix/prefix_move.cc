@@ -2,10 +2,14 @@
 
 #include <chrono>
 #include <optional>
+#include <thread>
 
+#include "node/backup/cluster_calls.h"
 #include "node/base/key_prefix.h"
 #include "node/base/printable.h"
 #include "node/client/range_walk.h"
+#include "node/port/sleep.h"
+#include "node/port/thread_name.h"
 
 namespace aspen::backup {
 namespace {
@@ -14,6 +18,10 @@ using FenceState = auth::Fence::State;
 
 // More than the source gives out during the copy, so that a key's revision never goes back.
 constexpr std::int64_t copy_revisions_max = 1'000'000'000;
+// More than the destination gives out before somebody may take the move back.
+constexpr std::int64_t return_revisions_max = 10'000'000'000'000;
+// After this long the source takes writes again, and the move fails.
+constexpr std::chrono::seconds write_pause_max(10);
 
 Outcome<void> check_source(client::Client& from, const auth::Fence& fence) {
   const std::string prefix = "the prefix " + printable(fence.prefix);
@@ -30,7 +38,22 @@ Outcome<void> check_source(client::Client& from, const auth::Fence& fence) {
   const auto first = keys.now();
   if (!first) return tl::unexpected(first.error());
   if (*first == nullptr) return client::refused("this cluster has no key with " + prefix);
-  return {};
+  if (fence.state == FenceState::read_only) return {};
+  // Lifting no fence changes nothing, but finds an overlapping fence or a member that is too old.
+  return PrefixFence(from, fence.prefix, new_fencing_token()).lift().map([](std::int64_t) {});
+}
+
+// Lifts the source's fence if the pause lasts too long or is stopped. That is safe at any moment:
+// the prefix has moved already, or cannot any more.
+std::jthread bound_pause(PrefixFence& source, const std::stop_token& stop) {
+  return std::jthread([&source, stop](const std::stop_token& over) {
+    name_this_thread("write-pause");
+    const std::stop_source wake;
+    const std::stop_callback on_over(over, [&wake] { wake.request_stop(); });
+    const std::stop_callback on_stop(stop, [&wake] { wake.request_stop(); });
+    static_cast<void>(sleep_unless_stopped(wake.get_token(), write_pause_max));
+    if (!over.stop_requested()) static_cast<void>(source.lift());
+  });
 }
 
 struct HandedOver {
@@ -42,25 +65,48 @@ struct HandedOver {
 Outcome<HandedOver> hand_over(client::Client& from, client::Client& to, const ImportOptions& copy,
                               const std::stop_token& stop) {
   std::optional<std::chrono::steady_clock::time_point> paused;
+  std::int64_t return_revision = 0;
   PrefixFence source(from, copy.prefix, copy.fence.token);
+  std::jthread watchdog;
   const Progress quiet = [](const std::string&) {};
   const std::stop_source at_once;
   at_once.request_stop();
   ImportControl control{quiet, stop, at_once.get_token(), ImportControl::EarlyCutover::waits};
   control.before_cutover = [&] {
-    paused = std::chrono::steady_clock::now();
-    return source.set(FenceState::read_only).map([](std::int64_t) {});
+    return retry_transient([&to] { return current_header(to); })
+        .and_then([&](const auto& header) {
+          return_revision = header.revision() + return_revisions_max;
+          paused = std::chrono::steady_clock::now();
+          return source.make_read_only();
+        })
+        .map([&](std::int64_t) { watchdog = bound_pause(source, stop); });
   };
-  auto copied = import_keys(from, to, copy, control).and_then([&](ImportResult result) {
-    return source.set(FenceState::moved).map([&](std::int64_t revision) {
+  auto handed = import_keys(from, to, copy, control).and_then([&](ImportResult result) {
+    return source.mark_moved(return_revision).map([&](std::int64_t revision) {
       result.revision = revision;
       return HandedOver{result, paused};
     });
   });
-  if (!copied && paused && !source.set(FenceState::none))
-    copied.error().message +=
-        ". The source may refuse the prefix's writes: see `aspenctl prefix list`";
-  return copied;
+  if (handed) return handed;
+  std::string& message = handed.error().message;
+  if (stop.stop_requested()) message = "interrupted";
+  if (paused && std::chrono::steady_clock::now() - *paused > write_pause_max)
+    message.insert(0,
+                   "the write pause exceeded " + std::to_string(write_pause_max.count()) + " s: ");
+  message += paused && !source.lift()
+                 ? ". The source may refuse the prefix: see `aspenctl prefix list`"
+                 : ". The source still serves the prefix";
+  message +=
+      ". Run the command again; until then the destination keeps an incomplete, read-only copy";
+  return handed;
+}
+
+// The leases have not expired in the destination, but may be about to.
+Outcome<HandedOver> resume_after_hand_over(client::Client& to, const std::string& prefix,
+                                           std::int64_t revision) {
+  return renew_leases_of(to, prefix).map([revision](const auto& counts) {
+    return HandedOver{{.keys = counts.first, .revision = revision, .leases = counts.second}};
+  });
 }
 
 }  // namespace
@@ -74,24 +120,30 @@ Outcome<MovedPrefix> move_prefix(client::Client& from, client::Client& to,
   if (source->cluster == destination->cluster)
     return client::refused("the source and the destination are the same cluster");
   const auth::Fence there = source->of(options.prefix);
-  const bool handed_over = there.state == FenceState::moved &&
-                           destination->of(options.prefix) ==
-                               auth::Fence{options.prefix, FenceState::restoring, there.token};
-  PrefixFence fence(to, options.prefix, handed_over ? there.token : new_fencing_token());
-  Outcome<HandedOver> done = HandedOver{{.revision = source->revision}};
-  if (!handed_over) {
-    if (auto movable = check_source(from, there); !movable) return tl::unexpected(movable.error());
-    const auto held = fence.begin_restore(options.existing, source->revision + copy_revisions_max);
-    if (!held) return tl::unexpected(held.error());
-    const ImportOptions copy{options.prefix, ExtraKeys::remove, CopyMode::follow, 0, options.meter,
-                             *held};
-    done = hand_over(from, to, copy, options.stop);
-  }
+  const bool resumes = there.state == FenceState::moved &&
+                       destination->of(options.prefix) ==
+                           auth::Fence{options.prefix, FenceState::restoring, there.token};
+  PrefixFence fence(to, options.prefix, resumes ? there.token : new_fencing_token());
+  const auto copy = [&](const auth::Fence& held) {
+    return hand_over(from, to,
+                     {options.prefix, ExtraKeys::remove, CopyMode::follow, 0, options.meter, held},
+                     options.stop);
+  };
+  const auto begin = [&] {
+    return fence.begin_restore(options.existing, source->revision + copy_revisions_max);
+  };
+  const Outcome<HandedOver> done =
+      resumes ? resume_after_hand_over(to, options.prefix, source->revision)
+              : check_source(from, there).and_then(begin).and_then(copy);
+  if (!done) return tl::unexpected(done.error());
   // A client resumes its watch at the revision after the last one that it saw in the source.
-  const auto opened = done.and_then([&fence](const HandedOver& handed) {
-    return fence.set(FenceState::none, handed.copied.revision + 2);
-  });
-  if (!opened) return tl::unexpected(fence.unfinished(opened.error()));
+  auto opened = fence.lift(done->copied.revision + 2);
+  if (!opened) {
+    opened.error().message +=
+        ". The prefix has left the source, and may still be read-only in the destination: run the "
+        "command again";
+    return tl::unexpected(opened.error());
+  }
   const auto now = std::chrono::steady_clock::now();
   return MovedPrefix{done->copied, *opened, now - done->paused.value_or(now)};
 }

@@ -1,7 +1,5 @@
 #include "node/backup/prefix/prefix_restore.h"
 
-#include <grpcpp/support/status_code_enum.h>
-
 #include <set>
 #include <utility>
 
@@ -12,6 +10,7 @@
 #include "node/base/key_prefix.h"
 #include "node/base/printable.h"
 #include "node/client/range_walk.h"
+#include "node/kv/auth_state.h"
 #include "node/kv/snapshot.h"
 #include "node/storage/data_directory/founding.h"
 
@@ -28,6 +27,7 @@ class PrefixWriter {
   PrefixWriter(const kv::Snapshot& backup, client::Client& to, const auth::Fence& fence)
       : backup_(backup),
         to_(to),
+        prefix_(fence.prefix),
         writes_(to, fence),
         present_(to, fence.prefix, prefix_end(fence.prefix)),
         page_{.key = fence.prefix, .range_end = prefix_end(fence.prefix), .limit = page_keys} {}
@@ -77,7 +77,7 @@ class PrefixWriter {
     if (pair.lease != 0 && leases_.insert(pair.lease).second) {
       const auto lease = backup_.lease(pair.lease, 0, false);
       if (!lease) return tl::unexpected(unreadable_state(lease.error()));
-      if (auto granted = renew_or_grant(to_, pair.lease, lease->granted_s); !granted)
+      if (auto granted = renew_or_grant(to_, pair.lease, lease->granted_s, prefix_); !granted)
         return granted;
     }
     if (same) return {};
@@ -90,6 +90,7 @@ class PrefixWriter {
 
   const kv::Snapshot& backup_;
   client::Client& to_;
+  const std::string prefix_;
   WriteBatcher writes_;
   client::RangeWalk present_;
   kv::RangeRequest page_;  // the backup's next one
@@ -99,18 +100,19 @@ class PrefixWriter {
 
 Outcome<ImportResult> write_prefix(const kv::Snapshot& backup, client::Client& to,
                                    const auth::Fence& fence, const Meter& meter) {
-  // A short lease may expire before its last key is written. The next pass grants it again, and has
-  // less to write.
+  // A short lease may expire before its first key is written. Each pass has less to write.
   constexpr int passes_max = 10;
   for (int pass = 1;; ++pass) {
     auto written = PrefixWriter(backup, to, fence).run(meter);
-    if (written || written.error().status != ::grpc::StatusCode::NOT_FOUND || pass == passes_max)
-      return written;
+    const bool again = !written && (lacks_lease(written.error()) || was_compacted(written.error()));
+    if (!again || pass == passes_max) return written;
   }
 }
 
-Outcome<RestoredBackup> unpack_backup(const PrefixRestoreOptions& options) {
-  const auto restore = [&options](const data_directory::RestoreRequest& request) {
+// `replayed`: whether change logs followed the backup.
+Outcome<RestoredBackup> unpack_backup(const PrefixRestoreOptions& options, bool& replayed) {
+  const auto restore = [&](const data_directory::RestoreRequest& request) {
+    replayed = !request.changes.empty();
     return restore_temporarily(request, options.meter, options.stop);
   };
   const data_directory::RestoreRequest request{options.file, {}, {}, 0};
@@ -131,6 +133,25 @@ Outcome<void> require_keys(const kv::Snapshot& backup, const std::string& prefix
                          ". Nothing was changed");
 }
 
+// Returns a warning, or none. Change logs do not record fences, so after them the backup's may be
+// outdated.
+Outcome<std::string> check_backup_fences(const StateView& view, const kv::Snapshot& backup,
+                                         const std::string& prefix, bool replayed) {
+  const auto all = backup.state().has_fences ? kv::read_fences(view) : auth::Fences();
+  if (!all) return tl::unexpected(unreadable_state(all.error()));
+  std::string warning;
+  for (const auth::Fence& fence : all->fences) {
+    if (!fence.prefix.starts_with(prefix) && !prefix.starts_with(fence.prefix)) continue;
+    const std::string when = "when the backup was taken, the prefix " + printable(fence.prefix);
+    if (fence.state == auth::Fence::State::moved)
+      warning = when + " had moved to another cluster, which may have newer keys";
+    if (fence.state != auth::Fence::State::restoring) continue;
+    warning = when + " was being restored or moved in, so its keys may be incomplete";
+    if (!replayed) return client::refused(warning + ": choose another backup. Nothing was changed");
+  }
+  return warning;
+}
+
 }  // namespace
 
 Outcome<RestoredPrefix> restore_prefix(client::Client& to, const PrefixRestoreOptions& options) {
@@ -141,7 +162,8 @@ Outcome<RestoredPrefix> restore_prefix(client::Client& to, const PrefixRestoreOp
                            " has moved from this cluster; if no other cluster serves it, run "
                            "`aspenctl prefix unfence` first");
   }
-  auto unpacked = unpack_backup(options);
+  bool replayed = false;
+  auto unpacked = unpack_backup(options, replayed);
   if (!unpacked) return tl::unexpected(unpacked.error());
   const auto folder = std::exchange(unpacked->snapshot.folder, nullptr);
   const auto store = data_directory::open_state(folder->path() + "/data");
@@ -150,15 +172,23 @@ Outcome<RestoredPrefix> restore_prefix(client::Client& to, const PrefixRestoreOp
   if (!backup) return tl::unexpected(unreadable_state(backup.error()));
   if (const auto some = require_keys(*backup, options.prefix); !some)
     return tl::unexpected(some.error());
+  const auto warning = check_backup_fences(**store, *backup, options.prefix, replayed);
+  if (!warning) return tl::unexpected(warning.error());
+  if (!warning->empty()) unpacked->warning += (unpacked->warning.empty() ? "" : "; ") + *warning;
   const bool own = unpacked->snapshot.state.source_cluster.value == cluster->cluster;
   PrefixFence fence(to, options.prefix, new_fencing_token());
   const auto held =
       fence.begin_restore(options.existing, own ? 0 : backup->revision() + options.revision_bump);
   if (!held) return tl::unexpected(held.error());
   const auto written = write_prefix(*backup, to, *held, options.meter);
-  const auto opened =
-      written.and_then([&fence](const auto&) { return fence.set(auth::Fence::State::none); });
-  if (!opened) return tl::unexpected(fence.unfinished(opened.error()));
+  auto opened = written.and_then([&](const auto&) { return renew_leases_of(to, options.prefix); })
+                    .and_then([&fence](const auto&) { return fence.lift(); });
+  if (!opened) {
+    opened.error().message +=
+        ". The prefix may be incomplete, and stays read-only: run the command again, or accept it "
+        "as it is with `aspenctl prefix unfence`";
+    return tl::unexpected(opened.error());
+  }
   return RestoredPrefix{*std::move(unpacked), *written, *opened};
 }
 
