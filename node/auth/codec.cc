@@ -51,7 +51,7 @@ void fields(auto& io, Is<Update> auto& m) {
   io(m.settings, m.users, m.roles);
 }
 void fields(auto& io, Is<Fence> auto& m) {
-  io(m.prefix, m.state, m.token, m.return_revision);
+  io(m.prefix, m.state, m.token, m.return_revision, m.frozen_at);
   io.require(!m.prefix.empty() && m.state > Fence::State::none && m.state <= Fence::State::moved);
 }
 void fields(auto& io, Is<PrefixFloor> auto& m) {

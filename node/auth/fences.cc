@@ -46,7 +46,8 @@ Result<void> check_transition(const Fence& present, const Fence& wanted) {
       if (present.state == none || present.state == read_only) return {};
       return tl::unexpected(refusal_by(present));
     case moved:
-      if (holds && (present.state == read_only || present.state == moved)) return {};
+      // A late repeat of read_only may have put a lifted fence back, after further writes.
+      if (holds && present.state >= read_only && present.frozen_at <= wanted.frozen_at) return {};
       break;
     case none:
       if (wanted.token == 0 || present.state == none || (holds && present.state != moved))
@@ -123,8 +124,11 @@ Result<void> Fences::set(const Fence& wanted, std::int64_t revision) {
   const bool other_history =
       present.state == Fence::State::restoring || present.state == Fence::State::moved;
   std::erase(fences, present);
+  Fence next = wanted;
+  if (next.state == Fence::State::read_only)
+    next.frozen_at = present.state == next.state ? present.frozen_at : revision;
   if (!lifts)
-    fences.insert(std::ranges::lower_bound(fences, wanted.prefix, {}, &Fence::prefix), wanted);
+    fences.insert(std::ranges::lower_bound(fences, next.prefix, {}, &Fence::prefix), next);
   if (wanted.state == Fence::State::restoring || (lifts && other_history)) {
     std::erase_if(floors,
                   [&wanted](const PrefixFloor& each) { return each.prefix == wanted.prefix; });

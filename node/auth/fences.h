@@ -55,7 +55,7 @@ struct Fences {
   //
   //   restoring  from any state, and takes the fence over
   //   read_only  from none or read_only, and takes the fence over
-  //   moved      from read_only, with its token
+  //   moved      from read_only, with its token, if the writes have stayed stopped since the copy
   //   none       from restoring or read_only with its token; from any state with the token 0
   //
   // The beginning and end of `restoring`, and the end of `moved`, raise the prefix's floor.

@@ -105,6 +105,9 @@ struct Fence {
   std::uint64_t token = 0;  // the fencing token of the restore or move
   // Of `moved`: above the revisions of the other cluster, for clients that come back.
   std::int64_t return_revision = 0;
+  // Of `read_only`: the store's revision when the writes stopped. A request for `moved` names the
+  // revision that it has copied.
+  std::int64_t frozen_at = 0;
   friend bool operator==(const Fence&, const Fence&) = default;
 };
 

@@ -174,6 +174,7 @@ Json request_json(const kv::FenceRequest& request) {
       .always("state", auth::name_of(request.fence.state))
       .add("token", to_hex(request.fence.token))
       .add("return_revision", request.fence.return_revision)
+      .add("copied_revision", request.fence.frozen_at)
       .add("min_revision", request.revision_min)
       .add("require_empty", request.require_empty)
       .named("fence");

@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "node/base/error.h"
@@ -119,6 +120,8 @@ class BatchBuilder {
   // Whether keys may be attached to it; 0 is no lease. Possible errors: lease_not_found, io_error,
   // corrupt.
   [[nodiscard]] Result<void> check_lease(LeaseId id) const;
+  // Gives it its whole time to live, even if that is over. Precondition: it exists.
+  [[nodiscard]] Result<void> restart_lease(LeaseId id);
   void attach(std::string_view key, LeaseId former, LeaseId lease);
 
   // ---- permissions and usage: batch_auth.cc
@@ -142,6 +145,7 @@ class BatchBuilder {
 
   // ---- fences: batch_fences.cc
   void write_fences(auth::Fences fences);
+  [[nodiscard]] Result<void> restart_leases_of(const std::string& prefix);
   // These three read the keys of the lease from the view, so their commands begin a batch.
   [[nodiscard]] Result<bool> has_fenced_key(LeaseId id, auth::Fence::State state) const;
   // Whether it has keys, and all lie in one prefix that has moved.

@@ -45,9 +45,30 @@ Result<FenceResponse> BatchBuilder::set_fence(const FenceRequest& request) {
     if (!first->kvs.empty()) return tl::unexpected(auth::errors::prefix_not_empty);
   }
   ASPEN_ASSERT(state_.compact_revision <= revision);
+  if (resumes && wanted.state == auth::Fence::State::none) {
+    if (const auto kept = restart_leases_of(wanted.prefix); !kept)
+      return tl::unexpected(kept.error());
+  }
   state_.revision = revision;
   write_fences(std::move(fences));
   return FenceResponse{revision};
+}
+
+// It looks at the leases that end first, so that the command stays short.
+Result<void> BatchBuilder::restart_leases_of(const std::string& prefix) {
+  constexpr std::size_t leases_max = 100'000;
+  ASPEN_ASSERT(leases_.empty());
+  const auto rows = view_.iterator("a", "b");
+  std::size_t seen = 0;
+  for (const LeaseEnds::End& end : ends_.all()) {
+    if (++seen > leases_max) break;
+    const std::string first = layout::attached_row(end.id, prefix);
+    rows->seek(first);
+    if (!rows->valid() && !rows->status()) return rows->status();
+    if (end.ends_ms == 0 || !rows->valid() || !rows->key().starts_with(first)) continue;
+    if (auto kept = restart_lease(end.id); !kept) return kept;
+  }
+  return {};
 }
 
 Result<bool> BatchBuilder::has_fenced_key(LeaseId id, auth::Fence::State state) const {

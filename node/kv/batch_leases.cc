@@ -56,6 +56,15 @@ Result<void> BatchBuilder::check_lease(LeaseId id) const {
   return {};
 }
 
+Result<void> BatchBuilder::restart_lease(LeaseId id) {
+  const auto known = lease(id);
+  if (!known) return tl::unexpected(known.error());
+  ASPEN_ASSERT(known->has_value());
+  set_lease(id, **known, lasting((*known)->ttl_s, state_.lease_clock_ms));
+  memory_bytes_ += renewal_bytes;
+  return {};
+}
+
 void BatchBuilder::attach(std::string_view key, LeaseId former, LeaseId lease) {
   if (former == lease) return;
   if (former != 0) batch_.erase(layout::attached_row(former, key));
@@ -142,17 +151,14 @@ Result<LeaseClockResponse> BatchBuilder::end_leases() {
         end.ends_ms == 0 ? false : has_fenced_key(end.id, auth::Fence::State::restoring);
     if (!waits) return tl::unexpected(waits.error());
     if (*waits) {
-      const auto known = lease(end.id);
-      if (!known) return tl::unexpected(known.error());
-      ASPEN_ASSERT(known->has_value());
-      set_lease(end.id, **known, lasting((*known)->ttl_s, state_.lease_clock_ms));
-      memory_bytes_ += renewal_bytes;
+      if (const auto kept = restart_lease(end.id); !kept) return tl::unexpected(kept.error());
       continue;
     }
     const auto ended = execute_one(LeaseRevokeRequest{end.id});
     if (!ended) return tl::unexpected(ended.error());
     ++response.ended;
   }
+  ASPEN_ASSERT(!changed());
   response.revision = state_.revision;
   return response;
 }

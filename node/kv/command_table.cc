@@ -128,7 +128,8 @@ Result<void> validate_fence(const FenceRequest& request) {
   const bool known = fence.state <= auth::Fence::State::moved;
   const bool held = fence.token != 0 || fence.state == auth::Fence::State::none;
   const auto [low, high] = std::minmax(request.revision_min, fence.return_revision);
-  const bool returns = fence.return_revision == 0 || fence.state == auth::Fence::State::moved;
+  const bool returns = (fence.return_revision == 0 && fence.frozen_at == 0) ||
+                       fence.state == auth::Fence::State::moved;
   if (!known || !held || !returns || low < 0 || high > raised_revision_max)
     return tl::unexpected(errors::invalid_fence);
   return validate_fenced_prefix(fence.prefix);
@@ -139,6 +140,7 @@ constexpr auto fence_fields = [](auto& io, auto& m) {
   io.byte(m.fence.state);
   io.number(m.fence.token);
   io.number(m.fence.return_revision);
+  io.number(m.fence.frozen_at);
   io.number(m.revision_min);
   io.flags(m.require_empty);
   io.require(validate_fence(m).has_value());
@@ -315,7 +317,8 @@ constexpr std::tuple command_rows{
     .validate = [](const AuthRequest& m) { return auth::validate(m.change); },
     .encode = encode_auth, .decode = decode_auth, .apply = method<&BatchBuilder::change_auth>},
   // Counts as freeing space: a full disk must not keep a prefix fenced.
-  Row<FenceRequest>{.tag = 15, .format = 7, .frees_space = always, .validate = validate_fence,
+  Row<FenceRequest>{.tag = 15, .format = 7, .uses_lease_clock = true, .frees_space = always,
+    .reads_stored_rows = always, .validate = validate_fence,
     .encode = fence_fields, .decode = fence_fields, .apply = method<&BatchBuilder::set_fence>},
   Row<FencedTxnRequest>{.tag = 16, .format = 7,
     .frees_space = [](const FencedTxnRequest& m) { return txn_has_no_put(m.txn); },

@@ -23,7 +23,7 @@ Error error_of_fences(const Result<void>& result) {
 TEST(Fences, OnlyTheHolderCompletesAMove) {
   Fences all;
   const auto set = [&all](FenceState state, std::uint64_t token) {
-    return error_of_fences(all.set({"a/", state, token}, 5));
+    return error_of_fences(all.set({"a/", state, token, 0, 5}, 5));
   };
   EXPECT_EQ(set(FenceState::moved, 1), errors::fence_lost);
   EXPECT_EQ(set(FenceState::read_only, 1), Error{});
@@ -35,6 +35,17 @@ TEST(Fences, OnlyTheHolderCompletesAMove) {
   EXPECT_EQ(set(FenceState::read_only, 3), errors::prefix_moved);
   EXPECT_EQ(set(FenceState::none, 0), Error{});
   EXPECT_EQ(all, (Fences{{}, {{"a/", 5}}}));
+}
+
+TEST(Fences, AMoveFailsIfTheWritesWentOnAfterItsCopy) {
+  Fences all;
+  for (const std::int64_t revision : {5, 6})
+    ASSERT_TRUE(all.set({"a/", FenceState::read_only, 1}, revision));
+  Fences undisturbed = all;
+  EXPECT_TRUE(undisturbed.set({"a/", FenceState::moved, 1, 0, 5}, 7));
+  ASSERT_TRUE(all.set({"a/", FenceState::none, 1}, 7));
+  ASSERT_TRUE(all.set({"a/", FenceState::read_only, 1}, 8));
+  EXPECT_EQ(error_of_fences(all.set({"a/", FenceState::moved, 1, 0, 7}, 8)), errors::fence_lost);
 }
 
 TEST(Fences, ARestoreLeavesAFloorForItsPrefixAlone) {

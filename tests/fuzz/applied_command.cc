@@ -85,7 +85,7 @@ std::vector<std::string> seeds() {
            kv::FenceRequest{{"k", State::restoring, 1}, 100, true},
            kv::FencedTxnRequest{"k", 1, {{}, {{kv::PutRequest{"k1", "v"}}}, {}}},
            kv::FenceRequest{{"k", State::none, 1}}, kv::FenceRequest{{"k", State::read_only, 2}},
-           kv::FenceRequest{{"k", State::moved, 2}}, kv::EraseRequest{"k", "l"},
+           kv::FenceRequest{{"k", State::moved, 2, 500, 101}}, kv::EraseRequest{"k", "l"},
            kv::CompactRequest{101}}) {
     fenced.bytes(kv::encode_request(request));
   }

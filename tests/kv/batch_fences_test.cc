@@ -20,7 +20,8 @@ class FenceTest : public MachineTest {
     return response ? Error{} : response.error();
   }
   void fence(FenceState to, Revision revision_min = 0) {
-    ASSERT_EQ(refusal(FenceRequest{{"a/", to, 7}, revision_min}), Error{});
+    const Revision copied = to == FenceState::moved ? machine.store().revision() : 0;
+    ASSERT_EQ(refusal(FenceRequest{{"a/", to, 7, 0, copied}, revision_min}), Error{});
   }
   static FencedTxnRequest fenced_put(std::uint64_t token, const std::string& key) {
     return {"a/", token, {{}, {{put(key, "v")}}, {}}};
@@ -68,7 +69,7 @@ TEST_F(FenceTest, TheRevisionJumpsAndOtherKeysKeepTheirHistory) {
   ASSERT_TRUE(machine.run(compact(1'000'000)));
   machine.clean_all();
   EXPECT_TRUE(audit(state));
-  EXPECT_EQ(state_format(), 1);
+  EXPECT_EQ(state_format(), 2);
 }
 
 TEST_F(FenceTest, AMovedPrefixCanOnlyBeDeletedAsAWhole) {
@@ -96,9 +97,10 @@ TEST_F(FenceTest, ALeaseDoesNotEndWhileItsKeysAreRestored) {
   EXPECT_EQ(tick(100'000), 1);
   EXPECT_EQ(machine.range(get("a", "c"))->kvs.at(0).key, "a/1");
   EXPECT_TRUE(audit(state));
-  fence(FenceState::none);
   EXPECT_EQ(tick(104'000), 0);
-  EXPECT_EQ(tick(105'000), 1);
+  fence(FenceState::none);
+  EXPECT_EQ(tick(108'000), 0);
+  EXPECT_EQ(tick(109'000), 1);
 }
 
 TEST_F(FenceTest, ALeaseThatHasMovedIsNeitherRenewedNorRevoked) {
@@ -117,7 +119,7 @@ TEST_F(FenceTest, ALeaseThatHasMovedIsNeitherRenewedNorRevoked) {
 
 TEST_F(FenceTest, APrefixThatComesBackIsAboveTheOtherClustersRevisions) {
   fence(FenceState::read_only);
-  ASSERT_TRUE(machine.run(FenceRequest{{"a/", FenceState::moved, 7, 5000}}));
+  ASSERT_TRUE(machine.run(FenceRequest{{"a/", FenceState::moved, 7, 5000, 1}}));
   EXPECT_EQ(machine.store().revision(), 1);
   EXPECT_EQ(machine.run_as<FenceResponse>(FenceRequest{{"a/"}})->revision, 5000);
   EXPECT_EQ(refusal(RangeRequest{.key = "a/1", .range_end = "", .revision = 4999}),

@@ -108,7 +108,8 @@ void set_fence(const CallPtr& call, const aspen::v1::SetFenceRequest& request) {
       std::min<unsigned>(static_cast<unsigned>(given.state()), UINT8_MAX));
   serve<aspen::v1::SetFenceResponse>(
       call,
-      kv::FenceRequest{{given.prefix(), state, given.token(), given.return_revision()},
+      kv::FenceRequest{{given.prefix(), state, given.token(), given.return_revision(),
+                        request.copied_revision()},
                        request.min_revision(),
                        request.require_empty()},
       no_body);

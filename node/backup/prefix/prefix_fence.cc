@@ -4,10 +4,8 @@
 
 #include <algorithm>
 #include <random>
-#include <set>
 
 #include "node/backup/cluster_calls.h"
-#include "node/base/key_prefix.h"
 #include "node/base/printable.h"
 
 namespace aspen::backup {
@@ -31,35 +29,6 @@ Outcome<FenceList> list_fences(client::Client& client) {
   return list;
 }
 
-Outcome<std::pair<std::uint64_t, std::uint64_t>> renew_leases_of(client::Client& client,
-                                                                 const std::string& prefix) {
-  constexpr std::int64_t page_keys = 1000;
-  etcdserverpb::RangeRequest request;
-  request.set_key(prefix);
-  request.set_range_end(prefix_end(prefix));
-  request.set_limit(page_keys);
-  request.set_keys_only(true);
-  std::uint64_t keys = 0;
-  std::set<std::int64_t> leases;
-  for (bool more = true; more;) {
-    const auto page = retry_transient([&] { return client.range(request); });
-    if (!page) return tl::unexpected(page.error());
-    for (const mvccpb::KeyValue& pair : page->kvs()) {
-      ++keys;
-      if (pair.lease() != 0) leases.insert(pair.lease());
-    }
-    more = page->more();
-    if (more) request.set_key(page->kvs().rbegin()->key() + '\0');
-  }
-  for (const std::int64_t id : leases) {
-    // The server keeps the lease; it refuses a renewal only in the moment between the lease's end
-    // and its own renewal.
-    const auto renewed = retry_transient([&] { return client.renew_lease(id); });
-    if (!renewed) return tl::unexpected(renewed.error());
-  }
-  return std::pair<std::uint64_t, std::uint64_t>(keys, leases.size());
-}
-
 std::uint64_t new_fencing_token() {
   std::random_device device;
   return std::uniform_int_distribution<std::uint64_t>(1)(device);
@@ -80,8 +49,10 @@ Outcome<std::int64_t> PrefixFence::make_read_only() {
   return send(auth::Fence::State::read_only, {});
 }
 
-Outcome<std::int64_t> PrefixFence::mark_moved(std::int64_t return_revision) {
+Outcome<std::int64_t> PrefixFence::mark_moved(std::int64_t copied_revision,
+                                              std::int64_t return_revision) {
   aspen::v1::SetFenceRequest request;
+  request.set_copied_revision(copied_revision);
   request.mutable_fence()->set_return_revision(return_revision);
   return send(auth::Fence::State::moved, std::move(request));
 }

@@ -23,11 +23,6 @@ struct FenceList {
 };
 [[nodiscard]] Outcome<FenceList> list_fences(client::Client& client);
 
-// Gives the leases of the prefix their whole time to live, before its fence is lifted. Returns the
-// numbers of keys and leases.
-[[nodiscard]] Outcome<std::pair<std::uint64_t, std::uint64_t>> renew_leases_of(
-    client::Client& client, const std::string& prefix);
-
 // Never 0.
 [[nodiscard]] std::uint64_t new_fencing_token();
 
@@ -45,7 +40,8 @@ class PrefixFence {
                                                    std::int64_t revision_min);
   // All return the cluster's revision.
   [[nodiscard]] Outcome<std::int64_t> make_read_only();
-  [[nodiscard]] Outcome<std::int64_t> mark_moved(std::int64_t return_revision);
+  [[nodiscard]] Outcome<std::int64_t> mark_moved(std::int64_t copied_revision,
+                                                 std::int64_t return_revision);
   [[nodiscard]] Outcome<std::int64_t> lift(std::int64_t revision_min = 0);
 
  private:

@@ -82,7 +82,7 @@ Outcome<HandedOver> hand_over(client::Client& from, client::Client& to, const Im
         .map([&](std::int64_t) { watchdog = bound_pause(source, stop); });
   };
   auto handed = import_keys(from, to, copy, control).and_then([&](ImportResult result) {
-    return source.mark_moved(return_revision).map([&](std::int64_t revision) {
+    return source.mark_moved(result.revision, return_revision).map([&](std::int64_t revision) {
       result.revision = revision;
       return HandedOver{result, paused};
     });
@@ -93,19 +93,25 @@ Outcome<HandedOver> hand_over(client::Client& from, client::Client& to, const Im
   if (paused && std::chrono::steady_clock::now() - *paused > write_pause_max)
     message.insert(0,
                    "the write pause exceeded " + std::to_string(write_pause_max.count()) + " s: ");
-  message += paused && !source.lift()
-                 ? ". The source may refuse the prefix: see `aspenctl prefix list`"
-                 : ". The source still serves the prefix";
+  if (paused) static_cast<void>(source.lift());
+  const auto left = list_fences(from);
+  message += left && left->of(copy.prefix).state == FenceState::none
+                 ? ". The source still serves the prefix"
+                 : ". The source may refuse the prefix: see `aspenctl prefix list`";
   message +=
       ". Run the command again; until then the destination keeps an incomplete, read-only copy";
   return handed;
 }
 
-// The leases have not expired in the destination, but may be about to.
+// Nothing is left to copy.
 Outcome<HandedOver> resume_after_hand_over(client::Client& to, const std::string& prefix,
                                            std::int64_t revision) {
-  return renew_leases_of(to, prefix).map([revision](const auto& counts) {
-    return HandedOver{{.keys = counts.first, .revision = revision, .leases = counts.second}};
+  etcdserverpb::RangeRequest request;
+  request.set_key(prefix);
+  request.set_range_end(prefix_end(prefix));
+  request.set_count_only(true);
+  return to.range(request).map([revision](const auto& counted) {
+    return HandedOver{{.keys = static_cast<std::uint64_t>(counted.count()), .revision = revision}};
   });
 }
 

@@ -1,5 +1,6 @@
 #include "node/backup/prefix/prefix_restore.h"
 
+#include <chrono>
 #include <set>
 #include <utility>
 
@@ -54,6 +55,7 @@ class PrefixWriter {
 
  private:
   static constexpr std::int64_t page_keys = 1000;
+  static constexpr std::chrono::milliseconds flush_interval{500};
 
   // Deletes the cluster's keys before `key`; null: all that are left. Returns that key's pair, if
   // the cluster has one.
@@ -85,7 +87,11 @@ class PrefixWriter {
     put.set_key(pair.key);
     put.set_value(pair.value);
     put.set_lease(pair.lease);
-    return writes_.put(put);
+    // A lease is safe from expiry once its first key is written.
+    const bool due = std::chrono::steady_clock::now() - flushed_ > flush_interval;
+    if (auto added = writes_.put(put); !added || !due) return added;
+    flushed_ = std::chrono::steady_clock::now();
+    return writes_.flush();
   }
 
   const kv::Snapshot& backup_;
@@ -96,6 +102,7 @@ class PrefixWriter {
   kv::RangeRequest page_;  // the backup's next one
   std::set<kv::LeaseId> leases_;
   std::uint64_t keys_ = 0;
+  std::chrono::steady_clock::time_point flushed_ = std::chrono::steady_clock::now();
 };
 
 Outcome<ImportResult> write_prefix(const kv::Snapshot& backup, client::Client& to,
@@ -181,8 +188,7 @@ Outcome<RestoredPrefix> restore_prefix(client::Client& to, const PrefixRestoreOp
       fence.begin_restore(options.existing, own ? 0 : backup->revision() + options.revision_bump);
   if (!held) return tl::unexpected(held.error());
   const auto written = write_prefix(*backup, to, *held, options.meter);
-  auto opened = written.and_then([&](const auto&) { return renew_leases_of(to, options.prefix); })
-                    .and_then([&fence](const auto&) { return fence.lift(); });
+  auto opened = written.and_then([&fence](const auto&) { return fence.lift(); });
   if (!opened) {
     opened.error().message +=
         ". The prefix may be incomplete, and stays read-only: run the command again, or accept it "
