@@ -50,6 +50,8 @@ TEST(Report, ATableHasNoControlCharacters) {
   Report report;
   report.facts.emplace_back("value", Bytes{"a\x1b[2Jb\n"});
   EXPECT_EQ(render(report, Format::table), "value: a.[2Jb.\n");
+  EXPECT_EQ(text_of(Bytes{"\xc2\x9bJ \xe2\x82\xac"}), ".J \xe2\x82\xac");
+  EXPECT_EQ(text_of(Bytes{"\xff\x9bJ"}), "\xff.J");
 }
 
 }  // namespace
