@@ -4,6 +4,7 @@
 
 #include "node/backup/failure.h"
 #include "node/base/assert.h"
+#include "node/storage/etcd_files/etcd_backup.h"
 
 namespace aspen::backup {
 
@@ -75,6 +76,13 @@ Outcome<void> UnpackedSnapshot::read(BackupStore& from, const std::string& path,
     return tl::unexpected(from.read_failure(path, error));
   };
   if (const auto sound = snapshot::verify_container(from.files(), path); !sound) {
+    if (etcd_files::EtcdBackup::is_one(from.files(), path).value_or(false)) {
+      return client::refused(
+          path +
+              ": this is a snapshot of etcd, and the command reads only Aspen's: restore it with "
+              "`aspenctl snapshot restore`, and use that cluster",
+          sound.error().code);
+    }
     return unreadable(sound.error());
   }
   const auto file = from.files().open(path, OpenMode::existing);

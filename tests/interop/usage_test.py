@@ -92,6 +92,9 @@ def counts_what_is_in_files(cluster, model):
     file = os.path.join(cluster.dir, "backup.db")
     must(cluster.aspenctl("snapshot", "save", file))
     agrees(usage(cluster, "--file", file, "--depth", "9", "--limit", "10000"), model)
+    exported = os.path.join(cluster.dir, "etcd.db")
+    must(cluster.aspenctl("snapshot", "export", exported, "--format", "etcd"))
+    told(cluster.aspenctl("usage", "--file", exported), 1, "a snapshot of etcd", "snapshot restore")
     with open(file, "r+b") as damaged:
         damaged.seek(100_000)
         damaged.write(b"damage")
