@@ -5,6 +5,7 @@ set(services
     aspen/v1/actors.proto
     aspen/v1/cluster.proto
     aspen/v1/diagnostics.proto
+    aspen/v1/standby.proto
     etcd/election.proto
     etcd/lock.proto
     etcd/rpc.proto

@@ -8,6 +8,7 @@
 
 #include "node/auth/fences.h"
 #include "node/base/bytes.h"
+#include "node/base/replication.h"
 
 namespace aspen::auth {
 namespace {
@@ -64,6 +65,13 @@ void fields(auto& io, Is<Fences> auto& m) {
     return b.prefix < a.prefix || b.prefix.starts_with(a.prefix);
   };
   io.require(std::ranges::adjacent_find(m.fences, disordered) == m.fences.end());
+}
+void fields(auto& io, Is<Timeline> auto& m) {
+  io(m.cluster.value, m.after, m.nonce);
+}
+void fields(auto& io, Is<Replication> auto& m) {
+  io(m.timelines, m.nonce, m.session, m.source);
+  io.require(!m.timelines.empty());
 }
 
 struct Encoder {
@@ -139,6 +147,7 @@ template std::string encode(const Role&);
 template std::string encode(const Usage&);
 template std::string encode(const Update&);
 template std::string encode(const Fences&);
+template std::string encode(const Replication&);
 template Result<Caller> decode(std::string_view);
 template Result<Change> decode(std::string_view);
 template Result<Settings> decode(std::string_view);
@@ -147,5 +156,6 @@ template Result<Role> decode(std::string_view);
 template Result<Usage> decode(std::string_view);
 template Result<Update> decode(std::string_view);
 template Result<Fences> decode(std::string_view);
+template Result<Replication> decode(std::string_view);
 
 }  // namespace aspen::auth

@@ -10,7 +10,8 @@
 
 namespace aspen::auth {
 
-// T is Caller, Change, Settings, User, Role, Usage, Fences, or an Update that is a whole policy.
+// T is Caller, Change, Settings, User, Role, Usage, Fences, Replication, or an Update that is a
+// whole policy.
 template <class T>
 [[nodiscard]] std::string encode(const T& value);
 template <class T>

@@ -13,6 +13,7 @@
 #include "node/auth/name_table.h"
 #include "node/auth/types.h"
 #include "node/base/error.h"
+#include "node/base/replication.h"
 
 namespace aspen::auth {
 
@@ -46,6 +47,11 @@ class Policy {
   // Null if there are none. They are no part of the version, nor of a dump.
   [[nodiscard]] const Fences* fences() const noexcept { return fences_.get(); }
   [[nodiscard]] Policy with_fences(Fences fences) const;
+  // Null if the cluster never used a standby. No part of the version or a dump either.
+  [[nodiscard]] const Replication* replication() const noexcept { return replication_.get(); }
+  [[nodiscard]] Policy with_replication(Replication replication) const;
+  // Has the users and roles of `whole` in place of its own.
+  [[nodiscard]] Policy replaced_by(Update whole) const;
 
   // What the change does. If it does nothing, the update has this policy's settings.
   // Possible errors: those of errors.h about users, roles and permissions.
@@ -68,6 +74,7 @@ class Policy {
   NameTable<IndexedRole> roles_;
   std::shared_ptr<const std::vector<Quota>> quotas_;  // ascending by prefix; null: none
   std::shared_ptr<const Fences> fences_;
+  std::shared_ptr<const Replication> replication_;
 };
 
 using PolicyPtr = std::shared_ptr<const Policy>;

@@ -21,6 +21,7 @@ class PolicyBoard {
     const std::lock_guard lock(mutex_);
     enabled_.store(policy->enabled(), std::memory_order_release);
     in_use_.store(policy->settings().in_use(), std::memory_order_release);
+    replicates_.store(policy->replication() != nullptr, std::memory_order_release);
     policy_.swap(policy);
   }
 
@@ -32,6 +33,9 @@ class PolicyBoard {
   // These take no lock, so that a cluster without users pays nothing.
   [[nodiscard]] bool enabled() const noexcept { return enabled_.load(std::memory_order_acquire); }
   [[nodiscard]] bool in_use() const noexcept { return in_use_.load(std::memory_order_acquire); }
+  [[nodiscard]] bool replicates() const noexcept {
+    return replicates_.load(std::memory_order_acquire);
+  }
 
   // The log or another member shows that the cluster has had a user or a role.
   void note_users() noexcept { users_noted_ = true; }
@@ -52,6 +56,7 @@ class PolicyBoard {
   PolicyPtr policy_ = std::make_shared<Policy>();
   std::atomic<bool> enabled_{false};
   std::atomic<bool> in_use_{false};
+  std::atomic<bool> replicates_{false};
   std::atomic<bool> users_noted_{false};
   std::atomic<bool> has_state_{false};
   std::atomic<Instant> confirmed_until_{Instant()};

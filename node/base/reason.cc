@@ -30,6 +30,8 @@ constexpr ReasonRow reason_rows[] = {
     {Reason::prefix_read_only, "prefix_read_only", ""},
     {Reason::prefix_moved, "prefix_moved", ""},
     {Reason::prefix_not_empty, "prefix_not_empty", ""},
+    {Reason::not_primary, "not_primary", ""},
+    {Reason::standby_behind, "standby_behind", ""},
 };
 
 ReasonRow find_reason(const auto& matches) {

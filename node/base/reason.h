@@ -23,6 +23,8 @@ enum class Reason : std::uint8_t {
   prefix_read_only,  // a restore or move of the key prefix is under way
   prefix_moved,      // another cluster serves the key prefix
   prefix_not_empty,  // a restore or move would replace keys
+  not_primary,       // the cluster is a standby, or was demoted
+  standby_behind,    // it has not reached the demotion token yet
 };
 
 // Empty for Reason::none.

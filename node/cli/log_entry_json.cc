@@ -7,6 +7,7 @@
 #include "node/base/membership.h"
 #include "node/base/utf8.h"
 #include "node/kv/command.h"
+#include "node/kv/replication.h"
 
 namespace aspen::cli {
 namespace {
@@ -186,6 +187,33 @@ Json request_json(const kv::FencedTxnRequest& request) {
       .add("token", to_hex(request.token))
       .always("txn", request_json(request.txn).at("txn"))
       .named("fenced_txn");
+}
+
+Json request_json(const kv::RoleRequest& request) {
+  const bool promotes = request.action == kv::RoleRequest::Action::promote;
+  return SparseObject()
+      .always("action", kv::name_of(request.action))
+      .add("timeline", request.timeline)
+      .add("source", request.source)
+      .add("token", promotes ? to_string(request.token) : "")
+      .add("revision_bump", request.revision_bump)
+      .named("role");
+}
+
+Json request_json(const kv::ReplayRequest& request) {
+  return SparseObject()
+      .add("sequence", request.step.sequence)
+      .add("part", request.part)
+      .add("more", request.more)
+      .add("bytes", request.data.size())
+      .named("replay");
+}
+
+Json request_json(const kv::ReplayEraseRequest& request) {
+  return SparseObject()
+      .add("sequence", request.step.sequence)
+      .range(request.erase)
+      .named("replay_delete");
 }
 
 Result<void> describe_command_entry(const Entry& entry, SparseObject& json) {

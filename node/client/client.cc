@@ -24,6 +24,7 @@ using MaintenanceStub = etcdserverpb::Maintenance::Stub;
 using EtcdClusterStub = etcdserverpb::Cluster::Stub;
 using AuthStub = etcdserverpb::Auth::Stub;
 using AccessStub = aspen::v1::Access::Stub;
+using StandbyStub = aspen::v1::Standby::Stub;
 using ClusterStub = aspen::v1::Cluster::Stub;
 using ActorsStub = aspen::v1::Actors::Stub;
 
@@ -279,6 +280,34 @@ Outcome<aspen::v1::ListFencesResponse> Client::fences() {
 
 Outcome<etcdserverpb::TxnResponse> Client::fenced_txn(const aspen::v1::FencedTxnRequest& request) {
   return state_->anywhere(Repeat::freely, unary(&Server::access, &AccessStub::FencedTxn, request));
+}
+
+Outcome<aspen::v1::StandbyStatus> Client::standby_status(Within within) {
+  return state_->anywhere({Repeat::freely, within}, unary(&Server::standby, &StandbyStub::GetRole));
+}
+
+Outcome<aspen::v1::StandbyStatus> Client::demote(const aspen::v1::DemoteRequest& request,
+                                                 Within within) {
+  return state_->anywhere({Repeat::freely, within},
+                          unary(&Server::standby, &StandbyStub::Demote, request));
+}
+
+Outcome<aspen::v1::StandbyStatus> Client::promote_standby(const aspen::v1::PromoteRequest& request,
+                                                          Within within) {
+  return state_->anywhere({Repeat::freely, within},
+                          unary(&Server::standby, &StandbyStub::Promote, request));
+}
+
+Outcome<aspen::v1::StandbyStatus> Client::follow(const aspen::v1::FollowRequest& request) {
+  return state_->anywhere(Repeat::freely, unary(&Server::standby, &StandbyStub::Follow, request));
+}
+
+Outcome<aspen::v1::PullResponse> Client::pull(const aspen::v1::PullRequest& request) {
+  return state_->anywhere(Repeat::freely, unary(&Server::standby, &StandbyStub::Pull, request));
+}
+
+Outcome<aspen::v1::ReplayResponse> Client::replay(const aspen::v1::ReplayRequest& request) {
+  return state_->anywhere(Repeat::freely, unary(&Server::standby, &StandbyStub::Replay, request));
 }
 
 Outcome<aspen::v1::UsageResponse> Client::usage(std::size_t endpoint) {

@@ -19,6 +19,7 @@
 #include "aspen/v1/access.pb.h"
 #include "aspen/v1/actors.pb.h"
 #include "aspen/v1/cluster.pb.h"
+#include "aspen/v1/standby.pb.h"
 #include "etcd/rpc.pb.h"
 #include "node/auth/types.h"
 #include "node/base/error.h"
@@ -150,6 +151,16 @@ class Client {
   // Repeated freely.
   [[nodiscard]] Outcome<etcdserverpb::TxnResponse> fenced_txn(
       const aspen::v1::FencedTxnRequest& request);
+
+  // All are repeated freely. A server before 0.4.0 answers UNIMPLEMENTED.
+  [[nodiscard]] Outcome<aspen::v1::StandbyStatus> standby_status(Within within = std::nullopt);
+  [[nodiscard]] Outcome<aspen::v1::StandbyStatus> demote(const aspen::v1::DemoteRequest& request,
+                                                         Within within = std::nullopt);
+  [[nodiscard]] Outcome<aspen::v1::StandbyStatus> promote_standby(
+      const aspen::v1::PromoteRequest& request, Within within = std::nullopt);
+  [[nodiscard]] Outcome<aspen::v1::StandbyStatus> follow(const aspen::v1::FollowRequest& request);
+  [[nodiscard]] Outcome<aspen::v1::PullResponse> pull(const aspen::v1::PullRequest& request);
+  [[nodiscard]] Outcome<aspen::v1::ReplayResponse> replay(const aspen::v1::ReplayRequest& request);
 
   // The state of the first node that knows of a leader; if none does, of the first that answers.
   [[nodiscard]] Outcome<aspen::v1::StateResponse> any_state();

@@ -175,6 +175,7 @@ void add_stubs(Server& server) {
   server.actors = aspen::v1::Actors::NewStub(server.channel);
   server.auth = etcdserverpb::Auth::NewStub(server.channel);
   server.access = aspen::v1::Access::NewStub(server.channel);
+  server.standby = aspen::v1::Standby::NewStub(server.channel);
 }
 
 }  // namespace

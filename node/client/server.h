@@ -19,6 +19,7 @@
 #include "aspen/v1/access.grpc.pb.h"
 #include "aspen/v1/actors.grpc.pb.h"
 #include "aspen/v1/cluster.grpc.pb.h"
+#include "aspen/v1/standby.grpc.pb.h"
 #include "etcd/rpc.grpc.pb.h"
 #include "node/base/assert.h"
 #include "node/client/client.h"
@@ -45,6 +46,7 @@ struct Server {
   std::unique_ptr<aspen::v1::Actors::Stub> actors;
   std::unique_ptr<etcdserverpb::Auth::Stub> auth;
   std::unique_ptr<aspen::v1::Access::Stub> access;
+  std::unique_ptr<aspen::v1::Standby::Stub> standby;
 };
 
 // All that a client may ask.

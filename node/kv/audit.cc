@@ -11,6 +11,7 @@
 #include "node/kv/errors.h"
 #include "node/kv/layout.h"
 #include "node/kv/read_state.h"
+#include "node/kv/replication.h"
 #include "node/kv/store.h"
 
 // A finding stops a member, so only what every released build guarantees is demanded here.
@@ -245,6 +246,9 @@ Result<bool> Audit::step(const StateView& view, std::size_t bytes_max) {
   if (const auto config = read_config(view); !config) return tl::unexpected(config.error());
   if (const auto fences = state->has_fences ? read_fences(view) : auth::Fences(); !fences)
     return tl::unexpected(fences.error());
+  if (const auto record = state->standby ? read_replication(view) : Replication(); !record)
+    return tl::unexpected(record.error());
+  if (state->role() == ClusterRole::copying) return true;  // its rows are incomplete
   auto erased = ErasedRanges::read(view);
   if (!erased) return tl::unexpected(erased.error());
   if (erased->size() != state->large_deletes) return tl::unexpected(errors::deletes_miscounted);

@@ -117,6 +117,12 @@ Result<AuthState> read_auth(const StateView& view) {
   return state;
 }
 
+Result<auth::Settings> read_auth_settings(const StateView& view) {
+  const auto row = view.get(settings_row);
+  if (!row) return tl::unexpected(row.error());
+  return auth::decode<auth::Settings>(row->value_or(""));
+}
+
 Result<auth::Fences> read_fences(const StateView& view) {
   const auto row = view.get(layout::fences_row);
   if (!row) return tl::unexpected(row.error());
@@ -163,6 +169,16 @@ void write_rows(const UsageChanges& changes, StateBatch& batch) {
     if (now) batch.put(id_row(usage_rows, id), auth::encode(*now));
     if (!now) batch.erase(id_row(usage_rows, id));
   }
+}
+
+void erase_policy_rows(const auth::Policy& policy, StateBatch& batch) {
+  batch.erase(settings_row);
+  for (const auth::User* user : policy.users()) batch.erase(std::string(user_rows) + user->name);
+  for (const auth::Role* role : policy.roles()) batch.erase(std::string(role_rows) + role->name);
+}
+
+void erase_lease_roles_rows(StateBatch& batch) {
+  batch.erase_range(lease_roles_rows, "up");
 }
 
 std::string lease_roles_row(LeaseId id) {

@@ -38,6 +38,8 @@ struct AuthState {
 };
 
 [[nodiscard]] Result<AuthState> read_auth(const StateView& view);
+// Precondition: State::has_auth.
+[[nodiscard]] Result<auth::Settings> read_auth_settings(const StateView& view);
 // Precondition: State::has_fences. Possible errors: io_error, corrupt.
 [[nodiscard]] Result<auth::Fences> read_fences(const StateView& view);
 // For a restore: replaces all users and roles, and counts their usage again. The writer alone.
@@ -47,6 +49,10 @@ struct AuthState {
 
 void write_rows(const auth::Update& update, StateBatch& batch);
 void write_rows(const UsageChanges& changes, StateBatch& batch);
+
+// Erases its settings, users and roles.
+void erase_policy_rows(const auth::Policy& policy, StateBatch& batch);
+void erase_lease_roles_rows(StateBatch& batch);
 
 [[nodiscard]] std::string lease_roles_row(LeaseId id);
 [[nodiscard]] std::string encode_role_ids(std::span<const auth::RoleId> ids);

@@ -9,6 +9,7 @@
 #include "node/kv/command_table.h"
 #include "node/kv/errors.h"
 #include "node/kv/layout.h"
+#include "node/kv/replication.h"
 
 namespace aspen::kv {
 namespace {
@@ -38,13 +39,16 @@ Result<Response> BatchBuilder::execute(const Command& command) {
   ASPEN_ASSERT(!must_start_a_batch(request));
   ASPEN_ASSERT(!changed());
   if (const auto allowed = authorize(command); !allowed) return tl::unexpected(allowed.error());
+  if (const auto open = check_role(state_.role(), request); !open)
+    return tl::unexpected(open.error());
   if (const auto open = check_fences(*policy_, request, rights_); !open)
     return tl::unexpected(open.error());
   if (const auto* revoke = std::get_if<LeaseRevokeRequest>(&request)) {
     if (const auto open = check_revoke(revoke->id); !open) return tl::unexpected(open.error());
   }
   const CommandTraits traits = traits_of(request);
-  if (traits.uses_lease_clock) {
+  // The lease clock stands still in other roles, so that no lease ends.
+  if (traits.uses_lease_clock && state_.role() == ClusterRole::primary) {
     // Never 0: that says that there never was a lease.
     state_.lease_clock_ms =
         std::max({state_.lease_clock_ms, command.header.time_ms, std::uint64_t{1}});
@@ -53,21 +57,26 @@ Result<Response> BatchBuilder::execute(const Command& command) {
   const bool refused = std::ranges::any_of(state_.alarms, no_space) &&
                        !std::holds_alternative<RangeRequest>(request) && !traits.frees_space;
   if (refused) return tl::unexpected(errors::no_space);
-  // It takes a revision for each lease that ends, and so calls execute_one() itself.
-  if (std::holds_alternative<LeaseClockRequest>(request)) return apply_request(*this, request);
-  return execute_one(request);
+  // These take several revisions, or skip some, and see to that themselves.
+  const bool own_revisions = std::holds_alternative<LeaseClockRequest>(request) ||
+                             std::holds_alternative<ReplayRequest>(request);
+  return own_revisions ? apply_request(*this, request) : execute_one(request);
+}
+
+void BatchBuilder::begin_revision(std::size_t change_bytes_max) {
+  ASPEN_ASSERT(!changed());
+  overlay_.begin();
+  changes_ = ByteBudget(change_bytes_max);
+  superseded_ = ByteBudget(superseded_bytes_max);
+  charged_text_bytes_ = batch_.size_bytes();
+  responses_ = ByteBudget(limits::command_response_bytes_max);
+  charges_.clear();
 }
 
 Result<Response> BatchBuilder::execute_one(const Request& request) {
   const std::size_t operations = batch_.size();
   const State state_before = state_;
-  overlay_.begin();
-  sub_ = 0;
-  changes_ = ByteBudget(limits::change_bytes_max);
-  superseded_ = ByteBudget(superseded_bytes_max);
-  charged_text_bytes_ = batch_.size_bytes();
-  responses_ = ByteBudget(limits::command_response_bytes_max);
-  charges_.clear();
+  begin_revision(limits::change_bytes_max);
   auto response = apply_request(*this, request);
   if (response && !charges_.empty()) {
     // A restore may exceed a quota on its way to a state that fits.

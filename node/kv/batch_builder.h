@@ -20,6 +20,7 @@
 #include "node/kv/overlay.h"
 #include "node/kv/reading.h"
 #include "node/kv/recent_keys.h"
+#include "node/kv/replication_batch.h"
 #include "node/kv/request.h"
 #include "node/kv/snapshot.h"
 #include "node/port/state_store.h"
@@ -86,6 +87,9 @@ class BatchBuilder {
   [[nodiscard]] Result<LeaseClockResponse> end_leases();
   [[nodiscard]] Result<AuthResponse> change_auth(const AuthRequest& request);
   [[nodiscard]] Result<FenceResponse> set_fence(const FenceRequest& request);
+  [[nodiscard]] Result<ReplicationResponse> change_role(const RoleRequest& request);
+  // After `diverged`, the revisions before the one at fault stay applied.
+  [[nodiscard]] Result<ReplicationResponse> replay(const ReplayRequest& request);
   // Forgets the floors of prefixes that the store's own floor has reached.
   void prune_floors();
   // For rows other than keys. The view lacks what the batch has written: a command that reads it
@@ -103,6 +107,8 @@ class BatchBuilder {
     layout::Meta meta;
   };
 
+  // Starts the budgets and the way back of a command or of a replayed revision.
+  void begin_revision(std::size_t change_bytes_max);
   // Takes a revision if it changes something.
   [[nodiscard]] Result<Response> execute_one(const Request& request);
   // Precondition: its lease was checked.
@@ -152,6 +158,24 @@ class BatchBuilder {
   [[nodiscard]] Result<bool> has_moved(LeaseId id) const;
   // Possible errors: prefix_read_only, prefix_moved, io_error.
   [[nodiscard]] Result<void> check_revoke(LeaseId id) const;
+
+  // ---- a standby: batch_replication.cc, and batch_sync.cc for what has no revision
+  void write_replication(Replication record);
+  [[nodiscard]] Result<void> check_empty();
+  [[nodiscard]] Result<ReplicationBatch> assemble(const ReplayRequest& last);
+  [[nodiscard]] Result<void> replay_batch(ReplicationBatch&& batch);
+  [[nodiscard]] Result<void> replay_changes(ReplicationBatch& batch);
+  [[nodiscard]] Result<void> replay_revision(std::span<KeyValue> changes);
+  [[nodiscard]] Result<void> replay_change(KeyValue& change);
+  void note_source(const ReplicationBatch& batch);
+  [[nodiscard]] Result<void> begin_copy(const ReplicationBatch& batch);
+  [[nodiscard]] Result<void> end_copy(const ReplicationBatch& batch);
+  [[nodiscard]] Result<void> replay_policy(const ReplicationBatch& batch);
+  [[nodiscard]] Result<void> replay_sync(const SyncState& sync);
+  // Creates the lease, or gives it its whole time to live.
+  [[nodiscard]] Result<void> keep_lease(LeaseId id, std::int64_t ttl_s);
+  [[nodiscard]] Result<void> drop_leases_except(const std::vector<ReplicatedLease>& kept);
+  void count_leases(const std::vector<ReplicatedLease>& all);
 
   [[nodiscard]] Result<Before> before(std::string_view key) const;
   [[nodiscard]] Result<void> write_version(std::string_view key, const Before& before,

@@ -44,6 +44,7 @@ inline constexpr std::uint8_t command_format_auth = 4;    // also any command wi
 // Any command above limits::ordinary_entry_bytes_max, and a transaction with a list of more than
 // limits::txn_operations_max.
 inline constexpr std::uint8_t command_format_large = 5;
+inline constexpr std::uint8_t command_format_standby = 8;
 inline constexpr std::size_t command_header_bytes = 1 + 8 + 8 + 8;
 
 // What admission needs to know about a request, so that it never looks into the encoding.

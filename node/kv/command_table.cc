@@ -15,6 +15,7 @@
 #include "node/kv/errors.h"
 #include "node/kv/field_codec.h"
 #include "node/kv/floor.h"
+#include "node/kv/replication.h"
 #include "node/kv/validate.h"
 
 namespace aspen::kv {
@@ -158,6 +159,51 @@ constexpr auto fenced_txn_fields = [](auto& io, auto& m) {
   io.text(m.prefix);
   io.number(m.token);
   txn_fields(io, m.txn);
+};
+
+Result<void> validate_role_change(const RoleRequest& request) {
+  using enum RoleRequest::Action;
+  const bool bumps = request.revision_bump > 0 && request.revision_bump <= failover_bump_max;
+  const bool valid = request.action <= fail_over && request.source.size() <= source_bytes_max &&
+                     request.unix_ms >= 0 && (request.action != fail_over || bumps) &&
+                     (request.action > demote || request.nonce != 0);
+  return valid ? Result<void>() : tl::unexpected(errors::invalid_role_change);
+}
+
+constexpr auto role_fields = [](auto& io, auto& m) {
+  io.byte(m.action);
+  io.number(m.self.value);
+  io.number(m.timeline);
+  io.number(m.nonce);
+  io.number(m.unix_ms);
+  io.text(m.source);
+  io.number(m.token.cluster.value);
+  io.number(m.token.timeline);
+  io.number(m.token.revision);
+  io.number(m.token.nonce);
+  io.number(m.revision_bump);
+  io.require(validate_role_change(m).has_value());
+};
+
+Result<void> validate_replay(const ReplayRequest& request) {
+  const bool valid =
+      request.part < replay_parts_max && request.data.size() <= replay_part_bytes_max;
+  return valid ? Result<void>() : tl::unexpected(errors::invalid_batch);
+}
+
+constexpr auto replay_fields = [](auto& io, auto& m) {
+  io.number(m.step.session);
+  io.number(m.step.sequence);
+  io.number(m.part);
+  io.flags(m.more, m.frees_space);
+  io.text(m.data);
+  io.require(validate_replay(m).has_value());
+};
+
+constexpr auto replay_erase_fields = [](auto& io, auto& m) {
+  io.number(m.step.session);
+  io.number(m.step.sequence);
+  erase_fields(io, m.erase);
 };
 
 // ---- validation and traits; the checks of a transaction's operations are in validate.cc
@@ -328,6 +374,20 @@ constexpr std::tuple command_rows{
     .etcd_size = fenced_txn_bytes,
     .encode = fenced_txn_fields, .decode = fenced_txn_fields,
     .apply = [](BatchBuilder& builder, const FencedTxnRequest& m) { return builder.txn(m.txn); }},
+  // Counts as freeing space: a full cluster can be switched over.
+  Row<RoleRequest>{.tag = 17, .format = 8, .uses_lease_clock = true, .frees_space = always,
+    .reads_stored_rows = always, .validate = validate_role_change,
+    .encode = role_fields, .decode = role_fields, .apply = method<&BatchBuilder::change_role>},
+  Row<ReplayRequest>{.tag = 18, .format = 8, .uses_lease_clock = true,
+    .frees_space = [](const ReplayRequest& m) { return m.frees_space; },
+    .reads_stored_rows = always, .validate = validate_replay,
+    .etcd_size = [](const ReplayRequest& m) { return m.data.size(); },
+    .encode = replay_fields, .decode = replay_fields, .apply = method<&BatchBuilder::replay>},
+  // Store::erase_some() applies this one too.
+  Row<ReplayEraseRequest>{.tag = 19, .format = 8, .frees_space = always,
+    .validate = [](const ReplayEraseRequest& m) { return validate_erase(m.erase); },
+    .encode = replay_erase_fields, .decode = replay_erase_fields,
+    .apply = [](auto&, const auto&) -> Result<DeleteRangeResponse> { ASPEN_UNREACHABLE(); }},
 };
 // clang-format on
 
@@ -473,10 +533,12 @@ std::uint8_t command_format_of(std::string_view encoded_request) noexcept {
 bool is_erase(std::string_view encoded_request) noexcept {
   ASPEN_ASSERT(!encoded_request.empty());
   Reader in(encoded_request);
-  const std::uint8_t tag = in.u8();
-  if (tag != caller_tag) return tag == row_of<EraseRequest>.tag;
-  static_cast<void>(in.bytes());
-  return in.u8() == row_of<EraseRequest>.tag;
+  std::uint8_t tag = in.u8();
+  if (tag == caller_tag) {
+    static_cast<void>(in.bytes());
+    tag = in.u8();
+  }
+  return tag == row_of<EraseRequest>.tag || tag == row_of<ReplayEraseRequest>.tag;
 }
 
 bool reads_stored_rows(const Request& request) {

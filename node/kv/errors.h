@@ -49,6 +49,46 @@ inline constexpr Error response_too_large{
 inline constexpr Error change_too_large{
     Code::overloaded, "etcdserver: change is too large, delete the range in smaller parts"};
 
+// A member adds to these three which cluster the primary is.
+inline constexpr Error is_standby{
+    Code::failed_precondition,
+    "etcdserver: this cluster is a read-only standby, and serves only serializable reads and "
+    "watches"};
+inline constexpr Error is_demoted{
+    Code::failed_precondition,
+    "etcdserver: this cluster was demoted and is read-only: it serves only serializable reads and "
+    "watches"};
+inline constexpr Error is_copying{
+    Code::failed_precondition,
+    "etcdserver: this cluster is a standby whose base copy is incomplete"};
+inline constexpr Error is_primary{Code::failed_precondition,
+                                  "etcdserver: this cluster is a primary already"};
+inline constexpr Error not_empty{
+    Code::failed_precondition, "etcdserver: only an empty or demoted cluster can become a standby"};
+inline constexpr Error other_timeline{
+    Code::failed_precondition,
+    "etcdserver: the cluster is on another timeline: see `aspenctl standby status`"};
+inline constexpr Error own_token{
+    Code::failed_precondition,
+    "etcdserver: a demotion token promotes a standby, not the cluster that issued it"};
+inline constexpr Error wrong_token{
+    Code::failed_precondition,
+    "etcdserver: the demotion token is not the latest one of this standby's primary"};
+inline constexpr Error token_not_reached{
+    Code::failed_precondition, "etcdserver: the standby has not reached the demotion token yet"};
+inline constexpr Error session_lost{
+    Code::failed_precondition,
+    "etcdserver: the cluster was promoted, or another process replicates to it"};
+inline constexpr Error diverged{
+    Code::failed_precondition,
+    "etcdserver: the source's changes do not continue this cluster's history"};
+inline constexpr Error invalid_batch{Code::invalid_argument,
+                                     "etcdserver: the replication batch is malformed"};
+inline constexpr Error invalid_role_change{
+    Code::invalid_argument,
+    "etcdserver: a follower needs a session other than 0 and a source of at most 4096 bytes, and a "
+    "failover a revision bump from 1 to 10^15"};
+
 // Rows that contradict each other.
 inline constexpr Error row_from_future{Code::corrupt,
                                        "state store: a row is newer than the state's revision"};

@@ -31,4 +31,13 @@ Result<Revision> raise_revision(StateStore& store, Revision by) {
   return state->revision;
 }
 
+Result<void> clear_alarms(StateStore& store) {
+  Result<State> state = read_state(store);
+  if (!state) return tl::unexpected(state.error());
+  state->alarms.clear();
+  StateBatch batch;
+  batch.put(layout::state_row, layout::encode(*state));
+  return store.write(batch);
+}
+
 }  // namespace aspen::kv

@@ -23,5 +23,8 @@ void raise_floor(State& state, Revision to);
 // 0. Possible errors: invalid_argument (too few revisions would be left), io_error, corrupt,
 // unsupported, no_space.
 [[nodiscard]] Result<Revision> raise_revision(StateStore& store, Revision by);
+// For a new cluster that keeps its revision; raise_revision() does it too. Possible errors: the
+// store's.
+[[nodiscard]] Result<void> clear_alarms(StateStore& store);
 
 }  // namespace aspen::kv

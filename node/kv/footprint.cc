@@ -41,7 +41,9 @@ void add_keys(const LeaseRenewRequest& request, Footprint& out) {
 template <class R, class... Types>
 concept OneOf = (std::is_same_v<R, Types> || ...);
 
-template <OneOf<CompactRequest, AlarmRequest, AuthRequest, LeaseClockRequest, FenceRequest> R>
+template <OneOf<CompactRequest, AlarmRequest, AuthRequest, LeaseClockRequest, FenceRequest,
+                RoleRequest, ReplayRequest, ReplayEraseRequest>
+              R>
 void add_keys(const R&, Footprint& out) {
   out.admin = true;
 }

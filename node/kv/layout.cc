@@ -408,11 +408,12 @@ std::string encode(const State& state) {
   ASPEN_ASSERT(state.cleaned_revision <= state.compact_revision);
   Writer out;
   const bool first = state.lease_clock_ms == 0 && !state.erasing && state.alarms.empty() &&
-                     state.large_deletes == 0 && !state.has_auth && !state.has_fences;
+                     state.large_deletes == 0 && !state.has_auth && !state.has_fences &&
+                     !state.standby;
   const std::uint32_t unfenced = state.has_auth ? format_auth
                                  : first        ? format_first
                                                 : format_leases;
-  out.varint(state.has_fences ? format_number : unfenced);
+  out.varint(state.standby ? format_number : state.has_fences ? format_fences : unfenced);
   out.varint(state.applied.term.value).varint(state.applied.index.value);
   out.varint(bits(state.revision)).varint(bits(state.compact_revision));
   out.varint(bits(state.cleaned_revision)).varint(bits(state.clean_next_revision));
@@ -422,7 +423,12 @@ std::string encode(const State& state) {
     append(out, state.alarms);
     out.varint(state.large_deletes);
   }
-  if (state.has_fences) out.u8(state.has_auth ? 1 : 0);
+  if (state.has_fences || state.standby) out.u8(state.has_auth ? 1 : 0);
+  if (const auto& standby = state.standby) {
+    out.u8(state.has_fences ? 1 : 0).u8(static_cast<std::uint8_t>(standby->role));
+    out.varint(standby->sequence).varint(bits(standby->source_revision));
+    out.varint(bits(standby->synced_ms));
+  }
   return out.take();
 }
 
@@ -447,6 +453,12 @@ Result<State> decode_state(std::uint64_t format, std::string_view text) {
     state.large_deletes = in.varint();
     state.has_fences = format > format_auth;
     state.has_auth = state.has_fences ? in.u8() != 0 : format == format_auth;
+  }
+  if (format > format_fences) {
+    state.has_fences = in.u8() != 0;
+    state.standby = {static_cast<ClusterRole>(in.u8()), in.varint(), signed_of(in.varint()),
+                     signed_of(in.varint())};
+    if (state.role() > ClusterRole::copying) in.fail();
   }
   const bool sound =
       in.done() && state.revision >= revision_initial && state.compact_revision <= state.revision &&

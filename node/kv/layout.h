@@ -1,7 +1,7 @@
 // The rows of the store: how keys, versions and changes are laid out in the one ordered key space
 // of a StateStore. Part of the on-disk format: see format_number. Foreign bytes give `corrupt`.
 //
-//   m name                              state (format first), configuration, fences
+//   m name                              state (format first), configuration, fences, replication
 //   k key                               Meta of the newest version, live keys only
 //   v escaped(key) be64(~mod)           one version: a tombstone, or Meta and value; newest first
 //   r be64(revision) be32(sub)          one change: flags, superseded mod revision, key; or some of
@@ -33,15 +33,17 @@ namespace aspen::kv::layout {
 // Stands at the beginning of the state row, as a varint; a newer one is refused. A state is of the
 // oldest that can say it: the second has leases, deletes that are under way, and alarms; the
 // third has the same fields, and users or roles; the fourth has fences, and says whether it has
-// users.
+// users; the fifth has a role in replication, and says whether it has fences.
 inline constexpr std::uint32_t format_first = 1;
 inline constexpr std::uint32_t format_leases = 2;
 inline constexpr std::uint32_t format_auth = 3;
-inline constexpr std::uint32_t format_number = 4;
+inline constexpr std::uint32_t format_fences = 4;
+inline constexpr std::uint32_t format_number = 5;
 inline constexpr std::string_view state_row = "mstate";
 inline constexpr std::string_view config_row = "mconfig";
-inline constexpr std::string_view fences_row = "mfences";    // auth::Fences
-inline constexpr std::string_view lineage_row = "mlineage";  // lineage.h
+inline constexpr std::string_view fences_row = "mfences";            // auth::Fences
+inline constexpr std::string_view lineage_row = "mlineage";          // lineage.h
+inline constexpr std::string_view replication_row = "mreplication";  // Replication
 
 inline constexpr std::size_t version_suffix_bytes = 8;
 
@@ -108,6 +110,10 @@ struct RowRange {
 void append_inverted(std::string& row, Revision mod);
 
 [[nodiscard]] std::string erased_range_row(Revision revision);
+// The parts of a ReplicationBatch that wait for its last one.
+[[nodiscard]] inline std::string staged_row(std::uint32_t part) {
+  return "mstaged/" + std::to_string(part);
+}
 [[nodiscard]] std::string lease_row(LeaseId id);
 [[nodiscard]] std::string attached_row(LeaseId id, std::string_view key);
 

@@ -1,6 +1,7 @@
 #include "node/kv/lineage.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 
 #include "node/base/assert.h"
@@ -47,19 +48,27 @@ Result<std::vector<ClusterId>> read_lineage(const StateView& view) {
   return clusters;
 }
 
-Result<void> extend_lineage(StateStore& store, const Succession& succession) {
-  ASPEN_ASSERT(succession.to.value != 0);
-  auto clusters = read_lineage(store);
+Result<void> add_to_lineage(const StateView& view, std::span<const ClusterId> added,
+                            StateBatch& batch) {
+  auto clusters = read_lineage(view);
   if (!clusters) return tl::unexpected(clusters.error());
-  for (const ClusterId id : {succession.from, succession.to}) {
+  const std::size_t before = clusters->size();
+  for (const ClusterId id : added.last(std::min(added.size(), lineage_clusters_max))) {
     if (id.value != 0 && std::ranges::count(*clusters, id) == 0) clusters->push_back(id);
   }
+  if (clusters->size() == before) return {};
   const std::size_t first = clusters->size() - std::min(clusters->size(), lineage_clusters_max);
   Writer row;
   for (std::size_t i = first; i < clusters->size(); ++i) row.u64((*clusters)[i].value);
-  StateBatch batch;
   batch.put(layout::lineage_row, row.view());
-  return store.write(batch);
+  return {};
+}
+
+Result<void> extend_lineage(StateStore& store, const Succession& succession) {
+  ASPEN_ASSERT(succession.to.value != 0);
+  StateBatch batch;
+  const auto added = add_to_lineage(store, std::array{succession.from, succession.to}, batch);
+  return !added || batch.empty() ? added : store.write(batch);
 }
 
 Result<Descent> descent(const StateView& view, const StateView& older, Revision older_revision) {

@@ -1,11 +1,12 @@
 // The clusters that a state has belonged to. A restore or a recovery records them in one row, which
-// no command reads or changes and which travels with every snapshot. A cluster that Init made has
+// travels with every snapshot; a standby has those of its source. A cluster that Init made has
 // no such row, and neither has one that an older release restored.
 //
 // Thread: any; calls block on the store.
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "node/base/error.h"
@@ -17,6 +18,11 @@ namespace aspen::kv {
 
 // Oldest first. Possible errors: io_error, corrupt.
 [[nodiscard]] Result<std::vector<ClusterId>> read_lineage(const StateView& view);
+
+// Adds to the batch the row that has these clusters too, unless the view's has them all. Ignores
+// the id 0. Possible errors: io_error, corrupt.
+[[nodiscard]] Result<void> add_to_lineage(const StateView& view, std::span<const ClusterId> added,
+                                          StateBatch& batch);
 
 struct Succession {
   ClusterId from;  // 0: the data comes from etcd

@@ -38,7 +38,8 @@ Result<LeaseView> Snapshot::lease(LeaseId id, std::uint64_t now_ms, bool with_ke
   if (!*row) return lease;
   const auto found = layout::decode_lease(**row);
   if (!found) return tl::unexpected(found.error());
-  const std::uint64_t clock_ms = std::max(now_ms, state_.lease_clock_ms);
+  const std::uint64_t clock_ms =
+      std::max(state_.role() == ClusterRole::primary ? now_ms : 0, state_.lease_clock_ms);
   if (found->ends_ms <= clock_ms) return lease;  // only its removal is left
   if (found->outlasts_ttl(clock_ms)) return tl::unexpected(errors::lease_outlasts);
   lease.left_s = static_cast<std::int64_t>((found->ends_ms - clock_ms) / layout::ms_per_second);

@@ -17,6 +17,7 @@
 #include "node/auth/types.h"
 #include "node/base/bytes.h"
 #include "node/base/ids.h"
+#include "node/base/replication.h"
 
 namespace aspen::kv {
 
@@ -201,17 +202,62 @@ struct FencedTxnRequest {
   friend bool operator==(const FencedTxnRequest&, const FencedTxnRequest&) = default;
 };
 
+// Changes the cluster's role; see check_role_change() in replication.h.
+struct RoleRequest {
+  using Response = struct ReplicationResponse;
+  // The numbers are part of the log's format.
+  enum class Action : std::uint8_t {
+    follow,     // nonce: the follower's session; source
+    demote,     // nonce: of the token
+    promote,    // token
+    fail_over,  // revision_bump
+  };
+  Action action = Action::follow;
+  ClusterId self{};
+  std::uint64_t timeline = 0;  // that the sender saw, so that a delayed request changes nothing
+  std::uint64_t nonce = 0;
+  std::int64_t unix_ms = 0;
+  std::string source{};
+  DemotionToken token{};
+  Revision revision_bump = 0;
+  friend bool operator==(const RoleRequest&, const RoleRequest&) = default;
+};
+// A follower numbers its commands from 1. One that repeats an earlier number changes nothing.
+struct ReplayStep {
+  std::uint64_t session = 0;
+  std::uint64_t sequence = 0;
+  friend bool operator==(const ReplayStep&, const ReplayStep&) noexcept = default;
+};
+// A part of an encoded ReplicationBatch. The last part applies the batch.
+struct ReplayRequest {
+  using Response = struct ReplicationResponse;
+  ReplayStep step;
+  std::uint32_t part = 0;
+  bool more = false;
+  bool frees_space = false;  // the batch adds no keys
+  std::string data;
+  friend bool operator==(const ReplayRequest&, const ReplayRequest&) = default;
+};
+// A large delete of the primary.
+struct ReplayEraseRequest {
+  using Response = struct DeleteRangeResponse;
+  ReplayStep step;
+  EraseRequest erase;
+  friend bool operator==(const ReplayEraseRequest&, const ReplayEraseRequest&) = default;
+};
+
 // The newest format that a command has. A member announces one number, and with it claims every
 // format up to that number, of commands and of the messages between nodes
 // (node/actors/wire/frame.h). A new command therefore takes a number that no build has announced
 // yet: one above replica::announced_format.
-inline constexpr std::uint8_t newest_command_format = 7;
+inline constexpr std::uint8_t newest_command_format = 8;
 
 // The replicated commands. Each has a row in the table of command_table.cc.
 using Request =
     std::variant<PutRequest, DeleteRangeRequest, TxnRequest, CompactRequest, RangeRequest,
                  LeaseGrantRequest, LeaseRevokeRequest, LeaseRenewRequest, LeaseClockRequest,
-                 EraseRequest, AlarmRequest, AuthRequest, FenceRequest, FencedTxnRequest>;
+                 EraseRequest, AlarmRequest, AuthRequest, FenceRequest, FencedTxnRequest,
+                 RoleRequest, ReplayRequest, ReplayEraseRequest>;
 
 // ---- responses
 
@@ -296,10 +342,43 @@ struct FenceResponse {
   friend bool operator==(const FenceResponse&, const FenceResponse&) = default;
 };
 
+struct ReplicationResponse {
+  Revision revision = 0;
+  friend bool operator==(const ReplicationResponse&, const ReplicationResponse&) = default;
+};
+
 using Response =
     std::variant<PutResponse, DeleteRangeResponse, TxnResponse, CompactResponse, RangeResponse,
                  LeaseGrantResponse, LeaseRevokeResponse, LeaseRenewResponse, LeaseClockResponse,
-                 AlarmsResponse, AuthResponse, FenceResponse>;
+                 AlarmsResponse, AuthResponse, FenceResponse, ReplicationResponse>;
+
+// What a cluster that has a Replication record keeps beside it, and changes often.
+struct StandbyState {
+  ClusterRole role = ClusterRole::primary;
+  std::uint64_t sequence = 0;    // of the follower's last command
+  Revision source_revision = 0;  // the highest that the source is known to have
+  std::int64_t synced_ms = 0;    // it has all that the primary had at this Unix time
+  friend bool operator==(const StandbyState&, const StandbyState&) noexcept = default;
+};
+struct ReplicationStatus {
+  Revision revision = 0;
+  Revision compact_revision = 0;
+  StandbyState standby{};
+  Replication record{};  // it has at least one timeline
+  std::uint64_t policy_version = 0;
+};
+
+// Asks the source of a standby for a ReplicationBatch.
+struct PullRequest {
+  Revision after = 0;
+  std::uint64_t bytes_max = 0;  // of the changes, but for the last revision
+  bool sync = false;            // also all leases, the fences and the lineage
+  std::uint64_t follower = 0;   // not 0: the member delays the deletion of what it has to read
+  ClusterId self{};             // of the source; added by its replica
+};
+struct PullResponse {
+  std::string batch;
+};
 
 struct HashKvResponse {
   Revision revision = 0;  // the store's

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -40,8 +41,13 @@ struct State {
   std::vector<Alarm> alarms;
   // Whose rows are there.
   std::uint64_t large_deletes = 0;
-  bool has_auth = false;    // there were users or roles at some time (auth_state.h)
-  bool has_fences = false;  // there is a row of fences
+  bool has_auth = false;                  // there were users or roles at some time (auth_state.h)
+  bool has_fences = false;                // there is a row of fences
+  std::optional<StandbyState> standby{};  // if there is a Replication record (replication.h)
+
+  [[nodiscard]] ClusterRole role() const noexcept {
+    return standby ? standby->role : ClusterRole::primary;
+  }
   friend bool operator==(const State&, const State&) = default;
 };
 
@@ -106,6 +112,8 @@ class Snapshot {
   // has applied, compacted and deleted since. Possible errors: compacted, future_revision,
   // io_error, corrupt.
   [[nodiscard]] Result<Digest> digest(const DigestRequest& request) const;
+  // See kv::pull().
+  [[nodiscard]] Result<PullResponse> pull(const PullRequest& request) const;
 
  private:
   Snapshot(std::unique_ptr<StateView> view, const State& state, KeyCounts* counts)

@@ -14,6 +14,7 @@
 #include "node/kv/layout.h"
 #include "node/kv/read_state.h"
 #include "node/kv/reading.h"
+#include "node/kv/replication.h"
 
 namespace aspen::kv {
 namespace {
@@ -94,6 +95,12 @@ Result<Store> Store::open(StateStore& state, std::size_t recent_bytes) {
     store.auth_.policy =
         std::make_shared<auth::Policy>(store.auth_.policy->with_fences(*std::move(fences)));
   }
+  if (store.state_.standby) {
+    auto record = read_replication(state);
+    if (!record) return tl::unexpected(record.error());
+    store.auth_.policy =
+        std::make_shared<auth::Policy>(store.auth_.policy->with_replication(*std::move(record)));
+  }
   ASPEN_ASSERT(store.state_.cleaned_revision <= store.state_.compact_revision);
   ASPEN_ASSERT(store.state_.compact_revision <= store.state_.revision);
   return store;
@@ -111,7 +118,9 @@ Result<Applied> Store::apply(std::span<const Entry> entries) {
   for (const Entry& entry : entries) {
     const bool full = builder.memory_bytes() >= limits::apply_batch_bytes_max ||
                       builder.response_bytes() >= limits::apply_batch_responses_bytes_max;
-    if (full) break;
+    // The end of a base copy replaces the history, so no change may share its batch.
+    const bool copying = state_.role() == ClusterRole::copying;
+    if (full || (copying != (builder.state().role() == ClusterRole::copying))) break;
     if (entry.kind == EntryKind::config) config = AppliedConfig{entry.id, entry.payload};
     if (entry.kind == EntryKind::command) {
       const auto executed = apply_command(builder, entry, applied);
@@ -129,10 +138,16 @@ Result<Applied> Store::apply(std::span<const Entry> entries) {
     return tl::unexpected(written.error());
   }
   applied.history.first = state_.revision + 1;
+  const bool copied = state_.role() == ClusterRole::copying;
   state_ = builder.state();
   applied.history.last = state_.revision;
   applied.history.rows = std::move(builder.batch());
   remember(builder.overlay(), applied.history);
+  if (copied) {
+    // Its rows are no changes. Watches read the history from the store.
+    applied.history = {};
+    known_.clear();
+  }
   ends_.follow(builder.leases());
   auth_.policy = builder.policy();
   auth_.follow(builder.usage());
@@ -159,14 +174,13 @@ void Store::remember(const Overlay& overlay, History& history) {
 Result<Applied> Store::erase_some(const Entry& entry) {
   const auto command = decode_command(entry.payload);
   if (!command) return tl::unexpected(command.error());
-  const auto& erase = std::get<EraseRequest>(command->request);
+  const auto* replayed = std::get_if<ReplayEraseRequest>(&command->request);
+  const auto& erase =
+      replayed != nullptr ? replayed->erase : std::get<EraseRequest>(command->request);
   if (!erasure_) {
-    const Result<void> allowed = rights_of(*auth_.policy, *command).and_then([&](auto&& rights) {
-      return rights.permit(footprint_of(command->request)).and_then([&] {
-        return check_fences(*auth_.policy, command->request, rights);
-      });
-    });
-    if (!allowed) return refuse_erase(entry, *command, allowed.error());
+    const Result<bool> due = check_erase(*command);
+    if (!due) return skip_erase(entry, *command, tl::unexpected(due.error()));
+    if (!*due) return skip_erase(entry, *command, DeleteRangeResponse{state_.revision, 0, {}});
     erasure_.emplace(erase, state_.revision + 1);
   }
   ASPEN_ASSERT(entry.id.index == state_.applied.index + 1);
@@ -183,6 +197,7 @@ Result<Applied> Store::erase_some(const Entry& entry) {
   next.erasing = !*done;
   if (*done) {
     next.applied = entry.id;
+    if (replayed != nullptr) ++next.standby->sequence;
     if (erasure_->erased() > 0) {
       ++next.revision;
       ++next.large_deletes;
@@ -207,7 +222,24 @@ Result<Applied> Store::erase_some(const Entry& entry) {
   return applied;
 }
 
-Result<Applied> Store::refuse_erase(const Entry& entry, const Command& command, const Error& why) {
+Result<bool> Store::check_erase(const Command& command) const {
+  const Request& request = command.request;
+  const Result<void> allowed = rights_of(*auth_.policy, command).and_then([&](auto&& rights) {
+    return rights.permit(footprint_of(request))
+        .and_then([&] { return check_role(state_.role(), request); })
+        .and_then([&] { return check_fences(*auth_.policy, request, rights); });
+  });
+  const auto* replayed = std::get_if<ReplayEraseRequest>(&request);
+  if (!allowed || replayed == nullptr) return allowed.map([] { return true; });
+  // The batch before it has made the cluster a standby, and has ended any demotion token.
+  const bool follows =
+      state_.role() == ClusterRole::standby && auth_.policy->replication()->nonce == 0;
+  const Result<bool> is_next = check_step(state_, *auth_.policy, replayed->step);
+  return is_next.value_or(false) && !follows ? tl::unexpected(errors::diverged) : is_next;
+}
+
+Result<Applied> Store::skip_erase(const Entry& entry, const Command& command,
+                                  Result<Response> response) {
   State next = state_;
   next.applied = entry.id;
   StateBatch batch;
@@ -217,7 +249,7 @@ Result<Applied> Store::refuse_erase(const Entry& entry, const Command& command, 
   state_ = next;
   Applied applied;
   applied.entries = 1;
-  applied.results.push_back({entry.id, command.header.origin, tl::unexpected(why)});
+  applied.results.push_back({entry.id, command.header.origin, std::move(response)});
   return applied;
 }
 
@@ -241,8 +273,7 @@ Result<Store::Step> Store::apply_command(BatchBuilder& builder, const Entry& ent
                                          Applied& applied) {
   auto command = decode_command(entry.payload, Values::shared);
   if (!command) return tl::unexpected(command.error());
-  const bool own_batch = std::holds_alternative<EraseRequest>(command->request) ||
-                         builder.must_start_a_batch(command->request);
+  const bool own_batch = is_erasure(entry) || builder.must_start_a_batch(command->request);
   if (own_batch) {
     ASPEN_ASSERT(applied.entries > 0);
     return Step::needs_own_batch;

@@ -94,9 +94,9 @@ class Store {
   // The lease had too many keys for one command. The leader's next LeaseClockRequests delete the
   // rest.
   [[nodiscard]] bool revoking(LeaseId id) const { return ends_.all().contains({0, id}); }
-  // When the first lease ends, by the lease clock; nothing if there is none.
+  // When the first lease ends, by the lease clock; nothing if none will.
   [[nodiscard]] std::optional<std::uint64_t> lease_end_ms() const noexcept {
-    return ends_.first_ms();
+    return state_.role() == ClusterRole::primary ? ends_.first_ms() : std::nullopt;
   }
 
   // What would be applied after a crash now. Possible errors: io_error, corrupt.
@@ -136,9 +136,11 @@ class Store {
                                                   Applied& applied);
   // One step of the delete that is under way, or begins.
   [[nodiscard]] Result<Applied> erase_some(const Entry& entry);
-  // Applies a delete as refused.
-  [[nodiscard]] Result<Applied> refuse_erase(const Entry& entry, const Command& command,
-                                             const Error& why);
+  // False: it repeats a step of a follower.
+  [[nodiscard]] Result<bool> check_erase(const Command& command) const;
+  // Applies a delete as one that changes nothing.
+  [[nodiscard]] Result<Applied> skip_erase(const Entry& entry, const Command& command,
+                                           Result<Response> response);
   // The usage of all quotas once the delete is done.
   [[nodiscard]] Result<UsageChanges> usage_after(const EraseRequest& erase) const;
   // Walks over some `rows_max` changes and says in `next` where it stopped.

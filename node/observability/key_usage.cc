@@ -7,6 +7,7 @@
 #include "node/base/assert.h"
 #include "node/base/key_prefix.h"
 #include "node/kv/cursor.h"
+#include "node/kv/errors.h"
 #include "node/kv/read_state.h"
 #include "node/observability/keys.h"
 
@@ -79,6 +80,7 @@ KeyUsageCount::KeyUsageCount(UsageSource source, v1::KeyUsageRequest request, Fi
 Result<void> KeyUsageCount::begin() {
   const Result<kv::State> state = kv::read_state(source_.state);
   if (!state) return tl::unexpected(state.error());
+  if (state->role() == ClusterRole::copying) return tl::unexpected(kv::errors::is_copying);
   result_.set_revision(state->revision);
   result_.set_compact_revision(std::max<kv::Revision>(state->compact_revision, 0));
   return kv::ErasedRanges::read(source_.state).map([this](kv::ErasedRanges&& read) {

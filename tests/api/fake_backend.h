@@ -211,6 +211,12 @@ class FakeBackend final : public pipeline::Backend {
   void run(pipeline::ListLeases, const Context&, Done<kv::LeaseList> done) {
     pass(on_leases, std::move(done));
   }
+  void run(pipeline::GetReplication, const Context&, const Done<kv::ReplicationStatus>& done) {
+    done(reply(kv::ReplicationStatus{.record = {{{ClusterId(1)}}}}));
+  }
+  void run(const pipeline::Pull&, const Context&, const Done<kv::PullResponse>& done) {
+    done(reply(kv::PullResponse{}));
+  }
   void run(pipeline::ListAlarms, const Context&, Done<kv::AlarmsResponse> done) {
     on_alarms ? on_alarms(std::move(done)) : done(reply(kv::AlarmsResponse{}));
   }

@@ -52,6 +52,12 @@ TEST(LogEntryJsonTest, ShowsEveryKindOfRequest) {
         R"("fence":{"prefix":"/a/","state":"moved","token":"0000000000000001","min_revision":9})");
   shows(kv::FencedTxnRequest{"/a/", 1, {}},
         R"("fenced_txn":{"prefix":"/a/","token":"0000000000000001","txn":{}})");
+  shows(kv::RoleRequest{.timeline = 2, .nonce = 1, .source = "a:1"},
+        R"("role":{"action":"follow","timeline":2,"source":"a:1"})");
+  shows(kv::ReplayRequest{{1, 2}, 0, true, false, "abc"},
+        R"("replay":{"sequence":2,"more":true,"bytes":3})");
+  shows(kv::ReplayEraseRequest{{1, 2}, {"a", "b"}},
+        R"("replay_delete":{"sequence":2,"key":"a","range_end":"b"})");
   EXPECT_EQ(kinds.size(), std::variant_size_v<kv::Request>);
 }
 

@@ -3,7 +3,7 @@
 set(tests
     frame 20000 handshake 20000 link_message 20000 raft_message 20000 control_message 20000
     snapshot_message 20000 remote_message 20000 ractor_message 20000 etcd_request 20000
-    command 20000 applied_command 4000 client_call 1000
+    command 20000 applied_command 4000 replication_batch 4000 client_call 1000
     snapshot_manifest 20000 snapshot_container 1000 changes_file 20000 age_file 2000
     etcd_backup 2000 etcd_wal 4000 login 4000 durable_value 20000
     identity 2000 log_record 20000

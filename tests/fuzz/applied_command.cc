@@ -90,6 +90,18 @@ std::vector<std::string> seeds() {
     fenced.bytes(kv::encode_request(request));
   }
   made.push_back(fenced.take());
+  using Action = kv::RoleRequest::Action;
+  Writer roles;
+  for (const kv::Request& request : std::vector<kv::Request>{
+           kv::RoleRequest{Action::demote, ClusterId(1), 1, 9},
+           kv::RoleRequest{Action::follow, ClusterId(1), 1, 5},
+           kv::ReplayRequest{{5, 1}, 0, true, false, "part"},
+           kv::ReplayEraseRequest{{5, 2}, {"k", "l"}},
+           kv::RoleRequest{Action::promote, ClusterId(2), 1, 0, 0, "", {ClusterId(1), 1, 1, 9}},
+           kv::RoleRequest{Action::fail_over, ClusterId(1), 1, 0, 0, "", {}, 100}}) {
+    roles.bytes(kv::encode_request(request));
+  }
+  made.push_back(roles.take());
   return made;
 }
 

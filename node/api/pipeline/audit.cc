@@ -10,6 +10,7 @@
 #include "node/auth/errors.h"
 #include "node/auth/fences.h"
 #include "node/base/limits.h"
+#include "node/kv/replication.h"
 #include "node/kv/validate.h"
 
 namespace aspen::pipeline {
@@ -107,6 +108,10 @@ AuditRecord describe(const RequestRef& request, const RequestContext& context) {
     record.details.emplace_back("prefix", bounded(set->fence.prefix, record));
     record.details.emplace_back("fence", auth::name_of(set->fence.state));
   }
+  if (const auto* role = std::get_if<kv::RoleRequest>(command)) {
+    record.details.emplace_back("action", kv::name_of(role->action));
+    if (!role->source.empty()) record.details.emplace_back("source", bounded(role->source, record));
+  }
   describe_keys(footprint_of(request), record);
   return record;
 }
@@ -121,14 +126,15 @@ bool is_audited(const RequestRef& request, const Operation* called, AuditLevel l
     return false;
   if (const auto* command = request_as<kv::Request>(request)) {
     if (std::holds_alternative<kv::AlarmRequest>(*command) ||
-        std::holds_alternative<kv::FenceRequest>(*command))
+        std::holds_alternative<kv::FenceRequest>(*command) ||
+        std::holds_alternative<kv::RoleRequest>(*command))
       return true;
     const auto* txn = std::get_if<kv::TxnRequest>(command);
     const bool read = std::holds_alternative<kv::RangeRequest>(*command) ||
                       (txn != nullptr && kv::is_read_only(*txn));
     return level >= (read ? AuditLevel::reads : AuditLevel::writes);
   }
-  if (is_any_of<RangePart, EncodedRange, CreateWatch, GetLease, ListLeases, Hash, HashKv>(
+  if (is_any_of<RangePart, EncodedRange, CreateWatch, GetLease, ListLeases, Hash, HashKv, Pull>(
           request)) {
     return level == AuditLevel::reads;
   }

@@ -158,6 +158,13 @@ constexpr Operation table[] = {
     {access_service, "ListFences", unary, admin, read, of<ReadAuth>},
     {access_service, "FencedTxn", unary, admin, write, of<kv::FencedTxnRequest>},
 
+    {standby_service, "GetRole", unary, user, read, of<GetReplication>},
+    {standby_service, "Demote", unary, admin, write, of<GetReplication, kv::RoleRequest>},
+    {standby_service, "Promote", unary, admin, write, of<GetReplication, kv::RoleRequest>},
+    {standby_service, "Follow", unary, admin, write, of<GetReplication, kv::RoleRequest>},
+    {standby_service, "Pull", unary, admin, read, of<Pull>},
+    {standby_service, "Replay", unary, admin, write, of<kv::ReplayRequest, kv::ReplayEraseRequest>},
+
     {diagnostics_service, "KeyUsage", server_stream, user, read, of<ReadAuth>},
     {diagnostics_service, "Activity", unary, admin, read, none},
     {diagnostics_service, "Describe", unary, admin, read, none},
@@ -199,7 +206,7 @@ template <class R, class... Types>
 concept OneOf = (std::is_same_v<R, Types> || ...);
 
 // These read every key.
-template <OneOf<HashKv, Hash, TakeSnapshot> R>
+template <OneOf<HashKv, Hash, TakeSnapshot, Pull> R>
 void add_keys(const R&, Footprint& out) {
   constexpr std::string_view zero("\0", 1);
   out.reads.push_back({zero, zero});
@@ -216,9 +223,10 @@ void add_keys(const ReadAuth& request, Footprint& out) {
 }
 
 // These touch no keys.
-template <OneOf<StartCall, OpenWatchSession, ListLeases, GetStatus, ListMembers, InitRequest,
-                ChangeMembers, TransferLeadership, Drain, ListAlarms, Defragment, LogIn>
-              R>
+template <
+    OneOf<StartCall, OpenWatchSession, ListLeases, GetStatus, ListMembers, InitRequest,
+          ChangeMembers, TransferLeadership, Drain, ListAlarms, Defragment, LogIn, GetReplication>
+        R>
 void add_keys(const R&, Footprint&) {}
 
 template <std::size_t... Index>

@@ -28,6 +28,7 @@ inline constexpr std::string_view aspen_cluster_service = "aspen.v1.Cluster";
 inline constexpr std::string_view actors_service = "aspen.v1.Actors";
 inline constexpr std::string_view access_service = "aspen.v1.Access";
 inline constexpr std::string_view diagnostics_service = "aspen.v1.Diagnostics";
+inline constexpr std::string_view standby_service = "aspen.v1.Standby";
 inline constexpr std::string_view health_service = "grpc.health.v1.Health";
 inline constexpr std::string_view reflection_service = "grpc.reflection.v1.ServerReflection";
 inline constexpr std::string_view old_reflection_service =

@@ -11,6 +11,8 @@
 #include "node/api/pipeline/token.h"
 #include "node/auth/errors.h"
 #include "node/auth/rights.h"
+#include "node/base/printable.h"
+#include "node/kv/errors.h"
 
 namespace aspen::pipeline {
 namespace {
@@ -155,6 +157,17 @@ void Pipeline::audit_when_done(PendingRequest& pending, const RequestContext& co
     };
   };
   std::visit(wrap, pending);
+}
+
+std::string Pipeline::name_primary(const Error& refusal) const {
+  const auth::PolicyPtr policy =
+      security_.policy != nullptr ? security_.policy->current() : nullptr;
+  const Replication* record = policy != nullptr ? policy->replication() : nullptr;
+  if (record == nullptr || record->source.empty()) return "";
+  const std::string source = printable(record->source);
+  if (refusal == kv::errors::is_demoted) return "; the next primary is at " + source;
+  return "; the primary is cluster " + to_hex(record->timelines.back().cluster.value) +
+         ", followed at " + source;
 }
 
 }  // namespace aspen::pipeline

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <string>
 #include <type_traits>
 #include <utility>
 #include <variant>
@@ -80,6 +81,8 @@ class Pipeline {
 
   [[nodiscard]] Instant latest_deadline() const { return backend_.latest_deadline(); }
   [[nodiscard]] Health health() const { return backend_.health(); }
+  // What a refusal by a standby or a demoted cluster adds to its text.
+  [[nodiscard]] std::string name_primary(const Error& refusal) const;
   [[nodiscard]] const RequestLimits& request_limits() const noexcept { return request_limits_; }
 
  private:

@@ -155,6 +155,11 @@ void ReplicaBackend::dispatch(kv::Request&& request, const RequestContext& conte
   if (alarm != nullptr && !alarm->raise && alarm->alarm.kind == kv::AlarmKind::no_space) {
     return disarm_no_space(*alarm, context, std::move(done));
   }
+  if (std::holds_alternative<kv::ReplayEraseRequest>(request)) {
+    RequestContext patient = context;
+    patient.deadline = parts_.clock.now() + erase_timeout;
+    return propose(request, patient, std::move(done));
+  }
   if (auto* grant = std::get_if<kv::LeaseGrantRequest>(&request)) {
     if (grant->id == 0) grant->id = static_cast<kv::LeaseId>(parts_.entropy.u64() >> 1U) | 1;
     // The holder must have time to renew it across an election.
@@ -319,6 +324,19 @@ void ReplicaBackend::dispatch(GetLease request, const RequestContext& context,
 
 void ReplicaBackend::dispatch(ListLeases, const RequestContext& context, Done<kv::LeaseList> done) {
   read<kv::LeaseList>(replica::LeasesRead{}, Consistency::linearizable, context, std::move(done));
+}
+
+// ---- standby clusters
+
+void ReplicaBackend::dispatch(GetReplication, const RequestContext& context,
+                              Done<kv::ReplicationStatus> done) {
+  read<kv::ReplicationStatus>(replica::ReplicationRead{}, Consistency::linearizable, context,
+                              std::move(done));
+}
+
+void ReplicaBackend::dispatch(const Pull& request, const RequestContext& context,
+                              Done<kv::PullResponse> done) {
+  read<kv::PullResponse>(request.request, Consistency::linearizable, context, std::move(done));
 }
 
 // ---- the cluster

@@ -81,6 +81,9 @@ class ReplicaBackend final : public Backend {
   void dispatch(LogIn&& request, const RequestContext& context, Done<Token> done);
   void dispatch(ReadAuth&& request, const RequestContext& context, const Done<AuthView>& done);
   void dispatch(ChangeAuth&& request, const RequestContext& context, Done<AuthChanged> done);
+  void dispatch(GetReplication request, const RequestContext& context,
+                Done<kv::ReplicationStatus> done);
+  void dispatch(const Pull& request, const RequestContext& context, Done<kv::PullResponse> done);
 
   void propose_auth(auth::Change&& change, const RequestContext& context,
                     const Done<AuthChanged>& done);

@@ -262,6 +262,16 @@ struct ChangeAuth {
   std::optional<std::string> password{};  // its hash becomes the change's secret
 };
 
+// ---- standby clusters. Both are linearizable within this cluster.
+
+struct GetReplication {
+  using Response = kv::ReplicationStatus;
+};
+struct Pull {
+  using Response = kv::PullResponse;
+  kv::PullRequest request;
+};
+
 // ---- all of them
 
 // The start of any call. Stages see it before the handler runs, so that they also cover operations
@@ -291,7 +301,7 @@ struct RequestTypes {
 using Requests = RequestTypes<kv::Request, RangePart, EncodedRange, HashKv, Hash, OpenWatchSession,
                               RenewLease, GetLease, ListLeases, GetStatus, ListMembers, InitRequest,
                               ChangeMembers, TransferLeadership, Drain, ListAlarms, Defragment,
-                              TakeSnapshot, LogIn, ReadAuth, ChangeAuth>;
+                              TakeSnapshot, LogIn, ReadAuth, ChangeAuth, GetReplication, Pull>;
 // Stages see a request by reference; the backend takes it over, with its callback.
 using RequestRef = Requests::Ref;
 using PendingRequest = Requests::AnyPending;

@@ -11,6 +11,7 @@
 #include "node/api/pipeline/rate_limit.h"
 #include "node/auth/errors.h"
 #include "node/base/limits.h"
+#include "node/kv/floor.h"
 #include "node/kv/validate.h"
 
 namespace aspen::pipeline {
@@ -96,6 +97,10 @@ Result<void> validate(const RequestRef& request, RequestContext& context) {
   }
   if (const auto* change = request_as<ChangeAuth>(request)) return validate_password(*change);
   if (const auto* login = request_as<LogIn>(request)) return validate_login(*login);
+  const auto* pull = request_as<Pull>(request);
+  if (pull != nullptr &&
+      (pull->request.after <= 0 || pull->request.after > kv::raised_revision_max))
+    return fail(Code::invalid_argument, "after_revision must be from 1 to 2^62");
   return {};
 }
 

@@ -286,6 +286,7 @@ void Call::end(const Error& error, const StatusOf& status_of) {
     std::optional<Status> elsewhere;
     if (metadata_.go_client) elsewhere = elsewhere_status(error);
     status_ = elsewhere ? *elsewhere : (status_of ? status_of : route_.status_of)(error);
+    if (reason_of(error) == Reason::not_primary) status_.text += pipeline_.name_primary(error);
     if (messages_.size() > 1) messages_.resize(1);
   }
   if (messages_.empty()) finish();

@@ -7,6 +7,7 @@
 #include "node/api/pipeline/known_policy.h"
 #include "node/auth/errors.h"
 #include "node/base/assert.h"
+#include "node/kv/errors.h"
 #include "node/replica/errors.h"
 #include "node/wire/etcd_names.h"
 
@@ -123,6 +124,10 @@ Reason reason_of(const Error& error) noexcept {
       {auth::errors::prefix_read_only, Reason::prefix_read_only},
       {auth::errors::prefix_moved, Reason::prefix_moved},
       {auth::errors::prefix_not_empty, Reason::prefix_not_empty},
+      {kv::errors::is_standby, Reason::not_primary},
+      {kv::errors::is_demoted, Reason::not_primary},
+      {kv::errors::is_copying, Reason::not_primary},
+      {kv::errors::token_not_reached, Reason::standby_behind},
       {auth::errors::no_root_role, Reason::no_root_role},
       {auth::errors::role_exists, Reason::role_exists}};
   for (const auto& [known, reason] : reasons) {

@@ -81,16 +81,18 @@ struct AlarmsRead {
 struct AuthRead {
   bool with_usage = false;
 };
+struct ReplicationRead {};
 struct DigestRead {
   kv::DigestRequest part;
 };
 
 using ReadOperation =
     std::variant<kv::RangeRequest, kv::TxnRequest, HashKvRead, HashRead, MembersRead, LeaseRead,
-                 LeasesRead, AlarmsRead, DigestRead, AuthRead>;
+                 LeasesRead, AlarmsRead, DigestRead, AuthRead, ReplicationRead, kv::PullRequest>;
 using ReadResult =
     std::variant<kv::RangeResponse, kv::TxnResponse, kv::HashKvResponse, kv::HashResponse, Config,
-                 kv::LeaseView, kv::LeaseList, kv::AlarmsResponse, kv::Digest, kv::AuthState>;
+                 kv::LeaseView, kv::LeaseList, kv::AlarmsResponse, kv::Digest, kv::AuthState,
+                 kv::ReplicationStatus, kv::PullResponse>;
 
 struct ReadReply {
   ReplyHeader header;

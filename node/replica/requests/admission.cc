@@ -29,6 +29,7 @@ bool Admission::too_large_for_a_member(const kv::CommandTraits& traits) const no
 }
 
 std::uint8_t Admission::format_in_use() const noexcept {
+  if (parts_.policy.replicates()) return kv::command_format_standby;
   if (parts_.policy.in_use()) return kv::command_format_auth;
   return parts_.leases.in_use() ? kv::command_format_leases : kv::command_format_first;
 }
@@ -38,7 +39,8 @@ std::optional<Error> Admission::refusal_to_join(
   const bool empty = node && node->cluster.value == 0;
   if (!empty || node->format == 0 || node->format >= format_in_use()) return std::nullopt;
   return Error{Code::unsupported,
-               "the new member runs a release that cannot read this cluster's users or leases: "
+               "the new member runs a release that cannot read this cluster's users, leases or "
+               "standby state: "
                "upgrade it to the release of the other members"};
 }
 

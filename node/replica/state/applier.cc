@@ -7,6 +7,7 @@
 #include "node/base/failpoint.h"
 #include "node/base/limits.h"
 #include "node/kv/footprint.h"
+#include "node/kv/replication.h"
 #include "node/replica/errors.h"
 #include "node/replica/log/disk_metrics.h"
 #include "node/replica/mutants.h"
@@ -43,7 +44,17 @@ auth::Footprint keys_of(const ReadOperation& operation) {
   if (const auto* range = std::get_if<kv::RangeRequest>(&operation))
     return kv::footprint_of(*range);
   if (const auto* txn = std::get_if<kv::TxnRequest>(&operation)) return kv::footprint_of(*txn);
-  return {.admin = reads_all(operation)};
+  return {.admin = reads_all(operation) || std::holds_alternative<kv::PullRequest>(operation)};
+}
+
+// Only a primary knows that its keys are the newest. During a base copy they are incomplete.
+bool role_refuses(ClusterRole role, const ReadOperation& operation, const ExecuteReads& asked) {
+  if (role == ClusterRole::primary) return false;
+  const bool of_keys = std::holds_alternative<kv::RangeRequest>(operation) ||
+                       std::holds_alternative<kv::TxnRequest>(operation);
+  if (role != ClusterRole::copying) return of_keys && asked.index != Index();
+  return of_keys || reads_all(operation) || std::holds_alternative<LeaseRead>(operation) ||
+         std::holds_alternative<LeasesRead>(operation);
 }
 
 // Counts `history` for as long as the result lives. Null if it does not fit.
@@ -62,6 +73,7 @@ Applier::Applier(Parts parts)
       apply_seconds_(apply_seconds_of(parts_.telemetry)),
       lease_metrics_(parts_.telemetry),
       role_metrics_(parts_.telemetry),
+      standby_metrics_(parts_.telemetry),
       untold_(std::make_shared<MemoryBudget>(
           std::max(limits::apply_batch_bytes_max, parts_.recent_keys_bytes))) {
   ASPEN_ASSERT(parts_.log != nullptr);
@@ -218,6 +230,9 @@ bool Applier::apply_once(Context& context) noexcept {
     flush_pace_.applied(entries_.front().size_bytes());
     entries_.pop_front();
   }
+  // A base copy begins with a new policy, and needs the space of the data that it has deleted.
+  if (store_->state().role() == ClusterRole::copying && published_ != store_->auth().policy)
+    parts_.state.reclaim();
   // First, so that whoever is answered and then begins to watch is not told his own change.
   tell_watches(std::move(applied->history));
   publish_policy();
@@ -363,6 +378,16 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
     const Result<void> open = fences->permit(keys_of(read.operation));
     if (!open) return read.responder.fail(open.error());
   }
+  const ClusterRole role = store_->state().role();
+  if (role_refuses(role, read.operation, asked)) return read.responder.fail(kv::refusal_of(role));
+  if (auto* pull = std::get_if<kv::PullRequest>(&read.operation)) {
+    pull->self = parts_.cluster;
+    history_hold_.pulled(*pull, parts_.clock.now());
+  }
+  if (std::holds_alternative<ReplicationRead>(read.operation)) {
+    return read.responder.reply(
+        ReadReply{header(asked.term), kv::status_of(store_->state(), policy, parts_.cluster)});
+  }
   if (const auto* users = std::get_if<AuthRead>(&read.operation)) {
     kv::AuthState state{store_->auth().policy};
     if (users->with_usage) state.usage = store_->auth().usage;
@@ -410,6 +435,7 @@ void Applier::on(ApplierTick&&, Context& context) noexcept {
     sizes_ = parts_.state.sizes();
     role_metrics_.update(store_->auth());
   }
+  standby_metrics_.update(store_->state(), parts_.clock.wall());
   const Result<LogId> durable = store_->applied_durable();
   if (!durable) {
     ASPEN_MAYBE(retry_later(durable.error()));
@@ -440,7 +466,8 @@ void Applier::maybe_flush(Context& context) noexcept {
 void Applier::report(Context& context) noexcept {
   const Index applied = store_->applied().index;
   if (applied == reported_.applied && !sizes_.has_value()) return;
-  const LeaseNews leases{store_->state().lease_clock_ms, lease_commands_, store_->lease_end_ms()};
+  const LeaseNews leases{store_->state().lease_clock_ms, lease_commands_, store_->lease_end_ms(),
+                         store_->state().role() != ClusterRole::primary};
   const Result<void> told = parts_.raft.tell(AppliedUpTo{
       parts_.boot, applied, durable_, store_->revision(), sizes_, leases, store_->state().alarms});
   if (!told) return;  // the next tick tells again
@@ -475,7 +502,12 @@ void Applier::defragment(Context& context) noexcept {
 }
 
 void Applier::schedule_clean(Context& context) noexcept {
-  if (ended_ || stalled_ || clean_scheduled_ || !store_->clean_pending()) return;
+  if (ended_ || stalled_ || clean_scheduled_) return;
+  const bool awaited =
+      !physical_.empty() || !defragmenter_.idle() || !store_->state().alarms.empty();
+  const auto space = awaited ? HistoryHold::Space::awaited : HistoryHold::Space::unhurried;
+  if (history_hold_.holds(store_->state(), space, context.now()) || !store_->clean_pending())
+    return;
   clean_scheduled_ = context.self().tell(CleanStep{}).has_value();
 }
 

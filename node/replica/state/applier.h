@@ -28,9 +28,11 @@
 #include "node/replica/protocols.h"
 #include "node/replica/state/defragmenter.h"
 #include "node/replica/state/flush_pace.h"
+#include "node/replica/state/history_hold.h"
 #include "node/replica/state/lease_metrics.h"
 #include "node/replica/state/revocations.h"
 #include "node/replica/state/role_metrics.h"
+#include "node/replica/state/standby_metrics.h"
 
 namespace aspen::replica {
 
@@ -122,6 +124,8 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   Histogram& apply_seconds_;
   LeaseMetrics lease_metrics_;
   RoleMetrics role_metrics_;
+  StandbyMetrics standby_metrics_;
+  HistoryHold history_hold_;
   std::shared_ptr<MemoryBudget> untold_;  // changes in the WatchActor's mailbox
   auth::PolicyPtr published_;
   std::optional<kv::Store> store_;  // absent: the state was damaged at the start

@@ -19,7 +19,7 @@ void LeaseClock::look(Instant now, bool has_leader) noexcept {
   const Duration passed = now - looked_at_;
   const bool first = looked_at_ == Instant();
   looked_at_ = now;
-  if (!first && has_leader) time_ += std::clamp(passed, Duration(0), look_max);
+  if (!first && has_leader && !news_.paused) time_ += std::clamp(passed, Duration(0), look_max);
   if (settled_ && others_write_) {
     rests_until_ = now + std::min(rests_per_end * (now - *settled_), rest_max);
   }
@@ -34,7 +34,7 @@ bool LeaseClock::rules() const noexcept {
 void LeaseClock::applied(Index applied, const LeaseNews& news) noexcept {
   ASPEN_ASSERT(applied >= applied_);
   // What a ruling leader applies it said itself, a moment ago.
-  if (!rules() && news.commands != news_.commands) {
+  if (news.paused || (!rules() && news.commands != news_.commands)) {
     const Duration said = std::chrono::milliseconds(news.clock_ms);
     time_ = mutant_active(Mutant::lease_clock_never_earlier) ? std::max(time_, said) : said;
     // What has passed since the last look is part of that, and must not be counted twice.

@@ -8,6 +8,7 @@
 //   - A leader says the time only when it has applied all that leaders before it said.
 //   - While there is no leader, no time passes: nobody could renew a lease. Nor does more than
 //     look_max between two looks, whatever paused the process. The wall clock means nothing.
+//   - On a standby or a demoted cluster it stands at the time of the state.
 //
 // Owner: the RaftActor, which looks at it with every tick, and before it says the time.
 #pragma once
@@ -25,6 +26,7 @@ struct LeaseNews {
   std::uint64_t clock_ms = 0;                 // as the newest command said it
   std::uint64_t commands = 0;                 // that concerned leases, since the replica started
   std::optional<std::uint64_t> first_end_ms;  // none: there is no lease
+  bool paused = false;                        // the cluster is not a primary
   friend bool operator==(const LeaseNews&, const LeaseNews&) noexcept = default;
 };
 

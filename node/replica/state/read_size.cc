@@ -34,6 +34,8 @@ struct Size {
   std::uint64_t operator()(const LeasesRead&) const { return request_overhead; }
   std::uint64_t operator()(const AlarmsRead&) const { return request_overhead; }
   std::uint64_t operator()(const AuthRead&) const { return request_overhead; }
+  std::uint64_t operator()(const ReplicationRead&) const { return request_overhead; }
+  std::uint64_t operator()(const kv::PullRequest&) const { return request_overhead; }
   std::uint64_t operator()(const DigestRead& read) const {
     return request_overhead + read.part.from.size();
   }

@@ -43,6 +43,10 @@ struct Execute {
   Result<ReadResult> operator()(const HashRead&) const { return widen(snapshot.hash(hashed)); }
   Result<ReadResult> operator()(const MembersRead&) const { ASPEN_UNREACHABLE(); }
   Result<ReadResult> operator()(const AuthRead&) const { ASPEN_UNREACHABLE(); }
+  Result<ReadResult> operator()(const ReplicationRead&) const { ASPEN_UNREACHABLE(); }
+  Result<ReadResult> operator()(const kv::PullRequest& request) const {
+    return widen(snapshot.pull(request));
+  }
   Result<ReadResult> operator()(const LeaseRead& read) const {
     return widen(snapshot.lease(read.id, read.now_ms, read.with_keys));
   }

@@ -48,9 +48,13 @@ void HistoryReader::on(ReadHistory&& message, actor::Responder<HistoryPage>&& re
   const std::unique_ptr<StateView> view = state_.snapshot();
   const Result<kv::State> state = kv::read_state(*view);
   if (!state) return responder.fail(state.error());
-  if (message.range.from < state->compact_revision) {
+  // A base copy has deleted the history, and will put the floor above it.
+  const bool deleted =
+      state->role() == ClusterRole::copying && state->revision > kv::revision_initial;
+  const kv::Revision floor = deleted ? state->revision + 1 : state->compact_revision;
+  if (message.range.from < floor) {
     Error error = kv::errors::compacted;
-    error.detail = static_cast<std::uint64_t>(state->compact_revision);
+    error.detail = static_cast<std::uint64_t>(floor);
     return responder.fail(error);
   }
   Result<kv::History> history = kv::read_history(*view, message.range, page_bytes);

@@ -196,7 +196,9 @@ Result<std::vector<auth::RoleId>> Watches::admit(const WatchSpec& spec) const {
 }
 
 void Watches::follow(auth::PolicyPtr policy) {
-  const bool withdrawn = policy->withdrawn_at() != policy_->withdrawn_at();
+  // A standby's base copy brings other users, and may keep the version.
+  const bool withdrawn = policy->withdrawn_at() != policy_->withdrawn_at() ||
+                         policy->settings().token_key != policy_->settings().token_key;
   const auth::PolicyPtr before = std::exchange(policy_, std::move(policy));
   const bool check_rights =
       withdrawn && policy_->enabled() && !mutant_active(Mutant::watch_outlives_right);

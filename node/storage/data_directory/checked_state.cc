@@ -15,6 +15,9 @@ Result<void> check_state(const StateView& view, LogId applied) {
   if (state->applied != applied) {
     return fail(Code::corrupt, "the snapshot's state does not match its manifest");
   }
+  if (state->role() == ClusterRole::copying) {
+    return fail(Code::corrupt, "the snapshot is of a standby whose base copy was incomplete");
+  }
   return {};
 }
 

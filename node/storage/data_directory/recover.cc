@@ -10,6 +10,7 @@
 #include "node/kv/audit.h"
 #include "node/kv/floor.h"
 #include "node/kv/lineage.h"
+#include "node/kv/replication.h"
 #include "node/kv/store.h"
 #include "node/storage/data_directory/aside.h"
 #include "node/storage/data_directory/file_identity_store.h"
@@ -176,7 +177,13 @@ Result<Founded> take_over(FileSystem& files, Entropy& entropy, const RecoverRequ
   }
   const Result<void> noted = kv::extend_lineage(**state, {held.identity.cluster, identity.cluster});
   if (!noted) return tl::unexpected<Error>(noted.error());
-  const auto raised = kv::raise_revision(**state, revision_bump_default);
+  // A recovery is no promotion: a standby replays again what it has lost.
+  const auto raised =
+      store->state().role() != ClusterRole::primary
+          ? kv::clear_alarms(**state)
+          : kv::end_replication(**state).and_then([&state] {
+              return kv::raise_revision(**state, revision_bump_default).map([](kv::Revision) {});
+            });
   if (!raised) return tl::unexpected<Error>(raised.error());
   return Founded{std::move(identity), std::move(config)};
 }

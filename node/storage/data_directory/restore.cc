@@ -9,6 +9,7 @@
 #include "node/kv/auth_state.h"
 #include "node/kv/floor.h"
 #include "node/kv/lineage.h"
+#include "node/kv/replication.h"
 #include "node/kv/state_copy.h"
 #include "node/kv/store.h"
 #include "node/storage/data_directory/checked_state.h"
@@ -245,6 +246,7 @@ Result<void> fill(FileSystem& files, const RestoreRequest& request, Source& sour
   if (Result<void> sound = check_state(**store, config.id); !sound) {
     return fail(sound.error().code, sound.error().what);  // the detail is no offset in the file
   }
+  if (Result<void> ended = kv::end_replication(**store); !ended) return ended;
   Result<auth::Update> policy = policy_of(source, **store);
   if (!policy) return tl::unexpected<Error>(policy.error());
   source.policy = std::move(*policy);

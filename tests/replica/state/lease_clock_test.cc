@@ -37,6 +37,18 @@ TEST(LeaseClockTest, ItPassesWhileThereIsALeader) {
   EXPECT_EQ(clock.ms(), 6000U);
 }
 
+TEST(LeaseClockTest, ItStandsStillWhileTheClusterIsNoPrimary) {
+  LeaseClock clock;
+  clock.lead(Index(1));
+  pass(clock, seconds(0), seconds(5));
+  clock.applied(Index(1), {4000, 1, std::nullopt, true});
+  pass(clock, seconds(5), seconds(60));
+  clock.applied(Index(2), news(4000, 2, 5000));
+  EXPECT_EQ(clock.ms(), 4000U);
+  pass(clock, seconds(60), seconds(61));
+  EXPECT_EQ(clock.ms(), 5000U);
+}
+
 TEST(LeaseClockTest, APausedProcessLosesTheTimeThatItDidNotSee) {
   LeaseClock clock;
   clock.look(at(seconds(0)), true);

@@ -1,0 +1,132 @@
+#include <cstdint>
+#include <functional>
+#include <utility>
+
+#include "aspen/v1/standby.pb.h"
+#include "node/api/services/services.h"
+#include "node/kv/replication.h"
+#include "node/kv/validate.h"
+
+namespace aspen::services {
+namespace {
+
+using StatusReply = pipeline::Reply<kv::ReplicationStatus>;
+using RoleAction = kv::RoleRequest::Action;
+
+void respond_status(rpc::Call& call, const StatusReply& reply, WallTime now) {
+  const kv::ReplicationStatus& status = reply.body;
+  v1::StandbyStatus out;
+  set_header(reply.header, *out.mutable_header());
+  out.set_role(static_cast<v1::ClusterRole>(status.standby.role));
+  for (const Timeline& timeline : status.record.timelines) {
+    v1::Timeline& each = *out.add_timelines();
+    each.set_cluster_id(timeline.cluster.value);
+    each.set_after_revision(timeline.after);
+    each.set_nonce(timeline.nonce);
+  }
+  if (const auto token = kv::token_of(status)) out.set_demotion_token(to_string(*token));
+  const kv::StandbyLag lag = kv::lag_of(status.standby, status.revision, now);
+  out.set_source(status.record.source);
+  out.set_lag_revisions(lag.revisions);
+  out.set_lag_seconds(lag.seconds);
+  out.set_synced_unix_ms(status.standby.synced_ms);
+  out.set_compact_revision(status.compact_revision);
+  out.set_policy_version(status.policy_version);
+  out.set_session(status.record.session);
+  respond(call, out);
+}
+
+void get_cluster_role(const Clock& clock, const CallPtr& call, const v1::GetRoleRequest&) {
+  submit(call, pipeline::GetReplication{}, [call, now = clock.wall()](const StatusReply& reply) {
+    respond_status(*call, reply, now);
+  });
+}
+
+// A change that would fail or do nothing stays out of the log: its entry would have the new format,
+// and so end the chance to roll back a cluster that never used a standby.
+void change_role(const Clock& clock, const CallPtr& call, kv::RoleRequest request) {
+  if (const auto valid = kv::validate(request); !valid) return call->end(valid.error());
+  const WallTime now = clock.wall();
+  request.unix_ms = now.ns / 1'000'000;
+  submit(call, pipeline::GetReplication{}, [call, request, now](const StatusReply& before) {
+    kv::RoleRequest command = request;
+    command.self = before.header.cluster;
+    if (command.timeline == 0) command.timeline = before.body.record.timelines.size();
+    const Result<bool> changes = kv::check_role_change(before.body, command);
+    if (!changes) return call->end(changes.error());
+    if (!*changes) return respond_status(*call, before, now);
+    submit(call, std::move(command), [call, now](const auto&) {
+      submit(call, pipeline::GetReplication{},
+             [call, now](const StatusReply& after) { respond_status(*call, after, now); });
+    });
+  });
+}
+
+void demote(const Clock& clock, const CallPtr& call, const v1::DemoteRequest& request) {
+  // It need not be secret, only differ between clusters that were given the same id.
+  const auto nonce = static_cast<std::uint64_t>(clock.wall().ns) | 1U;
+  change_role(clock, call,
+              {.action = RoleAction::demote, .timeline = request.timeline(), .nonce = nonce});
+}
+
+void promote(const Clock& clock, const CallPtr& call, const v1::PromoteRequest& request) {
+  if (request.has_failover()) {
+    const kv::Revision bump = request.failover().revision_bump();
+    return change_role(clock, call,
+                       {.action = RoleAction::fail_over,
+                        .timeline = request.failover().timeline(),
+                        .revision_bump = bump == 0 ? kv::failover_bump_default : bump});
+  }
+  const auto token = parse_demotion_token(request.demotion_token());
+  if (!token) {
+    return call->end({Code::invalid_argument,
+                      "the demotion token is malformed or incomplete: `aspenctl standby demote` "
+                      "prints it again"});
+  }
+  change_role(clock, call, {.action = RoleAction::promote, .token = *token});
+}
+
+void follow(const Clock& clock, const CallPtr& call, const v1::FollowRequest& request) {
+  change_role(clock, call,
+              {.action = RoleAction::follow,
+               .timeline = request.timeline(),
+               .nonce = request.session(),
+               .source = request.source()});
+}
+
+void pull(const CallPtr& call, const v1::PullRequest& request) {
+  serve<v1::PullResponse>(
+      call,
+      pipeline::Pull{
+          {request.after_revision(), request.max_bytes(), request.sync(), request.follower()}},
+      [](kv::PullResponse& body, auto& out) { out.set_batch(std::move(body.batch)); });
+}
+
+void replay(const CallPtr& call, v1::ReplayRequest& request) {
+  const kv::ReplayStep step{request.session(), request.sequence()};
+  if (request.has_large_delete()) {
+    const etcdserverpb::DeleteRangeRequest& range = request.large_delete();
+    return serve<v1::ReplayResponse>(
+        call, kv::ReplayEraseRequest{step, {range.key(), range.range_end()}}, no_body);
+  }
+  serve<v1::ReplayResponse>(
+      call,
+      kv::ReplayRequest{step, request.part(), request.more(), request.frees_space(),
+                        std::move(*request.mutable_data())},
+      no_body);
+}
+
+}  // namespace
+
+void add_standby_service(rpc::Router& router, const Environment& environment) {
+  const ServiceRoutes routes{router, pipeline::standby_service, aspen_status};
+  const auto clock = std::cref(environment.ports.clock);
+  routes.add("GetRole", on<v1::GetRoleRequest>(get_cluster_role, clock));
+  routes.add("Demote", on<v1::DemoteRequest>(demote, clock));
+  routes.add("Promote", on<v1::PromoteRequest>(promote, clock));
+  routes.add("Follow", on<v1::FollowRequest>(follow, clock));
+  routes.add("Pull", on<v1::PullRequest>(pull));
+  routes.add("Replay", on<v1::ReplayRequest>(replay));
+}
+
+}  // namespace aspen::services

@@ -1,0 +1,32 @@
+#include "node/replica/state/history_hold.h"
+
+#include <algorithm>
+
+#include "node/base/assert.h"
+#include "node/kv/pull.h"
+
+namespace aspen::replica {
+
+void HistoryHold::pulled(const kv::PullRequest& request, Instant now) {
+  const bool fits = followers_.size() < followers_max || followers_.contains(request.follower);
+  if (request.follower != 0 && fits) followers_[request.follower] = {request.after, now};
+  ASPEN_ASSERT(followers_.size() <= followers_max);
+}
+
+bool HistoryHold::holds(const kv::State& state, Space space, Instant now) {
+  ASPEN_ASSERT(state.cleaned_revision <= state.compact_revision);
+  std::erase_if(followers_, [now](const auto& each) { return now - each.second.at > silence_max; });
+  if (state.cleaned_revision == state.compact_revision) {
+    pending_since_.reset();
+    return false;
+  }
+  pending_since_ = pending_since_.value_or(now);
+  if (now - *pending_since_ >= (space == Space::awaited ? awaited_hold_max : hold_max))
+    return false;
+  return std::ranges::any_of(followers_, [&state](const auto& each) {
+    const kv::Revision after = each.second.after;
+    return after >= kv::history_after(state) && after + 1 < state.compact_revision;
+  });
+}
+
+}  // namespace aspen::replica

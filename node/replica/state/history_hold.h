@@ -1,0 +1,41 @@
+// Delays the physical deletion of compacted history that a standby has yet to read from this
+// member. Without it, a compaction at the newest revision would cost every standby a base copy.
+// It is a hint in memory: the primary's space comes first.
+//
+// Owner: the Applier. Bound: followers_max.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "node/base/time.h"
+#include "node/kv/snapshot.h"
+
+namespace aspen::replica {
+
+class HistoryHold {
+ public:
+  static constexpr std::size_t followers_max = 64;
+  static constexpr Duration silence_max = std::chrono::seconds(10);  // of a follower
+  static constexpr Duration hold_max = std::chrono::minutes(10);
+  static constexpr Duration awaited_hold_max = std::chrono::seconds(2);
+
+  // A client waits for the space, or the cluster is short of it.
+  enum class Space : std::uint8_t { unhurried, awaited };
+
+  void pulled(const kv::PullRequest& request, Instant now);
+  [[nodiscard]] bool holds(const kv::State& state, Space space, Instant now);
+
+ private:
+  struct Position {
+    kv::Revision after = 0;
+    Instant at;
+  };
+  std::map<std::uint64_t, Position> followers_;
+  std::optional<Instant> pending_since_;  // of the deletion
+};
+
+}  // namespace aspen::replica
