@@ -8,6 +8,7 @@
 
 #include "node/backup/location.h"
 #include "node/backup/log_chain.h"
+#include "node/base/assert.h"
 #include "node/platform/posix/clock.h"
 
 namespace aspen::backup {
@@ -119,8 +120,11 @@ void drop_other_clusters(Location& location, ClusterId wanted, std::vector<Store
     if (location.belongs_to(cluster, backup.name)) latest = backup.name;
   }
   std::erase_if(backups, [&](const StoredBackup& backup) {
-    return (wanted || backup.name < latest) && location.origin_of(backup.name) &&
-           !location.belongs_to(cluster, backup.name);
+    const auto origin = location.origin_of(backup.name);
+    if (!origin || location.belongs_to(cluster, backup.name)) return false;
+    const Timelines& fenced = location.primary().timelines;
+    return wanted || backup.name < latest ||
+           std::ranges::count(fenced, origin->cluster, &Timeline::cluster) > 0;
   });
 }
 
@@ -171,14 +175,38 @@ Outcome<std::string> check_choice(Location& location, const std::string& name, C
   return text;
 }
 
+// The change logs of an earlier primary end with its timeline, or go on into writes that a failover
+// has discarded. Empty if neither matters.
+std::string promotion_warning(const Timelines& timelines, const data_directory::Restored& restored,
+                              const RestorePoint& point) {
+  for (std::size_t next = timelines.size(); next-- > 1;) {
+    if (timelines[next].cluster == restored.source_cluster) break;
+    if (timelines[next - 1].cluster != restored.source_cluster) continue;
+    const std::string promoted = "cluster " + to_hex(timelines[next].cluster.value) +
+                                 " was promoted after revision " +
+                                 std::to_string(timelines[next].after);
+    if (restored.source_revision > timelines[next].after && timelines[next].nonce == 0)
+      return promoted +
+             ": this restore has later writes of the old primary, and none of the new one";
+    if (!point.until && point.revision == 0)
+      return promoted + ", and has no backup here: this restore lacks its writes";
+    break;
+  }
+  return "";
+}
+
 Outcome<CreatedBackup> try_backup(const client::Options& cluster, const BackupOptions& options) {
   auto location = Location::at(options.location, options.stop);
   if (!location) return tl::unexpected(location.error());
   if (const auto ready = location->store().prepare(); !ready) return tl::unexpected(ready.error());
   if (const auto read = location->read(); !read) return tl::unexpected(read.error());
   const std::string name = free_name(location->stored().backups);
+  std::optional<SourceCluster> writer;
   const auto admit = [&](const SourceCluster& source) {
-    auto admitted = location->admit(source);
+    auto admitted = location->admit(writer.emplace(source));
+    // A promoted standby fences the old primary before its upload, which may take long.
+    if (admitted && source.history.timelines.size() > 1)
+      admitted = location->admit_again(source).map([](bool) {});
     if (!admitted || source.cluster != options.take_over) return admitted;
     return location->take_over(source, name);
   };
@@ -187,6 +215,12 @@ Outcome<CreatedBackup> try_backup(const client::Options& cluster, const BackupOp
                                              .admit = admit,
                                              .meter = options.meter});
   if (!saved) return tl::unexpected(saved.error());
+  // A standby may have taken over during the upload. Another failure leaves the backup valid.
+  const auto still = writer ? location->admit_again(*writer) : false;
+  if (!still && still.error().code == Code::wrong_cluster) {
+    ASPEN_MAYBE(location->store().remove(name).has_value());
+    return tl::unexpected(still.error());
+  }
   return finish_backup(*location, name, *saved, options);
 }
 
@@ -252,7 +286,12 @@ Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::st
         named ? Outcome<std::string>() : check_choice(*location, each->name, point.cluster);
     if (!chosen) return tl::unexpected(chosen.error());
     const auto restored = leads ? restore(request) : tl::unexpected(leads.error());
-    if (restored) return RestoredBackup{*restored, request.file, std::move(damaged), *chosen};
+    if (restored) {
+      const std::string warning =
+          chosen->empty() ? promotion_warning(location->primary().timelines, restored->state, point)
+                          : *chosen;
+      return RestoredBackup{*restored, request.file, std::move(damaged), warning};
+    }
     last = restored.error();
     if (last.code != Code::corrupt) break;
     damaged.push_back(each->name);

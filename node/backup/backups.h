@@ -59,7 +59,7 @@ struct RestoredBackup {
   RestoredSnapshot snapshot;
   std::string file;
   std::vector<std::string> damaged;  // newer backups that were skipped
-  std::string warning{};             // if the backup is of a cluster that has not taken over
+  std::string warning{};             // if the backup is of a copy, or of an earlier primary
 };
 // Restores the backup that `request.file` names. If that is empty, restores the newest intact
 // backup that precedes the point, and replays change logs up to the point.

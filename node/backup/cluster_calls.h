@@ -5,16 +5,22 @@
 #include <string>
 
 #include "node/backup/failure.h"
+#include "node/base/replication.h"
 #include "node/client/retry.h"
 
 namespace aspen::backup {
 
 // The cluster's id and current revision, by a linearizable read: a stale member cannot answer it.
-[[nodiscard]] inline Outcome<etcdserverpb::ResponseHeader> current_header(client::Client& client) {
-  etcdserverpb::RangeRequest request;
-  request.set_key(std::string(1, '\0'));
-  return client.range(request).map([](const auto& response) { return response.header(); });
-}
+[[nodiscard]] Outcome<etcdserverpb::ResponseHeader> current_header(client::Client& client);
+
+struct RoleHistory {
+  ClusterRole role = ClusterRole::primary;
+  Timelines timelines{};  // empty: the server knows no standby clusters
+  friend bool operator==(const RoleHistory&, const RoleHistory&) = default;
+};
+
+[[nodiscard]] RoleHistory history_of(const v1::StandbyStatus& status);
+[[nodiscard]] Outcome<RoleHistory> read_history(client::Client& client);
 
 // Retries `call` on transient failures for a minute, which covers a leader election. Each attempt
 // may have taken effect, so the call must be idempotent.

@@ -14,7 +14,9 @@
 #include "node/backup/keys.h"
 #include "node/backup/location.h"
 #include "node/backup/log_chain.h"
+#include "node/backup/pull.h"
 #include "node/backup/sightings.h"
+#include "node/backup/state_file.h"
 #include "node/base/assert.h"
 #include "node/base/key_prefix.h"
 #include "node/client/watch.h"
@@ -155,6 +157,7 @@ class ContinuousBackup {
  private:
   [[nodiscard]] Outcome<bool> resume_after(const ChangeLog& last, const Sample& now);
   [[nodiscard]] bool has_base(std::int64_t begin);
+  [[nodiscard]] Sample chain_start(const Sample& now) const;
   void start_new_chain(const Sample& now);
   void start_log();
 
@@ -164,7 +167,12 @@ class ContinuousBackup {
   void poll();
   void note_revision();
   void note_policy();
+  void note_role();
   void fetch_lease_ttls();
+  // A standby that follows the location waits for it after a demotion.
+  [[nodiscard]] bool awaits_token() const;
+  [[nodiscard]] Outcome<void> publish_state();
+  [[nodiscard]] Outcome<void> admit_again();
   [[nodiscard]] bool is_due() const;
   // Writes the change log and starts the next. Retries until a stop; always tries once.
   [[nodiscard]] Outcome<void> flush();
@@ -190,6 +198,10 @@ class ContinuousBackup {
   std::size_t leases_fetched_ = 0;
   steady_clock::time_point file_begun_;
   steady_clock::time_point polled_;
+  RoleHistory history_;
+  steady_clock::time_point published_{};  // when the state file was last due
+  bool token_published_ = false;          // since the role last changed
+  std::string state_error_;
 };
 
 Outcome<void> ContinuousBackup::begin() {
@@ -199,7 +211,11 @@ Outcome<void> ContinuousBackup::begin() {
   const auto now = sample_revision(client_);
   if (!now) return tl::unexpected(now.error());
   cluster_ = now->cluster;
-  if (auto own = location_.admit({cluster_options_, cluster_, now->sighting.revision}); !own)
+  auto history = read_history(client_);
+  if (!history) return tl::unexpected(history.error());
+  history_ = std::move(*history);
+  if (auto own = location_.admit({cluster_options_, cluster_, now->sighting.revision, history_});
+      !own)
     return own;
   if (const auto written = location_.write_catalog(); !written)
     options_.progress(written.error().message);
@@ -210,10 +226,23 @@ Outcome<void> ContinuousBackup::begin() {
     if (!resumed) return tl::unexpected(resumed.error());
     if (*resumed) return {};
   }
-  start_new_chain(*now);
+  const Sample start = chain_start(*now);
+  start_new_chain(start);
+  if (start.sighting != now->sighting) sightings_->add(now->sighting);
   // An empty change log shows at once whether the location is writable.
-  return write_log({"", archived_, archived_, now->sighting.unix_ms / 1000, name_suffix_},
+  return write_log({"", archived_, archived_, start.sighting.unix_ms / 1000, name_suffix_},
                    changes_->finish(archived_, sightings_->take(archived_)));
+}
+
+// After a switchover, the chain starts where that of the old primary ends, so that standbys that
+// follow the location find no gap.
+Sample ContinuousBackup::chain_start(const Sample& now) const {
+  if (history_.timelines.size() < 2 || location_.stored().changes.empty()) return now;
+  const Timeline& own = history_.timelines.back();
+  const ChangeLog& last = newest(location_.stored().changes);
+  const bool continues = own.cluster == cluster_ && own.nonce != 0 && last.last == own.after &&
+                         last.last < now.sighting.revision;
+  return continues ? Sample{cluster_, {last.until * 1000, last.last}} : now;
 }
 
 // False: a new log chain is needed.
@@ -256,6 +285,9 @@ bool ContinuousBackup::has_base(std::int64_t begin) {
   for (const StoredBackup& backup : location_.newest_first()) {
     const auto origin = location_.origin_of(backup.name);
     if (!origin || origin->cluster != cluster_) continue;
+    // A restore would prefer the newer backups of the primary before this cluster's promotion.
+    const Primary& primary = location_.primary();
+    if (!primary.timelines.empty() && backup.name < primary.since) return false;
     // Reading it here would keep the changes waiting, so only an unchecked one is read.
     return origin->revision >= begin &&
            (origin->checked || location_.is_sound(backup.name).value_or(false));
@@ -325,8 +357,9 @@ Outcome<bool> ContinuousBackup::archive() {
     if (!events->empty()) position_ = events->back().kv().mod_revision();
     fetch_lease_ttls();  // at once, as some end soon
     if (steady_clock::now() - polled_ >= poll_interval) poll();
-    if (!is_due()) continue;
-    if (const auto stored = flush(); !stored) return tl::unexpected(stored.error());
+    Outcome<void> stored = is_due() ? flush() : Outcome<void>();
+    if (stored) stored = publish_state();
+    if (!stored) return tl::unexpected(stored.error());
   }
   return true;
 }
@@ -335,6 +368,7 @@ void ContinuousBackup::poll() {
   polled_ = steady_clock::now();
   note_policy();
   note_revision();
+  note_role();
   base_.poll();
 }
 
@@ -356,6 +390,47 @@ void ContinuousBackup::note_policy() {
   policy_changed_ = true;
 }
 
+void ContinuousBackup::note_role() {
+  auto now = read_history(client_);
+  if (!now || *now == history_) return;
+  history_ = std::move(*now);
+  token_published_ = false;
+  published_ = {};
+}
+
+bool ContinuousBackup::awaits_token() const {
+  return history_.role == ClusterRole::demoted && !token_published_;
+}
+
+// Only a standby reads the file, so a failure to write it does not stop the backup.
+Outcome<void> ContinuousBackup::publish_state() {
+  const auto now = steady_clock::now();
+  const bool due = published_ == steady_clock::time_point() ||
+                   now - published_ >= (awaits_token() ? poll_interval : options_.interval);
+  if (history_.timelines.empty() || !due) return {};
+  published_ = now;
+  const auto state = pull_from(client_, {.after = archived_, .sync = true});
+  if (!state || state->source.cluster != cluster_) return {};
+  history_ = {state->source.role, state->source.timelines};
+  const Outcome<void> written =
+      admit_again().and_then([&] { return write_state_file(store_, *state); });
+  if (!written && written.error().code == Code::wrong_cluster) return written;
+  token_published_ = written && state->source.nonce != 0 &&
+                     state->through == state->source.revision &&
+                     state->source.policy_version == policy_settings_.version() && !policy_changed_;
+  const std::string error = written ? "" : written.error().message;
+  if (std::exchange(state_error_, error) != error && !written)
+    options_.progress(error + ": a standby that follows this location cannot be switched over");
+  return {};
+}
+
+Outcome<void> ContinuousBackup::admit_again() {
+  return location_.admit_again({cluster_options_, cluster_, position_, history_})
+      .map([this](bool promoted) {
+        if (promoted) base_.want();
+      });
+}
+
 void ContinuousBackup::fetch_lease_ttls() {
   const std::span<snapshot::Lease> leases = changes_->leases();
   if (fetch_ttls(client_, leases.subspan(leases_fetched_))) leases_fetched_ = leases.size();
@@ -363,6 +438,7 @@ void ContinuousBackup::fetch_lease_ttls() {
 
 bool ContinuousBackup::is_due() const {
   if (changes_->size_bytes() >= file_bytes) return true;
+  if (awaits_token() && (!changes_->empty() || policy_changed_)) return true;
   const Duration open = steady_clock::now() - file_begun_;
   return open >= options_.interval * (changes_->empty() && !policy_changed_ ? quiet_intervals : 1);
 }
@@ -379,7 +455,9 @@ Outcome<void> ContinuousBackup::flush() {
     auto stored = write_log(file, content);
     if (stored) break;
     // Only a restart can bring a new key from the environment.
-    if (stop_.stop_requested() || stored.error().code == Code::unauthenticated) return stored;
+    const Code code = stored.error().code;
+    if (stop_.stop_requested() || code == Code::unauthenticated || code == Code::wrong_cluster)
+      return stored;
     options_.progress(stored.error().message + ": trying again every " + std::to_string(pause_s) +
                       " s");
     options_.on_retry(stored.error());
@@ -388,12 +466,14 @@ Outcome<void> ContinuousBackup::flush() {
     }
   }
   archived_ = position_;
+  published_ = {};
   start_log();
   return {};
 }
 
 Outcome<void> ContinuousBackup::write_log(ChangeLog file, const std::string& content) {
   file.name = change_log_name(file);
+  if (auto own = admit_again(); !own) return own;
   if (auto stored = store_.write(file.name, content); !stored) return stored;
   options_.on_archived({file, changes_->count(), content.size()});
   return {};

@@ -34,6 +34,7 @@ struct ContinuousBackupOptions {
 
 // Runs until a stop request, and then writes the last change log. Resumes after the newest change
 // log in the location. If that history was compacted, starts a new log chain with a base backup.
+// Fails once a standby of the cluster was promoted and has taken over the location.
 [[nodiscard]] Outcome<void> run_continuous_backup(const client::Options& cluster,
                                                   const ContinuousBackupOptions& options);
 

@@ -7,6 +7,7 @@
 #include "node/backup/log_chain.h"
 #include "node/backup/unpacked_snapshot.h"
 #include "node/base/assert.h"
+#include "node/platform/posix/clock.h"
 #include "node/port/files.h"
 #include "node/storage/snapshot/changes_file.h"
 #include "node/storage/snapshot/container.h"
@@ -120,6 +121,63 @@ Outcome<Location::Writers> Location::writers() {
 }
 
 Outcome<void> Location::admit(const SourceCluster& source) {
+  return must_not_be_fenced(source)
+      .and_then([&] { return admit_owner(source); })
+      .and_then([&] { return must_not_be_guest(source); })
+      .map([&] { take_over_if_promoted(source); });
+}
+
+Outcome<bool> Location::admit_again(const SourceCluster& source) {
+  const auto record = read_text(primary_name);
+  if (!record) return tl::unexpected(record.error());
+  const Primary stored = parse_primary(*record).value_or(Primary());
+  if (stored.timelines.size() > primary_.timelines.size() ||
+      (!primary_changed_ && stored.cluster)) {
+    primary_ = stored;
+    primary_changed_ = false;
+  }
+  const auto allowed =
+      must_not_be_fenced(source).and_then([&] { return must_not_be_guest(source); });
+  if (!allowed) return tl::unexpected(allowed.error());
+  const bool unwritten = primary_changed_ && !primary_.timelines.empty();
+  if (!take_over_if_promoted(source) && !unwritten) return false;
+  return write_catalog().map([] { return true; });
+}
+
+Outcome<void> Location::must_not_be_fenced(const SourceCluster& source) const {
+  const Timelines& newest = primary_.timelines;
+  const Timelines own =
+      source.history.timelines.empty() ? Timelines{{source.cluster}} : source.history.timelines;
+  if (newest.empty() || newest.front() != own.front() || starts_with(own, newest)) return {};
+  return tl::unexpected(refuse_role(
+      source, "cluster " + to_hex(newest.back().cluster.value) + " was promoted after revision " +
+                  std::to_string(newest.back().after) + ", and is the primary"));
+}
+
+// Its backups would be newer than the primary's by name, and older by content.
+Outcome<void> Location::must_not_be_guest(const SourceCluster& source) const {
+  const bool others = is_shared() || (primary_.cluster && primary_.cluster != source.cluster);
+  if (!is_standby(source.history.role) || !others) return {};
+  return tl::unexpected(refuse_role(source, "a standby can only write to a location of its own"));
+}
+
+bool Location::take_over_if_promoted(const SourceCluster& source) {
+  const Timelines& own = source.history.timelines;
+  // A copy of the primary, such as a drill's, may have had a standby too.
+  const bool succeeds =
+      !primary_.cluster || std::ranges::count(own, primary_.cluster, &Timeline::cluster) > 0;
+  if (own.size() < 2 || is_standby(source.history.role) || own == primary_.timelines || !succeeds)
+    return false;
+  std::set<ClusterId> ancestors = primary_.ancestors;
+  for (const Timeline& each : own) ancestors.insert(each.cluster);
+  ancestors.erase(source.cluster);
+  primary_ = {source.cluster, backup_name(platform::posix::PosixClock().wall()),
+              std::move(ancestors), own};
+  primary_changed_ = true;
+  return true;
+}
+
+Outcome<void> Location::admit_owner(const SourceCluster& source) {
   if (auto ahead = must_not_be_behind(source); !ahead) return ahead;
   if (is_owner(source.cluster)) return {};
   const auto found = writers();
@@ -250,6 +308,16 @@ Failure Location::refuse(const SourceCluster& source, const std::string& why) co
       "` (on Kubernetes: spec.bootstrap.backup). To back up this cluster, choose another "
       "path");
   failure.code = Code::wrong_cluster;
+  failure.reason = Reason::foreign_location;
+  return failure;
+}
+
+Failure Location::refuse_role(const SourceCluster& source, const std::string& why) const {
+  Failure failure =
+      refusal(directory_of(store_->path_of(primary_name)) + " belongs to another cluster: " + why +
+                  ". Cluster " + to_hex(source.cluster.value) +
+                  " writes nothing there. To back it up, choose another path",
+              Code::wrong_cluster);
   failure.reason = Reason::foreign_location;
   return failure;
 }

@@ -1,7 +1,8 @@
 // A backup location with its owners. A location belongs to one cluster and its restored successors:
 // no other cluster may write or delete there. The evidence is the Catalog, the manifests of the
 // backups, and the lineage in the cluster's own state (node/kv/lineage.h). Each owner deletes only
-// its own files, until it takes over those of its ancestors (Primary).
+// its own files, until it takes over those of its ancestors (Primary). A promoted standby takes
+// over with its first write, and the clusters of earlier timelines are refused from then on.
 //
 // Owner: the operation. Thread: one; calls block.
 #pragma once
@@ -42,6 +43,9 @@ class Location {
   // snapshot from a cluster that is new here. Precondition: read() came before the cluster was
   // asked for its revision.
   [[nodiscard]] Outcome<void> admit(const SourceCluster& source);
+  // For a writer that was admitted a while ago: reads the primary record again, and fails if a
+  // standby was promoted since. True: the writer itself was, and has taken over.
+  [[nodiscard]] Outcome<bool> admit_again(const SourceCluster& source);
   [[nodiscard]] bool is_owner(ClusterId cluster) const { return catalog_.owners.contains(cluster); }
   // Whether owners are known, and the cluster is not one of them.
   [[nodiscard]] bool is_foreign(ClusterId cluster) const {
@@ -90,10 +94,16 @@ class Location {
   // Empty if the file is missing.
   [[nodiscard]] Outcome<std::string> read_text(const char* name);
   [[nodiscard]] Outcome<Catalog> read_catalog();
+  [[nodiscard]] Outcome<void> admit_owner(const SourceCluster& source);
+  [[nodiscard]] Outcome<void> must_not_be_fenced(const SourceCluster& source) const;
+  [[nodiscard]] Outcome<void> must_not_be_guest(const SourceCluster& source) const;
+  // True if it has taken over.
+  bool take_over_if_promoted(const SourceCluster& source);
   [[nodiscard]] Outcome<void> must_not_be_behind(const SourceCluster& source);
   [[nodiscard]] Outcome<void> must_be_plausible(const SourceCluster& source);
   [[nodiscard]] Outcome<void> admit_successor(const SourceCluster& source, const Writers& writers);
   [[nodiscard]] Failure refuse(const SourceCluster& source, const std::string& why) const;
+  [[nodiscard]] Failure refuse_role(const SourceCluster& source, const std::string& why) const;
 
   std::unique_ptr<BackupStore> store_;
   std::stop_token stop_;

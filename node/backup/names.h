@@ -26,6 +26,9 @@ namespace aspen::backup {
 // When the backup began. Precondition: is_backup_name(name).
 [[nodiscard]] UnixSeconds backup_time(std::string_view name);
 
+// Followed by a cluster's id: its state file (state_file.h).
+inline constexpr std::string_view state_file_prefix = ".aspen-state-";
+
 // What the name says of a change log. Its content: node/storage/snapshot/changes_file.h.
 struct ChangeLog {
   std::string name;

@@ -11,6 +11,7 @@
 #include <string>
 #include <variant>
 
+#include "node/backup/cluster_calls.h"
 #include "node/backup/failure.h"
 #include "node/backup/meter.h"
 #include "node/backup/store.h"
@@ -27,6 +28,7 @@ struct SourceCluster {
   const client::Options& options;
   ClusterId cluster;
   std::int64_t revision = 0;
+  RoleHistory history{};
 };
 
 struct SaveOptions {
@@ -50,7 +52,12 @@ struct SavedSnapshot {
 [[nodiscard]] Outcome<SavedSnapshot> save_snapshot(const client::Options& options,
                                                    const SaveOptions& save);
 
-// A checked snapshot of the cluster, in a temporary folder, for comparison with a store's backups.
+// A checked snapshot of the cluster at `revision_min` or later, in a temporary folder that the
+// store chooses.
+[[nodiscard]] Outcome<std::unique_ptr<UnpackedSnapshot>> download_snapshot(
+    const SourceCluster& cluster, std::int64_t revision_min, const BackupStore& store,
+    const std::stop_token& stop);
+// The same at any revision, for comparison with a store's backups.
 [[nodiscard]] Outcome<std::unique_ptr<UnpackedSnapshot>> fetch_snapshot(
     const SourceCluster& cluster, const BackupStore& store, const std::stop_token& stop);
 

@@ -25,6 +25,7 @@ struct Source {
   aspen::v1::StateResponse state;
   std::uint64_t applied_index = 0;
   std::int64_t revision = 0;  // the cluster's; 0: nobody could tell
+  RoleHistory history{};
 };
 
 // What is wrong with our own file ends the command; what is wrong with a member, does not.
@@ -59,13 +60,16 @@ Attempt<Source> reach(client::Options options, const std::string& endpoint) {
 }
 
 // Learns the revision that a current member has.
-Attempt<void> learn_revision(Source& source) {
+Attempt<void> learn_revision(Source& source, const SaveOptions& save) {
   if (source.state.state() == aspen::v1::NODE_STATE_REMOVED) {
     return of_member(source, "this member was removed from the cluster, so its data is stale");
   }
   const auto header = current_header(*source.client);
   if (!header) return of_member(header.error());
+  auto history = save.admit ? read_history(*source.client) : RoleHistory();
+  if (!history) return of_member(history.error());
   source.revision = header->revision();
+  source.history = std::move(*history);
   return {};
 }
 
@@ -188,10 +192,13 @@ Outcome<SavedSnapshot> save_snapshot(const client::Options& options, const SaveO
   for (const std::string& endpoint : options.endpoints) {
     auto source = reach(options, endpoint);
     const Attempt<void> current =
-        source ? learn_revision(*source) : of_member(source.error().failure);
+        source ? learn_revision(*source, save) : of_member(source.error().failure);
+    // A standby whose base copy is incomplete has nothing that could be restored.
+    if (!current && current.error().failure.reason == Reason::not_primary)
+      return tl::unexpected(current.error().failure);
     if (current && save.admit) {
-      const auto admitted =
-          save.admit({options, ClusterId(source->state.cluster_id()), source->revision});
+      const auto admitted = save.admit(
+          {options, ClusterId(source->state.cluster_id()), source->revision, source->history});
       if (!admitted) return tl::unexpected(admitted.error());
     }
     const Attempt<SavedSnapshot> saved =
@@ -211,11 +218,12 @@ Outcome<SavedSnapshot> save_snapshot(const client::Options& options, const SaveO
   return *saved;
 }
 
-Outcome<std::unique_ptr<UnpackedSnapshot>> fetch_snapshot(const SourceCluster& cluster,
-                                                          const BackupStore& store,
-                                                          const std::stop_token& stop) {
+Outcome<std::unique_ptr<UnpackedSnapshot>> download_snapshot(const SourceCluster& cluster,
+                                                             std::int64_t revision_min,
+                                                             const BackupStore& store,
+                                                             const std::stop_token& stop) {
   const std::string backup = store.path_of(catalog_name);
-  Failure last{client::Conclusion::refused, "no member of the cluster is reachable", ""};
+  Failure last{client::Conclusion::unreachable, "no member of the cluster is reachable", ""};
   for (const std::string& endpoint : cluster.options.endpoints) {
     const auto source = reach(cluster.options, endpoint);
     if (!source || source->state.cluster_id() != cluster.cluster.value) continue;
@@ -227,14 +235,24 @@ Outcome<std::unique_ptr<UnpackedSnapshot>> fetch_snapshot(const SourceCluster& c
     });
     const Outcome<void> checked =
         received || !taken ? unpacked->check() : tl::unexpected(received.error());
-    if (checked && unpacked->manifest().cluster == cluster.cluster) return unpacked;
+    const bool fits = checked && unpacked->manifest().cluster == cluster.cluster &&
+                      unpacked->manifest().revision >= revision_min;
+    if (fits) return unpacked;
     if (!checked) last = checked.error();
     if (stop.stop_requested()) break;
   }
-  last.conclusion = client::Conclusion::refused;
-  last.message =
-      "cannot check whether this cluster owns " + directory_of(backup) + ": " + last.message;
   return tl::unexpected(std::move(last));
+}
+
+Outcome<std::unique_ptr<UnpackedSnapshot>> fetch_snapshot(const SourceCluster& cluster,
+                                                          const BackupStore& store,
+                                                          const std::stop_token& stop) {
+  return download_snapshot(cluster, 0, store, stop).map_error([&store](Failure failure) {
+    failure.conclusion = client::Conclusion::refused;
+    failure.message = "cannot check whether this cluster owns " +
+                      directory_of(store.path_of(catalog_name)) + ": " + failure.message;
+    return failure;
+  });
 }
 
 }  // namespace aspen::backup

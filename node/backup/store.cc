@@ -17,7 +17,7 @@ namespace {
 
 bool is_ours(const std::string& name) {
   return is_backup_name(name) || parse_change_log_name(name).has_value() || name == catalog_name ||
-         name == primary_name;
+         name == primary_name || name.starts_with(state_file_prefix);
 }
 
 }  // namespace

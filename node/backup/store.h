@@ -77,7 +77,8 @@ class BackupStore {
   [[nodiscard]] virtual Outcome<std::unique_ptr<SnapshotWriter>> create_snapshot(
       const std::string& path, const std::stop_token& stop) = 0;
 
-  // These three accept only the names of backups, change logs, the catalog and the primary record.
+  // These three accept only the names of backups, change logs, the catalog, the primary record and
+  // state files.
   // Creates or replaces a small file, atomically and durably. Encrypts it if the store has keys.
   [[nodiscard]] Outcome<void> write(const std::string& name, std::string_view content);
   [[nodiscard]] Outcome<void> write_unencrypted(const std::string& name, std::string_view content);

@@ -257,6 +257,7 @@ void add_grammar(CLI::App& app, Parsed& parsed) {
   add_snapshot_commands(app, parsed);
   add_backup_commands(app, parsed);
   add_prefix_commands(app, parsed);
+  add_standby_commands(app, parsed);
   add_recover_command(app, parsed);
   add_actor_commands(app, parsed);
   add_log_commands(app, parsed);

@@ -138,6 +138,7 @@ void add_auth_commands(CLI::App& app, Parsed& parsed);
 void add_diagnosis_commands(CLI::App& app, Parsed& parsed);
 void add_import_command(CLI::App& app, Parsed& parsed);
 void add_prefix_commands(CLI::App& app, Parsed& parsed);
+void add_standby_commands(CLI::App& app, Parsed& parsed);
 void add_snapshot_commands(CLI::App& app, Parsed& parsed);
 void add_backup_commands(CLI::App& app, Parsed& parsed);
 void add_log_commands(CLI::App& app, Parsed& parsed);

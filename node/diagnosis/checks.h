@@ -15,6 +15,7 @@ void check_throttling(const Survey& survey, Findings& out);
 void check_readiness(const Survey& survey, Findings& out);
 void check_certificates(const Survey& survey, Findings& out);
 void check_backups(const Survey& survey, Findings& out);
+void check_standby(const Survey& survey, Findings& out);
 void check_versions(const Survey& survey, Findings& out);
 void check_ports(const Survey& survey, Findings& out);
 

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <optional>
 
 #include "node/base/quantity.h"
 #include "node/base/text.h"
@@ -225,6 +226,29 @@ void check_backups(const Survey& survey, Findings& out) {
                  backups.foreign ? "Check the location: each cluster needs one of its own."
                                  : "Take a backup with `aspenctl backup create`, and check the job "
                                    "that should have run."});
+}
+
+// A member that is cut off lags by itself, so the best one counts.
+void check_standby(const Survey& survey, Findings& out) {
+  constexpr double lag_seconds_max = 300;
+  std::optional<double> lag;
+  bool demoted = false;
+  for (const MemberSurvey& member : survey.members) {
+    if (!member.has_leader || !member.metrics.contains("aspen_standby")) continue;
+    const double seconds = value_of(member.metrics, "aspen_standby_lag_seconds");
+    lag = std::min(lag.value_or(seconds), seconds);
+    demoted = demoted || value_of(member.metrics, "aspen_standby_demoted") > 0;
+  }
+  if (demoted) {
+    out.push_back({"demoted", Severity::warning, "The cluster was demoted, and is read-only.",
+                   "It has received no changes from a new primary.",
+                   "Promote its standby, and run `aspenctl standby follow` on this cluster."});
+  } else if (lag > lag_seconds_max) {
+    out.push_back(
+        {"standby_lag", Severity::warning, "The standby lags behind its primary.",
+         fmt::format("A failover would lose the writes of the last {}.", seconds_text(*lag)),
+         "Check that `aspenctl standby follow` is running, and read its log."});
+  }
 }
 
 void check_versions(const Survey& survey, Findings& out) {

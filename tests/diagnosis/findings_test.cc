@@ -53,6 +53,17 @@ no sample
   EXPECT_EQ(checks_of(survey), "");
 }
 
+TEST(Findings, AStandbyLagsWhenAllItsMembersDo) {
+  Survey survey = healthy();
+  for (MemberSurvey& member : survey.members) member.metrics["aspen_standby"] = 1;
+  survey.members[0].metrics["aspen_standby_lag_seconds"] = 600;
+  EXPECT_EQ(checks_of(survey), "");
+  for (MemberSurvey& member : survey.members) member.metrics["aspen_standby_lag_seconds"] = 600;
+  EXPECT_EQ(checks_of(survey), "standby_lag");
+  survey.members[0].metrics["aspen_standby_demoted"] = 1;
+  EXPECT_EQ(checks_of(survey), "demoted");
+}
+
 TEST(Findings, CriticalOnesComeFirstAndThenCausesBeforeSymptoms) {
   Survey survey = healthy();
   survey.members[0].version = "0.3.0";

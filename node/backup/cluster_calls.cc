@@ -1,0 +1,33 @@
+#include "node/backup/cluster_calls.h"
+
+#include <grpcpp/support/status_code_enum.h>
+
+namespace aspen::backup {
+
+Outcome<etcdserverpb::ResponseHeader> current_header(client::Client& client) {
+  etcdserverpb::RangeRequest request;
+  request.set_key(std::string(1, '\0'));
+  const auto read = client.range(request);
+  if (read) return read->header();
+  if (read.error().reason != Reason::not_primary) return tl::unexpected(read.error());
+  const auto status = client.standby_status();
+  if (!status) return tl::unexpected(status.error());
+  if (status->role() == v1::CLUSTER_ROLE_COPYING) return tl::unexpected(read.error());
+  return status->header();
+}
+
+RoleHistory history_of(const v1::StandbyStatus& status) {
+  RoleHistory history{static_cast<ClusterRole>(status.role())};
+  for (const v1::Timeline& each : status.timelines())
+    history.timelines.push_back(
+        {ClusterId(each.cluster_id()), each.after_revision(), each.nonce()});
+  return history;
+}
+
+Outcome<RoleHistory> read_history(client::Client& client) {
+  const auto status = client.standby_status();
+  if (!status && status.error().status == ::grpc::StatusCode::UNIMPLEMENTED) return RoleHistory();
+  return status.map(history_of);
+}
+
+}  // namespace aspen::backup
