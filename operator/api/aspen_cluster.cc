@@ -165,6 +165,11 @@ std::optional<Complaint> read_backups(const Json& spec, Spec& out) {
     if (!wish) return wish.error();
     out.backup = *std::move(wish);
   }
+  if (spec.contains("standby")) {
+    auto standby = decode_standby_spec(child_of(spec, "standby"));
+    if (!standby) return standby.error();
+    out.standby = *std::move(standby);
+  }
   const Json& bootstrap = child_of(spec, "bootstrap");
   if (bootstrap.contains("backup")) {
     auto wish = decode_restore_wish(child_of(bootstrap, "backup"));
@@ -389,6 +394,7 @@ tl::expected<Cluster, Complaint> decode_cluster(const Json& object) {
   cluster.status = read_status(child_of(object, "status"));
   cluster.backups = decode_backup_record(child_of(child_of(object, "status"), "backup"));
   cluster.takeover = decode_takeover_record(child_of(child_of(object, "status"), "etcd"));
+  cluster.standby = decode_standby_status(child_of(child_of(object, "status"), "standby"));
   cluster.asked = child_of(object, "spec");
   auto spec = decode_spec(cluster.asked);
   if (!spec) return tl::unexpected<Complaint>(spec.error());

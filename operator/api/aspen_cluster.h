@@ -16,6 +16,7 @@
 
 #include "operator/api/auth.h"
 #include "operator/api/backup.h"
+#include "operator/api/standby.h"
 #include "operator/api/takeover.h"
 
 namespace aspen::api {
@@ -133,6 +134,7 @@ struct Spec {
   std::optional<RestoreWish> restore{};  // spec.bootstrap.backup
   std::optional<TakeoverWish> etcd{};    // spec.bootstrap.etcd
   std::optional<RecoveryWish> recovery{};
+  std::optional<StandbySpec> standby{};
   // For how many seconds a Node may be silent before its member is made anew elsewhere; 0: for
   // ever.
   std::int64_t replace_after = 0;
@@ -208,6 +210,7 @@ struct Cluster {
   Status status;
   BackupRecord backups;       // status.backup, which is written apart from the rest, as the next
   TakeoverRecord takeover{};  // status.etcd
+  StandbyStatus standby{};    // status.standby
 };
 
 // What is wrong with a resource, by the path of the field, and what is accepted.

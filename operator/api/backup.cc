@@ -29,30 +29,6 @@ std::int64_t time_of(const Json& object, const char* name) {
   return from_timestamp(text_of(object, name)).value_or(0);
 }
 
-tl::expected<BackupPlace, std::string> read_place(const Json& place, const std::string& path) {
-  BackupPlace out;
-  const Json& s3 = child_of(place, "s3");
-  out.service_account = text_of(place, "serviceAccountName");
-  if (!s3.empty()) {
-    out.bucket =
-        BackupPlace::Bucket{text_of(s3, "bucket"), text_of(s3, "endpoint"), text_of(s3, "region"),
-                            text_of(s3, "secret"), text_of(s3, "caSecret")};
-    const std::string style = text_of(s3, "addressingStyle");
-    if (!style.empty()) out.bucket->addressing = style == "Virtual" ? "virtual" : "path";
-    if (out.bucket->name.empty() || (out.bucket->secret.empty() && out.service_account.empty())) {
-      return tl::unexpected(path +
-                            ": s3.bucket is required, with either s3.secret or serviceAccountName");
-    }
-  }
-  out.claim = text_of(place, "claim");
-  out.path = text_of(place, "path");
-  out.encryption_secret = text_of(place, "encryptionSecret");
-  ASPEN_ASSERT(!out.bucket || !out.bucket->name.empty());
-  ASPEN_ASSERT(!out.bucket || !out.bucket->secret.empty() || !out.service_account.empty());
-  if (out.bucket.has_value() == out.claim.empty()) return out;
-  return tl::unexpected(path + ": expected either s3 or claim");
-}
-
 Backup::Status read_backup_status(const Json& status) {
   Backup::Status out;
   const std::string phase = text_of(status, "phase");
@@ -108,8 +84,32 @@ void put_time(Json& object, const char* name, std::int64_t time) {
 
 }  // namespace
 
+tl::expected<BackupPlace, std::string> decode_place(const Json& place, const std::string& path) {
+  BackupPlace out;
+  const Json& s3 = child_of(place, "s3");
+  out.service_account = text_of(place, "serviceAccountName");
+  if (!s3.empty()) {
+    out.bucket =
+        BackupPlace::Bucket{text_of(s3, "bucket"), text_of(s3, "endpoint"), text_of(s3, "region"),
+                            text_of(s3, "secret"), text_of(s3, "caSecret")};
+    const std::string style = text_of(s3, "addressingStyle");
+    if (!style.empty()) out.bucket->addressing = style == "Virtual" ? "virtual" : "path";
+    if (out.bucket->name.empty() || (out.bucket->secret.empty() && out.service_account.empty())) {
+      return tl::unexpected(path +
+                            ": s3.bucket is required, with either s3.secret or serviceAccountName");
+    }
+  }
+  out.claim = text_of(place, "claim");
+  out.path = text_of(place, "path");
+  out.encryption_secret = text_of(place, "encryptionSecret");
+  ASPEN_ASSERT(!out.bucket || !out.bucket->name.empty());
+  ASPEN_ASSERT(!out.bucket || !out.bucket->secret.empty() || !out.service_account.empty());
+  if (out.bucket.has_value() == out.claim.empty()) return out;
+  return tl::unexpected(path + ": expected either s3 or claim");
+}
+
 tl::expected<BackupWish, std::string> decode_backup_wish(const Json& wish) {
-  auto to = read_place(child_of(wish, "to"), "spec.backup.to");
+  auto to = decode_place(child_of(wish, "to"), "spec.backup.to");
   if (!to) return tl::unexpected(to.error());
   BackupWish out{text_of(wish, "schedule"), backups_kept, *std::move(to), flag_of(wish, "changes")};
   const std::int64_t keep = number_of(wish, "keep");
@@ -129,7 +129,7 @@ tl::expected<BackupWish, std::string> decode_backup_wish(const Json& wish) {
 }
 
 tl::expected<RestoreWish, std::string> decode_restore_wish(const Json& wish) {
-  auto from = read_place(child_of(wish, "from"), "spec.bootstrap.backup.from");
+  auto from = decode_place(child_of(wish, "from"), "spec.bootstrap.backup.from");
   if (!from) return tl::unexpected(from.error());
   ASPEN_ASSERT(from->bucket.has_value() == from->claim.empty());
   RestoreWish out{*std::move(from), text_of(wish, "name"), text_of(wish, "until"),
@@ -158,7 +158,7 @@ tl::expected<Backup, std::string> decode_backup(const Json& object) {
         std::string("metadata.name, .namespace, .uid or spec.cluster is missing"));
   }
   if (spec.contains("to")) {
-    auto to = read_place(child_of(spec, "to"), "spec.to");
+    auto to = decode_place(child_of(spec, "to"), "spec.to");
     if (!to) return tl::unexpected(to.error());
     out.to = *std::move(to);
   }

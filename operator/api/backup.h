@@ -105,6 +105,8 @@ struct Backup {
 };
 
 // Fails with the field's path and what is accepted.
+[[nodiscard]] tl::expected<BackupPlace, std::string> decode_place(const nlohmann::json& place,
+                                                                  const std::string& path);
 [[nodiscard]] tl::expected<BackupWish, std::string> decode_backup_wish(const nlohmann::json& wish);
 [[nodiscard]] tl::expected<RestoreWish, std::string> decode_restore_wish(
     const nlohmann::json& wish);

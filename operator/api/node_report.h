@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "node/base/replication.h"
 #include "node/base/snapshot_progress.h"
 
 namespace aspen::api {
@@ -83,6 +84,26 @@ struct NodeReport {
   std::uint64_t auth_version = 0;  // changes with users, roles and enforcement; 0: unknown
   bool denied = false;  // of an unreachable node: it runs, but the operator has no rights there
   friend bool operator==(const NodeReport&, const NodeReport&) = default;
+};
+
+// A cluster's role in replication, as its members report it.
+struct RoleReport {
+  ClusterRole role = ClusterRole::primary;
+  std::uint64_t cluster_id = 0;
+  std::uint64_t primary_id = 0;  // of the cluster that writes its last timeline
+  std::int64_t timeline = 1;
+  std::int64_t revision = 1;
+  std::string demotion_token{};
+  std::int64_t lag_revisions = 0;
+  std::int64_t lag_seconds = 0;
+};
+
+struct RoleChange {
+  enum class Kind : std::uint8_t { demote, promote, fail_over };
+  Kind kind = Kind::demote;
+  std::int64_t timeline = 0;  // it is refused on any other
+  std::string token{};        // of promote
+  friend bool operator==(const RoleChange&, const RoleChange&) = default;
 };
 
 }  // namespace aspen::api

@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "operator/control/secrets.h"
-#include "operator/plan/facts.h"
+#include "operator/control/member_targets.h"
 
 namespace aspen::control {
 
@@ -12,22 +11,6 @@ namespace {
 
 AccessWriter::RoleErrors cluster_error(const std::string& why) {
   return {{std::string(auth::root), why}};
-}
-
-// The leader first, and members that are not ready last.
-std::vector<std::string> endpoints_by_health(const api::Cluster& cluster) {
-  std::multimap<int, std::string> ranked;
-  for (int ordinal = 0; ordinal < cluster.spec.replicas; ++ordinal) {
-    const std::string name = cluster.name + "-" + std::to_string(ordinal);
-    const auto member = std::ranges::find(cluster.status.members, name, &api::MemberStatus::name);
-    const bool ready = member != cluster.status.members.end() && member->ready;
-    ranked.emplace((ready ? 0 : 2) + (name == cluster.status.leader ? 0 : 1),
-                   plan::client_address(cluster, ordinal));
-  }
-  std::vector<std::string> endpoints;
-  endpoints.reserve(ranked.size());
-  for (auto& [rank, endpoint] : ranked) endpoints.push_back(std::move(endpoint));
-  return endpoints;
 }
 
 AccessWriter::RoleErrors apply_steps(const ReconcilerPorts& ports, const NodeTargets& targets,
@@ -67,12 +50,11 @@ AccessWriter::RoleErrors AccessWriter::write(const ReconcilerPorts& ports,
                                              const api::Cluster& cluster,
                                              const KnownClients& clients,
                                              const std::stop_token& stop) {
-  const Object secret = ports.caches.store(resources::secrets)
-                            .find({cluster.space, secret_name(cluster, SecretKind::clients)});
-  const auto content = secret == nullptr ? std::nullopt : read_secret(*secret);
-  if (!content) return cluster_error("the cluster has no client certificate yet");
-  const NodeTargets targets{endpoints_by_health(cluster), credentials_of(*content)};
-  const std::string identity = cluster.uid + "/" + cluster.status.cluster_id;
+  const std::optional<NodeTargets> members = member_targets(ports.caches, cluster);
+  if (!members) return cluster_error("the cluster has no client certificate yet");
+  const NodeTargets& targets = *members;
+  const ClusterRole role = cluster.standby.role.value_or(ClusterRole::primary);
+  const std::string identity = cluster.uid + "/" + cluster.status.cluster_id + "/" + name_of(role);
   if (std::exchange(policy_of_, identity) != identity) policy_ = {};
   auto newer = ports.nodes.read_policy(targets, policy_.settings().version());
   if (!newer) return cluster_error(newer.error().message);
@@ -86,6 +68,11 @@ AccessWriter::RoleErrors AccessWriter::write(const ReconcilerPorts& ports,
   std::vector<plan::AccessStep> steps = plan::plan_access(cluster, policy_, grants);
   RoleErrors errors;
   std::erase_if(steps, [&](const plan::AccessStep& step) {
+    if (role != ClusterRole::primary) {
+      if (!step.withdraws)
+        errors.emplace(step.role, "the cluster is read-only, and has the users of its primary");
+      return true;
+    }
     if (step.withdraws || !cluster.spec.paused) return false;
     errors.emplace(step.role, "the cluster is paused");
     return true;

@@ -1,5 +1,5 @@
 // Keeps the users and roles of one cluster with spec.auth in line with its AspenClients.
-// A paused cluster only withdraws access.
+// A paused cluster only withdraws access, and a standby is not written to.
 //
 // Owner: the cluster's record in ClientReconciler. Thread: one at a time.
 #pragma once
@@ -33,7 +33,7 @@ class AccessWriter {
  private:
   // As last read. A copy of the volumes has the id of its original, and a recovery changes the id.
   auth::Policy policy_;
-  std::string policy_of_;  // the cluster's uid and id
+  std::string policy_of_;  // the cluster's uid, id and role
 };
 
 }  // namespace aspen::control

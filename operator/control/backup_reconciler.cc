@@ -30,16 +30,6 @@ std::vector<MetricSpec> backup_gauges(const NamespacedName& cluster) {
        labels}};
 }
 
-ApiResult<void> patch_status(ClusterApi& api, const ApiResource& resource, const std::string& name,
-                             Json status) {
-  Patch patch;
-  patch.subresource = "status";
-  patch.body = {{"status", std::move(status)}};
-  const ApiResult<Json> written = api.patch(resource, name, patch);
-  if (written || written.error().kind == ApiErrorKind::not_found) return {};
-  return tl::unexpected(written.error());
-}
-
 std::vector<api::Backup> backups_of(const ClusterApi& api) {
   std::vector<api::Backup> backups;
   for (const Object& object : api.all_seen(resources::aspen_backups)) {

@@ -56,4 +56,14 @@ std::optional<plan::BackupJob> ClusterJobs::observe(const Json& job) {
   return out;
 }
 
+ApiResult<void> patch_status(ClusterApi& api, const ApiResource& resource, const std::string& name,
+                             Json status) {
+  Patch patch;
+  patch.subresource = "status";
+  patch.body = {{"status", std::move(status)}};
+  const ApiResult<Json> written = api.patch(resource, name, patch);
+  if (written || written.error().kind == ApiErrorKind::not_found) return {};
+  return tl::unexpected(written.error());
+}
+
 }  // namespace aspen::control

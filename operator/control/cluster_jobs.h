@@ -27,7 +27,7 @@ class ClusterJobs {
 
   [[nodiscard]] ClusterApi& api() noexcept { return api_; }
   [[nodiscard]] std::int64_t now() const { return unix_seconds(ports_.clock); }
-  // The cached pods of one component: backup, changes or takeover.
+  // The cached pods of one component: backup, changes, standby or takeover.
   [[nodiscard]] std::vector<Json> pods_of(const char* component) const;
   // Null if its pods cannot be listed.
   [[nodiscard]] std::optional<plan::BackupJob> observe(const Json& job);
@@ -52,6 +52,10 @@ class ClusterJobs {
   ClusterApi api_;
   bool failed_ = false;
 };
+
+// A merge patch. An object that is gone is no failure.
+[[nodiscard]] ApiResult<void> patch_status(ClusterApi& api, const ApiResource& resource,
+                                           const std::string& name, Json status);
 
 // A Job that does not start, or that the API server refuses, causes no events.
 inline constexpr Duration job_recheck = std::chrono::seconds(5);

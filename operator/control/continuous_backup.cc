@@ -5,6 +5,7 @@
 #include "operator/control/job_words.h"
 #include "operator/control/observe.h"
 #include "operator/plan/backup_job.h"
+#include "operator/plan/standby.h"
 
 namespace aspen::control {
 namespace {
@@ -48,8 +49,10 @@ plan::ChangeLog ContinuousBackup::reconcile(ClusterJobs& jobs, const api::Cluste
   const std::string name = plan::changes_name(cluster);
   const Object present = jobs.api().seen(resources::deployments, name);
   const auto& backup = cluster.spec.backup;
-  // A hibernated or uninitialized cluster has no changes to follow.
-  const bool wanted = backup && backup->changes && !cluster.spec.hibernated;
+  // A hibernated or uninitialized cluster has no changes to follow, and a standby none of its own.
+  const bool standby = plan::may_be_standby(cluster);
+  if (standby && !cluster.standby.role) return {};
+  const bool wanted = backup && backup->changes && !cluster.spec.hibernated && !standby;
   if (cluster.spec.paused || !cluster.status.is("Initialized") || (!wanted && !present)) return {};
   const std::string uid = present ? text_field(*present, {"metadata", "uid"}) : "";
   if (!wanted) {

@@ -58,7 +58,8 @@ Controller::Controller(const Ports& ports, Options options)
       backups_(reconciler_ports_, options_.defaults, options_.concurrent_backups),
       clients_(reconciler_ports_),
       migrations_(reconciler_ports_, options_.defaults),
-      volume_jobs_(reconciler_ports_, options_.defaults) {
+      volume_jobs_(reconciler_ports_, options_.defaults),
+      standbys_(reconciler_ports_, options_.defaults) {
   caches_.add_all();
 }
 
@@ -148,6 +149,7 @@ bool Controller::has_caches_for(const WorkKey& key) const {
     return !watched || (caches_.synced(key.name.space) && synced(resources::aspen_clients));
   if (!caches_.synced(key.name.space)) return false;
   if (key.kind == WorkKind::migration) return true;
+  if (key.kind == WorkKind::standby) return synced(resources::deployments);
   return synced(resources::jobs) && synced(resources::job_pods) &&
          (key.kind == WorkKind::volume_jobs || synced(resources::aspen_backups));
 }
@@ -171,6 +173,7 @@ ReconcileResult Controller::reconcile(const WorkKey& key, const std::stop_token&
   if (key.kind == WorkKind::backups) return backups_.reconcile(key.name, stop);
   if (key.kind == WorkKind::clients) return clients_.reconcile(key.name, stop);
   if (key.kind == WorkKind::volume_jobs) return volume_jobs_.reconcile(key.name, stop);
+  if (key.kind == WorkKind::standby) return standbys_.reconcile(key.name, stop);
   return migrations_.reconcile(key.name, stop);
 }
 

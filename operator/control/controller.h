@@ -25,6 +25,7 @@
 #include "operator/control/kube_api.h"
 #include "operator/control/leader_elector.h"
 #include "operator/control/migration_reconciler.h"
+#include "operator/control/standby_reconciler.h"
 #include "operator/control/volume_job_reconciler.h"
 #include "operator/control/work_queue.h"
 #include "operator/port/kube_transport.h"
@@ -90,6 +91,7 @@ class Controller {
   ClientReconciler clients_;
   MigrationReconciler migrations_;
   VolumeJobReconciler volume_jobs_;
+  StandbyReconciler standbys_;
   bool started_ = false;
   std::jthread election_;
   std::jthread recording_;

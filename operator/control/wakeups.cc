@@ -18,6 +18,7 @@ Json client_inputs(const Json& cluster) {
           generation_of(cluster).value_or(0),
           text_field(cluster, {"metadata", "annotations", api::paused_annotation}),
           text_field(cluster, {"status", "clusterId"}),
+          text_field(cluster, {"status", "standby", "role"}),
           condition_that_holds(cluster, "Available") != nullptr,
           enforced == nullptr ? "" : text_field(*enforced, {"reason"})};
 }
@@ -29,8 +30,8 @@ Wakeups wakeups_of_cluster(const Change& change) {
       generation_of(*cluster) != number_field(*cluster, {"status", "observedGeneration"});
   const Priority priority = unobserved ? Priority::urgent : Priority::routine;
   Wakeups keys;
-  for (const WorkKind kind :
-       {WorkKind::cluster, WorkKind::backups, WorkKind::migration, WorkKind::volume_jobs}) {
+  for (const WorkKind kind : {WorkKind::cluster, WorkKind::backups, WorkKind::migration,
+                              WorkKind::volume_jobs, WorkKind::standby}) {
     keys.push_back({{kind, key}, priority});
   }
   if (change.kind != ChangeKind::modified ||
@@ -65,9 +66,10 @@ Wakeups wakeups_of_client_secret(const PackedObject& packed, const Caches& cache
 std::vector<WorkKind> readers_of(const ApiResource& resource) {
   using enum WorkKind;
   if (resource == resources::aspen_clients) return {clients};
-  if (resource == resources::aspen_backups || resource == resources::deployments) return {backups};
-  if (resource == resources::jobs || resource == resources::job_pods)
-    return {backups, migration, volume_jobs};
+  if (resource == resources::aspen_backups) return {backups};
+  if (resource == resources::deployments) return {backups, standby};
+  if (resource == resources::jobs) return {backups, migration, volume_jobs};
+  if (resource == resources::job_pods) return {backups, migration, volume_jobs, standby};
   if (resource == resources::claims) return {cluster, migration, volume_jobs};
   if (resource == resources::stateful_sets) return {cluster, volume_jobs};
   if (resource == resources::secrets) return {cluster, clients};

@@ -40,7 +40,7 @@ WorkQueue::WorkQueue(const Clock& clock, Telemetry& telemetry, Prng prng)
                                          {}},
                                         Buckets::request_seconds)) {
   for (const WorkKind kind : {WorkKind::cluster, WorkKind::backups, WorkKind::clients,
-                              WorkKind::migration, WorkKind::volume_jobs}) {
+                              WorkKind::migration, WorkKind::volume_jobs, WorkKind::standby}) {
     queues_.emplace(kind, KeyQueue(prng));
   }
 }

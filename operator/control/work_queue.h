@@ -22,7 +22,7 @@
 
 namespace aspen::control {
 
-enum class WorkKind : std::uint8_t { cluster, backups, clients, migration, volume_jobs };
+enum class WorkKind : std::uint8_t { cluster, backups, clients, migration, volume_jobs, standby };
 
 struct WorkKey {
   WorkKind kind;

@@ -43,22 +43,6 @@ void give_bucket_access(const api::BackupPlace::Bucket& bucket, Json& pod) {
   set_variable("AWS_CA_BUNDLE", std::string(store_ca_dir) + "/ca.crt", pod);
 }
 
-void give_access(const api::BackupPlace& place, Json& pod) {
-  ASPEN_ASSERT(place.bucket.has_value() == place.claim.empty());
-  // aspenctl verifies a backup by unpacking it in /tmp.
-  pod.at("volumes").push_back({{"name", "tmp"}, {"emptyDir", Json::object()}});
-  pod.at("containers").at(0).at("volumeMounts").push_back({{"name", "tmp"}, {"mountPath", "/tmp"}});
-  set_service_account(place.service_account, pod);
-  if (place.bucket) {
-    give_bucket_access(*place.bucket, pod);
-  } else {
-    mount_claim(place.claim, {"backups", backups_dir}, pod);
-  }
-  if (place.encryption_secret.empty()) return;
-  mount_secret(place.encryption_secret, {"backup-key", key_dir}, pod);
-  set_variable("ASPEN_BACKUP_KEY_FILE", std::string(key_dir) + "/key", pod);
-}
-
 // One that works on the volume of a member whose pod is not there.
 Json job_on_volume(const api::Cluster& cluster, const std::string& member, const std::string& name,
                    Json pod) {
@@ -91,6 +75,20 @@ bool may_run_old_aspenctl(const api::Cluster& cluster) {
 }
 
 }  // namespace
+
+void give_access(const api::BackupPlace& place, Json& pod) {
+  ASPEN_ASSERT(place.bucket.has_value() == place.claim.empty());
+  mount_scratch(pod);
+  set_service_account(place.service_account, pod);
+  if (place.bucket) {
+    give_bucket_access(*place.bucket, pod);
+  } else {
+    mount_claim(place.claim, {"backups", backups_dir}, pod);
+  }
+  if (place.encryption_secret.empty()) return;
+  mount_secret(place.encryption_secret, {"backup-key", key_dir}, pod);
+  set_variable("ASPEN_BACKUP_KEY_FILE", std::string(key_dir) + "/key", pod);
+}
 
 std::string place_of(const api::Cluster& cluster, const api::BackupPlace& place) {
   const std::string path = place.path.empty() ? cluster.space + "/" + cluster.name : place.path;
@@ -198,25 +196,8 @@ Json changes_deployment(const api::Cluster& cluster, const Defaults& defaults) {
   work.resources = client_resources();
   Json pod = client_pod(cluster, work, defaults);
   give_access(place, pod);
-  pod.erase("restartPolicy");
   let_in(cluster, pod);
-  const Json labels = client_labels(cluster, "changes");
-  Json selector = selector_labels(cluster);
-  selector["app.kubernetes.io/component"] = labels.at("app.kubernetes.io/component");
-  Json metadata = metadata_of(cluster, work.name);
-  ASPEN_ASSERT(selector != selector_labels(cluster));  // that is the members'
-  metadata["labels"] = labels;
-  const Json pod_template = client_template(cluster, labels, std::move(pod));
-  metadata["annotations"] = {{wish_annotation, template_hash(pod_template)}};
-  return {{"apiVersion", "apps/v1"},
-          {"kind", "Deployment"},
-          {"metadata", metadata},
-          {"spec",
-           {{"replicas", 1},
-            // Never two: each would write the same files.
-            {"strategy", {{"type", "Recreate"}}},
-            {"selector", {{"matchLabels", selector}}},
-            {"template", pod_template}}}};
+  return client_deployment(cluster, work.name, "changes", std::move(pod));
 }
 
 std::string restore_job_name(const api::Cluster& cluster) {

@@ -21,6 +21,9 @@ inline constexpr const char* recovery_job_stage = "Recovering";
 // Where the cluster's backups are, as aspenctl takes it.
 [[nodiscard]] std::string place_of(const api::Cluster& cluster, const api::BackupPlace& place);
 
+// Adds the volumes, Secrets and variables for that location to a client pod.
+void give_access(const api::BackupPlace& place, api::Json& pod);
+
 // Whether spec.backup.takeOver names this cluster. Precondition of both: spec.backup.
 [[nodiscard]] bool takes_over_backups(const api::Cluster& cluster);
 // False if the cluster's aspenctl would delete the backups that the cluster was restored from.

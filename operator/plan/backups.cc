@@ -8,6 +8,7 @@
 #include "node/base/assert.h"
 #include "operator/plan/backup_job.h"
 #include "operator/plan/schedule.h"
+#include "operator/plan/standby.h"
 
 namespace aspen::plan {
 
@@ -53,6 +54,7 @@ class Planner {
 
   void schedule() {
     if (!spec().backup || spec().backup->schedule.empty()) return;
+    if (may_be_standby(facts_.cluster)) return;  // its primary makes the backups
     const std::string& zone = spec().backup->time_zone;
     auto due = Schedule::parse(spec().backup->schedule, facts_.zone);
     if (!due) return refuse_schedule("spec.backup.schedule: " + due.error());

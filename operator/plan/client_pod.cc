@@ -170,6 +170,51 @@ void let_in(const api::Cluster& cluster, Json& pod) {
   mount_secret(cluster.name + "-client-tls", {"tls", client_tls_dir}, pod);
 }
 
+void add_source_tls_flags(const Mount& at, std::vector<std::string>& arguments) {
+  for (const auto& [flag, file] :
+       {std::pair("--from-cacert", "/ca.crt"), std::pair("--from-cert", "/tls.crt"),
+        std::pair("--from-key", "/tls.key")}) {
+    arguments.insert(arguments.end(), {flag, std::string(at.path) + file});
+  }
+}
+
+void add_source_login(const std::string& secret, Json& pod) {
+  if (secret.empty()) return;
+  for (const auto& [variable, key] :
+       {std::pair("ASPEN_FROM_USER", "username"), std::pair("ASPEN_FROM_PASSWORD", "password")}) {
+    const Json from = {{"secretKeyRef", {{"name", secret}, {"key", key}}}};
+    container_of(pod).at("env").push_back({{"name", variable}, {"valueFrom", from}});
+  }
+}
+
+void mount_scratch(Json& pod) {
+  pod.at("volumes").push_back({{"name", "tmp"}, {"emptyDir", Json::object()}});
+  container_of(pod).at("volumeMounts").push_back({{"name", "tmp"}, {"mountPath", "/tmp"}});
+}
+
+Json client_deployment(const api::Cluster& cluster, const std::string& name, const char* component,
+                       Json pod) {
+  ASPEN_ASSERT(!name.empty());
+  pod.erase("restartPolicy");
+  const Json labels = client_labels(cluster, component);
+  Json selector = selector_labels(cluster);
+  selector["app.kubernetes.io/component"] = labels.at("app.kubernetes.io/component");
+  Json metadata = metadata_of(cluster, name);
+  ASPEN_ASSERT(selector != selector_labels(cluster));  // that is the members'
+  metadata["labels"] = labels;
+  const Json pod_template = client_template(cluster, labels, std::move(pod));
+  metadata["annotations"] = {{wish_annotation, template_hash(pod_template)}};
+  return {{"apiVersion", "apps/v1"},
+          {"kind", "Deployment"},
+          {"metadata", metadata},
+          {"spec",
+           {{"replicas", 1},
+            // Never two: each would do the same work.
+            {"strategy", {{"type", "Recreate"}}},
+            {"selector", {{"matchLabels", selector}}},
+            {"template", pod_template}}}};
+}
+
 std::string all_endpoints(const api::Cluster& cluster) {
   std::string endpoints;
   for (int ordinal = 0; ordinal < cluster.spec.replicas; ++ordinal) {

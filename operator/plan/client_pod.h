@@ -52,6 +52,15 @@ void set_variable(const char* name, const std::string& value, api::Json& pod);
 [[nodiscard]] std::vector<std::string> connection_to(const api::Cluster& cluster,
                                                      const std::string& endpoints);
 void let_in(const api::Cluster& cluster, api::Json& pod);
+// For the cluster of --from: the flags for a mounted Secret with ca.crt, tls.crt and tls.key, and
+// the variables for a Secret with username and password, unless its name is empty.
+void add_source_tls_flags(const Mount& at, std::vector<std::string>& arguments);
+void add_source_login(const std::string& secret, api::Json& pod);
+// An emptyDir as /tmp, where aspenctl unpacks snapshots.
+void mount_scratch(api::Json& pod);
+// Runs one such pod for as long as it exists. `component` labels it.
+[[nodiscard]] api::Json client_deployment(const api::Cluster& cluster, const std::string& name,
+                                          const char* component, api::Json pod);
 // Those of all members that there may be, so that one that comes or goes restarts nothing.
 [[nodiscard]] std::string all_endpoints(const api::Cluster& cluster);
 

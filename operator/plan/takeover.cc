@@ -15,7 +15,7 @@ using api::TakeoverPhase;
 
 namespace {
 
-constexpr const char* source_dir = "/etc/aspen/etcd";
+constexpr Mount etcd_mount{"etcd", "/etc/aspen/etcd"};
 constexpr const char* word_dir = "/etc/aspen/word";
 constexpr const char* word_file = "/etc/aspen/word/switch";
 // The one place that every container may write to, though its root is read-only.
@@ -31,12 +31,7 @@ std::vector<std::string> arguments_of(const api::Cluster& cluster) {
                    {"import", "etcd", "--from", endpoints, "--replace", "--follow", "--fence",
                     "--until-file", word_file, "--while-equal", equal_file, "--copied-file",
                     copied_file, "--report", report_file});
-  if (wish.secret.empty()) return arguments;
-  for (const auto& [flag, file] :
-       {std::pair("--from-cacert", "/ca.crt"), std::pair("--from-cert", "/tls.crt"),
-        std::pair("--from-key", "/tls.key")}) {
-    arguments.insert(arguments.end(), {flag, std::string(source_dir) + file});
-  }
+  if (!wish.secret.empty()) add_source_tls_flags(etcd_mount, arguments);
   return arguments;
 }
 
@@ -51,15 +46,6 @@ void mount_word(Json& pod) {
       .push_back({{"name", "word"}, {"mountPath", word_dir}, {"readOnly", true}});
   container["readinessProbe"] = {{"exec", {{"command", {"test", "-e", equal_file}}}},
                                  {"periodSeconds", 2}};
-}
-
-void add_login(const std::string& secret, Json& pod) {
-  if (secret.empty()) return;
-  for (const auto& [variable, key] :
-       {std::pair("ASPEN_FROM_USER", "username"), std::pair("ASPEN_FROM_PASSWORD", "password")}) {
-    const Json from = {{"secretKeyRef", {{"name", secret}, {"key", key}}}};
-    pod.at("containers").at(0).at("env").push_back({{"name", variable}, {"valueFrom", from}});
-  }
 }
 
 bool has_begun(const api::Cluster& cluster) {
@@ -155,8 +141,8 @@ Json takeover_job(const api::Cluster& cluster, const Defaults& defaults) {
   pod["restartPolicy"] = "OnFailure";
   let_in(cluster, pod);
   const std::string& secret = cluster.spec.etcd->secret;
-  if (!secret.empty()) mount_secret(secret, {"etcd", source_dir}, pod);
-  add_login(cluster.spec.etcd->login_secret, pod);
+  if (!secret.empty()) mount_secret(secret, etcd_mount, pod);
+  add_source_login(cluster.spec.etcd->login_secret, pod);
   mount_word(pod);
   Json job = client_job(cluster, work.name, client_labels(cluster, "takeover"), std::move(pod));
   job.at("spec")["suspend"] = true;

@@ -63,6 +63,8 @@ using ChangeResult = tl::expected<void, ChangeFailure>;
 // Nothing: the known version is current.
 using PolicyResult = tl::expected<std::optional<auth::Update>, ChangeFailure>;
 
+using RoleResult = tl::expected<api::RoleReport, ChangeFailure>;
+
 // A connection takes memory, so only so many clusters of each lane are asked at a time. Silent
 // members then delay no cluster of another lane.
 enum class ReportLane : std::uint8_t { changed, operating, healthy, degraded };
@@ -100,6 +102,10 @@ class NodeControl {
                                                  std::uint64_t known_version) = 0;
   [[nodiscard]] virtual ChangeResult change_auth(const NodeTargets& targets,
                                                  const auth::Change& change) = 0;
+
+  [[nodiscard]] virtual RoleResult read_role(const NodeTargets& targets) = 0;
+  [[nodiscard]] virtual ChangeResult change_role(const NodeTargets& targets,
+                                                 const api::RoleChange& change) = 0;
 };
 
 }  // namespace aspen

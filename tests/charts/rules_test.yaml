@@ -507,3 +507,22 @@ tests:
     - {labels: '{alertname="AspenQuorumLost"}', value: 1}
     - {labels: '{alertname="AspenNoLeader"}', value: 1}
     - {labels: '{alertname="AspenDiskFull"}', value: 1}
+
+# The follower of standby a has died. Of standby b, only one member lags. Cluster d stays demoted.
+- name: standby clusters
+  interval: 1m
+  input_series:
+  - {series: 'aspen_standby_lag_seconds{aspen_io_cluster="a", namespace="n", pod="a-0"}', values: '0+60x60'}
+  - {series: 'aspen_standby_lag_seconds{aspen_io_cluster="b", namespace="n", pod="b-0"}', values: '0+60x60'}
+  - {series: 'aspen_standby_lag_seconds{aspen_io_cluster="b", namespace="n", pod="b-1"}', values: '1x60'}
+  - {series: 'aspen_standby_demoted{aspen_io_cluster="d", namespace="n", pod="d-0"}', values: '1x60'}
+  - {series: 'aspen_operator_leader_election_master_status{pod="o-0"}', values: '1x60'}
+  promql_expr_test:
+  - expr: ALERTS{alertstate="firing"}
+    eval_time: 9m
+    exp_samples: []
+  - expr: count by (alertname, aspen_io_cluster) (ALERTS{alertstate="firing"})
+    eval_time: 31m
+    exp_samples:
+    - {labels: '{alertname="AspenStandbyLagging", aspen_io_cluster="a"}', value: 1}
+    - {labels: '{alertname="AspenDemotedTooLong", aspen_io_cluster="d"}', value: 1}

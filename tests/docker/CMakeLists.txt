@@ -7,7 +7,7 @@ aspen_python_test(compose_test LABEL images EXTENDED TIMEOUT 1200 NEEDS aspen-et
 aspen_python_test(kubeadm_test LABEL kube-long TIMEOUT 2400 NEEDS aspen-etcd aspenctl)
 # It runs last, because it leaves static pods on the nodes.
 set_tests_properties(kubeadm_test PROPERTIES RESOURCE_LOCK kubernetes)
-foreach(earlier backup takeover volumes quorum upgrade issuer outages rotation)
+foreach(earlier backup takeover volumes quorum upgrade issuer outages rotation standby)
   set_property(TEST kubeadm_test APPEND PROPERTY DEPENDS kube_${earlier}_test)
 endforeach()
 aspen_python_test(tarball_test LABEL images EXTENDED NEEDS aspen-node aspen-etcd aspenctl)

@@ -59,6 +59,11 @@ spec:
           description: The current Raft term
           priority: 1
           jsonPath: .status.term
+        - name: Role
+          type: string
+          description: The role in replication, if the cluster has spec.standby
+          priority: 1
+          jsonPath: .status.standby.role
         - name: Backup
           type: date
           description: Start time of the latest successful backup
@@ -158,6 +163,9 @@ spec:
                     !self.version.matches('^v?0[.][0-2][.]')
                   message: auditLog needs version 0.3.0 or later
                   fieldPath: .settings
+                - rule: "!has(self.standby) || !has(self.version) || !self.version.matches('^v?0[.][0-3][.]')"
+                  message: standby needs version 0.4.0 or later
+                  fieldPath: .standby
                 - rule: has(self.auth) || !has(oldSelf.auth) || !oldSelf.auth.enabled
                   message: set auth.enabled to false before you remove auth
                   fieldPath: .auth
@@ -1856,6 +1864,215 @@ spec:
                             - rule: self.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*$')
                               message: >-
                                 must be a file name without a directory, such as aspen-20310401T030000Z.db
+                standby:
+                  type: object
+                  description: >-
+                    Replication from or to a cluster at another site. Each change of role names a timeline or a
+                    token and takes effect once, so removing a field or applying an older manifest changes no
+                    role. status.standby shows the role.
+                  properties:
+                    source:
+                      type: object
+                      description: >-
+                        What the cluster follows unless it is the primary. A new cluster with this field starts
+                        as a standby. Set exactly one of endpoints and backup.
+                      x-kubernetes-validations:
+                        - rule: has(self.endpoints) != has(self.backup)
+                          message: exactly one of endpoints and backup must be set
+                        - rule: has(self.endpoints) || !(has(self.secret) || has(self.loginSecret))
+                          message: secret and loginSecret need endpoints
+                      properties:
+                        endpoints:
+                          type: array
+                          minItems: 1
+                          maxItems: 16
+                          description: Client endpoints of the primary.
+                          items:
+                            type: string
+                            maxLength: 253
+                            pattern: '^(https?://)?([A-Za-z0-9]([-A-Za-z0-9._]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}$'
+                            description: An endpoint with host and port, such as https://east.example.com:2379.
+                        secret:
+                          type: string
+                          maxLength: 253
+                          pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                          description: >-
+                            Name of a Secret in this namespace with ca.crt, tls.crt and tls.key of an
+                            administrator of the primary, such as a copy of its Secret NAME-client-tls. By
+                            default the connection is plaintext.
+                        loginSecret:
+                          type: string
+                          maxLength: 253
+                          pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                          description: >-
+                            Name of a Secret in this namespace with the username and password of a user of the
+                            primary that has the role root.
+                        backup:
+                          type: object
+                          description: >-
+                            The primary's backup location, as in its spec.backup.to. The primary needs
+                            spec.backup.changes. Set exactly one of s3 and claim.
+                          x-kubernetes-validations:
+                            - rule: has(self.s3) != has(self.claim)
+                              message: exactly one of s3 and claim must be set
+                            - rule: "!has(self.s3) || has(self.s3.secret) || has(self.serviceAccountName)"
+                              message: s3.secret is required unless serviceAccountName is set
+                              fieldPath: .s3.secret
+                          properties:
+                            s3:
+                              type: object
+                              description: >-
+                                A bucket in Amazon S3 or an S3-compatible store such as MinIO or Ceph.
+                              required: [bucket]
+                              properties:
+                                bucket:
+                                  type: string
+                                  minLength: 3
+                                  maxLength: 63
+                                  description: Name of the bucket.
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^[a-z0-9][-a-z0-9.]*[a-z0-9]$')
+                                      message: >-
+                                        must be a bucket name of lowercase letters, digits, '-' and '.', such
+                                        as backups
+                                endpoint:
+                                  type: string
+                                  minLength: 8
+                                  maxLength: 253
+                                  description: >-
+                                    URL of an S3-compatible store, such as https://minio.example.com:9000.
+                                    Defaults to Amazon S3.
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^https?://[A-Za-z0-9]([-A-Za-z0-9._:]*[A-Za-z0-9])?$')
+                                      message: >-
+                                        must be an http:// or https:// URL without a path, such as
+                                        https://minio.example.com:9000
+                                region:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 63
+                                  description: Region of the bucket. Defaults to us-east-1.
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?$')
+                                      message: must be a region such as eu-central-1
+                                secret:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  description: >-
+                                    Name of a Secret in this namespace with the keys AWS_ACCESS_KEY_ID and
+                                    AWS_SECRET_ACCESS_KEY. All its keys become environment variables, so it
+                                    can also hold AWS_SESSION_TOKEN. Required unless serviceAccountName is
+                                    set.
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                      message: must be the name of a Secret, such as backup-credentials
+                                caSecret:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  description: >-
+                                    Name of a Secret in this namespace whose key ca.crt holds the CA
+                                    certificate of the endpoint. By default the public CAs are trusted.
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                      message: must be the name of a Secret, such as store-ca
+                                addressingStyle:
+                                  type: string
+                                  enum: [Path, Virtual]
+                                  description: >-
+                                    Whether requests name the bucket in the URL path or in the host name.
+                                    Defaults to Virtual for Amazon S3 and to Path for other stores.
+                            serviceAccountName:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              description: >-
+                                ServiceAccount of the pods that access this location. With IRSA or EKS Pod
+                                Identity, it replaces s3.secret.
+                              x-kubernetes-validations:
+                                - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                  message: must be the name of a ServiceAccount, such as backups
+                            encryptionSecret:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              description: >-
+                                Name of a Secret in this namespace whose entry "key" holds the key that
+                                encrypts and decrypts the backups. Generate the key with "aspenctl backup
+                                key". By default backups are not encrypted.
+                              x-kubernetes-validations:
+                                - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                  message: must be the name of a Secret, such as backup-key
+                            claim:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              description: >-
+                                Name of a PersistentVolumeClaim in this namespace that holds the backups. Pods
+                                on any Node must be able to mount it.
+                              x-kubernetes-validations:
+                                - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                  message: must be the name of a PersistentVolumeClaim, such as backups
+                            path:
+                              type: string
+                              minLength: 1
+                              maxLength: 512
+                              description: >-
+                                Directory of the primary's backups in the bucket or volume. Defaults to
+                                NAMESPACE/NAME of this cluster.
+                              x-kubernetes-validations:
+                                - rule: >-
+                                    self.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*(/[A-Za-z0-9_][-A-Za-z0-9_.]*)*$')
+                                  message: must be a relative path without a trailing slash, such as team/shop
+                    demote:
+                      type: object
+                      description: >-
+                        Makes this primary read-only, the first step of a switchover.
+                        status.standby.demotionToken then has the token for the other cluster.
+                      required: [clusterId, timeline]
+                      properties:
+                        clusterId:
+                          type: string
+                          maxLength: 16
+                          pattern: '^[0-9a-f]{16}$'
+                          description: This cluster's status.clusterId.
+                        timeline:
+                          type: integer
+                          format: int64
+                          minimum: 1
+                          description: This cluster's status.standby.timeline, or 1 if it has none.
+                    promotionToken:
+                      type: string
+                      maxLength: 128
+                      pattern: '^demoted-[0-9a-f]{16}-[0-9]+-[0-9]+-[0-9a-f]{16}-[0-9a-f]{8}$'
+                      description: >-
+                        Switchover. The old primary's status.standby.demotionToken. This standby becomes the
+                        primary when it has reached the token, and no write is lost.
+                    failover:
+                      type: object
+                      description: >-
+                        Makes this standby the primary without the old one. Writes that it has not received
+                        are lost, and its revision jumps.
+                      required: [clusterId, timeline]
+                      properties:
+                        clusterId:
+                          type: string
+                          maxLength: 16
+                          pattern: '^[0-9a-f]{16}$'
+                          description: This cluster's status.clusterId.
+                        timeline:
+                          type: integer
+                          format: int64
+                          minimum: 1
+                          description: This cluster's status.standby.timeline, or 1 if it has none.
+                    replaceRevision:
+                      type: integer
+                      format: int64
+                      minimum: 1
+                      description: >-
+                        If this demoted cluster or standby is at exactly this revision, data that its source
+                        lacks is discarded. status.standby.message names the revision.
                 auth:
                   type: object
                   description: >-
@@ -2133,6 +2350,39 @@ spec:
                       type: string
                       maxLength: 4096
                       description: The last error of the migration.
+                standby:
+                  type: object
+                  description: The cluster's role in replication (spec.standby).
+                  properties:
+                    role:
+                      type: string
+                      enum: [Primary, Demoted, Standby, Copying]
+                      description: >-
+                        Only a Primary accepts writes. Copying is a standby whose base copy is incomplete.
+                    timeline:
+                      type: integer
+                      format: int64
+                      description: Starts at 1, and grows with each promotion.
+                    primaryId:
+                      type: string
+                      maxLength: 16
+                      description: ID of the cluster that writes this timeline.
+                    demotionToken:
+                      type: string
+                      maxLength: 128
+                      description: Of a demoted cluster, for spec.standby.promotionToken of its standby.
+                    lagRevisions:
+                      type: integer
+                      format: int64
+                      description: Revisions that the source is known to have and this standby lacks.
+                    lagSeconds:
+                      type: integer
+                      format: int64
+                      description: Time since this standby last had all that the primary had.
+                    message:
+                      type: string
+                      maxLength: 4096
+                      description: Why replication or a requested change of role does not proceed.
                 clusterId:
                   type: string
                   maxLength: 16

@@ -111,6 +111,25 @@ groups:
       summary: Member {{ $labels.namespace }}/{{ $labels.pod }} has no leader.
       description: The member cannot serve writes or linearizable reads.
       runbook_url: runbooks.md#aspennoleader
+  - alert: AspenStandbyLagging
+    # A member that is cut off lags by itself, so the best one counts.
+    expr: min by (namespace, aspen_io_cluster) (aspen_standby_lag_seconds) > 300
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: Standby {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} lags behind its primary.
+      description: A failover would lose the writes of the last {{ $value | humanizeDuration }}.
+      runbook_url: runbooks.md#aspenstandbylagging
+  - alert: AspenDemotedTooLong
+    expr: min by (namespace, aspen_io_cluster) (aspen_standby_demoted) == 1
+    for: 30m
+    labels:
+      severity: warning
+    annotations:
+      summary: Cluster {{ $labels.namespace }}/{{ $labels.aspen_io_cluster }} is demoted and has no primary to follow.
+      description: The cluster has been read-only for 30 minutes, and receives no changes.
+      runbook_url: runbooks.md#aspendemotedtoolong
   - alert: AspenHighNumberOfLeaderChanges
     expr: >-
       max by (namespace, aspen_io_cluster) (increase(aspen_leader_changes_seen_total[15m])) >= 4

@@ -168,4 +168,39 @@ ChangeResult GrpcNodeControl::change_auth(const NodeTargets& targets, const auth
       targets, [&change](client::Client& client, Duration) { return client.change_auth(change); });
 }
 
+RoleResult GrpcNodeControl::read_role(const NodeTargets& targets) {
+  aspen::v1::StandbyStatus status;
+  const ChangeResult read = change(targets, [&status](client::Client& client, Duration left) {
+    auto answer = client.standby_status(std::min<Duration>(left, std::chrono::seconds(1)));
+    if (answer) status = *answer;
+    if (!answer) answer.error().conclusion = Conclusion::unreachable;  // so: ask the next one
+    return answer;
+  });
+  if (!read) return tl::unexpected(read.error());
+  if (status.timelines().empty() || !aspen::v1::ClusterRole_IsValid(status.role()))
+    return tl::unexpected(ChangeFailure{ChangeConclusion::refused, "the member's role is unknown"});
+  return api::RoleReport{static_cast<ClusterRole>(status.role()),
+                         status.header().cluster_id(),
+                         status.timelines().rbegin()->cluster_id(),
+                         status.timelines_size(),
+                         status.header().revision(),
+                         status.demotion_token(),
+                         status.lag_revisions(),
+                         static_cast<std::int64_t>(status.lag_seconds())};
+}
+
+ChangeResult GrpcNodeControl::change_role(const NodeTargets& targets,
+                                          const api::RoleChange& change) {
+  aspen::v1::DemoteRequest demote;
+  demote.set_timeline(static_cast<std::uint64_t>(change.timeline));
+  aspen::v1::PromoteRequest promote;
+  promote.set_demotion_token(change.token);
+  if (change.kind == api::RoleChange::Kind::fail_over)
+    promote.mutable_failover()->set_timeline(demote.timeline());
+  return this->change(targets, [&](client::Client& client, Duration left) {
+    return change.kind == api::RoleChange::Kind::demote ? client.demote(demote, left)
+                                                        : client.promote_standby(promote, left);
+  });
+}
+
 }  // namespace aspen::adapter::nodes

@@ -49,6 +49,9 @@ class GrpcNodeControl final : public NodeControl {
                                          std::uint64_t known_version) override;
   [[nodiscard]] ChangeResult change_auth(const NodeTargets& targets,
                                          const auth::Change& change) override;
+  [[nodiscard]] RoleResult read_role(const NodeTargets& targets) override;
+  [[nodiscard]] ChangeResult change_role(const NodeTargets& targets,
+                                         const api::RoleChange& change) override;
 
   [[nodiscard]] std::size_t connections() const;
 

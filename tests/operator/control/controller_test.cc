@@ -58,6 +58,8 @@ class SilentNodes final : public NodeControl {
   ChangeResult transfer(const NodeTargets&, std::uint64_t) override { return {}; }
   PolicyResult read_policy(const NodeTargets&, std::uint64_t) override { return {}; }
   ChangeResult change_auth(const NodeTargets&, const auth::Change&) override { return {}; }
+  RoleResult read_role(const NodeTargets&) override { return {}; }
+  ChangeResult change_role(const NodeTargets&, const api::RoleChange&) override { return {}; }
 };
 
 // One operator's process at the server that it shares with others; its writes are counted.

@@ -194,7 +194,19 @@ class ToldNodes final : public NodeControl {
     policy = policy.with(*update);
     return take("auth", targets);
   }
+  RoleResult read_role(const NodeTargets&) override { return role; }
+  ChangeResult change_role(const NodeTargets& targets, const api::RoleChange& change) override {
+    const bool demotes = change.kind == api::RoleChange::Kind::demote;
+    if (answer) {
+      role.role = demotes ? ClusterRole::demoted : ClusterRole::primary;
+      role.timeline += demotes ? 0 : 1;
+      role.primary_id = role.cluster_id;
+      role.demotion_token = demotes ? "token" : "";
+    }
+    return take(demotes ? "demote" : change.token.empty() ? "failover" : "promote", targets);
+  }
 
+  api::RoleReport role;
   bool delays = false;  // reports arrive when the test calls `delayed`
   std::vector<std::function<void()>> delayed;
   std::optional<auth::Change::Kind> refused_change;

@@ -109,7 +109,7 @@ TEST(WorkQueue, ReportsTheLongestRunningReconcile) {
 }
 
 constexpr std::array other_kinds{WorkKind::backups, WorkKind::clients, WorkKind::migration,
-                                 WorkKind::volume_jobs};
+                                 WorkKind::volume_jobs, WorkKind::standby};
 
 TEST(WorkQueue, NoKindTakesTheWorkersOfAnother) {
   World world;

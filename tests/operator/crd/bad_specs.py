@@ -24,6 +24,10 @@ def _etcd(*endpoints):
 AT_CREATION = [
     ("growth without a limit", {"storage": {"autoGrow": {}}}, "spec.storage.autoGrow.limit"),
     ("a limit that is no size", {"storage": {"autoGrow": {"limit": "much"}}}, "such as 100Gi"),
+    ("a standby of nothing", {"standby": {"source": {}}}, "exactly one of endpoints and backup"),
+    ("a failover of any cluster", {"standby": {"failover": {"timeline": 1}}}, "clusterId"),
+    ("a token that is cut", {"standby": {"promotionToken": "demoted-5d3c"}}, "promotionToken"),
+    ("a standby of 0.3.0", {"version": "0.3.0", "standby": {}}, "standby needs version 0.4.0"),
     ("a backup that goes nowhere", {"backup": {"schedule": "@daily"}}, "spec.backup.to"),
     ("a backup to no place", _to(path="a"), "exactly one of s3 and claim"),
     ("a backup to two places", _to(s3=S3, claim="backups"), "exactly one of s3 and claim"),

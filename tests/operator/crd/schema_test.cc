@@ -239,6 +239,9 @@ TEST(Schema, AFieldRestartsPodsExactlyIfItChangesWhatTheyStartWith) {
     const std::string top = path.substr(1, path.find('/', 1) - 1);
     const Json spec = {{top, first.at(top)}};
     EXPECT_TRUE(expect_restarts_of(without(spec, {"claim"}), path, change.value()) ||
+                expect_restarts_of(without(spec, {"backup"}), path, change.value()) ||
+                expect_restarts_of(without(spec, {"endpoints", "claim"}), path, change.value()) ||
+                expect_restarts_of(without(spec, {"endpoints", "s3"}), path, change.value()) ||
                 expect_restarts_of(without(spec, {"s3", "issuerRef"}), path, change.value()))
         << "sample_of() has no valid values for " << path;
   }

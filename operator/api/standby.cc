@@ -1,0 +1,80 @@
+#include "operator/api/standby.h"
+
+#include <array>
+#include <string_view>
+#include <utility>
+
+#include "node/base/assert.h"
+#include "node/base/text.h"
+#include "operator/api/aspen_cluster.h"
+#include "operator/api/json_text.h"
+
+namespace aspen::api {
+namespace {
+
+constexpr std::size_t standby_message_max = 4096;  // as the schema takes it at most
+// By the numbers of ClusterRole.
+constexpr std::array<std::string_view, 4> role_names{"Primary", "Demoted", "Standby", "Copying"};
+
+TimelineRef read_timeline_ref(const Json& reference) {
+  return {parse_id(text_of(reference, "clusterId")), number_of(reference, "timeline")};
+}
+
+tl::expected<StandbySource, std::string> read_standby_source(const Json& source) {
+  StandbySource out{list_of_texts(source, "endpoints"), std::nullopt, text_of(source, "secret"),
+                    text_of(source, "loginSecret")};
+  std::erase(out.endpoints, "");
+  if (out.endpoints.empty() != source.contains("backup"))
+    return tl::unexpected<std::string>("spec.standby.source: expected either endpoints or backup");
+  if (!out.endpoints.empty()) return out;
+  auto place = decode_place(child_of(source, "backup"), "spec.standby.source.backup");
+  if (!place) return tl::unexpected(place.error());
+  ASPEN_ASSERT(place->bucket.has_value() == place->claim.empty());
+  out.backup = *std::move(place);
+  return out;
+}
+
+Json unless_empty(const std::string& text) {
+  return text.empty() ? Json() : Json(text);
+}
+
+}  // namespace
+
+tl::expected<StandbySpec, std::string> decode_standby_spec(const Json& spec) {
+  StandbySpec out{std::nullopt, read_timeline_ref(child_of(spec, "demote")),
+                  text_of(spec, "promotionToken"), read_timeline_ref(child_of(spec, "failover")),
+                  number_of(spec, "replaceRevision")};
+  if (!spec.contains("source")) return out;
+  auto source = read_standby_source(child_of(spec, "source"));
+  if (!source) return tl::unexpected(source.error());
+  ASPEN_ASSERT(source->endpoints.empty() == source->backup.has_value());
+  out.source = *std::move(source);
+  return out;
+}
+
+StandbyStatus decode_standby_status(const Json& status) {
+  ASPEN_ASSERT(status.is_object());
+  for (std::size_t role = 0; role < role_names.size(); ++role) {
+    if (text_of(status, "role") != role_names[role]) continue;
+    return {static_cast<ClusterRole>(role),    number_of(status, "timeline"),
+            text_of(status, "primaryId"),      text_of(status, "demotionToken"),
+            number_of(status, "lagRevisions"), number_of(status, "lagSeconds"),
+            text_of(status, "message")};
+  }
+  return {};
+}
+
+Json encode(const StandbyStatus& status) {
+  if (!status.role) return {};
+  ASPEN_ASSERT(static_cast<std::size_t>(*status.role) < role_names.size());
+  const bool lags = is_standby(*status.role);
+  return {{"role", role_names[static_cast<std::size_t>(*status.role)]},
+          {"timeline", status.timeline},
+          {"primaryId", unless_empty(status.primary_id)},
+          {"demotionToken", unless_empty(status.demotion_token)},
+          {"lagRevisions", lags ? Json(status.lag_revisions) : Json()},
+          {"lagSeconds", lags ? Json(status.lag_seconds) : Json()},
+          {"message", unless_empty(truncated(status.message, standby_message_max))}};
+}
+
+}  // namespace aspen::api

@@ -1,0 +1,58 @@
+// Replication between two AspenClusters: spec.standby and status.standby. Unknown fields are
+// ignored; a malformed status counts as none.
+#pragma once
+
+#include <cstdint>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <tl/expected.hpp>
+#include <vector>
+
+#include "node/base/replication.h"
+#include "operator/api/backup.h"
+
+namespace aspen::api {
+
+struct StandbySource {
+  std::vector<std::string> endpoints;  // or
+  std::optional<BackupPlace> backup{};
+  std::string secret{};        // with ca.crt, tls.crt and tls.key; empty: plaintext
+  std::string login_secret{};  // with username and password; empty: no login
+};
+
+// Names one term of a cluster as primary or standby, so that a request takes effect at most once:
+// not after a later promotion, nor on a cluster that was created again from the same manifest.
+struct TimelineRef {
+  std::uint64_t cluster_id = 0;
+  std::int64_t timeline = 0;
+  friend bool operator==(const TimelineRef&, const TimelineRef&) noexcept = default;
+};
+
+struct StandbySpec {
+  std::optional<StandbySource> source{};
+  TimelineRef demote{};
+  std::string promotion_token{};
+  TimelineRef failover{};
+  std::int64_t replace_revision = 0;
+};
+
+struct StandbyStatus {
+  std::optional<ClusterRole> role{};  // nothing: there is no status
+  std::int64_t timeline = 0;
+  std::string primary_id{};
+  std::string demotion_token{};
+  std::int64_t lag_revisions = 0;
+  std::int64_t lag_seconds = 0;
+  std::string message{};
+  friend bool operator==(const StandbyStatus&, const StandbyStatus&) = default;
+};
+
+// Fails with the field's path and what is accepted.
+[[nodiscard]] tl::expected<StandbySpec, std::string> decode_standby_spec(
+    const nlohmann::json& spec);
+[[nodiscard]] StandbyStatus decode_standby_status(const nlohmann::json& status);
+// For a merge patch: null is what there is not.
+[[nodiscard]] nlohmann::json encode(const StandbyStatus& status);
+
+}  // namespace aspen::api

@@ -1,0 +1,118 @@
+#include "operator/plan/standby.h"
+
+#include <utility>
+#include <vector>
+
+#include "node/base/assert.h"
+#include "node/base/ids.h"
+#include "node/base/text.h"
+#include "operator/plan/backup_job.h"
+
+namespace aspen::plan {
+namespace {
+
+constexpr Mount source_mount{"source", "/etc/aspen/source"};
+
+bool has_source(const api::Cluster& cluster) {
+  return cluster.spec.standby && cluster.spec.standby->source;
+}
+
+// It was created to be a standby, and has none of its source's data yet.
+bool is_new_standby(const api::Cluster& cluster, const api::RoleReport& report) {
+  return has_source(cluster) && !cluster.spec.restore && !cluster.spec.etcd &&
+         report.timeline == 1 && report.revision == 1 && report.primary_id == report.cluster_id;
+}
+
+std::string standby_advice(const api::Cluster& cluster, const api::RoleReport& report) {
+  const api::StandbySpec spec = cluster.spec.standby.value_or(api::StandbySpec());
+  if (!spec.promotion_token.empty() && !parse_demotion_token(spec.promotion_token))
+    return "spec.standby.promotionToken is malformed: copy status.standby.demotionToken of the old "
+           "primary";
+  if (report.role != ClusterRole::primary && !spec.source)
+    return "the cluster is read-only, and follows nothing: set spec.standby.source";
+  if (report.role == ClusterRole::primary && spec.source && report.timeline == 1)
+    return "the cluster has data, so it follows spec.standby.source only after spec.standby.demote";
+  return "";
+}
+
+}  // namespace
+
+bool may_be_standby(const api::Cluster& cluster) {
+  return cluster.standby.role ? is_standby(*cluster.standby.role) : has_source(cluster);
+}
+
+std::optional<api::RoleChange> role_change(const api::Cluster& cluster,
+                                           const api::RoleReport& report) {
+  using enum api::RoleChange::Kind;
+  if (!cluster.spec.standby || cluster.spec.paused) return std::nullopt;
+  ASPEN_ASSERT(report.timeline > 0);
+  const api::StandbySpec& spec = *cluster.spec.standby;
+  const api::TimelineRef present{report.cluster_id, report.timeline};
+  if (report.role == ClusterRole::primary) {
+    // A new standby must take no writes while its follower starts.
+    if (spec.demote != present && !is_new_standby(cluster, report)) return std::nullopt;
+    return api::RoleChange{demote, report.timeline};
+  }
+  // A token of an earlier timeline is left over from an earlier switchover.
+  const auto token = parse_demotion_token(spec.promotion_token);
+  const bool pending = token && token->cluster.value != report.cluster_id &&
+                       std::cmp_greater_equal(token->timeline, report.timeline);
+  ASPEN_ASSERT(!pending || !spec.promotion_token.empty());
+  const bool reached = pending && report.demotion_token == to_string(*token);
+  if (spec.failover == present && !reached) return api::RoleChange{fail_over, report.timeline};
+  if (pending) return api::RoleChange{promote, report.timeline, spec.promotion_token};
+  return std::nullopt;
+}
+
+api::StandbyStatus standby_status(const api::Cluster& cluster, const api::RoleReport& report) {
+  if (!cluster.spec.standby && report.role == ClusterRole::primary) return {};
+  if (report.role != ClusterRole::primary && is_new_standby(cluster, report))
+    return {ClusterRole::copying, report.timeline};
+  // A standby's copy of the token would invite its promotion by mistake.
+  const bool demoted = report.role == ClusterRole::demoted;
+  return {report.role,
+          report.timeline,
+          to_hex(report.primary_id),
+          demoted ? report.demotion_token : "",
+          report.lag_revisions,
+          report.lag_seconds,
+          standby_advice(cluster, report)};
+}
+
+std::string follower_name(const api::Cluster& cluster) {
+  return cluster.name + "-standby";
+}
+
+api::Json follower_deployment(const api::Cluster& cluster, const Defaults& defaults) {
+  ASPEN_ASSERT(has_source(cluster));
+  const api::StandbySpec& spec = *cluster.spec.standby;
+  const api::StandbySource& source = *spec.source;
+  ASPEN_ASSERT(source.endpoints.empty() == source.backup.has_value());
+  Work work{follower_name(cluster), connection_to(cluster, all_endpoints(cluster)),
+            client_resources()};
+  std::vector<std::string>& arguments = work.arguments;
+  arguments.insert(arguments.end(), {"standby", "follow", "--from",
+                                     source.backup ? place_of(cluster, *source.backup)
+                                                   : join_list(source.endpoints, ",")});
+  if (!source.secret.empty()) add_source_tls_flags(source_mount, arguments);
+  if (spec.replace_revision != 0)
+    arguments.insert(arguments.end(),
+                     {"--replace-revision", std::to_string(spec.replace_revision)});
+  api::Json pod = client_pod(cluster, work, defaults);
+  source.backup ? give_access(*source.backup, pod) : mount_scratch(pod);
+  if (!source.secret.empty()) mount_secret(source.secret, source_mount, pod);
+  add_source_login(source.login_secret, pod);
+  let_in(cluster, pod);
+  return client_deployment(cluster, work.name, "standby", std::move(pod));
+}
+
+std::string follower_error(std::string message) {
+  // The lines before it are progress.
+  const std::size_t error = message.rfind("aspenctl: ");
+  if (error == std::string::npos) return "";
+  message.erase(0, error);
+  replace_all(message, "add --replace-revision", "set spec.standby.replaceRevision to");
+  return in_field_names(std::move(message), Reason::none, "spec.standby.source.backup");
+}
+
+}  // namespace aspen::plan
