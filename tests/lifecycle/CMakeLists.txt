@@ -1,10 +1,15 @@
 aspen_python_test(lifecycle_model_test LABEL unit SCRIPT model_test.py)
 aspen_python_test(lifecycle_test LABEL interop EXTENDED TIMEOUT 1800
   NEEDS aspen-node aspen-etcd aspenctl
-  SCRIPT run --cover --without prefixes --steps 8 --seed 444 --seed 694 --seed 309 --seed 515)
+  SCRIPT run --cover --without prefixes --without standbys
+         --steps 8 --seed 444 --seed 694 --seed 309 --seed 515)
 aspen_python_test(lifecycle_short_test LABEL interop EXTENDED TIMEOUT 900
   NEEDS aspen-node aspen-etcd aspenctl
-  SCRIPT run --without etcd --without releases --without prefixes --steps 6 --seed 141)
+  SCRIPT run --without etcd --without releases --without prefixes --without standbys
+         --steps 6 --seed 141)
 aspen_python_test(lifecycle_prefix_test LABEL interop EXTENDED TIMEOUT 900
   NEEDS aspen-node aspen-etcd aspenctl
-  SCRIPT run --without etcd --without releases --steps 7 --seed 41)
+  SCRIPT run --without etcd --without releases --without standbys --steps 7 --seed 41)
+aspen_python_test(lifecycle_standby_test LABEL interop EXTENDED TIMEOUT 900
+  NEEDS aspen-node aspen-etcd aspenctl
+  SCRIPT run --without etcd --without releases --without prefixes --steps 6 --seed 241)

@@ -16,7 +16,8 @@ DENIALS = (BAD_TOKEN, DENIED, NO_LOGIN, "authentication failed")
 COMPACTED = "required revision has been compacted"
 NO_SPACE = "database space exceeded"
 # The manual says that a write with one of these errors has no effect.
-REFUSALS = (*DENIALS, NO_SPACE, "too many requests", "etcdserver: no leader", "Connection refused")
+REFUSALS = (*DENIALS, NO_SPACE, "too many requests", "etcdserver: no leader", "Connection refused",
+            "read-only")
 
 
 class Failed(Exception):

@@ -24,13 +24,13 @@ class State:
     archive: list = dataclasses.field(default_factory=list)  # the recovery targets, oldest first
     following: bool = False  # whether continuous backup runs
     successor: bool = False  # whether a restore or a recovery created the cluster
-    fenced: bool = False  # whether a prefix was restored or moved, which ends all downgrades
+    fenced: bool = False  # whether it has had a fence or a standby, which ends all downgrades
 
 
 class Operation:
     """A subclass registers itself under its name in kebab case."""
     weight = 1
-    needs = None  # "etcd", "releases" or "prefixes"
+    needs = None  # "etcd", "releases", "prefixes" or "standbys"
     programs = ("aspen-node", "aspen-etcd")
     before_leases = False  # whether the load must not grant a lease until this has run
 

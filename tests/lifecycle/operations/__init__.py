@@ -1,2 +1,2 @@
 """Importing this package fills plan.REGISTRY."""
-from . import access, backups, etcd, members, prefixes, releases, storage  # noqa: F401
+from . import access, backups, etcd, members, prefixes, releases, standbys, storage  # noqa: F401
