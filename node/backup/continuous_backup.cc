@@ -202,6 +202,7 @@ class ContinuousBackup {
   steady_clock::time_point published_{};  // when the state file was last due
   bool token_published_ = false;          // since the role last changed
   std::string state_error_;
+  steady_clock::time_point admit_at_{};
 };
 
 Outcome<void> ContinuousBackup::begin() {
@@ -395,7 +396,7 @@ void ContinuousBackup::note_role() {
   if (!now || *now == history_) return;
   history_ = std::move(*now);
   token_published_ = false;
-  published_ = {};
+  published_ = admit_at_ = {};
 }
 
 bool ContinuousBackup::awaits_token() const {
@@ -412,8 +413,7 @@ Outcome<void> ContinuousBackup::publish_state() {
   const auto state = pull_from(client_, {.after = archived_, .sync = true});
   if (!state || state->source.cluster != cluster_) return {};
   history_ = {state->source.role, state->source.timelines};
-  const Outcome<void> written =
-      admit_again().and_then([&] { return write_state_file(store_, *state); });
+  Outcome<void> written = admit_again().and_then([&] { return write_state_file(store_, *state); });
   if (!written && written.error().code == Code::wrong_cluster) return written;
   token_published_ = written && state->source.nonce != 0 &&
                      state->through == state->source.revision &&
@@ -424,11 +424,17 @@ Outcome<void> ContinuousBackup::publish_state() {
   return {};
 }
 
+// Archiving must not depend on reads. If the record is unreadable, a fenced cluster may add files,
+// which no restore of the new primary uses.
 Outcome<void> ContinuousBackup::admit_again() {
-  return location_.admit_again({cluster_options_, cluster_, position_, history_})
-      .map([this](bool promoted) {
-        if (promoted) base_.want();
-      });
+  if (steady_clock::now() < admit_at_) return {};
+  const auto promoted = location_.admit_again({cluster_options_, cluster_, position_, history_});
+  if (!promoted && promoted.error().code == Code::wrong_cluster)
+    return tl::unexpected(promoted.error());
+  admit_at_ = steady_clock::now() +
+              (promoted ? Duration(std::chrono::milliseconds(200)) : std::chrono::minutes(5));
+  if (promoted.value_or(false)) base_.want();
+  return {};
 }
 
 void ContinuousBackup::fetch_lease_ttls() {

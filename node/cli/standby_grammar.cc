@@ -1,9 +1,12 @@
 // aspenctl standby: follow a primary, switch over, and fail over.
 #include <algorithm>
+#include <chrono>
 #include <cmath>
+#include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <thread>
 
 #include "node/backup/cluster_calls.h"
 #include "node/backup/standby/follower.h"
@@ -12,6 +15,7 @@
 #include "node/cli/grammar.h"
 #include "node/cli/interruption.h"
 #include "node/kv/replication.h"
+#include "node/port/sleep.h"
 
 namespace aspen::cli {
 namespace {
@@ -88,8 +92,18 @@ void share_login(const client::Credentials& from, client::Credentials& to) {
   to.password = from.password;
 }
 
+// A call to a silent bucket cannot be interrupted, and the follower has nothing to save.
+std::jthread exit_soon_after(const std::stop_token& stop) {
+  return std::jthread([stop](const std::stop_token& done) {
+    while (!stop.stop_requested() && sleep_unless_stopped(done, std::chrono::milliseconds(500))) {
+    }
+    if (sleep_unless_stopped(done, std::chrono::seconds(5))) std::_Exit(0);
+  });
+}
+
 client::Outcome<Report> run_follow(const Parsed& parsed, const StandbyArguments& arguments) {
   const Interruption interruption(-1);  // before the clients start their threads
+  const std::jthread watchdog = exit_soon_after(interruption.token());
   client::Options own = parsed.options;
   client::Options other = parsed.other_options;
   share_login(own.credentials, other.credentials);

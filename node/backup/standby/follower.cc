@@ -134,7 +134,7 @@ class Follower {
   }
 
   // Decides what a failure means once the session has begun.
-  Outcome<Duration> recover(Failure failure) {
+  Outcome<Duration> recover(const Failure& failure) {
     const Outcome<void> status = read_status();
     if (promoted_ || (!status && !client::may_pass(status.error())))
       return status.map([] { return Duration(); });
