@@ -16,10 +16,6 @@ constexpr std::size_t standby_message_max = 4096;  // as the schema takes it at 
 // By the numbers of ClusterRole.
 constexpr std::array<std::string_view, 4> role_names{"Primary", "Demoted", "Standby", "Copying"};
 
-TimelineRef read_timeline_ref(const Json& reference) {
-  return {parse_id(text_of(reference, "clusterId")), number_of(reference, "timeline")};
-}
-
 tl::expected<StandbySource, std::string> read_standby_source(const Json& source) {
   StandbySource out{list_of_texts(source, "endpoints"), std::nullopt, text_of(source, "secret"),
                     text_of(source, "loginSecret")};
@@ -41,9 +37,14 @@ Json unless_empty(const std::string& text) {
 }  // namespace
 
 tl::expected<StandbySpec, std::string> decode_standby_spec(const Json& spec) {
-  StandbySpec out{std::nullopt, read_timeline_ref(child_of(spec, "demote")),
-                  text_of(spec, "promotionToken"), read_timeline_ref(child_of(spec, "failover")),
+  const Json& promote = child_of(spec, "promote");
+  StandbySpec out{std::nullopt,
+                  text_of(child_of(spec, "demote"), "timelineId"),
+                  text_of(child_of(spec, "failover"), "timelineId"),
+                  parse_id(text_of(promote, "clusterId")),
+                  text_of(promote, "token"),
                   number_of(spec, "replaceRevision")};
+  ASPEN_ASSERT(!out.source);
   if (!spec.contains("source")) return out;
   auto source = read_standby_source(child_of(spec, "source"));
   if (!source) return tl::unexpected(source.error());
@@ -57,9 +58,10 @@ StandbyStatus decode_standby_status(const Json& status) {
   for (std::size_t role = 0; role < role_names.size(); ++role) {
     if (text_of(status, "role") != role_names[role]) continue;
     return {static_cast<ClusterRole>(role),    number_of(status, "timeline"),
-            text_of(status, "primaryId"),      text_of(status, "demotionToken"),
-            number_of(status, "lagRevisions"), number_of(status, "lagSeconds"),
-            text_of(status, "message")};
+            text_of(status, "timelineId"),     text_of(status, "primaryId"),
+            text_of(status, "demotionToken"),  number_of(status, "lagRevisions"),
+            number_of(status, "lagSeconds"),   text_of(status, "message"),
+            text_of(status, "refusedFailover")};
   }
   return {};
 }
@@ -70,6 +72,8 @@ Json encode(const StandbyStatus& status) {
   const bool lags = is_standby(*status.role);
   return {{"role", role_names[static_cast<std::size_t>(*status.role)]},
           {"timeline", status.timeline},
+          {"timelineId", unless_empty(status.timeline_id)},
+          {"refusedFailover", unless_empty(status.refused_failover)},
           {"primaryId", unless_empty(status.primary_id)},
           {"demotionToken", unless_empty(status.demotion_token)},
           {"lagRevisions", lags ? Json(status.lag_revisions) : Json()},

@@ -21,30 +21,28 @@ struct StandbySource {
   std::string login_secret{};  // with username and password; empty: no login
 };
 
-// Names one term of a cluster as primary or standby, so that a request takes effect at most once:
-// not after a later promotion, nor on a cluster that was created again from the same manifest.
-struct TimelineRef {
-  std::uint64_t cluster_id = 0;
-  std::int64_t timeline = 0;
-  friend bool operator==(const TimelineRef&, const TimelineRef&) noexcept = default;
-};
-
+// Each request names this cluster, and its place in the history, so that it takes effect at most
+// once: not after a later promotion, nor on a cluster that was created again from the same
+// manifest.
 struct StandbySpec {
   std::optional<StandbySource> source{};
-  TimelineRef demote{};
+  std::string demote{};    // a StandbyStatus::timeline_id
+  std::string failover{};  // the same
+  std::uint64_t promoted_cluster = 0;
   std::string promotion_token{};
-  TimelineRef failover{};
   std::int64_t replace_revision = 0;
 };
 
 struct StandbyStatus {
   std::optional<ClusterRole> role{};  // nothing: there is no status
   std::int64_t timeline = 0;
+  std::string timeline_id{};
   std::string primary_id{};
   std::string demotion_token{};
   std::int64_t lag_revisions = 0;
   std::int64_t lag_seconds = 0;
   std::string message{};
+  std::string refused_failover{};  // as in the specification; it must not take effect later
   friend bool operator==(const StandbyStatus&, const StandbyStatus&) = default;
 };
 

@@ -19,20 +19,39 @@ bool has_source(const api::Cluster& cluster) {
 
 // It was created to be a standby, and has none of its source's data yet.
 bool is_new_standby(const api::Cluster& cluster, const api::RoleReport& report) {
-  return has_source(cluster) && !cluster.spec.restore && !cluster.spec.etcd &&
-         report.timeline == 1 && report.revision == 1 && report.primary_id == report.cluster_id;
+  return has_source(cluster) && cluster.standby.role == ClusterRole::copying &&
+         report.timeline == 1 && report.primary_id == report.cluster_id;
+}
+
+ClusterRole shown_role(const api::Cluster& cluster, const api::RoleReport& report) {
+  return is_new_standby(cluster, report) ? ClusterRole::copying : report.role;
+}
+
+// A base copy ends only once the primary is back, which is the worst time for a failover.
+std::string refused_failover(const api::Cluster& cluster, const api::RoleReport& report) {
+  const std::string asked = cluster.spec.standby ? cluster.spec.standby->failover : "";
+  const bool refused = asked == cluster.standby.refused_failover ||
+                       shown_role(cluster, report) == ClusterRole::copying;
+  return refused && asked == to_hex(report.timeline_id) ? asked : "";
 }
 
 std::string standby_advice(const api::Cluster& cluster, const api::RoleReport& report) {
+  constexpr std::int64_t lag_seconds_max = 300;
   const api::StandbySpec spec = cluster.spec.standby.value_or(api::StandbySpec());
+  const ClusterRole role = shown_role(cluster, report);
+  ASPEN_ASSERT(role == report.role || role == ClusterRole::copying);
+  if (!refused_failover(cluster, report).empty())
+    return "spec.standby.failover was refused during a base copy: to try again, remove it and add "
+           "it again";
   if (!spec.promotion_token.empty() && !parse_demotion_token(spec.promotion_token))
-    return "spec.standby.promotionToken is malformed: copy status.standby.demotionToken of the old "
+    return "spec.standby.promote.token is malformed: copy status.standby.demotionToken of the old "
            "primary";
-  if (report.role != ClusterRole::primary && !spec.source)
-    return "the cluster is read-only, and follows nothing: set spec.standby.source";
-  if (report.role == ClusterRole::primary && spec.source && report.timeline == 1)
-    return "the cluster has data, so it follows spec.standby.source only after spec.standby.demote";
-  return "";
+  if (role == ClusterRole::primary) return "";
+  if (!spec.source) return "the cluster is read-only, and follows nothing: set spec.standby.source";
+  ASPEN_ASSERT(has_source(cluster));
+  const std::string log = "see `kubectl logs deploy/" + follower_name(cluster) + "`";
+  if (role == ClusterRole::demoted) return "waiting for the source to be promoted: " + log;
+  return report.lag_seconds > lag_seconds_max ? "the standby does not keep up: " + log : "";
 }
 
 }  // namespace
@@ -41,13 +60,18 @@ bool may_be_standby(const api::Cluster& cluster) {
   return cluster.standby.role ? is_standby(*cluster.standby.role) : has_source(cluster);
 }
 
+bool starts_as_standby(const api::Cluster& cluster, bool has_data) {
+  return has_source(cluster) && !cluster.standby.role && !cluster.status.is("Initialized") &&
+         !has_data;
+}
+
 std::optional<api::RoleChange> role_change(const api::Cluster& cluster,
                                            const api::RoleReport& report) {
   using enum api::RoleChange::Kind;
   if (!cluster.spec.standby || cluster.spec.paused) return std::nullopt;
   ASPEN_ASSERT(report.timeline > 0);
   const api::StandbySpec& spec = *cluster.spec.standby;
-  const api::TimelineRef present{report.cluster_id, report.timeline};
+  const std::string present = to_hex(report.timeline_id);
   if (report.role == ClusterRole::primary) {
     // A new standby must take no writes while its follower starts.
     if (spec.demote != present && !is_new_standby(cluster, report)) return std::nullopt;
@@ -55,28 +79,30 @@ std::optional<api::RoleChange> role_change(const api::Cluster& cluster,
   }
   // A token of an earlier timeline is left over from an earlier switchover.
   const auto token = parse_demotion_token(spec.promotion_token);
-  const bool pending = token && token->cluster.value != report.cluster_id &&
+  const bool pending = token && spec.promoted_cluster == report.cluster_id &&
+                       token->cluster.value != report.cluster_id &&
                        std::cmp_greater_equal(token->timeline, report.timeline);
   ASPEN_ASSERT(!pending || !spec.promotion_token.empty());
   const bool reached = pending && report.demotion_token == to_string(*token);
-  if (spec.failover == present && !reached) return api::RoleChange{fail_over, report.timeline};
+  if (spec.failover == present && !reached && refused_failover(cluster, report).empty())
+    return api::RoleChange{fail_over, report.timeline};
   if (pending) return api::RoleChange{promote, report.timeline, spec.promotion_token};
   return std::nullopt;
 }
 
 api::StandbyStatus standby_status(const api::Cluster& cluster, const api::RoleReport& report) {
   if (!cluster.spec.standby && report.role == ClusterRole::primary) return {};
-  if (report.role != ClusterRole::primary && is_new_standby(cluster, report))
-    return {ClusterRole::copying, report.timeline};
+  const ClusterRole role = shown_role(cluster, report);
   // A standby's copy of the token would invite its promotion by mistake.
-  const bool demoted = report.role == ClusterRole::demoted;
-  return {report.role,
+  return {role,
           report.timeline,
-          to_hex(report.primary_id),
-          demoted ? report.demotion_token : "",
+          to_hex(report.timeline_id),
+          is_new_standby(cluster, report) ? "" : to_hex(report.primary_id),
+          role == ClusterRole::demoted ? report.demotion_token : "",
           report.lag_revisions,
           report.lag_seconds,
-          standby_advice(cluster, report)};
+          standby_advice(cluster, report),
+          refused_failover(cluster, report)};
 }
 
 std::string follower_name(const api::Cluster& cluster) {

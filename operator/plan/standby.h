@@ -16,6 +16,10 @@ namespace aspen::plan {
 // Whether the cluster is a standby, or may be one and has not been asked yet.
 [[nodiscard]] bool may_be_standby(const api::Cluster& cluster);
 
+// Whether the cluster is being created with a source. Its status then says `Copying` before it has
+// members, so that it is demoted whatever they come to hold. `has_data`: it has adopted volumes.
+[[nodiscard]] bool starts_as_standby(const api::Cluster& cluster, bool has_data);
+
 [[nodiscard]] std::optional<api::RoleChange> role_change(const api::Cluster& cluster,
                                                          const api::RoleReport& report);
 // Its message says what in the specification has no effect, or is missing.

@@ -59,16 +59,16 @@ spec:
           description: The current Raft term
           priority: 1
           jsonPath: .status.term
-        - name: Role
-          type: string
-          description: The role in replication, if the cluster has spec.standby
-          priority: 1
-          jsonPath: .status.standby.role
         - name: Backup
           type: date
           description: Start time of the latest successful backup
           priority: 1
           jsonPath: .status.backup.succeededAt
+        - name: Role
+          type: string
+          description: The role in replication, if the cluster has spec.standby
+          priority: 1
+          jsonPath: .status.standby.role
       schema:
         openAPIV3Schema:
           type: object
@@ -2030,42 +2030,42 @@ spec:
                       description: >-
                         Makes this primary read-only, the first step of a switchover.
                         status.standby.demotionToken then has the token for the other cluster.
-                      required: [clusterId, timeline]
+                      required: [timelineId]
+                      properties:
+                        timelineId:
+                          type: string
+                          maxLength: 16
+                          pattern: '^[0-9a-f]{16}$'
+                          description: This cluster's status.standby.timelineId.
+                    promote:
+                      type: object
+                      description: >-
+                        Switchover. This standby becomes the primary when it has reached the token, and no write
+                        is lost.
+                      required: [clusterId, token]
                       properties:
                         clusterId:
                           type: string
                           maxLength: 16
                           pattern: '^[0-9a-f]{16}$'
                           description: This cluster's status.clusterId.
-                        timeline:
-                          type: integer
-                          format: int64
-                          minimum: 1
-                          description: This cluster's status.standby.timeline, or 1 if it has none.
-                    promotionToken:
-                      type: string
-                      maxLength: 128
-                      pattern: '^demoted-[0-9a-f]{16}-[0-9]+-[0-9]+-[0-9a-f]{16}-[0-9a-f]{8}$'
-                      description: >-
-                        Switchover. The old primary's status.standby.demotionToken. This standby becomes the
-                        primary when it has reached the token, and no write is lost.
+                        token:
+                          type: string
+                          maxLength: 128
+                          pattern: '^demoted-[0-9a-f]{16}-[0-9]+-[0-9]+-[0-9a-f]{16}-[0-9a-f]{8}$'
+                          description: The old primary's status.standby.demotionToken.
                     failover:
                       type: object
                       description: >-
                         Makes this standby the primary without the old one. Writes that it has not received
                         are lost, and its revision jumps.
-                      required: [clusterId, timeline]
+                      required: [timelineId]
                       properties:
-                        clusterId:
+                        timelineId:
                           type: string
                           maxLength: 16
                           pattern: '^[0-9a-f]{16}$'
-                          description: This cluster's status.clusterId.
-                        timeline:
-                          type: integer
-                          format: int64
-                          minimum: 1
-                          description: This cluster's status.standby.timeline, or 1 if it has none.
+                          description: This cluster's status.standby.timelineId.
                     replaceRevision:
                       type: integer
                       format: int64
@@ -2363,6 +2363,14 @@ spec:
                       type: integer
                       format: int64
                       description: Starts at 1, and grows with each promotion.
+                    timelineId:
+                      type: string
+                      maxLength: 16
+                      description: Names this cluster on this timeline, for spec.standby.demote and failover.
+                    refusedFailover:
+                      type: string
+                      maxLength: 16
+                      description: A timelineId of spec.standby.failover that was refused, and stays without effect.
                     primaryId:
                       type: string
                       maxLength: 16

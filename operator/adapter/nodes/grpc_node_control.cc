@@ -5,6 +5,8 @@
 
 #include "node/auth/codec.h"
 #include "node/base/assert.h"
+#include "node/base/bytes.h"
+#include "node/base/checksum.h"
 #include "operator/adapter/nodes/connections.h"
 #include "operator/adapter/nodes/report_lanes.h"
 
@@ -179,6 +181,12 @@ RoleResult GrpcNodeControl::read_role(const NodeTargets& targets) {
   if (!read) return tl::unexpected(read.error());
   if (status.timelines().empty() || !aspen::v1::ClusterRole_IsValid(status.role()))
     return tl::unexpected(ChangeFailure{ChangeConclusion::refused, "the member's role is unknown"});
+  Writer history;
+  history.u64(status.header().cluster_id());
+  for (const aspen::v1::Timeline& each : status.timelines())
+    history.u64(each.cluster_id())
+        .u64(static_cast<std::uint64_t>(each.after_revision()))
+        .u64(each.nonce());
   return api::RoleReport{static_cast<ClusterRole>(status.role()),
                          status.header().cluster_id(),
                          status.timelines().rbegin()->cluster_id(),
@@ -186,7 +194,8 @@ RoleResult GrpcNodeControl::read_role(const NodeTargets& targets) {
                          status.header().revision(),
                          status.demotion_token(),
                          status.lag_revisions(),
-                         static_cast<std::int64_t>(status.lag_seconds())};
+                         static_cast<std::int64_t>(status.lag_seconds()),
+                         checksum64(history.view())};
 }
 
 ChangeResult GrpcNodeControl::change_role(const NodeTargets& targets,

@@ -265,7 +265,7 @@ Result<KubeReply> MemoryKube::apply(const KubeRequest& request) {
   } else if (status) {
     // Of a cluster's status these parts have other owners.
     Json next = intent.at("status");
-    for (const char* const part : {"backup", "etcd"}) {
+    for (const char* const part : {"backup", "etcd", "standby"}) {
       if (const Json* const kept = field(object, {"status", part})) next[part] = *kept;
     }
     object["status"] = std::move(next);

@@ -200,6 +200,7 @@ class ToldNodes final : public NodeControl {
     if (answer) {
       role.role = demotes ? ClusterRole::demoted : ClusterRole::primary;
       role.timeline += demotes ? 0 : 1;
+      role.timeline_id += demotes ? 0 : 1;
       role.primary_id = role.cluster_id;
       role.demotion_token = demotes ? "token" : "";
     }

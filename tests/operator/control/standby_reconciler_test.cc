@@ -11,10 +11,15 @@ namespace {
 
 class StandbyReconcilerTest : public testing::Test {
  protected:
-  void SetUp() override {
-    world_.form(1);
+  void form(const Json& spec = Json::object()) {
+    world_.form(1, spec);
     world_.nodes.changes.clear();
-    world_.nodes.role = {ClusterRole::primary, 2, 2, 1, 50};
+    become(ClusterRole::primary, 1, 50);
+  }
+  // This is cluster 2, and its source is cluster 1. A timeline's id is its number.
+  void become(ClusterRole role, std::int64_t timeline, std::int64_t revision) {
+    world_.nodes.role = {role, 2, is_standby(role) ? 1U : 2U, timeline, revision};
+    world_.nodes.role.timeline_id = static_cast<std::uint64_t>(timeline);
   }
   // Returns the changes of role that it caused.
   std::vector<std::string> declare(const Json& standby, Json spec = Json::object()) {
@@ -29,9 +34,7 @@ class StandbyReconcilerTest : public testing::Test {
     static_cast<void>(world_.events.flush(world_.source.get_token()));
     return std::exchange(world_.nodes.changes, {});
   }
-  static Json on(std::uint64_t cluster, int timeline) {
-    return {{"clusterId", to_hex(cluster)}, {"timeline", timeline}};
-  }
+  static Json on(std::uint64_t timeline_id) { return {{"timelineId", to_hex(timeline_id)}}; }
   [[nodiscard]] bool has(const std::string& deployment) const {
     return !world_.kube.get(resources::deployments, {"blue", deployment}).is_null();
   }
@@ -45,33 +48,41 @@ class StandbyReconcilerTest : public testing::Test {
 };
 
 TEST_F(StandbyReconcilerTest, AClusterWithoutTheFieldIsNotPolled) {
+  form();
   EXPECT_EQ(declare({}), Calls());
   EXPECT_EQ(result_.again, Duration());
   EXPECT_FALSE(world_.cluster().standby.role);
 }
 
 TEST_F(StandbyReconcilerTest, ANewClusterStopsWritingFollowsAndMakesNoBackups) {
-  world_.nodes.role.revision = 1;
   const Json backup = {
       {"backup", {{"schedule", "@daily"}, {"changes", true}, {"to", {{"claim", "b"}}}}}};
+  EXPECT_EQ(declare({{"source", source_}}), Calls());
+  form({{"standby", {{"source", source_}}}});  // a client has written to it already
   EXPECT_EQ(declare({{"source", source_}}, backup), Calls{"demote"});
   EXPECT_EQ(world_.cluster().standby.role, ClusterRole::copying);
   EXPECT_TRUE(has("c-standby"));
   EXPECT_FALSE(has("c-changes"));
   EXPECT_TRUE(world_.kube.all(resources::aspen_backups).empty());
-  world_.nodes.role = {ClusterRole::standby, 2, 1, 1, 50};
-  EXPECT_EQ(declare({{"source", source_}, {"failover", on(2, 1)}}, backup), Calls{"failover"});
+  const Json failover = {{"source", source_}, {"failover", on(1)}};
+  EXPECT_EQ(declare(failover, backup), Calls()) << "it has no data";
+  become(ClusterRole::standby, 1, 50);
+  EXPECT_EQ(declare(failover, backup), Calls()) << "the primary is back";
+  EXPECT_EQ(declare({{"source", source_}}, backup), Calls());
+  EXPECT_EQ(declare(failover, backup), Calls{"failover"});
   EXPECT_EQ(world_.events_of("FailedOver").size(), 1U);
   EXPECT_FALSE(has("c-standby"));
   EXPECT_TRUE(has("c-changes"));
 }
 
-TEST_F(StandbyReconcilerTest, APrimaryWithDataIsDemotedOnlyByItsIdAndTimeline) {
-  for (const Json& other : {on(1, 1), on(2, 2)})
-    EXPECT_EQ(declare({{"source", source_}, {"demote", other}}), Calls());
+TEST_F(StandbyReconcilerTest, AnExistingPrimaryIsDemotedOnlyByItsTimelineId) {
+  form();
+  become(ClusterRole::primary, 1, 1);
+  EXPECT_EQ(declare({{"source", source_}, {"demote", on(2)}}), Calls());
+  EXPECT_EQ(world_.cluster().standby.timeline_id, to_hex(1));
   EXPECT_FALSE(has("c-standby"));
-  EXPECT_EQ(declare({{"demote", on(2, 1)}}, {{"paused", true}}), Calls());
-  EXPECT_EQ(declare({{"source", source_}, {"demote", on(2, 1)}}), Calls{"demote"});
+  EXPECT_EQ(declare({{"demote", on(1)}}, {{"paused", true}}), Calls());
+  EXPECT_EQ(declare({{"source", source_}, {"demote", on(1)}}), Calls{"demote"});
   EXPECT_EQ(world_.cluster().standby.demotion_token, "token");
   EXPECT_EQ(declare({}), Calls()) << "a revert promotes nothing";
   EXPECT_EQ(world_.cluster().standby.role, ClusterRole::demoted);
@@ -79,18 +90,24 @@ TEST_F(StandbyReconcilerTest, APrimaryWithDataIsDemotedOnlyByItsIdAndTimeline) {
 }
 
 TEST_F(StandbyReconcilerTest, OldValuesInTheManifestChangeNoRole) {
-  const std::string token = to_string(DemotionToken{ClusterId(1), 1, 50, 9});
-  const Json promote = {{"source", source_}, {"promotionToken", token}};
-  world_.nodes.role = {ClusterRole::standby, 2, 1, 1, 40};
+  form();
+  const auto promote = [this](std::uint64_t cluster) {
+    const std::string token = to_string(DemotionToken{ClusterId(1), 1, 50, 9});
+    return Json{{"source", source_},
+                {"promote", {{"clusterId", to_hex(cluster)}, {"token", token}}}};
+  };
+  become(ClusterRole::standby, 1, 40);
+  EXPECT_EQ(declare(promote(3)), Calls()) << "it was created again";
   world_.nodes.answer = tl::unexpected(ChangeFailure{{}, "not reached"});
-  EXPECT_EQ(declare(promote), Calls(3, "promote"));
+  EXPECT_EQ(declare(promote(2)), Calls(3, "promote"));
   EXPECT_EQ(world_.cluster().standby.message, "not reached");
   world_.nodes.answer = {};
-  EXPECT_EQ(declare(promote), Calls{"promote"});
+  EXPECT_EQ(declare(promote(2)), Calls{"promote"});
   EXPECT_EQ(declare({{"source", source_}}), Calls()) << "a revert demotes nothing";
-  world_.nodes.role = {ClusterRole::standby, 2, 1, 3, 90};
-  EXPECT_EQ(declare({{"source", source_}, {"promotionToken", token}, {"failover", on(2, 1)}}),
-            Calls());
+  become(ClusterRole::standby, 3, 90);
+  Json old = promote(2);
+  old["failover"] = on(1);
+  EXPECT_EQ(declare(old), Calls());
 }
 
 }  // namespace

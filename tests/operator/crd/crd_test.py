@@ -246,7 +246,7 @@ def show(server):
     check(lines[0].split() == ["NAME", "READY", "MEMBERS", "LEADER", "VERSION", "AGE"], lines)
     check(lines[1].split()[:5] == ["c", "False", "1/3", "c-0", "0.1.0"], lines)
     wide = server.kubectl("get", "aspenclusters", "-o", "wide").stdout.splitlines()
-    check(wide[0].split()[-3:] == ["STATUS", "TERM", "BACKUP"], wide)
+    check(wide[0].split()[-4:] == ["STATUS", "TERM", "BACKUP", "ROLE"], wide)
     check(wide[1].split()[-3:-1] == ["ScaleUp", "7"], wide)
     told = server.kubectl("explain", "aspencluster.spec.storage.retention").stdout
     check("Retain keeps them" in told, f"kubectl explain: {told}")

@@ -27,8 +27,9 @@ class Site(kube.Cluster):
         self.wait(f"{self.name} is {role}", lambda: (
             self.standby().get("role"), self.standby().get("timeline")) == (role, timeline), 120)
 
-    def at(self, timeline):
-        return {"clusterId": self.resource()["status"]["clusterId"], "timeline": timeline}
+    def now(self):
+        found, _ = kube.wait("a timeline ID", lambda: self.standby().get("timelineId"), 120)
+        return {"timelineId": found}
 
     def aspenctl(self, *words):
         done = kube.run(["kubectl", "-n", NAMESPACE, "exec", f"{self.name}-0", "--", "aspenctl",
@@ -50,12 +51,15 @@ def live(east, west):
     west.wait_role("Standby", 1)
     west.wait_key("first")
     check("east-client" in west.aspenctl("put", "k", "v"), "the standby names its primary")
-    east.declare(source=east.source, demote=east.at(1))
+    east.declare(source=east.source)
+    east.declare(source=east.source, demote=east.now())
     east.wait_role("Demoted", 1)
-    west.declare(source=west.source, promotionToken=east.standby()["demotionToken"])
+    west.declare(source=west.source, promote={"clusterId": west.resource()["status"]["clusterId"],
+                                              "token": east.standby()["demotionToken"]})
     west.wait_role("Primary", 2)
     west.aspenctl("put", "second", "stored")
     east.wait_key("second")
+    east.wait_role("Standby", 2)
     say("switched over")
     west.declare(source=west.source)
     east.declare()
@@ -65,15 +69,16 @@ def live(east, west):
     check([site.standby()["role"] for site in (east, west)] == ["Standby", "Primary"],
           "a revert changes no role")
     west.aspenctl("put", "lost", "stored")
-    east.declare(failover=east.at(2))
+    east.declare(failover=east.now())
     east.wait_role("Primary", 3)
     east.aspenctl("put", "third", "stored")
-    west.declare(source=west.source, demote=west.at(2))
+    demote = west.now()
+    west.declare(source=west.source, demote=demote)
 
     def advice():
         return re.search(r"replaceRevision to (\d+)", west.standby().get("message", ""))
     found, _ = kube.wait("the revision to replace", advice, 180)
-    west.declare(source=west.source, demote=west.at(2), replaceRevision=int(found[1]))
+    west.declare(source=west.source, demote=demote, replaceRevision=int(found[1]))
     west.wait_role("Standby", 3)
     west.wait_key("third")
     check("stored" not in west.aspenctl("get", "--serializable", "lost"), "the lost write is gone")
