@@ -129,7 +129,7 @@ def check_licenses(tree):
     for name in ("LICENSE", "NOTICE"):
         check((tree / name).read_bytes() == (SOURCE / name).read_bytes(), f"{name} is there")
     listed = (tree / "licenses/PACKAGES").read_text()
-    for package in ("libc6", "libjemalloc2", "librocksdb-dev"):
+    for package in ("libc6", "libjemalloc2", "librocksdb-dev", "libprotozero-dev", "libcli11-dev"):
         check((tree / f"licenses/{package}.copyright").is_file() and f"\n{package}: " in listed,
               f"the copyright file and the source version of {package}")
 
