@@ -111,6 +111,8 @@ def switch_over(nodes, link, disturb=lambda step: None):
     promoted = link.promote(demoted["demotion_token"])
     require(promoted["revision"] >= demoted["revision"], "a switchover lost revisions", promoted)
     disturb("promoted")
+    old = standby_command(nodes, link.source, "status")
+    require(old["role"] == "demoted", "a demotion was lost", old)
     require_read_only(nodes, link.source)
     link.close()
     writer = nodes.roots[SPARE if SPARE in link.standby else nodes.members[0]]
