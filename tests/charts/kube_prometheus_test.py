@@ -91,7 +91,8 @@ def measure(cluster, home):
     changes = threading.Thread(target=change, args=(cluster, load.ended))
     changes.start()
     try:
-        wanted = queries.all_queries(interval="20s")
+        wanted = [each for each in queries.all_queries(interval="20s")
+                  if "aspen_standby" not in each[1]]  # only prometheus_test.py has such a cluster
         began = time.monotonic()
         missing = prometheus_test.wait_for_data(address, wanted, process)
         up = {(sample["metric"]["pod"], sample["value"][1])

@@ -21,7 +21,7 @@ sys.path.insert(0, str(HERE.parent / "support"))
 import cluster  # noqa: E402
 import processes  # noqa: E402
 import queries  # noqa: E402
-from verdict import need_programs, run_main  # noqa: E402
+from verdict import must, need_programs, run_main  # noqa: E402
 
 LIMIT_S = 60
 
@@ -41,7 +41,7 @@ class Operator(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def configuration(nodes, operator):
+def configuration(nodes, demoted, operator):
     """The labels are those that pods get from the chart's PodMonitor or from annotations."""
     targets = "".join(f"""
   - targets: ['{nodes.http[i]}']
@@ -53,6 +53,8 @@ rule_files: ['{queries.FILES / "rules.yaml"}']
 scrape_configs:
 - job_name: nodes
   static_configs:{targets}
+  - targets: ['{demoted.http[0]}']
+    labels: {{namespace: default, pod: old-0, aspen_io_cluster: old}}
 - job_name: operator
   static_configs:
   - targets: ['{operator}']
@@ -125,12 +127,15 @@ def main():
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Operator)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     flags = ["--prefix-metrics", "5"]
-    with tempfile.TemporaryDirectory() as home, cluster.Cluster(flags=flags) as nodes:
+    with (tempfile.TemporaryDirectory() as home, cluster.Cluster(flags=flags) as nodes,
+          cluster.Cluster(1) as demoted):
         nodes.bootstrap()
+        demoted.bootstrap()  # a cluster that was always a primary has no standby metrics
+        must(demoted.aspenctl("standby", "demote"))
         load = Load(nodes.endpoints())
         load.start()
         process, address = run_prometheus(
-            pathlib.Path(home), configuration(nodes, f"127.0.0.1:{server.server_port}"))
+            pathlib.Path(home), configuration(nodes, demoted, f"127.0.0.1:{server.server_port}"))
         try:
             wanted = queries.all_queries(interval="10s")
             missing = wait_for_data(address, wanted, process)

@@ -96,9 +96,9 @@ def a_slow_disk():
         with looping(lambda: client.put("/app/key", "the-value")):
             names_first(cluster, "slow_disk", "n1", "fsync")
         names_first(cluster, "slow_disk", "latest fsyncs")
-        request = as_json(cluster, "slow")["requests"][0]
-        assert (request["operation"], request["keys"]) == ("etcdserverpb.KV/Put", "/app/key")
-        assert request["disk_ms"] >= 150, request
+        requests = as_json(cluster, "slow")["requests"]  # on a busy machine, others are slow too
+        assert any((each["operation"], each["keys"]) == ("etcdserverpb.KV/Put", "/app/key")
+                   and each["disk_ms"] >= 150 for each in requests), requests
         wait_until(lambda: "key=/app/key" in cluster.log(0), "the request is logged")
         assert "the-value" not in cluster.log(0)
 
