@@ -53,7 +53,8 @@ Result<void> BatchBuilder::replay_policy(const ReplicationBatch& batch) {
   if (copies) erase_lease_roles_rows(batch_);
   state_.has_auth = settings.in_use();
   if (state_.has_auth) write_rows(*next, batch_);
-  rights_ = {};  // they point into the policy
+  if (!state_.has_auth) *next = {};  // as a restart would find it
+  rights_ = {};                      // they point into the policy
   policy_ = std::make_shared<auth::Policy>(former->replaced_by(std::move(*next)));
   ASPEN_ASSERT(usage_.empty());
   for (const auth::Role* role : former->roles()) {
