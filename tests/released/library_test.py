@@ -10,12 +10,14 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
 
 SOURCE = pathlib.Path(os.environ["ASPEN_SOURCE"])
-RELEASES = ("a351925", "09a013e")
+RELEASES = ("a351925", "09a013e", "135ce28")
+CCACHE = shutil.which("ccache") or "env"
 
 
 def run(*command, **options):
@@ -28,7 +30,7 @@ def run(*command, **options):
 
 def configure(project, build, *options):
     run("cmake", "-S", project, "-B", build, "-G", "Ninja", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON",
-        *options)
+        f"-DCMAKE_CXX_COMPILER_LAUNCHER={CCACHE}", *options)
     return build
 
 
@@ -67,7 +69,7 @@ def check_examples(folder, prefix, archive, aspen_build):
     for source in sorted(set(examples.rglob("*.cc")) - set(arguments)):
         # The replicated counter embeds a whole node, so it is built in Aspen's own tree.
         owner = aspen_build if source.parent.name == "replicated" else build
-        run(*compiler_for(owner, source.name), "-fsyntax-only", source)
+        run(CCACHE, *compiler_for(owner, source.name), "-fsyntax-only", "-c", source, cwd=folder)
     for source in filter(pathlib.Path.exists, arguments):
         name = source.stem.replace("_", "-")
         run("cmake", "--build", build, "--target", name)
@@ -88,9 +90,13 @@ def main(mode, build):
         prefix = folder / "prefix"
         run("cmake", "--install", build, "--component", "actor-dev", "--prefix", prefix)
         if mode == "examples":
-            for release, archive in zip(RELEASES, archives):
-                (folder / release).mkdir()
-                check_examples(folder / release, prefix, archive, pathlib.Path(build))
+            # The same relative paths for each release and each run, so that ccache knows them.
+            os.environ.update(CCACHE_BASEDIR=name, CCACHE_NOHASHDIR="1")
+            for archive in archives:
+                print(archive.parent.name, flush=True)
+                (folder / "release").mkdir()
+                check_examples(folder / "release", prefix, archive, pathlib.Path(build))
+                shutil.rmtree(folder / "release")
         else:
             check_headers(folder, prefix)
     return 0

@@ -10,6 +10,7 @@ import contextlib
 import json
 import os
 import pathlib
+import shutil
 import sys
 import tarfile
 import tempfile
@@ -23,7 +24,7 @@ import cluster as clusters  # noqa: E402
 import etcdctl  # noqa: E402
 import processes  # noqa: E402
 import releases  # noqa: E402
-from verdict import check, run_main, say, skip_without  # noqa: E402
+from verdict import check, must, run_main, say, skip_without  # noqa: E402
 
 NODES = 3
 HISTORY_AT = 20
@@ -145,8 +146,32 @@ def check_etcd_directory(binary, cluster):
     say("the directory of aspen-etcd is whole")
 
 
+def check_standby(binary, cluster):
+    """Archives from 135ce28 on hold a demoted cluster with a moved prefix, and its standby."""
+    token = pathlib.Path(cluster.dir, "demotion-token")
+    if not token.exists():
+        return
+
+    def ask(site, *arguments):
+        done = etcdctl.run(binary, cluster.client[site], list(arguments))
+        return done.stdout + done.stderr
+
+    for site, name in enumerate(("east", "west")):
+        shutil.rmtree(cluster.data_dir(site))
+        os.rename(os.path.join(cluster.dir, name, cluster.name(site)), cluster.data_dir(site))
+        cluster.start_ready(site)
+        check("stays/b\n2\n" in ask(site, "get", "stays/b", "--consistency", "s"),
+              f"{name} has its data")
+        check("OK" not in ask(site, "put", "stays/c", "3"), f"{name} refuses writes")
+    must(cluster.aspenctl("standby", "promote", "--token", token.read_text().strip(),
+                          endpoints=cluster.client[1]))
+    check("OK" in ask(1, "put", "stays/c", "3"), "the promoted standby takes writes")
+    check("moved" in ask(1, "put", "moves/a", "3"), "the moved prefix is still fenced")
+    say("the roles, the demotion token and the prefix fence are whole")
+
+
 def check_archive(binary, cluster):
-    for part in (check_data, check_snapshot, check_backup, check_etcd_directory):
+    for part in (check_data, check_snapshot, check_backup, check_etcd_directory, check_standby):
         part(binary, cluster)
         cluster.stop_all()
 

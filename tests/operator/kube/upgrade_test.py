@@ -12,7 +12,7 @@ from verdict import check, run_main, say, skip_without
 
 NAMESPACE = "aspen-upgrade"
 TAG = "released"
-RELEASE = "09a013e"
+RELEASE = "135ce28"
 PROGRAMS = ("aspen-node", "aspenctl", "aspen-operator")
 
 

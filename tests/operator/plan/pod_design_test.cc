@@ -34,11 +34,12 @@ std::vector<Json> release_objects(const std::string& release) {
   return Json::parse(file).get<std::vector<Json>>();
 }
 
-// The operators of 794bb6d, a351925 and 09a013e.
+// The operators of 794bb6d, a351925, 09a013e and 135ce28.
 std::vector<Json> all_releases() {
   std::vector<Json> all = release_objects("first");
   for (Json& made : release_objects("second")) all.push_back(std::move(made));
   for (Json& made : release_objects("third")) all.push_back(std::move(made));
+  for (Json& made : release_objects("fourth")) all.push_back(std::move(made));
   return all;
 }
 
@@ -87,7 +88,7 @@ TEST(EachRelease, KeepsItsPodsAndItsFileUnderANewerOperator) {
 TEST(EachRelease, UpgradesToTheThirdInOneStepAndRollsBack) {
   for (const Json& made : all_releases()) {
     Json object = made.at("cluster");
-    if (object.at("spec").contains("image") || object["spec"]["version"] == "0.3.0") continue;
+    if (object.at("spec").contains("image") || object["spec"]["version"] >= "0.3.0") continue;
     ASSERT_EQ(object.at("spec").at("version"), "0.1.0");
     Json workload = of_kind(made.at("children").get<std::vector<Json>>(), "StatefulSet");
     const auto image_for = [&](const char* version) {
@@ -160,6 +161,9 @@ TEST(PodDesign, StaysUntilSomethingIsAskedForThatConcernsPods) {
   EXPECT_TRUE(stays({{"clientService", {{"type", "NodePort"}}}}));
   EXPECT_TRUE(stays({{"tls", {{"mode", "Managed"}, {"extraNames", {"a.b"}}}}}))
       << "nodes read new certificates by themselves";
+  EXPECT_TRUE(stays({{"networkPolicy", {{"clients", Json::array()}}}}));
+  EXPECT_TRUE(stays({{"standby", {{"demote", {{"timelineId", "7be20c94d1a6f358"}}}}}}));
+  EXPECT_FALSE(stays({{"serviceAccountName", "members"}}));
   // What a newer schema fills in is what was meant before.
   EXPECT_TRUE(
       stays({{"placement", {{"antiAffinity", "Preferred"}}}, {"settings", Json::object()}}));
