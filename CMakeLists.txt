@@ -42,7 +42,7 @@ enable_testing()
 foreach(folder
     proto node/base node/crypto node/port node/raft node/auth node/kv node/membership
     node/platform/posix node/platform/prometheus node/platform/log node/platform/flags
-    node/net/tcp node/net/tls node/net/quic node/net/http node/actors
+    node/platform/json node/net/tcp node/net/tls node/net/quic node/net/http node/actors
     node/storage/snapshot node/wire node/replica
     node/storage/wal node/storage/rocksdb node/storage/etcd_files node/storage/data_directory
     node/observability node/diagnosis

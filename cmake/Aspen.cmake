@@ -46,7 +46,7 @@ elseif(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND NOT ASPEN_SANITIZE)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # It collects its garbage at twice as many KiB, which few files reach.
-  add_compile_options(--param=ggc-min-heapsize=524288)
+  add_compile_options(--param=ggc-min-heapsize=786432)
 endif()
 # Some libraries ask for -pthread; all have it, so that the same precompiled headers fit all.
 add_compile_options(-fno-omit-frame-pointer -pthread)

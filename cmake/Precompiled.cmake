@@ -6,6 +6,11 @@ set(ASPEN_STANDARD_HEADERS
     <algorithm> <array> <atomic> <chrono> <condition_variable> <cstdint> <cstring> <deque>
     <functional> <map> <memory> <mutex> <optional> <set> <span> <stop_token> <string> <string_view>
     <thread> <unordered_map> <utility> <variant> <vector>)
+# A precompiled header also slows down each source that does not need it. Nearly all that is
+# optimised for size needs protobuf or JSON, and few other targets do.
+set(ASPEN_LIBRARY_HEADERS
+    <filesystem> <fstream> <google/protobuf/generated_message_bases.h> <google/protobuf/message.h>
+    <nlohmann/json.hpp>)
 
 function(aspen_precompile directory)
   get_property(folders DIRECTORY ${directory} PROPERTY SUBDIRECTORIES)
@@ -29,6 +34,8 @@ function(aspen_precompile_for target)
   set(kind standard)
   if(aspen_test_main IN_LIST libraries)
     set(kind gtest)
+  elseif(level STREQUAL "-Os")
+    set(kind libraries)
   endif()
 
   set(headers aspen_headers_${kind}${level})
@@ -39,7 +46,10 @@ function(aspen_precompile_for target)
     target_precompile_headers(${headers} PRIVATE ${ASPEN_STANDARD_HEADERS})
     if(kind STREQUAL "gtest")
       target_link_libraries(${headers} PRIVATE GTest::gtest)
-      target_precompile_headers(${headers} PRIVATE <gtest/gtest.h>)
+      target_precompile_headers(${headers} PRIVATE <filesystem> <fstream> <gtest/gtest.h>)
+    elseif(kind STREQUAL "libraries")
+      target_link_libraries(${headers} PRIVATE protobuf::libprotobuf nlohmann_json::nlohmann_json)
+      target_precompile_headers(${headers} PRIVATE ${ASPEN_LIBRARY_HEADERS})
     endif()
   endif()
   target_precompile_headers(${target} REUSE_FROM ${headers})

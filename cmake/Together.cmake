@@ -1,10 +1,10 @@
 # aspen_compile_together(DIRECTORY) lets the files of each target below it share their headers, into
-# which most of a compiler's time goes: up to 24 files are compiled as one. CMake's own way
+# which most of a compiler's time goes: up to 64 files are compiled as one. CMake's own way
 # (UNITY_BUILD) names files by absolute paths, which a compiler cache takes for others in another
 # checkout. Left as they are: what has SKIP_UNITY_BUILD_INCLUSION, and targets without UNITY_BUILD.
 # Files that have a UNITY_GROUP are compiled with those of that group alone.
 
-set(ASPEN_TOGETHER_MAX 24)
+set(ASPEN_TOGETHER_MAX 64)
 
 function(aspen_compile_together directory)
   get_property(folders DIRECTORY ${directory} PROPERTY SUBDIRECTORIES)

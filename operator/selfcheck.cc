@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/platform/json/json_text.h"
 
 namespace aspen {
 
@@ -59,7 +60,7 @@ class Check {
       return wrong("the API server returned HTTP " + std::to_string(reply->status) +
                    " for /version");
     }
-    const Json version = Json::parse(reply->body, nullptr, false);
+    const Json version = platform::parse_json(reply->body);
     const std::string text =
         version.is_object() ? version.value("gitVersion", std::string("?")) : "?";
     right("the API server is reachable: Kubernetes " + text);
@@ -109,7 +110,7 @@ class Check {
     request.body = review_of(question).dump();
     const Result<KubeReply> reply = transport_.send(request, stop_);
     if (!reply) return std::string("no response: ") + reply.error().what;
-    const Json review = Json::parse(reply->body, nullptr, false);
+    const Json review = platform::parse_json(reply->body);
     const bool answered = reply->status == 201 && review.is_object() && review.contains("status") &&
                           review["status"].is_object();
     if (!answered) return "the API server returned HTTP " + std::to_string(reply->status);

@@ -1,7 +1,7 @@
 set(folders
     support released base crypto raft auth kv storage/snapshot membership wire
     actors/runtime actors/links actors/remote actors/ractor actors/durable actors/compat
-    replica platform/posix platform/prometheus platform/log
+    replica platform/posix platform/prometheus platform/log platform/json
     storage/wal storage/rocksdb storage/data_directory storage/etcd_files
     net/tcp net/tls net/quic net/http
     observability diagnosis

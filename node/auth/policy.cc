@@ -98,4 +98,12 @@ Update Policy::dump() const {
   return all;
 }
 
+std::vector<const User*> Policy::users() const {
+  return users_.all();
+}
+
+std::vector<const IndexedRole*> Policy::roles() const {
+  return roles_.all();
+}
+
 }  // namespace aspen::auth

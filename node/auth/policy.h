@@ -37,8 +37,8 @@ class Policy {
   [[nodiscard]] const User* user(std::string_view name) const { return users_.find(name); }
   [[nodiscard]] const IndexedRole* role(std::string_view name) const { return roles_.find(name); }
   // Ascending by name.
-  [[nodiscard]] std::vector<const User*> users() const { return users_.all(); }
-  [[nodiscard]] std::vector<const IndexedRole*> roles() const { return roles_.all(); }
+  [[nodiscard]] std::vector<const User*> users() const;
+  [[nodiscard]] std::vector<const IndexedRole*> roles() const;
 
   [[nodiscard]] bool has_rate_limits() const noexcept { return has_rate_limits_; }
   // The roles whose quota counts this key.

@@ -9,6 +9,7 @@
 #include "node/cli/completion.h"
 #include "node/cli/program.h"
 #include "node/observability/keys.h"
+#include "node/platform/json/json_text.h"
 #include "node/platform/posix/clock.h"
 
 namespace aspen::cli {
@@ -56,7 +57,7 @@ std::optional<KubeJson> kube_get(const KubeTarget& target, std::vector<std::stri
   what.insert(what.begin(), {"get", "--output=json"});
   const auto text =
       KubectlProcess(with_flags(target, std::move(what)), KubectlProcess::Errors::shown).output();
-  KubeJson object = KubeJson::parse(text.value_or(""), nullptr, false);
+  KubeJson object = platform::parse_json(text.value_or(""));
   return object.is_object() ? std::optional(std::move(object)) : std::nullopt;
 }
 

@@ -8,6 +8,7 @@
 #include "node/base/utf8.h"
 #include "node/kv/command.h"
 #include "node/kv/replication.h"
+#include "node/platform/json/json_text.h"
 
 namespace aspen::cli {
 namespace {
@@ -257,8 +258,7 @@ LogEntryJson log_entry_json(const Entry& entry) {
   if (entry.kind == EntryKind::command) decoded = describe_command_entry(entry, json);
   if (entry.kind == EntryKind::config) decoded = describe_config_entry(entry, json);
   if (!decoded) json.always("error", decoded.error().what);
-  return {json.take().dump(-1, ' ', false, Json::error_handler_t::replace) + "\n",
-          decoded.has_value()};
+  return {platform::dump_json(json.take()) + "\n", decoded.has_value()};
 }
 
 }  // namespace aspen::cli

@@ -9,6 +9,7 @@
 #include "node/base/size_text.h"
 #include "node/base/text.h"
 #include "node/base/utf8.h"
+#include "node/platform/json/json_text.h"
 
 namespace aspen::cli {
 namespace {
@@ -57,7 +58,7 @@ Json json_of(const Report& report) {
 }
 
 std::string render_json(const Report& report) {
-  return json_of(report).dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  return platform::dump_json(json_of(report), platform::JsonStyle::indented) + "\n";
 }
 
 std::string render_rows(const std::vector<std::vector<std::string>>& rows) {
@@ -153,7 +154,7 @@ std::string heading_of(const std::string& key) {
 std::string render_line(const Facts& facts) {
   Json object = Json::object();
   for (const auto& [key, cell] : facts) add(object, key, cell);
-  return object.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+  return platform::dump_json(object) + "\n";
 }
 
 std::string render(const Report& report, Format format) {

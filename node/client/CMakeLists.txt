@@ -1,1 +1,1 @@
-aspen_module(client DEPS aspen_base aspen_proto)
+aspen_module(client WAITS DEPS aspen_base aspen_stubs)

@@ -46,7 +46,22 @@ struct Client::State {
 
   template <class Response>
   Outcome<Response> at(std::size_t i, Limits limits, const Invoke<Response>& invoke) {
-    return concluded(attempt<Response>(*servers, i, deadline_of(limits), invoke), limits.repeat);
+    Response response;
+    const Outcome<void> sent = send_to(i, limits, {invoke, response});
+    if (!sent) return tl::unexpected(sent.error());
+    return response;
+  }
+
+  template <class Response>
+  Outcome<Response> anywhere(Limits limits, const Invoke<Response>& invoke) {
+    Response response;
+    const Outcome<void> sent = send_anywhere(limits, {invoke, response});
+    if (!sent) return tl::unexpected(sent.error());
+    return response;
+  }
+
+  [[nodiscard]] Outcome<void> send_to(std::size_t i, Limits limits, BoundCall call) const {
+    return concluded(attempt(*servers, i, deadline_of(limits), call), limits.repeat);
   }
 
   [[nodiscard]] SystemTime deadline_of(const Limits& limits) const {
@@ -54,8 +69,7 @@ struct Client::State {
   }
 
   // What may be repeated freely has no effect whose outcome could be unknown.
-  template <class Response>
-  static Outcome<Response> concluded(Outcome<Response> outcome, Repeat repeat) {
+  static Outcome<void> concluded(Outcome<void> outcome, Repeat repeat) {
     if (outcome || repeat != Repeat::freely) return outcome;
     if (outcome.error().conclusion == Conclusion::unknown) {
       outcome.error().conclusion = Conclusion::refused;
@@ -64,16 +78,15 @@ struct Client::State {
   }
 
   // Each endpoint once, beginning with the next in turn.
-  template <class Response>
-  Outcome<Response> anywhere(Limits limits, const Invoke<Response>& invoke) {
+  [[nodiscard]] Outcome<void> send_anywhere(Limits limits, BoundCall call) const {
     const SystemTime deadline = deadline_of(limits);
     const Repeat repeat = limits.repeat;
     const std::size_t first = servers->next.load();
-    Outcome<Response> outcome = tl::unexpected(Failure{Conclusion::unreachable, "", "", Code::ok});
+    Outcome<void> outcome = tl::unexpected(Failure{Conclusion::unreachable, "", "", Code::ok});
     std::vector<Failure> silent;
     for (std::size_t tried = 0; tried < servers->all.size(); ++tried) {
       const std::size_t i = (first + tried) % servers->all.size();
-      Outcome<Response> latest = attempt<Response>(*servers, i, deadline, invoke);
+      Outcome<void> latest = attempt(*servers, i, deadline, call);
       if (latest) servers->next.store(i);
       if (!latest && latest.error().status == ::grpc::StatusCode::DEADLINE_EXCEEDED) {
         // It may have stopped without a word: the next call begins elsewhere.
@@ -226,11 +239,12 @@ Outcome<etcdserverpb::MemberListResponse> Client::member_list() {
 }
 
 Outcome<void> Client::change_auth(const auth::Change& change) {
+  // Each kind of change has its own response, and none holds more than a header.
   return state_
-      ->anywhere<bool>(
+      ->anywhere<etcdserverpb::ResponseHeader>(
           Repeat::if_not_applied,
-          [&change](Server& to, auto& context, bool&) { return send_change(to, context, change); })
-      .map([](bool) {});
+          [&change](Server& to, auto& context, auto&) { return send_change(to, context, change); })
+      .map([](const auto&) {});
 }
 
 Outcome<etcdserverpb::AuthStatusResponse> Client::auth_status(Within within) {

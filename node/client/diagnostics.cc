@@ -14,15 +14,16 @@ template <class Response>
 Outcome<Response> call_diagnostics(Client& client, std::size_t endpoint,
                                    const Invoke<Response>& invoke) {
   Servers& servers = client.servers();
-  auto outcome =
-      attempt(servers, endpoint, std::chrono::system_clock::now() + servers.timeout, invoke);
-  if (outcome) return outcome;
+  Response response;
+  auto outcome = attempt(servers, endpoint, std::chrono::system_clock::now() + servers.timeout,
+                         {invoke, response});
+  if (outcome) return response;
   Failure& failure = outcome.error();
   if (failure.conclusion == Conclusion::unknown) failure.conclusion = Conclusion::refused;
   if (failure.status == ::grpc::StatusCode::UNIMPLEMENTED) {
     failure.message = "the server has no diagnostics: they need Aspen 0.4.0 or later";
   }
-  return outcome;
+  return tl::unexpected(failure);
 }
 
 }  // namespace

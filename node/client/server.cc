@@ -228,4 +228,22 @@ Failure failure_of(const Server& server, const ::grpc::ClientContext& context,
           reason.empty() ? legacy_reason(status.error_message()) : parse_reason(reason)};
 }
 
+Outcome<void> attempt(Servers& servers, std::size_t i, SystemTime deadline, BoundCall call) {
+  ASPEN_ASSERT(i < servers.all.size());
+  Server& endpoint = servers.all[i];
+  if (const auto failure = connect(endpoint, deadline)) return tl::unexpected(*failure);
+  for (bool renewed = false;; renewed = true) {
+    const Outcome<std::string> token = servers.login.token(endpoint, deadline);
+    if (!token) return tl::unexpected(token.error());
+    ::grpc::ClientContext context;
+    context.set_deadline(deadline);
+    add_token(*token, context);
+    call.response.Clear();
+    const ::grpc::Status status = call.send(endpoint, context, call.response);
+    if (status.ok()) return {};
+    const Failure failure = failure_of(endpoint, context, status);
+    if (renewed || !servers.login.renews_after(failure)) return tl::unexpected(failure);
+  }
+}
+
 }  // namespace aspen::client

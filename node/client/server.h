@@ -21,7 +21,6 @@
 #include "aspen/v1/cluster.grpc.pb.h"
 #include "aspen/v1/standby.grpc.pb.h"
 #include "etcd/rpc.grpc.pb.h"
-#include "node/base/assert.h"
 #include "node/client/client.h"
 #include "node/client/connect_failure.h"
 #include "node/client/http_proxy.h"
@@ -69,28 +68,32 @@ struct Servers {
 [[nodiscard]] Failure failure_of(const Server& server, const ::grpc::ClientContext& context,
                                  const ::grpc::Status& status);
 
-template <class Response>
-using Invoke = std::function<::grpc::Status(Server&, ::grpc::ClientContext&, Response&)>;
+// Makes one call. Its type does not name the response's, so the code around it is compiled once.
+using Send =
+    std::function<::grpc::Status(Server&, ::grpc::ClientContext&, google::protobuf::MessageLite&)>;
 
-// One attempt at one endpoint, which connects and logs in as needed. `invoke` makes the call.
+// A Send that needs a `Response`.
 template <class Response>
-[[nodiscard]] Outcome<Response> attempt(Servers& servers, std::size_t i, SystemTime deadline,
-                                        const Invoke<Response>& invoke) {
-  ASPEN_ASSERT(i < servers.all.size());
-  Server& endpoint = servers.all[i];
-  if (const auto failure = connect(endpoint, deadline)) return tl::unexpected(*failure);
-  for (bool renewed = false;; renewed = true) {
-    const Outcome<std::string> token = servers.login.token(endpoint, deadline);
-    if (!token) return tl::unexpected(token.error());
-    ::grpc::ClientContext context;
-    context.set_deadline(deadline);
-    add_token(*token, context);
-    Response response{};
-    const ::grpc::Status status = invoke(endpoint, context, response);
-    if (status.ok()) return response;
-    const Failure failure = failure_of(endpoint, context, status);
-    if (renewed || !servers.login.renews_after(failure)) return tl::unexpected(failure);
-  }
-}
+struct Invoke {
+  template <class Call>
+  Invoke(Call call)  // NOLINT(google-explicit-constructor)
+      : send([call](Server& to, ::grpc::ClientContext& context,
+                    google::protobuf::MessageLite& response) {
+          return call(to, context, static_cast<Response&>(response));
+        }) {}
+  Send send;
+};
+
+// A call together with the message that receives its response.
+struct BoundCall {
+  template <class Response>
+  BoundCall(const Invoke<Response>& invoke, Response& into) : send(invoke.send), response(into) {}
+  const Send& send;
+  google::protobuf::MessageLite& response;
+};
+
+// One attempt at one endpoint, which connects and logs in as needed.
+[[nodiscard]] Outcome<void> attempt(Servers& servers, std::size_t i, SystemTime deadline,
+                                    BoundCall call);
 
 }  // namespace aspen::client

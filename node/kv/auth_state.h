@@ -19,8 +19,8 @@
 
 #include "node/auth/policy.h"
 #include "node/auth/rights.h"
+#include "node/kv/messages.h"
 #include "node/kv/overlay.h"
-#include "node/kv/request.h"
 #include "node/port/state_store.h"
 
 namespace aspen::kv {

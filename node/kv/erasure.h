@@ -16,7 +16,7 @@
 #include "node/base/bytes.h"
 #include "node/base/error.h"
 #include "node/kv/layout.h"
-#include "node/kv/request.h"
+#include "node/kv/messages.h"
 #include "node/port/state_store.h"
 
 namespace aspen::kv {

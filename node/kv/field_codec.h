@@ -13,7 +13,7 @@
 #include "node/base/bytes.h"
 #include "node/base/ids.h"
 #include "node/base/limits.h"
-#include "node/kv/request.h"
+#include "node/kv/messages.h"
 
 namespace aspen::kv {
 

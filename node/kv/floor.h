@@ -5,8 +5,8 @@
 #include <limits>
 
 #include "node/base/error.h"
-#include "node/kv/request.h"
 #include "node/kv/snapshot.h"
+#include "node/kv/types.h"
 #include "node/port/state_store.h"
 
 namespace aspen::kv {

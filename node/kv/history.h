@@ -10,7 +10,7 @@
 #include "node/base/error.h"
 #include "node/kv/layout.h"
 #include "node/kv/recent_keys.h"
-#include "node/kv/request.h"
+#include "node/kv/types.h"
 #include "node/port/state_store.h"
 
 namespace aspen::kv {

@@ -24,7 +24,7 @@
 
 #include "node/base/error.h"
 #include "node/kv/cursor.h"
-#include "node/kv/request.h"
+#include "node/kv/types.h"
 #include "node/port/state_store.h"
 
 namespace aspen::kv {

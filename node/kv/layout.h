@@ -25,8 +25,8 @@
 
 #include "node/base/bytes.h"
 #include "node/base/error.h"
-#include "node/kv/request.h"
 #include "node/kv/snapshot.h"
+#include "node/kv/types.h"
 
 namespace aspen::kv::layout {
 

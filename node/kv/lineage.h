@@ -11,7 +11,7 @@
 
 #include "node/base/error.h"
 #include "node/base/ids.h"
-#include "node/kv/request.h"
+#include "node/kv/types.h"
 #include "node/port/state_store.h"
 
 namespace aspen::kv {

@@ -4,8 +4,8 @@
 #include <cstdint>
 
 #include "node/base/error.h"
+#include "node/kv/messages.h"
 #include "node/kv/replication_batch.h"
-#include "node/kv/request.h"
 #include "node/kv/snapshot.h"
 #include "node/port/state_store.h"
 

@@ -16,9 +16,9 @@
 #include "node/kv/cursor.h"
 #include "node/kv/key_counts.h"
 #include "node/kv/layout.h"
+#include "node/kv/messages.h"
 #include "node/kv/overlay.h"
 #include "node/kv/recent_keys.h"
-#include "node/kv/request.h"
 #include "node/port/state_store.h"
 
 namespace aspen::kv {

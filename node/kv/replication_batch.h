@@ -10,7 +10,7 @@
 
 #include "node/base/error.h"
 #include "node/base/replication.h"
-#include "node/kv/request.h"
+#include "node/kv/messages.h"
 
 namespace aspen::kv {
 

@@ -14,7 +14,7 @@
 #include "node/base/error.h"
 #include "node/base/ids.h"
 #include "node/base/limits.h"
-#include "node/kv/request.h"
+#include "node/kv/messages.h"
 #include "node/port/state_store.h"
 
 namespace aspen::auth {

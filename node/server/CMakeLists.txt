@@ -15,9 +15,10 @@ add_library(aspen_assembly STATIC assembly.cc assembly_network.cc actors_json.cc
             diagnostics_parts.cc lifecycle.cc memory_trimmer.cc security_parts.cc)
 target_compile_options(aspen_assembly PRIVATE ${ASPEN_WARNINGS})
 target_link_libraries(aspen_assembly PUBLIC
-  aspen_config aspen_data_directory aspen_node_health aspen_node_peers aspen_pipeline aspen_replica
+  aspen_data_directory aspen_node_health aspen_node_peers aspen_pipeline aspen_replica
   aspen_links aspen_client_port aspen_http aspen_prometheus aspen_log aspen_posix aspen_wal
-  aspen_rocksdb aspen_tcp aspen_tls aspen_quic aspen_security aspen_etcd_files)
+  aspen_rocksdb aspen_tcp aspen_tls aspen_quic aspen_security aspen_etcd_files aspen_config
+  aspen_json_text)
 # Such programs, if written for an earlier release, use these paths.
 aspen_forward_headers(${CMAKE_CURRENT_BINARY_DIR}/forwarding-headers ". server assembly"
                       "adapter/log platform/log log_sink")

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "node/base/assert.h"
+#include "node/platform/json/json_text.h"
 
 namespace aspen {
 
@@ -74,7 +75,7 @@ std::string actors_json(services::SystemActors& actors, Instant now) {
   }
   const bool more = all.size() == actors_shown_max;
   const Json body{{"at_ms", ms(now - Instant{})}, {"more", more}, {"actors", std::move(all)}};
-  return body.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+  return platform::dump_json(body) + "\n";
 }
 
 }  // namespace aspen

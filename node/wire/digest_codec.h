@@ -16,7 +16,7 @@
 #include "node/base/bytes.h"
 #include "node/base/error.h"
 #include "node/base/ids.h"
-#include "node/kv/request.h"
+#include "node/kv/messages.h"
 
 namespace aspen::wire {
 

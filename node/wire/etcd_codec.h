@@ -8,7 +8,7 @@
 
 #include "etcd/rpc.pb.h"
 #include "node/base/membership.h"
-#include "node/kv/request.h"
+#include "node/kv/messages.h"
 
 namespace aspen::wire {
 

@@ -1,8 +1,8 @@
 if(TARGET aspen-node)
   aspen_program(aspen-chaos
     SOURCES chaos.cc chaos_checks.cc chaos_clients.cc chaos_members.cc actor_client.cc
-    DEPS aspen_base aspen_test_cluster aspen_wgl aspen_proto fmt::fmt CLI11::CLI11)
-  target_compile_options(aspen-chaos PRIVATE -Og)  # what computes is in aspen_wgl
+    DEPS aspen_base aspen_test_cluster aspen_wgl fmt::fmt CLI11::CLI11)
+  target_compile_options(aspen-chaos PRIVATE -O0)  # what computes is in aspen_wgl
 
   # A small share; the full count is run by hand, with other seeds.
   aspen_script_test(chaos_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspen-chaos
@@ -41,8 +41,8 @@ if(TARGET aspen-node)
   aspen_test(processes_test LABEL interop EXTENDED TIMEOUT 600 PARTS ${parts}
     SOURCES ${e2e_sources} test_cluster.cc tls_cluster.cc peer_network.cc dialler.cc
             actor_client.cc
-    DEPS aspen_base aspen_test_cluster aspen_test_certificates aspen_tls aspen_rocksdb aspen_proto
-         ${operator_libraries} fmt::fmt)
+    DEPS aspen_base aspen_test_cluster aspen_test_certificates aspen_tls aspen_rocksdb
+         aspen_test_stubs ${operator_libraries} fmt::fmt)
   add_library(aspen_slow_sync SHARED slow_sync.cc)
   target_compile_options(aspen_slow_sync PRIVATE ${ASPEN_WARNINGS})
   target_link_libraries(aspen_slow_sync PRIVATE ${CMAKE_DL_LIBS})

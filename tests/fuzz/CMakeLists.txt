@@ -47,7 +47,7 @@ endif()
 
 list(TRANSFORM targets APPEND .cc OUTPUT_VARIABLE sources)
 add_executable(fuzz ${sources} ${helpers} replay_main.cc mutation.cc target.cc memory_bound.cc)
-target_compile_options(fuzz PRIVATE ${ASPEN_WARNINGS} -Og)
+target_compile_options(fuzz PRIVATE ${ASPEN_WARNINGS} -O0)
 target_link_libraries(fuzz PRIVATE ${modules})
 
 while(tests)

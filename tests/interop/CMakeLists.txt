@@ -1,7 +1,7 @@
 aspen_program(etcd-diff
   SOURCES differential.cc differential_answers.cc differential_history.cc differential_leases.cc
           differential_requests.cc differential_server.cc differential_watches.cc
-  DEPS aspen_base aspen_proto CLI11::CLI11 fmt::fmt)
+  DEPS aspen_base aspen_stubs CLI11::CLI11 fmt::fmt)
 target_compile_options(etcd-diff PRIVATE -Og)  # it waits for the servers most of its time
 
 aspen_python_test(aspenctl_test LABEL interop TIMEOUT 600 NEEDS aspen-node aspenctl)

@@ -6,8 +6,8 @@ aspen_test(support_test LABEL unit DEPS aspen_test_support
   SOURCES child_process_test.cc enumerators_test.cc ports_test.cc)
 
 add_library(aspen_test_cluster STATIC cluster.cc)
-target_link_libraries(aspen_test_cluster PUBLIC aspen_test_support aspen_proto PRIVATE fmt::fmt)
-target_compile_options(aspen_test_cluster PRIVATE ${ASPEN_WARNINGS} -Og)  # it only waits
+target_link_libraries(aspen_test_cluster PUBLIC aspen_test_support aspen_stubs PRIVATE fmt::fmt)
+target_compile_options(aspen_test_cluster PRIVATE ${ASPEN_WARNINGS} -O0)  # it only waits
 # Apart from the unit tests, which ThreadSanitizer runs without gRPC.
 aspen_test(cluster_starter_test LABEL interop SOURCES cluster_test.cc DEPS aspen_test_cluster)
 

@@ -4,8 +4,8 @@ aspen_script_test(tidy_rules LABEL tidy COMMAND ${tidy} --skip header-alone --sk
 aspen_python_test(docs_test LABEL tidy)
 aspen_python_test(site_test LABEL tidy EXTENDED)
 aspen_python_test(operator_docs_test LABEL tidy)
-aspen_script_test(tidy LABEL tidy EXTENDED TIMEOUT 1000 NEEDS aspen_proto aspen_test_service_proto
-                  COMMAND nice ${tidy})
+aspen_script_test(tidy LABEL tidy EXTENDED TIMEOUT 1000
+                  NEEDS aspen_test_stubs aspen_test_service_proto COMMAND nice ${tidy})
 aspen_script_test(tidy_self_test LABEL tidy EXTENDED COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/self_test)
 aspen_python_test(clang_tidy_changed_test LABEL tidy EXTENDED)
 aspen_script_test(scripts LABEL tidy EXTENDED COMMAND nice ${CMAKE_CURRENT_SOURCE_DIR}/scripts)

@@ -1,1 +1,1 @@
-aspen_module(json DEPS aspen_base SYSTEM_DEPS protobuf::libprotobuf nlohmann_json::nlohmann_json)
+aspen_module(json DEPS aspen_base aspen_json_text SYSTEM_DEPS protobuf::libprotobuf)

@@ -1,11 +1,11 @@
 #include "node/api/json/json_writer.h"
 
 #include <cstdint>
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "node/base/assert.h"
 #include "node/base/base64.h"
+#include "node/platform/json/json_text.h"
 
 namespace aspen::api::json {
 
@@ -16,11 +16,6 @@ namespace {
 constexpr unsigned kind_bits = 3;  // of a tag
 constexpr unsigned kind_mask = (1U << kind_bits) - 1;
 constexpr unsigned kind_length_delimited = 2;
-
-void append_text(std::string_view text, std::string& output) {
-  constexpr auto lossy = nlohmann::json::error_handler_t::replace;
-  output.append(nlohmann::json(text).dump(-1, ' ', false, lossy));
-}
 
 void append_enumerator(const FieldDescriptor& field, int number, std::string& output) {
   const auto* value = field.enum_type()->FindValueByNumber(number);
@@ -113,7 +108,10 @@ void JsonWriter::write_value(const Field& field, std::string& output) {
       return;
     }
     case Field::CPPTYPE_STRING:
-      if (field.type() == Field::TYPE_STRING) return append_text(input_.bytes(), output);
+      if (field.type() == Field::TYPE_STRING) {
+        output.append(platform::quote_json(input_.bytes()));
+        return;
+      }
       output.push_back('"');
       bytes_ = input_.bytes();
       return write_bytes(output);

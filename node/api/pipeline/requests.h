@@ -1,5 +1,5 @@
 // The typed requests of the client API, independent of gRPC and JSON. The key-value store's are in
-// node/kv/request.h; the others are here. Each names its response. Errors carry etcd's text where
+// node/kv/messages.h; the others are here. Each names its response. Errors carry etcd's text where
 // etcd has one (node/kv/errors.h).
 //
 // Thread: values.
@@ -20,6 +20,7 @@
 #include "node/base/error.h"
 #include "node/base/ids.h"
 #include "node/base/membership.h"
+#include "node/base/out_of_line.h"
 #include "node/base/snapshot_progress.h"
 #include "node/kv/request.h"
 #include "node/membership/request.h"
@@ -304,7 +305,8 @@ using Requests = RequestTypes<kv::Request, RangePart, EncodedRange, HashKv, Hash
                               TakeSnapshot, LogIn, ReadAuth, ChangeAuth, GetReplication, Pull>;
 // Stages see a request by reference; the backend takes it over, with its callback.
 using RequestRef = Requests::Ref;
-using PendingRequest = Requests::AnyPending;
+using PendingRequestVariant = Requests::AnyPending;
+using PendingRequest = OutOfLine<PendingRequestVariant>;
 
 // Null if the request has another type. Requests of the key-value store have the type kv::Request.
 template <class R>
@@ -314,3 +316,5 @@ template <class R>
 }
 
 }  // namespace aspen::pipeline
+
+extern template struct aspen::OutOfLine<aspen::pipeline::PendingRequestVariant>;

@@ -1,16 +1,18 @@
 #include "node/api/rpc/json_status.h"
 
-#include <nlohmann/json.hpp>
-
 #include "node/net/http/http1_parser.h"
+#include "node/platform/json/json_text.h"
 
 namespace aspen::rpc {
 namespace {
 
-using Json = nlohmann::ordered_json;
+std::string code_text(const Status& status) {
+  return std::to_string(static_cast<unsigned>(status.code));
+}
 
-std::string text_of(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+// The fields that end both kinds of error.
+std::string code_and_message(const Status& status) {
+  return R"(,"code":)" + code_text(status) + R"(,"message":)" + platform::quote_json(status.text);
 }
 
 }  // namespace
@@ -51,19 +53,15 @@ int http_status(StatusCode code) noexcept {
 }
 
 std::string error_json(const Status& status) {
-  const auto code = static_cast<unsigned>(status.code);
-  return text_of(Json{{"error", status.text}, {"code", code}, {"message", status.text}});
+  return R"({"error":)" + platform::quote_json(status.text) + code_and_message(status) + "}";
 }
 
 std::string stream_error_json(const Status& status) {
-  const auto code = static_cast<unsigned>(status.code);
   const int http_code = http_status(status.code);
-  const Json error{{"grpc_code", code},
-                   {"http_code", http_code},
-                   {"http_status", net::http::reason_phrase(http_code)},
-                   {"code", code},
-                   {"message", status.text}};
-  return text_of(Json{{"error", error}}) + "\n";
+  return R"({"error":{"grpc_code":)" + code_text(status) + R"(,"http_code":)" +
+         std::to_string(http_code) + R"(,"http_status":)" +
+         platform::quote_json(net::http::reason_phrase(http_code)) + code_and_message(status) +
+         "}}\n";
 }
 
 }  // namespace aspen::rpc

@@ -20,6 +20,8 @@
 #include "node/base/base64.h"
 #include "node/base/limits.h"
 #include "node/base/timestamp.h"
+#include "node/base/utf8.h"
+#include "node/platform/json/json_text.h"
 #include "node/port/thread_name.h"
 
 namespace aspen::security {
@@ -36,9 +38,7 @@ std::string time_with_ms(WallTime time) {
 }
 
 void put_key(Line& object, const std::string& name, const std::string& key) {
-  const Line text = key;
-  const auto utf8 = [&text](auto invalid) { return text.dump(-1, ' ', false, invalid); };
-  if (utf8(Line::error_handler_t::ignore) == utf8(Line::error_handler_t::replace)) {
+  if (is_valid_utf8(key)) {
     object[name] = key;
   } else {
     object[name + "_base64"] = encode_base64(key);
@@ -86,7 +86,7 @@ std::string audit_line(const pipeline::AuditRecord& record, WallTime time) {
                     : throttled || pipeline::is_refusal(outcome) ? "denied"
                                                                  : "error";
   if (outcome.code != Code::ok) line["error"] = outcome.what;
-  return line.dump(-1, ' ', true, Line::error_handler_t::replace) + '\n';
+  return platform::dump_json(line, platform::JsonStyle::compact_ascii) + '\n';
 }
 
 struct AuditLog::Queue {
@@ -153,7 +153,8 @@ void AuditLog::Queue::work() {
     std::string text;
     for (const auto& [record, time] : batch) text += audit_line(record, time);
     if (lost > 0) {
-      text += Line{{"time", time_with_ms(batch.back().second)}, {"dropped", lost}}.dump() + '\n';
+      const Line notice{{"time", time_with_ms(batch.back().second)}, {"dropped", lost}};
+      text += platform::dump_json(notice) + '\n';
     }
     auto unwritten = static_cast<std::size_t>(std::ranges::count(write(text), '\n'));
     lock.lock();

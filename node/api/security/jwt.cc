@@ -12,6 +12,7 @@
 
 #include "node/api/pipeline/token.h"
 #include "node/base/base64.h"
+#include "node/platform/json/json_text.h"
 
 namespace aspen::security {
 namespace {
@@ -144,9 +145,9 @@ Result<pipeline::Login> verify_jwt(std::string_view token, std::span<const JwtKe
   constexpr Error malformed{Code::unauthenticated, "the token is malformed"};
   if (!pipeline::is_jwt(token)) return tl::unexpected(malformed);
   const std::size_t first = token.find('.');
-  const auto header = nlohmann::json::parse(from_base64url(token.substr(0, first)), nullptr, false);
+  const auto header = platform::parse_json(from_base64url(token.substr(0, first)));
   const std::string_view payload = token.substr(first + 1, token.rfind('.') - first - 1);
-  const auto claims = nlohmann::json::parse(from_base64url(payload), nullptr, false);
+  const auto claims = platform::parse_json(from_base64url(payload));
   if (!header.is_object() || !claims.is_object()) return tl::unexpected(malformed);
   // The claims come first: a foreign token must not cost a signature check, or a fetch of the keys.
   Result<pipeline::Login> login = expected.read(claims);

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "node/base/limits.h"
+#include "node/platform/json/json_text.h"
 #include "node/platform/posix/written_file.h"
 
 namespace aspen::security {
@@ -129,7 +130,7 @@ tl::expected<Discovery, std::string> discover(std::string base, const Endpoint& 
   if (base.ends_with('/')) base.pop_back();
   const Text text = http_get(base + discovery_path, endpoint);
   if (!text) return tl::unexpected(text.error());
-  const auto document = nlohmann::json::parse(*text, nullptr, false);
+  const auto document = platform::parse_json(*text);
   const auto issuer = document.find("issuer");
   const auto jwks = document.find("jwks_uri");
   if (issuer == document.end() || !issuer->is_string() || jwks == document.end() ||

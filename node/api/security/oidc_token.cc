@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "node/base/limits.h"
+#include "node/platform/json/json_text.h"
 
 namespace aspen::security {
 namespace {
@@ -81,7 +82,9 @@ bool any_value(const Json* claim, Predicate matches) {
 
 // A wildcard matches only strings, or `admin=*` would match `"admin": false`.
 bool matches_pattern(std::string_view pattern, const Json& value) {
-  if (value.is_boolean() || value.is_number_integer()) return value.dump() == pattern;
+  if (value.is_boolean()) return pattern == (value.get<bool>() ? "true" : "false");
+  if (value.is_number_unsigned()) return pattern == std::to_string(value.get<std::uint64_t>());
+  if (value.is_number_integer()) return pattern == std::to_string(value.get<std::int64_t>());
   if (!value.is_string()) return false;
   const auto& text = value.get_ref<const std::string&>();
   return pattern.ends_with('*') ? text.starts_with(pattern.substr(0, pattern.size() - 1))
@@ -127,7 +130,7 @@ Result<pipeline::Login> login_of(const Json& claims, const JwtRules& rules) {
 }  // namespace
 
 Result<std::vector<JwtKey>> parse_jwks(std::string_view text) {
-  const Json set = Json::parse(text, nullptr, false);
+  const Json set = platform::parse_json(text);
   const auto list = set.find("keys");
   // Issuers that are written in Go encode an empty list as null.
   if (list == set.end() || !(list->is_array() || list->is_null())) {

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "node/kv/request.h"
+#include "node/kv/messages.h"
 #include "node/observability/request_observer.h"
 
 namespace aspen::services {

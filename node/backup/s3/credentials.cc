@@ -7,6 +7,7 @@
 #include "node/backup/s3/exchange.h"
 #include "node/backup/s3/place.h"
 #include "node/base/timestamp.h"
+#include "node/platform/json/json_text.h"
 
 namespace aspen::backup::s3 {
 namespace {
@@ -117,7 +118,7 @@ Loaded parse_sts_response(std::string_view xml) {
 }
 
 Loaded parse_container_response(std::string_view json) {
-  const nlohmann::json object = nlohmann::json::parse(json, nullptr, /*allow_exceptions=*/false);
+  const nlohmann::json object = platform::parse_json(json);
   if (!object.is_object()) return tl::unexpected<std::string>("the response is not a JSON object");
   const auto text = [&object](const char* name) {
     const auto found = object.find(name);

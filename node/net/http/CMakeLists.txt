@@ -1,6 +1,6 @@
 # Of Boost only headers: the parser of requests.
-aspen_module(http DEPS aspen_base aspen_port aspen_posix aspen_tcp aspen_tls
-             SYSTEM_DEPS PkgConfig::NGHTTP2 nlohmann_json::nlohmann_json OpenSSL::SSL
+aspen_module(http DEPS aspen_base aspen_port aspen_posix aspen_tcp aspen_tls aspen_json_text
+             SYSTEM_DEPS PkgConfig::NGHTTP2 OpenSSL::SSL
                          OpenSSL::Crypto Threads::Threads)
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS actors_page.html)

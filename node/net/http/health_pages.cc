@@ -1,11 +1,11 @@
 #include "node/net/http/health_pages.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
 #include "node/base/assert.h"
+#include "node/platform/json/json_text.h"
 
 namespace aspen::net::http {
 namespace {
@@ -131,10 +131,10 @@ bool is_health_page(std::string_view path, Versions versions) {
 HttpResponse health_page(const HttpRequest& request, const Health& health, Versions versions) {
   if (request.path == health_path) {
     const Check check = etcd_health(health, request.query, versions);
-    const nlohmann::ordered_json body{{"health", check.passed ? "true" : "false"},
-                                      {"reason", check.passed ? "" : std::string(check.reason)}};
-    constexpr auto lossy = nlohmann::ordered_json::error_handler_t::replace;
-    return {check.passed ? 200 : 503, "application/json", body.dump(-1, ' ', false, lossy) + "\n"};
+    const std::string fields =
+        check.passed ? R"("health":"true","reason":"")"
+                     : R"("health":"false","reason":)" + platform::quote_json(check.reason);
+    return {check.passed ? 200 : 503, "application/json", "{" + fields + "}\n"};
   }
   Checks checks = checks_at(request, health, versions);
   ASPEN_ASSERT(!checks.empty());

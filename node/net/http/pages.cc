@@ -1,9 +1,8 @@
 #include "node/net/http/pages.h"
 
-#include <nlohmann/json.hpp>
-
 #include "node/net/http/actors_page.h"
 #include "node/net/http/health_pages.h"
+#include "node/platform/json/json_text.h"
 #include "node/wire/etcd_names.h"
 
 namespace aspen::net::http {
@@ -30,14 +29,13 @@ HttpResponse nothing_there(const PageSources& sources) {
 }
 
 HttpResponse version(const std::string& own, Versions versions) {
-  if (versions == Versions::own_alone) {
-    return {200, json_type, nlohmann::ordered_json{{"aspen", own}}.dump() + "\n"};
+  std::string body = "{";
+  if (versions != Versions::own_alone) {
+    for (const char* field : {R"("etcdserver":)", R"("etcdcluster":)", R"("storage":)"}) {
+      body.append(field).append(platform::quote_json(wire::etcd_api_version)).append(",");
+    }
   }
-  const nlohmann::ordered_json body{{"etcdserver", wire::etcd_api_version},
-                                    {"etcdcluster", wire::etcd_api_version},
-                                    {"storage", wire::etcd_api_version},
-                                    {"aspen", own}};
-  return {200, json_type, body.dump() + "\n"};
+  return {200, json_type, body + R"("aspen":)" + platform::quote_json(own) + "}\n"};
 }
 
 }  // namespace

@@ -10,7 +10,7 @@
 #include "node/base/ids.h"
 #include "node/base/snapshot_progress.h"
 #include "node/base/time.h"
-#include "node/kv/request.h"
+#include "node/kv/types.h"
 
 namespace aspen::replica {
 

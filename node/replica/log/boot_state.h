@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "node/base/error.h"
-#include "node/kv/request.h"
+#include "node/kv/types.h"
 #include "node/port/log_store.h"
 #include "node/port/state_store.h"
 #include "node/raft/core.h"

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "node/actors/runtime/actor.h"
+#include "node/base/out_of_line.h"
 #include "node/base/time.h"
 #include "node/kv/auth_state.h"
 #include "node/kv/command.h"
@@ -86,13 +87,15 @@ struct DigestRead {
   kv::DigestRequest part;
 };
 
-using ReadOperation =
+using ReadOperationVariant =
     std::variant<kv::RangeRequest, kv::TxnRequest, HashKvRead, HashRead, MembersRead, LeaseRead,
                  LeasesRead, AlarmsRead, DigestRead, AuthRead, ReplicationRead, kv::PullRequest>;
-using ReadResult =
+using ReadOperation = OutOfLine<ReadOperationVariant>;
+using ReadResultVariant =
     std::variant<kv::RangeResponse, kv::TxnResponse, kv::HashKvResponse, kv::HashResponse, Config,
                  kv::LeaseView, kv::LeaseList, kv::AlarmsResponse, kv::Digest, kv::AuthState,
                  kv::ReplicationStatus, kv::PullResponse>;
+using ReadResult = OutOfLine<ReadResultVariant>;
 
 struct ReadReply {
   ReplyHeader header;
@@ -175,3 +178,6 @@ struct GetView {
 };
 
 }  // namespace aspen::replica
+
+extern template struct aspen::OutOfLine<aspen::replica::ReadOperationVariant>;
+extern template struct aspen::OutOfLine<aspen::replica::ReadResultVariant>;

@@ -16,7 +16,7 @@
 
 #include "node/base/ids.h"
 #include "node/base/time.h"
-#include "node/kv/request.h"
+#include "node/kv/messages.h"
 #include "node/replica/driver/consensus.h"
 #include "node/replica/members/place.h"
 

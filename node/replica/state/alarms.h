@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/kv/request.h"
+#include "node/kv/types.h"
 
 namespace aspen::replica {
 

@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "node/base/time.h"
-#include "node/kv/request.h"
+#include "node/kv/types.h"
 
 namespace aspen::replica {
 

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "node/base/protobuf.h"
+#include "node/platform/json/json_text.h"
 #include "node/port/files.h"
 #include "node/storage/etcd_files/errors.h"
 
@@ -18,14 +19,11 @@ namespace aspen::etcd_files {
 namespace {
 
 using Json = nlohmann::json;
+using platform::parse_json;
 
 constexpr std::string_view members_path = "/0/members/";
 constexpr std::string_view removed_path = "/0/removed_members/";
 constexpr std::string_view keys_path = "/1/";
-
-Json parse_json(std::string_view text) {
-  return Json::parse(text, nullptr, false);
-}
 
 // Null if `object` is none or lacks the field.
 const Json& field_of(const Json& object, const char* name) {

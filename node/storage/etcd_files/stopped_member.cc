@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "node/base/protobuf.h"
-#include "node/kv/request.h"
+#include "node/kv/types.h"
 #include "node/storage/etcd_files/errors.h"
 #include "node/storage/etcd_files/member_list.h"
 

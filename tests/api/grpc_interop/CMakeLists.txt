@@ -12,11 +12,11 @@ add_custom_command(
 add_library(aspen_test_service_proto STATIC ${outputs})
 target_include_directories(aspen_test_service_proto SYSTEM PUBLIC ${generated})
 target_link_libraries(aspen_test_service_proto PUBLIC gRPC::grpc++ protobuf::libprotobuf)
-target_compile_options(aspen_test_service_proto PRIVATE -w -Og)
+target_compile_options(aspen_test_service_proto PRIVATE -w -O0 -g0)
 
 add_library(aspen_test_service STATIC test_server.cc test_service.cc)
 target_link_libraries(aspen_test_service PUBLIC aspen_client_port aspen_test_service_proto)
-target_compile_options(aspen_test_service PRIVATE ${ASPEN_WARNINGS} -Og)
+target_compile_options(aspen_test_service PRIVATE ${ASPEN_WARNINGS} -O0 -g0)
 
 aspen_test(grpc_cases_test LABEL unit DEPS aspen_test_service)
 aspen_program(aspen-test-service SOURCES main.cc DEPS aspen_test_service)

@@ -10,7 +10,7 @@
 namespace aspen::control {
 namespace {
 
-const Json volume = {{"claim", "backups"}};
+const Json backup_volume = {{"claim", "backups"}};
 
 class BackupReconcilerTest : public testing::Test {
  protected:
@@ -72,7 +72,7 @@ class BackupReconcilerTest : public testing::Test {
 
 TEST_F(BackupReconcilerTest, AScheduleMakesABackupFromItsTimeToItsReport) {
   form();
-  ask({{"backup", {{"schedule", "@daily"}, {"to", volume}}}});
+  ask({{"backup", {{"schedule", "@daily"}, {"to", backup_volume}}}});
   reconcile();
   ASSERT_EQ(backups().size(), 1U);
   const std::string name = text_field(backups().front(), {"metadata", "name"});
@@ -99,7 +99,7 @@ TEST_F(BackupReconcilerTest, AScheduleMakesABackupFromItsTimeToItsReport) {
 
 TEST_F(BackupReconcilerTest, AFailureIsToldInTheWordsOfItsPod) {
   form();
-  ask({{"backup", {{"schedule", "@daily"}, {"to", volume}}}});
+  ask({{"backup", {{"schedule", "@daily"}, {"to", backup_volume}}}});
   reconcile();
   reconcile();
   end_job(text_field(backups().front(), {"metadata", "name"}), "Failed", "aspenctl: no room\n");
@@ -111,7 +111,7 @@ TEST_F(BackupReconcilerTest, AFailureIsToldInTheWordsOfItsPod) {
 
 TEST_F(BackupReconcilerTest, ACopyWithoutStatusGetsItsResultBackAndDoesNotRun) {
   form();
-  ask({{"backup", {{"to", volume}}}});
+  ask({{"backup", {{"to", backup_volume}}}});
   request("one");
   reconcile();
   end_job("one", "Complete", R"({"file": "f.db", "restorable_from": "2026-01-01T00:00:00Z",
@@ -141,14 +141,14 @@ TEST_F(BackupReconcilerTest, AStuckPodIsReportedAndReplacedWhenTheSpecificationI
   reconcile();
   EXPECT_TRUE(has(world_.cluster().backups.message, "misspelt not found"));
   EXPECT_EQ(world_.events_of("BackupsFailing").size(), 1U);
-  ask({{"backup", {{"to", volume}}}});
+  ask({{"backup", {{"to", backup_volume}}}});
   for (int i = 0; i < 2; ++i) reconcile();
   EXPECT_FALSE(has(jobs().at(0).dump(), "misspelt"));
 }
 
 TEST_F(BackupReconcilerTest, AJobThatCannotBeCreatedFailsItsBackupWithTheReason) {
   form();
-  ask({{"backup", {{"to", volume}}}});
+  ask({{"backup", {{"to", backup_volume}}}});
   request("one");
   refuse(world_, "/jobs", 403, "exceeded quota");
   reconcile();
@@ -160,7 +160,7 @@ TEST_F(BackupReconcilerTest, AJobThatCannotBeCreatedFailsItsBackupWithTheReason)
 
 TEST_F(BackupReconcilerTest, ASidecarDoesNotKeepABackupFromFinishing) {
   form();
-  ask({{"backup", {{"to", volume}}}});
+  ask({{"backup", {{"to", backup_volume}}}});
   request("one");
   reconcile();
   put_pod("one", Json::parse(R"({"phase": "Running", "containerStatuses": [{"name": "a-proxy"},
@@ -171,7 +171,7 @@ TEST_F(BackupReconcilerTest, ASidecarDoesNotKeepABackupFromFinishing) {
 
 TEST_F(BackupReconcilerTest, TheWindowFollowsContinuousBackupAndItsErrorsAreReported) {
   form();
-  ask({{"backup", {{"to", volume}, {"changes", true}}}});
+  ask({{"backup", {{"to", backup_volume}, {"changes", true}}}});
   reconcile();
   Json pod = world_.kube.get(resources::deployments, {"blue", "c-changes"})["spec"]["template"];
   pod["metadata"].update({{"namespace", "blue"}, {"name", "follower"}});
@@ -195,7 +195,7 @@ TEST_F(BackupReconcilerTest, TheWindowFollowsContinuousBackupAndItsErrorsAreRepo
 }
 
 TEST_F(BackupReconcilerTest, TheFirstFailedAttemptOfARestoreIsReportedInFieldNames) {
-  world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
+  world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", backup_volume}}}}}});
   for (int i = 0; i < 2; ++i) reconcile();
   end_pod("c-restore", "A restore is possible up to --revision 7 or --until noon");
   for (int i = 0; i < 2; ++i) reconcile();
@@ -208,7 +208,7 @@ TEST_F(BackupReconcilerTest, TheFirstFailedAttemptOfARestoreIsReportedInFieldNam
 TEST_F(BackupReconcilerTest, ALostStatusStartsNoRestoreBesideMembersThatHaveData) {
   world_.form(3);
   world_.kube.erase(resources::claims, {"blue", "data-c-0"});
-  world_.ask_for(3, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
+  world_.ask_for(3, {{"bootstrap", {{"backup", {{"from", backup_volume}}}}}});
   Json resource = world_.kube.get(resources::aspen_clusters, world_.key);
   resource.erase("status");
   world_.kube.put(resources::aspen_clusters, resource);
@@ -218,7 +218,7 @@ TEST_F(BackupReconcilerTest, ALostStatusStartsNoRestoreBesideMembersThatHaveData
 }
 
 TEST_F(BackupReconcilerTest, TheRestoreJobOfAFormerClusterProvesNothing) {
-  world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
+  world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", backup_volume}}}}}});
   for (int i = 0; i < 2; ++i) reconcile();
   end_job("c-restore", "Complete", "{}");
   Json job = jobs().at(0);
@@ -231,7 +231,7 @@ TEST_F(BackupReconcilerTest, TheRestoreJobOfAFormerClusterProvesNothing) {
 
 TEST_F(BackupReconcilerTest, ABackupWithoutItsClusterWaitsAndSaysSo) {
   world_.kube.put(resources::aspen_backups, {{"metadata", {{"namespace", "blue"}, {"name", "one"}}},
-                                             {"spec", {{"cluster", "c"}, {"to", volume}}}});
+                                             {"spec", {{"cluster", "c"}, {"to", backup_volume}}}});
   reconcile();
   EXPECT_NE(text_field(backups().front(), {"status", "message"}).find("no AspenCluster c"),
             std::string::npos);
@@ -241,7 +241,7 @@ TEST_F(BackupReconcilerTest, ABackupWithoutItsClusterWaitsAndSaysSo) {
 }
 
 TEST_F(BackupReconcilerTest, AClusterBeginsWithABackup) {
-  world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
+  world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", backup_volume}}}}}});
   static_cast<void>(world_.pass());
   EXPECT_TRUE(world_.kube.get(resources::stateful_sets, world_.key).is_null());
   reconcile();
@@ -268,7 +268,7 @@ TEST_F(BackupReconcilerTest, AClusterBeginsWithABackup) {
 
 TEST_F(BackupReconcilerTest, ChangesAreKeptByOnePodForAsLongAsThatIsWanted) {
   form();
-  const Json wish = {{"to", volume}, {"changes", true}};
+  const Json wish = {{"to", backup_volume}, {"changes", true}};
   ask({{"backup", wish}});
   reconcile();
   const NamespacedName name{"blue", "c-changes"};
@@ -293,7 +293,7 @@ TEST_F(BackupReconcilerTest, ChangesAreKeptByOnePodForAsLongAsThatIsWanted) {
 }
 
 TEST_F(BackupReconcilerTest, AnotherWishEndsTheJobOfTheFormerOne) {
-  world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
+  world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", backup_volume}}}}}});
   for (int i = 0; i < 3; ++i) reconcile();
   const Json first = jobs().at(0);
   world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", {{"claim", "others"}}}}}}}});
@@ -306,7 +306,7 @@ TEST_F(BackupReconcilerTest, AnotherWishEndsTheJobOfTheFormerOne) {
 
 TEST_F(BackupReconcilerTest, ListsNothingAndSetsATimerOnlyForWhatNoEventAnnounces) {
   form();
-  ask({{"backup", {{"to", volume}}}});
+  ask({{"backup", {{"to", backup_volume}}}});
   reconcile();
   EXPECT_EQ(result_.again, Duration());
   request("one");
@@ -319,7 +319,7 @@ TEST_F(BackupReconcilerTest, ListsNothingAndSetsATimerOnlyForWhatNoEventAnnounce
 
 TEST_F(BackupReconcilerTest, ACacheThatLagsStartsNoSecondJob) {
   form();
-  ask({{"backup", {{"to", volume}}}});
+  ask({{"backup", {{"to", backup_volume}}}});
   request("one");
   reconcile();
   world_.kube.forget_calls();
@@ -332,7 +332,7 @@ class BackupSlotTest : public BackupReconcilerTest {
  protected:
   BackupSlotTest() {
     form();
-    ask({{"backup", {{"to", volume}}}});
+    ask({{"backup", {{"to", backup_volume}}}});
   }
   void add_cluster(const std::string& name, const char* schedule = nullptr) {
     Json other = world_.kube.get(resources::aspen_clusters, world_.key);
@@ -386,7 +386,7 @@ TEST_F(BackupSlotTest, AScheduleKeepsItsPlaceInTheQueue) {
 
 TEST_F(BackupReconcilerTest, TwoBackupsOfAClusterRunOneAfterTheOther) {
   form();
-  ask({{"backup", {{"to", volume}}}});
+  ask({{"backup", {{"to", backup_volume}}}});
   request("a");
   request("b");
   for (int i = 0; i < 3; ++i) reconcile();
@@ -398,7 +398,7 @@ TEST_F(BackupReconcilerTest, TwoBackupsOfAClusterRunOneAfterTheOther) {
 }
 
 TEST_F(BackupReconcilerTest, WritesNothingWithoutTheLease) {
-  world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", volume}}}}}});
+  world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", backup_volume}}}}}});
   request("one");
   world_.leads = false;
   reconcile();

@@ -102,11 +102,11 @@ TEST_F(Snapshots, AMemberWithoutRoomForOneSaysSoAndAnswersNobody) {
   behind().free_bytes = 1'500'000;
   behind().start();
   cluster.heal();
-  const auto reason = [this] { return behind().health.last.reason; };
+  const auto unready = [this] { return behind().health.last.reason; };
   ASSERT_TRUE(cluster.run_until([&] {
-    return reason().find("the volume is too small") != std::string::npos;
-  })) << reason();
-  EXPECT_NE(reason().find("1.4 MiB are available"), std::string::npos) << reason();
+    return unready().find("the volume is too small") != std::string::npos;
+  })) << unready();
+  EXPECT_NE(unready().find("1.4 MiB are available"), std::string::npos) << unready();
   cluster.run_for(seconds(30));
   EXPECT_FALSE(behind().health.last.ready);
   EXPECT_EQ(behind().get_local("key0").error(), error_stale);

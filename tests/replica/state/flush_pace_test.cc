@@ -5,35 +5,35 @@
 namespace aspen::replica {
 namespace {
 
-constexpr Instant start = Instant() + std::chrono::seconds(1000);
+constexpr Instant flush_time = Instant() + std::chrono::seconds(1000);
 
 TEST(FlushPaceTest, ChangesReachTheDiskAfterSomeTime) {
   FlushPace pace;
-  pace.flushed(start);
+  pace.flushed(flush_time);
   pace.applied(100);
-  EXPECT_FALSE(pace.due(true, start + FlushPace::interval - Duration(1)));
-  EXPECT_TRUE(pace.due(true, start + FlushPace::interval));
-  EXPECT_FALSE(pace.due(false, start + FlushPace::interval)) << "the disk has it all";
+  EXPECT_FALSE(pace.due(true, flush_time + FlushPace::interval - Duration(1)));
+  EXPECT_TRUE(pace.due(true, flush_time + FlushPace::interval));
+  EXPECT_FALSE(pace.due(false, flush_time + FlushPace::interval)) << "the disk has it all";
 }
 
 TEST(FlushPaceTest, MuchThatIsNotOnTheDiskWaitsForNoTime) {
   FlushPace pace;
-  pace.flushed(start);
+  pace.flushed(flush_time);
   pace.applied(limits::unflushed_bytes_max - 1);
-  EXPECT_FALSE(pace.due(true, start));
+  EXPECT_FALSE(pace.due(true, flush_time));
   pace.applied(1);
-  EXPECT_TRUE(pace.due(true, start));
-  pace.flushed(start);
-  EXPECT_FALSE(pace.due(true, start));
+  EXPECT_TRUE(pace.due(true, flush_time));
+  pace.flushed(flush_time);
+  EXPECT_FALSE(pace.due(true, flush_time));
 }
 
 TEST(FlushPaceTest, DeletedSpaceIsGivenBackAtOnce) {
   FlushPace pace;
-  pace.flushed(start);
+  pace.flushed(flush_time);
   pace.cleaned();
-  EXPECT_TRUE(pace.due(false, start));
-  pace.flushed(start);
-  EXPECT_FALSE(pace.due(false, start));
+  EXPECT_TRUE(pace.due(false, flush_time));
+  pace.flushed(flush_time);
+  EXPECT_FALSE(pace.due(false, flush_time));
 }
 
 TEST(FlushPaceTest, TheRoomAskedForGrowsWithWhatIsWritten) {

@@ -43,7 +43,7 @@ def first_sources(build):
     standard headers."""
     path = build / "compile_commands.json"
     for entry in json.loads(path.read_text()) if path.is_file() else []:
-        if "/aspen_headers_gtest" in entry["command"]:
+        if re.search("/aspen_headers_(gtest|libraries)", entry["command"]):
             continue
         file = pathlib.Path(together(pathlib.Path(entry["file"]))[0])
         words = shlex.split(entry["command"])

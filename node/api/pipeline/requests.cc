@@ -1,0 +1,3 @@
+#include "node/api/pipeline/requests.h"
+
+template struct aspen::OutOfLine<aspen::pipeline::PendingRequestVariant>;

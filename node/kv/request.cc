@@ -1,0 +1,4 @@
+#include "node/kv/request.h"
+
+template struct aspen::OutOfLine<aspen::kv::RequestVariant>;
+template struct aspen::OutOfLine<aspen::kv::ResponseVariant>;
