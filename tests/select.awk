@@ -1,5 +1,5 @@
 # Prints the lines of a build's tests.txt (see cmake/Tests.cmake) that tests/run was asked for.
-# Variables: all and quick (empty or 1), labels and names (separated by spaces).
+# Variables: all (empty or 1), tier (empty for any), labels, names and skips (separated by spaces).
 # Exit status 2: no match.
 
 function in_folder(folder, name) {
@@ -9,12 +9,18 @@ function in_folder(folder, name) {
   return index(folder "/", "./" name "/") == 1
 }
 
-BEGIN { count = split(names, wanted) }
+BEGIN {
+  count = split(names, wanted)
+  split(skips, unwanted)
+}
 
 {
-  if (quick && $3 != "quick") next
+  skipped = 0
+  for (i in unwanted) if (index($1, unwanted[i]) || in_folder($4, unwanted[i])) skipped = known[i] = 1
+  if (skipped) next
+  if (tier != "" && $3 != tier) next
   if (labels != "" && !index(" " labels " ", " " $2 " ")) next
-  chosen = count == 0 && (labels != "" || $3 == "quick" || (all && $3 == "extended"))
+  chosen = count == 0 && (labels tier != "" || $3 == "quick" || (all && $3 == "extended"))
   for (i = 1; i <= count; ++i) {
     if ($1 != wanted[i] && $3 == "special" && labels == "") continue
     if (index($1, wanted[i]) || in_folder($4, wanted[i])) chosen = matched[i] = 1
@@ -27,6 +33,7 @@ BEGIN { count = split(names, wanted) }
 
 END {
   for (i = 1; i <= count; ++i) if (!matched[i]) missing = missing " '" wanted[i] "'"
+  for (i in unwanted) if (!known[i]) missing = missing " '" unwanted[i] "'"
   if (found && missing == "") exit 0
   print "tests/run: no test matches" missing "; see tests/run --all --list" > "/dev/stderr"
   exit 2

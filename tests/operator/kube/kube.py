@@ -44,7 +44,7 @@ def kubectl(*arguments, **options):
 
 
 def apply(objects):
-    text = "\n---\n".join(json.dumps(each) for each in objects)
+    text = json.dumps({"apiVersion": "v1", "kind": "List", "items": objects})
     kubectl("apply", "-f", "-", stdin=text)
 
 
