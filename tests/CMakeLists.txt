@@ -8,7 +8,7 @@ set(folders
     api/pipeline api/security api/rpc api/services api/json api/grpc api/grpc_interop
     client backup/s3 backup/age backup cli
     server/config server/etcd server failpoints robustness operator contract sim fuzz bench
-    interop e2e lifecycle tidy docker charts)
+    interop e2e lifecycle tidy docker charts kube)
 # The program of the fuzz targets holds decoders of both.
 if(NOT ASPEN_QUIC)
   list(REMOVE_ITEM folders net/quic fuzz)

@@ -106,7 +106,9 @@ TEST(Schema, ChartAndChangelogHaveTheVersionOfThePrograms) {
   EXPECT_EQ(defaults_of_crd()["version"], expected);
   EXPECT_EQ(rest_of_line(chart / "Chart.yaml", "version: "), expected);
   EXPECT_EQ(rest_of_line(chart / "Chart.yaml", "appVersion: "), "\"" + expected + "\"");
-  EXPECT_EQ(rest_of_line(chart / "../../CHANGELOG.md", "## "), expected);
+  // The section "Unreleased" may precede it.
+  const std::string major = expected.substr(0, expected.find('.'));
+  EXPECT_EQ(major + rest_of_line(chart / "../../CHANGELOG.md", "## " + major), expected);
 }
 
 // Goal: the decoder knows each value that the schema admits, and means the same by it.
