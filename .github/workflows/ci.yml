@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [test, clang-tidy, asan, kube]
+        job: [test, lint, clang-tidy, released, asan, kube, extended, asan-unit, kube-extended]
     uses: ./.github/workflows/job.yml
     with:
       script: .ci/run

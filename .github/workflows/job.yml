@@ -50,7 +50,7 @@ jobs:
       - uses: sigstore/cosign-installer@v3
         if: inputs.job == 'images'
       - name: Build the earlier releases
-        if: inputs.job == 'test' || inputs.job == 'lifecycle'
+        if: contains(fromJSON('["test", "released", "extended", "lifecycle"]'), inputs.job)
         run: tests/released/build "$ASPEN_RELEASED"
       - run: '"$SCRIPT" "$JOB"'
       - uses: actions/upload-artifact@v4
@@ -61,7 +61,7 @@ jobs:
             build/*/test-results.xml
             build/robustness-results
             /tmp/aspen-lifecycle-*/**/*.log
-  # These jobs need a self-hosted runner with a cluster, which must not run pull requests.
+  # These jobs need a self-hosted runner with root, which must not run pull requests.
   kubernetes:
     if: startsWith(inputs.job, 'kube') && vars.KUBE_RUNNER && github.event_name != 'pull_request'
     runs-on: ${{ vars.KUBE_RUNNER }}

@@ -23,10 +23,11 @@ life_test kube special ./operator/kube aspen-node
 """
 
 
-def select(names="", labels="", every="", quick=""):
+def select(names="", labels="", every="", tier="", skips=""):
     result = subprocess.run(
         ["awk", "-f", commands.SOURCE / "tests/select.awk", "-v", f"all={every}",
-         "-v", f"labels={labels}", "-v", f"names={names}", "-v", f"quick={quick}"],
+         "-v", f"labels={labels}", "-v", f"names={names}", "-v", f"tier={tier}",
+         "-v", f"skips={skips}"],
         input=TESTS, capture_output=True, text=True)
     if result.returncode:
         return result.returncode, result.stderr
@@ -42,12 +43,17 @@ class Selection(unittest.TestCase):
         self.assertEqual(select("tls"), ["tls", "tls_processes"])
         self.assertEqual(select("model plan"), ["kv_model", "plan"])
         self.assertEqual(select("tls", labels="unit"), ["tls"])
-        self.assertEqual(select("kv", quick="1"), ["kv"])
+        self.assertEqual(select("kv", tier="quick"), ["kv"])
+        self.assertEqual(select("kv", tier="extended"), ["kv_model"])
 
     def test_folder_of_sources_or_of_tests(self):
         for folder in ("node/kv", "tests/kv/", "./node/kv"):
             self.assertEqual(select(folder), ["kv", "kv_model"], folder)
         self.assertEqual(select("node/net"), ["tls"])
+
+    def test_skip_takes_names_and_folders(self):
+        self.assertEqual(select(every="1", skips="model node/net"), ["kv", "tls_processes", "plan"])
+        self.assertIn("no test matches 'kvv'", select(skips="kvv")[1])
 
     def test_kube_needs_its_label_or_full_name(self):
         self.assertEqual(select("operator"), ["plan"])
@@ -96,7 +102,8 @@ class Jobs(unittest.TestCase):
         scheduled = []
         for script, workflow in (("run", "ci"), ("nightly", "nightly")):
             text = (commands.SOURCE / ".ci" / script).read_text()
-            jobs = re.search(r"^(?:per_commit|nightly)=\((.*)\)$", text, re.M)[1].split()
+            jobs = " ".join(re.findall(r"^(?:per_commit|full|nightly)=\((.*)\)$", text, re.M))
+            jobs = jobs.split()
             text = (commands.SOURCE / f".github/workflows/{workflow}.yml").read_text()
             self.assertEqual(re.search(r"job: \[(.*?)\]", text, re.S)[1].replace(",", "").split(),
                              jobs)
