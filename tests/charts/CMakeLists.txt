@@ -10,6 +10,6 @@ aspen_python_test(prometheus_queries_test LABEL interop EXTENDED TIMEOUT 200
 foreach(test kube_chart kube_prometheus)
   aspen_python_test(${test}_test LABEL kube TIMEOUT 900 NEEDS aspen-node aspenctl aspen-operator)
   if(TEST ${test}_test)
-    set_tests_properties(${test}_test PROPERTIES RESOURCE_LOCK kubernetes COST 200)
+    set_tests_properties(${test}_test PROPERTIES RESOURCE_LOCK kubernetes COST 1000)
   endif()
 endforeach()

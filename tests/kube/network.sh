@@ -67,8 +67,5 @@ healthzBindAddress: 127.0.0.1:10256
 conntrack: {maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s}
 nftables: {minSyncPeriod: 100ms}
 TEXT
-  # kube-proxy exits when its Node is deleted, and expects to be restarted.
-  # shellcheck disable=SC2016
-  start_component "$1" "${@:4}" sh -c 'while :; do setpriv --pdeathsig KILL "$@"; sleep 1; done' \
-    sh kube-proxy --config "$run/$1.yaml"
+  start_restarting "$1" "${@:4}" kube-proxy --config "$run/$1.yaml"
 }

@@ -75,7 +75,7 @@ nodeStatusUpdateFrequency: 2s
 nodeStatusReportFrequency: 10s
 syncFrequency: 10s
 TEXT
-  start_component "kubelet-$1" nsenter --net="/run/netns/node-$1" \
+  start_restarting "kubelet-$1" nsenter --net="/run/netns/node-$1" \
     kubelet --config "$dir/kubelet.yaml" --kubeconfig "$pki/node-$1.kubeconfig" \
     --root-dir "$dir/kubelet" --hostname-override "node-$1" --node-ip "$(node_ip "$1")" \
     --node-labels "topology.kubernetes.io/zone=zone-$((($1 - 1) % 3 + 1))"

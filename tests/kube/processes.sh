@@ -16,9 +16,10 @@ live_pid() { # FILE
   [ -n "$started" ] && [ "$(start_time "$pid")" = "$started" ] && echo "$pid"
 }
 
-signal_file() { # FILE SIGNAL
+signal_file() { # FILE SIGNAL: to the process group, or else to the process
   local pid
-  if pid=$(live_pid "$1"); then kill "-$2" "$pid" 2>/dev/null || true; fi
+  pid=$(live_pid "$1") || return 0
+  kill "-$2" -- "-$pid" 2>/dev/null || kill "-$2" "$pid" 2>/dev/null || true
 }
 
 exited() { ! live_pid "$run/$1.pid" >/dev/null; }
@@ -31,6 +32,13 @@ start_component() { # NAME [COMMAND...]: without a command, as it was started be
   mapfile -d '' command <"$run/$component.command"
   setsid "${command[@]}" </dev/null >>"$state/log/$component.log" 2>&1 &
   echo "$! $(start_time $!)" >"$run/$component.pid"
+}
+
+# For a component that relies on a service manager: kube-proxy exits when its Node is deleted, and a
+# kubelet without pod cgroups can panic when a pod is deleted by force.
+start_restarting() { # NAME COMMAND...
+  # shellcheck disable=SC2016
+  start_component "$1" sh -c 'while :; do "$@"; sleep 1; done' sh "${@:2}"
 }
 
 # Polls until COMMAND succeeds. If it does not, shows the log of the component that is to blame.

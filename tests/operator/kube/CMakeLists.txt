@@ -27,7 +27,7 @@ aspen_python_test(kube_rotation_test LABEL kube-long TIMEOUT 1500
 # There is one definition of AspenCluster in a Kubernetes: one test at a time installs it. Those
 # tests take the longest and begin first.
 if(TEST kube_life_test)
-  set_tests_properties(kube_life_test PROPERTIES RESOURCE_LOCK kubernetes COST 300)
+  set_tests_properties(kube_life_test PROPERTIES RESOURCE_LOCK kubernetes COST 2000)
   set_tests_properties(kube_backup_test PROPERTIES RESOURCE_LOCK kubernetes COST 200)
   set_tests_properties(kube_takeover_test PROPERTIES RESOURCE_LOCK kubernetes COST 100)
   set_tests_properties(kube_auth_test PROPERTIES RESOURCE_LOCK kubernetes COST 50)
