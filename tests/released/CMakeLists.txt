@@ -24,4 +24,5 @@ if(NOT ASPEN_SANITIZE)
   aspen_python_test(released_examples_test LABEL unit EXTENDED TIMEOUT 900
     NEEDS ${ASPEN_LIBRARIES} aspen_assembly
     SCRIPT library_test.py examples ${CMAKE_BINARY_DIR})
+  set_tests_properties(released_examples_test PROPERTIES COST 900)
 endif()

@@ -63,7 +63,8 @@ DECLARES = {
     "unordered_set": "erase_if unordered_set",
     "utility": "as_const declval exchange forward index_sequence index_sequence_for "
                "make_index_sequence move pair swap",
-    "variant": "get get_if holds_alternative monostate variant variant_size_v visit",
+    "variant": "get get_if holds_alternative monostate variant variant_alternative "
+               "variant_size variant_size_v visit",
     "vector": "erase erase_if vector",
 }
 
