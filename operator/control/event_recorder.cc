@@ -14,7 +14,7 @@ namespace aspen::control {
 namespace {
 
 constexpr const char* controller_name = "aspen.io/operator";
-constexpr Duration pace = std::chrono::seconds(1);
+constexpr Duration write_interval = std::chrono::seconds(1);
 constexpr Duration series_refresh = std::chrono::minutes(30);
 constexpr Duration series_quiet = std::chrono::minutes(6);
 constexpr TokenBucket::Rate burst_rate{1.0 / 10, 100};
@@ -73,7 +73,7 @@ void EventRecorder::record(Event event) {
 void EventRecorder::run(const std::stop_token& stop) {
   while (!stop.stop_requested()) {
     flush(stop);
-    ports_.sleeper.sleep(pace, stop);
+    ports_.sleeper.sleep(write_interval, stop);
   }
 }
 
