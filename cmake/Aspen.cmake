@@ -1,10 +1,12 @@
 # What every module shares: flags, libraries, and the functions that declare them.
-#   aspen_module(NAME [ROOMS folder...] [DEPS target...] [SYSTEM_DEPS target...] [MUTANTS] [WAITS])
+#   aspen_module(NAME [ROOMS folder...] [DEPS target...] [SYSTEM_DEPS target...] [MUTANTS]
+#                [WAITS | COMPACT])
 #       the static library aspen_NAME from the *.cc files of the current folder and of its ROOMS;
 #       MUTANTS: those that know mistakes (mutants.h) are compiled apart from the rest and named in
 #       its property ASPEN_MUTANTS, as a program has others in their place (tests/sim/node);
 #       WAITS: its programs wait for a network most of their time, so it is made small, not fast,
-#       which takes a fifth less to compile
+#       which takes a fifth less to compile; COMPACT: likewise, but it stays optimised under the
+#       sanitizers, because its tests compute
 #   aspen_program(NAME SOURCES file... DEPS target...)
 #       a program in bin/; those of ASPEN_INSTALLED are installed, those of ASPEN_JEMALLOC allocate
 #       with jemalloc
@@ -106,7 +108,7 @@ function(aspen_link_test name)
 endfunction()
 
 function(aspen_module name)
-  cmake_parse_arguments(ARG "MUTANTS;WAITS" "" "ROOMS;DEPS;SYSTEM_DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "MUTANTS;WAITS;COMPACT" "" "ROOMS;DEPS;SYSTEM_DEPS" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS *.cc)
   foreach(room ${ARG_ROOMS})
     file(GLOB room_sources CONFIGURE_DEPENDS ${room}/*.cc)
@@ -122,7 +124,7 @@ function(aspen_module name)
   target_include_directories(aspen_${name} PUBLIC ${CMAKE_SOURCE_DIR})
   target_link_libraries(aspen_${name} PUBLIC ${ARG_DEPS} ${ARG_SYSTEM_DEPS})
   target_compile_options(aspen_${name} PRIVATE ${ASPEN_WARNINGS})
-  if(ARG_WAITS)
+  if(ARG_WAITS OR (ARG_COMPACT AND NOT ASPEN_SANITIZE))
     target_compile_options(aspen_${name} PRIVATE ${ASPEN_SMALL})
   endif()
   if(ARG_MUTANTS)

@@ -47,7 +47,11 @@ endif()
 
 list(TRANSFORM targets APPEND .cc OUTPUT_VARIABLE sources)
 add_executable(fuzz ${sources} ${helpers} replay_main.cc mutation.cc target.cc memory_bound.cc)
-target_compile_options(fuzz PRIVATE ${ASPEN_WARNINGS} -O0)
+set(level -O0)
+if(ASPEN_SANITIZE)
+  set(level -Og)
+endif()
+target_compile_options(fuzz PRIVATE ${ASPEN_WARNINGS} ${level})
 target_link_libraries(fuzz PRIVATE ${modules})
 
 while(tests)
@@ -57,3 +61,5 @@ while(tests)
   aspen_script_test(fuzz_${target}_mutations LABEL mutations EXTENDED NEEDS fuzz
                     COMMAND ${replay} --mutations ${mutations})
 endwhile()
+# The only slow ones start first.
+set_tests_properties(fuzz_operator_pass fuzz_client_call PROPERTIES COST 300)

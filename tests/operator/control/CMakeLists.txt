@@ -1,6 +1,9 @@
 add_library(aspen_memory_kube STATIC memory_kube.cc)
 target_link_libraries(aspen_memory_kube PUBLIC aspen_operator_control)
-target_compile_options(aspen_memory_kube PRIVATE ${ASPEN_WARNINGS} ${ASPEN_SMALL})
+target_compile_options(aspen_memory_kube PRIVATE ${ASPEN_WARNINGS})
+if(NOT ASPEN_SANITIZE)
+  target_compile_options(aspen_memory_kube PRIVATE ${ASPEN_SMALL})
+endif()
 
 aspen_test(operator_control_test COMPUTES LABEL unit DEPS aspen_memory_kube)
 # gcc 12 takes the making of a std::stop_source for an uninitialised read.
