@@ -12,7 +12,7 @@ aspen_python_test(operator_auth_test LABEL interop EXTENDED TIMEOUT 300
 aspen_python_test(operator_rest_test LABEL interop EXTENDED TIMEOUT 180
   NEEDS aspen-node aspenctl aspen-operator SCRIPT rest_test.py)
 # They mostly wait for rolling restarts, so each release is a test, and they run in parallel.
-foreach(release 794bb6d a351925 09a013e)
+foreach(release 794bb6d a351925 09a013e 135ce28)
   aspen_python_test(operator_upgrade_test_${release} LABEL interop EXTENDED TIMEOUT 600
     NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT upgrade_test.py ${release})
 endforeach()

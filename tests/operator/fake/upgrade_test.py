@@ -12,9 +12,10 @@ from workloads import IMAGES
 from world import World, Writers, wait
 
 NAME = "c"
-# The version that a release reports, the next one, and one that skips it.
+# The version that a release reports, the next one, and one that skips it. This build reports the
+# version of the last release, so only its operator is replaced.
 RELEASES = {"794bb6d": ("0.1.0", "0.3.0", "0.4.0"), "a351925": ("0.1.0", "0.3.0", "0.4.0"),
-            "09a013e": ("0.3.0", "0.4.0", "0.5.0")}
+            "09a013e": ("0.3.0", "0.4.0", "0.5.0"), "135ce28": ("0.4.0", None, None)}
 PROGRAMS = ("aspen-node", "aspenctl", "aspen-operator")
 
 
@@ -48,14 +49,16 @@ def upgrade(world, release):
     world.operator.start()
     wait("the operator serves", world.operator.serves)
     wait("it has reconciled", lambda: world.operator.metric("aspen_operator_reconcile_total") >= 2)
-    world.patch(NAME, version=too_new)
-    wait(f"skipping {following} is refused",
-         lambda: f"{following[:-1]}x" in world.condition(NAME, "Degraded")["message"])
-    world.patch(NAME, version=released)
+    if too_new:
+        world.patch(NAME, version=too_new)
+        wait(f"skipping {following} is refused",
+             lambda: f"{following[:-1]}x" in world.condition(NAME, "Degraded")["message"])
+        world.patch(NAME, version=released)
     world.wait_ready(NAME, 3)
     check(world.uids() == before, f"{release}: today's operator restarted pods")
-    roll(world, following)
-    if release == list(RELEASES)[-1]:  # the other rolls involve no node of this build
+    if following:
+        roll(world, following)
+    if release == "09a013e":  # the other rolls involve no node of this build
         roll(world, released)
     writers.end_without_loss(release)
 
