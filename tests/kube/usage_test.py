@@ -52,6 +52,12 @@ class Usage(unittest.TestCase):
     def test_a_context_needs_a_way_to_load_images(self):
         self.expect("operator/quickstart --context kind-kind", 1, "ASPEN_IMAGE_LOAD")
 
+    def test_the_tests_never_replace_the_cluster_that_the_user_has_selected(self):
+        (self.root / "tests/kube/cluster").write_text('#!/bin/sh\necho "$@"\n')
+        said = subprocess.check_output("ASPEN_KUBE_NAME=mine tests/kube/with-cluster bin none true",
+                                       shell=True, text=True, cwd=self.root)
+        self.assertEqual(said, "--name tests run nice true\n")
+
     def test_bad_arguments(self):
         for arguments in ("--name ../etc down", "--name", "exec", "node 1", "down now", "upp"):
             self.expect(f"tests/kube/cluster {arguments}", 2, "usage:")
