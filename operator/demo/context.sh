@@ -89,7 +89,8 @@ delete_crds() {
   local found kinds
   found=$(crd_owners) || return 1
   [ "$found" = "owner=$namespace" ] || return 0
-  kinds=$(installed_crds) && found=$(kubectl get "$kinds" --all-namespaces -o name) || return 1
+  kinds=$(installed_crds) && found=$(kubectl get "$kinds" --all-namespaces \
+    -o 'jsonpath={range .items[*]}{.metadata.namespace}/{.metadata.name}{"\n"}{end}') || return 1
   if [ -n "$found" ]; then
     say "   the CRDs are kept, because other namespaces have resources: $(paste -sd ' ' <<<"$found")"
     say "   once those are gone, run stop with this --context again to delete the CRDs"

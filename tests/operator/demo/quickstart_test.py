@@ -45,7 +45,8 @@ def start_until(text, *arguments):
 def interrupt_at(text, number, *arguments):
     process, _ = start_until(text, *arguments)
     process.send_signal(number)
-    check(process.wait(300) == (-number if number == signal.SIGKILL else 130),
+    process.communicate(timeout=300)  # no process that it leaves may hold its output open
+    check(process.returncode == (-number if number == signal.SIGKILL else 130),
           f"status {process.returncode} after {number!r} at '{text}'")
 
 
@@ -109,7 +110,7 @@ def check_refusals(given):
 def check_foreign_resources_survive(given):
     process, _ = start_until("== Create a three-member cluster", *given)
     kubectl("apply", "-n", "default", "-f", kube.SAMPLE)
-    told(run(*QUICKSTART, "stop", *given), 0, "the CRDs are kept")
+    told(run(*QUICKSTART, "stop", *given), 0, "the CRDs are kept", "default/demo")
     check(process.wait(60) == 0, "stop ends the quickstart")
     kubectl("delete", "-n", "default", "-f", kube.SAMPLE)
     told(run(*QUICKSTART, "stop", *given), 0, '"aspenclusters.aspen.io" deleted')
