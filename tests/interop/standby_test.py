@@ -96,6 +96,7 @@ def a_switchover_loses_nothing_whatever_is_killed():
             expect(demote(old), token, "a repeated demotion")
             with follow(new, old) as follower, follow(old, new) as returning:
                 returning.wait_for(lambda f: "not promoted yet" in f.errors(), "the old one waits")
+                follower.wait_for(lambda f: "following" in f.errors(), "the new one follows")
                 disturb(2)
                 with Running(new.endpoints(), "standby", "promote", "--token", token):
                     disturb(3)
