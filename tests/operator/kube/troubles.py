@@ -215,15 +215,19 @@ def part_two(cluster, deployment):
         return lease["spec"].get("holderIdentity", "")
     kubectl("-n", space, "scale", "deployment", deployment, "--replicas=2")
     kubectl("-n", space, "rollout", "status", f"deployment/{deployment}", "--timeout=60s")
+    def leading():
+        pages = f"/api/v1/namespaces/{space}/pods"
+        shown = {pod: kubectl("get", "--raw", f"{pages}/{pod}:8080/proxy/metrics")
+                 for pod in pods()}
+        return [pod for pod, text in shown.items()
+                if any(line.startswith("aspen_operator_leader_election_master_status{")
+                       and line.endswith(" 1") for line in text.splitlines())]
+    # An operator that an earlier part has killed holds the lease until it expires.
+    wait("one of the two operators leads", leading, 60)
     leader = holder()
     leads = [pod for pod in pods() if leader.startswith(pod)]
     check(len(pods()) == 2 and len(leads) == 1, f"{leader} leads, of {pods()}")
-    pages = f"/api/v1/namespaces/{space}/pods"
-    shown = {pod: kubectl("get", "--raw", f"{pages}/{pod}:8080/proxy/metrics") for pod in pods()}
-    leading = [pod for pod, text in shown.items()
-               if any(line.startswith("aspen_operator_leader_election_master_status{")
-                      and line.endswith(" 1") for line in text.splitlines())]
-    check(leading == leads, f"these say that they lead: {leading}, the lease says {leader}")
+    check(leading() == leads, f"these say that they lead: {leading()}, the lease says {leader}")
     kubectl("-n", space, "delete", "pod", leads[0], "--grace-period=0", "--force")
     took = wait("another holds the lease", lambda: holder() not in ("", leader), 60)[1]
     say(f"the leading of two operators killed: another leads after {took:.1f} s")
