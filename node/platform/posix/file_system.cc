@@ -88,7 +88,10 @@ class PosixFile final : public File {
 
   Result<void> allocate_zeroed(std::uint64_t size_bytes) override {
     // Fails at once if there is no room, where writing would fill the disk first.
-    const int refused = ::posix_fallocate(fd_.get(), 0, static_cast<off_t>(size_bytes));
+    int refused = EINTR;
+    while (refused == EINTR) {
+      refused = ::posix_fallocate(fd_.get(), 0, static_cast<off_t>(size_bytes));
+    }
     if (refused != 0) return failed("cannot allocate a file", refused);
     const std::string zeros(std::min<std::uint64_t>(size_bytes, zero_block_bytes), '\0');
     for (std::uint64_t at = 0; at < size_bytes; at += zeros.size()) {
@@ -97,8 +100,10 @@ class PosixFile final : public File {
       if (auto written = write(at, std::span(&part, 1)); !written) return written;
       // In steps, so that a file prepared in the background does not hold up the syncs of others
       // behind one burst of writes.
-      if ((at / zeros.size() + 1) % zero_blocks_per_sync != 0) continue;
-      if (auto synced = sync(); !synced) return synced;
+      const bool last = at + part.size() == size_bytes;
+      if (!last && (at / zeros.size() + 1) % zero_blocks_per_sync != 0) continue;
+      // NFS and thin volumes report a full disk only here. Unlike in sync(), no data is at stake.
+      if (::fdatasync(fd_.get()) != 0) return failed("cannot allocate a file", errno);
     }
     return {};
   }
