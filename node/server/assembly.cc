@@ -145,6 +145,15 @@ Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) 
     fatal.note(std::move(damage));
     return tl::unexpected<Error>(opened.error());
   }
+  if (const auto& torn = (*opened)->torn_tail()) {
+    log.warn("raft",
+             "dropped an incomplete write at the end of the log; check the disk unless this node "
+             "crashed",
+             {{"file", torn->file},
+              {"offset", torn->offset},
+              {"bytes", torn->size_bytes},
+              {"last", (*opened)->last()}});
+  }
   const std::shared_ptr<LogStore> store(std::move(*opened));
   fatal.watch(store);
   return store;

@@ -1,9 +1,11 @@
 #include "node/storage/wal/recovery.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/base/limits.h"
 #include "node/base/text.h"
 
 namespace aspen::storage::wal {
@@ -24,6 +26,45 @@ struct Found {
   std::string path;
   SegmentHeader header;
   std::shared_ptr<File> file;
+};
+
+// Reads the first `end` bytes of a segment, and holds only one part of them in memory.
+class SegmentReader {
+ public:
+  SegmentReader(const File& file, std::uint64_t end) : file_(file), end_(end) {}
+
+  // Smaller than at first once a read has met the end of the file.
+  [[nodiscard]] std::uint64_t end() const noexcept { return end_; }
+
+  // The bytes from `offset` on: at least `bytes_min`, unless the end comes first.
+  // Precondition: `offset` never decreases.
+  Result<Bytes> from(std::uint64_t offset, std::uint64_t bytes_min) {
+    ASPEN_ASSERT(offset >= start_);
+    if (offset >= end_) return Bytes();
+    if (std::min(offset + bytes_min, end_) > start_ + part_.size()) {
+      const std::uint64_t wanted =
+          std::min(std::max<std::uint64_t>(bytes_min, limits::log_read_bytes), end_ - offset);
+      auto read = read_bytes(file_, offset, wanted);
+      if (!read) return read;
+      start_ = offset;
+      part_ = std::move(*read);
+      if (part_.size() < wanted) end_ = start_ + part_.size();
+    }
+    return part_.slice(offset - start_, part_.size() - (offset - start_));
+  }
+
+  // As from(), but no more than `size_bytes`.
+  Result<Bytes> exactly(std::uint64_t offset, std::uint64_t size_bytes) {
+    return from(offset, size_bytes).map([size_bytes](const Bytes& bytes) {
+      return bytes.slice(0, std::min<std::uint64_t>(size_bytes, bytes.size()));
+    });
+  }
+
+ private:
+  const File& file_;
+  std::uint64_t end_;
+  std::uint64_t start_ = 0;  // of part_
+  Bytes part_;
 };
 
 // The entry that a purge mark names is one of this log; or it is gone, and what is here may follow.
@@ -64,10 +105,14 @@ class Scanner {
   Result<void> scan(std::size_t number);
   Result<void> replay(const Found& found, const RecordHeader& header, const Bytes& record);
   Result<void> replay_batch(const RecordHeader& header, const Bytes& record);
-  Result<void> check_tail(const Found& found, std::string_view bytes);
+  Result<void> check_tail(const Found& found, SegmentReader& reader);
+  void prove(std::uint64_t synced);
   Result<void> apply_mark();
   Result<void> settle();
   tl::unexpected<Error> damaged(const std::string& path, std::uint64_t offset, const char* what);
+  tl::unexpected<Error> missing(std::uint64_t generation) {
+    return damaged(options_.directory + "/" + segment_name(generation), 0, "a segment is missing");
+  }
 
   FileSystem& files_;
   SegmentLogOptions options_;
@@ -78,8 +123,9 @@ class Scanner {
   std::vector<std::uint64_t> generations_;
   std::vector<Found> found_;  // the newest segments without a gap
   std::optional<MarkBody> mark_;
-  std::uint64_t proven_ = 0;       // up to here a record says that the newest segment was synced
-  Bytes unproven_;                 // from there to the tail
+  std::uint64_t proven_ = 0;  // up to here a record says that the newest segment was synced
+  // The records from there to the tail. Not read again: the kernel may drop what a sync failed on.
+  std::deque<Bytes> unproven_;
   std::uint64_t remnant_end_ = 0;  // of old records behind the tail
   bool reached_tail_ = false;
   bool torn_ = false;
@@ -95,6 +141,9 @@ Result<Recovery> Scanner::run() {
   if (auto opened = open_all(); !opened) return tl::unexpected(opened.error());
   if (found_.empty()) return std::move(recovery_);
   if (auto scanned = scan_all(); !scanned) return tl::unexpected(scanned.error());
+  if (torn_) {
+    recovery_.torn = {found_.back().path, recovery_.tail, remnant_end_ - recovery_.tail};
+  }
   if (auto settled = settle(); !settled) return tl::unexpected(settled.error());
   return std::move(recovery_);
 }
@@ -217,31 +266,43 @@ Result<void> Scanner::scan(std::size_t number) {
   if (end > found.header.segment_bytes || end < header_block_bytes) {
     return damaged(found.path, 0, "two consecutive segments are inconsistent");
   }
-  auto bytes = read_bytes(*found.file, 0, end);
-  if (!bytes) return tl::unexpected(bytes.error());
+  const auto size = found.file->size_bytes();
+  if (!size) return tl::unexpected(size.error());
+  SegmentReader reader(*found.file, std::min(end, *size));
   const std::uint64_t salt = segment_salt(options_.self, found.header.generation);
   std::uint64_t& at = recovery_.tail;
   at = header_block_bytes;
   proven_ = header_block_bytes;
-  while (at < bytes->size()) {
-    const auto header = find_record(bytes->view().substr(at), at, found.header.generation, salt);
+  unproven_.clear();
+  while (at < reader.end()) {
+    const auto head = reader.from(at, record_header_bytes);
+    if (!head) return tl::unexpected(head.error());
+    const auto header = find_record(head->view(), at, found.header.generation, salt);
     if (!header || header->kind == RecordKind::hint) break;
-    if (header->previous != recovery_.chain || at + header->record_bytes() > bytes->size()) break;
-    const Bytes record = bytes->slice(at, header->record_bytes());
-    if (!record_intact(*header, record.view(), salt)) break;
+    if (header->previous != recovery_.chain) break;
+    const auto record = reader.exactly(at, header->record_bytes());
+    if (!record) return tl::unexpected(record.error());
+    if (!record_intact(*header, record->view(), salt)) break;
     if (header->synced > at) return damaged(found.path, at, "a record is malformed");
-    if (auto replayed = replay(found, *header, record); !replayed) return replayed;
+    if (auto replayed = replay(found, *header, *record); !replayed) return replayed;
     recovery_.chain = header->checksum;
     at += header->record_bytes();
-    proven_ = std::max(proven_, header->synced);
+    if (!newest) continue;
+    unproven_.push_back(*record);
+    prove(header->synced);
   }
-  if (bytes->size() != end) return damaged(found.path, bytes->size(), "a segment is truncated");
+  if (reader.end() != end) return damaged(found.path, reader.end(), "a segment is truncated");
   if (!newest) return {};
   reached_tail_ = true;
-  if (auto checked = check_tail(found, bytes->view()); !checked) return checked;
-  ASPEN_ASSERT(proven_ <= at);
-  unproven_ = bytes->slice(proven_, at - proven_);
-  return {};
+  return check_tail(found, reader);
+}
+
+void Scanner::prove(std::uint64_t synced) {
+  ASPEN_ASSERT(synced <= recovery_.tail);
+  while (!unproven_.empty() && proven_ + unproven_.front().size() <= synced) {
+    proven_ += unproven_.front().size();
+    unproven_.pop_front();
+  }
 }
 
 Result<void> Scanner::replay(const Found& found, const RecordHeader& header, const Bytes& record) {
@@ -302,26 +363,33 @@ Result<void> Scanner::replay_batch(const RecordHeader& header, const Bytes& reco
 
 // Everything from the tail on was written after the last sync, or else something there proves that
 // the sync had covered it.
-Result<void> Scanner::check_tail(const Found& found, std::string_view bytes) {
+Result<void> Scanner::check_tail(const Found& found, SegmentReader& reader) {
   const std::uint64_t salt = segment_salt(options_.self, found.header.generation);
   const std::uint64_t tail = recovery_.tail;
-  for (std::uint64_t at = next_record_start(bytes, tail); at < bytes.size();
-       at = next_record_start(bytes, at + record_alignment)) {
-    const auto header = find_record(bytes.substr(at), at, found.header.generation, salt);
+  for (std::uint64_t at = tail; at + record_header_bytes <= reader.end(); at += record_alignment) {
+    const auto part = reader.from(at, record_header_bytes);
+    if (!part) return tl::unexpected(part.error());
+    if (part->size() < record_header_bytes) break;
+    // Without a start in this part, go to the last place at which a whole header fits.
+    const std::uint64_t last = (part->size() - record_header_bytes) & ~(record_alignment - 1);
+    const std::uint64_t skipped = std::min(next_record_start(part->view(), 0), last);
+    at += skipped;
+    const auto header =
+        find_record(part->view().substr(skipped), at, found.header.generation, salt);
     if (!header) continue;
     if (header->synced > tail) {
       return damaged(found.path, tail, "a synced record is damaged");
     }
-    proven_ = std::max(proven_, header->synced);
-    const std::uint64_t end = std::min(at + header->record_bytes(), std::uint64_t{bytes.size()});
-    remnant_end_ = std::max(remnant_end_, end);
+    prove(header->synced);
+    remnant_end_ = std::max(remnant_end_, std::min(at + header->record_bytes(), reader.end()));
     if (header->kind != RecordKind::hint) torn_ = true;
     if (at != tail || header->kind != RecordKind::hint) continue;
-    const std::string_view record = bytes.substr(at, end - at);
-    if (!record_intact(*header, record, salt)) continue;
-    auto successor = decode_hint(record.substr(record_header_bytes, header->body_bytes));
+    const auto record = reader.exactly(at, header->record_bytes());
+    if (!record) return tl::unexpected(record.error());
+    if (!record_intact(*header, record->view(), salt)) continue;
+    auto successor = decode_hint(record->view().substr(record_header_bytes, header->body_bytes));
     if (!successor) return damaged(found.path, at, successor.error().what);
-    if (*successor != 0) return damaged(found.path, at, "the next segment is missing");
+    if (*successor != 0) return missing(*successor);
   }
   return {};
 }
@@ -329,9 +397,7 @@ Result<void> Scanner::check_tail(const Found& found, std::string_view bytes) {
 Result<void> Scanner::apply_mark() {
   const SegmentHeader& first = found_.front().header;
   const std::uint64_t oldest = mark_ ? mark_->oldest_generation : 1;
-  if (first.generation > oldest) {
-    return damaged(options_.directory, 0, "the oldest required segment is missing");
-  }
+  if (first.generation > oldest) return missing(first.generation - 1);
   EntryIndex& index = recovery_.index;
   if (!mark_ && index.floor() != Index(0)) {
     return damaged(options_.directory, 0, "the log does not begin with its first entry");
@@ -357,18 +423,19 @@ Result<void> Scanner::apply_mark() {
 Result<void> Scanner::settle() {
   const Found& newest = found_.back();
   if (!unproven_.empty()) {
-    const std::string_view part = unproven_.view();
-    if (auto written = newest.file->write(proven_, std::span(&part, 1)); !written) return written;
-    unproven_ = {};
+    std::vector<std::string_view> parts;
+    for (const Bytes& record : unproven_) parts.push_back(record.view());
+    if (auto written = newest.file->write(proven_, parts); !written) return written;
+    unproven_.clear();
   }
   if (remnant_end_ > recovery_.tail) {
     // An old record behind the tail could become part of the chain again, if the new one before it
     // happened to be equal to the lost one.
-    const std::string zeros(remnant_end_ - recovery_.tail, '\0');
-    const std::string_view part = zeros;
-    if (auto zeroed = newest.file->write(recovery_.tail, std::span(&part, 1)); !zeroed) {
-      return zeroed;
-    }
+    const std::uint64_t size_bytes = remnant_end_ - recovery_.tail;
+    const std::string zeros(std::min<std::uint64_t>(size_bytes, limits::log_read_bytes), '\0');
+    std::vector<std::string_view> parts(size_bytes / zeros.size(), zeros);
+    parts.push_back(std::string_view(zeros).substr(0, size_bytes % zeros.size()));
+    if (auto zeroed = newest.file->write(recovery_.tail, parts); !zeroed) return zeroed;
   }
   if (auto synced = newest.file->sync(); !synced) return synced;
   if (auto synced = files_.sync_directory(options_.directory); !synced) return synced;

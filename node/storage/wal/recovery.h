@@ -21,6 +21,7 @@ struct Recovery {
   std::uint64_t chain = 0;
   std::vector<std::string> obsolete;  // segments that a purge had left
   std::vector<std::string> spares;    // files of the pool
+  std::optional<TornTail> torn;
 };
 
 // Everything found is durable when it returns, and nothing that could be taken for a record stands

@@ -66,6 +66,7 @@ SegmentLog::SegmentLog(FileSystem& files, SegmentLogOptions options, Recovery re
       files_(files),
       options_(std::move(options)),
       recovered_(summary(recovery)),
+      torn_tail_(std::move(recovery.torn)),
       hard_state_(recovery.hard_state),
       chain_(recovery.chain),
       synced_(recovery.tail),

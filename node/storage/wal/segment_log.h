@@ -4,12 +4,12 @@
 // truncations and purge marks in the order of the calls (format.h).
 //
 // Recovery verifies the whole chain. What follows the last intact record is either torn, i.e. part
-// of the writes after the last sync, and is dropped silently; or damage, when anything shows that
-// it had been synced: a later record or hint that says so, or a later segment. Damage and loss of
-// what was acknowledged are never repaired here (rule P13).
-// The one blind spot: when the last sync's records are damaged together with the hint behind them,
-// or the machine lost power before that hint reached the disk, damage looks like a torn tail. What
-// the state machine has applied tells: it must not be ahead of last().
+// of the writes after the last sync, and is dropped (torn_tail); or damage, when anything shows
+// that it had been synced: a later record or hint that says so, or a later segment. Damage and loss
+// of what was acknowledged are never repaired here (rule P13). The one blind spot: when the last
+// sync's records are damaged together with the hint behind them, or the machine lost power before
+// that hint reached the disk, damage looks like a torn tail. What the state machine has applied
+// tells: it must not be ahead of last().
 //
 // Owner and thread: as node/port/log_store.h says; append, sync and purge come from one thread (a
 // log writer's own, as they block), read, last, size_bytes and damage from any. sync calls `done`
@@ -63,6 +63,13 @@ struct LiveSegment {
   std::uint64_t segment_bytes = 0;
 };
 
+// What recovery dropped from the end of the newest segment.
+struct TornTail {
+  std::string file;
+  std::uint64_t offset = 0;
+  std::uint64_t size_bytes = 0;  // to the end of the last record whose header is intact
+};
+
 struct Recovery;
 
 class SegmentLog final : public LogStore {
@@ -78,6 +85,7 @@ class SegmentLog final : public LogStore {
   SegmentLog& operator=(const SegmentLog&) = delete;
   ~SegmentLog() override;
 
+  [[nodiscard]] const std::optional<TornTail>& torn_tail() const noexcept { return torn_tail_; }
   [[nodiscard]] const LogRecovered& recovered() const override { return recovered_; }
   [[nodiscard]] Result<void> append(const LogBatch& batch) override;
   void sync(std::function<void(Result<void>)> done) override;
@@ -129,6 +137,7 @@ class SegmentLog final : public LogStore {
   FileSystem& files_;
   const SegmentLogOptions options_;
   LogRecovered recovered_;
+  const std::optional<TornTail> torn_tail_;
 
   // ---- of the writer's thread
   RecordEncoder encoder_;

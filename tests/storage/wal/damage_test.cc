@@ -148,7 +148,7 @@ TEST_F(SegmentLogDamage, AMissingSegmentIsTold) {
     const std::string path = segment_path(generation);
     const std::string content = files_.content(path);
     files_.replace(path, std::nullopt);
-    expect_damage(files_, path);
+    EXPECT_EQ(expect_damage(files_, path).file, path);
     files_.replace(path, content);
   }
   EXPECT_EQ(open_sound(files_)->last(), last_);
@@ -353,6 +353,22 @@ TEST_F(SegmentLogDamage, AFlipInTheUnsyncedTailNeverGivesWrongEntries) {
     ASSERT_EQ((*opened)->read(last_ + 1, (*opened)->last(), unlimited).value(), unsynced);
     unsynced = make_entries({Term(9), last_ + 1}, last_ + 3, 300);
   }
+}
+
+TEST_F(SegmentLogDamage, ATornTailIsReportedOnceWithItsSize) {
+  auto log = open_sound(files_);
+  EXPECT_FALSE(log->torn_tail());
+  append(*log, {{}, {}, make_entries({Term(9), last_ + 1}, last_ + 1, 100)});
+  log.reset();
+  const std::string path = segment_path(newest());
+  const auto records = places(newest());
+  const std::uint64_t begin = records[records.size() - 2];
+  files_.flip(path, records.back() - 20, 0xff);
+  const TornTail torn = open_sound(files_)->torn_tail().value();
+  EXPECT_EQ(torn.file, path);
+  EXPECT_EQ(torn.offset, begin);
+  EXPECT_EQ(torn.size_bytes, records.back() - begin);
+  EXPECT_FALSE(open_sound(files_)->torn_tail());
 }
 
 // The first of two unsynced records is torn, the second survives. When the first is then written
