@@ -231,10 +231,12 @@ Result<std::vector<std::optional<std::string>>> DatabaseView::multi_get(
     std::ranges::copy(some, slices.begin());
     db->MultiGet(options_, db->DefaultColumnFamily(), some.size(), slices.data(), values.data(),
                  statuses.data());
+    // Before RocksDB 9.2, one failed key leaves the blobs of the others unread, with status OK.
+    for (const ::rocksdb::Status& status : statuses) {
+      if (status.ok() || status.IsNotFound()) continue;
+      return tl::unexpected(database_->read_failed(status));
+    }
     for (std::size_t i = 0; i < some.size(); ++i) {
-      if (!statuses[i].ok() && !statuses[i].IsNotFound()) {
-        return tl::unexpected(database_->read_failed(statuses[i]));
-      }
       bytes += values[i].size();
       if (bytes > bytes_max && !result.empty()) return result;
       result.emplace_back();

@@ -57,6 +57,13 @@ class RocksdbDamage : public ::testing::Test {
     const int byte = bytes.seekg(offset).get();
     bytes.seekp(offset).put(static_cast<char>(byte ^ 16));
   }
+  // Returns when the row is in a table.
+  void write_table(RocksdbStateStore& store, const std::string& key, std::size_t size_bytes) const {
+    StateBatch batch;
+    batch.put(key, std::string(size_bytes, 'v'));
+    ASSERT_TRUE(store.write(batch).has_value());
+    ASSERT_TRUE(store.checkpoint(folder.path() + "/" + key).has_value());
+  }
   static Result<int> count(const StateView& view, bool forward) {
     const auto rows = view.iterator("", "");
     int found = 0;
@@ -99,6 +106,13 @@ TEST_F(RocksdbDamage, AScanUnderARangeDeletionIsRightOrFails) {
     EXPECT_TRUE(found ? *found == tables * rows_per_table - 160 : names(*store, second)) << offset;
     flip(second, offset);
   }
+}
+
+TEST_F(RocksdbDamage, AMultiGetFailsAlthoughItsSizeLimitComesBeforeTheDamagedKey) {
+  write_table(*open(), "a", 100'000);
+  flip(files(".sst")[1], 100);
+  const std::vector<std::string> keys{"a", key(0), key(rows_per_table)};
+  EXPECT_FALSE(open()->multi_get(keys, 50).has_value());
 }
 
 TEST_F(RocksdbDamage, VerifyingReadsTheDiskAndNotTheCache) {
