@@ -8,6 +8,7 @@
 #include <rocksdb/rate_limiter.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/table_properties_collectors.h>
+#include <rocksdb/version.h>
 #include <rocksdb/write_buffer_manager.h>
 
 #include "node/base/assert.h"
@@ -154,6 +155,10 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
   o.memtable_protection_bytes_per_key = protection_bytes;
   // Only a full disk is waited for (by the file manager); any other background error is final.
   o.max_bgerror_resume_count = 0;
+#if ROCKSDB_MAJOR < 10
+  // Nothing reads the OPTIONS file, and the compactor changes options on a full disk.
+  o.fail_if_options_file_error = false;
+#endif
 
   o.max_open_files = static_cast<int>(options.open_files_max);
   set_memory(out, options.memory_bytes);
