@@ -30,18 +30,19 @@ std::vector<::rocksdb::LiveFileMetaData> tables_of(::rocksdb::DB& db) {
   return tables;
 }
 
+std::string name_with_slash(const std::string& path) {
+  return '/' + path.substr(path.rfind('/') + 1);
+}
+
 // Of tables and blob files, ascending; each begins with a slash.
 std::vector<std::string> files_of(::rocksdb::DB& db) {
   ::rocksdb::ColumnFamilyMetaData state;
   db.GetColumnFamilyMetaData(&state);
   std::vector<std::string> names;
-  const auto add = [&names](const std::string& name) {
-    names.push_back('/' + name.substr(name.rfind('/') + 1));
-  };
   for (const auto& level : state.levels) {
-    for (const auto& table : level.files) add(table.name);
+    for (const auto& table : level.files) names.push_back(name_with_slash(table.name));
   }
-  for (const auto& blobs : state.blob_files) add(blobs.blob_file_name);
+  for (const auto& blobs : state.blob_files) names.push_back(name_with_slash(blobs.blob_file_name));
   std::ranges::sort(names);
   return names;
 }
@@ -186,6 +187,17 @@ Result<void> Database::verify_file(const std::string& name) {
   if (!std::ranges::binary_search(files_of(*db_), name)) return {};
   if (is_damage(status)) mark_damaged(path + ": " + status.ToString());
   return tl::unexpected(read_failed(status));
+}
+
+void Database::check_blob_sizes() {
+  ::rocksdb::ColumnFamilyMetaData state;
+  db_->GetColumnFamilyMetaData(&state);
+  for (const auto& blobs : state.blob_files) {
+    const std::string name = name_with_slash(blobs.blob_file_name);
+    std::uint64_t size_bytes = 0;
+    const bool found = env_->GetFileSize(path_ + name, &size_bytes).ok();
+    if ((!found || size_bytes != blobs.blob_file_size) && !verify_file(name)) return;
+  }
 }
 
 // ---- DatabaseView

@@ -36,6 +36,8 @@ class Database {
 
   // Null if it is not open.
   [[nodiscard]] ::rocksdb::DB* db() const noexcept { return db_.get(); }
+  // Empty if it is not open.
+  [[nodiscard]] const std::string& path() const noexcept { return path_; }
   // `stalls`: a listener that it was opened with.
   void start_writing(std::shared_ptr<StalledWrites> stalls, const RocksdbSettings& settings);
   // Precondition: start_writing() was called.
@@ -54,6 +56,9 @@ class Database {
 
   // As StateView::verify_file. Precondition: it is open.
   [[nodiscard]] Result<void> verify_file(const std::string& name);
+  // RocksDB checks only the sizes of tables when it opens, and a read from a truncated blob file
+  // does not name the file. Damage is remembered. Precondition: it is open.
+  void check_blob_sizes();
 
   // As in StateStore.
   void set_unverified_copy(std::uint64_t copy) noexcept { unverified_copy_ = copy; }

@@ -20,6 +20,7 @@ namespace {
 
 constexpr std::string_view first_name = "db";
 constexpr std::string_view later_prefix = "db-";
+constexpr const char* current_file = "CURRENT";  // RocksDB's pointer to its MANIFEST
 constexpr const char* verified_file = "/VERIFIED";
 
 // The number of a database's name, 0 for the first.
@@ -57,12 +58,39 @@ Result<std::vector<std::string>> databases(::rocksdb::Env& env, const std::strin
   return status.ok() ? sync_directory(env, directory) : status;
 }
 
+tl::unexpected<Error> missing(const std::string& path, std::string& finding) {
+  finding = path + " is missing";
+  return fail(Code::corrupt, "state directory: a file is missing");
+}
+
+// RocksDB creates these after CURRENT, so an interrupted creation leaves none of them.
+bool holds_data(const std::string& file) {
+  return file.ends_with(".sst") || file.ends_with(".blob") || file.ends_with(".log");
+}
+
+Result<LiveDatabase> first_database(::rocksdb::Env& env, const std::string& directory,
+                                    std::string& finding) {
+  const std::string path = directory + "/" + std::string(first_name);
+  std::vector<std::string> files;
+  const auto listed = env.GetChildren(path, &files);
+  if (!listed.ok() && !listed.IsNotFound()) return tl::unexpected(error_of(listed));
+  if (std::ranges::count(files, current_file) > 0) {
+    return LiveDatabase{path, LiveDatabase::Found::without_pointer};
+  }
+  if (std::ranges::any_of(files, holds_data)) return missing(path + "/" + current_file, finding);
+  const auto names = databases(env, directory);
+  if (!names) return tl::unexpected(names.error());
+  if (!names->empty() && names->back() != first_name) return missing(directory + "/LIVE", finding);
+  return LiveDatabase{path, LiveDatabase::Found::nothing};
+}
+
 }  // namespace
 
-Result<std::string> live_database(::rocksdb::Env& env, const std::string& directory) {
+Result<LiveDatabase> live_database(::rocksdb::Env& env, const std::string& directory,
+                                   std::string& finding) {
   std::string text;
   const auto read = ::rocksdb::ReadFileToString(&env, directory + "/LIVE", &text);
-  if (read.IsNotFound() || read.IsPathNotFound()) return directory + "/" + std::string(first_name);
+  if (read.IsNotFound() || read.IsPathNotFound()) return first_database(env, directory, finding);
   if (!read.ok()) return tl::unexpected(error_of(read));
   const bool whole = text.ends_with('\n');
   if (whole) text.pop_back();
@@ -70,10 +98,12 @@ Result<std::string> live_database(::rocksdb::Env& env, const std::string& direct
     return fail(Code::corrupt, "state directory: malformed LIVE file");
   }
   const std::string path = directory + "/" + text;
-  if (!env.FileExists(path).ok()) {
-    return fail(Code::corrupt, "state directory: the database named in LIVE is missing");
+  for (const std::string& needed : {path, path + "/" + current_file}) {
+    const auto exists = env.FileExists(needed);
+    if (exists.IsNotFound()) return missing(needed, finding);
+    if (!exists.ok()) return tl::unexpected(error_of(exists));
   }
-  return path;
+  return LiveDatabase{path, LiveDatabase::Found::by_pointer};
 }
 
 Result<void> remove_others(::rocksdb::Env& env, const std::string& directory,
@@ -103,7 +133,7 @@ Result<std::string> take_over(::rocksdb::Env& env, const std::string& directory,
 
 Result<void> point_to(::rocksdb::Env& env, const std::string& directory,
                       const std::string& database) {
-  ASPEN_ASSERT(number_of(name_of(database)).value_or(0) > 0);
+  ASPEN_ASSERT(number_of(name_of(database)).has_value());
   return replace_file(env, directory, "LIVE", name_of(database) + "\n");
 }
 

@@ -1,9 +1,13 @@
 // Which of the databases in a state directory is the live one. `LIVE` names it; without it that is
-// `db`. A database is taken over in steps, each durable before the next: its files, its place in
-// the state directory, the pointer. A process that ends in between leaves the old database live;
-// what is not live is removed at the next start.
+// `db`. A database is taken over in steps, each durable before the next: a pointer to the old one,
+// its files, its place in the state directory, the pointer to it. A process that ends in between
+// leaves the old database live.
+//
+// A missing file proves nothing: only an intact `LIVE` makes the other databases obsolete, and a
+// database is created only where there are no tables that RocksDB would delete as unreferenced.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "node/base/error.h"
@@ -14,9 +18,15 @@ class Env;
 
 namespace aspen::storage::rocksdb {
 
-// The path of the live database, which need not exist yet if there was none before.
-// Possible errors: corrupt (a malformed pointer, or one to nothing), io_error.
-[[nodiscard]] Result<std::string> live_database(::rocksdb::Env& env, const std::string& directory);
+struct LiveDatabase {
+  enum class Found : std::uint8_t { by_pointer, without_pointer, nothing };
+  std::string path;
+  Found found = Found::nothing;
+};
+
+// Possible errors: corrupt (`finding` then names the file), io_error.
+[[nodiscard]] Result<LiveDatabase> live_database(::rocksdb::Env& env, const std::string& directory,
+                                                 std::string& finding);
 
 // Removes every other database. Possible errors: io_error.
 [[nodiscard]] Result<void> remove_others(::rocksdb::Env& env, const std::string& directory,
@@ -28,7 +38,7 @@ namespace aspen::storage::rocksdb {
                                             const std::string& source);
 
 // Atomic, and durable when it returns. Possible errors: no_space and io_error; then either may be
-// the live one. Precondition: `database` is a path that take_over() gave.
+// the live one. Precondition: `database` is a path that live_database() or take_over() gave.
 [[nodiscard]] Result<void> point_to(::rocksdb::Env& env, const std::string& directory,
                                     const std::string& database);
 

@@ -25,6 +25,7 @@
 #include "node/storage/rocksdb/reclaimer.h"
 #include "node/storage/rocksdb/row_heads.h"
 #include "node/storage/rocksdb/settings.h"
+#include "node/storage/rocksdb/synced_manifest.h"
 
 namespace aspen::storage::rocksdb {
 namespace {
@@ -85,32 +86,44 @@ Result<std::unique_ptr<RocksdbStateStore>> RocksdbStateStore::open(const Rocksdb
 Result<void> RocksdbStateStore::open_live(std::string& finding) {
   ::rocksdb::Env& env = *settings_->options.env;
   if (auto prepared = prepare_directory(env, directory_); !prepared) return prepared;
-  const auto path = live_database(env, directory_);
-  if (!path) return tl::unexpected(path.error());
-  auto database = open_database(*path, finding);
+  const auto found = live_database(env, directory_, finding);
+  if (!found) return tl::unexpected(found.error());
+  const bool is_new = found->found == LiveDatabase::Found::nothing;
+  auto database = open_database(found->path, is_new ? Open::create : Open::existing, finding);
   if (!database) return tl::unexpected(database.error());
   database_ = std::move(*database);
+  if (found->found != LiveDatabase::Found::by_pointer) return {};
   // Only now: whoever holds the lock of the live one may be taking over another.
-  return remove_others(env, directory_, *path);
+  return remove_others(env, directory_, found->path);
 }
 
 Result<std::shared_ptr<Database>> RocksdbStateStore::open_database(const std::string& path,
+                                                                   Open mode,
                                                                    std::string& finding) {
   ::rocksdb::DB* opened = nullptr;
-  ::rocksdb::Status status;
   const auto stalls = std::make_shared<StalledWrites>();
   ::rocksdb::Options options = settings_->options;
+  options.create_if_missing = mode == Open::create;
   options.listeners.push_back(stalls);
   options.listeners.push_back(std::make_shared<BackgroundPriority>());
-  // RocksDB names the threads that flush and compact, but not the one that keeps its timers.
-  do_on_thread("rocksdb:timer", [&] { status = ::rocksdb::DB::Open(options, path, &opened); });
+  ::rocksdb::Status status = verify_manifest(*options.env, path);
+  if (status.ok()) {
+    // RocksDB names the threads that flush and compact, but not the one that keeps its timers.
+    do_on_thread("rocksdb:timer", [&] { status = ::rocksdb::DB::Open(options, path, &opened); });
+  }
   if (!status.ok()) {
     finding = status.ToString();
+    // RocksDB names a missing table by the last name that it has tried, which is LevelDB's.
+    constexpr std::string_view leveldb_suffix = ".ldb:";
+    if (const std::size_t at = finding.rfind(leveldb_suffix); at != std::string::npos) {
+      finding.replace(at, leveldb_suffix.size(), ".sst:");
+    }
     return tl::unexpected(is_damage(status) ? error_damaged : error_of(status));
   }
   ASPEN_ASSERT(opened != nullptr);
   auto database =
       std::make_shared<Database>(std::unique_ptr<::rocksdb::DB>(opened), path, *settings_);
+  database->check_blob_sizes();
   database->start_writing(stalls, *settings_);
   if (is_unverified_copy(*options.env, path)) database->set_unverified_copy(++copies_);
   return database;
@@ -170,7 +183,8 @@ std::optional<std::string> RocksdbStateStore::damage() const {
 }
 
 void RocksdbStateStore::mark_damaged(std::string_view what) const {
-  live()->mark_damaged(directory_ + ": " + std::string(what));
+  const std::shared_ptr<Database> database = live();
+  database->mark_damaged(database->path() + ": " + std::string(what));
 }
 
 Result<void> RocksdbStateStore::write(const StateBatch& batch) {
@@ -288,13 +302,17 @@ Result<void> RocksdbStateStore::install(const std::string& directory) {
   if (const auto sound = view_checkpoint(directory); !sound) {
     return tl::unexpected(sound.error());
   }
+  // Without a pointer, the next start could not remove what a crash leaves of the copy.
+  const bool was_open = live()->db() != nullptr;
+  if (was_open) {
+    if (auto recorded = point_to(env, directory_, live()->path()); !recorded) return recorded;
+  }
   const auto path = take_over(env, directory_, directory);
   if (!path) return tl::unexpected(path.error());
   std::string finding;
-  auto database = open_database(*path, finding);
+  auto database = open_database(*path, Open::existing, finding);
   if (!database) return tl::unexpected(database.error());
   if (auto switched = point_to(env, directory_, *path); !switched) return switched;
-  const bool was_open = live()->db() != nullptr;
   switch_to(std::move(*database));
   if (was_open) return {};
   // The damage may have been in FORMAT or LIVE.

@@ -96,11 +96,13 @@ class RocksdbStateStore final : public StateStore {
   [[nodiscard]] ReadRowHeads row_heads() const;
 
  private:
+  enum class Open : std::uint8_t { existing, create };
+
   RocksdbStateStore(std::string directory, std::unique_ptr<RocksdbSettings> settings);
 
   // `finding`: the library's message if it fails, which names the file.
   [[nodiscard]] Result<void> open_live(std::string& finding);
-  [[nodiscard]] Result<std::shared_ptr<Database>> open_database(const std::string& path,
+  [[nodiscard]] Result<std::shared_ptr<Database>> open_database(const std::string& path, Open mode,
                                                                 std::string& finding);
   void close_as_damaged(std::string what);
   void switch_to(std::shared_ptr<Database> database);

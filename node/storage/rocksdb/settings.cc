@@ -18,6 +18,7 @@
 #include "node/storage/rocksdb/failed_loads.h"
 #include "node/storage/rocksdb/portable_manifest.h"
 #include "node/storage/rocksdb/quota_file_system.h"
+#include "node/storage/rocksdb/synced_manifest.h"
 
 namespace aspen::storage::rocksdb {
 namespace {
@@ -136,10 +137,9 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
   out.reserve_bytes = options.reserve_bytes;
   ::rocksdb::Options& o = out.options;
   const ::rocksdb::Env& base = options.env != nullptr ? *options.env : *::rocksdb::Env::Default();
-  out.env = ::rocksdb::NewCompositeEnv(
-      Compactor::file_system(with_portable_manifests(with_quotas(base.GetFileSystem()))));
+  out.env = ::rocksdb::NewCompositeEnv(Compactor::file_system(
+      with_portable_manifests(with_synced_manifests(with_quotas(base.GetFileSystem())))));
   o.env = out.env.get();
-  o.create_if_missing = true;
   o.avoid_flush_during_shutdown = options.on_close == RocksdbOptions::OnClose::abandon;
 
   // One column family, one writer, no write-ahead log: nothing to be gained by concurrency, and
@@ -181,7 +181,6 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
 
 ::rocksdb::Options options_for_checkpoint(const RocksdbSettings& settings) {
   ::rocksdb::Options options = settings.options;
-  options.create_if_missing = false;
   options.blob_cache = nullptr;
   constexpr int one_shard = 0;
   set_tables(options, ::rocksdb::NewLRUCache(checkpoint_cache_bytes, one_shard));

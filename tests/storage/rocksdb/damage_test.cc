@@ -146,6 +146,82 @@ TEST_F(RocksdbDamage, AStoreThatCannotBeOpenedNamesTheFileAndTakesACheckpoint) {
   }
 }
 
+TEST_F(RocksdbDamage, AMissingPointerIsNamedAndCostsNoTable) {
+  const fs::path aside = folder.path() + "/aside";
+  for (const char* pointer : {"db/CURRENT", "LIVE", "db-2/CURRENT"}) {
+    SCOPED_TRACE(pointer);
+    const fs::path path = fs::path(options.directory) / pointer;
+    const std::vector<fs::path> before = files(".sst");
+    fs::rename(path, aside);
+    for (int start = 0; start < 2; ++start) EXPECT_TRUE(names(*open(), path));
+    ASSERT_EQ(files(".sst"), before);
+    fs::rename(aside, path);
+    const auto store = open();
+    EXPECT_EQ(count(*store, true), tables * rows_per_table);
+    ASSERT_TRUE(store->checkpoint(folder.path() + "/copy").has_value());
+    ASSERT_TRUE(store->install(folder.path() + "/copy").has_value());
+  }
+}
+
+TEST_F(RocksdbDamage, AMissingOrEmptyDataFileIsNamedAtTheStart) {
+  write_table(*open(), "a", 100'000);
+  const fs::path aside = folder.path() + "/aside";
+  for (const char* kind : {".sst", ".blob"}) {
+    const fs::path path = files(kind).at(0);
+    fs::rename(path, aside);
+    EXPECT_TRUE(names(*open(), path)) << path;
+    std::ofstream(path).close();
+    EXPECT_TRUE(names(*open(), path)) << path;
+    fs::rename(aside, path);
+    EXPECT_EQ(count(*open(), true), tables * rows_per_table + 1);
+  }
+}
+
+TEST_F(RocksdbDamage, AManifestThatLostItsEndIsNamedAndCostsNoTable) {
+  {
+    const auto store = open();
+    for (const char* name : {"a", "b"}) write_table(*store, name, 10);
+  }
+  EXPECT_FALSE(fs::exists(folder.path() + "/b/SYNCED"));
+  const fs::path manifest = files("MANIFEST").back();
+  const fs::path intact = folder.path() + "/intact";
+  fs::copy_file(manifest, intact);
+  const std::vector<fs::path> before = files(".sst");
+  const std::uintmax_t size_bytes = fs::file_size(intact);
+  for (std::uintmax_t lost = 1; lost <= size_bytes; lost += 7) {
+    fs::resize_file(manifest, size_bytes - lost);
+    ASSERT_TRUE(names(*open(), manifest)) << lost << " bytes are cut off";
+    fs::resize_file(manifest, size_bytes);
+    ASSERT_TRUE(names(*open(), manifest)) << lost << " bytes are zero";
+  }
+  ASSERT_EQ(files(".sst"), before);
+  fs::copy_file(intact, manifest, fs::copy_options::overwrite_existing);
+  EXPECT_EQ(count(*open(), true), tables * rows_per_table + 2);
+}
+
+TEST_F(RocksdbDamage, ADamagedOrOutdatedRecordOfTheManifestIsIgnored) {
+  write_table(*open(), "a", 10);
+  flip(files("SYNCED").at(0), 17);  // in the size
+  write_table(*open(), "b", 10);
+  for (int start = 0; start < 2; ++start) {
+    EXPECT_EQ(count(*open(), true), tables * rows_per_table + 2);
+  }
+}
+
+// The replaced database is still there after a crash that follows an installation.
+TEST_F(RocksdbDamage, WithoutAPointerNoDatabaseIsObsolete) {
+  ASSERT_TRUE(open()->checkpoint(options.directory + "/db-1").has_value());
+  open().reset();
+  EXPECT_EQ(files("CURRENT").size(), 2U);
+}
+
+TEST_F(RocksdbDamage, AnInterruptedCreationIsRepeated) {
+  for (const fs::path& table : files(".sst")) fs::remove(table);
+  fs::remove(files("CURRENT").front());
+  for (const fs::path& log : files(".log")) fs::remove(log);
+  EXPECT_EQ(count(*open(), true), 0);
+}
+
 TEST_F(RocksdbDamage, ADiscardedStateFreesItsSpaceAndStaysDamaged) {
   const auto store = open();
   store->mark_damaged("rows disagree");

@@ -98,6 +98,7 @@ TEST_F(PortableManifest, CopiesADamagedOrTruncatedRecordAsItIs) {
 // its output at the start of the second table, under a newer range deletion.
 TEST_F(PortableManifest, ATableThatStartsInsideARangeDeletionKeepsItsRows) {
   ::rocksdb::Options options = settings.options;
+  options.create_if_missing = true;
   options.disable_auto_compactions = true;
   options.sst_partitioner_factory = ::rocksdb::NewSstPartitionerFixedPrefixFactory(1);
   settings.hints->use(false);

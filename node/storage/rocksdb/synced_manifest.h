@@ -1,0 +1,25 @@
+// Tells a MANIFEST that has lost its end from one that is complete.
+//
+// RocksDB takes a lost end for an interrupted write: it opens an older state and deletes the newer
+// tables as unreferenced. So the file `SYNCED` of a database records the name, size and checksum of
+// its MANIFEST after each synced edit. `SYNCED` itself is not synced and may lag; if it is missing,
+// damaged or about another MANIFEST, it proves nothing and is ignored.
+//
+// Owner: the settings of a store. Any thread.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include <rocksdb/file_system.h>
+
+namespace aspen::storage::rocksdb {
+
+// A file system that writes `SYNCED`.
+[[nodiscard]] std::shared_ptr<::rocksdb::FileSystem> with_synced_manifests(
+    const std::shared_ptr<::rocksdb::FileSystem>& base);
+
+// Corruption if the current MANIFEST does not begin with what was synced. Changes no file.
+[[nodiscard]] ::rocksdb::Status verify_manifest(::rocksdb::Env& env, const std::string& database);
+
+}  // namespace aspen::storage::rocksdb
