@@ -251,7 +251,9 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
   memory.identity = {identity.cluster, identity.self,
                      identity.initialised() ? link_name : identity.name};
   memory.client_address = config.advertise_client;
-  memory.members = identity.bootstrap;
+  // After the first start, only the log has the current membership.
+  memory.awaits_members = identity.started;
+  if (!identity.started) memory.members = identity.bootstrap;
   if (listed_at) memory.candidacy = candidacy_of(config.initial_cluster);
   cluster::NodeServerOptions server_options;
   server_options.format = replica::announced_format;

@@ -417,7 +417,8 @@ Refusal Handshake::check_unexpected(const wire::Hello& peer) const {
     return refused(
         LinkError::unknown_member, peer.self.id,
         to_hex(peer.self.id.value) + " at " + setup_.address +
-            " is not a member of this cluster: stop it, or add it with an empty data directory");
+            " is not a member of this cluster, unless this node has yet to catch up: if it was "
+            "removed, stop it, or add it with an empty data directory");
   }
   Refusal certificate = check_certificate(member->peer_address, member->name, member->peer.id);
   if (certificate.error != LinkError::none) return certificate;

@@ -84,6 +84,7 @@ void NodeServer::on(UseStream&& message, Ctx& context) noexcept {
 }
 
 void NodeServer::on_accept(std::unique_ptr<Stream> stream) {
+  if (deps_.memory.awaits_members) return;
   if (accepted_.size() >= limits::links_pending_max) {
     ++streams_turned_away_;
     return;

@@ -208,6 +208,9 @@ struct NodeMemory {
   std::string client_address;  // told to whoever asks who this node is; may be empty
   wire::Candidacy candidacy;   // likewise, while it has no cluster
   Config members;
+  // Until the first SetMembers, accepted streams are closed: by an outdated membership, the node
+  // would tell members that they are none.
+  bool awaits_members = false;
   OpenMembership open;
   std::map<wire::CastType, CastHandler> handlers;
   // Types whose casts name their actor. Filled in before the start.

@@ -100,12 +100,13 @@ void NodeServer::on(SetIdentity&& message, Ctx& context) noexcept {
   ASPEN_ASSERT(own.cluster.value == 0 || own.cluster == message.identity.cluster);
   ASPEN_ASSERT(own.self.id.value == 0 || own.self.id == message.identity.self.id);
   own = std::move(message.identity);
-  const Config members = deps_.memory.members;
-  on(SetMembers{members}, context);
+  take_members(deps_.memory.members);
+  dial_members();
 }
 
 void NodeServer::on(SetMembers&& message, Ctx& context) noexcept {
   now_ = context.now();
+  deps_.memory.awaits_members = false;
   take_members(std::move(message.config));
   dial_members();
 }

@@ -28,5 +28,20 @@ TEST(RemovedMember, SaysOfItselfThatItWasRemovedAndBlamesNobody) {
   EXPECT_TRUE(other.ready.contains(NodeId(2)));
 }
 
+TEST(RemovedMember, ANodeThatAwaitsItsMembershipCallsNobodyRemoved) {
+  SimCluster cluster(32);
+  SimNode& starting = cluster.node(1);
+  starting.memory.members = {};
+  starting.memory.awaits_members = true;
+  cluster.start();
+  ASSERT_TRUE(starting.server.tell(SetIdentity{starting.memory.identity}));
+  cluster.world.run_for(seconds(10));
+  EXPECT_EQ(starting.log.lines, std::vector<std::string>());
+  EXPECT_FALSE(cluster.node(2).log.has("removed"));
+  ASSERT_TRUE(starting.server.tell(SetMembers{cluster.config}));
+  cluster.world.run_for(std::chrono::milliseconds(200));
+  EXPECT_TRUE(cluster.all_linked());
+}
+
 }  // namespace
 }  // namespace aspen::cluster
