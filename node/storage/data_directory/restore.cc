@@ -288,8 +288,10 @@ Result<Restored> restore_to_empty(FileSystem& files, Entropy& entropy,
   }
   Result<snapshot::Manifest> manifest;
   if (source.etcd) {
-    // Otherwise as behind the first configuration.
+    // Safety: every new log has entry 1. With the state at that entry, the log would pass for the
+    // whole history, and a member that replays it would lack the restored keys.
     manifest->id = request.in_place ? request.in_place->id : LogId{Term(1), Index(1)};
+    manifest->id.index = std::max(manifest->id.index, Index(2));
   } else {
     source.checkpoint = snapshots + "/restored";
     manifest = snapshot::unpack_container(files, request.file, source.checkpoint);

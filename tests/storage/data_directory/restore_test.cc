@@ -189,7 +189,8 @@ TEST_F(Restore, ABackupOfEtcdBecomesAClusterWithItsRevisions) {
   EXPECT_EQ(machine.range(before)->kvs.front().version, 2);
   EXPECT_TRUE(snapshot::keeps_manifest_of(files_, data_ + "/snapshots", restored->id).value());
   // What it writes and compacts is as if it had always been here.
-  machine.append(kv::put("stands", "where the configuration was"));
+  ASSERT_EQ(restored->id.index, Index(2)) << "a new log must not lead to the restored state";
+  for (int i = 0; i < 2; ++i) machine.append(kv::put("stands", "for the restored state"));
   ASSERT_TRUE(machine.run(kv::put("a", "new")).has_value());
   EXPECT_EQ(machine.range(kv::get("a"))->kvs.front().version, 4);
   ASSERT_TRUE(machine.run(kv::CompactRequest{7, false}).has_value());
