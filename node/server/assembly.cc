@@ -111,6 +111,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_state() {
       storage::rocksdb::RocksdbStateStore::open(options);
   if (!opened) return failure("state store in " + options.directory, opened.error());
   state = std::move(*opened);
+  if (auto incomplete = directory.check_restored(*state)) return incomplete;
   trimmer.emplace(limit);
   log.info("node", "state store open",
            {{"memory_limit_bytes", limit}, {"cpus", std::uint64_t{cpus}}});

@@ -156,8 +156,8 @@ class Surveyor {
   [[nodiscard]] Failed refuse_two_histories() const {
     const std::string note = root_.note == fenced_note ? root_.path + note_file + ", " : "";
     return refuse(
-        "etcd has run here or its files were replaced, so etcd's data and Aspen's have different "
-        "histories. To keep Aspen's, move " +
+        "member/snap/db is not Aspen's placeholder: etcd has run here or its files were replaced, "
+        "so etcd's data and Aspen's have different histories. To keep Aspen's, move " +
         note + paths_.snap() + " and " + paths_.wal() + " away. To convert etcd's instead, move " +
         files_of(root_) + " away; every member then needs etcd's data");
   }

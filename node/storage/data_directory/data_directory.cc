@@ -11,9 +11,11 @@
 #include <vector>
 
 #include "node/base/assert.h"
+#include "node/kv/read_state.h"
 #include "node/storage/data_directory/aside.h"
 #include "node/storage/data_directory/etcd_layout.h"
 #include "node/storage/data_directory/small_file.h"
+#include "node/storage/snapshot/part_directory.h"
 #include "node/storage/wal/segment_pool.h"
 
 namespace aspen::data_directory {
@@ -229,6 +231,28 @@ std::unique_ptr<StartFailure> DataDirectory::make_room_for_state() {
   if (!short_of_room()) return nullptr;
   return refuse(exit_durability,
                 ": the disk is full: free at least 8 MiB, then start this node again");
+}
+
+std::unique_ptr<StartFailure> DataDirectory::check_restored(const StateStore& state) const {
+  if (!identity_.initialised() || identity_.started || identity_.joined) return nullptr;
+  const auto incomplete = [this](const std::string& finding) {
+    return refuse(exit_durability, ": the restored data is incomplete: " + finding +
+                                       ": put the files back, or restore again");
+  };
+  const std::string snapshots = snapshot_directory();
+  const Result<kv::State> read = kv::read_state(state);
+  // Releases up to 0.4.0 restore a backup of etcd at entry 1, which every new log has.
+  if (read && read->applied.index > Index(1)) {
+    const Result<bool> kept = snapshot::keeps_manifest_of(parts_.files, snapshots, read->applied);
+    if (!kept) return failure(snapshots, kept.error());
+    return *kept ? nullptr : incomplete(snapshots + "/*.manifest is missing or damaged");
+  }
+  const bool restored =
+      std::ranges::any_of(parts_.files.list(snapshots).value_or(std::vector<std::string>()),
+                          [](const std::string& name) { return name.ends_with(".manifest"); });
+  if (!restored || (read && read->applied.index == Index(1))) return nullptr;
+  if (!read) return incomplete(state.damage().value_or(text_of(read.error())));
+  return incomplete(state_directory() + "/db is missing or empty");
 }
 
 }  // namespace aspen::data_directory

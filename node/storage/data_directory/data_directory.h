@@ -18,6 +18,7 @@
 #include "node/port/file_system.h"
 #include "node/port/identity_store.h"
 #include "node/port/log.h"
+#include "node/port/state_store.h"
 #include "node/storage/data_directory/file_identity_store.h"
 #include "node/storage/data_directory/layout.h"
 
@@ -47,6 +48,9 @@ class DataDirectory {
   // The state store cannot be opened on a full disk. Spare files of the log hold nothing: they give
   // way, one by one, so that the node can vote and serve reads until there is room.
   [[nodiscard]] std::unique_ptr<StartFailure> make_room_for_state();
+  // Until its first start, a restored directory has no log that would show a lost state. Refuses
+  // it unless the state matches the manifest in snapshots/. Precondition: the identity is loaded.
+  [[nodiscard]] std::unique_ptr<StartFailure> check_restored(const StateStore& state) const;
 
   // The key of this directory's node. There is none before the first call, which keeps `fresh`.
   // Precondition: the identity is loaded. Possible errors: those of small_file.h.
