@@ -13,6 +13,10 @@ aspen_python_test(etcd_directory_test LABEL interop EXTENDED NEEDS aspen-etcd as
 aspen_script_test(etcd_conversion_debian_test LABEL interop EXTENDED NEEDS aspen-etcd aspenctl
                   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/with-debian-etcd ${Python3_EXECUTABLE}
                           ${CMAKE_CURRENT_SOURCE_DIR}/conversion_test.py)
+foreach(program node etcd)
+  aspen_python_test(missing_files_${program}_test LABEL interop EXTENDED TIMEOUT 600
+                    NEEDS aspen-${program} aspenctl SCRIPT missing_files_test.py aspen-${program})
+endforeach()
 aspen_python_test(restored_join_test LABEL interop NEEDS aspen-etcd aspen-node aspenctl)
 aspen_python_test(etcd_security_test LABEL interop NEEDS aspen-etcd SCRIPT security_test.py)
 aspen_python_test(apiserver_switch_test LABEL kube-long TIMEOUT 1500 NEEDS aspen-etcd aspenctl)
