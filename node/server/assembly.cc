@@ -97,6 +97,12 @@ std::uint64_t Assembly::Parts::memory_limit() const {
 
 std::unique_ptr<StartFailure> Assembly::Parts::open_state() {
   const std::uint64_t limit = memory_limit();
+  if (limit < limits::memory_limit_bytes_min) {
+    log.warn("node",
+             "less than 256MiB of memory is available, so the node may run out of it under load: "
+             "raise the memory limit of its container or cgroup",
+             {{"memory_limit_bytes", limit}});
+  }
   storage::rocksdb::RocksdbOptions options;
   options.directory = directory.state_directory();
   options.memory_bytes = std::max<std::uint64_t>(state_memory(limit) - recent_keys_memory(limit),

@@ -70,11 +70,13 @@ std::vector<std::string> limit_files(const std::string& root, const Controller& 
 std::uint64_t memory_limit_bytes(const std::string& root) {
   const std::uint64_t physical = physical_bytes();
   std::uint64_t smallest = physical;
-  for (const std::string& file :
-       limit_files(root, {"memory", "memory.limit_in_bytes", "memory.max"})) {
-    const std::optional<std::uint64_t> limit = read_number(file);
-    // Version 1 says "no limit" by an absurd number.
-    if (limit && *limit > 0) smallest = std::min(smallest, *limit);
+  // Above memory.high the kernel throttles the process, which is as bad for a member as its end.
+  for (const char* name : {"memory.max", "memory.high"}) {
+    for (const std::string& file : limit_files(root, {"memory", "memory.limit_in_bytes", name})) {
+      const std::optional<std::uint64_t> limit = read_number(file);
+      // Version 1 says "no limit" by an absurd number.
+      if (limit && *limit > 0) smallest = std::min(smallest, *limit);
+    }
   }
   return smallest < physical ? smallest : physical / 2;
 }

@@ -26,6 +26,14 @@ TEST_F(MemoryLimit, TheCgroupsLimitCounts) {
   EXPECT_EQ(memory_limit_bytes(root_), 512U << 20U);
 }
 
+TEST_F(MemoryLimit, TheThrottlingLimitCountsIfItIsLower) {
+  put("sys/fs/cgroup/memory.max", "536870912\n");
+  put("sys/fs/cgroup/memory.high", "402653184\n");
+  EXPECT_EQ(memory_limit_bytes(root_), 384U << 20U);
+  put("sys/fs/cgroup/memory.high", "max\n");
+  EXPECT_EQ(memory_limit_bytes(root_), 512U << 20U);
+}
+
 TEST_F(MemoryLimit, TheOlderCgroupVersionCountsToo) {
   put("sys/fs/cgroup/memory/memory.limit_in_bytes", "268435456\n");
   EXPECT_EQ(memory_limit_bytes(root_), 256U << 20U);
