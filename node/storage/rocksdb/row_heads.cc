@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <string>
 #include <tuple>
 
@@ -17,6 +18,8 @@ namespace aspen::storage::rocksdb {
 namespace {
 
 constexpr std::size_t heads_per_read = 4096;
+constexpr std::size_t read_bytes_max = std::size_t{2} * 1024 * 1024;
+constexpr std::size_t entries_per_step_max = 32;
 constexpr int type_value = 0x1;
 constexpr int type_blob_index = 0x11;
 constexpr std::uint8_t index_of_blob = 1;
@@ -80,6 +83,29 @@ Result<void> fill_heads(Database& database, const StateView& view, std::vector<B
   return {};
 }
 
+// The first entries of [from, upper); for each key, the newest first. RocksDB bounds only their
+// number and a key can have megabytes, so this reads in small steps, and in smaller ones after a
+// large entry.
+Result<std::vector<::rocksdb::KeyVersion>> read_entries(Database& database, std::string from,
+                                                        std::string_view upper) {
+  std::vector<::rocksdb::KeyVersion> entries;
+  std::vector<::rocksdb::KeyVersion> step;
+  std::size_t count = 1;
+  for (std::size_t bytes = 0; entries.size() < heads_per_read && bytes < read_bytes_max;) {
+    const auto read = ::rocksdb::GetAllKeyVersions(database.db(), from, upper, count, &step);
+    if (!read.ok()) return tl::unexpected(database.read_failed(read));
+    std::erase_if(step, [upper](const auto& entry) { return entry.user_key >= upper; });
+    if (step.empty()) break;
+    from = step.back().user_key + '\0';
+    const std::size_t before = bytes;
+    for (const auto& entry : step) bytes += entry.user_key.size() + entry.value.size();
+    count = std::min(read_bytes_max * step.size() / (bytes - before + 1) + 1, entries_per_step_max);
+    std::ranges::move(step, std::back_inserter(entries));
+    step.clear();
+  }
+  return entries;
+}
+
 }  // namespace
 
 Result<std::vector<RowHead>> read_row_heads(const std::shared_ptr<Database>& database,
@@ -88,11 +114,9 @@ Result<std::vector<RowHead>> read_row_heads(const std::shared_ptr<Database>& dat
   std::vector<RowHead> rows;
   std::string from(lower);
   while (rows.empty() && database->db() != nullptr) {
-    std::vector<::rocksdb::KeyVersion> entries;  // for each key, the newest first
-    const auto read =
-        ::rocksdb::GetAllKeyVersions(database->db(), from, upper, heads_per_read, &entries);
-    if (!read.ok()) return tl::unexpected(database->read_failed(read));
-    std::erase_if(entries, [upper](const auto& entry) { return entry.user_key >= upper; });
+    const auto read = read_entries(*database, from, upper);
+    if (!read) return tl::unexpected(read.error());
+    const std::vector<::rocksdb::KeyVersion>& entries = *read;
     if (entries.empty()) break;
     std::vector<BlobPlace> places;
     for (std::size_t i = 0; i < entries.size(); ++i) {

@@ -1,7 +1,7 @@
 // Reads the sizes of rows without reading their values. RocksDB's iterators load, verify and
 // decompress every value in a blob file; this reads only the first bytes of each.
 //
-// Any thread. Bound: a few thousand rows, and copies of those in the memtables.
+// Any thread. Bound: a few thousand rows or a few MiB, and at most 32 rows more.
 #pragma once
 
 #include <memory>

@@ -601,5 +601,24 @@ TEST(RocksdbStateStore, RowHeadsAgreeWithAnIterator) {
   EXPECT_FALSE(rows->valid());
 }
 
+TEST(RocksdbStateStore, RowHeadsOfLongKeysComeInSmallParts) {
+  const support::TemporaryFolder folder;
+  const auto store = must_open(options_for(folder.path() + "/state"));
+  StateBatch batch;
+  for (int i = 100; i < 300; ++i) {
+    batch.put("v" + std::to_string(i) + std::string(i < 150 ? 0 : 100'000, 'k'), "value");
+  }
+  ASSERT_TRUE(store->write(batch).has_value());
+  std::size_t count = 0;
+  for (std::string from = "v";;) {
+    const auto heads = store->row_heads()(from, "w").value();
+    if (heads.empty()) break;
+    EXPECT_LT(heads.size(), 110U);
+    count += heads.size();
+    from = heads.back().key + '\0';
+  }
+  EXPECT_EQ(count, 200U);
+}
+
 }  // namespace
 }  // namespace aspen::contract
