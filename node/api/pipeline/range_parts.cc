@@ -61,7 +61,7 @@ std::optional<kv::RangeRequest> rest_of(kv::RangeRequest asked,
 
 void WholeRange::follow(const kv::RangeRequest& asked, Reply<kv::RangeResponse>&& part) {
   std::optional<kv::RangeRequest> rest = rest_of(asked, part);
-  if (!add(part, !whole_ && !rest)) return fail_step(kv::errors::response_too_large);
+  if (const auto added = add(part, !whole_ && !rest); !added) return fail_step(added.error());
   const bool encodes = pairs_ == Pairs::encoded && !part.body.kvs.empty();
   Bytes* const slot = encodes ? &encoded_.emplace_back() : nullptr;
   // Before the encoding, which takes as long as the read: another reader can have the next part.
@@ -89,7 +89,7 @@ void WholeRange::end_step() {
   done_(std::move(*whole_));
 }
 
-bool WholeRange::add(Reply<kv::RangeResponse>& part, bool alone) {
+Result<void> WholeRange::add(Reply<kv::RangeResponse>& part, bool alone) {
   if (!whole_) whole_ = {part.header, {{}, {part.body.revision, {}, false, 0}}};
   EncodedRangeResponse& whole = whole_->body;
   const bool typed = pairs_ == Pairs::typed;
@@ -98,10 +98,13 @@ bool WholeRange::add(Reply<kv::RangeResponse>& part, bool alone) {
   whole.rest.more = part.body.more;
   whole.rest.count += part.body.count;
   ASPEN_ASSERT(part.body.count >= static_cast<std::int64_t>(part.body.kvs.size()));
-  if (alone) return true;
-  if (held_bytes_ + bytes > message_bytes_max || !room_.take(bytes)) return false;
+  if (alone) return {};
+  if (held_bytes_ + bytes > std::min(message_bytes_max, room_.size_bytes())) {
+    return tl::unexpected(kv::errors::response_too_large);
+  }
+  if (!room_.take(bytes)) return fail(Code::overloaded, "etcdserver: too many requests");
   held_bytes_ += bytes;
-  return true;
+  return {};
 }
 
 }  // namespace aspen::pipeline

@@ -40,12 +40,13 @@ class WholeRange final : public std::enable_shared_from_this<WholeRange> {
   WholeRange& operator=(const WholeRange&) = delete;
 
   // Adds a part, the first one from outside, and asks for the next. Possible errors of `done`:
-  // those of a range, and overloaded: the whole response exceeds the memory budget.
+  // those of a range; response_too_large: the whole response exceeds the memory budget;
+  // overloaded: others hold the memory.
   void follow(const kv::RangeRequest& asked, Reply<kv::RangeResponse>&& part);
 
  private:
-  // False if there is no room for it. A range of one part needs none.
-  [[nodiscard]] bool add(Reply<kv::RangeResponse>& part, bool alone);
+  // A range of one part needs no room.
+  [[nodiscard]] Result<void> add(Reply<kv::RangeResponse>& part, bool alone);
   void fail_step(const Error& error);
   // The last one calls `done`.
   void end_step();

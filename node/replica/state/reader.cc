@@ -92,11 +92,13 @@ Result<ReadResult> execute(const ReadOperation& operation, const kv::Snapshot& s
 Result<ReadResult> Reader::read(ScanRead& scan, kv::Snapshot& state) const {
   ASPEN_ASSERT(state.revision() == scan.header.revision);
   MemoryBudget* const memory = parts_.client_memory;
-  const std::size_t limit = response_limit(memory != nullptr ? memory->left_bytes() : SIZE_MAX);
-  state.limit_responses(limit);
+  const std::size_t whole = response_limit(memory != nullptr ? memory->size_bytes() : SIZE_MAX);
+  const std::size_t left = response_limit(memory != nullptr ? memory->left_bytes() : SIZE_MAX);
+  // A little is always in use. That does not lower the limit, or no error would be final.
+  const bool busy = memory != nullptr && left < whole / 8 * 7;
+  state.limit_responses(busy ? left : whole);
   Result<ReadResult> result = execute(scan.read.operation, state, &scan.hashed);
   if (result) return permit_leases(scan, state, *result).map([&] { return std::move(*result); });
-  const bool busy = memory != nullptr && limit < response_limit(memory->size_bytes()) / 8 * 7;
   if (!busy || result.error() != kv::errors::response_too_large) return result;
   memory->note_refusal();
   return tl::unexpected(error_overloaded);

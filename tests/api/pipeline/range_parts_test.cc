@@ -36,6 +36,7 @@ class Ranges : public ::testing::Test {
   }
   void read_all(std::size_t room_bytes, WholeRange::Pairs pairs = WholeRange::Pairs::typed) {
     MemoryBudget room(room_bytes);
+    room.charge(others_bytes);
     const auto read = [this](kv::RangeRequest rest, Done<kv::RangeResponse> done) {
       asked.push_back(rest);
       if (failure.code != Code::ok) return done(tl::unexpected<Error>(failure));
@@ -45,9 +46,10 @@ class Ranges : public ::testing::Test {
       ++answers;
       answer = std::move(reply);
     })->follow(everything(), part('b'));
-    EXPECT_TRUE(room.take(room_bytes)) << "what was held is given back";
+    EXPECT_TRUE(room.take(room_bytes - others_bytes)) << "what was held is given back";
   }
 
+  std::size_t others_bytes = 0;
   kv::Revision revision = 7;
   Error failure{Code::ok};
   std::vector<kv::RangeRequest> asked;
@@ -74,6 +76,13 @@ TEST_F(Ranges, AnAnswerWithoutRoomIsRefused) {
   EXPECT_EQ(answers, 1);
   ASSERT_FALSE(answer.has_value());
   EXPECT_EQ(answer.error(), kv::errors::response_too_large);
+}
+
+TEST_F(Ranges, AnAnswerWhoseRoomOthersHoldIsNotTooLarge) {
+  others_bytes = 9500;
+  read_all(10'000);
+  ASSERT_FALSE(answer.has_value());
+  EXPECT_EQ(answer.error().code, Code::overloaded);
 }
 
 TEST_F(Ranges, EncodedPairsTakeOnlyTheirSizeOnTheWire) {

@@ -5,6 +5,7 @@
 
 #include "node/actors/runtime/sim_system.h"
 #include "node/kv/command.h"
+#include "node/kv/errors.h"
 #include "node/kv/store.h"
 #include "node/replica/log/log_reader.h"
 #include "node/replica/log/log_reads.h"
@@ -61,6 +62,32 @@ struct ReaderLaw : testing::Test {
       system.spawn<Reader>({}, Reader::Parts{state, clock, telemetry}).value();
   std::optional<Result<ReadReply>> answer;
 };
+
+TEST_F(ReaderLaw, AResponseThatFitsAloneIsNeverTooLarge) {
+  MemoryBudget memory(80'000'000);
+  reader = system.spawn<Reader>({}, Reader::Parts{state, clock, telemetry, &memory}).value();
+  const ReplyHeader header{ClusterId(1), NodeId(1), kv::Store::open(state)->revision(), Term(1)};
+  kv::RangeRequest all;
+  all.key = "key";
+  all.range_end = "kez";
+  const auto read = [&](std::size_t ranges) {
+    kv::TxnRequest txn;
+    txn.success.resize(ranges, kv::RequestOp{all});
+    ReadResponder responder =
+        ReadResponder::calling([this](Result<ReadReply>&& reply) { answer = std::move(reply); });
+    told(reader.tell(
+        ScanRead{state.snapshot(), {txn, std::move(responder), Instant::never(), {}, {}}, header}));
+    system.run_until_idle();
+    return *answer ? Error{} : answer->error();
+  };
+  std::size_t most = 10;
+  while (read(most + 1).code == Code::ok) ++most;
+  EXPECT_EQ(read(most + 1), kv::errors::response_too_large);
+  memory.charge(9'000'000);
+  EXPECT_EQ(read(most).code, Code::ok);
+  memory.charge(9'000'000);
+  EXPECT_EQ(read(most).code, Code::overloaded);
+}
 
 TEST_F(ReaderLaw, AScanInTimeIsAnswered) {
   hash(Instant::never());
