@@ -25,7 +25,8 @@ Result<std::unique_ptr<ClientPort>> ClientPort::start(const Options& options, co
   auto server = net::http::Server::open(
       {options.listen, net::http::Mode::api, options.control_socket, options.memory_bytes,
        options.threads, options.certificate_optional, options.keepalive},
-      {port->services_.router(), parts.clock, parts.admission, parts.certificates, parts.log});
+      {port->services_.router(), parts.clock, parts.admission, parts.certificates, parts.log,
+       options.client_memory});
   if (!server) return tl::unexpected(server.error());
   port->server_ = std::move(*server);
   port->server_->start();

@@ -87,7 +87,7 @@ struct Assembly::Parts {
   LogSink& log;
   const std::size_t cpus = platform::posix::cpu_limit("/");
   const std::unique_ptr<MemoryBudget> outgoing =
-      std::make_unique<MemoryBudget>(outgoing_memory(memory_limit()));
+      std::make_unique<MemoryBudget>(client_memory(memory_limit()));
   platform::posix::PosixClock clock;
   platform::posix::PosixEntropy entropy;
   platform::posix::PosixFileSystem files;

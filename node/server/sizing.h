@@ -10,8 +10,10 @@
 namespace aspen {
 
 // The state store's share of the memory limit; the rest is the log's tail, messages and clients.
+// The share is smaller below 427 MiB, because the program's code and the log's tail do not shrink.
 constexpr std::uint64_t state_memory(std::uint64_t limit) {
-  return limit * 35 / 100;
+  constexpr std::uint64_t least = limits::memory_limit_bytes_min;
+  return std::min(limit * 35 / 100, std::max(limit, least) / 2 - least / 4);
 }
 
 // Of that, what the applier remembers of recent keys.
@@ -19,9 +21,9 @@ constexpr std::uint64_t recent_keys_memory(std::uint64_t limit) {
   return std::min<std::uint64_t>(state_memory(limit) / 5, 256 * 1024 * 1024);
 }
 
-// What requests may occupy that are coming in, and what unread answers may besides.
-constexpr std::uint64_t client_memory(std::uint64_t limit) {
-  return limit / 4;
+// What connections, requests, unread answers and watch events may take together.
+constexpr std::size_t client_memory(std::uint64_t limit) {
+  return limit / 16 * 5;
 }
 
 // What answers may take together that are too large to be read in one step.
@@ -32,7 +34,7 @@ constexpr std::size_t large_answers_memory(std::uint64_t limit) {
 // What answers may take that their clients have not read: many usual ones, or one of any size.
 constexpr std::size_t answers_memory(std::uint64_t limit) {
   constexpr std::size_t others = 16 * 1024 * 1024;
-  return std::max(std::min<std::size_t>(limits::answers_in_flight_bytes_max, client_memory(limit)),
+  return std::max(std::min<std::size_t>(limits::answers_in_flight_bytes_max, limit / 4),
                   large_answers_memory(limit) + others);
 }
 
@@ -41,13 +43,8 @@ constexpr std::size_t watch_memory(std::uint64_t limit) {
   return limit / 4;
 }
 
-// What the last three may take together.
-constexpr std::size_t outgoing_memory(std::uint64_t limit) {
-  return limit / 16 * 5;
-}
-
-// The memory limit allows one client connection for each of these. One that is idle takes less than
-// 16 KiB.
+// The memory limit allows one client connection for each of these. One that is idle takes up to
+// 46 KiB.
 inline constexpr std::uint64_t client_connection_bytes = 128 * 1024;
 
 // One for each CPU. A reader has caches and a response of its own, so memory bounds them too.

@@ -38,7 +38,7 @@ bool JsonWriter::write(std::string& output, std::size_t bytes_max) {
   if (!std::exchange(begun_, true)) output.push_back('{');
   while (!levels_.empty() && output.size() < bytes_max) {
     if (!bytes_.empty()) {
-      write_bytes(output);
+      write_bytes(output, bytes_max - output.size());
     } else if (input_.left() > levels_.back().left_at_end) {
       write_field(output);
     } else if (levels_.size() == 1 && !parts_.empty()) {
@@ -52,9 +52,9 @@ bool JsonWriter::write(std::string& output, std::size_t bytes_max) {
   return !levels_.empty();
 }
 
-void JsonWriter::write_bytes(std::string& output) {
-  constexpr std::size_t step_bytes = std::size_t{3} * 4096;  // base64 pads no multiple of three
-  const std::string_view step = bytes_.substr(0, step_bytes);
+void JsonWriter::write_bytes(std::string& output, std::size_t bytes_max) {
+  // Base64 pads no multiple of three.
+  const std::string_view step = bytes_.substr(0, (bytes_max / 4 + 1) * 3);
   append_base64(step, output);
   bytes_.remove_prefix(step.size());
   if (bytes_.empty()) output.push_back('"');
@@ -114,7 +114,8 @@ void JsonWriter::write_value(const Field& field, std::string& output) {
       }
       output.push_back('"');
       bytes_ = input_.bytes();
-      return write_bytes(output);
+      if (bytes_.empty()) output.push_back('"');
+      return;
     case Field::CPPTYPE_BOOL:
       output.append(input_.varint() != 0 ? "true" : "false");
       return;

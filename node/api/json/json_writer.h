@@ -40,7 +40,7 @@ class JsonWriter {
   void write_field(std::string& output);
   void write_packed(const Field& field, std::string& output);
   void write_value(const Field& field, std::string& output);
-  void write_bytes(std::string& output);
+  void write_bytes(std::string& output, std::size_t bytes_max);
   void close_message(std::string& output);
 
   Reader input_;

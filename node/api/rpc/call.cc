@@ -1,6 +1,7 @@
 #include "node/api/rpc/call.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 
@@ -49,6 +50,10 @@ void Call::begin(std::string_view request) {
   route_.metrics.on_started();
   route_.metrics.on_received(request.size());
   received_bytes_ = request.size();
+  if (!route_.shared.requests.take(request.size())) {
+    return end(Error{Code::overloaded}, etcd_status);
+  }
+  request_bytes_ = request.size();
   if (metadata_.connection == nullptr) metadata_.connection = std::make_shared<CallConnection>();
   admit(request);
 }
@@ -97,11 +102,6 @@ void Call::find_flow(CallConnection& connection) {
 }
 
 void Call::take_turn(std::string_view request) {
-  if (request.size() > limits::answer_small_bytes) {
-    if (!route_.shared.requests.take_or_alone(request.size()))
-      return end(Error{Code::overloaded}, etcd_status);
-    request_bytes_ = request.size();
-  }
   FairQueue& queue = route_.shared.queue;
   // A transaction that only reads counts as a write: it is not decoded yet.
   ticket_ = {flow_.get(), route_.operation.effect == Effect::read ? Lane::read : Lane::write,
@@ -220,11 +220,17 @@ void Call::send(Message message) {
       lock.unlock();
       return end(Error{Code::overloaded}, etcd_status);
     }
-    unread_bytes_ += size_bytes(message);
     stages_.enter(RequestStage::send, route_.shared.clock.now());
   }
   messages_.push_back(std::move(message));
   if (messages_.size() == 1) write_next();
+}
+
+void Call::drop_message(std::list<Message>::iterator message) {
+  if (route_.operation.service == pipeline::kv_service) {
+    route_.shared.responses.give_back(size_bytes(*message));
+  }
+  messages_.erase(message);
 }
 
 void Call::write_next() {
@@ -246,12 +252,8 @@ void Call::written(bool ok) {
     const std::lock_guard lock(mutex_);
     ASPEN_ASSERT(!messages_.empty() && (ok || end_));
     bytes = size_bytes(messages_.front());
-    messages_.pop_front();
-    if (unread_bytes_ > 0) {
-      unread_bytes_ -= bytes;
-      route_.shared.responses.give_back(bytes);
-    }
-    if (!ok) messages_.clear();
+    drop_message(messages_.begin());
+    while (!ok && !messages_.empty()) drop_message(messages_.begin());
     if (!messages_.empty()) {
       write_next();
     } else if (end_) {
@@ -287,7 +289,7 @@ void Call::end(const Error& error, const StatusOf& status_of) {
     if (metadata_.go_client) elsewhere = elsewhere_status(error);
     status_ = elsewhere ? *elsewhere : (status_of ? status_of : route_.status_of)(error);
     if (reason_of(error) == Reason::not_primary) status_.text += pipeline_.name_primary(error);
-    if (messages_.size() > 1) messages_.resize(1);
+    while (messages_.size() > 1) drop_message(std::prev(messages_.end()));
   }
   if (messages_.empty()) finish();
 }
@@ -382,7 +384,6 @@ void Call::close() {
   response_.reset();
   flow_.reset();
   if (unary_) return;
-  route_.shared.responses.give_back(std::exchange(unread_bytes_, 0));
   route_.shared.streams.remove(*this);
   std::shared_ptr<StreamHandler> handler;
   {

@@ -169,6 +169,8 @@ class Call final : public std::enable_shared_from_this<Call> {
   void written(bool ok);
   void close();
   void report();
+  // Precondition: the lock is held.
+  void drop_message(std::list<Message>::iterator message);
   // Preconditions: the lock is held, and no message is being written.
   void write_next();
   // Once, when `end_` is set and no message is left.
@@ -198,9 +200,8 @@ class Call final : public std::enable_shared_from_this<Call> {
 
   mutable std::mutex mutex_;  // guards the rest, until `end_` is set
   std::shared_ptr<StreamHandler> handler_;
-  bool open_ = false;             // on_open() has returned
-  std::list<Message> messages_;   // the first is being written
-  std::size_t unread_bytes_ = 0;  // of them, in the budget for responses
+  bool open_ = false;            // on_open() has returned
+  std::list<Message> messages_;  // the first is being written
   std::optional<Error> end_;
   Status status_;
   std::optional<Message> response_;

@@ -6,11 +6,16 @@
 #include <memory>
 
 #include "node/base/text.h"
+#include "node/net/http/buffers.h"
 
 namespace aspen::rpc {
 namespace {
 
 constexpr Duration timeout_max = std::chrono::hours(24 * 365);
+
+// What a call takes in its service and in the replica, and a lease renewal on a stream.
+constexpr std::size_t call_bytes = 3 * 1024;
+constexpr std::size_t renewal_bytes = 512;
 
 constexpr Duration unit_of(char letter) noexcept {
   switch (letter) {
@@ -69,7 +74,26 @@ void CallHandler::start_call(std::string_view request) {
     call.trace_parent = observability::parse_traceparent(headers_.find("traceparent").value_or(""));
   }
   call_ = &Call::start({*route_, *this, connection_.server.executor}, std::move(call), request);
-  headers_ = {};
+  net::http::free_buffer(headers_);
+}
+
+void CallHandler::pass_request(std::string_view request) {
+  wanted_ = false;
+  if (route_->operation.service == pipeline::lease_service) ++unanswered_;
+  call_->on_request(request);
+}
+
+std::size_t CallHandler::request_bytes() const noexcept {
+  const std::size_t of_call = call_ != nullptr ? call_bytes + unanswered_ * renewal_bytes : 0;
+  return overhead_bytes + headers_.size_bytes() + of_call;
+}
+
+// A connection can start many reads before their first response counts. Without this, it would use
+// up the reserve for the small responses of all clients. Large ones have passed their own budget.
+bool CallHandler::drops(MessageView response) const noexcept {
+  if (!held_.over_budget() || route_->operation.effect != pipeline::Effect::read) return false;
+  const std::size_t bytes = size_bytes(response);
+  return bytes > MessageBudget::tiny_bytes && bytes <= limits::answer_small_bytes;
 }
 
 void CallHandler::detach() {
@@ -82,8 +106,7 @@ void CallHandler::note_end(const Status& status) {
 }
 
 Status CallHandler::out_of_memory() {
-  return {StatusCode::resource_exhausted,
-          "no memory for the request: too many requests are in flight"};
+  return etcd_status(Error{Code::overloaded});
 }
 
 }  // namespace aspen::rpc

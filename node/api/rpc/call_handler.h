@@ -40,7 +40,17 @@ class CallHandler : public net::http::RequestHandler, protected CallTransport {
   // Sets the deadline. False if grpc-timeout is malformed.
   [[nodiscard]] bool read_timeout();
   void start_call(std::string_view request);
+  // Of a bidirectional stream.
+  void pass_request(std::string_view request);
   void detach();
+  // What the request takes beside the buffers of its messages.
+  [[nodiscard]] std::size_t request_bytes() const noexcept;
+  // Whether the client of a stream asks for more answers than there is memory for.
+  [[nodiscard]] bool asks_too_much() const noexcept {
+    return unanswered_ > 0 && held_.over_budget();
+  }
+  // Whether to refuse a read although it has its response.
+  [[nodiscard]] bool drops(MessageView response) const noexcept;
   // A status that says that the node is stopping also closes the connection.
   void note_end(const Status& status);
 
@@ -53,7 +63,8 @@ class CallHandler : public net::http::RequestHandler, protected CallTransport {
   net::http::Headers headers_;
   Instant deadline_ = Instant::never();
   Call* call_ = nullptr;
-  bool wanted_ = false;  // the call waits for a request
+  std::size_t unanswered_ = 0;  // lease renewals whose response is not being written yet
+  bool wanted_ = false;         // the call waits for a request
   bool request_complete_ = false;
   bool ended_ = false;  // the response has its end
 };

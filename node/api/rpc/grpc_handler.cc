@@ -5,6 +5,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/text.h"
+#include "node/net/http/buffers.h"
 
 namespace aspen::rpc {
 namespace {
@@ -71,7 +72,6 @@ void GrpcHandler::start_with_request() {
     return reject({StatusCode::unimplemented, "the method takes exactly one message"});
   }
   start_call(*request);
-  reader_ = MessageReader();
   count_held();
 }
 
@@ -88,10 +88,8 @@ void GrpcHandler::read_next() {
 void GrpcHandler::deliver() {
   if (const std::optional<Status> rejected = reader_.refusal()) return reject(*rejected);
   if (call_ == nullptr || !wanted_) return;
-  if (const std::optional<std::string_view> request = reader_.next()) {
-    wanted_ = false;
-    return call_->on_request(*request);
-  }
+  if (reader_.held_bytes() > 0 && asks_too_much()) return reject(out_of_memory());
+  if (const std::optional<std::string_view> request = reader_.next()) return pass_request(*request);
   if (const std::optional<Status> rejected = reader_.refusal()) return reject(*rejected);
   if (!request_complete_) return;
   if (reader_.held_bytes() > 0) {
@@ -103,19 +101,21 @@ void GrpcHandler::deliver() {
 
 // A stream's messages are not counted, because many streams share them.
 void GrpcHandler::count_held() {
-  held_.set(overhead_bytes + headers_.size_bytes() + reader_.held_bytes() +
-            (ended_ ? unsent_bytes_ : 0));
+  held_.set(request_bytes() + reader_.trim(), ended_ ? unsent_bytes_ : 0);
 }
 
 // ---- responses
 
 void GrpcHandler::write(MessageView message) {
   if (!response_) response_ = {.content_type = grpc_type, .streaming = true};
+  if (unanswered_ > 0) --unanswered_;
   begin_message(message);
+  count_held();
   notify_();
 }
 
 void GrpcHandler::finish(const Status& status, std::optional<MessageView> response) {
+  if (response && drops(*response)) return reject(out_of_memory());
   // Without any message the response is trailers only.
   if (!response_) response_ = {.content_type = grpc_type, .has_body = response.has_value()};
   if (response) begin_message(*response);
@@ -134,8 +134,8 @@ void GrpcHandler::set_trailers(const Status& status) {
 
 // Ends the response without the call: the request is malformed or too large, or the server stops.
 void GrpcHandler::reject(const Status& status) {
-  headers_ = {};
-  reader_ = MessageReader();
+  net::http::free_buffer(headers_);
+  net::http::free_buffer(reader_);
   // The message is the call's, and trailers cannot follow half of one.
   if (std::exchange(unsent_bytes_, 0) > 0) response_->aborted = true;
   detach();

@@ -9,10 +9,15 @@
 namespace aspen::rpc {
 namespace {
 
-class HostRejection final : public net::http::RequestHandler {
+constexpr int misdirected_request = 421;
+constexpr int too_many_requests = 429;
+
+class Rejection final : public net::http::RequestHandler {
  public:
-  HostRejection(net::http::ConnectionState& connection, Notify notify)
-      : RequestHandler(connection, std::move(notify)) {}
+  Rejection(int status, net::http::ConnectionState& connection, Notify notify)
+      : RequestHandler(connection, std::move(notify)),
+        response_{status, "text/plain", 0, false},
+        responds_(status == too_many_requests) {}
 
   void on_headers(net::http::Headers&&) override { held_.set(overhead_bytes); }
   // A client that is still sending may not be reading yet.
@@ -31,9 +36,9 @@ class HostRejection final : public net::http::RequestHandler {
   void take_body(std::string&, std::size_t) override {}
 
  private:
-  const net::http::Response response_{421, "text/plain", 0, false};
+  const net::http::Response response_;
   std::size_t discarded_bytes_ = 0;
-  bool responds_ = false;
+  bool responds_;
 };
 
 }  // namespace
@@ -48,7 +53,12 @@ bool HttpAccess::allows_host(const net::http::Headers& headers) const {
 
 std::unique_ptr<net::http::RequestHandler> reject_host(net::http::ConnectionState& connection,
                                                        net::http::RequestHandler::Notify notify) {
-  return std::make_unique<HostRejection>(connection, std::move(notify));
+  return std::make_unique<Rejection>(misdirected_request, connection, std::move(notify));
+}
+
+std::unique_ptr<net::http::RequestHandler> reject_overload(
+    net::http::ConnectionState& connection, net::http::RequestHandler::Notify notify) {
+  return std::make_unique<Rejection>(too_many_requests, connection, std::move(notify));
 }
 
 }  // namespace aspen::rpc

@@ -22,5 +22,9 @@ struct HttpAccess {
 // Responds with 421 Misdirected Request.
 [[nodiscard]] std::unique_ptr<net::http::RequestHandler> reject_host(
     net::http::ConnectionState& connection, net::http::RequestHandler::Notify notify);
+// Responds with 429 Too Many Requests, at once and without a body: HTTP/2's flow control cannot
+// hold that back, so the stream is freed whatever its client does.
+[[nodiscard]] std::unique_ptr<net::http::RequestHandler> reject_overload(
+    net::http::ConnectionState& connection, net::http::RequestHandler::Notify notify);
 
 }  // namespace aspen::rpc

@@ -5,6 +5,7 @@
 
 #include "node/api/rpc/json_status.h"
 #include "node/base/assert.h"
+#include "node/net/http/buffers.h"
 
 namespace aspen::rpc {
 namespace {
@@ -12,6 +13,8 @@ namespace {
 // Up to these sizes a text is parsed or rendered in one go, in less than a millisecond.
 constexpr std::size_t parsed_at_once_bytes = std::size_t{16} * 1024;
 constexpr std::size_t rendered_at_once_bytes = std::size_t{64} * 1024;
+// Of a longer text, while the server saves memory.
+constexpr std::size_t rendered_ahead_bytes_min = std::size_t{2} * 1024;
 
 // Renders a copy, and keeps none of the text.
 std::size_t rest_of_line_bytes(api::json::JsonWriter writer) {
@@ -33,7 +36,9 @@ void JsonHandler::on_headers(net::http::Headers&& headers) {
   count_held();
   if (const std::optional<Status> rejected = check_headers()) return end_response(*rejected);
   if (held_.over_budget()) return end_response(out_of_memory());
-  if (bidirectional()) start_call({});
+  if (!bidirectional()) return;
+  start_call({});
+  count_held();
 }
 
 std::optional<Status> JsonHandler::check_headers() {
@@ -63,7 +68,9 @@ void JsonHandler::on_body(std::string_view bytes) {
     return reject_early({StatusCode::resource_exhausted, "etcdserver: request is too large"});
   }
   if (held_.over_budget()) return reject_early(out_of_memory());
+  if (!bidirectional()) return;
   deliver();
+  count_held();
 }
 
 // The response waits for the rest of a rejected request, up to the size of a valid one.
@@ -94,16 +101,17 @@ void JsonHandler::parse_request() {
 }
 
 void JsonHandler::start_with_request(const tl::expected<std::string, std::string>& message) {
-  input_ = std::string();
-  count_held();
+  net::http::free_buffer(input_);
   if (!message) return reject({StatusCode::invalid_argument, message.error()});
   start_call(*message);
+  count_held();
 }
 
 void JsonHandler::read_next() {
   ASPEN_ASSERT(!wanted_);
   wanted_ = true;
   deliver();
+  count_held();
 }
 
 // Passes on a request that the call has asked for.
@@ -119,18 +127,18 @@ void JsonHandler::deliver() {
     }
     end = rest.size();
   }
+  if (asks_too_much()) return reject_early(out_of_memory());
   const auto message = api::json::read_json(rest.substr(0, end), *route_->schema->input_type());
   if (!message) return reject({StatusCode::invalid_argument, message.error()});
   parsed_bytes_ += end;
   value_end_ = {};
-  wanted_ = false;
-  call_->on_request(*message);
+  pass_request(*message);
 }
 
-// A stream's messages are not counted, because many streams share them.
+// Of a stream's messages only the text is counted, because many streams share them.
 void JsonHandler::count_held() {
-  const std::size_t output_bytes = ended_ ? output_.size() + response_bytes_ : 0;
-  held_.set(overhead_bytes + headers_.size_bytes() + input_.size() + output_bytes);
+  net::http::trim_buffer(input_, parsed_bytes_);
+  held_.set(request_bytes() + input_.capacity() + output_.capacity(), response_bytes_);
 }
 
 // ---- responses
@@ -143,6 +151,7 @@ void JsonHandler::write(MessageView message) {
   ASPEN_ASSERT(!writer_ && streams());
   if (!response_) start_response(200);
   respond_early_ = true;
+  if (unanswered_ > 0) --unanswered_;
   output_.append("{\"result\":");
   begin_message(message);
   notify_();
@@ -154,11 +163,16 @@ void JsonHandler::begin_message(MessageView message) {
 
 void JsonHandler::finish(const Status& status, std::optional<MessageView> response) {
   if (!response) return end_response(status);
+  if (drops(*response)) return end_response(out_of_memory());
   ended_ = true;
   start_response(200);
   begin_message(*response);
-  if (writer_->write(output_, rendered_at_once_bytes)) {
-    for (const Bytes& part : *response) response_bytes_ += part.size();
+  // A small response gets a Content-Length, unless there is no memory for its text.
+  const std::size_t bytes = size_bytes(*response);
+  const net::http::ServerState& server = connection_.server;
+  const bool at_once = bytes < rendered_at_once_bytes && server.held() <= server.held_bytes_max;
+  if (writer_->write(output_, at_once ? rendered_at_once_bytes : rendered_ahead_bytes())) {
+    response_bytes_ = bytes;
   } else {
     writer_.reset();
     response_->content_length = output_.size();
@@ -177,8 +191,8 @@ void JsonHandler::end_response(const Status& status) {
     start_response(http_status(status.code));
     if (!ok) response_->content_length = output_.size();
   }
-  count_held();
   detach();
+  count_held();
   notify_();
 }
 
@@ -186,11 +200,11 @@ void JsonHandler::end_response(const Status& status) {
 void JsonHandler::reject(const Status& status) {
   if (writer_) {
     // The message is the call's, so its line is completed first. A long one is broken off.
-    const bool cut = writer_->write(output_, output_.size() + rendered_at_once_bytes);
+    const bool cut = writer_->write(output_, output_.size() + rendered_ahead_bytes());
     writer_.reset();
     output_.append(cut ? "\n" : "}\n");
   }
-  input_ = std::string();
+  net::http::free_buffer(input_);
   parsed_bytes_ = 0;
   end_response(status);
 }
@@ -209,9 +223,13 @@ const net::http::Response* JsonHandler::response() const noexcept {
   return response_ && (request_complete_ || respond_early_) ? &*response_ : nullptr;
 }
 
+std::size_t JsonHandler::rendered_ahead_bytes() const noexcept {
+  return connection_.server.saves_memory() ? rendered_ahead_bytes_min : rendered_at_once_bytes;
+}
+
 net::http::BodyChunk JsonHandler::peek_body(std::size_t bytes_max) {
   const bool measures = bytes_max == SIZE_MAX && streams();
-  const std::size_t wanted = measures ? rendered_at_once_bytes : bytes_max;
+  const std::size_t wanted = measures ? rendered_ahead_bytes() : bytes_max;
   if (writer_ && output_.size() - sent_bytes_ < wanted) render(wanted);
   const std::size_t left = output_.size() - sent_bytes_;
   // HTTP/1.1 asks for the size of the whole line, and then peeks at it part by part.
@@ -232,6 +250,9 @@ void JsonHandler::render(std::size_t bytes_max) {
 void JsonHandler::take_body(std::string& output, std::size_t bytes) {
   output.append(output_, sent_bytes_, bytes);
   sent_bytes_ += bytes;
+  // The next part of the same message reuses the buffer.
+  if (!writer_ || connection_.server.saves_memory()) net::http::trim_buffer(output_, sent_bytes_);
+  count_held();
 }
 
 }  // namespace aspen::rpc

@@ -56,6 +56,7 @@ class JsonHandler final : public CallHandler {
   void deliver();
   void start_response(int status);
   void begin_message(MessageView message);
+  [[nodiscard]] std::size_t rendered_ahead_bytes() const noexcept;
   void render(std::size_t bytes_max);
   void end_response(const Status& status);
   void reject(const Status& status);

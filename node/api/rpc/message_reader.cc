@@ -6,6 +6,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/bytes.h"
+#include "node/net/http/buffers.h"
 
 namespace aspen::rpc {
 namespace {
@@ -21,6 +22,12 @@ Status too_large(std::size_t bytes, std::size_t bytes_max) {
 void MessageReader::append(std::string_view bytes) {
   if (read_bytes_ > 0) bytes_.erase(0, std::exchange(read_bytes_, 0));
   bytes_.append(bytes);
+}
+
+std::size_t MessageReader::trim() {
+  if (!unpacked_.empty()) net::http::free_buffer(unpacked_);
+  net::http::trim_buffer(bytes_, read_bytes_);
+  return bytes_.capacity();
 }
 
 // Precondition: the prefix is there.

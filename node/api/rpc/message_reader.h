@@ -33,6 +33,8 @@ class MessageReader {
   // reason that only its content shows. Precondition: refusal() is empty.
   [[nodiscard]] std::optional<std::string_view> next();
   [[nodiscard]] std::size_t held_bytes() const noexcept { return bytes_.size() - read_bytes_; }
+  // Frees what the messages that were read have taken. Returns the memory that is left.
+  [[nodiscard]] std::size_t trim();
 
  private:
   [[nodiscard]] std::size_t length() const noexcept;

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "node/api/rpc/call.h"
-#include "node/base/limits.h"
 
 namespace aspen::rpc {
 
@@ -44,7 +43,7 @@ std::optional<Error> OpenStreams::add(const std::shared_ptr<Call>& stream,
   {
     const std::lock_guard lock(mutex_);
     if (ended_) return Error{Code::shutting_down, "the node is stopping"};
-    if (streams_.size() >= limits::watch_streams_max) {
+    if (streams_.size() >= streams_max_) {
       return Error{Code::overloaded, "too many streams are open"};
     }
     streams_.emplace(stream.get(), Entry{stream, leader});

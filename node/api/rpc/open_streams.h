@@ -2,9 +2,10 @@
 // reconnect elsewhere at once. Those with etcd's `hasleader` are ended when the node loses its
 // leader.
 //
-// Owner: the Router. Thread: any. Bound: limits::watch_streams_max streams.
+// Owner: the Router. Thread: any. Bound: `streams_max`.
 #pragma once
 
+#include <cstddef>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -19,7 +20,8 @@ class Call;
 
 class OpenStreams {
  public:
-  explicit OpenStreams(pipeline::Pipeline& pipeline) : pipeline_(pipeline) {}
+  OpenStreams(pipeline::Pipeline& pipeline, std::size_t streams_max)
+      : pipeline_(pipeline), streams_max_(streams_max) {}
   ~OpenStreams();
   OpenStreams(const OpenStreams&) = delete;
   OpenStreams& operator=(const OpenStreams&) = delete;
@@ -43,6 +45,7 @@ class OpenStreams {
   void on_no_leader(const Error& error);
 
   pipeline::Pipeline& pipeline_;
+  const std::size_t streams_max_;
 
   std::mutex mutex_;  // of what follows
   std::map<Call*, Entry> streams_;

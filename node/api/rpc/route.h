@@ -5,6 +5,7 @@
 
 #include <google/protobuf/descriptor.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <string_view>
@@ -21,22 +22,44 @@ namespace aspen::rpc {
 
 class OpenStreams;
 
-// Bounds the memory of responses that their clients have not read yet.
-class ResponseBudget {
+// Bounds the memory of requests or of responses. Small ones have a reserve of an eighth, so that
+// large ones cannot stop a cluster.
+class MessageBudget {
  public:
-  explicit ResponseBudget(std::size_t bytes_max, MemoryBudget* parent = nullptr)
-      : budget_(bytes_max, parent) {}
+  // Up to this size a message always fits: the number of calls bounds these.
+  static constexpr std::size_t tiny_bytes = 1024;
 
-  // A small response always fits, and so does any that is alone.
+  // `parent` may be null. `copies`: how often a message is in memory at once.
+  MessageBudget(std::size_t bytes_max, MemoryBudget* parent, std::size_t copies)
+      : parent_(parent),
+        copies_(copies),
+        all_(bytes_max, parent),
+        small_(std::max(bytes_max / 8, 16 * limits::answer_small_bytes)) {}
+
+  // A message that is alone always fits.
   [[nodiscard]] bool take(std::size_t bytes) noexcept {
-    if (bytes > limits::answer_small_bytes) return budget_.take_or_alone(bytes);
-    budget_.charge(bytes);
+    const std::size_t cost = bytes * copies_;
+    if (bytes > limits::answer_small_bytes) return all_.take_or_alone(cost);
+    if (bytes > tiny_bytes) {
+      const bool fits = cost <= all_.left_bytes() && (!parent_ || cost <= parent_->left_bytes());
+      if (!fits && cost > small_.left_bytes()) return false;
+      small_.charge(cost);
+    }
+    all_.charge(cost);
     return true;
   }
-  void give_back(std::size_t bytes) noexcept { budget_.give_back(bytes); }
+  // Of one message.
+  void give_back(std::size_t bytes) noexcept {
+    all_.give_back(bytes * copies_);
+    if (bytes > tiny_bytes && bytes <= limits::answer_small_bytes)
+      small_.give_back(bytes * copies_);
+  }
 
  private:
-  MemoryBudget budget_;
+  const MemoryBudget* const parent_;
+  const std::size_t copies_;
+  MemoryBudget all_;
+  MemoryBudget small_;
 };
 
 // Starts to serve a call: it responds, ends the call, or attaches a StreamHandler. `request` is
@@ -50,8 +73,8 @@ struct Route {
     const Clock& clock;
     OpenStreams& streams;
     FairQueue& queue;
-    ResponseBudget responses;
-    MemoryBudget requests;  // large ones, until they are answered
+    MessageBudget responses;  // until their clients have read them
+    MessageBudget requests;   // until they are answered
     observability::RequestObserver* observer = nullptr;
   };
 

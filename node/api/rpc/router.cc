@@ -23,9 +23,17 @@ bool is_grpc(std::string_view content_type) noexcept {
   return rest.empty() || rest.front() == '+' || rest.front() == ';';
 }
 
-// An eighth of the memory limit: a request is copied several times on its way to the state.
-std::size_t request_memory(const MemoryBudget* client_memory) noexcept {
-  return client_memory != nullptr ? client_memory->size_bytes() / 5 * 2 : SIZE_MAX;
+// A request is copied several times on its way to the state.
+constexpr std::size_t request_copies = 4;
+
+std::size_t bytes_max_of(const MemoryBudget* client_memory) noexcept {
+  return client_memory != nullptr ? client_memory->size_bytes() : SIZE_MAX;
+}
+
+// Idle streams take at most half of the memory for clients, and leave the rest to requests.
+std::size_t streams_max(const MemoryBudget* client_memory) noexcept {
+  constexpr std::size_t stream_bytes = 5 * 1024;
+  return std::min(limits::watch_streams_max, bytes_max_of(client_memory) / 2 / stream_bytes);
 }
 
 }  // namespace
@@ -33,14 +41,14 @@ std::size_t request_memory(const MemoryBudget* client_memory) noexcept {
 Router::Router(const Ports& ports, std::size_t response_bytes_max, MemoryBudget* client_memory)
     : ports_(ports),
       public_pages_(ports.pages != nullptr ? public_pages(*ports.pages) : net::http::PageSources()),
-      streams_(std::make_unique<OpenStreams>(ports.pipeline)),
+      streams_(std::make_unique<OpenStreams>(ports.pipeline, streams_max(client_memory))),
       queue_(ports.telemetry),
       shared_{ports.pipeline,
               ports.clock,
               *streams_,
               queue_,
-              ResponseBudget(response_bytes_max, client_memory),
-              MemoryBudget(request_memory(client_memory)),
+              MessageBudget(response_bytes_max, client_memory, 1),
+              MessageBudget(bytes_max_of(client_memory), client_memory, request_copies),
               ports.observer} {}
 
 Router::~Router() = default;
@@ -74,6 +82,9 @@ std::unique_ptr<net::http::RequestHandler> Router::route(const net::http::Header
   if (version == net::http::Version::http2 && is_grpc(headers.find("content-type").value_or("")) &&
       headers.find(":method") == "POST") {
     return std::make_unique<GrpcHandler>(find(target), connection, std::move(notify));
+  }
+  if (version == net::http::Version::http2 && connection.over_budget()) {
+    return reject_overload(connection, std::move(notify));
   }
   if (!connection.over_tls && !http_access_.allows_host(headers)) {
     return reject_host(connection, std::move(notify));

@@ -1,5 +1,6 @@
 #include "node/net/http/connection.h"
 
+#include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
@@ -7,6 +8,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <utility>
 
@@ -26,10 +28,29 @@ constexpr Duration linger_time = std::chrono::seconds(1);
 constexpr Duration last_output_time = std::chrono::seconds(30);
 
 constexpr std::size_t write_bytes_max = 128 * 1024;
+constexpr std::size_t write_bytes_min = 4 * 1024;
+// While the memory budget is exceeded. A read can hold hundreds of requests for each KiB, and each
+// takes memory until its refusal is sent.
+constexpr std::size_t short_read_bytes = 4 * 1024;
+
+// Measured resident memory of a connection, and what HTTP/2 and TLS add to it.
+constexpr std::size_t idle_connection_bytes = 4 * 1024;
+constexpr std::size_t idle_http2_bytes = 16 * 1024;
+constexpr std::size_t idle_tls_bytes = 26 * 1024;
 
 // The start of HTTP/2's connection preface; no method of HTTP/1.1 begins like this.
 constexpr std::string_view preface = "PRI";
 constexpr char tls_handshake_record = 0x16;
+
+// What the socket will probably take at once. Its buffer also holds the kernel's bookkeeping.
+std::size_t writable_bytes(int socket) {
+  std::array<std::uint32_t, SK_MEMINFO_VARS> memory{};
+  socklen_t size_bytes = sizeof(memory);
+  static_cast<void>(::getsockopt(socket, SOL_SOCKET, SO_MEMINFO, memory.data(), &size_bytes));
+  const std::size_t size = memory[SK_MEMINFO_SNDBUF];
+  const std::size_t used = std::max(memory[SK_MEMINFO_WMEM_QUEUED], memory[SK_MEMINFO_WMEM_ALLOC]);
+  return std::clamp((size - std::min(size, used)) / 2, write_bytes_min, write_bytes_max);
+}
 
 }  // namespace
 
@@ -40,6 +61,7 @@ Connection::Connection(tcp::File file, tls::SslPtr ssl, Shared& shared, Instant 
 
 // For the ends that do not pass through linger(), such as a timeout or the server's stop.
 Connection::~Connection() {
+  shared_.server.hold(-held_bytes_);
   if (tls_ == nullptr || !unsent_.empty()) return;
   tls_->close(unsent_);
   if (!unsent_.empty()) ::send(file_.get(), unsent_.data(), unsent_.size(), MSG_NOSIGNAL);
@@ -61,6 +83,9 @@ void Connection::on_readable(std::span<char> buffer, Instant now) {
     over_ = true;  // all that it is told then
     return;
   }
+  if (shared_.server.held() > shared_.server.held_bytes_max) {
+    buffer = buffer.first(std::min(buffer.size(), short_read_bytes));
+  }
   const ssize_t read = ::recv(file_.get(), buffer.data(), buffer.size(), 0);
   if (read < 0 && (errno == EAGAIN || errno == EINTR)) return;
   if (read <= 0) {
@@ -79,6 +104,7 @@ void Connection::receive(std::string_view plaintext, Instant now) {
     first_bytes_.append(plaintext);
     if (first_bytes_.size() < preface.size() && preface.starts_with(first_bytes_)) return;
     session_ = make_session(now);
+    count_held();
     session_->receive(std::exchange(first_bytes_, {}), now);
   } else {
     session_->receive(plaintext, now);
@@ -101,7 +127,9 @@ std::unique_ptr<Session> Connection::make_session(Instant now) {
       [this] { request_flush(); }};
   state.over_tls = ssl != nullptr;
   last_change_ = now;
+  session_bytes_ = idle_connection_bytes + (tls_ != nullptr ? idle_tls_bytes : 0);
   if (shared_.server.mode == Mode::api && first_bytes_.starts_with(preface)) {
+    session_bytes_ += idle_http2_bytes;
     Keepalive keepalive = shared_.keepalive;
     // etcd serves TLS through Go's HTTP server, which does not limit pings. Clients rely on that.
     if (tls_ != nullptr) keepalive.min_time = Duration::zero();
@@ -142,7 +170,10 @@ bool Connection::write(Instant now) {
   if (lingering_) last_change_ = now;
   if (!unsent_.empty() || over_ || !session_) return false;
   shared_.plaintext.clear();
-  bulk_ = session_->produce(shared_.plaintext, write_bytes_max);
+  const bool saves = shared_.server.saves_memory();
+  bulk_ = session_->produce(shared_.plaintext, saves ? write_bytes_min : write_bytes_max);
+  // Most writes are small, and need no system call for this.
+  if (saves && bulk_) bulk_ = session_->produce(shared_.plaintext, writable_bytes(file_.get()));
   std::string* output = &shared_.plaintext;
   if (tls_ != nullptr) {
     output = &shared_.ciphertext;
@@ -159,6 +190,7 @@ void Connection::linger(Instant now) {
   lingering_ = true;
   last_change_ = now;
   session_.reset();
+  count_held();
   if (tls_ != nullptr) tls_->close(unsent_);
   if (!unsent_.empty()) send(std::exchange(unsent_, {}), now);
   if (!unsent_.empty()) return;
@@ -176,7 +208,13 @@ void Connection::send(std::string_view bytes, Instant now) {
   const std::size_t taken = sent > 0 ? static_cast<std::size_t>(sent) : 0;
   monitor_.on_sent(taken, now);
   unsent_.assign(bytes.substr(taken));
+  count_held();
   if (unsent_.empty() && lingering_) ::shutdown(file_.get(), SHUT_WR);
+}
+
+void Connection::count_held() noexcept {
+  const std::size_t bytes = (session_ != nullptr ? session_bytes_ : 0) + unsent_.size();
+  shared_.server.hold(bytes - std::exchange(held_bytes_, bytes));
 }
 
 void Connection::go_away() {

@@ -5,7 +5,8 @@
 //   new (too few bytes to tell) -> open -> lingering (the client may still read the last response)
 //
 // Owner and thread: the Server's. Bounds: a timeout while new and while lingering, else the
-// Session's. One buffer of output waits here, and nothing is read until the client has taken it.
+// Session's. One buffer of output waits here, in the server's memory budget, and nothing is read
+// until the client has taken it.
 #pragma once
 
 #include <cstdint>
@@ -73,6 +74,7 @@ class Connection {
   void decrypt(std::string_view ciphertext, Instant now);
   [[nodiscard]] bool write(Instant now);
   void send(std::string_view bytes, Instant now);
+  void count_held() noexcept;
   void check_delivery(Instant now);
   [[nodiscard]] Instant state_due() const;
   void linger(Instant now);
@@ -84,6 +86,8 @@ class Connection {
   std::unique_ptr<Session> session_;  // from then on
   Instant last_change_;               // of the state
   std::string unsent_;                // the socket's buffer was full
+  std::size_t session_bytes_ = 0;     // what the session takes when it is idle
+  std::size_t held_bytes_ = 0;        // of both, in the server's memory budget
   SendMonitor monitor_;
   bool detects_tls_ = false;
   bool flush_requested_ = false;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/net/http/buffers.h"
 
 namespace aspen::net::http {
 namespace {
@@ -32,9 +33,14 @@ void Http1Session::receive(std::string_view bytes, Instant now) {
   if (closing_) return;
   unparsed_.append(bytes);
   parse();
-  if (unparsed_.empty()) unparsed_ = std::string();  // an idle connection keeps no buffer
-  held_.set(unparsed_.size());
-  if (held_.over_budget()) close();
+  count_held();
+  if (!unparsed_.empty() && held_.over_budget()) close();
+}
+
+void Http1Session::count_held() {
+  std::size_t parsed_bytes = 0;
+  trim_buffer(unparsed_, parsed_bytes);
+  held_.set(unparsed_.empty() ? 0 : unparsed_.capacity());
 }
 
 // Pipelined requests wait until the current one is answered. A probe has only one.
@@ -159,7 +165,7 @@ void Http1Session::end_response() {
   request_complete_ = false;
   parser_ = Http1Parser();
   parse();
-  held_.set(unparsed_.size());
+  count_held();
 }
 
 // ---- closing, and time

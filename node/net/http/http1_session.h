@@ -41,6 +41,7 @@ class Http1Session final : public Session {
 
  private:
   [[nodiscard]] bool probes() const noexcept { return connection_.server.mode == Mode::probes; }
+  void count_held();
   void parse();
   void begin_request();
   void reject(int status, const std::string& reason);

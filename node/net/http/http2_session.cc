@@ -190,6 +190,7 @@ void Http2Session::receive(std::string_view bytes, Instant now) {
 
 bool Http2Session::produce(std::string& output, std::size_t bytes_max) {
   shared_.output = &output;
+  shared_.output_bytes_max = bytes_max;
   bool more = true;
   while (more && output.size() < bytes_max && !broken_ && !goaway_sent_) {
     const std::size_t before = output.size();

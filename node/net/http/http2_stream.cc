@@ -103,7 +103,7 @@ void Http2Stream::submit_trailers(const Response& response) {
 }
 
 ssize_t Http2Stream::offer_frame(std::size_t bytes_max, std::uint32_t& flags) {
-  const BodyChunk chunk = handler_->peek_body(bytes_max);
+  const BodyChunk chunk = handler_->peek_body(std::min(bytes_max, shared_.output_bytes_max));
   if (chunk.bytes == 0 && !chunk.last) return NGHTTP2_ERR_DEFERRED;
   if (chunk.bytes > 0) flags |= NGHTTP2_DATA_FLAG_NO_COPY;
   if (chunk.last) {

@@ -28,6 +28,7 @@ class Http2Stream {
     ConnectionState& connection;
     nghttp2_session* session = nullptr;
     std::string* output = nullptr;     // while frames are being made
+    std::size_t output_bytes_max = 0;  // no frame is larger
     std::vector<nghttp2_nv> fields{};  // scratch space for submitting headers
     Instant next_deadline = Instant::never();
     std::size_t awaited = 0;  // streams that wait for the client

@@ -37,11 +37,25 @@ struct ServerState {
   Router& router;
   Executor& executor;
   Mode mode = Mode::api;
-  // The memory budget for incomplete requests and unread responses, of all threads together.
+  // The memory budget for connections, open requests and unsent output, of all threads together.
   std::size_t held_bytes_max = SIZE_MAX;
   std::shared_ptr<std::atomic<std::size_t>> held_bytes =
       std::make_shared<std::atomic<std::size_t>>();
   platform::posix::BackgroundThread worker{mode == Mode::api ? "clients-work" : "http-pages"};
+  // This thread's part of `held_bytes`, without the responses that have a budget of their own.
+  std::size_t own_bytes = 0;
+
+  // Both are changes, modulo 2^64.
+  void hold(std::size_t bytes, std::size_t of_responses = 0) noexcept {
+    own_bytes += bytes - of_responses;
+    if (bytes != 0) held_bytes->fetch_add(bytes, std::memory_order_relaxed);
+  }
+  [[nodiscard]] std::size_t held() const noexcept {
+    return held_bytes->load(std::memory_order_relaxed);
+  }
+  // Output is then made only as it can be sent. This starts early, so that paused clients leave
+  // memory for the requests of others.
+  [[nodiscard]] bool saves_memory() const noexcept { return held() > held_bytes_max / 4; }
 };
 
 // What all requests of a connection share.
@@ -54,6 +68,18 @@ struct ConnectionState {
   bool closing = false;               // set by a handler: the client should reconnect elsewhere
   std::shared_ptr<void> of_router{};  // whatever the router's handlers keep between requests
   bool over_tls = false;
+
+  // A connection that holds little is served beyond the budget, so that one client cannot lock out
+  // the rest. "Little" shrinks as the excess grows, down to one small call for every connection.
+  [[nodiscard]] bool over_budget() const noexcept {
+    constexpr std::size_t one_call_bytes = 8 * 1024;
+    if (held_bytes <= one_call_bytes) return false;
+    const std::size_t total = server.held();
+    const std::size_t most = server.held_bytes_max;
+    if (total <= most) return false;
+    if (total - most > most / 4) return true;
+    return held_bytes > (total - most > most / 8 ? 2 * one_call_bytes : limits::answer_small_bytes);
+  }
 };
 
 // A share of the server's memory budget.
@@ -64,22 +90,20 @@ class HeldBytes {
   HeldBytes(const HeldBytes&) = delete;
   HeldBytes& operator=(const HeldBytes&) = delete;
 
-  void set(std::size_t bytes) noexcept {
-    const std::size_t before = std::exchange(bytes_, bytes);
-    if (bytes == before) return;
-    connection_.held_bytes += bytes - before;  // modulo 2^64
-    connection_.server.held_bytes->fetch_add(bytes - before, std::memory_order_relaxed);
+  // `response_bytes` come on top, and are in the budget for responses already.
+  void set(std::size_t bytes, std::size_t response_bytes = 0) noexcept {
+    bytes += response_bytes;
+    const std::size_t change = bytes - std::exchange(bytes_, bytes);  // modulo 2^64
+    connection_.held_bytes += change;
+    connection_.server.hold(change,
+                            response_bytes - std::exchange(response_bytes_, response_bytes));
   }
-  // A connection that holds little is always served, so that one client cannot lock out the rest.
-  [[nodiscard]] bool over_budget() const noexcept {
-    return connection_.held_bytes > limits::answer_small_bytes &&
-           connection_.server.held_bytes->load(std::memory_order_relaxed) >
-               connection_.server.held_bytes_max;
-  }
+  [[nodiscard]] bool over_budget() const noexcept { return connection_.over_budget(); }
 
  private:
   ConnectionState& connection_;
   std::size_t bytes_ = 0;
+  std::size_t response_bytes_ = 0;  // of them
 };
 
 struct Response {
@@ -136,7 +160,7 @@ class RequestHandler {
 
  protected:
   // What a request costs beside its bytes, here and in nghttp2.
-  static constexpr std::size_t overhead_bytes = 1024;
+  static constexpr std::size_t overhead_bytes = 2048;
 
   RequestHandler(ConnectionState& connection, Notify notify)
       : connection_(connection), notify_(std::move(notify)), held_(connection) {}

@@ -67,6 +67,7 @@ class Server::Loop final : public Executor {
       : events_(std::move(events)),
         common_(common),
         clock_(ports.clock),
+        memory_(ports.memory),
         control_socket_(options.control_socket),
         state_{ports.router, *this, options.mode, options.held_bytes_max} {
     if (common.log) shared_.log = &*common.log;
@@ -139,6 +140,7 @@ class Server::Loop final : public Executor {
   void flush();
   void flush_bulk();
   void run_timers();
+  void charge_memory();
   void update(Client& client);
   void set_timer(Client& client, Instant at);
   void close(Client& client);
@@ -148,6 +150,7 @@ class Server::Loop final : public Executor {
   const std::unique_ptr<tcp::EventLoop> events_;
   const Common& common_;
   const Clock& clock_;
+  MemoryBudget* const memory_;
   const std::string control_socket_;
   std::atomic<std::size_t> connections_{0};  // with those on their way here
 
@@ -171,6 +174,7 @@ class Server::Loop final : public Executor {
   Instant drain_at_ = Instant::never();
   Instant cancel_at_ = Instant::never();
   Instant close_at_ = Instant::never();
+  std::size_t charged_bytes_ = 0;  // to `memory_`
   bool stopping_ = false;
   std::thread thread_;
 };
@@ -196,7 +200,17 @@ void Server::Loop::run() {
     flush();
     flush_bulk();
     run_timers();
+    charge_memory();
   }
+}
+
+// Once in a turn and in steps, because all threads share that budget.
+void Server::Loop::charge_memory() {
+  constexpr std::size_t step_bytes = 64 * 1024;
+  const std::size_t due = state_.own_bytes - state_.own_bytes % step_bytes;
+  if (memory_ == nullptr || due == charged_bytes_) return;
+  const std::size_t before = std::exchange(charged_bytes_, due);
+  due > before ? memory_->charge(due - before) : memory_->give_back(before - due);
 }
 
 // How long to sleep at most.

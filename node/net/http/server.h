@@ -21,6 +21,7 @@
 #include "node/port/certificates.h"
 #include "node/port/clock.h"
 #include "node/port/log.h"
+#include "node/port/memory_budget.h"
 
 namespace aspen::net::http {
 
@@ -47,6 +48,7 @@ class Server {
     tcp::Admission* admission = nullptr;        // for `listen`; null: every connection is admitted
     CertificateSource* certificates = nullptr;  // null: plaintext
     LogSink* log = nullptr;                     // for failed TLS handshakes; may be null
+    MemoryBudget* memory = nullptr;  // is charged with ServerState::own_bytes; may be null
   };
 
   // Possible errors: invalid_argument (no address; unusable certificates), unavailable (out of file

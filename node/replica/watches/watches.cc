@@ -91,9 +91,11 @@ Watches::Watches(const StateView& state, const WatchTuning& tuning, MemoryBudget
     : state_(state),
       tuning_(tuning),
       memory_(tuning.memory_bytes, client_memory),
-      registered_(tuning.memory_bytes / 2) {}
+      registered_(tuning.memory_bytes / 2, client_memory) {}
 
-Watches::~Watches() = default;
+Watches::~Watches() {
+  registered_.give_back(registered_.size_bytes() - registered_.left_bytes());
+}
 
 // ---- streams
 
@@ -244,7 +246,11 @@ void Watches::create(StreamId id, WatchSpec&& spec, Instant now) {
   } else if (stream->watches.contains(spec.id)) {
     return refuse(*stream, id_in_use);
   }
-  if (!registered_.take(registered_bytes(range))) return refuse(*stream, "", too_many_watches);
+  // Clients do not retry a refused watch, so a passing shortage of the node's memory refuses none.
+  if (registered_bytes(range) > registered_.left_bytes()) {
+    return refuse(*stream, "", too_many_watches);
+  }
+  registered_.charge(registered_bytes(range));
   auto watch = std::make_unique<Watch>(Watch{*stream, ++last_watch_, spec.id, std::move(range),
                                              spec.previous, spec.progress, spec.fragments,
                                              spec.puts, spec.deletes});

@@ -165,7 +165,7 @@ TEST_F(SessionTest, MetadataIsBounded) {
 }
 
 TEST_F(SessionTest, RequestsThatAreNotWholeHaveABudget) {
-  state.held_bytes_max = 100'000;
+  state.held_bytes_max = 150'000;
   const std::string part = framed(std::string(90'000, 'x')).substr(0, 80'000);
   const std::int32_t first = client->ask(range_path, part, false);
   exchange();
@@ -266,8 +266,9 @@ TEST_F(SessionTest, WhatAServiceHasNotAskedForFillsTheClientsWindow) {
   client->ask(renew_path, many, false);
   exchange();
   const std::size_t held = state.held_bytes->load();
-  EXPECT_GT(held, 500'000U);
-  EXPECT_LE(held, 1'100'000U);
+  const std::size_t of_renewals = 512 * waiting.size();
+  EXPECT_GT(held, of_renewals + 500'000U);
+  EXPECT_LE(held, of_renewals + 1'100'000U);
   while (state.held_bytes->load() > 10'000) {
     ASSERT_FALSE(waiting.empty());
     for (const auto& done : std::exchange(waiting, {})) done(reply(kv::LeaseRenewal{}));

@@ -158,10 +158,10 @@ TEST_F(HostileClientTest, AnswersThatNobodyTakesAreBounded) {
   state.held_bytes_max = 1'000'000;
   for (int i = 0; i < 100; ++i) client->ask(range_path, range_request("k"));
   exchange();
-  EXPECT_EQ(executor.holds(), 100U) << "they are asked at once";
-  const std::int32_t late = client->ask(range_path, range_request("late"));
-  exchange();
-  EXPECT_EQ(answer(late).status(), "8");
+  EXPECT_EQ(keys.size(), 100U) << "they are asked at once";
+  EXPECT_LT(state.held_bytes->load(), state.held_bytes_max + 60'000);
+  EXPECT_EQ(answer(199).status(), "8");
+  EXPECT_GT(executor.holds(), 10U) << "those that fit are kept";
 }
 
 TEST_F(HostileClientTest, AnAnswerThatIsNotTakenIsGivenUp) {

@@ -260,6 +260,13 @@ TEST_F(JsonOverHttp1, RequestsThatAreNotWholeHaveABudget) {
   EXPECT_TRUE(session->over());
 }
 
+TEST_F(JsonOverHttp1, AStreamKeepsNoBufferOfALargeRequest) {
+  const std::string body = R"({"ID":"1")" + std::string(500'000, ' ') + "}";
+  EXPECT_FALSE(
+      ask("POST /v3/lease/keepalive HTTP/1.1\r\nContent-Length: 600000\r\n\r\n" + body).empty());
+  EXPECT_LT(state.held_bytes->load(), 10'000U);
+}
+
 TEST_F(JsonOverHttp1, WhoAsksOnWithoutWaitingIsNotListenedTo) {
   pipeline::Done<kv::RangeResponse> waiting;
   service.on_range = [&waiting](auto, auto, auto done) { waiting = std::move(done); };

@@ -52,6 +52,9 @@ TEST_F(PageRequests, ASlowClientGetsTheEndOfItsResponse) {
   while (received <= 100'000) {
     ASSERT_FALSE(connection.over()) << received;
     connection.flush(now);
+    if (received == 0) {
+      EXPECT_GT(server.own_bytes, 50'000U) << "unsent output counts";
+    }
     now = now + std::chrono::seconds(5);
     const ssize_t bytes = ::recv(client.get(), buffer.data(), buffer.size(), 0);
     ASSERT_GT(bytes, 0);

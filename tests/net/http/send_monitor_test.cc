@@ -83,11 +83,11 @@ TEST(SendMonitor, AResponseLastsAsLongAsItsClientReads) {
     if (second <= 600) connection.flush(at_second(second));  // while the socket gets writable
     if (second < 600) {
       ASSERT_GT(::recv(client.get(), buffer.data(), buffer.size(), 0), 0);
-      ASSERT_GT(server.held_bytes->load(), 0U) << second;
+      ASSERT_GT(server.held_bytes->load(), 1'000'000U) << second;
     }
     connection.on_time(at_second(second));
   }
-  EXPECT_EQ(server.held_bytes->load(), 0U);
+  EXPECT_LT(server.held_bytes->load(), 200'000U) << "only the last write is left";
   EXPECT_TRUE(connection.over());
 }
 
