@@ -55,6 +55,7 @@ aspen_python_test(divergence_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen
 aspen_python_test(status_revision_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(room_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(memory_limit_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl)
+aspen_python_test(client_memory_test LABEL interop EXTENDED TIMEOUT 1800 NEEDS aspen-node aspenctl)
 aspen_python_test(large_revoke_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(watch_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
 aspen_python_test(lease_test LABEL interop EXTENDED NEEDS aspen-node aspenctl)
