@@ -42,8 +42,10 @@ Index Core::State::purgeable() noexcept {
 
 void Core::State::maybe_purge(Effects& effects) {
   const Index through = purgeable();
+  // The driver's permission counts bytes, so it applies to however few entries.
+  const std::uint64_t least = permitted > log.purged().index ? 1 : tuning.purge_entries;
   // A node that was removed keeps the entries that say so, until it is sealed.
-  if (removed || through < log.purged().index + tuning.purge_entries) return;
+  if (removed || through < log.purged().index + least) return;
   ASPEN_ASSERT(through <= disk.stable());
   ASPEN_ASSERT(through <= commit);
   log.purge(through);

@@ -7,9 +7,9 @@ namespace aspen::raft {
 namespace {
 
 // A leader of three with entries 1 to 6; node 2 holds all, node 3 only as much as said.
-Solo leader_with_a_laggard(std::uint64_t keep) {
+Solo leader_with_a_laggard(std::uint64_t keep, std::uint64_t purge_entries = 1) {
   BootState boot = boot_state(3);
-  boot.tuning.purge_entries = 1;
+  boot.tuning.purge_entries = purge_entries;
   boot.tuning.keep_entries = keep;
   Solo s(std::move(boot));
   s.lead({2});
@@ -40,6 +40,14 @@ TEST(Snapshot, ALaggardHoldsThePurgeBackAsFarAsEntriesAreKept) {
   Solo few = leader_with_a_laggard(2);
   few.turn({Applied{Index(6), Index(5)}});
   EXPECT_EQ(few.out.purge, Index(4));
+}
+
+TEST(Snapshot, APermissionPurgesHoweverFewEntries) {
+  Solo s = leader_with_a_laggard(0, 64);
+  s.turn({Applied{Index(6), Index(6)}});
+  EXPECT_FALSE(s.out.purge);
+  s.turn({PurgeUpTo{Index(2)}});
+  EXPECT_EQ(s.out.purge, Index(6));
 }
 
 // What is purged is asked for as a snapshot, once; only heartbeats leave meanwhile.
