@@ -78,6 +78,20 @@ struct LogDamage {
          damage.what + "; this member must be replaced";
 }
 
+// What a log could give back to its volume.
+struct LogSpace {
+  std::uint64_t purgeable_bytes = 0;     // of size_bytes(), if all entries may go
+  std::uint64_t spare_bytes = 0;         // preallocated, and not part of size_bytes()
+  std::uint64_t excess_spare_bytes = 0;  // of those: beyond SpareSegments::smallest
+};
+
+// How much a log may preallocate.
+enum class SpareSegments : std::uint8_t {
+  plenty,    // purged segments are kept for reuse
+  needed,    // only as many as it needs, and new ones are small
+  smallest,  // large ones are replaced by small ones too
+};
+
 class LogStore {
  public:
   virtual ~LogStore() = default;
@@ -124,6 +138,10 @@ class LogStore {
   // The disk, or a quota on it, had no room for more when the store last tried to get some. It goes
   // on trying.
   [[nodiscard]] virtual bool lacks_room() const { return false; }
+  // Any thread.
+  [[nodiscard]] virtual LogSpace space() const { return {}; }
+  // Takes effect in the background. Any thread.
+  virtual void limit_spares(SpareSegments /*limit*/) {}
 };
 
 }  // namespace aspen

@@ -434,6 +434,15 @@ std::uint64_t SegmentLog::room_bytes() const {
   return left + spare_bytes;
 }
 
+LogSpace SegmentLog::space() const {
+  LogSpace space = pool_.space();
+  const std::lock_guard lock(mutex_);
+  for (std::size_t i = 0; i + 1 < segments_.size(); ++i) {
+    space.purgeable_bytes += segments_[i].segment_bytes;
+  }
+  return space;
+}
+
 std::optional<LogDamage> SegmentLog::damage() const {
   const std::lock_guard lock(mutex_);
   return damage_;

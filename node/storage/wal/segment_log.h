@@ -98,6 +98,8 @@ class SegmentLog final : public LogStore {
   [[nodiscard]] std::uint64_t size_bytes() const override;
   [[nodiscard]] std::uint64_t room_bytes() const override;
   [[nodiscard]] bool lacks_room() const override { return pool_.lacks_room(); }
+  [[nodiscard]] LogSpace space() const override;
+  void limit_spares(SpareSegments limit) override { pool_.limit(limit); }
 
  private:
   struct Chunk;

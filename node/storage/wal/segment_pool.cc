@@ -16,9 +16,7 @@ constexpr std::string_view prefix = "spare-";
 constexpr std::string_view unfinished_suffix = ".new";
 // How soon a full disk is tried again.
 constexpr std::chrono::milliseconds retry_interval{100};
-// While so many more segments fit on the disk, spares beyond those needed are kept.
-constexpr std::uint64_t free_segments_plenty = 4;
-// They are kept for so many intervals after the last one was taken.
+// Spares beyond those needed are kept for so many intervals after the last one was taken.
 constexpr std::chrono::milliseconds surplus_interval{1000};
 constexpr std::size_t surplus_looks_max = 30;
 
@@ -79,6 +77,23 @@ bool SegmentPool::allows(std::uint64_t size_bytes) const noexcept {
 void SegmentPool::resize(std::uint64_t segment_bytes) {
   const std::lock_guard lock(mutex_);
   new_bytes_ = std::clamp(segment_bytes, options_.segment_bytes_min, options_.segment_bytes_max);
+}
+
+std::uint64_t SegmentPool::next_bytes() const noexcept {
+  return limit_ > SpareSegments::plenty ? options_.segment_bytes_min : new_bytes_;
+}
+
+void SegmentPool::limit(SpareSegments limit) {
+  std::unique_lock lock(mutex_);
+  const auto is_large = [this](const Spare& each) {
+    return each.size_bytes > options_.segment_bytes_min;
+  };
+  shrink_due_ = limit == SpareSegments::smallest && std::ranges::any_of(ready_, is_large);
+  if (std::exchange(limit_, limit) != limit || shrink_due_) changed_.notify_all();
+  if (options_.preparation == Preparation::background) return;
+  full_ = false;
+  while (!error_ && work(lock)) {
+  }
 }
 
 bool SegmentPool::meets(const Demand& demand) const noexcept {
@@ -146,7 +161,16 @@ std::uint64_t SegmentPool::room_bytes(std::uint64_t overhead_bytes) const {
 
 bool SegmentPool::lacks_room() const {
   const std::lock_guard lock(mutex_);
-  return full_ && options_.preparation == Preparation::background;
+  return full_ && (options_.preparation == Preparation::background || limit_.has_value());
+}
+
+LogSpace SegmentPool::space() const {
+  const std::lock_guard lock(mutex_);
+  LogSpace space;
+  for (const Spare& each : ready_) space.spare_bytes += each.size_bytes;
+  const std::uint64_t least_bytes = limits::log_spares_ready * options_.segment_bytes_min;
+  space.excess_spare_bytes = space.spare_bytes - std::min(space.spare_bytes, least_bytes);
+  return space;
 }
 
 Result<void> SegmentPool::status() const {
@@ -169,30 +193,43 @@ void SegmentPool::run() {
                std::cv_status::timeout) {
       if (full_) prepare(lock);
       ++looks_since_take_;
-      while (trim(lock)) changed_.notify_all();
       changed_.notify_all();
     }
   }
 }
 
-// Spares beyond those that are needed give way when the disk gets short of room, so that they do
-// not count as use that nothing can end, and when the load has ended.
+// Spares beyond those needed go when the disk is short of space, and when the load has ended.
 bool SegmentPool::trim(std::unique_lock<std::mutex>& lock) {
-  if (error_ || ready_.size() <= wanted_.spares || !meets(wanted_)) return false;
-  const bool unused = looks_since_take_ > surplus_looks_max;
-  Spare spare = std::move(ready_.back());
-  ready_.pop_back();
+  const bool kept = limit_ <= SpareSegments::plenty && looks_since_take_ <= surplus_looks_max;
+  if (kept || wanted_.large > 0 || ready_.size() <= wanted_.spares) return false;
+  remove_spare(lock, std::ranges::max_element(ready_, {}, &Spare::size_bytes));
+  return true;
+}
+
+// A large spare goes only if a small one can take its place: on a disk that other files have
+// filled, the spares are all the space that the log has for deletes.
+bool SegmentPool::shrink(std::unique_lock<std::mutex>& lock) {
+  if (!std::exchange(shrink_due_, false)) return false;
   lock.unlock();
-  const auto free = files_.free_bytes(options_.directory);
-  const std::uint64_t plenty_bytes =
-      options_.keep_free_bytes + free_segments_plenty * options_.segment_bytes_max;
-  const bool goes = unused || (free.has_value() && *free < plenty_bytes);
-  Result<void> removed;
-  if (goes) removed = files_.remove(path(spare.name));
+  const std::uint64_t free = files_.free_bytes(options_.directory).value_or(0);
   lock.lock();
-  if (!goes) ready_.push_back(std::move(spare));
-  if (!removed) error_ = removed.error();
-  return goes;
+  if (wanted_.large > 0 || !meets(wanted_)) return true;
+  const auto largest = std::ranges::max_element(ready_, {}, &Spare::size_bytes);
+  const std::uint64_t gain = largest->size_bytes - options_.segment_bytes_min;
+  if (gain > 0 && free + gain >= options_.keep_free_bytes) remove_spare(lock, largest);
+  return true;
+}
+
+void SegmentPool::remove_spare(std::unique_lock<std::mutex>& lock,
+                               const std::deque<Spare>::iterator& spare) {
+  Spare removed = std::move(*spare);
+  ready_.erase(spare);
+  lock.unlock();
+  removed.file.reset();
+  const Result<void> done = files_.remove(path(removed.name));
+  lock.lock();
+  if (!done) error_ = done.error();
+  full_ = false;
 }
 
 bool SegmentPool::work(std::unique_lock<std::mutex>& lock) {
@@ -200,14 +237,15 @@ bool SegmentPool::work(std::unique_lock<std::mutex>& lock) {
     recycle_one(lock);
     return true;
   }
-  if (full_ || meets(wanted_)) return false;
+  if (meets(wanted_)) return trim(lock) || shrink(lock);
+  if (full_) return false;
   prepare(lock);
   return true;
 }
 
 void SegmentPool::prepare(std::unique_lock<std::mutex>& lock) {
   const std::string name = next_name();
-  const std::uint64_t size_bytes = std::max(new_bytes_, wanted_.large_bytes);
+  const std::uint64_t size_bytes = std::max(next_bytes(), wanted_.large_bytes);
   lock.unlock();
   auto spare = create(name, size_bytes);
   lock.lock();
@@ -255,9 +293,10 @@ Result<Spare> SegmentPool::rename_to_spare(const std::string& from, const std::s
 void SegmentPool::recycle_one(std::unique_lock<std::mutex>& lock) {
   const std::string from = std::move(recycled_.front());
   recycled_.pop_front();
-  const bool wanted = ready_.size() < limits::log_spares_max;
+  const bool wanted =
+      ready_.size() < (limit_ > SpareSegments::plenty ? wanted_.spares : limits::log_spares_max);
   const std::string name = next_name();
-  const std::uint64_t new_bytes = new_bytes_;
+  const std::uint64_t new_bytes = next_bytes();
   lock.unlock();
   auto spare = wanted ? reuse(from, name, new_bytes) : remove_old(from);
   lock.lock();

@@ -23,6 +23,7 @@
 #include "node/base/error.h"
 #include "node/base/limits.h"
 #include "node/port/file_system.h"
+#include "node/port/log_store.h"
 
 namespace aspen::storage::wal {
 
@@ -60,6 +61,8 @@ class SegmentPool {
 
   // Sets the size of the files that are prepared next.
   void resize(std::uint64_t segment_bytes);
+  // Prepared in line, each call also does the work of the background thread.
+  void limit(SpareSegments limit);
   // Exactly `count` spares of at least `bytes_min`, or an error. Blocks while a file is being
   // prepared, if none is ready.
   // Possible errors: no_space, io_error.
@@ -71,8 +74,9 @@ class SegmentPool {
   [[nodiscard]] std::size_t ready() const;
   // What the spares hold, except the one in reserve, if each loses `overhead_bytes`.
   [[nodiscard]] std::uint64_t room_bytes(std::uint64_t overhead_bytes) const;
-  // The last file could not be made for want of space. Prepared in line, the next one is tried only
-  // when somebody takes it: then this is never said.
+  [[nodiscard]] LogSpace space() const;
+  // The last file could not be made for want of space. Prepared in line, this is said only once
+  // limit() is being called: nothing else tries again.
   [[nodiscard]] bool lacks_room() const;
   // io_error if preparing failed for another reason than a full disk.
   [[nodiscard]] Result<void> status() const;
@@ -95,8 +99,11 @@ class SegmentPool {
   bool work(std::unique_lock<std::mutex>& lock);
   void prepare(std::unique_lock<std::mutex>& lock);
   void recycle_one(std::unique_lock<std::mutex>& lock);
-  // True if it removed a spare.
+  // False if they have nothing to do.
   bool trim(std::unique_lock<std::mutex>& lock);
+  bool shrink(std::unique_lock<std::mutex>& lock);
+  void remove_spare(std::unique_lock<std::mutex>& lock, const std::deque<Spare>::iterator& spare);
+  [[nodiscard]] std::uint64_t next_bytes() const noexcept;
   [[nodiscard]] Result<Spare> create(const std::string& name, std::uint64_t size_bytes);
   [[nodiscard]] Result<Spare> rename_to_spare(const std::string& from, const std::string& name,
                                               std::uint64_t size_bytes);
@@ -116,6 +123,8 @@ class SegmentPool {
   std::deque<std::string> recycled_;
   Demand wanted_;
   std::uint64_t new_bytes_;
+  std::optional<SpareSegments> limit_;
+  bool shrink_due_ = false;
   std::size_t looks_since_take_ = 0;
   std::uint64_t next_number_ = 1;
   bool full_ = false;  // the last file could not be made for want of space

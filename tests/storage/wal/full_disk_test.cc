@@ -109,6 +109,44 @@ TEST(SegmentLogFullDisk, TheHelperThreadNoticesRoom) {
   EXPECT_TRUE(support::eventually([&] { return append_entry(*log) == Code::ok; }));
 }
 
+// The segments have grown to eight times their initial size, and the log was purged.
+std::unique_ptr<SegmentLog> with_large_spares(SimFileSystem& files, Preparation preparation) {
+  SegmentLogOptions chosen = simulated_options(preparation);
+  chosen.segment_bytes = 8 * segment;
+  chosen.initial_segment_bytes = segment;
+  chosen.keep_free_bytes = 8 * segment;
+  std::unique_ptr<SegmentLog> log = SegmentLog::open(files, chosen).value();
+  while (log->size_bytes() < 64 * segment) EXPECT_EQ(append_entry(*log), Code::ok);
+  EXPECT_GE(log->space().purgeable_bytes, 56 * segment);
+  EXPECT_TRUE(log->purge(log->last()).has_value());
+  EXPECT_TRUE(support::eventually([&] { return log->space().spare_bytes > 24 * segment; }));
+  return log;
+}
+
+TEST(SegmentLogFullDisk, SparesYieldInTwoSteps) {
+  for (const Preparation preparation : {Preparation::in_line, Preparation::background}) {
+    SimFileSystem files;
+    const auto log = with_large_spares(files, preparation);
+    log->limit_spares(SpareSegments::needed);
+    EXPECT_TRUE(support::eventually([&] { return log->space().spare_bytes <= 16 * segment; }));
+    EXPECT_TRUE(support::eventually([&] {
+      log->limit_spares(SpareSegments::smallest);
+      return log->space().spare_bytes == 2 * segment;
+    }));
+    EXPECT_EQ(append_entry(*log), Code::ok);
+  }
+}
+
+TEST(SegmentLogFullDisk, ASpareThatCannotBeReplacedStays) {
+  SimFileSystem files;
+  const auto log = with_large_spares(files, Preparation::in_line);
+  log->limit_spares(SpareSegments::needed);
+  const std::uint64_t before = log->space().spare_bytes;
+  files.set_capacity(0);
+  log->limit_spares(SpareSegments::smallest);
+  EXPECT_EQ(log->space().spare_bytes, before);
+}
+
 TEST(SegmentLogFullDisk, SpaceIsKeptForOthers) {
   SimFileSystem files;
   files.set_capacity(10 * segment);
