@@ -40,18 +40,21 @@ constexpr std::size_t deletion_window = 4096;
 constexpr std::size_t deletion_trigger = 2048;
 
 // Small: a skip list that fits the processor's cache takes a row in half the time.
-std::size_t write_buffer_bytes(std::uint64_t memory_bytes) {
-  return std::clamp<std::size_t>(memory_bytes / 16, 4 * mib, 32 * mib);
+// A full disk must have the space to flush it.
+std::size_t write_buffer_bytes(const RocksdbOptions& wanted) {
+  const std::uint64_t by_disk = wanted.reserve_bytes > 0 ? wanted.reserve_bytes / 6 : UINT64_MAX;
+  return std::clamp<std::size_t>(std::min(wanted.memory_bytes / 16, by_disk), 4 * mib, 32 * mib);
 }
 
-void set_memory(RocksdbSettings& out, std::uint64_t memory_bytes) {
+void set_memory(RocksdbSettings& out, const RocksdbOptions& wanted) {
+  const std::uint64_t memory_bytes = wanted.memory_bytes;
   ::rocksdb::LRUCacheOptions cache;
   cache.capacity = memory_bytes;
   cache.high_pri_pool_ratio = index_share;
   cache.low_pri_pool_ratio = block_share;
   out.cache = ::rocksdb::NewLRUCache(cache);
 
-  const std::size_t buffer = write_buffer_bytes(memory_bytes);
+  const std::size_t buffer = write_buffer_bytes(wanted);
   ::rocksdb::Options& o = out.options;
   o.write_buffer_size = buffer;
   // One buffer fills while the other is flushed. With two waiting, a flush that failed for lack of
@@ -161,7 +164,7 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
 #endif
 
   o.max_open_files = static_cast<int>(options.open_files_max);
-  set_memory(out, options.memory_bytes);
+  set_memory(out, options);
   set_tables(o, out.cache);
   set_blobs(o, out.cache);
   set_compaction(o, options);
