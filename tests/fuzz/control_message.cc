@@ -1,12 +1,13 @@
 // Requests that one node sends on to the leader, and the answers: changes of the membership,
 // transfers of the leadership, and clients' proposals; also the leader's questions for a digest of
-// the data. The first byte chooses the decoder.
+// the data, and reports of disk space. The first byte chooses the decoder.
 #include "node/wire/control_codec.h"
 
 #include <array>
 
 #include "node/wire/digest_codec.h"
 #include "node/wire/forward_codec.h"
+#include "node/wire/space_codec.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::control_message {
@@ -26,11 +27,13 @@ void check_reply(const Bytes& bytes) {
   if (refusal != nullptr) ASPEN_ASSERT(membership::error_of(*refusal).code != Code::ok);
 }
 
-constexpr std::array<void (*)(const Bytes&), 5> checks{
-    [](const Bytes& bytes) { check(wire::decode_control, bytes); }, check_reply,
+constexpr std::array<void (*)(const Bytes&), 6> checks{
+    [](const Bytes& bytes) { check(wire::decode_control, bytes); },
+    check_reply,
     [](const Bytes& bytes) { check(wire::decode_forward, bytes); },
     [](const Bytes& bytes) { check(wire::decode_forward_reply, bytes); },
-    [](const Bytes& bytes) { check(wire::decode_digest, bytes); }};
+    [](const Bytes& bytes) { check(wire::decode_digest, bytes); },
+    [](const Bytes& bytes) { check(wire::decode_space, bytes); }};
 
 std::vector<std::string> control_seeds() {
   const std::vector<std::string> clients{"host:2379", "[::1]:2379"};
@@ -72,6 +75,8 @@ std::vector<std::string> seeds() {
   }
   made.push_back(input_of({2}, encode(wire::Forward{Term(2), 3, 4, Bytes("request")}).view()));
   made.push_back(input_of({3}, encode(wire::ForwardReply{Term(2), 3, 4, Code::no_space}).view()));
+  made.push_back(input_of(
+      {5}, encode(wire::SpaceReport{wire::SpaceLevel::full, 1, Index(2), Index(3), 4}).view()));
   wire::DigestQuestion question;
   question.part.from = "key";
   for (const wire::DigestMessage& message : std::vector<wire::DigestMessage>{

@@ -85,6 +85,8 @@ inline constexpr CastType cast_snapshot = 8;       // between the ends of a snap
 inline constexpr CastType cast_digest = 9;         // whether members have the same data
 // The cluster has had a user or a role. It has no payload, and older releases ignore it.
 inline constexpr CastType cast_users = 10;
+// A member's free disk space. Releases up to 0.4.0 ignore it.
+inline constexpr CastType cast_space = 11;
 
 struct CastHead {
   CastType type = 0;
