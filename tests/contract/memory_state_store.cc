@@ -126,13 +126,14 @@ std::optional<std::string> find(const Rows& rows, std::string_view key) {
 
 class MemorySnapshot final : public StateView {
  public:
-  MemorySnapshot(std::shared_ptr<const Rows> rows, SharedRot rot)
-      : rows_(std::move(rows)), rot_(std::move(rot)) {}
+  MemorySnapshot(std::shared_ptr<const Rows> rows, SharedRot rot,
+                 std::vector<std::string> files = {"rows"})
+      : rows_(std::move(rows)), rot_(std::move(rot)), files_(std::move(files)) {}
 
   Result<std::optional<std::string>> get(std::string_view key) const override {
     return rot_->read(key).map([&] { return find(*rows_, key); });
   }
-  std::vector<std::string> files() const override { return {"rows"}; }
+  std::vector<std::string> files() const override { return files_; }
   Result<void> verify_file(const std::string& /*name*/) const override {
     return rot_->read(rot_->prefix.value_or(""));
   }
@@ -144,6 +145,7 @@ class MemorySnapshot final : public StateView {
  private:
   std::shared_ptr<const Rows> rows_;
   SharedRot rot_;
+  std::vector<std::string> files_;
 };
 
 }  // namespace
@@ -155,7 +157,27 @@ Result<void> MemoryStateStore::Rot::read(std::string_view key) {
 }
 
 std::vector<std::string> MemoryStateStore::files() const {
-  return snapshot()->files();
+  std::vector<std::string> names = snapshot()->files();
+  // A checkpoint also holds the sizes of the rows.
+  std::uint64_t left = disk_bytes() + rows_->size() * 8 + end_of_rows.size();
+  for (const auto& [name, size] : linked_) {
+    if (size > left) break;
+    left -= size;
+    names.push_back(name);
+  }
+  return names;
+}
+
+std::uint64_t MemoryStateStore::disk_bytes() const {
+  if (disk_bytes_) return *disk_bytes_;
+  std::uint64_t bytes = 0;
+  for (const auto& [key, value] : *rows_) bytes += key.size() + value.size();
+  return disk_bytes_.emplace(bytes);
+}
+
+void MemoryStateStore::discard() {
+  rot("");
+  disk_bytes_ = 0;
 }
 
 Result<void> MemoryStateStore::verify_file(const std::string& name) const {
@@ -184,6 +206,9 @@ std::unique_ptr<StateIterator> MemoryStateStore::iterator(std::string_view lower
 
 Result<void> MemoryStateStore::write(const StateBatch& batch) {
   if (write_error_) return tl::unexpected(*write_error_);
+  if (takes_disk_space_ && files_->free_bytes("/") == 0U) {
+    return fail(Code::no_space, "state store: the disk is full");
+  }
   Rows& rows = own_rows();
   Undo& undo = unflushed_.emplace_back();
   undo.reserve(batch.size());
@@ -208,6 +233,7 @@ Result<void> MemoryStateStore::write(const StateBatch& batch) {
 }
 
 Rows& MemoryStateStore::own_rows() {
+  disk_bytes_.reset();
   if (rows_.use_count() > 1) rows_ = std::make_shared<Rows>(*rows_);
   return *rows_;
 }
@@ -232,7 +258,7 @@ Result<void> MemoryStateStore::flush() {
 
 StateSizes MemoryStateStore::sizes() const {
   StateSizes sizes;
-  for (const auto& [key, value] : *rows_) sizes.in_use_bytes += key.size() + value.size();
+  sizes.in_use_bytes = disk_bytes();
   sizes.on_disk_bytes = sizes.in_use_bytes;
   sizes.memory_bytes = sizes.in_use_bytes;
   return sizes;
@@ -246,10 +272,12 @@ Result<void> MemoryStateStore::checkpoint(const std::string& directory) {
   if (auto made = files_->create_directory(directory); !made) return made;
   const std::size_t size =
       std::clamp<std::uint64_t>(file_bytes_, text.size() / checkpoint_files_max + 1, text.size());
+  linked_.clear();
   for (std::size_t number = 0, at = 0; at < text.size(); ++number, at += size) {
     auto file = files_->open(file_name(directory, number), OpenMode::create_new);
     if (!file) return tl::unexpected(file.error());
     const std::string_view part = std::string_view(text).substr(at, size);
+    if (takes_disk_space_) linked_.emplace_back(file_name("", number), part.size());
     if (auto written = (*file)->write(0, std::span(&part, 1)); !written) return written;
     if (auto synced = (*file)->sync(); !synced) return synced;
   }
@@ -299,8 +327,10 @@ Result<std::unique_ptr<StateView>> MemoryStateStore::view_checkpoint(
     const std::string& directory) const {
   auto rows = read_rows(directory);
   if (!rows) return tl::unexpected(rows.error());
+  std::vector<std::string> names{"rows"};
+  for (const auto& [name, size] : linked_) names.push_back(name);
   return std::unique_ptr<StateView>(std::make_unique<MemorySnapshot>(
-      std::make_shared<const Rows>(std::move(*rows)), std::make_shared<Rot>()));
+      std::make_shared<const Rows>(std::move(*rows)), std::make_shared<Rot>(), std::move(names)));
 }
 
 Result<void> MemoryStateStore::install(const std::string& directory) {
@@ -315,6 +345,8 @@ Result<void> MemoryStateStore::install(const std::string& directory) {
   if (auto removed = files_->remove_directory(directory); !removed) return removed;
   rows_ = std::make_shared<Rows>(std::move(*rows));
   rot_ = std::make_shared<Rot>();
+  disk_bytes_.reset();
+  linked_.clear();
   unflushed_.clear();
   ++installs_;
   if (installed_told_) installed_told_();

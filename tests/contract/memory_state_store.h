@@ -46,7 +46,7 @@ class MemoryStateStore final : public StateStore {
   Result<void> verify_file(const std::string& name) const override;
   std::optional<std::string> damage() const override { return rot_->found; }
   void mark_damaged(std::string_view what) const override;
-  void discard() override { rot(""); }
+  void discard() override;
   Result<void> write(const StateBatch& batch) override;
   std::unique_ptr<StateView> snapshot() const override;
   Result<std::optional<std::string>> get_durable(std::string_view key) const override;
@@ -73,6 +73,11 @@ class MemoryStateStore final : public StateStore {
   // From now on checkpoints have a file for each `file_bytes`, though not more than a few dozen.
   // Equal states give equal files. Precondition: file_bytes > 0.
   void split_checkpoints(std::uint64_t file_bytes) { file_bytes_ = file_bytes; }
+  // From now on the state takes space of its file system (SimFileSystem::share_with_state):
+  // writes fail when that is full, and files() has those of the last checkpoint that it still
+  // fills.
+  void take_disk_space() noexcept { takes_disk_space_ = true; }
+  [[nodiscard]] std::uint64_t disk_bytes() const;
   // Called when a copy was installed; empty: nobody is told.
   void on_install(std::function<void()> told) { installed_told_ = std::move(told); }
   // Every write fails with it until it is reset; reads go on.
@@ -108,6 +113,9 @@ class MemoryStateStore final : public StateStore {
   std::optional<Error> write_error_;
   std::optional<Error> read_error_;
   std::uint64_t writes_ = 0;
+  bool takes_disk_space_ = false;
+  mutable std::optional<std::uint64_t> disk_bytes_;            // absent: to be counted
+  std::vector<std::pair<std::string, std::uint64_t>> linked_;  // files of the last checkpoint
   FileSystem* files_ = nullptr;
   std::function<void()> installed_told_;
   std::uint64_t file_bytes_ = UINT64_MAX;  // of a checkpoint

@@ -10,6 +10,8 @@
 namespace aspen::contract {
 namespace {
 
+constexpr std::string_view checkpoint_suffix = ".checkpoint/";
+
 std::string folder_of(const std::string& path) {
   const std::size_t slash = path.rfind('/');
   return slash == std::string::npos ? "." : path.substr(0, slash);
@@ -87,8 +89,7 @@ class SimFile final : public File {
     bytes.reserve(size);
     for (const std::string_view part : parts) bytes += part;
     const std::uint64_t end = offset + bytes.size();
-    if (end > inode_->now.size() &&
-        files_.used_bytes() + (end - inode_->now.size()) > files_.capacity_bytes_) {
+    if (end > inode_->now.size() && !files_.fits(inode_, end - inode_->now.size())) {
       return fail(Code::no_space, "the simulated disk is full");
     }
     overwrite(inode_->now, offset, bytes);
@@ -184,8 +185,23 @@ Result<void> SimFileSystem::end() {
 
 std::uint64_t SimFileSystem::used_bytes() const {
   std::uint64_t bytes = 0;
-  for (const auto& [path, inode] : names_) bytes += inode->now.size();
-  return bytes;
+  std::map<std::string_view, std::uint64_t> checkpoints;
+  for (const auto& [path, inode] : names_) {
+    const std::size_t end = state_bytes_ ? path.find(checkpoint_suffix) : std::string::npos;
+    (end == std::string::npos ? bytes : checkpoints[std::string_view(path).substr(0, end)]) +=
+        inode->now.size();
+  }
+  std::uint64_t linked = state_bytes_ ? state_bytes_() : 0;
+  for (const auto& [directory, size] : checkpoints) linked = std::max(linked, size);
+  return bytes + linked;
+}
+
+bool SimFileSystem::fits(const InodeRef& inode, std::uint64_t more_bytes) const {
+  const auto is_link = [&inode](const auto& each) {
+    return each.second == inode && each.first.find(checkpoint_suffix) != std::string::npos;
+  };
+  return used_bytes() + more_bytes <= capacity_bytes_ ||
+         (state_bytes_ && std::ranges::any_of(names_, is_link));
 }
 
 void SimFileSystem::apply(std::map<std::string, InodeRef>& names, const NameChange& change) {

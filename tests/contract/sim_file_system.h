@@ -72,6 +72,11 @@ class SimFileSystem final : public FileSystem {
   void hide_failed_syncs() { hides_failed_syncs_ = true; }
   // All files together may not grow beyond it.
   void set_capacity(std::uint64_t capacity_bytes);
+  // A state store of `state_bytes()` shares the capacity. Files in a directory "*.checkpoint" are
+  // hard links to its files: a checkpoint takes space only as far as it is larger than the state.
+  void share_with_state(std::function<std::uint64_t()> state_bytes) {
+    state_bytes_ = std::move(state_bytes);
+  }
   // Inverts bits of a byte in the durable image and in the current one. Precondition: it exists.
   void flip(const std::string& path, std::uint64_t offset, std::uint8_t bits);
   // What a file holds now. Precondition: it exists.
@@ -103,6 +108,7 @@ class SimFileSystem final : public FileSystem {
   // Whether the power fails during the operation that began last.
   [[nodiscard]] Result<void> end();
   [[nodiscard]] std::uint64_t used_bytes() const;
+  [[nodiscard]] bool fits(const InodeRef& inode, std::uint64_t more_bytes) const;
   void change_names(NameChange change);
   static void apply(std::map<std::string, InodeRef>& names, const NameChange& change);
 
@@ -115,6 +121,7 @@ class SimFileSystem final : public FileSystem {
   std::uint64_t operations_ = 0;
   std::uint64_t crash_at_ = 0;
   std::function<void()> crash_told_;
+  std::function<std::uint64_t()> state_bytes_;
   std::uint64_t fail_at_ = 0;
   Code fail_code_ = Code::io_error;
   bool read_fails_ = false;
