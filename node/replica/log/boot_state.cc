@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "node/base/assert.h"
+#include "node/kv/lineage.h"
 #include "node/kv/store.h"
 #include "node/replica/mutants.h"
 #include "node/replica/repair/damage.h"
@@ -19,6 +20,22 @@ Result<raft::LoggedConfig> to_logged(const Entry& entry) {
   return raft::LoggedConfig{entry.id, std::move(*config)};
 }
 
+// Releases up to 0.4.0 restored a backup in etcd's format as the state of entry 1, and kept that
+// entry in the log. A member that replayed such a log would lack the restored keys, so the entry
+// counts as purged. A state that a log has built has at most one revision for each entry.
+Result<void> purge_restored_entry(const StateStore& state, Booted& booted) {
+  raft::BootState& core = booted.core;
+  if (core.purged.index != Index() || core.durable == Index() || core.runs.empty()) return {};
+  const Result<std::vector<ClusterId>> lineage = kv::read_lineage(state);
+  if (!lineage) return tl::unexpected<Error>(lineage.error());
+  if (lineage->empty() && std::cmp_less_equal(booted.revision, core.applied.value)) return {};
+  core.purged = {core.runs.front().term, Index(1)};
+  core.runs.front().from = Index(2);
+  const Index next = core.runs.size() > 1 ? core.runs[1].from : core.last + 1;
+  if (next == Index(2)) core.runs.erase(core.runs.begin());
+  return {};
+}
+
 Result<void> read_position(StateStore& state, Booted& booted) {
   const Result<kv::Store> store = kv::Store::open(state);
   if (!store) return tl::unexpected<Error>(store.error());
@@ -29,7 +46,7 @@ Result<void> read_position(StateStore& state, Booted& booted) {
   booted.core.durable = durable->index;
   booted.revision = store->revision();
   booted.alarms = store->state().alarms;
-  if (durable->index >= booted.core.purged.index) return {};
+  if (durable->index >= booted.core.purged.index) return purge_restored_entry(state, booted);
   return fail(Code::corrupt,
               "the state ends before the log begins: state files are missing, or the CURRENT or "
               "MANIFEST file is damaged");

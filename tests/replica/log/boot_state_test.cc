@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "node/kv/lineage.h"
 #include "tests/contract/memory_state_store.h"
 #include "tests/kv/machine.h"
 #include "tests/replica/pieces.h"
@@ -20,6 +21,7 @@ struct BootStateTest : testing::Test {
   static LogRecovered log_until(std::uint64_t last) {
     LogRecovered log;
     log.last = Index(last);
+    log.hard_state.term = Term(1);
     log.runs = {{Index(1), Term(1)}};
     const Bytes config(encode(three_nodes()));
     log.config_entries = {{LogId{Term(1), Index(1)}, EntryKind::config, config}};
@@ -38,6 +40,23 @@ TEST_F(BootStateTest, TheCoreBeginsWhereLogAndStateAre) {
   EXPECT_EQ(booted->core.applied, Index(2));
   EXPECT_EQ(booted->core.configs.back().config, three_nodes());
   EXPECT_EQ(booted->revision, 3);
+}
+
+TEST_F(BootStateTest, ALogDoesNotPassForTheHistoryOfARestoredState) {
+  contract::MemoryStateStore restored;
+  kv::Machine of_restored{restored};
+  of_restored.append(kv::CompactRequest{1, false});
+  ASSERT_EQ(of_restored.apply_all().size(), 1U);
+  ASSERT_TRUE(restored.flush().has_value());
+  EXPECT_EQ(boot_state(begun, log_until(5), restored)->core.purged, LogId());
+
+  ASSERT_TRUE(kv::extend_lineage(restored, {ClusterId(), ClusterId(7)}).has_value());
+  for (const std::uint64_t last : {1U, 5U}) {
+    auto booted = boot_state(begun, log_until(last), restored);
+    const raft::Metrics metrics = raft::Core(std::move(booted->core)).metrics();
+    EXPECT_EQ(metrics.purged, (LogId{Term(1), Index(1)}));
+    EXPECT_EQ(metrics.last.index, Index(last));
+  }
 }
 
 TEST_F(BootStateTest, AStateBeyondTheLogIsDamage) {
