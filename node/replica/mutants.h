@@ -14,6 +14,10 @@ enum class Mutant : std::uint8_t {
   answers_not_parked,      // A1, D1: votes and acknowledgements leave before they are durable
   lost_end_accepted,       // D6: a log that ends before the state is taken as it is
   state_reported_durable,  // D6: the log goes before the state is on disk (P9)
+  // Disk space.
+  space_not_reported,              // the leader admits puts that full followers cannot store
+  log_outranks_puts,               // the log kept for a lagging member fills the disk
+  full_follower_gets_no_snapshot,  // so it never applies the delete that would free it
   // Snapshots.
   snapshot_forgets_joint,     // E1, C4: the receiver drops who votes in the old half
   older_snapshot_installed,   // E3: although the state is further

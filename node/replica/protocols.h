@@ -23,6 +23,6 @@ using RaftProtocol =
                     ControlReceived, ControlAnswered, AddressProbed, MemberFound, MemberPlaced,
                     SnapshotReceived, SnapshotEnded, SnapshotArrived, SnapshotRoom, StateInstalled,
                     TakeSnapshot, Introduced, MembershipDoubted, OpenWatches, RenewLease,
-                    DigestReceived, SnapshotProgressed, UsersAnnounced, BatchDue>;
+                    DigestReceived, SnapshotProgressed, UsersAnnounced, BatchDue, SpaceReported>;
 
 }  // namespace aspen::replica

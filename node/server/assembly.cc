@@ -167,24 +167,30 @@ Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) 
 }
 
 replica::ReplicaPorts Assembly::Parts::replica_ports() {
-  replica::ReplicaPorts ports{
-      clock,
-      entropy,
-      directory.identity_store(),
-      [this](const Identity& of) { return open_log(of); },
-      *state,
-      [this] {
-        ASPEN_MAYBE(disk.measure(clock.now()));  // the fullest moment
-        return directory.free_bytes();
-      },
-      *peers,
-      health,
-      telemetry,
-      log,
-      fatal,
-      &files,
-      directory.snapshot_directory(),
-      [this] { return files.free_bytes(directory.log_directory()).value_or(0); }};
+  const auto volume = [](const std::string& path, std::function<std::uint64_t()> free_bytes) {
+    return replica::Volume{std::move(free_bytes), path, [path] { return lacks_inodes(path); }};
+  };
+  const auto free_bytes = [this] {
+    ASPEN_MAYBE(disk.measure(clock.now()));  // the fullest moment
+    return directory.free_bytes();
+  };
+  replica::ReplicaPorts ports{clock,
+                              entropy,
+                              directory.identity_store(),
+                              [this](const Identity& of) { return open_log(of); },
+                              *state,
+                              volume(config.data_dir, free_bytes),
+                              *peers,
+                              health,
+                              telemetry,
+                              log,
+                              fatal,
+                              &files,
+                              directory.snapshot_directory()};
+  if (const std::string path = directory.log_directory(); is_other_volume(path, config.data_dir)) {
+    ports.log_volume =
+        volume(path, [this, path] { return files.free_bytes(path).value_or(UINT64_MAX); });
+  }
   ports.policy = policy;
   return ports;
 }

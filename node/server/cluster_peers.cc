@@ -134,6 +134,8 @@ void connect_handlers(cluster::NodeMemory& memory, const ClusterTargets& targets
       handler_of<replica::SnapshotReceived>(wire::decode_snapshot, raft, targets.log);
   memory.handlers[wire::cast_digest] =
       handler_of<replica::DigestReceived>(wire::decode_digest, raft, targets.log);
+  memory.handlers[wire::cast_space] =
+      handler_of<replica::SpaceReported>(wire::decode_space, raft, targets.log);
   memory.handlers[wire::cast_users] = [raft](const PeerId&, GroupId, const Bytes&) {
     ASPEN_MAYBE(raft.tell(replica::UsersAnnounced{}).has_value());
   };

@@ -1,9 +1,27 @@
 #include "node/server/disk_gauge.h"
 
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
 #include <algorithm>
 #include <filesystem>
 
 namespace aspen {
+
+bool lacks_inodes(const std::string& path) {
+  // A write that failed gives back those of its unfinished files.
+  constexpr fsfilcnt_t inodes_min = 8;
+  struct statvfs status {};
+  return ::statvfs(path.c_str(), &status) == 0 && status.f_files > 0 &&
+         status.f_favail < inodes_min;
+}
+
+bool is_other_volume(const std::string& path, const std::string& than) {
+  struct stat one {};
+  struct stat other {};
+  return ::stat(path.c_str(), &one) == 0 && ::stat(than.c_str(), &other) == 0 &&
+         one.st_dev != other.st_dev;
+}
 
 DiskSpace DiskGauge::measure(Instant now) {
   std::error_code error;

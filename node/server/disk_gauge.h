@@ -14,6 +14,10 @@
 
 namespace aspen {
 
+// Both are false if the file system does not tell.
+[[nodiscard]] bool lacks_inodes(const std::string& path);
+[[nodiscard]] bool is_other_volume(const std::string& path, const std::string& than);
+
 class DiskGauge {
  public:
   static constexpr Duration span = std::chrono::seconds(60);  // remembered once or twice as long

@@ -150,22 +150,32 @@ TEST_F(FullDisk, OfAFollowerHoldsNobodyUpAndItCatchesUp) {
   EXPECT_FALSE(cluster.logged(follower, "gave up")) << cluster.log(follower);
 }
 
-TEST_F(FullDisk, OfTheLeaderRefusesWritesUntilAnotherLeads) {
+TEST_F(FullDisk, OfTheLeaderMovesTheLeadership) {
   const std::size_t leader = cluster.await_leader();
+  const std::size_t follower = (leader + 1) % TestCluster::node_count;
   fill(leader);
   ASSERT_TRUE(eventually([&] { return says_full(leader); }));
-  for (std::size_t i = 0; i < TestCluster::node_count; ++i) {
-    expect_refused(i);
-    EXPECT_EQ(cluster.get(i, "before"), "1");
-  }
-  cluster.kill(leader);
-  const std::size_t next = cluster.await_leader();
-  EXPECT_NE(next, leader);
-  EXPECT_TRUE(cluster.eventually_put(next, "after", "1"));
+  const grpc::Status status = cluster.put(follower, "during", "1");
+  EXPECT_TRUE(status.ok()) << status.error_message() << cluster.log(leader);
+  EXPECT_NE(cluster.await_leader(), leader);
+  expect_refused(leader);
+  EXPECT_EQ(cluster.get(leader, "during"), "1");
   make_room(leader);
-  cluster.start(leader);
   EXPECT_TRUE(cluster.eventually_put(leader, "again", "1"));
   EXPECT_TRUE(eventually([&] { return cluster.hashes_equal(); }));
+}
+
+// The leader has admitted puts that the followers' logs have no space for.
+TEST_F(FullDisk, OfBothFollowersUnderLargeWritesBlocksNoDelete) {
+  const std::size_t leader = cluster.await_leader();
+  Writers writers(cluster, 24, 1'000'000);
+  ASSERT_TRUE(eventually([&] { return cluster.get(0, "writer/0/0").has_value(); }));
+  for (std::size_t i = 1; i < TestCluster::node_count; ++i)
+    fill((leader + i) % TestCluster::node_count);
+  EXPECT_TRUE(eventually([&] { return writers.refusals() > 24; }));
+  writers.stop();
+  EXPECT_TRUE(eventually([&] { return cluster.remove(leader, "before").ok(); }))
+      << cluster.log(leader);
 }
 
 // The disks fill up in the middle of the writes of many clients. Those are small: a state store

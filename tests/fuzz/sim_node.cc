@@ -117,7 +117,7 @@ void SimNode::spawn_actors() {
       identity,
       [this](const Identity& of) { return open_segments(files_, of); },
       state_,
-      [] { return UINT64_MAX; },
+      {},
       *p.peers,
       p.health,
       p.telemetry,

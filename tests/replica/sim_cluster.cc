@@ -57,9 +57,19 @@ void SimNode::start() {
   replica.log_bytes_max = log_bytes_max;
   raft = system
              ->spawn<RaftActor>(actor::ChildOptions{},
-                                ReplicaPorts{cluster.world, entropy, identity, open_log, state,
-                                             [this] { return free_bytes; }, *this, health,
-                                             telemetry, log_sink, fatal, &files, "snapshots"},
+                                ReplicaPorts{cluster.world,
+                                             entropy,
+                                             identity,
+                                             open_log,
+                                             state,
+                                             {[this] { return free_bytes; }},
+                                             *this,
+                                             health,
+                                             telemetry,
+                                             log_sink,
+                                             fatal,
+                                             &files,
+                                             "snapshots"},
                                 replica)
              .value();
   node = system
@@ -118,6 +128,9 @@ void SimNode::cast(std::vector<OutgoingCast> casts) {
       } else if (cast.type == wire::cast_digest) {
         static_cast<void>(
             to->raft.tell(DigestReceived{from, wire::decode_digest(cast.payload).value()}));
+      } else if (cast.type == wire::cast_space) {
+        static_cast<void>(
+            to->raft.tell(SpaceReported{from, wire::decode_space(cast.payload).value()}));
       } else if (cast.type == wire::cast_users) {
         told(to->raft.tell(UsersAnnounced{}));
       } else if (cast.type == wire::cast_raft) {

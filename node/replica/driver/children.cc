@@ -1,6 +1,5 @@
 #include "node/replica/driver/children.h"
 
-#include <algorithm>
 #include <functional>
 #include <string>
 
@@ -32,17 +31,13 @@ void spawn_snapshots(Children& children, RaftActor::Context& context, const Chil
       SnapshotExporter::Parts{*ports.files, ports.snapshot_directory, ports.state, ports.peers,
                               context.self(), parts.boot, parts.identity.cluster,
                               parts.identity.self.id, options.snapshot_bytes_per_second, ports.log,
-                              ports.telemetry, ports.clock});
-  const auto room = [free = ports.free_bytes, reserve = options.reserve_bytes] {
-    const std::uint64_t bytes = free();
-    return bytes - std::min(bytes, reserve);
-  };
+                              ports.telemetry, ports.clock, parts.disk});
   children.importer = context.spawn<SnapshotImporter>(
       with_long_work(child("snapshot-importer", options.snapshot_worker, mailbox),
                      options.long_work_max),
       SnapshotImporter::Parts{*ports.files, ports.snapshot_directory, ports.state, ports.peers,
                               context.self(), parts.boot, parts.identity.cluster,
-                              parts.identity.self.id, room, ports.log, ports.telemetry});
+                              parts.identity.self.id, parts.disk, ports.log, ports.telemetry});
 }
 
 }  // namespace
@@ -77,7 +72,7 @@ void spawn(Children& children, RaftActor::Context& context, const ChildrenParts&
   children.applier = context.spawn<Applier>(
       with_long_work(child("applier", options.state_worker), options.long_work_max),
       Applier::Parts{parts.log, ports.state, context.self(), parts.boot, children.readers,
-                     children.watches, ports.clock, ports.fatal, ports.telemetry, ports.free_bytes,
+                     children.watches, ports.clock, ports.fatal, ports.telemetry, parts.disk,
                      identity.cluster, identity.self.id, options.recent_keys_bytes, ports.policy});
   children.scrub = context.spawn<ScrubActor>(
       child_alone("scrub", options.read_worker),

@@ -35,6 +35,7 @@ struct ChildrenParts {
   const Identity& identity;
   const std::shared_ptr<LogStore>& log;
   std::uint64_t boot = 0;
+  std::shared_ptr<DiskBudget> disk;
 };
 class RaftActor;
 // Starts all but the LogOpener, as children of the actor that `context` is of.

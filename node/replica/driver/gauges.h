@@ -56,8 +56,7 @@ struct RaftActor::Gauges {
              {}})),
         quota_exceeded(telemetry.gauge(
             {"aspen_quota_exceeded", "1 while proposals are refused because of the quota.", {}})),
-        disk_full(telemetry.gauge(
-            {"aspen_disk_full", "1 while proposals are refused because the disk is full.", {}})),
+        disk_full(telemetry.gauge({"aspen_disk_full", "1 while this member's disk is full.", {}})),
         corrupt(telemetry.gauge({"aspen_corrupt",
                                  "1 while this member has a CORRUPT alarm: its data is damaged or "
                                  "differs from the other members' data.",

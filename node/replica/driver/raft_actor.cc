@@ -29,8 +29,7 @@ void RaftActor::on(PeerMessage&& message, Context&) noexcept {
   if (!consensus_.core.has_value() || place_.identity.removed) return;
   const Instant now = consensus_.now();
   search_.heard(message.from.id, now);
-  // The leader sees a peer that loses appends.
-  if (!disk_.takes(message.message)) return;
+  if (drops(message)) return;
   if (std::holds_alternative<raft::TimeoutNow>(message.message)) {
     hand_overs_.disks().handed_over(now);
   }
@@ -43,7 +42,10 @@ void RaftActor::on(PeerMessage&& message, Context&) noexcept {
 
 void RaftActor::on(PeerLinkChanged&& message, Context&) noexcept {
   // Links may be there before the log is open.
-  if (message.up) ports_.memory->peer_formats.linked(message.peer.id, message.format);
+  if (message.up) {
+    ports_.memory->peer_formats.linked(message.peer.id, message.format);
+    space_.linked(message.peer.id);
+  }
   if (!consensus_.core.has_value()) return;
   if (children_.importer) ASPEN_MAYBE(children_.importer.tell(message).has_value());
   if (message.refused) return on_peer_down(message.peer.id);
@@ -134,6 +136,7 @@ void RaftActor::on(LogDone&& message, Context&) noexcept {
 // acknowledged, so the replica starts again without them, as after a crash.
 void RaftActor::on(LogStalled&& message, Context& context) noexcept {
   if (!is_current(message.boot) || !message.stalled) return;
+  disk_->log_stalled();
   context.interrupt(
       Error{Code::no_space, "no disk space for log entries that were already accepted"});
 }
@@ -320,6 +323,7 @@ void RaftActor::write(raft::LogIo&& io) noexcept {
   }
   hand_overs_.note_write(io);
   proposals_.writing(io);
+  space_.writing(io);
   writes_.push_back(WriteLog{std::move(io)});
   ASPEN_ASSERT(writes_.size() <= limits::log_writes_waiting_max);
 }
@@ -359,7 +363,10 @@ void RaftActor::on_soft(const raft::SoftState& soft) noexcept {
   // Between two turns it may have followed another leader. Its own first entry is the last one, or
   // before that.
   const bool elected = leads && (!led || soft.term != former.term);
-  if (elected) lease_clock_.lead(consensus_.core->metrics().last.index);
+  if (elected) {
+    lease_clock_.lead(consensus_.core->metrics().last.index);
+    space_.judge();
+  }
   if (leads && !led) {
     ports_.log.info("raft", "this node became the leader", {{"term", soft.term}});
     roster_.forget_introduction();
@@ -405,42 +412,22 @@ void RaftActor::seal() noexcept {
 
 void RaftActor::every_tenth_tick() noexcept {
   const Instant now = consensus_.now();
+  if (consensus_.core.has_value()) measure_disk();  // first: puts may wait for its result
   expire_requests();
   if (roster_.ended(now)) fail_requests(error_removed);
   roster_.expire(now);
   if (consensus_.core.has_value()) {
     look_after_state();
-    measure_disk();
-    permit_purge();
+    free_disk_space();
     compact_history();
     hand_overs_.hand_over_if_disk_is_slow();
     gauges_->proposals_pending.set(static_cast<double>(proposals_.pending()));
     gauges_->corrupt.set(place_.corrupt() ? 1 : 0);
-    gauges_->disk_full.set(disk_.full() ? 1 : 0);
+    gauges_->disk_full.set(disk_decision_.full ? 1 : 0);
     gauges_->quota_exceeded.set(quota_.exceeded() ? 1 : 0);
-    gauges_->show(view(), place_.identity.self.id, disk_.headroom_bytes());
+    gauges_->show(view(), place_.identity.self.id, disk_decision_.headroom_bytes);
   }
   publish_health();
-}
-
-void RaftActor::measure_disk() noexcept {
-  if (quota_.measured(feed_.sizes().in_use_bytes)) {
-    if (quota_.exceeded()) {
-      ports_.log.error("raft", quota_.words() + "; writes are refused until space is freed");
-    } else {
-      ports_.log.info("raft", "the state is within its quota again: writes are accepted");
-    }
-  }
-  const raft::Metrics metrics = consensus_.core->metrics();
-  const DiskRoom::Found found{ports_.free_bytes(), log_->room_bytes(), log_->lacks_room(),
-                              metrics.stable == metrics.last.index};
-  if (!disk_.measured(found)) return;
-  if (disk_.full()) {
-    ports_.log.error("raft",
-                     disk_.words() + "; writes are refused, except deletes and compactions");
-  } else {
-    ports_.log.info("raft", "the disk has free space again: writes are accepted");
-  }
 }
 
 Standing RaftActor::standing() const noexcept {
@@ -453,8 +440,10 @@ Standing RaftActor::standing() const noexcept {
   facts.damage = repair_.damage();
   facts.waits_for_room = opening_.waits_for_room;
   facts.doubt = place_.doubt;
-  facts.full_disk = disk_.full() ? disk_.words() : quota_.words();
-  facts.no_room_for_snapshot = no_room_for_snapshot_;
+  facts.replaces_state = place_.replaces_state;
+  facts.full_disk = disk_decision_.full ? disk_->describe() : quota_.words();
+  facts.space_warning = space_warning();
+  facts.no_room_for_snapshot = snapshot_room_.missing;
   facts.snapshot = snapshot_progress_;
   if (!consensus_.core.has_value()) return standing_of(facts);
   const Instant now = consensus_.now();
@@ -492,20 +481,15 @@ void RaftActor::publish_health() noexcept {
       .linearizable = now.current && !repair_.active(),
       .learner = own != nullptr && own->role == Role::learner,
       .corrupt = place_.corrupt(),
-      .no_space = full() || any_raised(place_.alarms, kv::AlarmKind::no_space),
+      .no_space = !without_space().empty() || any_raised(place_.alarms, kv::AlarmKind::no_space),
       .awaits_init = now.phase == NodePhase::uninitialised};
   ports_.health.publish(Health{true, now.ready, std::move(now.reason), member}, consensus_.now());
-}
-
-std::optional<NodeId> RaftActor::full() const noexcept {
-  if (!disk_.full() && !quota_.exceeded()) return std::nullopt;
-  return place_.identity.self.id;
 }
 
 // Precondition: the log is open.
 ReplicaView RaftActor::view() const noexcept {
   ReplicaView view{true,
-                   disk_.full() || quota_.exceeded(),
+                   full(),
                    consensus_.core->metrics(),
                    consensus_.core->config(),
                    feed_.applied(),
@@ -524,7 +508,7 @@ ReplicaView RaftActor::view() const noexcept {
 void RaftActor::on(GetView&&, actor::Responder<ReplicaView>&& responder, Context&) noexcept {
   ReplicaView shown = consensus_.core.has_value() ? view() : ReplicaView();
   Standing now = standing();
-  now.alarms = with_own(place_.alarms, full());
+  now.alarms = with_own(place_.alarms, without_space());
   shown.standing = std::make_shared<const Standing>(std::move(now));
   responder.reply(std::move(shown));
 }

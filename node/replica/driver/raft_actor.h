@@ -5,7 +5,7 @@
 //
 // It is the driver alone. What the replica does besides belongs to objects that know no actors:
 // requests/ takes what clients ask for to the leader, members/ looks after the nodes around this
-// one, log/ and state/ judge disk and data. A handler says to which of them a message goes. There
+// one, disk/ and state/ judge disk and data. A handler says to which of them a message goes. There
 // are more than twenty handlers because so many things happen to a replica, each with a priority of
 // its own, and more than 25 members because each is one of those objects or a child.
 //
@@ -20,12 +20,13 @@
 #include <vector>
 
 #include "node/actors/runtime/actor.h"
+#include "node/replica/disk/disk_budget.h"
+#include "node/replica/disk/quorum_space.h"
 #include "node/replica/driver/children.h"
 #include "node/replica/driver/coalescer.h"
 #include "node/replica/driver/consensus.h"
 #include "node/replica/driver/parked.h"
 #include "node/replica/driver/replica_ports.h"
-#include "node/replica/log/disk_room.h"
 #include "node/replica/log/log_reads.h"
 #include "node/replica/members/control_service.h"
 #include "node/replica/members/hand_overs.h"
@@ -81,6 +82,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   // The other members.
   void on(PeerMessage&& message, Context& context) noexcept;
   void on(PeerLinkChanged&& message, Context& context) noexcept;
+  void on(SpaceReported&& message, Context& context) noexcept;
   void on(Introduced&& message, Context& context) noexcept;
   void on(UsersAnnounced&& message, Context& context) noexcept;
   void on(IdentityDoubted&& message, Context& context) noexcept;
@@ -118,6 +120,13 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
     bool waits_for_room = false;  // for the log
     std::uint32_t held = 0;       // refused because the log before was not released
     actor::TimerHandle again;
+  };
+
+  // The last one, for lack of space.
+  struct DroppedAppend {
+    Term term;
+    Instant until;  // it counts as a stall
+    bool puts = false;
   };
 
   // ---- raft_actor_boot.cc
@@ -165,16 +174,28 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   void on_config(const Config& config) noexcept;
   void on_soft(const raft::SoftState& soft) noexcept;
   void every_tenth_tick() noexcept;
-  void measure_disk() noexcept;
   void publish_health() noexcept;
   void publish_policy_status() noexcept;
   void announce_users() noexcept;
   [[nodiscard]] Standing standing() const noexcept;
   [[nodiscard]] ReplicaView view() const noexcept;
-  // This node, if it has no room for writes.
-  [[nodiscard]] std::optional<NodeId> full() const noexcept;
   // The cluster removed this member.
   void seal() noexcept;
+
+  // ---- raft_actor_disk.cc
+  void measure_disk() noexcept;
+  void free_disk_space() noexcept;
+  // Whether a peer's message is dropped for lack of space. An append may lose its end instead.
+  [[nodiscard]] bool drops(PeerMessage& message) noexcept;
+  // This follower drops its leader's entries.
+  [[nodiscard]] bool stalled() const noexcept;
+  void ask_for_smaller_state() noexcept;
+  [[nodiscard]] bool may_replace_state(std::uint64_t snapshot_bytes) const noexcept;
+  [[nodiscard]] bool full() const noexcept { return disk_decision_.full || quota_.exceeded(); }
+  // This node if it is full, and the voters for whose disks the cluster refuses puts.
+  [[nodiscard]] std::vector<NodeId> without_space() const;
+  // Empty if nobody lacks space.
+  [[nodiscard]] std::string space_warning() const;
 
   // ---- raft_actor_snapshots.cc
   void request_snapshots(const std::vector<raft::SnapshotRequest>& requests) noexcept;
@@ -185,6 +206,9 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   // Notices damage and moves the repair on.
   void look_after_state() noexcept;
   void begin_repair(std::string damage) noexcept;
+  // Deletes a sound state, so that a snapshot fits.
+  void begin_replacement() noexcept;
+  void stop_serving(const Error& error) noexcept;
   void give_up_repair() noexcept;
   void finish_repair(Context& context) noexcept;
   void serve_repair(const PeerId& to, Index at_least) noexcept;
@@ -210,7 +234,11 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   Consensus consensus_;
 
   std::shared_ptr<LogStore> log_;
-  DiskRoom disk_;
+  std::shared_ptr<DiskBudget> disk_;
+  DiskDecision disk_decision_;
+  QuorumSpace space_;
+  DroppedAppend dropped_;
+  Instant next_free_space_at_;
   LogReads log_reads_;
   ParkedMessages parked_;
   Coalescer coalescer_;
@@ -224,7 +252,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   Quota quota_;
   AutoCompaction auto_compaction_;
   std::optional<Installation> installation_;
-  std::string no_room_for_snapshot_;  // for people
+  SnapshotRoom snapshot_room_;
   std::optional<SnapshotProgress> snapshot_progress_;
   LogRetention retention_;
   bool needs_snapshot_ = true;  // false from an accepted append or an installation to a refusal

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "node/base/assert.h"
-#include "node/base/limits.h"
 #include "node/replica/driver/gauges.h"
 #include "node/replica/driver/raft_actor.h"
 #include "node/replica/log/boot_state.h"
@@ -23,10 +22,8 @@ constexpr Duration open_timeout = std::chrono::hours(24 * 365);
 constexpr Duration probe_timeout = std::chrono::seconds(2);
 constexpr Duration place_timeout = std::chrono::seconds(5);
 
-// Few, as an entry may be large. The log frees whole segments anyway, and what may go grows by
-// flushes of the state.
+// Of entries that all members hold. The disk's budget purges by bytes, however few the entries are.
 constexpr std::uint64_t purge_entries = 64;
-static_assert(purge_entries * limits::ordinary_entry_bytes_max <= 2 * limits::unflushed_bytes_max);
 
 std::uint32_t ticks_of(Duration duration) {
   const auto ticks = duration / raft_tick_interval;
@@ -49,6 +46,13 @@ raft::Tuning tuning_of(const ReplicaOptions& options) {
   return tuning;
 }
 
+std::shared_ptr<DiskBudget> budget_of(const ReplicaPorts& ports, const ReplicaOptions& options) {
+  std::shared_ptr<DiskBudget>& disk = ports.memory->disk;
+  if (!disk)
+    disk = std::make_shared<DiskBudget>(ports.data_volume, ports.log_volume, options.reserve_bytes);
+  return disk;
+}
+
 }  // namespace
 
 RaftActor::RaftActor(const ReplicaPorts& ports, const ReplicaOptions& options)
@@ -57,7 +61,8 @@ RaftActor::RaftActor(const ReplicaPorts& ports, const ReplicaOptions& options)
       ticks_together_(ticks_together_of(options)),
       gauges_(std::make_unique<Gauges>(ports.telemetry)),
       consensus_{ports.clock},
-      disk_(options.reserve_bytes),
+      disk_(budget_of(ports, options)),
+      space_(consensus_),
       quota_(options.quota_bytes),
       auto_compaction_(options.history),
       retention_({options.log_bytes_max, options.log_bytes_in_transfer_max}),
@@ -71,10 +76,11 @@ RaftActor::RaftActor(const ReplicaPorts& ports, const ReplicaOptions& options)
       service_(consensus_, place_, ports.entropy),
       placement_({consensus_, place_, service_, [this](const Member& member) { probe(member); },
                   [this](const Member& member, const wire::Assign& a) { assign(member, a); }}),
-      hand_overs_({consensus_, place_, ports_.memory->draining, [this] { publish_health(); },
-                   ports.log, gauges_->disk_lag, gauges_->slow_disk_transfers}),
-      admission_({consensus_, place_, feed_, lease_clock_, ports_.memory->peer_formats, disk_,
-                  quota_, *ports_.policy}),
+      hand_overs_({consensus_, place_, space_, ports_.memory->draining,
+                   [this] { publish_health(); }, ports.log, gauges_->disk_lag,
+                   gauges_->slow_disk_transfers}),
+      admission_({consensus_, place_, feed_, lease_clock_, ports_.memory->peer_formats, *disk_,
+                  space_, quota_, *ports_.policy}),
       proposals_(
           {consensus_, place_, admission_, lease_clock_, ports.log, gauges_->proposals_failed}),
       renewals_(proposals_, *ports_.policy),
@@ -180,15 +186,16 @@ void RaftActor::on_opened(Result<OpenedLog>&& opened, Context& context) noexcept
     if (!saved) opened = tl::unexpected<Error>(saved.error());
   }
   if (!opened && opened.error().code == Code::no_space) {
-    ASPEN_MAYBE(disk_.measured({ports_.free_bytes(), 0, true, false}));
+    disk_decision_ = disk_->measure({.log_refused = true}, consensus_.now());
     if (!opening_.waits_for_room) {
-      ports_.log.error("raft", "waiting for disk space for the log; " + disk_.words());
+      ports_.log.error("raft", "waiting for disk space for the log; " + disk_->describe());
     }
     opening_.waits_for_room = true;
     opening_.again = context.after(open_again_delay, OpenAgain{});
     return publish_health();
   }
-  opening_.waits_for_room = false;
+  if (std::exchange(opening_.waits_for_room, false))
+    disk_decision_ = disk_->measure({}, consensus_.now());
   if (!opened && opened.error().code == Code::unavailable) return open_when_released(context);
   if (!opened) return ports_.fatal.fail("log", opened.error());
   if (opened->has_users) ports_.policy->note_users();
@@ -224,7 +231,7 @@ void RaftActor::start(Context& context) noexcept {
   consensus_.soft = consensus_.core->soft();
   reads_.freshness().start(applied);
   search_.follow(consensus_.soft.leader, consensus_.now());
-  spawn(children_, context, {ports_, options_, place_.identity, log_, consensus_.boot});
+  spawn(children_, context, {ports_, options_, place_.identity, log_, consensus_.boot, disk_});
   on_config(consensus_.core->config());
   ports_.log.info("raft", "replica started",
                   {{"node", place_.identity.self.id},

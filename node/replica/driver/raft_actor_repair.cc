@@ -34,7 +34,26 @@ void RaftActor::begin_repair(std::string damage) noexcept {
   if (!place_.corrupt()) {
     place_.alarms.push_back({place_.identity.self.id, kv::AlarmKind::corrupt, true});
   }
-  ASPEN_MAYBE(children_.watches.tell(EndStreams{WhichStreams::all, error_corrupt}).has_value());
+  stop_serving(error_corrupt);
+}
+
+// It goes the way of a repair, but raises no alarm: nothing is wrong with the data.
+void RaftActor::begin_replacement() noexcept {
+  constexpr const char* reason = "deleted to make space for a snapshot";
+  if (!children_.applier.tell(DiscardState{reason})) return;  // the next offer repeats it
+  ports_.log.warn(
+      "repair",
+      "deleting this member's outdated state: a majority has a newer one, and the "
+      "disk cannot hold both",
+      {{"applied", feed_.applied()}, {"snapshot_bytes", snapshot_room_.snapshot_bytes}});
+  place_.replaces_state = true;
+  repair_.begin(reason, feed_.through());
+  stop_serving(error_stale);
+  measure_disk();
+}
+
+void RaftActor::stop_serving(const Error& error) noexcept {
+  ASPEN_MAYBE(children_.watches.tell(EndStreams{WhichStreams::all, error}).has_value());
   if (children_.exporter) ASPEN_MAYBE(children_.exporter.tell(StopSending{}).has_value());
 }
 
@@ -42,7 +61,8 @@ void RaftActor::give_up_repair() noexcept {
   ASPEN_ASSERT(repair_.active());
   const char* const text =
       consensus_.core->config().members.size() == 1
-          ? "the only member of the cluster cannot repair its state: move the data directory "
+          ? "the only member of the cluster cannot repair its state: if a file is missing, put it "
+            "back; else move the data directory "
             "aside and restore a backup (docs/data-protection/backup.md)"
           : "no other member can provide an intact state: start the other members, then this one; "
             "if all are damaged, restore a backup (docs/data-protection/backup.md)";
@@ -56,8 +76,11 @@ void RaftActor::give_up_repair() noexcept {
 void RaftActor::finish_repair(Context& context) noexcept {
   ASPEN_ASSERT(installation_.has_value());
   ports_.memory->repaired_at = consensus_.now();
-  gauges_->repairs.add(1);
-  ports_.log.warn("repair", "replaced the damaged state with a snapshot from another member",
+  if (!place_.replaces_state) gauges_->repairs.add(1);
+  ports_.log.warn("repair",
+                  place_.replaces_state
+                      ? "replaced the outdated state with a snapshot from another member"
+                      : "replaced the damaged state with a snapshot from another member",
                   {{"index", installation_->meta().id.index}});
   context.interrupt(Error{Code::unavailable, "the state was repaired"});
 }
@@ -76,7 +99,7 @@ void RaftActor::on(DigestReceived&& message, Context&) noexcept {
 
 // Any member may send it: what it has applied is committed.
 void RaftActor::serve_repair(const PeerId& to, Index at_least) noexcept {
-  if (!children_.exporter || place_.corrupt() || feed_.applied() < at_least) return;
+  if (!children_.exporter || place_.unusable_state() || feed_.applied() < at_least) return;
   const SendSnapshot request{to, raft::Epoch(), at_least, consensus_.core->soft().term};
   if (!children_.exporter.tell(request)) return;
   consensus_.cast(to.id, wire::cast_digest, wire::encode(wire::SnapshotPromised{}));
@@ -92,7 +115,7 @@ bool RaftActor::answer_without_state(const ReadOperation& operation,
   } else if (std::holds_alternative<AlarmsRead>(operation)) {
     responder.reply(ReadReply{header, kv::AlarmsResponse{feed_.revision(), place_.alarms}});
   } else {
-    responder.fail(error_corrupt);
+    responder.fail(place_.unusable_state().value_or(error_corrupt));
   }
   return true;
 }

@@ -41,7 +41,7 @@ void RaftActor::on(Read&& message, ReadResponder&& responder, Context&) noexcept
     lease_clock_.look(consensus_.now(), consensus_.soft.leader.value != 0);
     lease->now_ms = lease_clock_.ms();
   }
-  if (auto* alarms = std::get_if<AlarmsRead>(&message.operation)) alarms->full = full();
+  if (auto* alarms = std::get_if<AlarmsRead>(&message.operation)) alarms->full = without_space();
   reads_.add(std::move(message), std::move(responder));
 }
 

@@ -25,7 +25,7 @@ void RaftActor::request_snapshots(const std::vector<raft::SnapshotRequest>& requ
         retention_.snapshot_requested(each.to.id, feed_.applied(), consensus_.now());
     const SendSnapshot asked{each.to, each.epoch, std::max(each.at_least, retained),
                              consensus_.core->soft().term};
-    if (children_.exporter && !place_.corrupt() && children_.exporter.tell(asked)) continue;
+    if (children_.exporter && !place_.unusable_state() && children_.exporter.tell(asked)) continue;
     consensus_.ask(raft::SnapshotSent{each.to, each.epoch, LogId(), raft::SnapshotResult::failed});
   }
 }
@@ -43,7 +43,7 @@ void RaftActor::on(TakeSnapshot&& message, actor::Responder<SnapshotTaken>&& res
   if (!children_.exporter) {
     return responder.fail(Error{Code::unsupported, "this node does not support snapshots"});
   }
-  if (repair_.active()) return responder.fail(error_corrupt);
+  if (repair_.active()) return responder.fail(place_.unusable_state().value_or(error_corrupt));
   // Without a majority it may be all that is left of the data.
   const std::optional<Error> behind = reads_.distrusted();
   if (behind && !search_.failure(consensus_.now())) return responder.fail(*behind);
@@ -57,14 +57,10 @@ void RaftActor::permit_purge() noexcept {
   if (!children_.exporter || options_.log_bytes_max == 0) return;
   const raft::Metrics metrics = consensus_.core->metrics();
   retention_.update(metrics.peers, consensus_.now());
-  std::uint64_t headroom = disk_.headroom_bytes();
-  if (ports_.log_free_bytes) {
-    const std::uint64_t free = ports_.log_free_bytes();
-    headroom = free - std::min(free, options_.reserve_bytes);
-  }
   const StateSizes& sizes = feed_.sizes();
   const LogRetention::Purge purge =
-      retention_.purge(*log_, {std::max(sizes.on_disk_bytes, sizes.in_use_bytes), headroom});
+      retention_.purge(*log_, {std::max(sizes.on_disk_bytes, sizes.in_use_bytes),
+                               disk_decision_.log_headroom_bytes, disk_decision_.log_bytes_max});
   if (purge.overtakes) {
     ports_.log.warn(
         snapshot_component,
@@ -72,7 +68,14 @@ void RaftActor::permit_purge() noexcept {
         "another snapshot: raise --snapshot-rate or --log-keep-bytes, or add disk space",
         {{"log_bytes", log_->size_bytes()}});
   }
+  const bool short_of_space = disk_decision_.log_bytes_max < log_->size_bytes();
+  disk_->set_flush_wanted(short_of_space && purge.through > metrics.purged.index);
   if (purge.through > metrics.purged.index) consensus_.core->step(raft::PurgeUpTo{purge.through});
+  // The store keeps a segment that was its newest when the core purged it.
+  const Index released = std::min(purge.through, metrics.purged.index);
+  if (short_of_space && !installation_ && released > log_->purge_for(UINT64_MAX)) {
+    ASPEN_MAYBE(children_.log_writer.tell(PurgeLog{released}).has_value());
+  }
 }
 
 // ---- the receiving side
@@ -87,7 +90,7 @@ void RaftActor::on(SnapshotReceived&& message, Context&) noexcept {
     return;
   }
   // Safety: a snapshot holds committed state only, so it may come from a former leader.
-  message.needed = needs_snapshot_ || repair_.active();
+  message.needed = needs_snapshot_ || repair_.active() || stalled();
   message.audited =
       ports_.memory->peer_formats.understands(message.from.id, audited_snapshots_format);
   if (repair_.active()) repair_.receiving(message.from.id);
@@ -109,11 +112,16 @@ void RaftActor::on(SnapshotArrived&& message, Context&) noexcept {
 
 void RaftActor::on(SnapshotRoom&& message, Context&) noexcept {
   if (!is_current(message.boot)) return;
-  no_room_for_snapshot_ = std::move(message.missing);
+  const bool news = message.missing != snapshot_room_.missing;
+  snapshot_room_ = std::move(message);
+  if (snapshot_room_.missing.empty()) return;
+  if (!repair_.active() && may_replace_state(snapshot_room_.snapshot_bytes)) {
+    return begin_replacement();
+  }
   // The damaged state is expendable: another member offers a newer one that passed its audit.
   // An outvoted state passes its audit too, so it stays.
   const bool outvoted = repair_.damage().ends_with(outvoted_damage);
-  if (repair_.active() && !outvoted && !no_room_for_snapshot_.empty()) {
+  if (repair_.active() && !outvoted && news) {
     ASPEN_MAYBE(children_.applier.tell(DiscardState{}).has_value());
   }
 }
@@ -147,7 +155,10 @@ void RaftActor::settle_installation(const Result<void>& result) noexcept {
   ASPEN_ASSERT(installation_.has_value());
   installation_.reset();
   // The leader may be another one than the sender. It has to try the log before its own snapshot.
-  if (result) needs_snapshot_ = false;
+  if (result) {
+    needs_snapshot_ = false;
+    dropped_ = {};
+  }
   // It waits for nothing else; one that has ended takes the replica with it.
   ASPEN_MAYBE(children_.importer.tell(ArrivalSettled{result}).has_value());
 }

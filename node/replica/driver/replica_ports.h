@@ -22,6 +22,7 @@
 #include "node/port/memory_budget.h"
 #include "node/port/state_store.h"
 #include "node/port/telemetry.h"
+#include "node/replica/disk/disk_budget.h"
 #include "node/replica/members/peer_formats.h"
 #include "node/replica/peers.h"
 #include "node/replica/state/auto_compaction.h"
@@ -37,6 +38,7 @@ struct ReplicaMemory {
   Freshness::Memory freshness;
   PeerFormats peer_formats;
   std::optional<Instant> repaired_at;  // see Repair
+  std::shared_ptr<DiskBudget> disk;    // null until the first start
 };
 
 // What a replica is built on. All outlive it.
@@ -48,8 +50,7 @@ struct ReplicaPorts {
   // of the log. Error unavailable: the one opened before is still held; it is tried again.
   std::function<Result<std::shared_ptr<LogStore>>(const Identity&)> open_log;
   StateStore& state;
-  // What may still be written to the disk of the data directory. Called now and then.
-  std::function<std::uint64_t()> free_bytes;
+  Volume data_volume;
   Peers& peers;
   HealthBoard& health;
   Telemetry& telemetry;
@@ -59,8 +60,7 @@ struct ReplicaPorts {
   // and the log is purged only of what no member needs.
   FileSystem* files = nullptr;
   std::string snapshot_directory = {};
-  // Of the log's disk. Null: the log is on the disk of the data directory.
-  std::function<std::uint64_t()> log_free_bytes = {};
+  std::optional<Volume> log_volume = {};  // absent: the log is on the data volume
   std::shared_ptr<ReplicaMemory> memory = std::make_shared<ReplicaMemory>();
   // The applier publishes there. The request pipeline needs the same one.
   std::shared_ptr<auth::PolicyBoard> policy = std::make_shared<auth::PolicyBoard>();
@@ -81,8 +81,7 @@ struct ReplicaOptions {
   std::size_t state_worker = 2;
   std::size_t read_worker = 3;
   std::size_t log_read_worker = 4;  // and that of history for watches
-  // Below so much free space proposals and appends are refused, so that votes and the state store
-  // have room. More than what the log itself leaves free.
+  // Of the data volume (disk/disk_policy.h). More than what the log itself leaves free.
   std::uint64_t reserve_bytes = 0;
   // Of exporter, importer and auditor, which read and write whole states.
   std::size_t snapshot_worker = 5;

@@ -42,6 +42,14 @@ std::string lag_of(const StandingFacts& facts) {
 Standing standing_of_replica(const StandingFacts& facts) {
   const StandingFacts::Replica& replica = *facts.replica;
   const NodePhase phase = facts.draining ? NodePhase::draining : NodePhase::running;
+  if (facts.replaces_state) {
+    const std::string step =
+        facts.snapshot ? progress_text(*facts.snapshot) : facts.no_room_for_snapshot;
+    return not_ready(phase,
+                     "this member deleted its outdated state to make space for a snapshot from "
+                     "another member" +
+                         (step.empty() ? step : "; " + step));
+  }
   if (!facts.damage.empty()) {
     const std::string& no_room = facts.no_room_for_snapshot;
     return not_ready(phase,
@@ -92,9 +100,7 @@ Standing standing_of(const StandingFacts& facts) {
   Standing standing = standing_of_replica(facts);
   standing.current = has_leader && lag_of(facts).empty();
   standing.snapshot = facts.snapshot;
-  if (!facts.full_disk.empty()) {
-    standing.warning = facts.full_disk + "; writes are refused, except deletes and compactions";
-  }
+  standing.warning = facts.space_warning;
   ASPEN_ASSERT(standing.ready == standing.reason.empty());
   return standing;
 }

@@ -40,10 +40,12 @@ struct StandingFacts {
   bool removed = false;
   bool draining = false;
   bool corrupt = false;         // an alarm says that its data is not what the others have
+  bool replaces_state = false;  // to make space for a snapshot
   bool waits_for_room = false;  // to open the log
   std::string doubt;            // why the other members refuse this node's identity
   std::string damage;           // of the state, which is being repaired
   std::string full_disk;
+  std::string space_warning;  // who lacks space, and what follows for writes
   std::string no_room_for_snapshot;
   std::optional<SnapshotProgress> snapshot{};
 

@@ -100,8 +100,10 @@ bool HandOvers::may_transfer() const noexcept {
 // ---- a node that leads and should not
 
 void HandOvers::hand_over_if_unfit() noexcept {
-  const bool corrupt = parts_.place.corrupt();
-  if ((!parts_.draining && !corrupt) || !parts_.consensus.leads()) return;
+  if (!parts_.consensus.leads()) return;
+  const bool corrupt = parts_.place.unusable_state().has_value();
+  const bool full = parts_.space.leader_should_change();
+  if (!parts_.draining && !corrupt && !full) return;
   const Instant now = parts_.consensus.now();
   if (now < drained_retry_ || !may_transfer()) return;
   const NodeId to = successor_of_unfit();
@@ -110,11 +112,18 @@ void HandOvers::hand_over_if_unfit() noexcept {
   drained_retry_ = now + drained_backoff.ceiling(drained_tries_ - 1);
   if (corrupt) {
     parts_.log.warn("raft", "transferring leadership: this node's data is corrupt", {{"to", to}});
+  } else if (full) {
+    parts_.log.warn("raft", "transferring leadership: this node's disk is full", {{"to", to}});
   } else {
     parts_.log.info("raft", "transferring leadership: this node was elected while drained",
                     {{"to", to}});
   }
   begin(Cause::unfit, to);
+}
+
+bool HandOvers::is_full(NodeId member) const {
+  const std::optional<wire::SpaceReport> report = parts_.space.report_of(member);
+  return report && report->level != wire::SpaceLevel::available;
 }
 
 // The voter that lags least, with each try the next one: it may be drained itself, or not able to.
@@ -127,6 +136,9 @@ NodeId HandOvers::successor_of_unfit() const noexcept {
     const bool sound = !raised(parts_.place.alarms, peer.peer.id, kv::AlarmKind::corrupt);
     if (votes && peer.active && !peer.lost_data && sound) fit.push_back(&peer);
   }
+  // A full successor would hand the leadership on.
+  const auto full = [this](const raft::PeerMetrics* peer) { return is_full(peer->peer.id); };
+  if (parts_.space.quorum_has_space() && !std::ranges::all_of(fit, full)) std::erase_if(fit, full);
   if (fit.empty()) return NodeId();
   std::ranges::stable_sort(fit, std::ranges::greater(),
                            [](const raft::PeerMetrics* peer) { return peer->match; });

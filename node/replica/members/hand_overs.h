@@ -1,5 +1,5 @@
 // The leadership leaves this node by its own will: because somebody asks for it, because the node
-// is drained, and because its own disk is the slow one.
+// is drained, and because its own disk is full or the slow one.
 //
 // Owner: the RaftActor.
 #pragma once
@@ -10,6 +10,7 @@
 
 #include "node/port/log.h"
 #include "node/port/telemetry.h"
+#include "node/replica/disk/quorum_space.h"
 #include "node/replica/driver/consensus.h"
 #include "node/replica/log/disk_comparison.h"
 #include "node/replica/members/place.h"
@@ -22,6 +23,7 @@ class HandOvers {
   struct Parts {
     Consensus& consensus;
     const Place& place;
+    const QuorumSpace& space;
     bool& draining;                 // the node leads no more, if it can help it
     std::function<void()> publish;  // says what the node is, before anybody is answered
     LogSink& log;
@@ -35,9 +37,10 @@ class HandOvers {
   void complete(std::uint64_t number, const raft::Completion& completion) noexcept;
   void fail(const Error& error) noexcept;
 
-  // A node that leads and should not hands over: a drained one, and one whose data is not what the
-  // others have. It is as good a voter as any, and may be the only one that can lead: so it tries
-  // again and again, but ever less often, while nobody takes over.
+  // A node that leads and should not hands over: a drained one, one whose data is not what the
+  // others have, and a full one while a quorum has space. It is as good a voter as any, and may be
+  // the only one that can lead: so it tries again and again, but ever less often, while nobody
+  // takes over.
   void hand_over_if_unfit() noexcept;
   void hand_over_if_disk_is_slow() noexcept;
 
@@ -61,6 +64,7 @@ class HandOvers {
   void finish(const raft::Completion& completion) noexcept;
   // Nothing else is under way that a transfer would disturb.
   [[nodiscard]] bool may_transfer() const noexcept;
+  [[nodiscard]] bool is_full(NodeId member) const;
   [[nodiscard]] NodeId successor_of_unfit() const noexcept;
 
   const Parts parts_;

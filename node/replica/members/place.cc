@@ -27,6 +27,11 @@ bool Place::corrupt() const noexcept {
   return raised(alarms, identity.self.id, kv::AlarmKind::corrupt);
 }
 
+std::optional<Error> Place::unusable_state() const noexcept {
+  if (replaces_state) return error_stale;
+  return corrupt() ? std::optional(error_corrupt) : std::nullopt;
+}
+
 std::optional<Error> Place::refusal(Instant deadline, Instant now) const noexcept {
   if (!identity.initialised()) return doubt.empty() ? error_uninitialised : error_disk_lost;
   if (identity.removed) return error_removed;

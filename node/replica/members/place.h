@@ -23,9 +23,12 @@ struct Place {
   std::string doubt{};  // why the other members refuse this node's identity; empty: they do not
 
   std::vector<kv::Alarm> alarms{};  // of the cluster, as far as this node has applied
+  bool replaces_state = false;  // it has deleted its outdated state, to make space for a snapshot
 
   // An alarm says that this node's data is not what the others have: it answers no client from it.
   [[nodiscard]] bool corrupt() const noexcept;
+  // Why this node's state serves neither clients nor other members; absent if it does.
+  [[nodiscard]] std::optional<Error> unusable_state() const noexcept;
   // Gives the configuration before, null if there was none.
   std::shared_ptr<const Config> follow(const Config& now);
   // The log still ends before this node was added.

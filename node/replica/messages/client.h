@@ -77,7 +77,7 @@ struct LeaseRead {
 };
 struct LeasesRead {};
 struct AlarmsRead {
-  std::optional<NodeId> full{};  // this node, if it has no room; added by the RaftActor
+  std::vector<NodeId> full{};  // members without space; added by the RaftActor
 };
 struct AuthRead {
   bool with_usage = false;

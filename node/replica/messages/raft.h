@@ -10,6 +10,7 @@
 #include "node/replica/messages/client.h"
 #include "node/replica/state/lease_clock.h"
 #include "node/wire/forward_codec.h"
+#include "node/wire/space_codec.h"
 
 namespace aspen::replica {
 
@@ -24,6 +25,11 @@ struct PeerLinkChanged {
   bool up = false;
   std::uint8_t format = 1;  // the newest that both ends understand
   bool refused = false;     // there is no link, and the peer's address refuses connections
+};
+struct SpaceReported {
+  static constexpr actor::Priority priority = actor::Priority::high;
+  PeerId from;
+  wire::SpaceReport report;
 };
 // A proposal that another node accepted, and the refusal of one that was sent to it.
 struct ForwardReceived {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "node/base/snapshot_progress.h"
+#include "node/replica/disk/disk_policy.h"
 #include "node/replica/messages/raft.h"
 #include "node/storage/snapshot/message.h"
 
@@ -42,6 +43,7 @@ struct SnapshotArrived {
 struct SnapshotRoom {
   std::uint64_t boot = 0;
   std::string missing;
+  std::uint64_t snapshot_bytes = 0;  // of the whole snapshot that does not fit
 };
 // To the RaftActor; absent: no snapshot is being received.
 struct SnapshotProgressed {
@@ -84,6 +86,11 @@ struct DescribeMore {
   static constexpr actor::Priority priority = actor::Priority::low;
 };
 
+// To both, again and again while the disk is short of space.
+struct FreeDiskSpace {
+  DropCheckpoints which = DropCheckpoints::idle;
+};
+
 // To the SnapshotImporter: the end of what SnapshotArrived began.
 struct ArrivalSettled {
   Result<void> result;
@@ -93,9 +100,10 @@ struct CheckMore {
   static constexpr actor::Priority priority = actor::Priority::low;
 };
 
-using SnapshotExporterProtocol = actor::Protocol<SendSnapshot, StopSending, TakeSnapshot,
-                                                 SnapshotReceived, ExporterTick, DescribeMore>;
-using SnapshotImporterProtocol =
-    actor::Protocol<SnapshotReceived, PeerLinkChanged, ArrivalSettled, ImporterTick, CheckMore>;
+using SnapshotExporterProtocol =
+    actor::Protocol<SendSnapshot, StopSending, TakeSnapshot, SnapshotReceived, ExporterTick,
+                    DescribeMore, FreeDiskSpace>;
+using SnapshotImporterProtocol = actor::Protocol<SnapshotReceived, PeerLinkChanged, ArrivalSettled,
+                                                 ImporterTick, CheckMore, FreeDiskSpace>;
 
 }  // namespace aspen::replica

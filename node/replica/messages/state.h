@@ -43,8 +43,10 @@ struct InstallState {
   std::string directory;
   LogId id;
 };
-// The damaged state frees its space for the snapshot that replaces it.
-struct DiscardState {};
+// The state frees its space for the snapshot that replaces it.
+struct DiscardState {
+  const char* reason = nullptr;  // why a sound state goes; null: only a damaged one does
+};
 // Somebody watches: the WatchActor is told how far the state is, at once, and each change from now
 // on. Until then the Applier keeps them to itself.
 struct TellWatches {};

@@ -77,7 +77,7 @@ NodeId Repair::next_source() noexcept {
 
 std::optional<kv::AlarmRequest> Repair::alarm_due() noexcept {
   const Instant now = consensus_.now();
-  if (now < next_alarm_at_) return std::nullopt;
+  if (now < next_alarm_at_ || place_.replaces_state) return std::nullopt;
   const kv::Alarm own{place_.identity.self.id, kv::AlarmKind::corrupt, true};
   if (active()) {
     next_alarm_at_ = now + raise_interval;

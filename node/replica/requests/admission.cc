@@ -9,16 +9,23 @@ Result<void> Admission::admit(const kv::CommandTraits& traits, std::uint64_t siz
                               Source source) noexcept {
   if (parts_.feed.lags()) return tl::unexpected(error_overloaded);
   // Space is not measured before the log is open; until then writes wait.
-  if (parts_.consensus.core.has_value() && (parts_.quota.exceeded() || parts_.disk.full())) {
-    const bool fits = traits.frees_space &&
-                      (!parts_.disk.full() || parts_.disk.take(Entries::make_room, 1, size_bytes));
+  if (parts_.consensus.core.has_value()) {
+    const bool fits = traits.frees_space ? parts_.disk.take_delete(size_bytes)
+                                         : !parts_.quota.exceeded() && !lacks_space(source);
     if (!fits) return tl::unexpected(error_no_space);
   }
   // A corrupt member would answer its clients from bad data. A forwarded write is answered by the
   // healthy member that sent it, and an internal one by nobody. Alarms must be disarmed somewhere.
-  const bool corrupt = source == Source::client && parts_.place.corrupt();
-  if (corrupt && !traits.changes_alarms) return tl::unexpected(error_corrupt);
+  if (source != Source::client || traits.changes_alarms) return {};
+  if (const std::optional<Error> why = parts_.place.unusable_state()) return tl::unexpected(*why);
   return {};
+}
+
+// A full member passes puts on to a quorum with space, for as long as it can apply and answer them.
+bool Admission::lacks_space(Source source) const {
+  const DiskDecision disk = parts_.disk.decision();
+  if (!disk.full) return false;
+  return !parts_.space.quorum_has_space() || (disk.exhausted && source != Source::forwarded);
 }
 
 bool Admission::too_large_for_a_member(const kv::CommandTraits& traits) const noexcept {
@@ -46,11 +53,17 @@ std::optional<Error> Admission::refusal_to_join(
 
 std::optional<Code> Admission::leader_refusal(const kv::CommandTraits& traits) const noexcept {
   ASPEN_ASSERT(parts_.consensus.leads());
+  if (!traits.frees_space) {
+    const QuorumSpace::Verdict verdict = parts_.space.verdict();
+    if (verdict == QuorumSpace::Verdict::refuse || lacks_space(Source::forwarded))
+      return Code::no_space;
+    if (verdict == QuorumSpace::Verdict::wait) return Code::unavailable;
+  }
   if (traits.uses_lease_clock && !parts_.leases.rules()) return Code::unavailable;
   // A lease in the state proves that the cluster has committed that format, so leases go on while
   // a member is down that this leader has never heard. It proves nothing about a later format.
   // Users and roles prove theirs likewise.
-  if (traits.format <= format_in_use()) return std::nullopt;
+  if (!has_new_format(traits)) return std::nullopt;
   // Large requests must not depend on every member being up. An operator has raised the limit for
   // them, and an older member that returns cannot diverge: it stays behind that entry until it is
   // upgraded.

@@ -11,8 +11,9 @@
 #include "node/auth/policy_board.h"
 #include "node/base/error.h"
 #include "node/kv/command.h"
+#include "node/replica/disk/disk_budget.h"
+#include "node/replica/disk/quorum_space.h"
 #include "node/replica/driver/consensus.h"
-#include "node/replica/log/disk_room.h"
 #include "node/replica/members/peer_formats.h"
 #include "node/replica/members/place.h"
 #include "node/replica/state/commit_feed.h"
@@ -29,7 +30,8 @@ class Admission {
     const CommitFeed& feed;
     const LeaseClock& leases;
     const PeerFormats& formats;
-    DiskRoom& disk;
+    DiskBudget& disk;
+    QuorumSpace& space;
     const Quota& quota;
     const auth::PolicyBoard& policy;
   };
@@ -43,8 +45,16 @@ class Admission {
   [[nodiscard]] Result<void> admit(const kv::CommandTraits& traits, std::uint64_t size_bytes,
                                    Source source) noexcept;
   // On the leader, before each attempt to propose: the members may have changed since admit().
-  // `unavailable`: try again later; `unsupported`: a member lacks the command's format.
+  // `unavailable`: try again later; `unsupported`: a member lacks the command's format; `no_space`:
+  // no quorum can store it.
   [[nodiscard]] std::optional<Code> leader_refusal(const kv::CommandTraits& traits) const noexcept;
+  void proposed(std::uint64_t size_bytes) noexcept { parts_.space.admitted(size_bytes); }
+  // This node refuses puts from that source because of its own disk.
+  [[nodiscard]] bool lacks_space(Source source) const;
+  // No state proves yet that all members understand the command.
+  [[nodiscard]] bool has_new_format(const kv::CommandTraits& traits) const noexcept {
+    return traits.format > format_in_use();
+  }
   // The command is beyond the default limits, and a member is known to be of an older release.
   [[nodiscard]] bool too_large_for_a_member(const kv::CommandTraits& traits) const noexcept;
   [[nodiscard]] bool auth_enabled() const noexcept { return parts_.policy.enabled(); }

@@ -96,7 +96,10 @@ void Proposals::route(std::uint64_t sequence) noexcept {
   if (soft.role == raft::RoleState::leader) {
     const std::optional<Code> refusal = parts_.admission.leader_refusal(request->what.traits);
     if (refusal == Code::unavailable) return;
-    if (refusal) return fail(std::move(*own_.take(sequence)), kv::errors::not_capable);
+    if (refusal) {
+      const Error& error = refusal == Code::no_space ? error_no_space : kv::errors::not_capable;
+      return fail(std::move(*own_.take(sequence)), error);
+    }
     request->given = soft.term;
     propose(request_id(RequestKind::own, sequence), {consensus.boot, sequence},
             request->what.request, request->what.traits);
@@ -118,6 +121,7 @@ void Proposals::propose(raft::RequestId request, const kv::Origin& origin, const
   parts_.leases.look(parts_.consensus.now(), true);
   const bool lease = traits.uses_lease_clock && !mutant_active(Mutant::lease_time_of_the_wall);
   const std::uint64_t time_ms = lease ? parts_.leases.ms() : wall_ms;
+  parts_.admission.proposed(encoded.size());
   parts_.consensus.core->step(raft::Propose{request, EntryKind::command,
                                             kv::encode_command({origin, time_ms}, encoded.view())});
 }
@@ -219,12 +223,12 @@ std::vector<Waiting> Proposals::take_committed(const std::vector<Entry>& entries
   return waiting;
 }
 
-// With a leader, only what some member may not know was given to nobody.
+// With a leader, a write waits for a member that may not know its format, or for disk space.
 Error Proposals::late_error(const Request& request) const noexcept {
   if (request.given != Term()) return error_unknown;
   const bool led = parts_.consensus.soft.leader.value != 0;
-  const bool newer = request.what.traits.format > kv::command_format_first;
-  return led && newer ? kv::errors::not_capable : error_no_leader;
+  if (led && parts_.admission.has_new_format(request.what.traits)) return kv::errors::not_capable;
+  return led && !parts_.place.leaves && !parts_.place.joins() ? error_late : error_no_leader;
 }
 
 void Proposals::expire(Instant now) noexcept {

@@ -33,7 +33,8 @@ Reads::Reads(Consensus& consensus, const Place& place, Freshness::Memory& freshn
       linearizable_(limits::requests_pending_max, limits::reads_bytes_max) {}
 
 void Reads::add(Read&& message, ReadResponder&& responder) noexcept {
-  if (place_.corrupt() && is_of_data(message.operation)) return responder.fail(error_corrupt);
+  const std::optional<Error> unusable = place_.unusable_state();
+  if (unusable && is_of_data(message.operation)) return responder.fail(*unusable);
   const std::uint64_t bytes = size_bytes(message.operation);
   if (linearizable_.full(bytes)) return responder.fail(error_overloaded);
   const Instant deadline = message.deadline;
@@ -47,13 +48,15 @@ void Reads::add(Read&& message, ReadResponder&& responder) noexcept {
 
 void Reads::add_local(LocalRead&& message, ReadResponder&& responder) noexcept {
   if (const std::optional<Error> why = stale()) return responder.fail(*why);
-  if (place_.corrupt() && is_of_data(message.operation)) return responder.fail(error_corrupt);
+  const std::optional<Error> unusable = place_.unusable_state();
+  if (unusable && is_of_data(message.operation)) return responder.fail(*unusable);
   local_.push_back({std::move(message.operation), std::move(responder), message.deadline,
                     std::move(message.caller), std::move(message.client)});
 }
 
 std::optional<Error> Reads::distrusted() const noexcept {
-  return place_.corrupt() ? std::optional(error_corrupt) : stale();
+  const std::optional<Error> unusable = place_.unusable_state();
+  return unusable ? unusable : stale();
 }
 
 std::optional<Error> Reads::stale() const noexcept {

@@ -1,5 +1,6 @@
 #include "node/replica/snapshots/checkpoint.h"
 
+#include <set>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -11,13 +12,15 @@ namespace {
 constexpr std::string_view suffix = ".checkpoint";
 }  // namespace
 
-Checkpoint::Checkpoint(FileSystem& files, std::string directory, snapshot::Manifest manifest)
+Checkpoint::Checkpoint(FileSystem& files, std::string directory, snapshot::Manifest manifest,
+                       std::vector<std::string> linked)
     : files_(files),
       directory_(std::move(directory)),
       manifest_(std::move(manifest)),
       encoded_(snapshot::encode(manifest_)),
       digest_(crypto::sha256(encoded_.view())),
-      chunks_(manifest_) {
+      chunks_(manifest_),
+      linked_(std::move(linked)) {
   ASPEN_ASSERT(manifest_.id.index.value > 0);
 }
 
@@ -28,6 +31,16 @@ Checkpoint::~Checkpoint() {
 
 std::uint32_t Checkpoint::chunks() const noexcept {
   return static_cast<std::uint32_t>(chunks_.size());
+}
+
+std::uint64_t Checkpoint::pinned_bytes(const std::vector<std::string>& live) const {
+  std::set<std::string> dropped(linked_.begin(), linked_.end());
+  for (const std::string& name : live) dropped.erase(name);
+  std::uint64_t bytes = 0;
+  for (const snapshot::ManifestFile& file : manifest_.files) {
+    if (dropped.contains("/" + file.name)) bytes += file.size_bytes;
+  }
+  return bytes;
 }
 
 Result<Bytes> Checkpoint::read(std::uint32_t number) const {

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "node/base/bytes.h"
 #include "node/base/error.h"
@@ -18,7 +19,9 @@ namespace aspen::replica {
 class Checkpoint {
  public:
   // Precondition: `directory` holds what `manifest` says.
-  Checkpoint(FileSystem& files, std::string directory, snapshot::Manifest manifest);
+  // `linked`: its StateView::files(), which are hard links to those of the state.
+  Checkpoint(FileSystem& files, std::string directory, snapshot::Manifest manifest,
+             std::vector<std::string> linked = {});
   ~Checkpoint();
   Checkpoint(const Checkpoint&) = delete;
   Checkpoint& operator=(const Checkpoint&) = delete;
@@ -29,6 +32,8 @@ class Checkpoint {
   [[nodiscard]] const snapshot::Digest& digest() const noexcept { return digest_; }
   [[nodiscard]] const Bytes& encoded() const noexcept { return encoded_; }  // the manifest
   [[nodiscard]] std::uint32_t chunks() const noexcept;
+  // The size of the linked files that the state has dropped. `live`: the state's files().
+  [[nodiscard]] std::uint64_t pinned_bytes(const std::vector<std::string>& live) const;
   // Precondition: number < chunks(). Possible errors: io_error, not_found, corrupt (not what it
   // was).
   [[nodiscard]] Result<Bytes> read(std::uint32_t number) const;
@@ -40,6 +45,7 @@ class Checkpoint {
   const Bytes encoded_;
   const snapshot::Digest digest_;
   const snapshot::ChunkMap chunks_;
+  const std::vector<std::string> linked_;
 };
 
 // Removes what an earlier process has left under `root`. Possible errors: io_error.

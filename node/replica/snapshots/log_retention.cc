@@ -43,7 +43,7 @@ void LogRetention::heard(NodeId member, Instant now) {
 }
 
 LogRetention::Purge LogRetention::purge(const LogStore& log, const Sizes& sizes) {
-  Purge purge{log.purge_for(options_.keep_bytes)};
+  Purge purge{log.purge_for(std::min(options_.keep_bytes, sizes.disk_bytes_max))};
   // `caught_up` counts entries, and a few large ones can exceed keep_bytes.
   std::erase_if(tracked_, [&purge](const auto& each) {
     return each.second.caught_up && each.second.needs_after >= purge.through;
@@ -52,9 +52,9 @@ LogRetention::Purge LogRetention::purge(const LogStore& log, const Sizes& sizes)
   // The other half of the space is for the state, which grows while a checkpoint pins its files.
   const std::uint64_t by_disk = log.size_bytes() / 2 + sizes.headroom_bytes / 2;
   const std::uint64_t by_state = retention_factor * (options_.keep_bytes + sizes.state_bytes);
-  const std::uint64_t limit = std::max(retention_factor * options_.keep_bytes,
-                                       std::min({by_state, by_disk, options_.bytes_max}));
-  ASPEN_ASSERT(limit >= options_.keep_bytes);
+  const std::uint64_t wanted = std::max(retention_factor * options_.keep_bytes,
+                                        std::min({by_state, by_disk, options_.bytes_max}));
+  const std::uint64_t limit = std::min(wanted, sizes.disk_bytes_max);
   const Index forced = log.size_bytes() > limit ? log.purge_for(limit) : Index();
   for (auto& [id, member] : tracked_) {
     purge.through = std::min(purge.through, std::max(member.needs_after, forced));

@@ -26,7 +26,8 @@ class LogRetention {
   };
   struct Sizes {
     std::uint64_t state_bytes = 0;
-    std::uint64_t headroom_bytes = 0;  // until the log's disk counts as full
+    std::uint64_t headroom_bytes = 0;           // until the log's disk counts as full
+    std::uint64_t disk_bytes_max = UINT64_MAX;  // of the log; it outranks every member's needs
   };
   struct Purge {
     Index through;

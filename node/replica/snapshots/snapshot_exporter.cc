@@ -22,6 +22,10 @@ constexpr Duration send_again_delay = std::chrono::milliseconds(500);
 constexpr Duration report_again_delay = std::chrono::milliseconds(50);
 // Of the state's content; the state row says its own.
 constexpr std::uint64_t state_format = 1;
+constexpr Error error_no_flush{
+    Code::failed_precondition,
+    "this member's disk is too full to flush its state for a snapshot: free some space, or ask "
+    "another member"};
 
 // The time in which the rate limit would let the bytes of the largest step through.
 Duration longest_pause(std::uint64_t bytes_per_second) {
@@ -117,6 +121,29 @@ void SnapshotExporter::on(SnapshotReceived&& message, Context& context) noexcept
   carry_out(context.now());
 }
 
+void SnapshotExporter::on(FreeDiskSpace&& message, Context& context) noexcept {
+  std::erase_if(made_, [](const auto& each) { return each.expired(); });
+  if (made_.empty()) return parts_.disk->set_checkpoint_bytes(0);
+  const std::vector<std::string> live = parts_.state.files();
+  const auto takes_space = [&](const Shared& checkpoint) {
+    return parts_.disk->is_notable(checkpoint->pinned_bytes(live));
+  };
+  std::vector<PeerId> cancelled;
+  for (const auto& [id, serving] : serving_) {
+    if (message.which == DropCheckpoints::all && takes_space(serving.checkpoint)) {
+      cancelled.push_back(serving.request.to);
+    }
+  }
+  for (const PeerId& peer : cancelled) sender_.cancel(peer);
+  carry_out(context.now());
+  if (current_ != nullptr && !in_transfer(current_) && takes_space(current_)) current_.reset();
+  std::uint64_t bytes = 0;
+  for (const auto& each : made_) {
+    if (const Shared checkpoint = each.lock()) bytes += checkpoint->pinned_bytes(live);
+  }
+  parts_.disk->set_checkpoint_bytes(bytes);
+}
+
 void SnapshotExporter::on(ExporterTick&&, Context& context) noexcept {
   sender_.tick(context.now());
   carry_out(context.now());
@@ -178,6 +205,11 @@ bool SnapshotExporter::serves(Instant now, const SendSnapshot& request) {
 
 void SnapshotExporter::make(Instant now) {
   if (making_ || now < make_again_) return;
+  if (!parts_.disk->may_flush()) {
+    make_again_ = now + make_again_delay;
+    for (Client& client : std::exchange(clients_, {})) client.responder.fail(error_no_flush);
+    return;
+  }
   std::string directory = checkpoint_directory(parts_.root, {parts_.boot, next_number_++});
   const Result<void> copied = parts_.state.checkpoint(directory);
   ASPEN_FAILPOINT("snapshotAfterCheckpoint");
@@ -242,9 +274,11 @@ void SnapshotExporter::on(DescribeMore&&, Context& context) noexcept {
 void SnapshotExporter::made(Instant now, snapshot::Manifest manifest) {
   ASPEN_ASSERT(making_.has_value());
   metrics_.save_seconds.observe(std::chrono::duration<double>(now - making_->begun).count());
-  current_ =
-      std::make_shared<const Checkpoint>(parts_.files, making_->directory, std::move(manifest));
+  current_ = std::make_shared<const Checkpoint>(parts_.files, making_->directory,
+                                                std::move(manifest), making_->view->files());
   making_.reset();
+  std::erase_if(made_, [](const auto& each) { return each.expired(); });
+  made_.push_back(current_);
   used_at_ = now;
   for (Client& client : std::exchange(clients_, {})) {
     if (usable(current_, client.at_least)) {
@@ -276,11 +310,14 @@ void SnapshotExporter::give_up_making(Instant now, const Error& error) {
   for (Client& client : std::exchange(clients_, {})) client.responder.fail(error);
 }
 
+bool SnapshotExporter::in_transfer(const Shared& checkpoint) const {
+  return std::ranges::any_of(
+      serving_, [&checkpoint](const auto& each) { return each.second.checkpoint == checkpoint; });
+}
+
 void SnapshotExporter::let_go(Instant now) {
   if (current_ == nullptr || now - used_at_ < snapshot_resume_timeout) return;
-  const bool used = std::ranges::any_of(
-      serving_, [this](const auto& each) { return each.second.checkpoint == current_; });
-  if (used) {
+  if (in_transfer(current_)) {
     used_at_ = now;
   } else {
     current_.reset();
@@ -311,6 +348,7 @@ void SnapshotExporter::read(Instant now, const snapshot::ReadChunk& asked) {
   if (!to) return;  // it has ended meanwhile
   const auto serving = serving_.find(to->id);
   ASPEN_ASSERT(serving != serving_.end());
+  serving->second.accepted = true;
   const Result<Bytes> content = serving->second.checkpoint->read(asked.number);
   if (!content) {
     parts_.log.warn(snapshot_component, "cannot read a checkpoint", {{"error", content.error()}});
@@ -339,6 +377,12 @@ void SnapshotExporter::ended(Instant now, const snapshot::SendEnded& end) {
   answer(serving->second.request, end.id,
          installed ? raft::SnapshotResult::installed : raft::SnapshotResult::failed);
   used_at_ = now;
+  // The peer may lack the space for this snapshot, and have enough for one of the present state.
+  if (!installed && !serving->second.accepted && serving->second.checkpoint == current_) {
+    const std::uint64_t offered = current_->manifest().size_bytes();
+    const std::uint64_t present = std::min(offered, parts_.state.sizes().in_use_bytes);
+    if (parts_.disk->is_notable(offered - present)) current_.reset();
+  }
   serving_.erase(serving);
 }
 

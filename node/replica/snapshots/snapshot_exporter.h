@@ -22,6 +22,7 @@
 #include "node/port/log.h"
 #include "node/port/state_store.h"
 #include "node/port/telemetry.h"
+#include "node/replica/disk/disk_budget.h"
 #include "node/replica/peers.h"
 #include "node/replica/protocols.h"
 #include "node/replica/snapshots/checkpoint.h"
@@ -46,6 +47,7 @@ class SnapshotExporter final : public actor::Actor<SnapshotExporter, SnapshotExp
     LogSink& log;
     Telemetry& telemetry;
     const Clock& clock;
+    std::shared_ptr<DiskBudget> disk;
   };
   explicit SnapshotExporter(Parts parts);
 
@@ -56,6 +58,7 @@ class SnapshotExporter final : public actor::Actor<SnapshotExporter, SnapshotExp
   void on(TakeSnapshot&& message, actor::Responder<SnapshotTaken>&& responder,
           Context& context) noexcept;
   void on(SnapshotReceived&& message, Context& context) noexcept;
+  void on(FreeDiskSpace&& message, Context& context) noexcept;
   void on(ExporterTick&& message, Context& context) noexcept;
   void on(DescribeMore&& message, Context& context) noexcept;
 
@@ -68,6 +71,7 @@ class SnapshotExporter final : public actor::Actor<SnapshotExporter, SnapshotExp
   struct Serving {
     SendSnapshot request;
     Shared checkpoint;
+    bool accepted = false;  // the peer has asked for content
   };
   // A checkpoint whose files are being hashed, then audited. In this order no damage escapes: the
   // audit finds what came before it, and the hashes what comes after.
@@ -99,6 +103,7 @@ class SnapshotExporter final : public actor::Actor<SnapshotExporter, SnapshotExp
   void answer(const SendSnapshot& request, const LogId& id, raft::SnapshotResult result);
   void report();
   void let_go(Instant now);
+  [[nodiscard]] bool in_transfer(const Shared& checkpoint) const;
   void schedule(Context& context);
 
   Parts parts_;
@@ -110,6 +115,7 @@ class SnapshotExporter final : public actor::Actor<SnapshotExporter, SnapshotExp
   std::vector<Client> clients_;          // who wait for a checkpoint
   Shared current_;
   Instant used_at_;
+  std::vector<std::weak_ptr<const Checkpoint>> made_;  // clients may still read them
   std::optional<Making> making_;
   Instant make_again_;  // after a failure
   std::uint64_t next_number_ = 1;

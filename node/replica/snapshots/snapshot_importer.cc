@@ -19,6 +19,8 @@ namespace aspen::replica {
 namespace {
 
 constexpr Duration check_again_delay = std::chrono::milliseconds(50);
+// Long enough for its sender to restart.
+constexpr Duration abandoned_after = std::chrono::seconds(10);
 
 // A mutant.
 void forget_joint(Config& config) {
@@ -35,7 +37,8 @@ SnapshotImporter::SnapshotImporter(Parts parts)
   ASPEN_ASSERT(!parts_.root.empty());
 }
 
-Result<void> SnapshotImporter::pre_start(Context&) noexcept {
+Result<void> SnapshotImporter::pre_start(Context& context) noexcept {
+  active_at_ = context.now();
   metrics_.show({});
   // The log has followed the state by now: a manifest that is kept longer could hide a log that
   // loses its end some day.
@@ -53,6 +56,7 @@ Result<void> SnapshotImporter::pre_start(Context&) noexcept {
 }
 
 void SnapshotImporter::on(SnapshotReceived&& message, Context& context) noexcept {
+  active_at_ = context.now();
   receiver_.set_applied(message.applied);
   receiver_.set_needed(message.needed);
   const auto* offer = std::get_if<snapshot::Offer>(&message.message);
@@ -70,6 +74,15 @@ void SnapshotImporter::on(PeerLinkChanged&& message, Context& context) noexcept 
   if (message.up) receiver_.linked(context.now(), message.peer);
   if (message.refused) receiver_.lost(message.peer.id);
   work(context.now());
+}
+
+void SnapshotImporter::on(FreeDiskSpace&&, Context& context) noexcept {
+  const bool idle = receiver_.idle() && work_.empty() && !checking_ && !arrived_;
+  if (!idle || !active_at_ || context.now() - *active_at_ < abandoned_after) return;
+  active_at_.reset();
+  part_.reset();
+  note_room({});
+  ASPEN_MAYBE(snapshot::remove_other_parts(parts_.files, parts_.root, std::nullopt));
 }
 
 void SnapshotImporter::on(ImporterTick&&, Context& context) noexcept {
@@ -216,7 +229,7 @@ void SnapshotImporter::checked(Instant now) {
 
 // The leader offers it again and again: said once, and once more when there is room.
 bool SnapshotImporter::has_room(std::uint64_t missing_bytes) {
-  const std::uint64_t room_bytes = parts_.room_bytes();
+  const std::uint64_t room_bytes = parts_.disk->snapshot_bytes_max();
   if (missing_bytes <= room_bytes) {
     note_room({});
     return true;
@@ -228,10 +241,11 @@ bool SnapshotImporter::has_room(std::uint64_t missing_bytes) {
 }
 
 void SnapshotImporter::note_room(std::string missing) {
-  if (no_room_ == missing) return;
+  if (no_room_.empty() && missing.empty()) return;
   const bool first = no_room_.empty();
+  const std::uint64_t bytes = missing.empty() ? 0 : part_->manifest().size_bytes();
   // Lost in a full mailbox, it is told at the next offer.
-  if (!parts_.raft.tell(SnapshotRoom{parts_.boot, missing})) return;
+  if (!parts_.raft.tell(SnapshotRoom{parts_.boot, missing, bytes})) return;
   no_room_ = std::move(missing);
   if (first) parts_.log.error(snapshot_component, no_room_);
 }
@@ -243,7 +257,7 @@ void SnapshotImporter::perform(Instant now, const snapshot::WriteChunk& work) {
     metrics_.receive_failures.add(1);
     if (written.error().code == Code::no_space) {
       note_room("the disk became full while receiving a snapshot of the cluster's state: " +
-                size_text(parts_.room_bytes()) +
+                size_text(parts_.disk->snapshot_bytes_max()) +
                 " are available; enlarge the volume, or free some space");
     } else {
       parts_.log.warn(snapshot_component, "cannot receive a snapshot",

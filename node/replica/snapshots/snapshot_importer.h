@@ -8,7 +8,6 @@
 #pragma once
 
 #include <deque>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,6 +20,7 @@
 #include "node/port/log.h"
 #include "node/port/state_store.h"
 #include "node/port/telemetry.h"
+#include "node/replica/disk/disk_budget.h"
 #include "node/replica/peers.h"
 #include "node/replica/protocols.h"
 #include "node/replica/snapshots/snapshot_metrics.h"
@@ -41,8 +41,7 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
     std::uint64_t boot = 0;
     ClusterId cluster;
     NodeId self;
-    // What a snapshot may take of the disk.
-    std::function<std::uint64_t()> room_bytes;
+    std::shared_ptr<DiskBudget> disk;
     LogSink& log;
     Telemetry& telemetry;
   };
@@ -53,6 +52,7 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
   void on(SnapshotReceived&& message, Context& context) noexcept;
   void on(PeerLinkChanged&& message, Context& context) noexcept;
   void on(ArrivalSettled&& message, Context& context) noexcept;
+  void on(FreeDiskSpace&& message, Context& context) noexcept;
   void on(ImporterTick&& message, Context& context) noexcept;
   void on(CheckMore&& message, Context& context) noexcept;
 
@@ -98,6 +98,7 @@ class SnapshotImporter final : public actor::Actor<SnapshotImporter, SnapshotImp
   std::optional<snapshot::Digest> audited_;  // by its sender
   bool arrived_ = false;                     // the RaftActor has it
   Instant begun_;                            // at the offer
+  std::optional<Instant> active_at_;         // absent: no partial snapshot is left
   bool check_on_way_ = false;                // a CheckMore
   std::string no_room_;                      // as it was said last
   std::optional<SnapshotProgress> reported_;

@@ -1,11 +1,10 @@
 // The alarms that a node shows: those that are part of the state, which is the same on all members,
-// and its own for want of room, which it raises and ends by itself.
+// and those for lack of space, which begin and end by themselves.
 //
 // Thread: pure functions.
 #pragma once
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -25,11 +24,12 @@ namespace aspen::replica {
   return std::ranges::find(alarms, kind, &kv::Alarm::kind) != alarms.end();
 }
 
-// `full`: this node, if it has no room. Each alarm is there once.
+// `full`: members without space. Each alarm is there once.
 [[nodiscard]] inline std::vector<kv::Alarm> with_own(std::vector<kv::Alarm> stored,
-                                                     std::optional<NodeId> full) {
-  if (full && !raised(stored, *full, kv::AlarmKind::no_space)) {
-    stored.push_back({*full, kv::AlarmKind::no_space, true});
+                                                     const std::vector<NodeId>& full) {
+  for (const NodeId member : full) {
+    if (raised(stored, member, kv::AlarmKind::no_space)) continue;
+    stored.push_back({member, kv::AlarmKind::no_space, true});
   }
   return stored;
 }

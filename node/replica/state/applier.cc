@@ -230,6 +230,7 @@ bool Applier::apply_once(Context& context) noexcept {
     flush_pace_.applied(entries_.front().size_bytes());
     entries_.pop_front();
   }
+  parts_.disk->set_unflushed_bytes(flush_pace_.unflushed_bytes());
   // A base copy begins with a new policy, and needs the space of the data that it has deleted.
   if (store_->state().role() == ClusterRole::copying && published_ != store_->auth().policy)
     parts_.state.reclaim();
@@ -428,7 +429,7 @@ void Applier::on(ApplierTick&&, Context& context) noexcept {
   if (ended_) return;
   tell_watches({});
   if (stalled_) defragmenter_.fail(error_no_space);
-  stalled_ = false;
+  parts_.disk->set_state_refused(std::exchange(stalled_, false));
   ++ticks_;
   if (idle_ || ticks_ % ticks_per_measurement == 0) {
     store_->age_cache();
@@ -454,9 +455,12 @@ void Applier::maybe_flush(Context& context) noexcept {
   ASPEN_ASSERT(!ended_);
   const std::uint64_t unflushed = distance(durable_, store_->applied().index);
   const bool forced = unflushed >= ASPEN_FAILPOINT_VALUE("flushEntries", UINT64_MAX);
-  if (!forced && !flush_pace_.due(durable_ < store_->applied().index, context.now())) return;
+  const bool behind = durable_ < store_->applied().index;
+  parts_.disk->set_unflushed_bytes(behind ? flush_pace_.unflushed_bytes() : 0);
+  if (parts_.disk->flush_wanted()) flush_pace_.hurry();
+  if (!forced && !flush_pace_.due(behind, context.now())) return;
   // Without room it waits, and elections can be applied.
-  if (parts_.free_bytes() < flush_pace_.room_bytes()) return;
+  if (!parts_.disk->may_flush()) return;
   const Result<void> flushed = parts_.state.flush();
   ASPEN_FAILPOINT("afterStartFlush");
   if (!flushed) ASPEN_MAYBE(retry_later(flushed.error()));
@@ -503,8 +507,8 @@ void Applier::defragment(Context& context) noexcept {
 
 void Applier::schedule_clean(Context& context) noexcept {
   if (ended_ || stalled_ || clean_scheduled_) return;
-  const bool awaited =
-      !physical_.empty() || !defragmenter_.idle() || !store_->state().alarms.empty();
+  const bool awaited = !physical_.empty() || !defragmenter_.idle() ||
+                       !store_->state().alarms.empty() || parts_.disk->decision().full;
   const auto space = awaited ? HistoryHold::Space::awaited : HistoryHold::Space::unhurried;
   if (history_hold_.holds(store_->state(), space, context.now()) || !store_->clean_pending())
     return;
@@ -560,17 +564,18 @@ bool Applier::retry_later(const Error& error) noexcept {
 }
 
 // What is committed takes effect on the other members, so its outcome is unknown here.
-void Applier::stop_applying() noexcept {
+void Applier::stop_applying(const Error& for_reads) noexcept {
+  parts_.disk->set_state_refused(false);
   ended_ = true;
   damaged_ = true;
   entries_.clear();
   for (Waiting& waiting : std::exchange(waiting_, {})) waiting.responder.fail(error_unknown);
   for (auto& [revision, wait] : std::exchange(physical_, {})) wait.responder.fail(error_unknown);
   for (ExecuteReads& asked : std::exchange(reads_, {})) {
-    for (PendingRead& read : asked.reads) read.responder.fail(error_corrupt);
+    for (PendingRead& read : asked.reads) read.responder.fail(for_reads);
   }
   reads_waiting_ = 0;
-  defragmenter_.fail(error_corrupt);
+  defragmenter_.fail(for_reads);
   revocations_.fail(error_unknown);
 }
 

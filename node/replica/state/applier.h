@@ -25,6 +25,8 @@
 #include "node/port/log_store.h"
 #include "node/port/memory_budget.h"
 #include "node/port/telemetry.h"
+#include "node/replica/disk/disk_budget.h"
+#include "node/replica/errors.h"
 #include "node/replica/protocols.h"
 #include "node/replica/state/defragmenter.h"
 #include "node/replica/state/flush_pace.h"
@@ -49,7 +51,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
     const Clock& clock;
     Fatal& fatal;
     Telemetry& telemetry;
-    std::function<std::uint64_t()> free_bytes;  // of the disk
+    std::shared_ptr<DiskBudget> disk;
     ClusterId cluster;
     NodeId self;
     std::size_t recent_keys_bytes = kv::RecentKeys::bytes_default;
@@ -118,7 +120,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   void tell_installed() noexcept;
   // True if the operation is to be tried again; otherwise the state is damaged or the process ends.
   [[nodiscard]] bool retry_later(const Error& error) noexcept;
-  void stop_applying() noexcept;
+  void stop_applying(const Error& for_reads = error_corrupt) noexcept;
 
   Parts parts_;
   Histogram& apply_seconds_;

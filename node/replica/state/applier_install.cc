@@ -36,7 +36,11 @@ void Applier::replace_damaged(const InstallState& message) noexcept {
   tell_installed();
 }
 
-void Applier::on(DiscardState&&, Context&) noexcept {
+void Applier::on(DiscardState&& message, Context&) noexcept {
+  if (message.reason != nullptr) {
+    stop_applying(error_stale);
+    parts_.state.mark_damaged(message.reason);
+  }
   if (!parts_.state.damage()) return;  // a snapshot came before
   stop_applying();
   parts_.state.discard();

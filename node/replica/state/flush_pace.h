@@ -4,7 +4,6 @@
 // Owner: the Applier.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 
 #include "node/base/limits.h"
@@ -15,10 +14,13 @@ namespace aspen::replica {
 class FlushPace {
  public:
   static constexpr Duration interval = std::chrono::seconds(30);
+  static constexpr Duration hurried_interval = std::chrono::milliseconds(200);
 
   void applied(std::uint64_t bytes) noexcept { bytes_ += bytes; }
   // The store gives space back when it has seen on disk what was deleted.
   void cleaned() noexcept { cleaned_ = true; }
+  // The log waits for the flush to give space back.
+  void hurry() noexcept { hurried_ = true; }
   void flushed(Instant now) noexcept {
     *this = FlushPace();
     at_ = now;
@@ -26,21 +28,16 @@ class FlushPace {
 
   // `behind`: the disk lacks something that was applied.
   [[nodiscard]] bool due(bool behind, Instant now) const noexcept {
-    return cleaned_ || bytes_ >= limits::unflushed_bytes_max || (behind && now - at_ >= interval);
+    return cleaned_ || bytes_ >= limits::unflushed_bytes_max ||
+           (behind && now - at_ >= (hurried_ ? hurried_interval : interval));
   }
-  // Free bytes on the disk without which a flush would stop the store. The store has written what
-  // exceeds its buffers already.
-  [[nodiscard]] std::uint64_t room_bytes() const noexcept {
-    return std::min(2 * bytes_, buffers_bytes) + margin_bytes;
-  }
+  [[nodiscard]] std::uint64_t unflushed_bytes() const noexcept { return bytes_; }
 
  private:
-  static constexpr std::uint64_t buffers_bytes = 32 * 1024 * 1024;
-  static constexpr std::uint64_t margin_bytes = 4 * 1024 * 1024;
-
   std::uint64_t bytes_ = 0;  // applied since the last flush
   Instant at_;
   bool cleaned_ = false;
+  bool hurried_ = false;
 };
 
 }  // namespace aspen::replica

@@ -92,6 +92,7 @@ class SnapshotReceiver {
   // What is to be done; empty afterwards.
   [[nodiscard]] ReceiverEffects take() noexcept;
   [[nodiscard]] Instant next_deadline() const noexcept;
+  [[nodiscard]] bool idle() const noexcept { return phase_ == Phase::idle; }
   // Whether this snapshot is being received.
   [[nodiscard]] bool takes(const Digest& digest) const noexcept {
     return phase_ != Phase::idle && offer_.digest == digest;

@@ -61,7 +61,7 @@ TEST(Boot, TheReplicaAnswersWhileItsLogIsOpened) {
   std::promise<Result<ReplicaView>> viewed;
   // One worker for the stores in memory, which know no threads.
   actor::ThreadSystem system({.system = {.workers = 2}}, clock);
-  const ReplicaPorts ports{clock, entropy, identity,  open_log, state, [] { return UINT64_MAX; },
+  const ReplicaPorts ports{clock, entropy, identity,  open_log, state, {},
                            peers, health,  telemetry, log_sink, fatal};
   ReplicaOptions options;
   options.log_worker = options.state_worker = options.read_worker = options.log_read_worker = 1;

@@ -5,6 +5,7 @@
 
 #include "node/base/limits.h"
 #include "node/kv/command.h"
+#include "node/replica/errors.h"
 #include "tests/replica/sim_cluster.h"
 
 namespace aspen::replica {
@@ -251,6 +252,51 @@ TEST(RaftActor, AFullDiskRefusesWritesServesReadsAndRecovers) {
   cluster.run_for(milliseconds(200));
   const auto after = cluster.at(0).put("key", "after", seconds(10));
   ASSERT_TRUE(cluster.succeeds(after));
+}
+
+TEST(RaftActor, AMajorityOfFullFollowersIsNamedAndBlocksNoDelete) {
+  SimCluster cluster(3);
+  cluster.init();
+  SimNode& leader = cluster.at(cluster.leader().value());
+  for (const auto& node : cluster.nodes)
+    node->free_bytes = node.get() == &leader ? UINT64_MAX : 600;
+  cluster.run_for(milliseconds(300));
+  const auto refused = leader.put("key", "refused", milliseconds(10));
+  ASSERT_TRUE(cluster.run_until([&] { return refused->has_value(); }));
+  EXPECT_EQ((*refused)->error(), error_no_space);
+  EXPECT_TRUE(leader.health.last.member.no_space);
+  kv::DeleteRangeRequest remove;
+  remove.key = "key";
+  EXPECT_TRUE(cluster.succeeds(leader.ask_to(remove, seconds(1))));
+}
+
+TEST(RaftActor, AFullMinorityPassesPutsOn) {
+  SimCluster cluster(3);
+  cluster.init();
+  SimNode& full = cluster.at(cluster.leader().value());
+  cluster.run_for(seconds(1));
+  full.free_bytes = 600;
+  cluster.run_for(milliseconds(100));
+  EXPECT_TRUE(cluster.succeeds(full.put("key", "value", seconds(1))));
+  EXPECT_NE(cluster.leader(), full.index);
+}
+
+// The followers lose their space between two reports, and the put is larger than what is left.
+TEST(RaftActor, FollowersThatCannotStoreAnAdmittedPutReplaceTheirLeader) {
+  SimCluster cluster(3);
+  cluster.init();
+  SimNode& leader = cluster.at(cluster.leader().value());
+  cluster.lose = [](const OutgoingCast& cast) { return cast.type == wire::cast_space; };
+  for (const auto& node : cluster.nodes) node->free_bytes = node.get() == &leader ? UINT64_MAX : 0;
+  cluster.run_for(milliseconds(200));
+  const auto put = leader.put("key", std::string(10'000, 'v'), seconds(20));
+  cluster.run_for(milliseconds(200));
+  cluster.lose = nullptr;
+  kv::DeleteRangeRequest remove;
+  remove.key = "key";
+  EXPECT_TRUE(cluster.succeeds(leader.ask_to(remove, seconds(20))));
+  ASSERT_TRUE(cluster.run_until([&] { return put->has_value(); }));
+  EXPECT_EQ((*put)->error(), error_no_space);
 }
 
 // What a peer lacks is more than one append may hold, and more than the core keeps in memory.

@@ -65,10 +65,10 @@ TEST(Standing, AStateThatIsOldOrFarBehindIsNotReady) {
 TEST(Standing, AFullDiskIsAWarningWhileTheStateIsFresh) {
   StandingFacts facts = follower();
   facts.full_disk = "the disk is full: 1 is free";
+  facts.space_warning = facts.full_disk + "; the other members store the writes";
   const Standing standing = standing_of(facts);
   EXPECT_TRUE(standing.ready);
-  EXPECT_EQ(standing.warning,
-            "the disk is full: 1 is free; writes are refused, except deletes and compactions");
+  EXPECT_EQ(standing.warning, facts.space_warning);
   EXPECT_EQ(errors_of(standing), std::vector<std::string>{standing.warning});
 }
 

@@ -14,8 +14,10 @@ struct HandOversTest : testing::Test {
   int published = 0;
   RecordedLog log;
   NullTelemetry telemetry;
-  HandOvers hand_overs{{pieces.consensus, pieces.place, draining, [this] { ++published; }, log,
-                        telemetry.gauge({"lag", "", {}}), telemetry.counter({"slow", "", {}})}};
+  QuorumSpace space{pieces.consensus};
+  HandOvers hand_overs{{pieces.consensus, pieces.place, space, draining, [this] { ++published; },
+                        log, telemetry.gauge({"lag", "", {}}),
+                        telemetry.counter({"slow", "", {}})}};
 };
 
 TEST_F(HandOversTest, WhoDoesNotLeadHasNothingToHandOver) {

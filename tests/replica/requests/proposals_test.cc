@@ -38,7 +38,8 @@ class ProposalsTest : public testing::Test {
 
   Pieces pieces_;
   CommitFeed feed_;
-  DiskRoom disk_{0};
+  DiskBudget disk_{{}, std::nullopt, 0};
+  QuorumSpace space_{pieces_.consensus};
   NullLog log_;
   NullTelemetry telemetry_;
   Bytes request_{encoded_put()};
@@ -48,7 +49,7 @@ class ProposalsTest : public testing::Test {
   PeerFormats formats_;
   auth::PolicyBoard policy_;
   Admission admission_{
-      {pieces_.consensus, pieces_.place, feed_, leases_, formats_, disk_, quota_, policy_}};
+      {pieces_.consensus, pieces_.place, feed_, leases_, formats_, disk_, space_, quota_, policy_}};
   Proposals proposals_{{pieces_.consensus, pieces_.place, admission_, leases_, log_,
                         telemetry_.counter({"failed", "", {}})}};
 };
@@ -348,7 +349,9 @@ TEST_F(AdmissionTest, AboveTheQuotaOnlyWhatFreesSpaceIsAdmitted) {
 
 TEST_F(AdmissionTest, AFullDiskAdmitsWhatFreesSpaceWhileTheLogHasSpace) {
   const std::uint64_t two_small_entries_bytes = 150;
-  ASSERT_TRUE(disk_.measured({0, two_small_entries_bytes, true, true}));
+  ASSERT_TRUE(
+      disk_.measure({.log_refused = true, .preallocated_bytes = two_small_entries_bytes}, Instant())
+          .full);
   use(kv::PutRequest{"k", "v"});
   expect_both(Code::no_space);
   use(kv::DeleteRangeRequest{"k", "", false});

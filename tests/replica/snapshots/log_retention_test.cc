@@ -73,6 +73,12 @@ TEST_F(Retention, IsLimitedByTheStateAndTheDisk) {
   EXPECT_EQ(purged(), 800U);
 }
 
+TEST_F(Retention, YieldsToTheDisksBudgetBelowEveryOtherLimit) {
+  sizes.disk_bytes_max = 5 * entry_bytes;
+  EXPECT_EQ(purged(), 995U);
+  EXPECT_EQ(LogRetention({UINT32_MAX, UINT64_MAX}).purge(log, sizes).through, Index(995));
+}
+
 TEST_F(Retention, IsLimitedByTheLogStoreButNotBelowFourTimesTheUsual) {
   LogRetention limited({10 * entry_bytes, entry_bytes});
   ASSERT_EQ(limited.snapshot_requested(peer.peer.id, Index(100), now), Index(100));

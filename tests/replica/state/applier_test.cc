@@ -23,20 +23,22 @@ struct ApplierLaw : testing::Test {
     actor::ChildOptions options;
     options.mailbox_capacity = limits::replica_mailbox_max;
     reader = system.spawn<Reader>(options, Reader::Parts{state, world, telemetry}).value();
-    applier = system
-                  .spawn<Applier>(options, Applier::Parts{log,
-                                                          state,
-                                                          raft,
-                                                          boot,
-                                                          {reader},
-                                                          {},
-                                                          world,
-                                                          fatal,
-                                                          telemetry,
-                                                          [] { return UINT64_MAX; },
-                                                          ClusterId(1),
-                                                          NodeId(1)})
-                  .value();
+    applier =
+        system
+            .spawn<Applier>(options,
+                            Applier::Parts{log,
+                                           state,
+                                           raft,
+                                           boot,
+                                           {reader},
+                                           {},
+                                           world,
+                                           fatal,
+                                           telemetry,
+                                           std::make_shared<DiskBudget>(Volume{}, std::nullopt, 0),
+                                           ClusterId(1),
+                                           NodeId(1)})
+            .value();
     world.run_until_idle();
   }
 

@@ -36,14 +36,13 @@ TEST(FlushPaceTest, DeletedSpaceIsGivenBackAtOnce) {
   EXPECT_FALSE(pace.due(false, flush_time));
 }
 
-TEST(FlushPaceTest, TheRoomAskedForGrowsWithWhatIsWritten) {
+TEST(FlushPaceTest, ALogThatWaitsForSpaceShortensTheInterval) {
   FlushPace pace;
-  const std::uint64_t least = pace.room_bytes();
-  EXPECT_GT(least, 0U) << "a file has a size of its own";
-  pace.applied(1000);
-  EXPECT_GE(pace.room_bytes(), least + 1000);
-  pace.applied(1ULL << 40U);
-  EXPECT_LE(pace.room_bytes(), 64ULL << 20U) << "the buffers hold no more";
+  pace.flushed(flush_time);
+  pace.hurry();
+  EXPECT_FALSE(pace.due(true, flush_time));
+  EXPECT_TRUE(pace.due(true, flush_time + FlushPace::hurried_interval));
+  EXPECT_FALSE(pace.due(false, flush_time + FlushPace::hurried_interval));
 }
 
 }  // namespace

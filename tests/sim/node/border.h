@@ -37,6 +37,8 @@ class WatchedLog final : public LogStore {
   [[nodiscard]] std::uint64_t size_bytes() const override { return log_->size_bytes(); }
   [[nodiscard]] std::uint64_t room_bytes() const override { return log_->room_bytes(); }
   [[nodiscard]] bool lacks_room() const override { return log_->lacks_room(); }
+  [[nodiscard]] LogSpace space() const override { return log_->space(); }
+  void limit_spares(SpareSegments limit) override { log_->limit_spares(limit); }
 
  private:
   std::shared_ptr<LogStore> log_;

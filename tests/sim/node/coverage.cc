@@ -89,6 +89,10 @@ constexpr std::array<const char*, sites> site_names{
     "state damaged",
     "state repaired",
     "no sound member",
+    "full leader replaced",
+    "state replaced for space",
+    "majority full",
+    "filled by other files",
 };
 
 }  // namespace

@@ -93,6 +93,10 @@ enum class Site : std::uint8_t {
   state_damaged,
   state_repaired,
   ended_without_sound_member,
+  full_leader_replaced,
+  state_replaced_for_space,
+  majority_full,
+  filled_by_other_files,
   sites_end,
 };
 inline constexpr std::size_t sites = static_cast<std::size_t>(Site::sites_end);

@@ -242,7 +242,7 @@ void Host::spawn() {
                        p.directory->identity_store(),
                        [this](const Identity& of) { return open_watched_log(of); },
                        *disk_->state,
-                       [this] { return disk_->files.free_bytes(data_dir).value_or(UINT64_MAX); },
+                       {[this] { return disk_->files.free_bytes(data_dir).value_or(UINT64_MAX); }},
                        *p.border,
                        p.health,
                        telemetry_,
@@ -571,6 +571,12 @@ void Host::fill(std::uint64_t bytes, Time duration) {
   });
 }
 
+void Host::resize_disk(std::uint64_t bytes) {
+  disk_->state->take_disk_space();
+  disk_->files.share_with_state([&state = *disk_->state] { return state.disk_bytes(); });
+  disk_->files.set_capacity(bytes);
+}
+
 bool Host::serves() const noexcept {
   return up() && !ending_ && process_->entry.has_value() && !process_->crashed;
 }
@@ -692,6 +698,11 @@ void Host::note(std::string_view message, std::initializer_list<LogField> fields
     world_.coverage().hit(Site::slow_disk_handed_over);
   } else if (message.starts_with("waiting for disk space for the log")) {
     world_.coverage().hit(Site::full_disk_at_start);
+  } else if (message.starts_with("deleting this member's outdated state")) {
+    world_.coverage().hit(Site::state_replaced_for_space);
+    ever_damaged_ = true;  // after a crash, the deleted state is damage
+  } else if (message == "transferring leadership: this node's disk is full") {
+    world_.coverage().hit(Site::full_leader_replaced);
   } else if (message.starts_with("replaced the damaged state")) {
     world_.coverage().hit(Site::state_repaired);
   } else if (message.starts_with("the state of this member is damaged") && !ever_damaged_) {

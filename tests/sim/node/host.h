@@ -91,6 +91,12 @@ class Host final : private Fatal, private LogSink {
   void stall_snapshots(Time duration);
   // No room but `bytes` for a while.
   void fill(std::uint64_t bytes, Time duration);
+  // From now on the state takes space of the disk too. heal() makes the disk large again.
+  void resize_disk(std::uint64_t bytes);
+  [[nodiscard]] std::uint64_t free_bytes() const {
+    return disk_->files.free_bytes("/").value_or(0);
+  }
+  [[nodiscard]] std::uint64_t state_bytes() const { return disk_->state->disk_bytes(); }
   void set_clock(Duration offset) { clock_.offset = offset; }
   // All faults of this machine end; if it is down it starts.
   void heal();

@@ -1,0 +1,101 @@
+// The one owner of a member's disk space. It knows what fills each volume, and applies
+// disk_policy.h: the log, the applier and both ends of a snapshot ask it before they write, and
+// give space back when it says so.
+//
+// Owner: the RaftActor, which shares it with its children and keeps it across restarts. Any thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "node/base/entry.h"
+#include "node/base/time.h"
+#include "node/replica/disk/disk_policy.h"
+
+namespace aspen::replica {
+
+// A file system that the member writes to. The functions are called from any thread.
+struct Volume {
+  std::function<std::uint64_t()> free_bytes{};  // null: unlimited
+  std::string path{};                           // a directory on it, for messages
+  std::function<bool()> lacks_inodes{};         // null: never
+};
+
+class DiskBudget {
+ public:
+  // What the RaftActor knows.
+  struct Sizes {
+    std::uint64_t state_bytes = 0;
+    std::uint64_t log_bytes = 0;
+    LogSpace log{};
+    std::uint64_t incoming_bytes = 0;
+    std::uint64_t promised_bytes = 0;
+    bool log_refused = false;
+    std::uint64_t preallocated_bytes = 0;  // of entries that the log takes without free space
+    bool log_is_written = false;           // no entry is on its way: preallocated_bytes is exact
+  };
+
+  // `log`: absent if the log is on the volume of the data directory.
+  DiskBudget(Volume data, std::optional<Volume> log, std::uint64_t reserve_bytes);
+
+  // Looks at the volumes and decides again.
+  DiskDecision measure(const Sizes& sizes, Instant now);
+  // As of the last measurement.
+  [[nodiscard]] DiskDecision decision() const;
+  // Which volume is full, and what fills it; empty if none is.
+  [[nodiscard]] std::string describe() const;
+
+  // ---- the log. What it takes is deducted until the next measurement.
+  // How many of the leader's entries it takes. An exhausted disk takes no more than the log has
+  // preallocated: entries that free space, and a few puts that were in flight.
+  [[nodiscard]] std::size_t take(std::span<const Entry> entries);
+  // The same for a command of this node that frees space.
+  [[nodiscard]] bool take_delete(std::uint64_t bytes);
+  [[nodiscard]] static bool frees_space(const Entry& entry) noexcept;
+
+  // The log had no space for entries that were taken. It takes no more puts until it has some.
+  void log_stalled();
+
+  // ---- the state store
+  void set_unflushed_bytes(std::uint64_t bytes);
+  void set_state_refused(bool refused);
+  // A checkpoint begins with a flush.
+  [[nodiscard]] bool may_flush() const;
+  // The log cannot be purged as far as it must until the state is flushed.
+  void set_flush_wanted(bool wanted);
+  [[nodiscard]] bool flush_wanted() const;
+
+  // ---- snapshots
+  void set_checkpoint_bytes(std::uint64_t bytes);
+  [[nodiscard]] bool is_notable(std::uint64_t bytes) const noexcept {
+    return bytes > notable_bytes(reserve_bytes_);
+  }
+  [[nodiscard]] std::uint64_t snapshot_bytes_max() const;
+  [[nodiscard]] std::uint64_t replacement_bytes_max() const;
+  // Whether a smaller state would end the exhaustion.
+  [[nodiscard]] bool exhausted_by_state() const;
+
+ private:
+  [[nodiscard]] DiskUsage current_usage() const;
+
+  const Volume data_;
+  const std::optional<Volume> log_;
+  const std::uint64_t reserve_bytes_;
+
+  mutable std::mutex mutex_;
+  DiskUsage usage_;
+  DiskDecision decision_;
+  Instant freed_at_;  // or was above the reserve
+  std::uint64_t unflushed_bytes_ = 0;
+  bool flush_wanted_ = false;
+  bool log_stalled_ = false;
+  std::uint64_t preallocated_left_bytes_ = 0;
+  std::uint64_t in_flight_left_bytes_ = 0;
+  std::uint64_t appendable_left_bytes_ = UINT64_MAX;
+};
+
+}  // namespace aspen::replica

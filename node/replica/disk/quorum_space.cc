@@ -1,0 +1,133 @@
+#include "node/replica/disk/quorum_space.h"
+
+#include <algorithm>
+
+#include "node/raft/quorum.h"
+#include "node/replica/mutants.h"
+
+namespace aspen::replica {
+
+namespace {
+using wire::SpaceLevel;
+
+constexpr Duration report_age_max = 5 * QuorumSpace::report_interval;
+}  // namespace
+
+void QuorumSpace::report(NodeId self, const wire::SpaceReport& own) {
+  const Instant now = consensus_.now();
+  const Config& config = consensus_.core->config();
+  self_ = self;
+  own_full_ = own.level != SpaceLevel::available;
+  const std::optional<wire::SpaceReport> before = report_of(self);
+  const bool news = !before || before->level != own.level || before->stored != own.stored;
+  std::erase_if(reports_, [&](const auto& each) { return config.find(each.first) == nullptr; });
+  reports_[self] = {own, now};
+  if ((news || now >= next_report_at_) && !mutant_active(Mutant::space_not_reported)) {
+    next_report_at_ = now + report_interval;
+    const Bytes payload = wire::encode(own);
+    for (const Member& member : config.members) {
+      if (member.peer.id != self) consensus_.cast(member.peer.id, wire::cast_space, payload);
+    }
+  }
+  const Index last = consensus_.core->metrics().last.index;
+  while (!positions_.empty() && positions_.back().last >= last) positions_.pop_back();
+  if (positions_.size() == positions_max) positions_.pop_front();
+  positions_.push_back({last, written_bytes_});
+  admitted_bytes_ = 0;
+  judge();
+}
+
+void QuorumSpace::reported(NodeId member, const wire::SpaceReport& report) {
+  if (consensus_.core->config().find(member) == nullptr) return;
+  reports_[member] = {report, consensus_.now()};
+  judge();
+}
+
+void QuorumSpace::linked(NodeId member) {
+  reports_.erase(member);
+  next_report_at_ = Instant();
+}
+
+void QuorumSpace::writing(const raft::LogIo& io) noexcept {
+  for (const Entry& entry : io.append) written_bytes_ += entry.size_bytes();
+  admitted_bytes_ = 0;
+}
+
+std::optional<wire::SpaceReport> QuorumSpace::report_of(NodeId member) const {
+  const auto found = reports_.find(member);
+  if (found == reports_.end() || consensus_.now() - found->second.at > report_age_max) {
+    return std::nullopt;
+  }
+  return found->second.report;
+}
+
+std::uint64_t QuorumSpace::limit_of(const wire::SpaceReport& report) const noexcept {
+  if (positions_.empty()) return UINT64_MAX;
+  const std::uint64_t bytes = report.writable_bytes;
+  const auto after = std::ranges::upper_bound(positions_, report.stored, {}, &Position::last);
+  if (after != positions_.begin()) return std::prev(after)->bytes + bytes;
+  // The member lags by an unknown amount: assume that it lacks what its state lacks.
+  const std::uint64_t own = report_of(self_).value_or(report).state_bytes;
+  const std::uint64_t lacking = own - std::min(own, report.state_bytes);
+  return positions_.front().bytes + bytes - std::min(bytes, lacking);
+}
+
+void QuorumSpace::judge() {
+  const Config& config = consensus_.core->config();
+  const raft::Quorum quorum(config);
+  const auto is_at = [this](NodeId voter, SpaceLevel level) {
+    const std::optional<wire::SpaceReport> report = report_of(voter);
+    return report && report->level == level;
+  };
+  quorum_has_space_ = quorum.reached([&](NodeId v) { return is_at(v, SpaceLevel::available); }) > 0;
+  quorum_is_stalled_ = quorum.reached([&](NodeId v) { return is_at(v, SpaceLevel::stalled); }) > 0;
+
+  // Only the leader knows which members answer. The others go by the age of the reports.
+  const std::vector<raft::PeerMetrics> peers = consensus_.core->metrics().peers;
+  const auto is_silent = [&](NodeId voter) {
+    if (peers.empty()) return reports_.contains(voter) && !report_of(voter);
+    return std::ranges::any_of(
+        peers, [voter](const auto& peer) { return peer.peer.id == voter && !peer.active; });
+  };
+  const auto can_store = [&](NodeId voter) {
+    return !is_silent(voter) && (!report_of(voter) || is_at(voter, SpaceLevel::available));
+  };
+  blocking_.clear();
+  const bool stores = quorum.reached(can_store) > 0;
+  for (const Member& member : config.members) {
+    const NodeId id = member.peer.id;
+    if (!stores && quorum.contains(id) && !is_silent(id) && !can_store(id)) blocking_.push_back(id);
+  }
+
+  const auto limit = [&](NodeId voter) -> std::uint64_t {
+    const std::optional<wire::SpaceReport> report = report_of(voter);
+    return report ? limit_of(*report) : UINT64_MAX;
+  };
+  // A new leader takes every member for active. A full voter must not stand in for a dead one.
+  const bool any_full = std::ranges::any_of(
+      reports_, [](const auto& each) { return each.second.report.level != SpaceLevel::available; });
+  const auto counted = [&](NodeId voter) {
+    const bool unproven = any_full && std::ranges::any_of(peers, [voter](const auto& peer) {
+                            return peer.peer.id == voter && peer.match == Index();
+                          });
+    return can_store(voter) && !unproven ? limit(voter) : 0;
+  };
+  // Without a quorum that answers, the lack of space is not what stops the put.
+  limit_bytes_ = std::min(limit(self_), stores ? quorum.reached(counted) : UINT64_MAX);
+}
+
+QuorumSpace::Verdict QuorumSpace::verdict() const noexcept {
+  if (!blocking_.empty()) return Verdict::refuse;
+  return written_bytes_ + admitted_bytes_ < limit_bytes_ ? Verdict::admit : Verdict::wait;
+}
+
+bool QuorumSpace::others_applied(Index index) const {
+  const auto applied = [this](NodeId voter) -> std::uint64_t {
+    const std::optional<wire::SpaceReport> report = report_of(voter);
+    return report && voter != self_ ? report->applied.value : 0;
+  };
+  return raft::Quorum(consensus_.core->config()).reached(applied) >=
+         std::max<std::uint64_t>(index.value, 1);
+}
+
+}  // namespace aspen::replica

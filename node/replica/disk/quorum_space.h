@@ -1,0 +1,96 @@
+// The disk space of all members, as they report it, and what follows for a put. The leader admits
+// only what a quorum can store: a put that cannot commit blocks every later entry, deletes too.
+//
+// A member of release 0.4.0 or older does not report. It never makes the leader refuse a put, and
+// nothing is concluded from its space.
+//
+// Owner: the RaftActor. Bounds: a report for each member; positions_max positions of the log.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "node/base/ids.h"
+#include "node/base/time.h"
+#include "node/replica/driver/consensus.h"
+#include "node/wire/space_codec.h"
+
+namespace aspen::replica {
+
+class QuorumSpace {
+ public:
+  // At least so often; also at each measurement after the log has grown.
+  static constexpr Duration report_interval = std::chrono::milliseconds(500);
+
+  enum class Verdict : std::uint8_t {
+    admit,
+    wait,    // the puts in flight may take the rest of the space: later reports will tell
+    refuse,  // too many voters are full
+  };
+
+  explicit QuorumSpace(Consensus& consensus) : consensus_(consensus) {}
+
+  // ---- inputs. Precondition of all: there is a core.
+  // Sends this member's report to the others if that is due, and judges all reports again.
+  void report(NodeId self, const wire::SpaceReport& own);
+  void reported(NodeId member, const wire::SpaceReport& report);
+  // The member may have restarted, and as another release.
+  void linked(NodeId member);
+  // This member was elected, or an input has changed.
+  void judge();
+  void writing(const raft::LogIo& io) noexcept;
+  // The put is not in a write of the log yet.
+  void admitted(std::uint64_t bytes) noexcept { admitted_bytes_ += bytes; }
+
+  // ---- conclusions
+  // On the leader.
+  [[nodiscard]] Verdict verdict() const noexcept;
+  // A quorum of voters has reported space.
+  [[nodiscard]] bool quorum_has_space() const noexcept { return quorum_has_space_; }
+  // This member is full, and a quorum of the others is not.
+  [[nodiscard]] bool leader_should_change() const noexcept {
+    return own_full_ && quorum_has_space_;
+  }
+  // The full voters, if the cluster refuses puts because of them; else none.
+  [[nodiscard]] const std::vector<NodeId>& blocking() const noexcept { return blocking_; }
+  // A quorum of voters drops the leader's puts, so this leader can never commit again.
+  [[nodiscard]] bool quorum_is_stalled() const noexcept { return quorum_is_stalled_; }
+  // The states of a quorum of voters without this member include the entry at `index`.
+  [[nodiscard]] bool others_applied(Index index) const;
+  // Absent if the member has not reported lately.
+  [[nodiscard]] std::optional<wire::SpaceReport> report_of(NodeId member) const;
+
+ private:
+  struct Received {
+    wire::SpaceReport report;
+    Instant at;
+  };
+  // The value of written_bytes_ when the log ended at `last`.
+  struct Position {
+    Index last;
+    std::uint64_t bytes = 0;
+  };
+  static constexpr std::size_t positions_max = 256;
+
+  // The value of written_bytes_ at which the member has used its space.
+  [[nodiscard]] std::uint64_t limit_of(const wire::SpaceReport& report) const noexcept;
+
+  Consensus& consensus_;
+  NodeId self_;
+  std::map<NodeId, Received> reports_;  // this member's too
+  Instant next_report_at_;
+  std::deque<Position> positions_;
+  std::uint64_t written_bytes_ = 0;  // to the log, since the replica started
+  std::uint64_t admitted_bytes_ = 0;
+  std::uint64_t limit_bytes_ = UINT64_MAX;
+  std::vector<NodeId> blocking_;
+  bool own_full_ = false;
+  bool quorum_has_space_ = false;
+  bool quorum_is_stalled_ = false;
+};
+
+}  // namespace aspen::replica

@@ -1,0 +1,150 @@
+// The RaftActor between its disk's budget, the other members' reports, and the actors that write.
+#include <algorithm>
+#include <utility>
+
+#include "node/base/assert.h"
+#include "node/replica/driver/raft_actor.h"
+#include "node/replica/state/alarms.h"
+#include "node/wire/digest_codec.h"
+
+namespace aspen::replica {
+
+namespace {
+constexpr Duration free_space_interval = std::chrono::milliseconds(500);
+// In election timeouts. A leader repeats an append at each heartbeat.
+constexpr std::int64_t stall_timeouts = 4;
+}  // namespace
+
+void RaftActor::measure_disk() noexcept {
+  const StateSizes& state = feed_.sizes();
+  if (quota_.measured(state.in_use_bytes)) {
+    if (quota_.exceeded()) {
+      ports_.log.error("raft", quota_.words() + "; writes are refused until space is freed");
+    } else {
+      ports_.log.info("raft", "the state is within its quota again: writes are accepted");
+    }
+  }
+  const raft::Metrics metrics = consensus_.core->metrics();
+  // The log must not take the space that a deleted state has freed for its replacement.
+  const SnapshotProgress incoming = snapshot_progress_.value_or(
+      SnapshotProgress{0, repair_.active() ? snapshot_room_.snapshot_bytes : 0});
+  const bool was_full = disk_decision_.full;
+  disk_decision_ = disk_->measure({.state_bytes = repair_.active() ? 0 : state.on_disk_bytes,
+                                   .log_bytes = log_->size_bytes(),
+                                   .log = log_->space(),
+                                   .incoming_bytes = incoming.received_bytes,
+                                   .promised_bytes = incoming.size_bytes - incoming.received_bytes,
+                                   .log_refused = log_->lacks_room(),
+                                   .preallocated_bytes = log_->room_bytes(),
+                                   .log_is_written = metrics.stable == metrics.last.index},
+                                  consensus_.now());
+  if (disk_decision_.full && !was_full) ports_.log.error("raft", disk_->describe());
+  if (was_full && !disk_decision_.full) ports_.log.info("raft", "the disk has free space again");
+  if (place_.identity.removed) return;
+  using wire::SpaceLevel;
+  const SpaceLevel level = !disk_decision_.full         ? SpaceLevel::available
+                           : stalled() && dropped_.puts ? SpaceLevel::stalled
+                                                        : SpaceLevel::full;
+  const Index stored = repair_.active() ? metrics.stable : feed_.applied();
+  const bool intact = !place_.unusable_state();
+  space_.report(place_.identity.self.id, {level, disk_decision_.writable_bytes, stored,
+                                          intact ? feed_.applied() : Index(), state.in_use_bytes});
+}
+
+void RaftActor::on(SpaceReported&& message, Context&) noexcept {
+  if (!consensus_.core.has_value() || place_.identity.removed) return;
+  space_.reported(message.from.id, message.report);
+}
+
+void RaftActor::free_disk_space() noexcept {
+  permit_purge();
+  log_->limit_spares(disk_decision_.spares);
+  const Instant now = consensus_.now();
+  if (!children_.exporter || disk_decision_.checkpoints == DropCheckpoints::none) return;
+  if (now < next_free_space_at_) return;
+  next_free_space_at_ = now + free_space_interval;
+  const FreeDiskSpace message{disk_decision_.checkpoints};
+  ASPEN_MAYBE(children_.exporter.tell(message).has_value());
+  ASPEN_MAYBE(children_.importer.tell(message).has_value());
+  ask_for_smaller_state();
+}
+
+// ---- an exhausted follower
+
+bool RaftActor::stalled() const noexcept {
+  return disk_decision_.full && disk_decision_.exhausted &&
+         dropped_.term == consensus_.core->soft().term && consensus_.now() < dropped_.until;
+}
+
+// The leader sees a peer that loses messages.
+bool RaftActor::drops(PeerMessage& message) noexcept {
+  // Other files filled a majority of the disks at once, and the puts in flight did not fit. No
+  // delete can pass them, so these members elect one of their own, whose log replaces those puts.
+  if (space_.quorum_is_stalled() && stalled()) {
+    const std::optional<wire::SpaceReport> sender = space_.report_of(message.from.id);
+    if (!sender || sender->level != wire::SpaceLevel::stalled) return true;
+  }
+  auto* append = std::get_if<raft::Append>(&message.message);
+  const raft::Core& core = *consensus_.core;
+  if (append == nullptr || append->term < core.soft().term) return false;
+  std::vector<Entry>& entries = append->entries;
+  const auto holds = [&core](const LogId& id) {
+    const std::optional<Term> term = core.term_at(id.index);
+    return term ? *term == id.term : id.index < core.metrics().purged.index;
+  };
+  const auto first = std::ranges::find_if_not(entries, holds, &Entry::id);
+  if (first == entries.end() || !holds(append->prev)) return false;  // nothing is written
+  const auto refused = first + static_cast<std::ptrdiff_t>(disk_->take({first, entries.end()}));
+  dropped_ = {};
+  if (refused == entries.end()) return false;
+  dropped_ = {append->term, consensus_.now() + stall_timeouts * options_.election_timeout,
+              !DiskBudget::frees_space(*refused)};
+  const bool all = refused == first;
+  entries.erase(refused, entries.end());
+  return all;
+}
+
+// The deletes that would free this member lie behind puts that it cannot store.
+void RaftActor::ask_for_smaller_state() noexcept {
+  if (!stalled() || repair_.active() || snapshot_progress_ || !disk_->exhausted_by_state()) return;
+  const NodeId leader = consensus_.soft.leader;
+  const std::optional<wire::SpaceReport> report = space_.report_of(leader);
+  if (!report || report->state_bytes >= disk_->replacement_bytes_max()) return;
+  const Index at_least = consensus_.core->metrics().last.index + 1;
+  consensus_.cast(leader, wire::cast_digest, wire::encode(wire::SnapshotWanted{at_least}));
+}
+
+// Safety: the state is expendable. A quorum of other voters has applied more, and the sender holds
+// a newer snapshot that passed its audit. With any state in doubt, this one may be the evidence.
+bool RaftActor::may_replace_state(std::uint64_t snapshot_bytes) const noexcept {
+  return snapshot_bytes > 0 && snapshot_bytes <= disk_->replacement_bytes_max() &&
+         !any_raised(place_.alarms, kv::AlarmKind::corrupt) && !ports_.state.damage() &&
+         space_.others_applied(feed_.through() + 1);
+}
+
+// ---- what is said of it
+
+std::vector<NodeId> RaftActor::without_space() const {
+  std::vector<NodeId> members = space_.blocking();
+  const NodeId self = place_.identity.self.id;
+  if (full() && std::ranges::count(members, self) == 0) members.push_back(self);
+  return members;
+}
+
+std::string RaftActor::space_warning() const {
+  constexpr const char* refused = "writes are refused, except deletes and compactions";
+  if (quota_.exceeded() && !disk_decision_.full) return quota_.words() + "; " + refused;
+  std::string text = disk_->describe();
+  std::string others;
+  for (const NodeId id : space_.blocking()) {
+    const Member* member = consensus_.core->config().find(id);
+    if (member == nullptr || id == place_.identity.self.id) continue;
+    others += (others.empty() ? "" : ", ") + member->name;
+  }
+  if (!others.empty()) text += (text.empty() ? "" : "; ") + ("members with a full disk: " + others);
+  if (text.empty()) return text;
+  const bool refuses = !others.empty() || admission_.lacks_space(Admission::Source::client);
+  return text + "; " + (refuses ? refused : "the other members store the writes");
+}
+
+}  // namespace aspen::replica

@@ -1,0 +1,95 @@
+#include "node/replica/disk/quorum_space.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/replica/pieces.h"
+
+namespace aspen::replica {
+namespace {
+
+class QuorumSpaceTest : public testing::Test {
+ protected:
+  using Verdict = QuorumSpace::Verdict;
+  using Level = wire::SpaceLevel;
+
+  QuorumSpaceTest() {
+    pieces.lead();
+    const raft::Metrics metrics = pieces.consensus.core->metrics();
+    pieces.from(3, raft::AppendReply{metrics.soft.term, metrics.peers.at(1).epoch, true,
+                                     metrics.last.index, Term()});
+    says(1, Level::available);
+  }
+  void says(std::uint64_t member, Level level, std::uint64_t writable_bytes = 1'000'000) {
+    const Index last = pieces.consensus.core->metrics().last.index;
+    const wire::SpaceReport report{level, writable_bytes, last, Index(10 * member), 0};
+    member == 1 ? space.report(NodeId(1), report) : space.reported(NodeId(member), report);
+  }
+
+  Pieces pieces;
+  QuorumSpace space{pieces.consensus};
+};
+
+TEST_F(QuorumSpaceTest, RefusesPutsOnlyWithoutAQuorumThatHasSpace) {
+  says(2, Level::full);
+  says(3, Level::available);
+  EXPECT_EQ(space.verdict(), Verdict::admit);
+  says(3, Level::full);
+  EXPECT_EQ(space.verdict(), Verdict::refuse);
+  EXPECT_EQ(space.blocking(), (std::vector<NodeId>{NodeId(2), NodeId(3)}));
+}
+
+TEST_F(QuorumSpaceTest, HoldsPutsBackWhileThoseInFlightMayFillTheQuorum) {
+  says(2, Level::full);
+  says(3, Level::available, 1000);
+  space.admitted(999);
+  EXPECT_EQ(space.verdict(), Verdict::admit);
+  space.admitted(1);
+  EXPECT_EQ(space.verdict(), Verdict::wait);
+}
+
+TEST_F(QuorumSpaceTest, AFullVoterDoesNotStandInForOneThatHasNotAnsweredThisLeader) {
+  says(2, Level::available);
+  says(3, Level::full);
+  EXPECT_EQ(space.verdict(), Verdict::wait);
+}
+
+TEST_F(QuorumSpaceTest, AMemberThatDoesNotReportNeitherBlocksNorTakesOver) {
+  says(2, Level::full);
+  EXPECT_EQ(space.verdict(), Verdict::admit);
+  says(1, Level::full);
+  says(2, Level::available);
+  EXPECT_FALSE(space.leader_should_change());
+  says(3, Level::available);
+  EXPECT_TRUE(space.leader_should_change());
+}
+
+TEST_F(QuorumSpaceTest, ForgetsTheReportOfAMemberThatMayHaveBeenDowngraded) {
+  says(2, Level::full);
+  says(3, Level::full);
+  space.linked(NodeId(3));
+  says(1, Level::available);
+  EXPECT_EQ(space.verdict(), Verdict::admit);
+}
+
+TEST_F(QuorumSpaceTest, OnlyOtherVotersProveThatAStateIsExpendable) {
+  says(3, Level::available);
+  EXPECT_FALSE(space.others_applied(Index(5)));
+  says(2, Level::available);
+  EXPECT_TRUE(space.others_applied(Index(20)));
+  EXPECT_FALSE(space.others_applied(Index(21)));
+  pieces.clock.advance(std::chrono::seconds(3));
+  EXPECT_FALSE(space.others_applied(Index(5))) << "the reports are too old";
+}
+
+TEST_F(QuorumSpaceTest, ReportsAChangeAtOnceAndElseSeldom) {
+  EXPECT_EQ(pieces.take_casts().size(), 2U);
+  says(1, Level::available);
+  EXPECT_TRUE(pieces.take_casts().empty());
+  says(1, Level::full);
+  const std::vector<OutgoingCast> casts = pieces.take_casts();
+  ASSERT_EQ(casts.size(), 2U);
+  EXPECT_EQ(wire::decode_space(casts[0].payload).value().level, Level::full);
+}
+
+}  // namespace
+}  // namespace aspen::replica
