@@ -23,15 +23,16 @@ enum class Profile : std::uint8_t {
   swarm,  // the default
   storm,  // every family of faults is on
   calm,   // three nodes, 200 operations a second, no faults: the figure of speed
+  disk,   // small disks that fill up; only for the whole node
 };
 // A simulator's names of them, for --profile.
 struct ProfileNames {
-  const char* names[3];
+  const char* names[4];  // null: it has no such profile
 
   const char* operator[](Profile profile) const { return names[static_cast<int>(profile)]; }
   [[nodiscard]] std::optional<Profile> find(std::string_view name) const {
-    for (const Profile each : {Profile::swarm, Profile::storm, Profile::calm}) {
-      if (name == (*this)[each]) return each;
+    for (const Profile each : {Profile::swarm, Profile::storm, Profile::calm, Profile::disk}) {
+      if ((*this)[each] != nullptr && name == (*this)[each]) return each;
     }
     return std::nullopt;
   }

@@ -1,7 +1,7 @@
 # The product as it is, over simulated ports.
 add_library(aspen_sim_node STATIC border.cc coverage.cc faults.cc history.cc holders.cc host.cc
-            laggard.cc minimise.cc operator.cc plan.cc runner.cc tenants.cc transfers.cc
-            watchers.cc workload.cc workload_checks.cc world.cc ../promises.cc)
+            laggard.cc minimise.cc operator.cc plan.cc runner.cc small_disks.cc tenants.cc
+            transfers.cc watchers.cc workload.cc workload_checks.cc world.cc ../promises.cc)
 target_include_directories(aspen_sim_node PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(aspen_sim_node PUBLIC aspen_data_directory aspen_node_peers aspen_pipeline
                       aspen_replica aspen_links aspen_wal aspen_posix aspen_log_contract

@@ -38,7 +38,7 @@ std::string value_of(AttemptId attempt, std::size_t padding_bytes) {
 }
 
 AttemptId attempt_of(std::string_view value) {
-  if (value == foreign_value) return foreign_attempt;
+  if (value.starts_with(foreign_value)) return foreign_attempt;
   AttemptId attempt = 0;
   const auto parsed = std::from_chars(value.data(), value.data() + value.size(), attempt);
   return parsed.ec == std::errc() ? attempt : 0;

@@ -28,7 +28,7 @@ struct Arguments {
 };
 
 void declare_common(CLI::App& app, Arguments& a) {
-  app.add_option("--profile", a.profile, "node, node-storm or node-calm");
+  app.add_option("--profile", a.profile, "node, node-storm, node-calm or node-disk");
   app.add_option("--seconds", a.seconds, "simulated seconds of faults, before all heals")
       ->transform(as_seconds());
   app.add_option("--millis", a.millis, "the same in milliseconds")->transform(as_milliseconds());
@@ -44,7 +44,8 @@ bool read_options(Arguments& a) {
   const auto faults = parse_ranges(a.without_faults);
   const auto operations = parse_ranges(a.without_operations);
   if (!profile) {
-    std::fprintf(stderr, "aspen-sim: no profile %s; there are node, node-storm and node-calm\n",
+    std::fprintf(stderr,
+                 "aspen-sim: no profile %s; there are node, node-storm, node-calm and node-disk\n",
                  a.profile.c_str());
     return false;
   }
@@ -92,7 +93,9 @@ int main(int argc, char** argv) {
     a.batch.seeds = a.mutant_seeds;
     return tell_mutants(a.own_mutants ? own_mistakes() : all_mistakes(), only, a.batch.seeds,
                         [&a](const std::string& name) {
-                          return activate(name) ? run_batch(a.batch).failure : std::nullopt;
+                          BatchOptions batch = a.batch;
+                          if (needs_small_disks(name)) batch.run.profile = Profile::disk;
+                          return activate(name) ? run_batch(batch).failure : std::nullopt;
                         });
   }
   if (!read_options(a)) return 2;

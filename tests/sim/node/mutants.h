@@ -23,6 +23,12 @@ namespace aspen::sim::node {
   return all;
 }
 
+// Only the profile node-disk can notice it.
+[[nodiscard]] inline bool needs_small_disks(std::string_view name) {
+  return name == "space_not_reported" || name == "log_outranks_puts" ||
+         name == "full_follower_gets_no_snapshot";
+}
+
 // Makes the mistake in this process, until another is chosen. False if there is none of that name.
 [[nodiscard]] inline bool activate(std::string_view name) {
   return choose_mistake(all_mistakes(), name);

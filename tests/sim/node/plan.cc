@@ -11,6 +11,7 @@
 #include "node/base/limits.h"
 #include "tests/contract/memory_state_store.h"
 #include "tests/sim/dice.h"
+#include "tests/sim/node/small_disks.h"
 
 namespace aspen::sim::node {
 
@@ -178,7 +179,7 @@ Plan draw_plan(std::uint64_t seed, Profile profile, Time horizon) {
   plan.profile = profile;
   plan.horizon = horizon;
   if (profile == Profile::calm) return plan;
-  draw_swarm(plan, Prng(seed).split("plan"));
+  (profile == Profile::disk ? draw_small_disks : draw_swarm)(plan, Prng(seed).split("plan"));
   return plan;
 }
 

@@ -21,7 +21,7 @@ namespace aspen::sim::node {
 // Stands for the node that leads when the fault happens.
 inline constexpr std::uint32_t the_leader = 255;
 
-inline constexpr ProfileNames profiles{{"node", "node-storm", "node-calm"}};
+inline constexpr ProfileNames profiles{{"node", "node-storm", "node-calm", "node-disk"}};
 
 enum class Family : std::uint8_t {
   reset,          // all connections of a pair break, in the middle of a frame

@@ -17,6 +17,10 @@ TEST(NodeSimulator, StormySeedsAreClean) {
   expect_clean(BatchOptions{{.seeds = 20}, {Profile::storm, 10 * second}});
 }
 
+TEST(NodeSimulator, SeedsWithSmallDisksAreClean) {
+  expect_clean_share(BatchOptions{{}, {Profile::disk}}, 100);
+}
+
 // Seeds that found a mistake, of the product or of a check, when they were fresh.
 TEST(NodeSimulator, SeedsThatFoundSomethingAreClean) {
   for (const std::uint64_t seed : {

@@ -11,6 +11,7 @@
 #include "tests/sim/node/holders.h"
 #include "tests/sim/node/laggard.h"
 #include "tests/sim/node/operator.h"
+#include "tests/sim/node/small_disks.h"
 #include "tests/sim/node/tenants.h"
 #include "tests/sim/node/transfers.h"
 #include "tests/sim/node/watchers.h"
@@ -228,6 +229,7 @@ Report World::run(const std::function<void()>& script) {
   if (!plan_.faults_from_start) faults_->start();
   const Time begin = now();
   if (script && !violated()) script();
+  if (plan_.profile == Profile::disk && !violated()) SmallDisks(*this).run();
   static_cast<void>(run_until(begin + plan_.horizon, [] { return false; }));
   counters_.healthy_us = now() - begin;
   if (!violated()) heal();
