@@ -1,15 +1,20 @@
 aspen_python_test(lifecycle_model_test LABEL unit SCRIPT model_test.py)
 aspen_python_test(lifecycle_test LABEL interop EXTENDED TIMEOUT 1800
   NEEDS aspen-node aspen-etcd aspenctl
-  SCRIPT run --cover --without prefixes --without standbys
+  SCRIPT run --cover --without disks --without prefixes --without standbys
          --steps 8 --seed 444 --seed 694 --seed 309 --seed 515)
 aspen_python_test(lifecycle_short_test LABEL interop EXTENDED TIMEOUT 900
   NEEDS aspen-node aspen-etcd aspenctl
   SCRIPT run --without etcd --without releases --without prefixes --without standbys
-         --steps 6 --seed 141)
+         --without disks --steps 6 --seed 141)
 aspen_python_test(lifecycle_prefix_test LABEL interop EXTENDED TIMEOUT 900
   NEEDS aspen-node aspen-etcd aspenctl
-  SCRIPT run --without etcd --without releases --without standbys --steps 7 --seed 41)
+  SCRIPT run --without etcd --without releases --without standbys --without disks
+         --steps 7 --seed 41)
 aspen_python_test(lifecycle_standby_test LABEL interop EXTENDED TIMEOUT 900
   NEEDS aspen-node aspen-etcd aspenctl
-  SCRIPT run --without etcd --without releases --without prefixes --steps 6 --seed 241)
+  SCRIPT run --without etcd --without releases --without prefixes --without disks
+         --steps 6 --seed 241)
+aspen_python_test(lifecycle_disk_test LABEL interop EXTENDED TIMEOUT 900
+  NEEDS aspen-node aspen-etcd aspenctl
+  SCRIPT run --without etcd --without releases --only fill-cluster --steps 4 --seed 1)

@@ -1,6 +1,6 @@
 """The processes and disks of a run. A node runs aspen-node or aspen-etcd of any release, or etcd.
 
-Each node has a tmpfs of its own, so this needs a private mount namespace.
+Each node has a volume of its own, so this needs a private mount namespace.
 """
 import concurrent.futures
 import json
@@ -39,8 +39,9 @@ def execute(*command):
 
 
 class Nodes(Cluster):
-    def __init__(self, folder, program):
+    def __init__(self, folder, program, ext4=False):
         super().__init__(SPARE + 1, folder, segment=None, founders=3)
+        self.ext4 = ext4
         self.kinds = [program] * len(self)
         self.members = [0, 1, 2]
         self.joined = set()  # the nodes that start with --initial-cluster-state existing
@@ -50,8 +51,31 @@ class Nodes(Cluster):
         # A process dies with the thread that started it, and this thread lasts.
         self.starter = concurrent.futures.ThreadPoolExecutor(1)
         for i in range(len(self)):
-            execute("mount", "-t", "tmpfs", "-o", f"size={DISK}", "none", self.disk(i))
+            self.mount(i)
             os.mkdir(self.data_dir(i), 0o700)
+
+    def mount(self, i):
+        if not self.ext4:
+            return execute("mount", "-t", "tmpfs", "-o", f"size={DISK}", "none", self.disk(i))
+        image = f"{self.disk(i)}.ext4"
+        execute("truncate", "-s", DISK, image)
+        execute("mkfs.ext4", "-q", image)
+        execute("mount", "-o", "loop", image, self.disk(i))
+        os.unlink(image)
+
+    def limit_disk(self, i, free):
+        """Leaves so many bytes free. A tmpfs shrinks, as a file on it would take memory."""
+        usage = shutil.disk_usage(self.disk(i))
+        if self.ext4:
+            execute("fallocate", "-l", usage.free - free, self.disk(i) / "limit")
+        else:
+            execute("mount", "-o", f"remount,size={usage.used + free}", self.disk(i))
+
+    def unlimit_disk(self, i):
+        if self.ext4:
+            (self.disk(i) / "limit").unlink()
+        else:
+            execute("mount", "-o", f"remount,size={DISK}", self.disk(i))
 
     def disk(self, i):
         return pathlib.Path(self.dir, self.name(i))

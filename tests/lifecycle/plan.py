@@ -30,7 +30,7 @@ class State:
 class Operation:
     """A subclass registers itself under its name in kebab case."""
     weight = 1
-    needs = None  # "etcd", "releases", "prefixes" or "standbys"
+    needs = None  # "etcd", "releases", "prefixes", "standbys" or "disks"
     programs = ("aspen-node", "aspen-etcd")
     before_leases = False  # whether the load must not grant a lease until this has run
 
@@ -54,15 +54,17 @@ class Operation:
         return f"{self.name}({', '.join(shown)})"
 
 
-def available(without):
-    return [kind for _, kind in sorted(REGISTRY.items()) if kind.needs not in without]
+def available(without, only=()):
+    return [kind for name, kind in sorted(REGISTRY.items())
+            if kind.needs not in without and (not only or name in only)]
 
 
-def draw(seed, length, without):
+def draw(seed, length, without, only=()):
     """(the first program, the steps). A step is a list of operations that run concurrently."""
     dice = random.Random(seed)
-    first = dice.choice(["aspen-node"] * 3 + ["aspen-etcd"] + ["etcd"] * ("etcd" not in without))
-    state, steps, kinds = State(first, [0, 1, 2]), [], available(without)
+    may_convert = "etcd" not in without and not only
+    first = dice.choice(["aspen-node"] * 3 + ["aspen-etcd"] + ["etcd"] * may_convert)
+    state, steps, kinds = State(first, [0, 1, 2]), [], available(without, only)
     # Each seed favours some operations, so that rare combinations come up.
     weights = [kind.weight * dice.choice((0.3, 1, 3)) for kind in kinds]
     while len(steps) < length or state.program == "etcd":  # the final checks are for Aspen

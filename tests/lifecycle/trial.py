@@ -17,9 +17,9 @@ from operations.storage import compact, delete_bulk
 class Trial:
     """Operations get this as `run`."""
 
-    def __init__(self, seed, program, folder, releases):
+    def __init__(self, seed, program, folder, releases, ext4):
         self.seed, self.releases = seed, releases
-        self.model, self.nodes = Model(), Nodes(folder, program)
+        self.model, self.nodes = Model(), Nodes(folder, program, ext4)
         self.archive, self.load = Archive(self.model, self.nodes), Load(self)
         self.failures = {}  # kind: the first detail
         self.operations, self.answers = collections.Counter(), collections.Counter()

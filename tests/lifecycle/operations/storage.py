@@ -10,7 +10,7 @@ import load
 from client import COMPACTED, NO_SPACE, Failed, eventually, span, transport
 from gateway_client import coded
 from model import Delete, Put, require
-from nodes import DISK, MIB, SEGMENT, execute
+from nodes import MIB, SEGMENT
 from plan import ALL_NODES, BULK, HISTORY, REDUNDANCY, Operation
 
 from .members import SIGNALS, replace
@@ -116,7 +116,7 @@ class FillDisk(Operation):
 
     def apply(self, run):
         disk, client = run.nodes.disk(self.node), run.nodes.roots[self.node]
-        execute("mount", "-o", f"remount,size={shutil.disk_usage(disk).used + 4 * SEGMENT}", disk)
+        run.nodes.limit_disk(self.node, 4 * SEGMENT)
 
         def refuses():
             # The node may free space meanwhile, so each attempt fills the disk again.
@@ -134,7 +134,7 @@ class FillDisk(Operation):
         eventually(refuses, "a member with a full disk refuses writes")
         time.sleep(self.full_s)
         (disk / "filler").unlink()
-        execute("mount", "-o", f"remount,size={DISK}", disk)
+        run.nodes.unlimit_disk(self.node)
 
 
 def damage(path, position):
