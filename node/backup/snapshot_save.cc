@@ -164,7 +164,7 @@ Attempt<Source> newest_of(const client::Options& options) {
   return newest;
 }
 
-Failure none_is_current(const std::vector<Failure>& refusals, const SaveOptions& save) {
+Failure none_is_current(const std::vector<Failure>& refusals, bool advise_stale) {
   ASPEN_ASSERT(!refusals.empty());
   std::string text = "no backup was made";
   bool answered = false;
@@ -173,7 +173,7 @@ Failure none_is_current(const std::vector<Failure>& refusals, const SaveOptions&
     text += one.message + " (" + one.endpoint + ")";
     answered = answered || one.conclusion != client::Conclusion::unreachable;
   }
-  if (answered && !save.allow_stale) {
+  if (answered && advise_stale) {
     text += "\nAfter permanent quorum loss, use --allow-stale to save the newest surviving data";
   }
   return {client::Conclusion::refused, text, "", Code::ok, 0, client::joined(refusals).reason};
@@ -189,6 +189,7 @@ Outcome<SavedSnapshot> save_snapshot(const client::Options& options, const SaveO
     return tl::unexpected(trial.error());
   }
   std::vector<Failure> refusals;
+  bool has_quorum = false;
   for (const std::string& endpoint : options.endpoints) {
     auto source = reach(options, endpoint);
     const Attempt<void> current =
@@ -196,6 +197,7 @@ Outcome<SavedSnapshot> save_snapshot(const client::Options& options, const SaveO
     // A standby whose base copy is incomplete has nothing that could be restored.
     if (!current && current.error().failure.reason == Reason::not_primary)
       return tl::unexpected(current.error().failure);
+    has_quorum = has_quorum || current.has_value();
     if (current && save.admit) {
       const auto admitted = save.admit(
           {options, ClusterId(source->state.cluster_id()), source->revision, source->history});
@@ -207,11 +209,11 @@ Outcome<SavedSnapshot> save_snapshot(const client::Options& options, const SaveO
     if (saved.error().of == SaveFailure::Of::file) return tl::unexpected(saved.error().failure);
     refusals.push_back(saved.error().failure);
   }
-  if (!save.allow_stale) return tl::unexpected(none_is_current(refusals, save));
+  if (!save.allow_stale) return tl::unexpected(none_is_current(refusals, !has_quorum));
   const auto newest = newest_of(options);
   if (!newest) {
     const bool silent = newest.error().failure.message.empty();
-    return tl::unexpected(silent ? none_is_current(refusals, save) : newest.error().failure);
+    return tl::unexpected(silent ? none_is_current(refusals, false) : newest.error().failure);
   }
   const Attempt<SavedSnapshot> saved = save_from(*newest, **store, save);
   if (!saved) return tl::unexpected(saved.error().failure);

@@ -38,6 +38,9 @@ std::string next_step(const client::Failure& failure) {
   if (failure.reason == Reason::login_required) {
     return "with authentication enabled, log in with --user, --token-file or a client certificate";
   }
+  if (failure.code == Code::no_space && !failure.endpoint.empty()) {
+    return "`aspenctl cluster status` names the full members, their volumes and what fills them";
+  }
   if (failure.code != Code::no_leader || failure.reason == Reason::quorum_loss) return "";
   return "a majority of the voters must be running and able to reach each other; check `aspenctl "
          "cluster status`";

@@ -273,28 +273,38 @@ void check_space(const Survey& survey, Findings& out) {
   const auto size_of = [&fullest](const char* metric) {
     return size_text(static_cast<std::uint64_t>(value_of(fullest->metrics, metric)));
   };
-  const bool full = fullest->full;
+  // A full member's warning names its volume, what fills it, and whether writes are refused.
+  std::string names;
+  std::string reports;
+  for (const MemberSurvey& member : survey.members) {
+    if (!member.full) continue;
+    names += (names.empty() ? "" : ", ") + member.name;
+    if (!member.warning.empty())
+      reports += fmt::format(" {} reports: {}.", member.name, member.warning);
+  }
+  const bool full = !names.empty();
+  const Severity severity = full ? Severity::critical : Severity::warning;
   if (others_fill_the_disk(*fullest)) {
     return out.push_back(
-        {"storage_full", full ? Severity::critical : Severity::warning,
-         fmt::format("Other files {} the disk of {}{}.", full ? "fill" : "nearly fill",
-                     fullest->name, full ? ", so it refuses writes" : ""),
-         fmt::format("Of the disk's {}, {} are free. The state takes {}, and the Raft log {}.",
+        {"storage_full", severity,
+         fmt::format("Other files {} the disk of {}.", full ? "fill" : "nearly fill",
+                     fullest->name),
+         fmt::format("Of the disk's {}, {} are free. The state takes {}, and the Raft log {}.{}",
                      size_of("aspen_disk_size_bytes"), size_of("aspen_disk_free_bytes"),
-                     size_of("aspen_db_size_bytes"), size_of("aspen_log_size_bytes")),
+                     size_of("aspen_db_size_bytes"), size_of("aspen_log_size_bytes"), reports),
          "Delete or move what else is on that file system, or enlarge it."});
   }
   out.push_back(
-      {"storage_full", full ? Severity::critical : Severity::warning,
-       full ? fmt::format("The storage of {} is full, so it refuses writes.", fullest->name)
+      {"storage_full", severity,
+       full ? fmt::format("The storage of {} is full.", names)
             : fmt::format("The storage of {} is nearly full.", fullest->name),
        fullest->metrics.empty()
-           ? fmt::format("It reports: {}.", fullest->warning)
-           : fmt::format("The state holds {}; its quota or disk allows {}.",
-                         size_of("aspen_db_in_use_bytes"), size_of("aspen_db_capacity_bytes")),
+           ? reports.substr(reports.empty() ? 0 : 1)
+           : fmt::format("The state of {} holds {}; its quota or disk allows {}.{}", fullest->name,
+                         size_of("aspen_db_in_use_bytes"), size_of("aspen_db_capacity_bytes"),
+                         reports),
        "Find what fills it with `aspenctl usage`, then delete keys and compact. Or enlarge the "
-       "disk, or raise "
-       "--quota-bytes."});
+       "disk, or raise --quota-bytes."});
 }
 
 }  // namespace aspen::diagnosis

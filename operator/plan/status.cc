@@ -137,7 +137,8 @@ std::string full_disks(const View& view) {
   }
   if (list.empty()) return {};
   return "The disk of " + list + " is full" +
-         (refuses_writes(view) ? ", and writes are rejected" : ", and accepts no new log entries") +
+         (refuses_writes(view) ? ", and writes are rejected"
+                               : ", but the other members store the writes") +
          ": delete keys and compact old revisions, or enlarge the volume" + numbers;
 }
 
