@@ -295,7 +295,7 @@ groups:
       severity: critical
     annotations:
       summary: The disk of member {{ $labels.namespace }}/{{ $labels.pod }} is full.
-      description: The member rejects writes, except deletes and compactions. It still votes and serves reads.
+      description: The member falls behind if writes go on. The cluster rejects writes when a majority is full.
       runbook_url: runbooks.md#aspendiskfull
   - alert: AspenDiskFillingUp
     expr: max by (namespace, aspen_io_cluster, pod) (aspen_disk_free_bytes / aspen_disk_size_bytes) < 0.15
