@@ -198,7 +198,7 @@ void Call::respond(std::size_t response_bytes, const std::function<Message()>& e
   if (end_) return;
   ASPEN_ASSERT(!route_.operation.streams());
   if (!route_.shared.responses.take(response_bytes)) {
-    const bool read = route_.operation.effect == Effect::read;
+    const bool read = read_only_ || route_.operation.effect == Effect::read;
     lock.unlock();
     return end(Error{read ? Code::overloaded : Code::timed_out}, etcd_status);
   }

@@ -135,6 +135,8 @@ class Call final : public std::enable_shared_from_this<Call> {
   [[nodiscard]] observability::Requester requester() const noexcept;
   // The keys of the request, for the observer.
   void note_keys(std::vector<observability::KeyAccess> keys);
+  // The method may write, but this request does not. Call it before the request is submitted.
+  void note_read_only() noexcept { read_only_ = true; }
   // Runs `action` unless the call has ended. Meanwhile the server cannot be destroyed.
   void unless_ended(const std::function<void()>& action);
 
@@ -197,6 +199,7 @@ class Call final : public std::enable_shared_from_this<Call> {
   std::size_t received_bytes_ = 0;  // of the first request
   std::size_t streamed_bytes_ = 0;
   bool has_turn_ = false;  // it has entered the fair queue
+  bool read_only_ = false;
 
   mutable std::mutex mutex_;  // guards the rest, until `end_` is set
   std::shared_ptr<StreamHandler> handler_;

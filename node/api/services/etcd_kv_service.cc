@@ -5,6 +5,7 @@
 #include "node/api/services/range_stream.h"
 #include "node/api/services/services.h"
 #include "node/api/services/watch_handler.h"
+#include "node/kv/validate.h"
 #include "node/wire/etcd_codec.h"
 
 namespace aspen::services {
@@ -47,6 +48,13 @@ void range(const CallPtr& call, etcdserverpb::RangeRequest& request) {
          });
 }
 
+void txn(const CallPtr& call, etcdserverpb::TxnRequest& request) {
+  kv::TxnRequest typed = decode_noting_keys(call, request);
+  if (kv::is_read_only(typed)) call->note_read_only();
+  serve<etcdserverpb::TxnResponse>(
+      call, std::move(typed), [](auto& body, auto& out) { wire::encode(std::move(body), out); });
+}
+
 void range_stream(const CallPtr& call, etcdserverpb::RangeRequest& request) {
   call->attach(std::make_shared<RangeStream>(call, decode_noting_keys(call, request)));
 }
@@ -64,7 +72,7 @@ void add_kv_services(rpc::Router& router) {
   routes.add("RangeStream", on<pb::RangeRequest>(range_stream));
   routes.add("Put", kv_handler<pb::PutRequest, pb::PutResponse>());
   routes.add("DeleteRange", kv_handler<pb::DeleteRangeRequest, pb::DeleteRangeResponse>());
-  routes.add("Txn", kv_handler<pb::TxnRequest, pb::TxnResponse>());
+  routes.add("Txn", on<pb::TxnRequest>(txn));
   routes.add("Compact", kv_handler<pb::CompactionRequest, pb::CompactionResponse>());
   ServiceRoutes{router, pipeline::watch_service}.add("Watch", watch);
 }

@@ -142,6 +142,23 @@ TEST_F(Answers, OfAWriteWithoutRoomBecomeAnUnknownOutcome) {
   EXPECT_EQ(code, "timed_out");
 }
 
+TEST_F(Answers, OfAReadOnlyTransactionWithoutRoomAreRefused) {
+  service.on_txn = [](const kv::TxnRequest&, const pipeline::RequestContext&, auto done) {
+    kv::RangeResponse found;
+    found.kvs.push_back({"k", 1, 1, 1, std::string(large, 'v'), 0});
+    kv::TxnResponse body;
+    body.responses.push_back({std::move(found)});
+    done(reply(std::move(body)));
+  };
+  const SlowReader slow(address());
+  wait_until_answered();
+  ::grpc::ClientContext context;
+  etcdserverpb::TxnRequest request;
+  request.add_success()->mutable_request_range()->set_key("k");
+  etcdserverpb::TxnResponse response;
+  EXPECT_EQ(kv->Txn(&context, request, &response).error_message(), "etcdserver: too many requests");
+}
+
 TEST_F(Answers, OfAnySizeAreGivenWhereTheyAreAlone) {
   server.reset();
   options.answers_bytes_max = 1;
