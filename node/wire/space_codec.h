@@ -15,7 +15,7 @@ namespace aspen::wire {
 enum class SpaceLevel : std::uint8_t {
   available,
   full,
-  stalled,  // full, and it drops the leader's puts
+  stalled,  // it has no space for the leader's puts, or for the snapshot that it needs
 };
 
 struct SpaceReport {

@@ -122,10 +122,10 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
     actor::TimerHandle again;
   };
 
-  // The last one, for lack of space.
-  struct DroppedAppend {
+  // Something of the leader that this follower had no space for.
+  struct Stall {
     Term term;
-    Instant until;  // it counts as a stall
+    Instant until;  // unless it happens again
     bool puts = false;
   };
 
@@ -189,6 +189,9 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   [[nodiscard]] bool drops(PeerMessage& message) noexcept;
   // This follower drops its leader's entries.
   [[nodiscard]] bool stalled() const noexcept;
+  // It cannot acknowledge the leader's next put: it has no space for that, or for a snapshot.
+  [[nodiscard]] bool blocks_puts() const noexcept;
+  [[nodiscard]] bool lasts(const Stall& stall) const noexcept;
   void ask_for_smaller_state() noexcept;
   [[nodiscard]] bool may_replace_state(std::uint64_t snapshot_bytes) const noexcept;
   [[nodiscard]] bool full() const noexcept { return disk_decision_.full || quota_.exceeded(); }
@@ -237,7 +240,9 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   std::shared_ptr<DiskBudget> disk_;
   DiskDecision disk_decision_;
   QuorumSpace space_;
-  DroppedAppend dropped_;
+  Stall dropped_;  // an append
+  Stall refused_snapshot_;
+  Instant next_overtaken_log_;
   Instant next_free_space_at_;
   LogReads log_reads_;
   ParkedMessages parked_;

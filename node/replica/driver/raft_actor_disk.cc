@@ -42,9 +42,9 @@ void RaftActor::measure_disk() noexcept {
   if (was_full && !disk_decision_.full) ports_.log.info("raft", "the disk has free space again");
   if (place_.identity.removed) return;
   using wire::SpaceLevel;
-  const SpaceLevel level = !disk_decision_.full         ? SpaceLevel::available
-                           : stalled() && dropped_.puts ? SpaceLevel::stalled
-                                                        : SpaceLevel::full;
+  const SpaceLevel level = blocks_puts()         ? SpaceLevel::stalled
+                           : disk_decision_.full ? SpaceLevel::full
+                                                 : SpaceLevel::available;
   const Index stored = repair_.active() ? metrics.stable : feed_.applied();
   const bool intact = !place_.unusable_state();
   space_.report(place_.identity.self.id, {level, disk_decision_.writable_bytes, stored,
@@ -71,16 +71,23 @@ void RaftActor::free_disk_space() noexcept {
 
 // ---- an exhausted follower
 
+bool RaftActor::lasts(const Stall& stall) const noexcept {
+  return stall.term == consensus_.core->soft().term && consensus_.now() < stall.until;
+}
+
 bool RaftActor::stalled() const noexcept {
-  return disk_decision_.full && disk_decision_.exhausted &&
-         dropped_.term == consensus_.core->soft().term && consensus_.now() < dropped_.until;
+  return disk_decision_.full && disk_decision_.exhausted && lasts(dropped_);
+}
+
+bool RaftActor::blocks_puts() const noexcept {
+  return (stalled() && dropped_.puts) || (lasts(refused_snapshot_) && !repair_.active());
 }
 
 // The leader sees a peer that loses messages.
 bool RaftActor::drops(PeerMessage& message) noexcept {
   // Other files filled a majority of the disks at once, and the puts in flight did not fit. No
   // delete can pass them, so these members elect one of their own, whose log replaces those puts.
-  if (space_.quorum_is_stalled() && stalled()) {
+  if (space_.quorum_is_stalled() && blocks_puts()) {
     const std::optional<wire::SpaceReport> sender = space_.report_of(message.from.id);
     if (!sender || sender->level != wire::SpaceLevel::stalled) return true;
   }
@@ -96,6 +103,7 @@ bool RaftActor::drops(PeerMessage& message) noexcept {
   if (first == entries.end() || !holds(append->prev)) return false;  // nothing is written
   const auto refused = first + static_cast<std::ptrdiff_t>(disk_->take({first, entries.end()}));
   dropped_ = {};
+  if (refused != first) refused_snapshot_ = {};
   if (refused == entries.end()) return false;
   dropped_ = {append->term, consensus_.now() + stall_timeouts * options_.election_timeout,
               !DiskBudget::frees_space(*refused)};

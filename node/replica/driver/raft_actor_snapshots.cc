@@ -15,6 +15,9 @@ namespace aspen::replica {
 namespace {
 // Release 0.3.0 introduced both this format and the sender's audit.
 constexpr std::uint8_t audited_snapshots_format = kv::command_format_large;
+// The sender may have to make another checkpoint first.
+constexpr Duration next_offer_timeout = std::chrono::seconds(30);
+constexpr Duration overtaken_log_interval = std::chrono::seconds(30);
 }  // namespace
 
 // ---- the sending side
@@ -61,7 +64,8 @@ void RaftActor::permit_purge() noexcept {
   const LogRetention::Purge purge =
       retention_.purge(*log_, {std::max(sizes.on_disk_bytes, sizes.in_use_bytes),
                                disk_decision_.log_headroom_bytes, disk_decision_.log_bytes_max});
-  if (purge.overtakes) {
+  if (purge.overtakes && consensus_.now() >= next_overtaken_log_) {
+    next_overtaken_log_ = consensus_.now() + overtaken_log_interval;
     ports_.log.warn(
         snapshot_component,
         "the log outgrew its limit before a member caught up, so the member needs "
@@ -114,7 +118,9 @@ void RaftActor::on(SnapshotRoom&& message, Context&) noexcept {
   if (!is_current(message.boot)) return;
   const bool news = message.missing != snapshot_room_.missing;
   snapshot_room_ = std::move(message);
+  refused_snapshot_ = {};
   if (snapshot_room_.missing.empty()) return;
+  refused_snapshot_ = {consensus_.core->soft().term, consensus_.now() + next_offer_timeout};
   if (!repair_.active() && may_replace_state(snapshot_room_.snapshot_bytes)) {
     return begin_replacement();
   }

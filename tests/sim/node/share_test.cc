@@ -21,6 +21,14 @@ TEST(NodeSimulator, SeedsWithSmallDisksAreClean) {
   expect_clean_share(BatchOptions{{}, {Profile::disk}}, 100);
 }
 
+// In each, a member that had no space for a snapshot counted as one that could store puts.
+TEST(NodeSimulator, SeedsWithSmallDisksThatFoundSomethingAreClean) {
+  for (const std::uint64_t seed : {154UL, 191UL, 634UL}) {
+    const Report report = run_seed(seed, {Profile::disk});
+    EXPECT_FALSE(report.violation) << report.violation->check << ": " << report.violation->text;
+  }
+}
+
 // Seeds that found a mistake, of the product or of a check, when they were fresh.
 TEST(NodeSimulator, SeedsThatFoundSomethingAreClean) {
   for (const std::uint64_t seed : {
