@@ -206,7 +206,7 @@ std::unique_ptr<StateIterator> MemoryStateStore::iterator(std::string_view lower
 
 Result<void> MemoryStateStore::write(const StateBatch& batch) {
   if (write_error_) return tl::unexpected(*write_error_);
-  if (takes_disk_space_ && files_->free_bytes("/") == 0U) {
+  if (buffer_bytes_ && files_->free_bytes("/") == 0U) {
     return fail(Code::no_space, "state store: the disk is full");
   }
   Rows& rows = own_rows();
@@ -229,6 +229,11 @@ Result<void> MemoryStateStore::write(const StateBatch& batch) {
     undo.push_back({std::string(operation.key), exchange(rows, operation.key, std::move(value))});
   }
   ++writes_;
+  buffered_bytes_ += batch.size_bytes();
+  if (buffer_bytes_ && buffered_bytes_ >= *buffer_bytes_) {
+    buffered_bytes_ = 0;
+    flush_some(unflushed_.size());
+  }
   return {};
 }
 
@@ -277,7 +282,7 @@ Result<void> MemoryStateStore::checkpoint(const std::string& directory) {
     auto file = files_->open(file_name(directory, number), OpenMode::create_new);
     if (!file) return tl::unexpected(file.error());
     const std::string_view part = std::string_view(text).substr(at, size);
-    if (takes_disk_space_) linked_.emplace_back(file_name("", number), part.size());
+    if (buffer_bytes_) linked_.emplace_back(file_name("", number), part.size());
     if (auto written = (*file)->write(0, std::span(&part, 1)); !written) return written;
     if (auto synced = (*file)->sync(); !synced) return synced;
   }

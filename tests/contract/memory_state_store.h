@@ -76,7 +76,8 @@ class MemoryStateStore final : public StateStore {
   // From now on the state takes space of its file system (SimFileSystem::share_with_state):
   // writes fail when that is full, and files() has those of the last checkpoint that it still
   // fills.
-  void take_disk_space() noexcept { takes_disk_space_ = true; }
+  // It flushes by itself whenever it has taken `buffer_bytes`.
+  void take_disk_space(std::uint64_t buffer_bytes) noexcept { buffer_bytes_ = buffer_bytes; }
   [[nodiscard]] std::uint64_t disk_bytes() const;
   // Called when a copy was installed; empty: nobody is told.
   void on_install(std::function<void()> told) { installed_told_ = std::move(told); }
@@ -113,7 +114,8 @@ class MemoryStateStore final : public StateStore {
   std::optional<Error> write_error_;
   std::optional<Error> read_error_;
   std::uint64_t writes_ = 0;
-  bool takes_disk_space_ = false;
+  std::optional<std::uint64_t> buffer_bytes_;  // absent: it takes no disk space
+  std::uint64_t buffered_bytes_ = 0;
   mutable std::optional<std::uint64_t> disk_bytes_;            // absent: to be counted
   std::vector<std::pair<std::string, std::uint64_t>> linked_;  // files of the last checkpoint
   FileSystem* files_ = nullptr;

@@ -49,6 +49,7 @@ DiskDecision DiskBudget::measure(const Sizes& sizes, Instant now) {
   usage_.log = sizes.log;
   usage_.incoming_bytes = sizes.incoming_bytes;
   usage_.promised_bytes = sizes.promised_bytes;
+  usage_.unapplied_bytes = sizes.unapplied_bytes;
   log_stalled_ = log_stalled_ && log_free.value_or(free) < admission_floor(reserve_bytes_);
   usage_.log_refused = sizes.log_refused || log_stalled_;
   const bool was_exhausted = decision_.exhausted;

@@ -34,6 +34,7 @@ class DiskBudget {
     LogSpace log{};
     std::uint64_t incoming_bytes = 0;
     std::uint64_t promised_bytes = 0;
+    std::uint64_t unapplied_bytes = 0;
     bool log_refused = false;
     std::uint64_t preallocated_bytes = 0;  // of entries that the log takes without free space
     bool log_is_written = false;           // no entry is on its way: preallocated_bytes is exact

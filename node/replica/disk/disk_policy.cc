@@ -77,7 +77,8 @@ DiskDecision decide(const DiskUsage& usage, std::uint64_t reserve_bytes,
   out.needed_bytes = reserve_bytes + reserve_bytes / 16;
   out.full = history.was_full ? refused || free < out.needed_bytes
                               : out.below_reserve && !can_reclaim(usage, reserve_bytes, history);
-  out.appendable_bytes = minus(free, reserve_bytes / 2) / space_per_entry_byte;
+  out.appendable_bytes =
+      minus(free, reserve_bytes / 2 + usage.unapplied_bytes) / space_per_entry_byte;
   out.headroom_bytes = out.full ? 0 : minus(free, reserve_bytes);
   out.writable_bytes =
       out.exhausted ? 0 : minus(free, admission_floor(reserve_bytes)) / space_per_entry_byte;

@@ -28,6 +28,7 @@ struct DiskUsage {
   std::uint64_t checkpoint_bytes = 0;  // of files that only checkpoints still link to
   std::uint64_t incoming_bytes = 0;    // of a snapshot that is being received
   std::uint64_t promised_bytes = 0;    // the rest of that snapshot
+  std::uint64_t unapplied_bytes = 0;   // of committed entries, which the state will still take
   // A write failed for lack of space. With a quota or without inodes, the volume still looks free.
   bool log_refused = false;
   bool state_refused = false;

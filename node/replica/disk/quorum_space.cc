@@ -17,7 +17,7 @@ void QuorumSpace::report(NodeId self, const wire::SpaceReport& own) {
   const Instant now = consensus_.now();
   const Config& config = consensus_.core->config();
   self_ = self;
-  own_full_ = own.level != SpaceLevel::available;
+  own_level_ = own.level;
   const std::optional<wire::SpaceReport> before = report_of(self);
   const bool news = !before || before->level != own.level || before->stored != own.stored;
   std::erase_if(reports_, [&](const auto& each) { return config.find(each.first) == nullptr; });
@@ -61,15 +61,26 @@ std::optional<wire::SpaceReport> QuorumSpace::report_of(NodeId member) const {
   return found->second.report;
 }
 
+const QuorumSpace::Position& QuorumSpace::position_at(Index index) const noexcept {
+  const auto after = std::ranges::upper_bound(positions_, index, {}, &Position::last);
+  return after == positions_.begin() ? *after : *std::prev(after);
+}
+
+std::uint64_t QuorumSpace::bytes_between(Index after, Index through) const noexcept {
+  if (positions_.empty() || through <= after) return 0;
+  const bool beyond = through > positions_.back().last;
+  return (beyond ? written_bytes_ : position_at(through).bytes) - position_at(after).bytes;
+}
+
 std::uint64_t QuorumSpace::limit_of(const wire::SpaceReport& report) const noexcept {
   if (positions_.empty()) return UINT64_MAX;
   const std::uint64_t bytes = report.writable_bytes;
-  const auto after = std::ranges::upper_bound(positions_, report.stored, {}, &Position::last);
-  if (after != positions_.begin()) return std::prev(after)->bytes + bytes;
+  const Position& position = position_at(report.stored);
+  if (position.last <= report.stored) return position.bytes + bytes;
   // The member lags by an unknown amount: assume that it lacks what its state lacks.
   const std::uint64_t own = report_of(self_).value_or(report).state_bytes;
   const std::uint64_t lacking = own - std::min(own, report.state_bytes);
-  return positions_.front().bytes + bytes - std::min(bytes, lacking);
+  return position.bytes + bytes - std::min(bytes, lacking);
 }
 
 void QuorumSpace::judge() {

@@ -51,9 +51,10 @@ class QuorumSpace {
   [[nodiscard]] Verdict verdict() const noexcept;
   // A quorum of voters has reported space.
   [[nodiscard]] bool quorum_has_space() const noexcept { return quorum_has_space_; }
+  [[nodiscard]] wire::SpaceLevel own_level() const noexcept { return own_level_; }
   // This member is full, and a quorum of the others is not.
   [[nodiscard]] bool leader_should_change() const noexcept {
-    return own_full_ && quorum_has_space_;
+    return own_level_ != wire::SpaceLevel::available && quorum_has_space_;
   }
   // The full voters, if the cluster refuses puts because of them; else none.
   [[nodiscard]] const std::vector<NodeId>& blocking() const noexcept { return blocking_; }
@@ -61,6 +62,8 @@ class QuorumSpace {
   [[nodiscard]] bool quorum_is_stalled() const noexcept { return quorum_is_stalled_; }
   // The states of a quorum of voters without this member include the entry at `index`.
   [[nodiscard]] bool others_applied(Index index) const;
+  // About the size of the log's entries after `after`, up to `through`.
+  [[nodiscard]] std::uint64_t bytes_between(Index after, Index through) const noexcept;
   // Absent if the member has not reported lately.
   [[nodiscard]] std::optional<wire::SpaceReport> report_of(NodeId member) const;
 
@@ -76,6 +79,8 @@ class QuorumSpace {
   };
   static constexpr std::size_t positions_max = 256;
 
+  // The newest one at or before `index`, or the oldest. Precondition: there is one.
+  [[nodiscard]] const Position& position_at(Index index) const noexcept;
   // The value of written_bytes_ at which the member has used its space.
   [[nodiscard]] std::uint64_t limit_of(const wire::SpaceReport& report) const noexcept;
 
@@ -88,7 +93,7 @@ class QuorumSpace {
   std::uint64_t admitted_bytes_ = 0;
   std::uint64_t limit_bytes_ = UINT64_MAX;
   std::vector<NodeId> blocking_;
-  bool own_full_ = false;
+  wire::SpaceLevel own_level_ = wire::SpaceLevel::available;
   bool quorum_has_space_ = false;
   bool quorum_is_stalled_ = false;
 };

@@ -29,15 +29,17 @@ void RaftActor::measure_disk() noexcept {
   const SnapshotProgress incoming = snapshot_progress_.value_or(
       SnapshotProgress{0, repair_.active() ? snapshot_room_.snapshot_bytes : 0});
   const bool was_full = disk_decision_.full;
-  disk_decision_ = disk_->measure({.state_bytes = repair_.active() ? 0 : state.on_disk_bytes,
-                                   .log_bytes = log_->size_bytes(),
-                                   .log = log_->space(),
-                                   .incoming_bytes = incoming.received_bytes,
-                                   .promised_bytes = incoming.size_bytes - incoming.received_bytes,
-                                   .log_refused = log_->lacks_room(),
-                                   .preallocated_bytes = log_->room_bytes(),
-                                   .log_is_written = metrics.stable == metrics.last.index},
-                                  consensus_.now());
+  disk_decision_ = disk_->measure(
+      {.state_bytes = repair_.active() ? 0 : state.on_disk_bytes,
+       .log_bytes = log_->size_bytes(),
+       .log = log_->space(),
+       .incoming_bytes = incoming.received_bytes,
+       .promised_bytes = incoming.size_bytes - incoming.received_bytes,
+       .unapplied_bytes = space_.bytes_between(feed_.applied(), metrics.commit.index),
+       .log_refused = log_->lacks_room(),
+       .preallocated_bytes = log_->room_bytes(),
+       .log_is_written = metrics.stable == metrics.last.index},
+      consensus_.now());
   if (disk_decision_.full && !was_full) ports_.log.error("raft", disk_->describe());
   if (was_full && !disk_decision_.full) ports_.log.info("raft", "the disk has free space again");
   if (place_.identity.removed) return;

@@ -23,6 +23,7 @@ Result<void> Admission::admit(const kv::CommandTraits& traits, std::uint64_t siz
 
 // A full member passes puts on to a quorum with space, for as long as it can apply and answer them.
 bool Admission::lacks_space(Source source) const {
+  if (parts_.space.own_level() == wire::SpaceLevel::stalled) return true;
   const DiskDecision disk = parts_.disk.decision();
   if (!disk.full) return false;
   return !parts_.space.quorum_has_space() || (disk.exhausted && source != Source::forwarded);

@@ -80,6 +80,13 @@ TEST(DiskPolicy, TheRestOfAnIncomingSnapshotIsNotFree) {
   EXPECT_TRUE(decide({.free_bytes = 1000 * mib, .promised_bytes = 950 * mib}, reserve).exhausted);
 }
 
+TEST(DiskPolicy, AFollowerKeepsSpaceForWhatItHasNotApplied) {
+  EXPECT_EQ(decide({.free_bytes = 496 * mib}, reserve).appendable_bytes, 100 * mib);
+  EXPECT_EQ(
+      decide({.free_bytes = 496 * mib, .unapplied_bytes = 400 * mib}, reserve).appendable_bytes,
+      0U);
+}
+
 TEST(DiskPolicy, ASnapshotMayUseTheReserveIfItsInstallationGivesItBack) {
   EXPECT_EQ(snapshot_bytes_max({.free_bytes = 90 * mib, .state_bytes = 500 * mib}, reserve),
             66 * mib);

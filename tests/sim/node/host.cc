@@ -572,7 +572,7 @@ void Host::fill(std::uint64_t bytes, Time duration) {
 }
 
 void Host::resize_disk(std::uint64_t bytes) {
-  disk_->state->take_disk_space();
+  disk_->state->take_disk_space(world_.plan().disk.segment_bytes / 2);
   disk_->files.share_with_state([&state = *disk_->state] { return state.disk_bytes(); });
   disk_->files.set_capacity(bytes);
 }

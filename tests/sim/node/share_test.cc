@@ -23,7 +23,7 @@ TEST(NodeSimulator, SeedsWithSmallDisksAreClean) {
 
 // In each, a member that had no space for a snapshot counted as one that could store puts.
 TEST(NodeSimulator, SeedsWithSmallDisksThatFoundSomethingAreClean) {
-  for (const std::uint64_t seed : {154UL, 191UL, 634UL}) {
+  for (const std::uint64_t seed : {154UL, 191UL, 634UL, 1289UL}) {
     const Report report = run_seed(seed, {Profile::disk});
     EXPECT_FALSE(report.violation) << report.violation->check << ": " << report.violation->text;
   }
