@@ -80,6 +80,7 @@ def over_json(path, message, calls=1, repeats=1, window=None):
 
 class Load:
     """Many connections to the first node, and one client that behaves well."""
+    exhausts_kernel = False
 
     def __init__(self, cluster, stack):
         self.cluster = cluster
@@ -98,7 +99,8 @@ class Load:
     def connect(self):
         client = self.stack.enter_context(socket.socket())
         # Ethernet's segment size: with that of loopback, the kernel buffers megabytes for each.
-        client.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1400)
+        if not self.exhausts_kernel:
+            client.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1400)
         client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
         host, port = self.cluster.client[0].split(":")
         with contextlib.suppress(ConnectionError):
@@ -156,11 +158,17 @@ class Load:
 WATCH = {"create_request": {"key": b"k"}}
 
 
-def paused_watchers(load, over):
+def paused_watchers(load, over, puts=3):
     load.send(CONNECTIONS, over("watch", WATCH))
-    for _ in range(3):
+    for _ in range(puts):
         load.put(b"k", os.urandom(300_000))
         load.settle()
+
+
+def exhausted_tcp_memory(load, over):
+    """Takes gigabytes of the kernel's socket buffers, so it runs only when it is named."""
+    load.exhausts_kernel = True
+    paused_watchers(load, over, puts=6)
 
 
 def watchers_of_small_events(load, over):
@@ -243,7 +251,7 @@ def fill_caches(cluster):
 
 def run(name, scenario, over):
     # Replication adds to what a put costs.
-    nodes = 3 if scenario is small_puts else 1
+    nodes = 3 if scenario in (small_puts, large_puts) else 1
     # The election timeout lengthens the request timeout, for a busy machine.
     flags = [f"--memory-limit={LIMIT_MIB}MiB", "--election-timeout=5s"]
     with Cluster.formed(nodes, flags=flags) as cluster, contextlib.ExitStack() as stack:
@@ -268,6 +276,8 @@ def main(chosen):
                               tiny_puts)]
     cases += [(scenario, over) for over in (over_grpc, over_json2)
               for scenario in (most_streams, most_calls)]
+    if "exhausted_tcp_memory" in chosen:
+        cases.append((exhausted_tcp_memory, over_json))
     for scenario, over in [*cases, (usage_of_long_keys, over_json)]:
         name = f"{scenario.__name__} {over.__name__}."
         if not chosen or any(part in name for part in chosen):

@@ -172,8 +172,11 @@ bool Connection::write(Instant now) {
   shared_.plaintext.clear();
   const bool saves = shared_.server.saves_memory();
   bulk_ = session_->produce(shared_.plaintext, saves ? write_bytes_min : write_bytes_max);
-  // Most writes are small, and need no system call for this.
-  if (saves && bulk_) bulk_ = session_->produce(shared_.plaintext, writable_bytes(file_.get()));
+  // Most writes are small, and need no system call for this. A kernel that is short of TCP memory
+  // takes less than the socket's buffer promises, so the budget bounds what relies on that.
+  const bool may_estimate = shared_.server.held() <= shared_.server.held_bytes_max / 2;
+  if (saves && bulk_ && may_estimate)
+    bulk_ = session_->produce(shared_.plaintext, writable_bytes(file_.get()));
   std::string* output = &shared_.plaintext;
   if (tls_ != nullptr) {
     output = &shared_.ciphertext;
