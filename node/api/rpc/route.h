@@ -38,7 +38,7 @@ class MessageBudget {
 
   // A message that is alone always fits.
   [[nodiscard]] bool take(std::size_t bytes) noexcept {
-    const std::size_t cost = bytes * copies_;
+    const std::size_t cost = cost_of(bytes);
     if (bytes > limits::answer_small_bytes) return all_.take_or_alone(cost);
     if (bytes > tiny_bytes) {
       const bool fits = cost <= all_.left_bytes() && (!parent_ || cost <= parent_->left_bytes());
@@ -50,12 +50,16 @@ class MessageBudget {
   }
   // Of one message.
   void give_back(std::size_t bytes) noexcept {
-    all_.give_back(bytes * copies_);
-    if (bytes > tiny_bytes && bytes <= limits::answer_small_bytes)
-      small_.give_back(bytes * copies_);
+    all_.give_back(cost_of(bytes));
+    if (bytes > tiny_bytes && bytes <= limits::answer_small_bytes) small_.give_back(cost_of(bytes));
   }
 
  private:
+  // By measurement, a large message takes less memory for each byte than a small one.
+  [[nodiscard]] std::size_t cost_of(std::size_t bytes) const noexcept {
+    return bytes > limits::answer_small_bytes ? bytes * (copies_ + 1) / 2 : bytes * copies_;
+  }
+
   const MemoryBudget* const parent_;
   const std::size_t copies_;
   MemoryBudget all_;
