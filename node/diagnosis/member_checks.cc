@@ -175,7 +175,9 @@ void check_readiness(const Survey& survey, Findings& out) {
   for (const MemberSurvey& member : survey.members) {
     const bool lags =
         (member.answered || member.seen_alive) && member.lag_entries > lag_entries_max;
-    if (member.corrupt || (!lags && (!member.answered || member.problem.empty()))) continue;
+    // storage_full explains why a full member is behind.
+    if (member.corrupt || member.full || (!lags && (!member.answered || member.problem.empty())))
+      continue;
     const std::string reports =
         member.answered && !member.problem.empty() ? " It reports: " + member.problem + "." : "";
     if (lags) {

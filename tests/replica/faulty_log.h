@@ -11,6 +11,7 @@
 namespace aspen::replica {
 
 struct LogFaults {
+  std::uint64_t purgeable_bytes = 0;
   bool full = false;         // entries find no room; votes do
   bool open_full = false;    // nor does the first segment
   bool open_held = false;    // the log opened before was not let go of
@@ -38,6 +39,9 @@ class FaultyLog final : public LogStore {
     return log_->purge_for(bytes_max);
   }
   [[nodiscard]] Index last() const override { return log_->last(); }
+  [[nodiscard]] LogSpace space() const override {
+    return {.purgeable_bytes = faults_.purgeable_bytes};
+  }
   [[nodiscard]] std::uint64_t size_bytes() const override { return log_->size_bytes(); }
 
  private:

@@ -50,7 +50,8 @@ DiskDecision DiskBudget::measure(const Sizes& sizes, Instant now) {
   usage_.incoming_bytes = sizes.incoming_bytes;
   usage_.promised_bytes = sizes.promised_bytes;
   usage_.unapplied_bytes = sizes.unapplied_bytes;
-  log_stalled_ = log_stalled_ && log_free.value_or(free) < admission_floor(reserve_bytes_);
+  log_stalled_ = log_stalled_ && (log_free ? *log_free < log_volume_reserve(reserve_bytes_)
+                                           : free < admission_floor(reserve_bytes_));
   usage_.log_refused = sizes.log_refused || log_stalled_;
   const bool was_exhausted = decision_.exhausted;
   decision_ = decide(usage_, reserve_bytes_, {decision_.full, now - freed_at_});
@@ -78,7 +79,8 @@ std::string DiskBudget::describe() const {
   const bool of_log = log_ && usage.log_refused;
   const Volume& volume = of_log ? *log_ : data_;
   const std::uint64_t free = of_log ? usage.log_free_bytes.value_or(0) : usage.free_bytes;
-  const std::uint64_t wanted = of_log ? needed : needed + usage.promised_bytes;
+  const std::uint64_t wanted =
+      of_log ? log_volume_reserve(reserve_bytes_) : needed + usage.promised_bytes;
   std::string text = "the disk is full: ";
   if (volume.lacks_inodes && volume.lacks_inodes() && free >= wanted) {
     text += "no inodes are free";

@@ -56,8 +56,8 @@ DiskDecision decide(const DiskUsage& usage, std::uint64_t reserve_bytes,
       usage.log_refused ? 0 : std::min(usage.log_free_bytes.value_or(free), unlimited_bytes);
   const std::uint64_t ample = reserve_bytes + reserve_bytes / 3 * 2;
   const std::uint64_t target = reserve_bytes + reserve_bytes / 8;
-  // The log alone needs space for a segment, beyond the one that it leaves free.
-  const std::uint64_t log_target = usage.log_free_bytes ? reserve_bytes / 3 * 2 : target;
+  const std::uint64_t log_target =
+      usage.log_free_bytes ? log_volume_reserve(reserve_bytes) : target;
 
   DiskDecision out;
   if (free < ample) out.checkpoints = DropCheckpoints::idle;

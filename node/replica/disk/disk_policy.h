@@ -81,6 +81,10 @@ struct DiskDecision {
 [[nodiscard]] constexpr std::uint64_t admission_floor(std::uint64_t reserve_bytes) noexcept {
   return reserve_bytes - reserve_bytes / 4;
 }
+// The log alone needs space for a segment, beyond the one that it leaves free.
+[[nodiscard]] constexpr std::uint64_t log_volume_reserve(std::uint64_t reserve_bytes) noexcept {
+  return reserve_bytes / 3 * 2;
+}
 // A checkpoint that holds no more deleted data than this is not worth deleting.
 [[nodiscard]] constexpr std::uint64_t notable_bytes(std::uint64_t reserve_bytes) noexcept {
   return reserve_bytes / 32;

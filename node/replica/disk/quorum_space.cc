@@ -100,9 +100,9 @@ void QuorumSpace::judge() {
     return std::ranges::any_of(
         peers, [voter](const auto& peer) { return peer.peer.id == voter && !peer.active; });
   };
-  const auto can_store = [&](NodeId voter) {
-    return !is_silent(voter) && (!report_of(voter) || is_at(voter, SpaceLevel::available));
-  };
+  const auto can_store = [&](NodeId voter) { return !is_silent(voter) && !is_full(voter); };
+  commits_ =
+      quorum.reached([&](NodeId v) { return !is_silent(v) && !is_at(v, SpaceLevel::stalled); }) > 0;
   blocking_.clear();
   const bool stores = quorum.reached(can_store) > 0;
   for (const Member& member : config.members) {
@@ -132,13 +132,17 @@ QuorumSpace::Verdict QuorumSpace::verdict() const noexcept {
   return written_bytes_ + admitted_bytes_ < limit_bytes_ ? Verdict::admit : Verdict::wait;
 }
 
-bool QuorumSpace::others_applied(Index index) const {
+Index QuorumSpace::applied_by_others() const {
   const auto applied = [this](NodeId voter) -> std::uint64_t {
     const std::optional<wire::SpaceReport> report = report_of(voter);
     return report && voter != self_ ? report->applied.value : 0;
   };
-  return raft::Quorum(consensus_.core->config()).reached(applied) >=
-         std::max<std::uint64_t>(index.value, 1);
+  return Index(raft::Quorum(consensus_.core->config()).reached(applied));
+}
+
+bool QuorumSpace::is_full(NodeId member) const {
+  const std::optional<wire::SpaceReport> report = report_of(member);
+  return report && report->level != SpaceLevel::available;
 }
 
 }  // namespace aspen::replica

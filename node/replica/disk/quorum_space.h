@@ -60,8 +60,11 @@ class QuorumSpace {
   [[nodiscard]] const std::vector<NodeId>& blocking() const noexcept { return blocking_; }
   // A quorum of voters drops the leader's puts, so this leader can never commit again.
   [[nodiscard]] bool quorum_is_stalled() const noexcept { return quorum_is_stalled_; }
-  // The states of a quorum of voters without this member include the entry at `index`.
-  [[nodiscard]] bool others_applied(Index index) const;
+  // False if every quorum needs a voter that is silent or stalled: then deletes time out too.
+  [[nodiscard]] bool commits() const noexcept { return commits_; }
+  // The states of a quorum of voters without this member include the entries up to there.
+  [[nodiscard]] Index applied_by_others() const;
+  [[nodiscard]] bool is_full(NodeId member) const;
   // About the size of the log's entries after `after`, up to `through`.
   [[nodiscard]] std::uint64_t bytes_between(Index after, Index through) const noexcept;
   // Absent if the member has not reported lately.
@@ -94,6 +97,7 @@ class QuorumSpace {
   std::uint64_t limit_bytes_ = UINT64_MAX;
   std::vector<NodeId> blocking_;
   wire::SpaceLevel own_level_ = wire::SpaceLevel::available;
+  bool commits_ = true;
   bool quorum_has_space_ = false;
   bool quorum_is_stalled_ = false;
 };

@@ -193,6 +193,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   [[nodiscard]] bool blocks_puts() const noexcept;
   [[nodiscard]] bool lasts(const Stall& stall) const noexcept;
   void ask_for_smaller_state() noexcept;
+  void purge_for_snapshot() noexcept;
   [[nodiscard]] bool may_replace_state(std::uint64_t snapshot_bytes) const noexcept;
   [[nodiscard]] bool full() const noexcept { return disk_decision_.full || quota_.exceeded(); }
   // This node if it is full, and the voters for whose disks the cluster refuses puts.

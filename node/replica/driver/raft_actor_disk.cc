@@ -129,7 +129,19 @@ void RaftActor::ask_for_smaller_state() noexcept {
 bool RaftActor::may_replace_state(std::uint64_t snapshot_bytes) const noexcept {
   return snapshot_bytes > 0 && snapshot_bytes <= disk_->replacement_bytes_max() &&
          !any_raised(place_.alarms, kv::AlarmKind::corrupt) && !ports_.state.damage() &&
-         space_.others_applied(feed_.through() + 1);
+         space_.applied_by_others() > feed_.through();
+}
+
+// A member without a state applies nothing, so its log only grows, and may keep the snapshot out.
+// Safety: the states of a quorum of other voters include the entries that go, and this member then
+// accepts no older snapshot.
+void RaftActor::purge_for_snapshot() noexcept {
+  const std::uint64_t fits = disk_->replacement_bytes_max() + log_->space().purgeable_bytes;
+  const Index through = std::min(feed_.through(), space_.applied_by_others());
+  const bool helps = log_->space().purgeable_bytes > 0 && snapshot_room_.snapshot_bytes <= fits;
+  if (!helps || installation_ || through <= repair_.at_least()) return;
+  repair_.skip_to(through);
+  consensus_.core->step(raft::Applied{through, through});
 }
 
 // ---- what is said of it
@@ -144,17 +156,27 @@ std::vector<NodeId> RaftActor::without_space() const {
 std::string RaftActor::space_warning() const {
   constexpr const char* refused = "writes are refused, except deletes and compactions";
   if (quota_.exceeded() && !disk_decision_.full) return quota_.words() + "; " + refused;
+  const bool blocked = !space_.blocking().empty();
   std::string text = disk_->describe();
+  // A member that is behind may be unable to answer for itself, so the leader names it.
   std::string others;
-  for (const NodeId id : space_.blocking()) {
-    const Member* member = consensus_.core->config().find(id);
-    if (member == nullptr || id == place_.identity.self.id) continue;
-    others += (others.empty() ? "" : ", ") + member->name;
+  if (blocked || consensus_.leads()) {
+    for (const Member& member : consensus_.core->config().members) {
+      if (member.peer.id == place_.identity.self.id || !space_.is_full(member.peer.id)) continue;
+      others += (others.empty() ? "" : ", ") + member.name;
+    }
   }
   if (!others.empty()) text += (text.empty() ? "" : "; ") + ("members with a full disk: " + others);
   if (text.empty()) return text;
-  const bool refuses = !others.empty() || admission_.lacks_space(Admission::Source::client);
-  return text + "; " + (refuses ? refused : "the other members store the writes");
+  if (blocked && !space_.commits()) {
+    return text +
+           "; no write can commit: start the members that are down, or enlarge a full volume";
+  }
+  if (blocked || admission_.lacks_space(Admission::Source::forwarded)) return text + "; " + refused;
+  if (admission_.lacks_space(Admission::Source::client)) {
+    return text + "; this member refuses writes, and the others store them";
+  }
+  return text + "; the other members store the writes";
 }
 
 }  // namespace aspen::replica

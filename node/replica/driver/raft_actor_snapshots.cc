@@ -127,9 +127,9 @@ void RaftActor::on(SnapshotRoom&& message, Context&) noexcept {
   // The damaged state is expendable: another member offers a newer one that passed its audit.
   // An outvoted state passes its audit too, so it stays.
   const bool outvoted = repair_.damage().ends_with(outvoted_damage);
-  if (repair_.active() && !outvoted && news) {
-    ASPEN_MAYBE(children_.applier.tell(DiscardState{}).has_value());
-  }
+  if (!repair_.active() || outvoted) return;
+  if (news) ASPEN_MAYBE(children_.applier.tell(DiscardState{}).has_value());
+  purge_for_snapshot();
 }
 
 void RaftActor::on(SnapshotProgressed&& message, Context&) noexcept {

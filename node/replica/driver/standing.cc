@@ -110,7 +110,10 @@ std::vector<std::string> errors_of(const Standing& standing) {
   if (standing.phase == NodePhase::uninitialised) return errors;
   if (standing.reason.starts_with(no_leader)) errors.emplace_back("etcdserver: no leader");
   if (!standing.reason.empty() && standing.reason != no_leader) errors.push_back(standing.reason);
-  if (!standing.warning.empty()) errors.push_back(standing.warning);
+  // etcd's tools take a member with errors for unhealthy.
+  const bool of_others_alone = standing.warning.starts_with("members with a full disk") &&
+                               standing.warning.ends_with("store the writes");
+  if (!standing.warning.empty() && !of_others_alone) errors.push_back(standing.warning);
   return errors;
 }
 

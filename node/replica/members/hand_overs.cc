@@ -121,11 +121,6 @@ void HandOvers::hand_over_if_unfit() noexcept {
   begin(Cause::unfit, to);
 }
 
-bool HandOvers::is_full(NodeId member) const {
-  const std::optional<wire::SpaceReport> report = parts_.space.report_of(member);
-  return report && report->level != wire::SpaceLevel::available;
-}
-
 // The voter that lags least, with each try the next one: it may be drained itself, or not able to.
 NodeId HandOvers::successor_of_unfit() const noexcept {
   const raft::Metrics metrics = parts_.consensus.core->metrics();
@@ -137,7 +132,9 @@ NodeId HandOvers::successor_of_unfit() const noexcept {
     if (votes && peer.active && !peer.lost_data && sound) fit.push_back(&peer);
   }
   // A full successor would hand the leadership on.
-  const auto full = [this](const raft::PeerMetrics* peer) { return is_full(peer->peer.id); };
+  const auto full = [this](const raft::PeerMetrics* peer) {
+    return parts_.space.is_full(peer->peer.id);
+  };
   if (parts_.space.quorum_has_space() && !std::ranges::all_of(fit, full)) std::erase_if(fit, full);
   if (fit.empty()) return NodeId();
   std::ranges::stable_sort(fit, std::ranges::greater(),

@@ -64,7 +64,6 @@ class HandOvers {
   void finish(const raft::Completion& completion) noexcept;
   // Nothing else is under way that a transfer would disturb.
   [[nodiscard]] bool may_transfer() const noexcept;
-  [[nodiscard]] bool is_full(NodeId member) const;
   [[nodiscard]] NodeId successor_of_unfit() const noexcept;
 
   const Parts parts_;

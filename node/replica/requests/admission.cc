@@ -23,10 +23,11 @@ Result<void> Admission::admit(const kv::CommandTraits& traits, std::uint64_t siz
 
 // A full member passes puts on to a quorum with space, for as long as it can apply and answer them.
 bool Admission::lacks_space(Source source) const {
-  if (parts_.space.own_level() == wire::SpaceLevel::stalled) return true;
   const DiskDecision disk = parts_.disk.decision();
-  if (!disk.full) return false;
-  return !parts_.space.quorum_has_space() || (disk.exhausted && source != Source::forwarded);
+  if (disk.full && !parts_.space.quorum_has_space()) return true;
+  const bool behind =
+      (disk.full && disk.exhausted) || parts_.space.own_level() == wire::SpaceLevel::stalled;
+  return behind && source != Source::forwarded;
 }
 
 bool Admission::too_large_for_a_member(const kv::CommandTraits& traits) const noexcept {
@@ -34,6 +35,12 @@ bool Admission::too_large_for_a_member(const kv::CommandTraits& traits) const no
   return traits.format == kv::command_format_large &&
          parts_.formats.support(parts_.consensus.core->config(), parts_.place.identity.self.id,
                                 traits.format) == PeerFormats::Support::missing;
+}
+
+bool Admission::awaits_format(const kv::CommandTraits& traits) const noexcept {
+  if (traits.format <= format_in_use() || traits.format == kv::command_format_large) return false;
+  return parts_.formats.support(parts_.consensus.core->config(), parts_.place.identity.self.id,
+                                traits.format) != PeerFormats::Support::all;
 }
 
 std::uint8_t Admission::format_in_use() const noexcept {
@@ -64,7 +71,7 @@ std::optional<Code> Admission::leader_refusal(const kv::CommandTraits& traits) c
   // A lease in the state proves that the cluster has committed that format, so leases go on while
   // a member is down that this leader has never heard. It proves nothing about a later format.
   // Users and roles prove theirs likewise.
-  if (!has_new_format(traits)) return std::nullopt;
+  if (traits.format <= format_in_use()) return std::nullopt;
   // Large requests must not depend on every member being up. An operator has raised the limit for
   // them, and an older member that returns cannot diverge: it stays behind that entry until it is
   // upgraded.

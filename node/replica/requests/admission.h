@@ -51,10 +51,8 @@ class Admission {
   void proposed(std::uint64_t size_bytes) noexcept { parts_.space.admitted(size_bytes); }
   // This node refuses puts from that source because of its own disk.
   [[nodiscard]] bool lacks_space(Source source) const;
-  // No state proves yet that all members understand the command.
-  [[nodiscard]] bool has_new_format(const kv::CommandTraits& traits) const noexcept {
-    return traits.format > format_in_use();
-  }
+  // A member may not understand the command. Precondition: there is a core.
+  [[nodiscard]] bool awaits_format(const kv::CommandTraits& traits) const noexcept;
   // The command is beyond the default limits, and a member is known to be of an older release.
   [[nodiscard]] bool too_large_for_a_member(const kv::CommandTraits& traits) const noexcept;
   [[nodiscard]] bool auth_enabled() const noexcept { return parts_.policy.enabled(); }

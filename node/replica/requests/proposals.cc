@@ -227,7 +227,7 @@ std::vector<Waiting> Proposals::take_committed(const std::vector<Entry>& entries
 Error Proposals::late_error(const Request& request) const noexcept {
   if (request.given != Term()) return error_unknown;
   const bool led = parts_.consensus.soft.leader.value != 0;
-  if (led && parts_.admission.has_new_format(request.what.traits)) return kv::errors::not_capable;
+  if (led && parts_.admission.awaits_format(request.what.traits)) return kv::errors::not_capable;
   return led && !parts_.place.leaves && !parts_.place.joins() ? error_late : error_no_leader;
 }
 

@@ -45,7 +45,7 @@ TEST_F(DiskBudgetTest, AFullLogVolumeIsNotTakenForAQuota) {
   DiskBudget apart(data, Volume{[] { return 5 * mib; }, "/data/log"}, 192 * mib);
   sizes.log_refused = true;
   EXPECT_EQ(described(apart),
-            "the disk is full: 5.0 MiB are free, 204.0 MiB are needed (volume of /data/log: log "
+            "the disk is full: 5.0 MiB are free, 128.0 MiB are needed (volume of /data/log: log "
             "3.0 MiB, spare log segments 16.0 MiB)");
   EXPECT_NE(described(disk).find("appear free: check for a file system quota"), std::string::npos);
 }

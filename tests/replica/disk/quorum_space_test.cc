@@ -73,12 +73,19 @@ TEST_F(QuorumSpaceTest, ForgetsTheReportOfAMemberThatMayHaveBeenDowngraded) {
 
 TEST_F(QuorumSpaceTest, OnlyOtherVotersProveThatAStateIsExpendable) {
   says(3, Level::available);
-  EXPECT_FALSE(space.others_applied(Index(5)));
+  EXPECT_EQ(space.applied_by_others(), Index());
   says(2, Level::available);
-  EXPECT_TRUE(space.others_applied(Index(20)));
-  EXPECT_FALSE(space.others_applied(Index(21)));
+  EXPECT_EQ(space.applied_by_others(), Index(20));
   pieces.clock.advance(std::chrono::seconds(3));
-  EXPECT_FALSE(space.others_applied(Index(5))) << "the reports are too old";
+  EXPECT_EQ(space.applied_by_others(), Index()) << "the reports are too old";
+}
+
+TEST_F(QuorumSpaceTest, AFullVoterCommitsDeletesAndAStalledOneDoesNot) {
+  says(2, Level::stalled);
+  says(3, Level::full);
+  EXPECT_TRUE(space.commits());
+  says(3, Level::stalled);
+  EXPECT_FALSE(space.commits());
 }
 
 TEST_F(QuorumSpaceTest, ReportsAChangeAtOnceAndElseSeldom) {

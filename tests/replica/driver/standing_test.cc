@@ -70,6 +70,8 @@ TEST(Standing, AFullDiskIsAWarningWhileTheStateIsFresh) {
   EXPECT_TRUE(standing.ready);
   EXPECT_EQ(standing.warning, facts.space_warning);
   EXPECT_EQ(errors_of(standing), std::vector<std::string>{standing.warning});
+  facts.space_warning = "members with a full disk: n3; the other members store the writes";
+  EXPECT_TRUE(errors_of(standing_of(facts)).empty());
 }
 
 TEST(Standing, WithoutALeaderEtcdsWordsComeFirst) {

@@ -359,6 +359,15 @@ TEST_F(AdmissionTest, AFullDiskAdmitsWhatFreesSpaceWhileTheLogHasSpace) {
   expect_both(Code::no_space);
 }
 
+TEST_F(AdmissionTest, ALargePutThatWaitsForSpaceIsNotBlamedOnAnOlderRelease) {
+  traits_ = kv::CommandTraits{.format = kv::command_format_large};
+  space_.report(NodeId(1), {});
+  const auto answer = put();
+  ASSERT_TRUE(answer.waits());
+  proposals_.expire(pieces_.in(seconds(1)));
+  EXPECT_EQ(answer.error(), error_late.what);
+}
+
 TEST_F(AdmissionTest, ACorruptLeaderRefusesOnlyItsOwnClients) {
   use_leases();
   pieces_.place.alarms.push_back({NodeId(1), kv::AlarmKind::corrupt});

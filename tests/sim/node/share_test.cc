@@ -21,9 +21,9 @@ TEST(NodeSimulator, SeedsWithSmallDisksAreClean) {
   expect_clean_share(BatchOptions{{}, {Profile::disk}}, 100);
 }
 
-// In each, a member that had no space for a snapshot counted as one that could store puts.
+// In most, a member that had no space for a snapshot counted as one that could store puts.
 TEST(NodeSimulator, SeedsWithSmallDisksThatFoundSomethingAreClean) {
-  for (const std::uint64_t seed : {154UL, 191UL, 634UL, 1289UL}) {
+  for (const std::uint64_t seed : {154UL, 191UL, 634UL, 727UL, 1289UL}) {
     const Report report = run_seed(seed, {Profile::disk});
     EXPECT_FALSE(report.violation) << report.violation->check << ": " << report.violation->text;
   }
