@@ -55,9 +55,11 @@ class MessageBudget {
   }
 
  private:
-  // By measurement, a large message takes less memory for each byte than a small one.
+  // By measurement. The leader also holds the largest requests of its followers' clients.
   [[nodiscard]] std::size_t cost_of(std::size_t bytes) const noexcept {
-    return bytes > limits::answer_small_bytes ? bytes * (copies_ + 1) / 2 : bytes * copies_;
+    const std::size_t copied = bytes * (copies_ - 1);
+    if (bytes > limits::request_bytes_max) return bytes + copied * 2 / 3;
+    return bytes + (bytes > limits::answer_small_bytes ? copied / 2 : copied);
   }
 
   const MemoryBudget* const parent_;
