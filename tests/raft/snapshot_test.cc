@@ -43,11 +43,11 @@ TEST(Snapshot, ALaggardHoldsThePurgeBackAsFarAsEntriesAreKept) {
 }
 
 TEST(Snapshot, APermissionPurgesHoweverFewEntries) {
-  Solo s = leader_with_a_laggard(0, 64);
+  Solo s = leader_with_a_laggard(1, 64);
   s.turn({Applied{Index(6), Index(6)}});
   EXPECT_FALSE(s.out.purge);
   s.turn({PurgeUpTo{Index(2)}});
-  EXPECT_EQ(s.out.purge, Index(6));
+  EXPECT_EQ(s.out.purge, Index(5));
 }
 
 // What is purged is asked for as a snapshot, once; only heartbeats leave meanwhile.
