@@ -40,13 +40,14 @@ DiskBudget::DiskBudget(Volume data, std::optional<Volume> log, std::uint64_t res
 DiskDecision DiskBudget::measure(const Sizes& sizes, Instant now) {
   const std::uint64_t free = free_bytes_of(data_);
   const auto log_free = log_ ? std::optional(free_bytes_of(*log_)) : std::nullopt;
-  const std::lock_guard lock(mutex_);
   if (!decision_.below_reserve || sizes.log_bytes < usage_.log_bytes) freed_at_ = now;
   usage_.free_bytes = free;
   usage_.log_free_bytes = log_free;
   usage_.state_bytes = sizes.state_bytes;
   usage_.log_bytes = sizes.log_bytes;
   usage_.log = sizes.log;
+  usage_.checkpoint_bytes = checkpoint_bytes_;
+  usage_.state_refused = state_refused_;
   usage_.incoming_bytes = sizes.incoming_bytes;
   usage_.promised_bytes = sizes.promised_bytes;
   usage_.unapplied_bytes = sizes.unapplied_bytes;
@@ -55,6 +56,8 @@ DiskDecision DiskBudget::measure(const Sizes& sizes, Instant now) {
   usage_.log_refused = sizes.log_refused || log_stalled_;
   const bool was_exhausted = decision_.exhausted;
   decision_ = decide(usage_, reserve_bytes_, {decision_.full, now - freed_at_});
+  full_ = decision_.full;
+  replaced_bytes_ = usage_.state_bytes + reclaimable_log_bytes(usage_);
   appendable_left_bytes_ = decision_.appendable_bytes;
   // Purged segments give the log new space.
   if (!was_exhausted || sizes.log_is_written) preallocated_left_bytes_ = sizes.preallocated_bytes;
@@ -65,17 +68,10 @@ DiskDecision DiskBudget::measure(const Sizes& sizes, Instant now) {
   return decision_;
 }
 
-DiskDecision DiskBudget::decision() const {
-  const std::lock_guard lock(mutex_);
-  return decision_;
-}
-
 std::string DiskBudget::describe() const {
-  std::unique_lock lock(mutex_);
   if (!decision_.full) return {};
-  const DiskUsage usage = usage_;
+  const DiskUsage& usage = usage_;
   const std::uint64_t needed = decision_.needed_bytes;
-  lock.unlock();
   const bool of_log = log_ && usage.log_refused;
   const Volume& volume = of_log ? *log_ : data_;
   const std::uint64_t free = of_log ? usage.log_free_bytes.value_or(0) : usage.free_bytes;
@@ -102,7 +98,6 @@ bool DiskBudget::frees_space(const Entry& entry) noexcept {
 }
 
 std::size_t DiskBudget::take(std::span<const Entry> entries) {
-  const std::lock_guard lock(mutex_);
   std::size_t count = 0;
   for (; count < entries.size(); ++count) {
     const Entry& entry = entries[count];
@@ -121,67 +116,28 @@ std::size_t DiskBudget::take(std::span<const Entry> entries) {
 }
 
 bool DiskBudget::take_delete(std::uint64_t bytes) {
-  const std::lock_guard lock(mutex_);
   if (!decision_.exhausted) return true;
   if (bytes + entry_overhead_bytes > preallocated_left_bytes_) return false;
   preallocated_left_bytes_ -= bytes + entry_overhead_bytes;
   return true;
 }
 
-void DiskBudget::log_stalled() {
-  const std::lock_guard lock(mutex_);
-  log_stalled_ = true;
-}
-
-void DiskBudget::set_unflushed_bytes(std::uint64_t bytes) {
-  const std::lock_guard lock(mutex_);
-  unflushed_bytes_ = bytes;
-}
-
-void DiskBudget::set_state_refused(bool refused) {
-  const std::lock_guard lock(mutex_);
-  usage_.state_refused = refused;
-}
-
 bool DiskBudget::may_flush() const {
-  const std::uint64_t free = free_bytes_of(data_);
-  const std::lock_guard lock(mutex_);
-  return free >= flush_bytes(unflushed_bytes_, reserve_bytes_);
-}
-
-void DiskBudget::set_flush_wanted(bool wanted) {
-  const std::lock_guard lock(mutex_);
-  flush_wanted_ = wanted;
-}
-
-bool DiskBudget::flush_wanted() const {
-  const std::lock_guard lock(mutex_);
-  return flush_wanted_;
-}
-
-void DiskBudget::set_checkpoint_bytes(std::uint64_t bytes) {
-  const std::lock_guard lock(mutex_);
-  usage_.checkpoint_bytes = bytes;
-}
-
-DiskUsage DiskBudget::current_usage() const {
-  const std::uint64_t free = free_bytes_of(data_);
-  const std::lock_guard lock(mutex_);
-  DiskUsage usage = usage_;
-  usage.free_bytes = free;
-  return usage;
+  return free_bytes_of(data_) >= flush_bytes(unflushed_bytes_, reserve_bytes_);
 }
 
 std::uint64_t DiskBudget::snapshot_bytes_max() const {
-  return replica::snapshot_bytes_max(current_usage(), reserve_bytes_);
+  const DiskUsage usage{.free_bytes = free_bytes_of(data_), .state_bytes = replaced_bytes_};
+  return replica::snapshot_bytes_max(usage, reserve_bytes_);
 }
 
 std::uint64_t DiskBudget::replacement_bytes_max() const {
-  return replica::replacement_bytes_max(current_usage(), reserve_bytes_);
+  DiskUsage usage = usage_;
+  usage.free_bytes = free_bytes_of(data_);
+  return replica::replacement_bytes_max(usage, reserve_bytes_);
 }
 
 bool DiskBudget::exhausted_by_state() const {
-  const std::lock_guard lock(mutex_);
   // Not by a quota or by the log's own volume: then the member would ask for snapshots for ever.
   return decision_.full && usage_.free_bytes < admission_floor(reserve_bytes_) &&
          !(log_ && usage_.log_refused);

@@ -2,12 +2,13 @@
 // disk_policy.h: the log, the applier and both ends of a snapshot ask it before they write, and
 // give space back when it says so.
 //
-// Owner: the RaftActor, which shares it with its children and keeps it across restarts. Any thread.
+// Owner: the RaftActor, which shares it with its children and keeps it across restarts. The
+// children call what is marked "any thread".
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -46,7 +47,7 @@ class DiskBudget {
   // Looks at the volumes and decides again.
   DiskDecision measure(const Sizes& sizes, Instant now);
   // As of the last measurement.
-  [[nodiscard]] DiskDecision decision() const;
+  [[nodiscard]] const DiskDecision& decision() const noexcept { return decision_; }
   // Which volume is full, and what fills it; empty if none is.
   [[nodiscard]] std::string describe() const;
 
@@ -59,40 +60,45 @@ class DiskBudget {
   [[nodiscard]] static bool frees_space(const Entry& entry) noexcept;
 
   // The log had no space for entries that were taken. It takes no more puts until it has some.
-  void log_stalled();
+  void log_stalled() noexcept { log_stalled_ = true; }
 
-  // ---- the state store
-  void set_unflushed_bytes(std::uint64_t bytes);
-  void set_state_refused(bool refused);
+  // ---- the state store; any thread
+  [[nodiscard]] bool full() const noexcept { return full_; }
+  void set_unflushed_bytes(std::uint64_t bytes) noexcept { unflushed_bytes_ = bytes; }
+  void set_state_refused(bool refused) noexcept { state_refused_ = refused; }
   // A checkpoint begins with a flush.
   [[nodiscard]] bool may_flush() const;
   // The log cannot be purged as far as it must until the state is flushed.
-  void set_flush_wanted(bool wanted);
-  [[nodiscard]] bool flush_wanted() const;
+  void set_flush_wanted(bool wanted) noexcept { flush_wanted_ = wanted; }
+  [[nodiscard]] bool flush_wanted() const noexcept { return flush_wanted_; }
 
-  // ---- snapshots
-  void set_checkpoint_bytes(std::uint64_t bytes);
+  // ---- snapshots; any thread
+  void set_checkpoint_bytes(std::uint64_t bytes) noexcept { checkpoint_bytes_ = bytes; }
   [[nodiscard]] bool is_notable(std::uint64_t bytes) const noexcept {
     return bytes > notable_bytes(reserve_bytes_);
   }
   [[nodiscard]] std::uint64_t snapshot_bytes_max() const;
+
+  // ---- the replacement of the state
   [[nodiscard]] std::uint64_t replacement_bytes_max() const;
   // Whether a smaller state would end the exhaustion.
   [[nodiscard]] bool exhausted_by_state() const;
 
  private:
-  [[nodiscard]] DiskUsage current_usage() const;
-
   const Volume data_;
   const std::optional<Volume> log_;
   const std::uint64_t reserve_bytes_;
 
-  mutable std::mutex mutex_;
+  std::atomic<bool> full_ = false;
+  std::atomic<bool> state_refused_ = false;
+  std::atomic<bool> flush_wanted_ = false;
+  std::atomic<std::uint64_t> unflushed_bytes_ = 0;
+  std::atomic<std::uint64_t> checkpoint_bytes_ = 0;
+  std::atomic<std::uint64_t> replaced_bytes_ = 0;  // by the installation of a snapshot
+
   DiskUsage usage_;
   DiskDecision decision_;
   Instant freed_at_;  // or was above the reserve
-  std::uint64_t unflushed_bytes_ = 0;
-  bool flush_wanted_ = false;
   bool log_stalled_ = false;
   std::uint64_t preallocated_left_bytes_ = 0;
   std::uint64_t in_flight_left_bytes_ = 0;

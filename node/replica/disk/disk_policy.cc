@@ -21,11 +21,6 @@ std::uint64_t minus(std::uint64_t bytes, std::uint64_t taken) noexcept {
   return bytes - std::min(bytes, taken);
 }
 
-// What the log gives back to the volume of the data directory when it is purged.
-std::uint64_t reclaimable_log_bytes(const DiskUsage& usage) noexcept {
-  return usage.log_free_bytes ? 0 : usage.log.purgeable_bytes + usage.log.excess_spare_bytes;
-}
-
 bool can_reclaim(const DiskUsage& usage, std::uint64_t reserve_bytes,
                  const DiskHistory& history) noexcept {
   const std::uint64_t free =

@@ -34,6 +34,11 @@ struct DiskUsage {
   bool state_refused = false;
 };
 
+// What the log gives back to the volume of the data directory when it is purged.
+[[nodiscard]] inline std::uint64_t reclaimable_log_bytes(const DiskUsage& usage) noexcept {
+  return usage.log_free_bytes ? 0 : usage.log.purgeable_bytes + usage.log.excess_spare_bytes;
+}
+
 // A member is not full while it can free enough space, unless it has freed none for so long.
 inline constexpr Duration reclaim_time_max = std::chrono::seconds(2);
 

@@ -423,9 +423,9 @@ void RaftActor::every_tenth_tick() noexcept {
     hand_overs_.hand_over_if_disk_is_slow();
     gauges_->proposals_pending.set(static_cast<double>(proposals_.pending()));
     gauges_->corrupt.set(place_.corrupt() ? 1 : 0);
-    gauges_->disk_full.set(disk_decision_.full ? 1 : 0);
+    gauges_->disk_full.set(disk_->decision().full ? 1 : 0);
     gauges_->quota_exceeded.set(quota_.exceeded() ? 1 : 0);
-    gauges_->show(view(), place_.identity.self.id, disk_decision_.headroom_bytes);
+    gauges_->show(view(), place_.identity.self.id, disk_->decision().headroom_bytes);
   }
   publish_health();
 }
@@ -441,7 +441,7 @@ Standing RaftActor::standing() const noexcept {
   facts.waits_for_room = opening_.waits_for_room;
   facts.doubt = place_.doubt;
   facts.replaces_state = place_.replaces_state;
-  facts.full_disk = disk_decision_.full ? disk_->describe() : quota_.words();
+  facts.full_disk = disk_->decision().full ? disk_->describe() : quota_.words();
   facts.space_warning = space_warning();
   facts.no_room_for_snapshot = snapshot_room_.missing;
   facts.snapshot = snapshot_progress_;

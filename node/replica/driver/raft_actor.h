@@ -195,7 +195,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   void ask_for_smaller_state() noexcept;
   void purge_for_snapshot() noexcept;
   [[nodiscard]] bool may_replace_state(std::uint64_t snapshot_bytes) const noexcept;
-  [[nodiscard]] bool full() const noexcept { return disk_decision_.full || quota_.exceeded(); }
+  [[nodiscard]] bool full() const noexcept { return disk_->decision().full || quota_.exceeded(); }
   // This node if it is full, and the voters for whose disks the cluster refuses puts.
   [[nodiscard]] std::vector<NodeId> without_space() const;
   // Empty if nobody lacks space.
@@ -239,7 +239,6 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
 
   std::shared_ptr<LogStore> log_;
   std::shared_ptr<DiskBudget> disk_;
-  DiskDecision disk_decision_;
   QuorumSpace space_;
   Stall dropped_;  // an append
   Stall refused_snapshot_;

@@ -186,7 +186,7 @@ void RaftActor::on_opened(Result<OpenedLog>&& opened, Context& context) noexcept
     if (!saved) opened = tl::unexpected<Error>(saved.error());
   }
   if (!opened && opened.error().code == Code::no_space) {
-    disk_decision_ = disk_->measure({.log_refused = true}, consensus_.now());
+    disk_->measure({.log_refused = true}, consensus_.now());
     if (!opening_.waits_for_room) {
       ports_.log.error("raft", "waiting for disk space for the log; " + disk_->describe());
     }
@@ -194,8 +194,7 @@ void RaftActor::on_opened(Result<OpenedLog>&& opened, Context& context) noexcept
     opening_.again = context.after(open_again_delay, OpenAgain{});
     return publish_health();
   }
-  if (std::exchange(opening_.waits_for_room, false))
-    disk_decision_ = disk_->measure({}, consensus_.now());
+  if (std::exchange(opening_.waits_for_room, false)) disk_->measure({}, consensus_.now());
   if (!opened && opened.error().code == Code::unavailable) return open_when_released(context);
   if (!opened) return ports_.fatal.fail("log", opened.error());
   if (opened->has_users) ports_.policy->note_users();

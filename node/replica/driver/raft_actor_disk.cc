@@ -28,28 +28,27 @@ void RaftActor::measure_disk() noexcept {
   // The log must not take the space that a deleted state has freed for its replacement.
   const SnapshotProgress incoming = snapshot_progress_.value_or(
       SnapshotProgress{0, repair_.active() ? snapshot_room_.snapshot_bytes : 0});
-  const bool was_full = disk_decision_.full;
-  disk_decision_ = disk_->measure(
-      {.state_bytes = repair_.active() ? 0 : state.on_disk_bytes,
-       .log_bytes = log_->size_bytes(),
-       .log = log_->space(),
-       .incoming_bytes = incoming.received_bytes,
-       .promised_bytes = incoming.size_bytes - incoming.received_bytes,
-       .unapplied_bytes = space_.bytes_between(feed_.applied(), metrics.commit.index),
-       .log_refused = log_->lacks_room(),
-       .preallocated_bytes = log_->room_bytes(),
-       .log_is_written = metrics.stable == metrics.last.index},
-      consensus_.now());
-  if (disk_decision_.full && !was_full) ports_.log.error("raft", disk_->describe());
-  if (was_full && !disk_decision_.full) ports_.log.info("raft", "the disk has free space again");
+  const bool was_full = disk_->decision().full;
+  disk_->measure({.state_bytes = repair_.active() ? 0 : state.on_disk_bytes,
+                  .log_bytes = log_->size_bytes(),
+                  .log = log_->space(),
+                  .incoming_bytes = incoming.received_bytes,
+                  .promised_bytes = incoming.size_bytes - incoming.received_bytes,
+                  .unapplied_bytes = space_.bytes_between(feed_.applied(), metrics.commit.index),
+                  .log_refused = log_->lacks_room(),
+                  .preallocated_bytes = log_->room_bytes(),
+                  .log_is_written = metrics.stable == metrics.last.index},
+                 consensus_.now());
+  if (disk_->decision().full && !was_full) ports_.log.error("raft", disk_->describe());
+  if (was_full && !disk_->decision().full) ports_.log.info("raft", "the disk has free space again");
   if (place_.identity.removed) return;
   using wire::SpaceLevel;
-  const SpaceLevel level = blocks_puts()         ? SpaceLevel::stalled
-                           : disk_decision_.full ? SpaceLevel::full
-                                                 : SpaceLevel::available;
+  const SpaceLevel level = blocks_puts()            ? SpaceLevel::stalled
+                           : disk_->decision().full ? SpaceLevel::full
+                                                    : SpaceLevel::available;
   const Index stored = repair_.active() ? metrics.stable : feed_.applied();
   const bool intact = !place_.unusable_state();
-  space_.report(place_.identity.self.id, {level, disk_decision_.writable_bytes, stored,
+  space_.report(place_.identity.self.id, {level, disk_->decision().writable_bytes, stored,
                                           intact ? feed_.applied() : Index(), state.in_use_bytes});
 }
 
@@ -60,12 +59,12 @@ void RaftActor::on(SpaceReported&& message, Context&) noexcept {
 
 void RaftActor::free_disk_space() noexcept {
   permit_purge();
-  log_->limit_spares(disk_decision_.spares);
+  log_->limit_spares(disk_->decision().spares);
   const Instant now = consensus_.now();
-  if (!children_.exporter || disk_decision_.checkpoints == DropCheckpoints::none) return;
+  if (!children_.exporter || disk_->decision().checkpoints == DropCheckpoints::none) return;
   if (now < next_free_space_at_) return;
   next_free_space_at_ = now + free_space_interval;
-  const FreeDiskSpace message{disk_decision_.checkpoints};
+  const FreeDiskSpace message{disk_->decision().checkpoints};
   ASPEN_MAYBE(children_.exporter.tell(message).has_value());
   ASPEN_MAYBE(children_.importer.tell(message).has_value());
   ask_for_smaller_state();
@@ -78,7 +77,7 @@ bool RaftActor::lasts(const Stall& stall) const noexcept {
 }
 
 bool RaftActor::stalled() const noexcept {
-  return disk_decision_.full && disk_decision_.exhausted && lasts(dropped_);
+  return disk_->decision().full && disk_->decision().exhausted && lasts(dropped_);
 }
 
 bool RaftActor::blocks_puts() const noexcept {
@@ -133,15 +132,18 @@ bool RaftActor::may_replace_state(std::uint64_t snapshot_bytes) const noexcept {
 }
 
 // A member without a state applies nothing, so its log only grows, and may keep the snapshot out.
-// Safety: the states of a quorum of other voters include the entries that go, and this member then
-// accepts no older snapshot.
+// Safety: the entries that go are committed, and part of the offered snapshot or of the states of a
+// quorum of other voters. This member then accepts no older snapshot.
 void RaftActor::purge_for_snapshot() noexcept {
-  const std::uint64_t fits = disk_->replacement_bytes_max() + log_->space().purgeable_bytes;
-  const Index through = std::min(feed_.through(), space_.applied_by_others());
-  const bool helps = log_->space().purgeable_bytes > 0 && snapshot_room_.snapshot_bytes <= fits;
-  if (!helps || installation_ || through <= repair_.at_least()) return;
-  repair_.skip_to(through);
+  const std::uint64_t purgeable = log_->space().purgeable_bytes;
+  const bool helps =
+      purgeable > 0 && snapshot_room_.snapshot_bytes <= disk_->replacement_bytes_max() + purgeable;
+  if (!helps || installation_) return;
+  const Index kept_by_others = std::max(space_.applied_by_others(), snapshot_room_.snapshot_index);
+  const Index through = std::min(feed_.through(), kept_by_others);
   consensus_.core->step(raft::Applied{through, through});
+  // A newer snapshot lets the rest go too.
+  repair_.skip_to(feed_.through());
 }
 
 // ---- what is said of it
@@ -155,7 +157,7 @@ std::vector<NodeId> RaftActor::without_space() const {
 
 std::string RaftActor::space_warning() const {
   constexpr const char* refused = "writes are refused, except deletes and compactions";
-  if (quota_.exceeded() && !disk_decision_.full) return quota_.words() + "; " + refused;
+  if (quota_.exceeded() && !disk_->decision().full) return quota_.words() + "; " + refused;
   const bool blocked = !space_.blocking().empty();
   std::string text = disk_->describe();
   // A member that is behind may be unable to answer for itself, so the leader names it.

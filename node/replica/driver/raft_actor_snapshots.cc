@@ -61,9 +61,9 @@ void RaftActor::permit_purge() noexcept {
   const raft::Metrics metrics = consensus_.core->metrics();
   retention_.update(metrics.peers, consensus_.now());
   const StateSizes& sizes = feed_.sizes();
-  const LogRetention::Purge purge =
-      retention_.purge(*log_, {std::max(sizes.on_disk_bytes, sizes.in_use_bytes),
-                               disk_decision_.log_headroom_bytes, disk_decision_.log_bytes_max});
+  const LogRetention::Purge purge = retention_.purge(
+      *log_, {std::max(sizes.on_disk_bytes, sizes.in_use_bytes),
+              disk_->decision().log_headroom_bytes, disk_->decision().log_bytes_max});
   if (purge.overtakes && consensus_.now() >= next_overtaken_log_) {
     next_overtaken_log_ = consensus_.now() + overtaken_log_interval;
     ports_.log.warn(
@@ -72,7 +72,7 @@ void RaftActor::permit_purge() noexcept {
         "another snapshot: raise --snapshot-rate or --log-keep-bytes, or add disk space",
         {{"log_bytes", log_->size_bytes()}});
   }
-  const bool short_of_space = disk_decision_.log_bytes_max < log_->size_bytes();
+  const bool short_of_space = disk_->decision().log_bytes_max < log_->size_bytes();
   disk_->set_flush_wanted(short_of_space && purge.through > metrics.purged.index);
   if (purge.through > metrics.purged.index) consensus_.core->step(raft::PurgeUpTo{purge.through});
   // The store keeps a segment that was its newest when the core purged it.

@@ -34,8 +34,9 @@ std::string lag_of(const StandingFacts& facts) {
   } else if (old) {
     text += " for " + std::to_string(*replica.age / std::chrono::seconds(1)) + " s";
   }
+  const std::string& space = facts.space_warning.empty() ? facts.full_disk : facts.space_warning;
   const std::string& cause =
-      facts.no_room_for_snapshot.empty() ? facts.full_disk : facts.no_room_for_snapshot;
+      facts.no_room_for_snapshot.empty() ? space : facts.no_room_for_snapshot;
   return cause.empty() ? text : text + "; " + cause;
 }
 

@@ -10,6 +10,7 @@
 // Owner: the RaftActor.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -30,8 +31,8 @@ class Repair {
 
   // `at_least`: the log goes on behind this index, so an older snapshot is useless.
   void begin(std::string damage, Index at_least);
-  // The log is purged up to there.
-  void skip_to(Index at_least) noexcept { at_least_ = at_least; }
+  // An older snapshot is not accepted.
+  void skip_to(Index at_least) noexcept { at_least_ = std::max(at_least_, at_least); }
   [[nodiscard]] bool active() const noexcept { return !damage_.empty(); }
   // For people; empty unless active().
   [[nodiscard]] const std::string& damage() const noexcept { return damage_; }

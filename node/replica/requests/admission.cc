@@ -23,7 +23,7 @@ Result<void> Admission::admit(const kv::CommandTraits& traits, std::uint64_t siz
 
 // A full member passes puts on to a quorum with space, for as long as it can apply and answer them.
 bool Admission::lacks_space(Source source) const {
-  const DiskDecision disk = parts_.disk.decision();
+  const DiskDecision& disk = parts_.disk.decision();
   if (disk.full && !parts_.space.quorum_has_space()) return true;
   const bool behind =
       (disk.full && disk.exhausted) || parts_.space.own_level() == wire::SpaceLevel::stalled;

@@ -243,9 +243,13 @@ bool SnapshotImporter::has_room(std::uint64_t missing_bytes) {
 void SnapshotImporter::note_room(std::string missing) {
   if (no_room_.empty() && missing.empty()) return;
   const bool first = no_room_.empty();
-  const std::uint64_t bytes = missing.empty() ? 0 : part_->manifest().size_bytes();
+  SnapshotRoom room{parts_.boot, missing};
+  if (!missing.empty()) {
+    room.snapshot_bytes = part_->manifest().size_bytes();
+    room.snapshot_index = part_->manifest().id.index;
+  }
   // Lost in a full mailbox, it is told at the next offer.
-  if (!parts_.raft.tell(SnapshotRoom{parts_.boot, missing, bytes})) return;
+  if (!parts_.raft.tell(std::move(room))) return;
   no_room_ = std::move(missing);
   if (first) parts_.log.error(snapshot_component, no_room_);
 }

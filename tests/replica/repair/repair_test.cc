@@ -159,16 +159,17 @@ TEST_F(StateRepair, TheDamagedStateGivesWayIfTheSnapshotLacksSpace) {
 }
 
 TEST_F(StateRepair, TheLogGivesWayIfItKeepsTheSnapshotOut) {
-  at(follower).free_bytes = 2000;
-  at(follower).log_faults.purgeable_bytes = 100'000'000;
-  at(follower).state.rot("r");
-  ASSERT_TRUE(cluster.run_until([this] { return !at(follower).state.get("mstate"); }));
-  const Index damaged_at = at(follower).log->last();
   for (int i = 0; i < 100; ++i) {
     ASSERT_TRUE(cluster.succeeds(at(leader).put("more", "1", std::chrono::seconds(5))));
   }
-  EXPECT_TRUE(
-      cluster.run_until([&] { return !at(follower).log->read(damaged_at, damaged_at, 1); }));
+  cluster.isolate(third);  // the snapshot alone proves that the entries are expendable
+  cluster.run_for(std::chrono::seconds(3));
+  const Index old = at(follower).log->last();
+  at(follower).free_bytes = 2000;
+  at(follower).log_faults.purgeable_bytes = 100'000'000;
+  at(follower).state.rot("r");
+  ASSERT_TRUE(at(follower).log->read(old, old, 1).has_value());
+  EXPECT_TRUE(cluster.run_until([&] { return !at(follower).log->read(old, old, 1); }));
   at(follower).free_bytes = UINT64_MAX;
   ASSERT_TRUE(
       cluster.run_until([this] { return at(follower).state.rows() == at(leader).state.rows(); }));
