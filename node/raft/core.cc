@@ -343,6 +343,10 @@ bool Core::wants(const PeerId& to, const AppendSpec& spec) const noexcept {
   return state_->wants(to, spec);
 }
 
+Index Core::held() const noexcept {
+  return state_->held;
+}
+
 std::optional<Term> Core::term_at(Index index) const noexcept {
   return state_->log.term_at(index);
 }

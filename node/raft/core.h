@@ -290,6 +290,8 @@ class Core {
   [[nodiscard]] bool wants(const PeerId& to, const AppendSpec& spec) const noexcept;
   // Term of an entry of the log, if it is not purged.
   [[nodiscard]] std::optional<Term> term_at(Index index) const noexcept;
+  // Every member is known to have the entries up to there on its disk.
+  [[nodiscard]] Index held() const noexcept;
 
   friend bool operator==(const Core& a, const Core& b) noexcept;
   [[nodiscard]] std::uint64_t hash() const noexcept;

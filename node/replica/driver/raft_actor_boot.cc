@@ -22,7 +22,7 @@ constexpr Duration open_timeout = std::chrono::hours(24 * 365);
 constexpr Duration probe_timeout = std::chrono::seconds(2);
 constexpr Duration place_timeout = std::chrono::seconds(5);
 
-// Of entries that all members hold. The disk's budget purges by bytes, however few the entries are.
+// Within the newest log segment, where a purge frees no space. See permit_purge() for the others.
 constexpr std::uint64_t purge_entries = 64;
 
 std::uint32_t ticks_of(Duration duration) {

@@ -74,7 +74,10 @@ void RaftActor::permit_purge() noexcept {
   }
   const bool short_of_space = disk_->decision().log_bytes_max < log_->size_bytes();
   disk_->set_flush_wanted(short_of_space && purge.through > metrics.purged.index);
-  if (purge.through > metrics.purged.index) consensus_.core->step(raft::PurgeUpTo{purge.through});
+  // A whole segment that every member holds may go, however few entries it has.
+  const Index through =
+      std::max(purge.through, std::min(consensus_.core->held(), log_->purge_for(0)));
+  if (through > metrics.purged.index) consensus_.core->step(raft::PurgeUpTo{through});
   // The store keeps a segment that was its newest when the core purged it.
   const Index released = std::min(purge.through, metrics.purged.index);
   if (short_of_space && !installation_ && released > log_->purge_for(UINT64_MAX)) {

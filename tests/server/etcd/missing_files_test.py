@@ -33,8 +33,6 @@ def purge_log(node):
     client = GatewayClient(node.client[0])
     for _ in range(20):
         client.call("kv/put", key=coded("filler"), value=coded("x" * 1_000_000))
-    for _ in range(64):  # on a disk with space, a purge waits for so many entries
-        client.call("kv/put", key=coded("filler"))
     client.compact(client.call("kv/deleterange", key=coded("filler"))["header"]["revision"])
     client.call("maintenance/defragment")
     wait_until(lambda: not any(pathlib.Path(node.data_dir(0)).rglob("0000000000000001.log")),
