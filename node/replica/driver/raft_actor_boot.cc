@@ -219,7 +219,8 @@ void RaftActor::start(Context& context) noexcept {
   begun.self = place_.identity.self;
   begun.seed = ports_.entropy.u64();
   begun.tuning = tuning_of(options_);
-  Result<Booted> booted = boot_state(std::move(begun), log_->recovered(), ports_.state);
+  Result<Booted> booted = boot_state(std::move(begun), log_->recovered(), ports_.state,
+                                     initial_state_of(place_.identity, ports_.identity));
   if (!booted) return ports_.fatal.fail("log", booted.error());
   const Index applied = booted->core.applied;
   const Index last = booted->core.last;

@@ -6,6 +6,7 @@
 
 #include "node/base/error.h"
 #include "node/kv/types.h"
+#include "node/port/identity_store.h"
 #include "node/port/log_store.h"
 #include "node/port/state_store.h"
 #include "node/raft/core.h"
@@ -18,11 +19,16 @@ struct Booted {
   std::vector<kv::Alarm> alarms;
 };
 
+// Whether the log from entry 1 on can rebuild the state.
+enum class InitialState : std::uint8_t { empty, maybe_restored };
+// A restore has a single founder. Only that member's plan of Init proves that it began empty.
+[[nodiscard]] InitialState initial_state_of(const Identity& identity, IdentityStore& store);
+
 // `begun` says who the node is, with its tuning and seed. A state that is damaged or ends before
 // the log begins is marked as damaged, and the core starts at the purge point. Possible errors:
 // corrupt (the log has lost its end: the member has to be replaced), invalid_argument (the tuning),
 // io_error, unsupported.
 [[nodiscard]] Result<Booted> boot_state(raft::BootState begun, const LogRecovered& recovered,
-                                        StateStore& state);
+                                        StateStore& state, InitialState initial);
 
 }  // namespace aspen::replica

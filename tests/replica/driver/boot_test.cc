@@ -44,7 +44,7 @@ TEST(Boot, TheReplicaAnswersWhileItsLogIsOpened) {
   const SteadyClock clock;
   sim::SimEntropy entropy{Prng(13)};
   MemoryIdentityStore identity;
-  identity.identity = alone();
+  identity.identity = identity.plan = alone();
   auto log = std::make_shared<contract::MemoryLogStore>();
   contract::MemoryStateStore state;
   NoPeers peers;

@@ -2,7 +2,8 @@
 """Removes or empties each file and directory of a single member in turn, and starts it twice. The
 member serves all its data, or exits and names the file; with the file back, it serves all its data.
 
-usage: missing_files_test.py aspen-node|aspen-etcd
+usage: missing_files_test.py aspen-node|aspen-etcd [RELEASE]
+With RELEASE, that release restores the member from a backup in etcd's format, and runs it first.
 """
 import http.client
 import os
@@ -16,6 +17,7 @@ import sys
 from conversion import RESTORER, can_restore, run
 from cluster import Cluster, EtcdCluster, wait_until
 from gateway_client import GatewayClient, coded
+import releases
 from verdict import case, must, run_main, skip_without
 
 EXIT_REFUSED = (3, 4)  # identity or format; durability
@@ -39,11 +41,11 @@ def purge_log(node):
                "the first log segment is purged")
 
 
-def restore(node):
+def restore(node, source):
+    """Stops the source, and makes the node's directory of its backup."""
     backup = f"{node.dir}/backup"
-    node.start_ready(0)
-    run("etcdctl", "--endpoints", node.client[0], "snapshot", "save", backup)
-    node.terminate(0)
+    run("etcdctl", "--endpoints", source.client[0], "snapshot", "save", backup)
+    source.terminate(0)
     shutil.rmtree(node.data_dir(0))
     if isinstance(node, Cluster):
         must(node.aspenctl("snapshot", "restore", backup, *node.restore_flags(0)))
@@ -157,7 +159,24 @@ def lose_end_of_log(node):
     assert re.search(report, node.log(0)), node.log(0)
 
 
-def main(program):
+def restored_by(release, node, dice):
+    """The log of such a member begins at entry 1, but lacks the restored keys."""
+    programs = (*releases.NODE, "aspen-etcd")
+    skip_without(releases.missing(release, programs))
+    releases.unpack(release, node.dir, programs)
+    node.binaries, node.binary = node.dir, f"{node.dir}/aspen-etcd"
+    with EtcdCluster.formed(1, binary=node.binary) as source:
+        write(source, 0, 10, dice)
+        restore(node, source)
+    node.start_ready(0)
+    write(node, 10, 10, dice)
+    pairs = read_and_stop(node)
+    node.binaries = os.environ["ASPEN_BIN"]
+    node.binary = f"{node.binaries}/aspen-etcd"
+    sweep(node, f"restored-by-{release}", pairs)
+
+
+def main(program, release=None):
     os.environ["ASPEN_SEGMENT_BYTES"] = "16MiB"
     if program == "aspen-node":
         node = Cluster(1)
@@ -166,13 +185,16 @@ def main(program):
         node = EtcdCluster(1, binary=os.path.join(os.environ["ASPEN_BIN"], program))
     dice = random.Random(1)
     with node:
+        if release:
+            return restored_by(release, node, dice)
         node.bootstrap()
         write(node, 0, 80, dice)
         purge_log(node)
         write(node, 80, 10, dice)
         pairs = read_and_stop(node)
         sweep(node, "fresh", pairs)
-        restore(node)
+        node.start_ready(0)
+        restore(node, node)
         if program == "aspen-node":  # the other has only etcd's files until its first start
             sweep(node, "restored-and-never-started", pairs)
         node.start_ready(0)
