@@ -169,29 +169,11 @@ class ManifestFile final : public ::rocksdb::FSWritableFileOwnerWrapper {
   bool framed_ = true;      // held_ begins with a record
 };
 
-class PortableManifests final : public ::rocksdb::FileSystemWrapper {
- public:
-  using Base = ::rocksdb::FileSystemWrapper;
-  using Base::Base;
-
-  const char* Name() const override { return "PortableManifests"; }
-
-  IOStatus NewWritableFile(const std::string& name, const ::rocksdb::FileOptions& options,
-                           std::unique_ptr<::rocksdb::FSWritableFile>* file,
-                           IODebugContext* debug) override {
-    IOStatus status = Base::NewWritableFile(name, options, file, debug);
-    if (status.ok() && name.substr(name.rfind('/') + 1).starts_with("MANIFEST-")) {
-      *file = std::make_unique<ManifestFile>(std::move(*file));
-    }
-    return status;
-  }
-};
-
 }  // namespace
 
-std::shared_ptr<::rocksdb::FileSystem> with_portable_manifests(
-    const std::shared_ptr<::rocksdb::FileSystem>& base) {
-  return std::make_shared<PortableManifests>(base);
+std::unique_ptr<::rocksdb::FSWritableFile> portable_manifest(
+    std::unique_ptr<::rocksdb::FSWritableFile> file) {
+  return std::make_unique<ManifestFile>(std::move(file));
 }
 
 }  // namespace aspen::storage::rocksdb

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string>
+#include <utility>
 
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
@@ -38,6 +40,24 @@ constexpr std::size_t blob_bytes_min = 1024;
 // leaves behind goes before it is in the way of scans.
 constexpr std::size_t deletion_window = 4096;
 constexpr std::size_t deletion_trigger = 2048;
+
+class WrappedManifests final : public ::rocksdb::FileSystemWrapper {
+ public:
+  using FileSystemWrapper::FileSystemWrapper;
+  const char* Name() const override { return "WrappedManifests"; }
+
+  ::rocksdb::IOStatus NewWritableFile(const std::string& name,
+                                      const ::rocksdb::FileOptions& options,
+                                      std::unique_ptr<::rocksdb::FSWritableFile>* file,
+                                      ::rocksdb::IODebugContext* debug) override {
+    ::rocksdb::IOStatus status = FileSystemWrapper::NewWritableFile(name, options, file, debug);
+    if (status.ok() && name.substr(name.rfind('/') + 1).starts_with("MANIFEST-")) {
+      // In this order, SYNCED has the checksum of the bytes that reach the disk.
+      *file = portable_manifest(synced_manifest(std::move(*file), target_, name));
+    }
+    return status;
+  }
+};
 
 // Small: a skip list that fits the processor's cache takes a row in half the time.
 // A full disk must have the space to flush it.
@@ -141,7 +161,7 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
   ::rocksdb::Options& o = out.options;
   const ::rocksdb::Env& base = options.env != nullptr ? *options.env : *::rocksdb::Env::Default();
   out.env = ::rocksdb::NewCompositeEnv(Compactor::file_system(
-      with_portable_manifests(with_synced_manifests(with_quotas(base.GetFileSystem())))));
+      std::make_shared<WrappedManifests>(with_quotas(base.GetFileSystem()))));
   o.env = out.env.get();
   o.avoid_flush_during_shutdown = options.on_close == RocksdbOptions::OnClose::abandon;
 

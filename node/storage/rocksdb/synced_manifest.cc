@@ -86,29 +86,12 @@ class RecordedManifest final : public ::rocksdb::FSWritableFileOwnerWrapper {
   bool failed_ = false;  // the content of the file is unknown
 };
 
-class SyncedManifests final : public ::rocksdb::FileSystemWrapper {
- public:
-  using Base = ::rocksdb::FileSystemWrapper;
-  using Base::Base;
-
-  const char* Name() const override { return "SyncedManifests"; }
-
-  IOStatus NewWritableFile(const std::string& name, const ::rocksdb::FileOptions& options,
-                           std::unique_ptr<::rocksdb::FSWritableFile>* file,
-                           IODebugContext* debug) override {
-    IOStatus status = Base::NewWritableFile(name, options, file, debug);
-    if (status.ok() && name.substr(name.rfind('/') + 1).starts_with("MANIFEST-")) {
-      *file = std::make_unique<RecordedManifest>(std::move(*file), target_, name);
-    }
-    return status;
-  }
-};
-
 }  // namespace
 
-std::shared_ptr<::rocksdb::FileSystem> with_synced_manifests(
-    const std::shared_ptr<::rocksdb::FileSystem>& base) {
-  return std::make_shared<SyncedManifests>(base);
+std::unique_ptr<::rocksdb::FSWritableFile> synced_manifest(
+    std::unique_ptr<::rocksdb::FSWritableFile> file, std::shared_ptr<::rocksdb::FileSystem> files,
+    const std::string& path) {
+  return std::make_unique<RecordedManifest>(std::move(file), std::move(files), path);
 }
 
 ::rocksdb::Status verify_manifest(::rocksdb::Env& env, const std::string& database) {

@@ -15,9 +15,10 @@
 
 namespace aspen::storage::rocksdb {
 
-// A file system that writes `SYNCED`.
-[[nodiscard]] std::shared_ptr<::rocksdb::FileSystem> with_synced_manifests(
-    const std::shared_ptr<::rocksdb::FileSystem>& base);
+// Wraps the MANIFEST at `path`, and writes `SYNCED` beside it.
+[[nodiscard]] std::unique_ptr<::rocksdb::FSWritableFile> synced_manifest(
+    std::unique_ptr<::rocksdb::FSWritableFile> file, std::shared_ptr<::rocksdb::FileSystem> files,
+    const std::string& path);
 
 // Corruption if the current MANIFEST does not begin with what was synced. Changes no file.
 [[nodiscard]] ::rocksdb::Status verify_manifest(::rocksdb::Env& env, const std::string& database);
