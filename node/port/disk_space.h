@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
 namespace aspen {
 
@@ -11,5 +12,13 @@ struct DiskSpace {
   // With as much in use as there was within the last one to two minutes.
   std::uint64_t free_least_bytes = 0;
 };
+
+// What the state store's compactions may do with the free space.
+struct CompactionSpace {
+  std::uint64_t usable_bytes = 0;
+  bool full = false;  // only compactions that are planned to fit may run, and they are urgent
+};
+// Called from any thread.
+using CompactionBudget = std::function<CompactionSpace(std::uint64_t free_bytes)>;
 
 }  // namespace aspen

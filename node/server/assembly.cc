@@ -109,7 +109,11 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_state() {
                                                  limits::state_store_memory_bytes_min);
   options.open_files_max = open_files.tables;
   options.cpus = cpus;
-  options.reserve_bytes = replica_options().reserve_bytes;
+  disk_budget = make_disk_budget();
+  options.budget = [budget = disk_budget](std::uint64_t free) {
+    return budget->compaction_space(free);
+  };
+  options.reserve_bytes = reserve_bytes();
   options.quota_bytes = config.quota_bytes;
   options.if_damaged = storage::rocksdb::RocksdbOptions::IfDamaged::await_install;
   if (auto full = directory.make_room_for_state()) return full;
@@ -166,7 +170,7 @@ Result<std::shared_ptr<LogStore>> Assembly::Parts::open_log(const Identity& of) 
   return store;
 }
 
-replica::ReplicaPorts Assembly::Parts::replica_ports() {
+std::shared_ptr<replica::DiskBudget> Assembly::Parts::make_disk_budget() {
   const auto volume = [](const std::string& path, std::function<std::uint64_t()> free_bytes) {
     return replica::Volume{std::move(free_bytes), path, [path] { return lacks_inodes(path); }};
   };
@@ -174,12 +178,21 @@ replica::ReplicaPorts Assembly::Parts::replica_ports() {
     ASPEN_MAYBE(disk.measure(clock.now()));  // the fullest moment
     return directory.free_bytes();
   };
+  std::optional<replica::Volume> log_volume;
+  if (const std::string path = directory.log_directory(); is_other_volume(path, config.data_dir)) {
+    log_volume = volume(path, [this, path] { return files.free_bytes(path).value_or(UINT64_MAX); });
+  }
+  return std::make_shared<replica::DiskBudget>(volume(config.data_dir, free_bytes), log_volume,
+                                               reserve_bytes());
+}
+
+replica::ReplicaPorts Assembly::Parts::replica_ports() {
   replica::ReplicaPorts ports{clock,
                               entropy,
                               directory.identity_store(),
                               [this](const Identity& of) { return open_log(of); },
                               *state,
-                              volume(config.data_dir, free_bytes),
+                              disk_budget,
                               *peers,
                               health,
                               telemetry,
@@ -187,10 +200,6 @@ replica::ReplicaPorts Assembly::Parts::replica_ports() {
                               fatal,
                               &files,
                               directory.snapshot_directory()};
-  if (const std::string path = directory.log_directory(); is_other_volume(path, config.data_dir)) {
-    ports.log_volume =
-        volume(path, [this, path] { return files.free_bytes(path).value_or(UINT64_MAX); });
-  }
   ports.policy = policy;
   return ports;
 }
@@ -200,7 +209,6 @@ replica::ReplicaOptions Assembly::Parts::replica_options() const {
   options.election_timeout = config.election_timeout;
   options.heartbeat_interval = config.heartbeat_interval;
   options.long_work_max = 60 * config.hang_after;
-  options.reserve_bytes = 3 * config.segment_bytes;
   options.log_bytes_max = config.log_keep_bytes;
   // Each segment is an open file.
   const std::uint64_t segments_max = std::min<std::uint64_t>(

@@ -76,6 +76,9 @@ struct Assembly::Parts {
   void make_pipeline();
   [[nodiscard]] Result<std::shared_ptr<LogStore>> open_log(const Identity& identity);
   [[nodiscard]] std::uint64_t memory_limit() const;
+  // Of the data volume (replica/disk/disk_policy.h). More than what the log itself leaves free.
+  [[nodiscard]] std::uint64_t reserve_bytes() const { return 3 * config.segment_bytes; }
+  [[nodiscard]] std::shared_ptr<replica::DiskBudget> make_disk_budget();
   [[nodiscard]] std::string metrics();
   [[nodiscard]] std::string control_socket() const;
   [[nodiscard]] actor::ThreadOptions thread_options();
@@ -106,6 +109,7 @@ struct Assembly::Parts {
   std::unique_ptr<net::tls::FileCertificates> http_certificates;    // the client port's again
   std::unique_ptr<net::tls::FileCertificates> dial_certificates;    // null: the peer's
   std::unique_ptr<net::tls::HmacAuthenticator> authenticator;
+  std::shared_ptr<replica::DiskBudget> disk_budget;
   std::unique_ptr<storage::rocksdb::RocksdbStateStore> state;
   std::optional<MemoryTrimmer> trimmer;
   std::unique_ptr<net::tcp::TcpTransport> transport;

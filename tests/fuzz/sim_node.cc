@@ -117,7 +117,7 @@ void SimNode::spawn_actors() {
       identity,
       [this](const Identity& of) { return open_segments(files_, of); },
       state_,
-      {},
+      std::make_shared<replica::DiskBudget>(replica::Volume{}, std::nullopt, 0),
       *p.peers,
       p.health,
       p.telemetry,

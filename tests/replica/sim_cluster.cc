@@ -52,25 +52,16 @@ void SimNode::start() {
     log->restart(0);
     return std::make_shared<FaultyLog>(log, log_faults);
   };
+  const auto disk =
+      std::make_shared<DiskBudget>(Volume{[this] { return free_bytes; }}, std::nullopt, 1000);
   ReplicaOptions replica;
-  replica.reserve_bytes = 1000;
   replica.log_bytes_max = log_bytes_max;
   raft = system
-             ->spawn<RaftActor>(actor::ChildOptions{},
-                                ReplicaPorts{cluster.world,
-                                             entropy,
-                                             identity,
-                                             open_log,
-                                             state,
-                                             {[this] { return free_bytes; }},
-                                             *this,
-                                             health,
-                                             telemetry,
-                                             log_sink,
-                                             fatal,
-                                             &files,
-                                             "snapshots"},
-                                replica)
+             ->spawn<RaftActor>(
+                 actor::ChildOptions{},
+                 ReplicaPorts{cluster.world, entropy, identity, open_log, state, disk, *this,
+                              health, telemetry, log_sink, fatal, &files, "snapshots"},
+                 replica)
              .value();
   node = system
              ->spawn<NodeActor>(actor::ChildOptions{},

@@ -57,6 +57,7 @@ DiskDecision DiskBudget::measure(const Sizes& sizes, Instant now) {
   const bool was_exhausted = decision_.exhausted;
   decision_ = decide(usage_, reserve_bytes_, {decision_.full, now - freed_at_});
   full_ = decision_.full;
+  promised_bytes_ = usage_.promised_bytes;
   replaced_bytes_ = usage_.state_bytes + reclaimable_log_bytes(usage_);
   appendable_left_bytes_ = decision_.appendable_bytes;
   // Purged segments give the log new space.
@@ -120,6 +121,11 @@ bool DiskBudget::take_delete(std::uint64_t bytes) {
   if (bytes + entry_overhead_bytes > preallocated_left_bytes_) return false;
   preallocated_left_bytes_ -= bytes + entry_overhead_bytes;
   return true;
+}
+
+CompactionSpace DiskBudget::compaction_space(std::uint64_t free_bytes) const noexcept {
+  return replica::compaction_space({.free_bytes = free_bytes, .promised_bytes = promised_bytes_},
+                                   reserve_bytes_);
 }
 
 bool DiskBudget::may_flush() const {

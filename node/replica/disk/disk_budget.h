@@ -1,9 +1,9 @@
 // The one owner of a member's disk space. It knows what fills each volume, and applies
-// disk_policy.h: the log, the applier and both ends of a snapshot ask it before they write, and
-// give space back when it says so.
+// disk_policy.h: the log, the applier, compactions and both ends of a snapshot ask it before they
+// write, and give space back when it says so.
 //
-// Owner: the RaftActor, which shares it with its children and keeps it across restarts. The
-// children call what is marked "any thread".
+// Owner: the assembly. Thread: the RaftActor's; its children and the state store call only
+// what is marked "any thread".
 #pragma once
 
 #include <atomic>
@@ -66,6 +66,7 @@ class DiskBudget {
   [[nodiscard]] bool full() const noexcept { return full_; }
   void set_unflushed_bytes(std::uint64_t bytes) noexcept { unflushed_bytes_ = bytes; }
   void set_state_refused(bool refused) noexcept { state_refused_ = refused; }
+  [[nodiscard]] CompactionSpace compaction_space(std::uint64_t free_bytes) const noexcept;
   // A checkpoint begins with a flush.
   [[nodiscard]] bool may_flush() const;
   // The log cannot be purged as far as it must until the state is flushed.
@@ -94,6 +95,7 @@ class DiskBudget {
   std::atomic<bool> flush_wanted_ = false;
   std::atomic<std::uint64_t> unflushed_bytes_ = 0;
   std::atomic<std::uint64_t> checkpoint_bytes_ = 0;
+  std::atomic<std::uint64_t> promised_bytes_ = 0;
   std::atomic<std::uint64_t> replaced_bytes_ = 0;  // by the installation of a snapshot
 
   DiskUsage usage_;

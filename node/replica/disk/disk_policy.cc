@@ -21,6 +21,11 @@ std::uint64_t minus(std::uint64_t bytes, std::uint64_t taken) noexcept {
   return bytes - std::min(bytes, taken);
 }
 
+// A member that was full needs a little more, or each flush would change the answer.
+std::uint64_t recovery_bytes(std::uint64_t reserve_bytes) noexcept {
+  return reserve_bytes + reserve_bytes / 16;
+}
+
 bool can_reclaim(const DiskUsage& usage, std::uint64_t reserve_bytes,
                  const DiskHistory& history) noexcept {
   const std::uint64_t free =
@@ -68,8 +73,7 @@ DiskDecision decide(const DiskUsage& usage, std::uint64_t reserve_bytes,
 
   out.below_reserve = refused || free < reserve_bytes;
   out.exhausted = refused || free < reserve_bytes / 2;
-  // A member that was full needs a little more, or each flush would change the answer.
-  out.needed_bytes = reserve_bytes + reserve_bytes / 16;
+  out.needed_bytes = recovery_bytes(reserve_bytes);
   out.full = history.was_full ? refused || free < out.needed_bytes
                               : out.below_reserve && !can_reclaim(usage, reserve_bytes, history);
   out.appendable_bytes =
@@ -91,6 +95,11 @@ std::uint64_t replacement_bytes_max(const DiskUsage& usage, std::uint64_t reserv
   if (mutant_active(Mutant::full_follower_gets_no_snapshot)) return 0;
   const std::uint64_t free = std::min(usage.free_bytes, unlimited_bytes);
   return fitting_bytes(free + usage.state_bytes, reclaimable_log_bytes(usage), reserve_bytes);
+}
+
+CompactionSpace compaction_space(const DiskUsage& usage, std::uint64_t reserve_bytes) noexcept {
+  const std::uint64_t free = minus(usage.free_bytes, usage.promised_bytes);
+  return {free, free < recovery_bytes(reserve_bytes)};
 }
 
 std::uint64_t flush_bytes(std::uint64_t unflushed_bytes, std::uint64_t reserve_bytes) noexcept {

@@ -15,6 +15,7 @@
 #include <optional>
 
 #include "node/base/time.h"
+#include "node/port/disk_space.h"
 #include "node/port/log_store.h"
 
 namespace aspen::replica {
@@ -82,6 +83,9 @@ struct DiskDecision {
 // The free space that a flush of the state needs. A flush that fails stops the state store.
 [[nodiscard]] std::uint64_t flush_bytes(std::uint64_t unflushed_bytes,
                                         std::uint64_t reserve_bytes) noexcept;
+// Compactions may use the reserve, but not the space that an incoming snapshot still needs.
+[[nodiscard]] CompactionSpace compaction_space(const DiskUsage& usage,
+                                               std::uint64_t reserve_bytes) noexcept;
 // Puts stop here at the latest, and a member that installs a snapshot must end up above it.
 [[nodiscard]] constexpr std::uint64_t admission_floor(std::uint64_t reserve_bytes) noexcept {
   return reserve_bytes - reserve_bytes / 4;

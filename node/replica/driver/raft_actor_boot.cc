@@ -46,13 +46,6 @@ raft::Tuning tuning_of(const ReplicaOptions& options) {
   return tuning;
 }
 
-std::shared_ptr<DiskBudget> budget_of(const ReplicaPorts& ports, const ReplicaOptions& options) {
-  std::shared_ptr<DiskBudget>& disk = ports.memory->disk;
-  if (!disk)
-    disk = std::make_shared<DiskBudget>(ports.data_volume, ports.log_volume, options.reserve_bytes);
-  return disk;
-}
-
 }  // namespace
 
 RaftActor::RaftActor(const ReplicaPorts& ports, const ReplicaOptions& options)
@@ -61,7 +54,7 @@ RaftActor::RaftActor(const ReplicaPorts& ports, const ReplicaOptions& options)
       ticks_together_(ticks_together_of(options)),
       gauges_(std::make_unique<Gauges>(ports.telemetry)),
       consensus_{ports.clock},
-      disk_(budget_of(ports, options)),
+      disk_(ports.disk),
       space_(consensus_),
       quota_(options.quota_bytes),
       auto_compaction_(options.history),

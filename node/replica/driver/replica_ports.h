@@ -38,7 +38,6 @@ struct ReplicaMemory {
   Freshness::Memory freshness;
   PeerFormats peer_formats;
   std::optional<Instant> repaired_at;  // see Repair
-  std::shared_ptr<DiskBudget> disk;    // null until the first start
 };
 
 // What a replica is built on. All outlive it.
@@ -50,7 +49,7 @@ struct ReplicaPorts {
   // of the log. Error unavailable: the one opened before is still held; it is tried again.
   std::function<Result<std::shared_ptr<LogStore>>(const Identity&)> open_log;
   StateStore& state;
-  Volume data_volume;
+  std::shared_ptr<DiskBudget> disk;
   Peers& peers;
   HealthBoard& health;
   Telemetry& telemetry;
@@ -60,7 +59,6 @@ struct ReplicaPorts {
   // and the log is purged only of what no member needs.
   FileSystem* files = nullptr;
   std::string snapshot_directory = {};
-  std::optional<Volume> log_volume = {};  // absent: the log is on the data volume
   std::shared_ptr<ReplicaMemory> memory = std::make_shared<ReplicaMemory>();
   // The applier publishes there. The request pipeline needs the same one.
   std::shared_ptr<auth::PolicyBoard> policy = std::make_shared<auth::PolicyBoard>();
@@ -81,8 +79,6 @@ struct ReplicaOptions {
   std::size_t state_worker = 2;
   std::size_t read_worker = 3;
   std::size_t log_read_worker = 4;  // and that of history for watches
-  // Of the data volume (disk/disk_policy.h). More than what the log itself leaves free.
-  std::uint64_t reserve_bytes = 0;
   // Of exporter, importer and auditor, which read and write whole states.
   std::size_t snapshot_worker = 5;
   std::size_t watch_worker = 6;

@@ -145,13 +145,12 @@ std::uint64_t Compactor::free_bytes() const {
 }
 
 std::uint64_t Compactor::room_bytes() const {
-  const std::uint64_t free = free_bytes();
+  const std::uint64_t free = budget_(free_bytes()).usable_bytes;
   return free - std::min(free, compaction_margin_bytes + free / 16);
 }
 
 bool Compactor::check_full() {
-  // Writes resume a little above the reserve.
-  const bool full = free_bytes() < reserve_bytes_ + reserve_bytes_ / 16;
+  const bool full = budget_(free_bytes()).full;
   if (std::exchange(paused_, full) != full) {
     // It takes effect even if the OPTIONS file cannot be written.
     database_.SetOptions({{"disable_auto_compactions", full ? "true" : "false"}})

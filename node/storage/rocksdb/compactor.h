@@ -11,10 +11,13 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <rocksdb/db.h>
 #include <rocksdb/sst_partitioner.h>
+
+#include "node/port/disk_space.h"
 
 namespace aspen::storage::rocksdb {
 
@@ -25,9 +28,8 @@ class Compactor {
   [[nodiscard]] static std::shared_ptr<::rocksdb::FileSystem> file_system(
       const std::shared_ptr<::rocksdb::FileSystem>& base);
 
-  // `reserve_bytes`: see RocksdbOptions.
-  Compactor(::rocksdb::DB& database, std::uint64_t reserve_bytes)
-      : database_(database), reserve_bytes_(reserve_bytes) {}
+  Compactor(::rocksdb::DB& database, CompactionBudget budget)
+      : database_(database), budget_(std::move(budget)) {}
 
   // Whether the disk is full. RocksDB's own compactions pause meanwhile: they would use up the
   // rest.
@@ -58,7 +60,7 @@ class Compactor {
                                              const ::rocksdb::SstFileMetaData& table) const;
 
   ::rocksdb::DB& database_;
-  const std::uint64_t reserve_bytes_;
+  const CompactionBudget budget_;
   bool paused_ = false;
   std::vector<std::string> cut_;  // tables that this merge has cut: cutting again gains nothing
 };

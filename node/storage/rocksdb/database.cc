@@ -128,8 +128,8 @@ Database::~Database() {
 void Database::start_writing(std::shared_ptr<StalledWrites> stalls,
                              const RocksdbSettings& settings) {
   stalls_ = std::move(stalls);
-  reclaimer_ = std::make_unique<Reclaimer>(
-      *db_, Reclaimer::Limits{settings.quota_bytes, settings.reserve_bytes});
+  reclaimer_ =
+      std::make_unique<Reclaimer>(*db_, Reclaimer::Limits{settings.quota_bytes, settings.budget});
 }
 
 ::rocksdb::Status Database::write(::rocksdb::WriteBatch& writes) {

@@ -44,7 +44,7 @@ std::uint64_t bytes_in_use(::rocksdb::DB& database) {
 Reclaimer::Reclaimer(::rocksdb::DB& database, const Limits& limits)
     : database_(database),
       quota_bytes_(limits.quota_bytes),
-      compactor_(database, limits.reserve_bytes),
+      compactor_(database, limits.budget),
       little_from_(Clock::now() + little_interval_min),
       thread_([this] { run(); }) {}
 

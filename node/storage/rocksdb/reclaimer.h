@@ -37,7 +37,7 @@ class Reclaimer {
   // See RocksdbOptions. The quota is for bytes_in_use().
   struct Limits {
     std::uint64_t quota_bytes = 0;
-    std::uint64_t reserve_bytes = 0;
+    CompactionBudget budget;
   };
   Reclaimer(::rocksdb::DB& database, const Limits& limits);
   // Breaks off what is under way.

@@ -19,6 +19,7 @@
 
 #include "node/base/error.h"
 #include "node/base/limits.h"
+#include "node/port/disk_space.h"
 #include "node/port/row_head.h"
 #include "node/port/state_store.h"
 
@@ -47,7 +48,9 @@ struct RocksdbOptions {
   std::uint64_t background_bytes_per_second = 128ULL * 1024 * 1024;
   // Above it erased rows give their space back at once, not in due time; 0: no quota.
   std::uint64_t quota_bytes = 0;
-  // Likewise below this much free space, where the node counts its disk as full; 0: never.
+  // Likewise while this says that the disk is full. By default, compactions may use all free space.
+  CompactionBudget budget = [](std::uint64_t free_bytes) { return CompactionSpace{free_bytes}; };
+  // What a full disk has free. Files are small enough to be rewritten in it; 0: no limit.
   std::uint64_t reserve_bytes = 0;
   std::size_t open_files_max = limits::state_store_open_files_max;  // tables and blob files
   std::size_t cpus = 1;           // of the node, for the number of background threads

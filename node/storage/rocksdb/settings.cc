@@ -157,7 +157,7 @@ void set_compaction(::rocksdb::Options& o, const RocksdbOptions& wanted) {
 RocksdbSettings make_settings(const RocksdbOptions& options) {
   RocksdbSettings out;
   out.quota_bytes = options.quota_bytes;
-  out.reserve_bytes = options.reserve_bytes;
+  out.budget = options.budget;
   ::rocksdb::Options& o = out.options;
   const ::rocksdb::Env& base = options.env != nullptr ? *options.env : *::rocksdb::Env::Default();
   out.env = ::rocksdb::NewCompositeEnv(Compactor::file_system(

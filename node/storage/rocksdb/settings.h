@@ -20,7 +20,7 @@ struct RocksdbSettings {
   std::shared_ptr<::rocksdb::Cache> cache;
   std::shared_ptr<InsertHints> hints;  // those of `options`
   std::uint64_t quota_bytes = 0;       // see RocksdbOptions
-  std::uint64_t reserve_bytes = 0;     // likewise
+  CompactionBudget budget;             // likewise
 };
 
 // Precondition: options.memory_bytes >= limits::state_store_memory_bytes_min.

@@ -97,5 +97,14 @@ TEST_F(DiskBudgetTest, RefusesAFlushThatWouldStopTheStateStore) {
   EXPECT_FALSE(disk.may_flush());
 }
 
+TEST_F(DiskBudgetTest, CompactionsLeaveTheSpaceOfAnIncomingSnapshot) {
+  EXPECT_FALSE(disk.compaction_space(204 * mib).full);
+  EXPECT_TRUE(disk.compaction_space(203 * mib).full);
+  sizes.promised_bytes = 900 * mib;
+  disk.measure(sizes, Instant());
+  EXPECT_EQ(disk.compaction_space(free).usable_bytes, 100 * mib);
+  EXPECT_TRUE(disk.compaction_space(free).full);
+}
+
 }  // namespace
 }  // namespace aspen::replica

@@ -61,7 +61,8 @@ TEST(Boot, TheReplicaAnswersWhileItsLogIsOpened) {
   std::promise<Result<ReplicaView>> viewed;
   // One worker for the stores in memory, which know no threads.
   actor::ThreadSystem system({.system = {.workers = 2}}, clock);
-  const ReplicaPorts ports{clock, entropy, identity,  open_log, state, {},
+  const auto disk = std::make_shared<DiskBudget>(Volume{}, std::nullopt, 0);
+  const ReplicaPorts ports{clock, entropy, identity,  open_log, state, disk,
                            peers, health,  telemetry, log_sink, fatal};
   ReplicaOptions options;
   options.log_worker = options.state_worker = options.read_worker = options.log_read_worker = 1;

@@ -187,7 +187,6 @@ replica::ReplicaOptions Host::replica_options() const {
   replica::ReplicaOptions replica;
   replica.election_timeout = to_duration(world_.plan().election_timeout);
   replica.heartbeat_interval = to_duration(world_.plan().heartbeat);
-  replica.reserve_bytes = 3 * world_.plan().disk.segment_bytes;
   const DiskPlan& disk = world_.plan().disk;
   replica.log_bytes_max = disk.log_bytes_max;
   const bool keeps_long = ((disk.long_logs >> number_) & 1U) != 0;
@@ -237,22 +236,16 @@ void Host::spawn() {
                ->spawn<replica::RaftActor>(
                    child,
                    replica::ReplicaPorts{
-                       clock_,
-                       entropy_,
-                       p.directory->identity_store(),
-                       [this](const Identity& of) { return open_watched_log(of); },
-                       *disk_->state,
-                       {[this] { return disk_->files.free_bytes(data_dir).value_or(UINT64_MAX); }},
-                       *p.border,
-                       p.health,
-                       telemetry_,
-                       *this,
-                       *this,
-                       &disk_->files,
+                       clock_, entropy_, p.directory->identity_store(),
+                       [this](const Identity& of) { return open_watched_log(of); }, *disk_->state,
+                       std::make_shared<replica::DiskBudget>(
+                           replica::Volume{[this] {
+                             return disk_->files.free_bytes(data_dir).value_or(UINT64_MAX);
+                           }},
+                           std::nullopt, 3 * world_.plan().disk.segment_bytes),
+                       *p.border, p.health, telemetry_, *this, *this, &disk_->files,
                        std::string(data_dir) + "/snapshots",
-                       {},
-                       std::make_shared<replica::ReplicaMemory>(),
-                       p.policy},
+                       std::make_shared<replica::ReplicaMemory>(), p.policy},
                    replica)
                .value();
   p.peers->set_raft(p.raft);

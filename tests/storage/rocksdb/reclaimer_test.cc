@@ -71,11 +71,18 @@ class Reclaiming : public ::testing::Test {
  protected:
   static constexpr std::uint64_t mb = 1'000'000;
 
+  const std::shared_ptr<std::atomic<std::uint64_t>> granted_max =
+      std::make_shared<std::atomic<std::uint64_t>>(UINT64_MAX);
+
   void SetUp() override {
     RocksdbOptions options;
     options.directory = folder.path() + "/state";
     options.memory_bytes = 256 * mb;
     options.reserve_bytes = 9 * mb;
+    options.budget = [granted = granted_max](std::uint64_t free) {
+      const std::uint64_t usable = std::min<std::uint64_t>(free, *granted);
+      return CompactionSpace{usable, usable < 9 * mb};
+    };
     options.env = env.get();
     store = RocksdbStateStore::open(options).value();
   }
@@ -204,6 +211,18 @@ TEST_F(Reclaiming, TheManifestKeepsTheTypeOfABlobReference) {
   }
   EXPECT_NE(manifest.str().find(key(0) + '\x11'), std::string::npos);
   EXPECT_EQ(manifest.str().find(key(0) + '\x0f'), std::string::npos);
+}
+
+TEST_F(Reclaiming, UsesOnlyTheSpaceThatTheBudgetGrants) {
+  fill(6 * mb, 4000);
+  *granted_max = 0;
+  erase_a_third();
+  const Result<void> refused = reclaim();
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, Code::no_space);
+  *granted_max = UINT64_MAX;
+  EXPECT_TRUE(reclaim());
+  expect_the_rest();
 }
 
 }  // namespace
