@@ -33,6 +33,7 @@ struct OutgoingCast {
   Bytes payload;
   Lane lane = Lane::normal;
   Urgency urgency = Urgency::immediate;
+  Bytes tail{};  // the rest of the payload; only for cast()
 };
 
 class Peers {

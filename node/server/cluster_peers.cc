@@ -74,8 +74,14 @@ void ClusterPeers::cast(std::vector<replica::OutgoingCast> casts) {
     const std::size_t count = std::min(casts.size() - i, limits::link_casts_max);
     message.list.reserve(count);
     for (std::size_t end = i + count; i < end; ++i) {
-      message.list.push_back(
-          {casts[i].to, {}, the_group, casts[i].type, {}, std::move(casts[i].payload)});
+      message.list.push_back({casts[i].to,
+                              {},
+                              the_group,
+                              casts[i].type,
+                              {},
+                              std::move(casts[i].payload),
+                              cluster::Lane::normal,
+                              std::move(casts[i].tail)});
     }
     if (server_.tell(std::move(message))) continue;
     for (const cluster::Cast& cast : message.list) refuse_unsent(raft_, cast);

@@ -10,6 +10,7 @@ namespace {
 constexpr std::size_t varint_bytes_max = 10;
 constexpr std::size_t fields_bytes_max = 1 + 8 * varint_bytes_max;
 constexpr std::size_t entry_head_bytes_max = 2 * varint_bytes_max + 1;
+constexpr std::size_t shared_entry_bytes_min = std::size_t{32} * 1024;
 // Of terms, indexes and the like. Nobody gets there by counting; a message that says so would make
 // the next number wrap.
 constexpr std::uint64_t number_max = std::uint64_t{1} << 62U;
@@ -25,6 +26,7 @@ static_assert(
 // at most once.
 struct Encoder {
   BytesBuilder out;
+  const Entry* omitted = nullptr;  // its payload is left out
 
   void operator()(const auto&... each) { (put(each), ...); }
   static void require(bool /*condition*/) {}
@@ -48,7 +50,7 @@ struct Encoder {
       ASPEN_ASSERT(entry.id.index == expected);
       ASPEN_ASSERT(entry.payload.size() <= limits::entry_bytes_max);
       (*this)(entry.id.term, static_cast<std::uint64_t>(entry.kind), entry.payload.size());
-      out.append(entry.payload.view());
+      if (&entry != omitted) out.append(entry.payload.view());
     }
   }
 };
@@ -149,14 +151,28 @@ std::size_t encoded_bytes_max(const raft::Message& message) {
   return bytes;
 }
 
+Bytes encode_without(const raft::Message& message, const Entry* omitted) {
+  const std::size_t omitted_bytes = omitted != nullptr ? omitted->payload.size() : 0;
+  Encoder io{BytesBuilder(encoded_bytes_max(message) - omitted_bytes), omitted};
+  io(message.index() + 1);
+  std::visit([&io](const auto& m) { raft_fields(io, m); }, message);
+  ASPEN_ASSERT(io.out.size() + omitted_bytes <= limits::frame_payload_bytes_max);
+  return io.out.finish();
+}
+
 }  // namespace
 
 Bytes encode(const raft::Message& message) {
-  Encoder io{BytesBuilder(encoded_bytes_max(message))};
-  io(message.index() + 1);
-  std::visit([&io](const auto& m) { raft_fields(io, m); }, message);
-  ASPEN_ASSERT(io.out.size() <= limits::frame_payload_bytes_max);
-  return io.out.finish();
+  return encode_without(message, nullptr);
+}
+
+SplitMessage encode_split(const raft::Message& message) {
+  const auto* append = std::get_if<raft::Append>(&message);
+  if (append == nullptr || append->entries.empty() ||
+      append->entries.back().payload.size() < shared_entry_bytes_min) {
+    return {encode(message), {}};
+  }
+  return {encode_without(message, &append->entries.back()), append->entries.back().payload};
 }
 
 Result<raft::Message> decode_raft(const Bytes& bytes) {

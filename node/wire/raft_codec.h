@@ -13,6 +13,14 @@ namespace aspen::wire {
 // Precondition: entries are contiguous after `prev` and within limits. One allocation.
 [[nodiscard]] Bytes encode(const raft::Message& message);
 
+// The same bytes in two parts. If an append ends with a large entry, `tail` shares that entry's
+// memory, so that a leader does not copy it for each follower.
+struct SplitMessage {
+  Bytes head;
+  Bytes tail;
+};
+[[nodiscard]] SplitMessage encode_split(const raft::Message& message);
+
 // Payloads share the memory of `bytes`.
 // Possible errors: invalid_argument (malformed, out of limits), unsupported (unknown kind).
 [[nodiscard]] Result<raft::Message> decode_raft(const Bytes& bytes);

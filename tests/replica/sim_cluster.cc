@@ -83,6 +83,7 @@ void SimNode::crash(std::optional<std::size_t> kept) {
 // Casts travel as bytes and take a millisecond or two; those of one turn keep their order.
 void SimNode::cast(std::vector<OutgoingCast> casts) {
   for (OutgoingCast& each : casts) {
+    each.payload = Bytes(std::string(each.payload.view()).append(each.tail.view()));
     if (cluster.unsent && cluster.unsent(each)) {
       if (each.type == wire::cast_control) {
         const wire::Control control = wire::decode_control(each.payload).value();

@@ -169,5 +169,18 @@ TEST(RaftCodec, BreachesAreRefused) {
       std::string(limits::entry_bytes_max + 1, 'x'))));
 }
 
+TEST(RaftCodec, ASplitAppendHasTheSameBytesAndSharesItsLargeLastEntry) {
+  raft::Append append{Term(2), {Term(1), Index(4)}, {}, Index(3), raft::Epoch(7)};
+  for (const std::size_t bytes : {10U, 100'000U, 0U, 1'000'000U}) {
+    const Bytes payload(std::string(bytes, 'v'));
+    append.entries.push_back(
+        {{Term(2), Index(5 + append.entries.size())}, EntryKind::command, payload});
+    const SplitMessage parts = encode_split(append);
+    EXPECT_EQ(std::string(parts.head.view()).append(parts.tail.view()),
+              encode(raft::Message(append)).view());
+    EXPECT_EQ(static_cast<const void*>(parts.tail.data()), bytes > 10 ? payload.data() : nullptr);
+  }
+}
+
 }  // namespace
 }  // namespace aspen::wire

@@ -49,7 +49,7 @@ void NodeServer::refuse_cast(const Cast& cast) {
 }
 
 void NodeServer::send_cast(const Cast& cast) {
-  ASPEN_ASSERT(cast.payload.size() <= limits::frame_payload_bytes_max);
+  ASPEN_ASSERT(cast.payload.size() + cast.tail.size() <= limits::frame_payload_bytes_max);
   Link* link = route(cast.to);
   if (link != nullptr) ASPEN_ASSERT(link->phase() == Link::Phase::ready);
   const bool to_it =
@@ -59,12 +59,12 @@ void NodeServer::send_cast(const Cast& cast) {
     return refuse_cast(cast);
   }
   if (cast.lane == Lane::bulk) {
-    ASPEN_ASSERT(cast.target.empty());
+    ASPEN_ASSERT(cast.target.empty() && cast.tail.empty());
     if (!link->send_bulk({cast.type, cast.group, cast.payload})) return refuse_cast(cast);
     return mark_flush(*link);
   }
   wire::encode_cast_head({cast.type, cast.target}, head_);
-  if (!link->send({wire::FrameType::cast, cast.group, head_, cast.payload},
+  if (!link->send({wire::FrameType::cast, cast.group, head_, cast.payload, cast.tail},
                   SendQueue::Kind::cast)) {
     return refuse_cast(cast);  // the link has counted it
   }

@@ -107,6 +107,8 @@ struct Cast {
   std::string target;  // an actor's registered name; empty: whoever handles the type
   Bytes payload;       // at most limits::frame_payload_bytes_max
   Lane lane = Lane::normal;
+  // The rest of the payload, so that casts to several members can share it. Not on the bulk lane.
+  Bytes tail{};
 };
 // At most limits::link_casts_max. What one message holds leaves in one write per member.
 struct Casts {

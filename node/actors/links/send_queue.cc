@@ -36,22 +36,23 @@ std::string& SendQueue::open_text() {
 }
 
 bool SendQueue::push(const Item& item, Kind kind) {
-  const std::size_t frame_bytes = wire::frame_header_bytes + item.meta.size() + item.payload.size();
+  const std::size_t frame_bytes =
+      wire::frame_header_bytes + item.meta.size() + item.payload.size() + item.tail.size();
   ASPEN_ASSERT(frame_bytes <= wire::frame_bytes_max);
   const std::size_t ceiling =
       limits::link_queue_bytes_max + (kind == Kind::control ? limits::link_control_bytes_max : 0);
   if (size_bytes_ + frame_bytes > ceiling) return false;
   std::string& text = open_text();
   const std::size_t before = text.size();
-  wire::encode_frame_head(
-      {.type = item.type, .group = item.group, .meta = item.meta, .payload = item.payload.view()},
-      text);
+  wire::encode_frame_head({item.type, item.group, item.meta, item.payload.view(), item.tail.view()},
+                          text);
   if (item.payload.size() <= limits::link_copy_bytes_max) {
     text.append(item.payload.view());
-    ASPEN_ASSERT(text.size() - before == frame_bytes);
+    ASPEN_ASSERT(text.size() - before + item.tail.size() == frame_bytes);
   } else {
     segments_.push_back({{}, item.payload});
   }
+  if (!item.tail.empty()) segments_.push_back({{}, item.tail});
   size_bytes_ += frame_bytes;
   return true;
 }

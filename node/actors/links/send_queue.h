@@ -31,6 +31,7 @@ class SendQueue {
     GroupId group;
     std::string_view meta;
     const Bytes& payload;
+    Bytes tail{};  // the rest of the payload; never copied
   };
 
   struct BulkItem {

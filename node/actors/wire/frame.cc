@@ -12,12 +12,15 @@ namespace {
 constexpr std::size_t checksummed_header_bytes = 16;
 
 std::uint64_t frame_checksum(std::string_view header, std::string_view meta,
-                             std::string_view payload) noexcept {
+                             std::string_view payload, std::string_view tail = {}) noexcept {
   ASPEN_ASSERT(header.size() == checksummed_header_bytes);
   std::uint64_t sum = checksum64(header);
   if (!meta.empty()) sum = checksum64(meta, sum);
-  if (!payload.empty()) sum = checksum64(payload, sum);
-  return sum;
+  if (tail.empty()) return payload.empty() ? sum : checksum64(payload, sum);
+  Checksum64 whole(sum);
+  whole.update(payload);
+  whole.update(tail);
+  return whole.value();
 }
 
 template <class T>
@@ -35,15 +38,17 @@ Bytes Frame::take_payload() const {
 
 void encode_frame_head(const FrameParts& parts, std::string& out) {
   ASPEN_ASSERT(parts.meta.size() <= limits::frame_meta_bytes_max);
-  ASPEN_ASSERT(parts.payload.size() <= limits::frame_payload_bytes_max);
+  const std::size_t payload_bytes = parts.payload.size() + parts.tail.size();
+  ASPEN_ASSERT(payload_bytes <= limits::frame_payload_bytes_max);
   char head[frame_header_bytes];
-  put(head, static_cast<std::uint32_t>(parts.payload.size()));
+  put(head, static_cast<std::uint32_t>(payload_bytes));
   put(head + 4, static_cast<std::uint16_t>(parts.meta.size()));
   put(head + 6, frame_format);
   put(head + 7, static_cast<std::uint8_t>(parts.type));
   put(head + 8, parts.group.value);
   const std::string_view summed(head, checksummed_header_bytes);
-  put(head + checksummed_header_bytes, frame_checksum(summed, parts.meta, parts.payload));
+  put(head + checksummed_header_bytes,
+      frame_checksum(summed, parts.meta, parts.payload, parts.tail));
   out.append(head, sizeof(head));
   out.append(parts.meta);
 }

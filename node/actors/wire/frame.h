@@ -85,6 +85,7 @@ struct FrameParts {
   GroupId group;
   std::string_view meta;
   std::string_view payload;
+  std::string_view tail{};  // the rest of the payload
 };
 
 // Appends header and meta; the payload follows them on the wire.

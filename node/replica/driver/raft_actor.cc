@@ -21,6 +21,11 @@ constexpr std::uint64_t ticks_per_look = 50;  // at members that are not bound, 
 constexpr Duration join_refusal_log_interval = std::chrono::seconds(30);
 // Freshness asks the leader every second.
 constexpr Duration policy_age_max = std::chrono::seconds(3);
+
+OutgoingCast raft_cast(NodeId to, const raft::Message& message, Urgency urgency) {
+  wire::SplitMessage parts = wire::encode_split(message);
+  return {to, wire::cast_raft, std::move(parts.head), Lane::normal, urgency, std::move(parts.tail)};
+}
 }  // namespace
 
 // ---- the other members
@@ -176,7 +181,7 @@ void RaftActor::on(LogRead&& message, Context&) noexcept {
   if (core.term_at(read.index) != read.term) return;
   const raft::Append append{spec->term, spec->prev, std::move(message.entries), spec->commit,
                             spec->epoch};
-  consensus_.cast(message.to.id, wire::cast_raft, wire::encode(raft::Message(append)));
+  consensus_.casts.push_back(raft_cast(message.to.id, append, Urgency::immediate));
 }
 
 // ---- a turn
@@ -309,8 +314,7 @@ void RaftActor::send(raft::Send&& each) noexcept {
   if (const auto* reply = std::get_if<raft::AppendReply>(&message))
     needs_snapshot_ = !reply->accepted;
   if (each.after == raft::IoId() || mutant_active(Mutant::answers_not_parked)) {
-    consensus_.casts.push_back(
-        {each.to.id, wire::cast_raft, wire::encode(message), Lane::normal, urgency_of(message)});
+    consensus_.casts.push_back(raft_cast(each.to.id, message, urgency_of(message)));
   } else {
     parked_.add(each.after, each.to.id, std::move(message));
   }

@@ -131,5 +131,23 @@ TEST(Bulk, MessagesArriveWholeAndInOrderBesideCasts) {
   EXPECT_TRUE(got == sent);
 }
 
+TEST(SendQueue, APayloadInTwoPartsIsTheSameFrame) {
+  const auto written = [](const SendQueue::Item& item) {
+    SendQueue queue;
+    Sink sink;
+    EXPECT_TRUE(queue.push(item, SendQueue::Kind::cast) && queue.flush(sink));
+    return sink.text;
+  };
+  std::string text;
+  while (text.size() < 100'000) text += std::to_string(text.size());
+  const Bytes whole(text);
+  for (const std::size_t at : {0U, 20U, 5000U, 99'999U}) {
+    EXPECT_EQ(written({wire::FrameType::cast, the_group, "m", whole.slice(0, at),
+                       whole.slice(at, whole.size() - at)}),
+              written({wire::FrameType::cast, the_group, "m", whole}))
+        << at;
+  }
+}
+
 }  // namespace
 }  // namespace aspen::cluster

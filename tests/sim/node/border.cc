@@ -48,7 +48,9 @@ void WatchedLog::sync(std::function<void(Result<void>)> done) {
 void WatchedPeers::cast(std::vector<replica::OutgoingCast> casts) {
   for (const replica::OutgoingCast& each : casts) {
     if (each.type != wire::cast_raft) continue;
-    const Result<raft::Message> message = wire::decode_raft(each.payload);
+    const Result<raft::Message> message = wire::decode_raft(
+        each.tail.empty() ? each.payload
+                          : Bytes(std::string(each.payload.view()).append(each.tail.view())));
     ASPEN_ASSERT(message.has_value());
     heard_.raft(each.to, *message);
   }
