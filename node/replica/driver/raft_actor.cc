@@ -34,6 +34,7 @@ void RaftActor::on(PeerMessage&& message, Context&) noexcept {
   if (!consensus_.core.has_value() || place_.identity.removed) return;
   const Instant now = consensus_.now();
   search_.heard(message.from.id, now);
+  log_reads_.heard(message.from.id);
   if (drops(message)) return;
   if (std::holds_alternative<raft::TimeoutNow>(message.message)) {
     hand_overs_.disks().handed_over(now);
@@ -182,6 +183,7 @@ void RaftActor::on(LogRead&& message, Context&) noexcept {
   const raft::Append append{spec->term, spec->prev, std::move(message.entries), spec->commit,
                             spec->epoch};
   consensus_.casts.push_back(raft_cast(message.to.id, append, Urgency::immediate));
+  log_reads_.sent(message.to.id);
 }
 
 // ---- a turn

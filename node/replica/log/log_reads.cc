@@ -20,6 +20,7 @@ bool same_entries(const raft::AppendSpec& a, const raft::AppendSpec& b) {
 
 bool LogReads::begin(NodeId to, const raft::AppendSpec& spec, Instant now) {
   ASPEN_ASSERT(spec.lo <= spec.hi);
+  if (unanswered_.contains(to)) return false;
   const bool known = reads_.contains(to);
   if (!known && reads_.size() >= limits::members_max) return false;
   std::vector<Read>& reads = reads_[to];

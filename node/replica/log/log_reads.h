@@ -6,6 +6,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "node/base/ids.h"
@@ -21,6 +22,10 @@ class LogReads {
   [[nodiscard]] bool begin(NodeId to, const raft::AppendSpec& spec, Instant now);
   // The read has ended. What was asked for last, or nothing if it was not under way.
   [[nodiscard]] std::optional<raft::AppendSpec> finish(NodeId to, const raft::AppendSpec& spec);
+  // After a read was sent, none begins until the member is heard. Otherwise copies of the same
+  // entries would fill the link's queue to a paused or slow member.
+  void sent(NodeId to) { unanswered_.insert(to); }
+  void heard(NodeId from) noexcept { unanswered_.erase(from); }
 
  private:
   struct Read {
@@ -28,6 +33,7 @@ class LogReads {
     Instant begun;
   };
   std::map<NodeId, std::vector<Read>> reads_;
+  std::set<NodeId> unanswered_;
 };
 
 }  // namespace aspen::replica

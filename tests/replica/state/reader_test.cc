@@ -145,6 +145,15 @@ TEST(LogReads, TheSameEntriesAreReadOnceAndSentWithTheNewestCommitIndex) {
   EXPECT_TRUE(reads.begin(NodeId(2), spec(5, 9, 30), Instant{}));
 }
 
+TEST(LogReads, ASilentMemberGetsNoSecondCopy) {
+  LogReads reads;
+  reads.sent(NodeId(2));
+  EXPECT_FALSE(reads.begin(NodeId(2), spec(5, 9, 10), Instant{}));
+  EXPECT_TRUE(reads.begin(NodeId(3), spec(5, 9, 10), Instant{}));
+  reads.heard(NodeId(2));
+  EXPECT_TRUE(reads.begin(NodeId(2), spec(5, 9, 10), Instant{}));
+}
+
 TEST(LogReads, AreBoundedAndALostOneIsForgotten) {
   LogReads reads;
   for (std::uint64_t i = 1; i <= limits::log_reads_per_peer_max; ++i) {
