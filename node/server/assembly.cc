@@ -216,8 +216,11 @@ replica::ReplicaOptions Assembly::Parts::replica_options() const {
   options.log_bytes_in_transfer_max = segments_max * config.segment_bytes;
   options.snapshot_bytes_per_second = config.snapshot_bytes_per_second;
   options.quota_bytes = config.quota_bytes;
-  // The leader also holds what its followers' clients send, and copies it for each follower.
-  options.uncommitted_bytes_max = std::min(options.uncommitted_bytes_max, memory_limit() / 8);
+  const ReplicationMemory replication = replication_memory(memory_limit());
+  options.uncommitted_bytes_max = replication.uncommitted_bytes;
+  options.apply_backlog_bytes_max = replication.apply_backlog_bytes;
+  options.tail_bytes_max = replication.tail_bytes;
+  options.window_bytes_max = replication.window_bytes;
   options.recent_keys_bytes = recent_keys_memory(memory_limit());
   options.readers = reader_count(cpus, memory_limit());
   options.more_read_workers = std::size(worker_names);

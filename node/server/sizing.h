@@ -10,7 +10,7 @@
 namespace aspen {
 
 // The state store's share of the memory limit; the rest is the log's tail, messages and clients.
-// The share is smaller below 427 MiB, because the program's code and the log's tail do not shrink.
+// The share is smaller below 427 MiB, because the program's code does not shrink.
 constexpr std::uint64_t state_memory(std::uint64_t limit) {
   constexpr std::uint64_t least = limits::memory_limit_bytes_min;
   return std::min(limit * 35 / 100, std::max(limit, least) / 2 - least / 4);
@@ -19,6 +19,20 @@ constexpr std::uint64_t state_memory(std::uint64_t limit) {
 // Of that, what the applier remembers of recent keys.
 constexpr std::uint64_t recent_keys_memory(std::uint64_t limit) {
   return std::min<std::uint64_t>(state_memory(limit) / 5, 256 * 1024 * 1024);
+}
+
+// Log entries in memory, from the clients of all members. See replica::ReplicaOptions.
+struct ReplicationMemory {
+  std::uint64_t uncommitted_bytes;
+  std::uint64_t apply_backlog_bytes;
+  std::uint64_t tail_bytes;
+  std::uint64_t window_bytes;
+};
+constexpr ReplicationMemory replication_memory(std::uint64_t limit) {
+  return {std::min<std::uint64_t>(limit / 8, limits::uncommitted_bytes_max),
+          std::min<std::uint64_t>(limit / 16, limits::apply_backlog_bytes_max),
+          std::min<std::uint64_t>(limit / 32, limits::tail_bytes_max),
+          std::min<std::uint64_t>(limit / 64, limits::window_bytes_max)};
 }
 
 // What connections, requests, unread answers and watch events may take together.

@@ -2,6 +2,7 @@
 whether their clients pause or flood it, and it keeps serving a client that asks for little.
 
 Each case has a new node with full caches. Arguments choose cases by a part of their names."""
+import concurrent.futures
 import contextlib
 import http.client
 import json
@@ -14,6 +15,7 @@ import signal
 import socket
 import struct
 import sys
+import threading
 
 from bulk_client import BulkClient, prefix
 from cluster import Cluster, coded, http_get, wait_until
@@ -76,6 +78,17 @@ def over_json(path, message, calls=1, repeats=1, window=None):
     body = json.dumps(message, default=coded).encode() * repeats
     head = f"POST /v3/{path} HTTP/1.1\r\nHost: x\r\nContent-Length: {len(body)}\r\n\r\n"
     return (head.encode() + body) * calls
+
+
+def call_over_grpc(client, request):
+    """Returns when the call has ended, with whatever status."""
+    with contextlib.suppress(ConnectionError), client.makefile("rb") as frames:
+        client.sendall(request)
+        while head := frames.read(9):
+            frames.read(int.from_bytes(head[:3], "big"))
+            kind, flags = head[3:5]
+            if kind == 3 or (kind == 1 and flags & 1):  # a reset, or the trailers
+                return
 
 
 class Load:
@@ -231,6 +244,51 @@ def tiny_puts(load, over):
     load.send(CONNECTIONS, over("kv/put", {"key": b"k", "value": b"v"}, calls=50), True)
 
 
+def puts_through_all_members(load, over, value_bytes=1_500_000, writers=20, paused=()):
+    """The leader also holds what its followers forward, and what it sends to each of them."""
+    cluster = load.cluster
+    must(cluster.aspenctl("cluster", "transfer-leader", cluster.name(0)))
+    load.send(300, over("watch", WATCH, repeats=10))
+    put = over_grpc("kv/put", {"key": b"k", "value": os.urandom(value_bytes)})
+
+    def revision():
+        return int(cluster.raft_status(0)["header"]["revision"])
+
+    def write(address):
+        while not stop.is_set():
+            with socket.create_connection(address.split(":"), 200) as client:
+                call_over_grpc(client, put)
+
+    stop = threading.Event()
+    goal = revision() + 400_000_000 // value_bytes
+    running = [address for i, address in enumerate(cluster.client) if i not in paused]
+    with concurrent.futures.ThreadPoolExecutor(writers * len(running)) as pool:
+        for i in paused:
+            os.kill(cluster.pid(i), signal.SIGSTOP)
+        try:
+            results = pool.map(write, running * writers)
+            wait_until(lambda: revision() >= goal, "the puts are stored", 200)
+        finally:
+            stop.set()
+            for i in paused:
+                os.kill(cluster.pid(i), signal.SIGCONT)
+        list(results)
+    for address in cluster.client:
+        wait_until(lambda: "header" in BulkClient(address).attempt("kv/range", key=coded(b"probe")),
+                   "every member has caught up", 200)
+
+
+def largest_puts(load, over):
+    puts_through_all_members(load, over, 10_000_000, writers=4)
+
+
+def largest_puts_with_paused_members(load, over):
+    puts_through_all_members(load, over, 10_000_000, writers=4, paused=(3, 4))
+
+
+REPLICATED = (puts_through_all_members, largest_puts, largest_puts_with_paused_members)
+
+
 def usage_of_long_keys(load, _):
     client = BulkClient(load.cluster.client[0])
     for i in range(100):
@@ -251,9 +309,11 @@ def fill_caches(cluster):
 
 def run(name, scenario, over):
     # Replication adds to what a put costs.
-    nodes = 3 if scenario in (small_puts, large_puts) else 1
+    nodes = 5 if scenario in REPLICATED else 3 if scenario in (small_puts, large_puts) else 1
     # The election timeout lengthens the request timeout, for a busy machine.
     flags = [f"--memory-limit={LIMIT_MIB}MiB", "--election-timeout=5s"]
+    if name.startswith("largest"):
+        flags.append("--max-request-bytes=10MiB")
     with Cluster.formed(nodes, flags=flags) as cluster, contextlib.ExitStack() as stack:
         fill_caches(cluster)
         scenario(Load(cluster, stack), over)
@@ -276,6 +336,7 @@ def main(chosen):
                               tiny_puts)]
     cases += [(scenario, over) for over in (over_grpc, over_json2)
               for scenario in (most_streams, most_calls)]
+    cases += [(scenario, over_grpc) for scenario in REPLICATED]
     if "exhausted_tcp_memory" in chosen:
         cases.append((exhausted_tcp_memory, over_json))
     for scenario, over in [*cases, (usage_of_long_keys, over_json)]:

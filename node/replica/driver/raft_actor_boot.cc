@@ -43,6 +43,8 @@ raft::Tuning tuning_of(const ReplicaOptions& options) {
   tuning.heartbeat_ticks = ticks_of(options.heartbeat_interval);
   tuning.purge_entries = purge_entries;
   tuning.uncommitted_bytes = options.uncommitted_bytes_max;
+  tuning.tail_bytes = options.tail_bytes_max;
+  tuning.window_bytes = options.window_bytes_max;
   return tuning;
 }
 
@@ -56,6 +58,7 @@ RaftActor::RaftActor(const ReplicaPorts& ports, const ReplicaOptions& options)
       consensus_{ports.clock},
       disk_(ports.disk),
       space_(consensus_),
+      feed_(options.apply_backlog_bytes_max),
       quota_(options.quota_bytes),
       auto_compaction_(options.history),
       retention_({options.log_bytes_max, options.log_bytes_in_transfer_max}),

@@ -87,6 +87,11 @@ struct ReplicaOptions {
   std::size_t more_read_workers = 7;
   // More proposals are refused while so much waits to be committed.
   std::uint64_t uncommitted_bytes_max = limits::uncommitted_bytes_max;
+  // Committed entries in memory: for the applier, and for followers that lag a little. Further ones
+  // are read from the log.
+  std::uint64_t apply_backlog_bytes_max = limits::apply_backlog_bytes_max;
+  std::uint64_t tail_bytes_max = limits::tail_bytes_max;
+  std::uint64_t window_bytes_max = limits::window_bytes_max;  // in flight to each follower
   // A member that lags by more than such a log gets a snapshot.
   std::uint64_t log_bytes_max = 512ULL * 1024 * 1024;
   // The most that the log store can retain for a member that gets a snapshot (LogRetention).

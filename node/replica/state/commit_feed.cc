@@ -21,7 +21,7 @@ void CommitFeed::add(raft::CommitRange&& range, std::vector<Waiting>&& waiting, 
   std::uint64_t bytes = 0;
   for (const Entry& entry : range.entries) bytes += entry.size_bytes();
   ApplyCommitted apply{std::move(range), std::move(waiting), term};
-  if (batches_bytes_ + bytes > limits::apply_backlog_bytes_max) {
+  if (batches_bytes_ + bytes > backlog_bytes_max_) {
     apply.range.entries.clear();  // the applier reads them from the log in its own time
   } else {
     batches_.push_back({apply.range.through, bytes});

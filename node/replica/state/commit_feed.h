@@ -1,5 +1,5 @@
 // What is committed on its way to the Applier, and how far the state is. The Applier gets the
-// entries themselves while few of them wait; beyond apply_backlog_bytes_max it reads them from the
+// entries themselves while few of them wait; beyond `backlog_bytes_max` it reads them from the
 // log in its own time.
 //
 //   add ──> next ──> (Applier) ──> applied
@@ -14,6 +14,7 @@
 
 #include "node/base/error.h"
 #include "node/base/ids.h"
+#include "node/base/limits.h"
 #include "node/replica/messages/raft.h"
 #include "node/replica/messages/state.h"
 
@@ -21,6 +22,9 @@ namespace aspen::replica {
 
 class CommitFeed {
  public:
+  explicit CommitFeed(std::uint64_t backlog_bytes_max = limits::apply_backlog_bytes_max)
+      : backlog_bytes_max_(backlog_bytes_max) {}
+
   // The state as it was found.
   void start(Index applied, kv::Revision revision) noexcept;
   // Entries that follow the last ones. `waiting`: who waits for some of them, ascending.
@@ -49,6 +53,7 @@ class CommitFeed {
   void queue(ApplyCommitted&& apply);
   void forget_batches() noexcept;
 
+  const std::uint64_t backlog_bytes_max_;
   std::optional<ApplyCommitted> next_;
   std::deque<Batch> batches_;
   std::uint64_t batches_bytes_ = 0;
