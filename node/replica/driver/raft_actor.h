@@ -194,7 +194,7 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   [[nodiscard]] bool lasts(const Stall& stall) const noexcept;
   void ask_for_smaller_state() noexcept;
   void purge_for_snapshot() noexcept;
-  [[nodiscard]] bool may_replace_state(std::uint64_t snapshot_bytes) const noexcept;
+  [[nodiscard]] bool may_replace_state(const SnapshotRoom& offer) const noexcept;
   [[nodiscard]] bool full() const noexcept { return disk_->decision().full || quota_.exceeded(); }
   // This node if it is full, and the voters for whose disks the cluster refuses puts.
   [[nodiscard]] std::vector<NodeId> without_space() const;

@@ -123,12 +123,18 @@ void RaftActor::ask_for_smaller_state() noexcept {
   consensus_.cast(leader, wire::cast_digest, wire::encode(wire::SnapshotWanted{at_least}));
 }
 
-// Safety: the state is expendable. A quorum of other voters has applied more, and the sender holds
-// a newer snapshot that passed its audit. With any state in doubt, this one may be the evidence.
-bool RaftActor::may_replace_state(std::uint64_t snapshot_bytes) const noexcept {
-  return snapshot_bytes > 0 && snapshot_bytes <= disk_->replacement_bytes_max() &&
-         !any_raised(place_.alarms, kv::AlarmKind::corrupt) && !ports_.state.damage() &&
-         space_.applied_by_others() > feed_.through();
+// Safety: the state is expendable. The snapshot ends with a committed entry that this log lacks, so
+// a quorum without this member has stored it and all before it. That quorum need not be running:
+// the cluster may need this member to commit again. The snapshot passed its audit, and the leader
+// reports an intact state that includes it. With any state in doubt, this one may be the evidence.
+bool RaftActor::may_replace_state(const SnapshotRoom& offer) const noexcept {
+  const LogId id = offer.snapshot_id;
+  const bool committed_by_others =
+      id.index > feed_.through() && consensus_.core->term_at(id.index) != id.term;
+  const std::optional<wire::SpaceReport> leader = space_.report_of(consensus_.soft.leader);
+  return committed_by_others && leader && leader->applied >= id.index &&
+         offer.snapshot_bytes <= disk_->replacement_bytes_max() &&
+         !any_raised(place_.alarms, kv::AlarmKind::corrupt) && !ports_.state.damage();
 }
 
 // A member without a state applies nothing, so its log only grows, and may keep the snapshot out.
@@ -139,7 +145,8 @@ void RaftActor::purge_for_snapshot() noexcept {
   const bool helps =
       purgeable > 0 && snapshot_room_.snapshot_bytes <= disk_->replacement_bytes_max() + purgeable;
   if (!helps || installation_) return;
-  const Index kept_by_others = std::max(space_.applied_by_others(), snapshot_room_.snapshot_index);
+  const Index kept_by_others =
+      std::max(space_.applied_by_others(), snapshot_room_.snapshot_id.index);
   const Index through = std::min(feed_.through(), kept_by_others);
   consensus_.core->step(raft::Applied{through, through});
   // A newer snapshot lets the rest go too.

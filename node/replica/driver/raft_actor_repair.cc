@@ -43,7 +43,7 @@ void RaftActor::begin_replacement() noexcept {
   if (!children_.applier.tell(DiscardState{reason})) return;  // the next offer repeats it
   ports_.log.warn(
       "repair",
-      "deleting this member's outdated state: a majority has a newer one, and the "
+      "deleting this member's outdated state: a majority has stored newer data, and the "
       "disk cannot hold both",
       {{"applied", feed_.applied()}, {"snapshot_bytes", snapshot_room_.snapshot_bytes}});
   place_.replaces_state = true;

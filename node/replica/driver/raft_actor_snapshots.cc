@@ -124,7 +124,7 @@ void RaftActor::on(SnapshotRoom&& message, Context&) noexcept {
   refused_snapshot_ = {};
   if (snapshot_room_.missing.empty()) return;
   refused_snapshot_ = {consensus_.core->soft().term, consensus_.now() + next_offer_timeout};
-  if (!repair_.active() && may_replace_state(snapshot_room_.snapshot_bytes)) {
+  if (!repair_.active() && may_replace_state(snapshot_room_)) {
     return begin_replacement();
   }
   // The damaged state is expendable: another member offers a newer one that passed its audit.

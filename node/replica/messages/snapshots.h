@@ -44,7 +44,7 @@ struct SnapshotRoom {
   std::uint64_t boot = 0;
   std::string missing;
   std::uint64_t snapshot_bytes = 0;  // of the whole snapshot that does not fit
-  Index snapshot_index{};
+  LogId snapshot_id{};
 };
 // To the RaftActor; absent: no snapshot is being received.
 struct SnapshotProgressed {

@@ -246,7 +246,7 @@ void SnapshotImporter::note_room(std::string missing) {
   SnapshotRoom room{parts_.boot, missing};
   if (!missing.empty()) {
     room.snapshot_bytes = part_->manifest().size_bytes();
-    room.snapshot_index = part_->manifest().id.index;
+    room.snapshot_id = part_->manifest().id;
   }
   // Lost in a full mailbox, it is told at the next offer.
   if (!parts_.raft.tell(std::move(room))) return;

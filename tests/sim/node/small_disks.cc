@@ -69,6 +69,7 @@ SmallDisks::SmallDisks(World& world)
 
 void SmallDisks::run() {
   for (std::size_t i = 0; i < members_.size(); ++i) {
+    members_[i].boots = world_.host(i).boots();
     members_[i].disk_bytes =
         dice_.between(disk_segments_min * segment_bytes_, disk_segments_max * segment_bytes_);
     world_.host(i).resize_disk(members_[i].disk_bytes);
@@ -91,6 +92,7 @@ void SmallDisks::take_minority_away() {
     members_[member].absence = dice_.percent(60) ? Absence::down : Absence::cut_off;
     world_.trace(member, "goes away");
     if (members_[member].absence == Absence::down) {
+      ++members_[member].boots;
       world_.host(member).crash(contract::Crash::process, for_ever);
       continue;
     }
@@ -101,7 +103,7 @@ void SmallDisks::take_minority_away() {
   }
 }
 
-void SmallDisks::bring_back() {
+void SmallDisks::end_absences() {
   for (std::size_t member = 0; member < members_.size(); ++member) {
     const Absence absence = std::exchange(members_[member].absence, Absence::none);
     if (absence == Absence::down) world_.host(member).start();
@@ -111,6 +113,10 @@ void SmallDisks::bring_back() {
       world_.join(other, member);
     }
   }
+}
+
+void SmallDisks::bring_back() {
+  end_absences();
   // Until it has caught up, a member that comes back is not one of a connected majority.
   const auto ready = [this] {
     for (std::size_t i = 0; i < members_.size(); ++i) {
@@ -259,15 +265,25 @@ void SmallDisks::check_recovery() {
   erase.range_end = "large0";
   expect_success("a delete", erase);
   compact();
-  std::vector<std::uint32_t> boots;
   for (std::size_t i = 0; i < members_.size(); ++i) {
-    boots.push_back(world_.host(i).boots() + (members_[i].absence == Absence::down ? 1 : 0));
     members_[i].other_files_bytes = 0;
     world_.host(i).resize_disk(members_[i].disk_bytes);
   }
+  // Another minority leaves, so that nothing commits until the members that are behind catch up.
+  if (dice_.percent(50)) {
+    pause(2 * second);
+    end_absences();
+    take_minority_away();
+    expect_recovered();
+  }
   bring_back();
+  expect_recovered();
+}
+
+void SmallDisks::expect_recovered() {
   const Time limit = world_.now() + recovery_limit;
   for (std::size_t i = 0; i < members_.size() && !world_.violated(); ++i) {
+    if (members_[i].absence != Absence::none) continue;
     const Host& host = world_.host(i);
     while (host.view().disk_full || call(i, put_of("large/again", 1)) != Code::ok) {
       pause(100 * millisecond);
@@ -275,7 +291,7 @@ void SmallDisks::check_recovery() {
       return world_.violate("availability: every member recovers after a delete and a compaction",
                             fmt::format("n{} does not; {}", i + 1, describe()));
     }
-    if (host.boots() != boots[i]) world_.violate("availability: no restart", host.name());
+    if (host.boots() != members_[i].boots) world_.violate("availability: no restart", host.name());
   }
 }
 

@@ -38,16 +38,19 @@ class SmallDisks {
     std::uint64_t disk_bytes = 0;
     std::uint64_t other_files_bytes = 0;
     Absence absence = Absence::none;
+    std::uint32_t boots = 0;  // that this profile has caused
   };
   using Outcome = std::shared_ptr<std::optional<Code>>;  // empty until the answer
 
   void take_minority_away();
+  void end_absences();
   void bring_back();
   void overwrite();
   void fill();
   void add_other_files();
   void check_full_cluster();
   void check_recovery();
+  void expect_recovered();
 
   // Concurrent puts of about so many bytes. False if one was refused for lack of space.
   bool put_some(std::uint64_t bytes, const std::function<std::string(std::uint64_t)>& key_for);
