@@ -449,6 +449,7 @@ Standing RaftActor::standing() const noexcept {
   facts.replaces_state = place_.replaces_state;
   facts.full_disk = disk_->decision().full ? disk_->describe() : quota_.words();
   facts.space_warning = space_warning();
+  facts.space_affects_member = !without_space().empty();
   facts.no_room_for_snapshot = snapshot_room_.missing;
   facts.snapshot = snapshot_progress_;
   if (!consensus_.core.has_value()) return standing_of(facts);

@@ -102,6 +102,7 @@ Standing standing_of(const StandingFacts& facts) {
   standing.current = has_leader && lag_of(facts).empty();
   standing.snapshot = facts.snapshot;
   standing.warning = facts.space_warning;
+  standing.space_affects_member = facts.space_affects_member;
   ASPEN_ASSERT(standing.ready == standing.reason.empty());
   return standing;
 }
@@ -112,9 +113,8 @@ std::vector<std::string> errors_of(const Standing& standing) {
   if (standing.reason.starts_with(no_leader)) errors.emplace_back("etcdserver: no leader");
   if (!standing.reason.empty() && standing.reason != no_leader) errors.push_back(standing.reason);
   // etcd's tools take a member with errors for unhealthy.
-  const bool of_others_alone = standing.warning.starts_with("members with a full disk") &&
-                               standing.warning.ends_with("store the writes");
-  if (!standing.warning.empty() && !of_others_alone) errors.push_back(standing.warning);
+  if (standing.space_affects_member && !standing.warning.empty())
+    errors.push_back(standing.warning);
   return errors;
 }
 

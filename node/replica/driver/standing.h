@@ -31,6 +31,7 @@ struct Standing {
   std::string warning;                         // what else they should look after; empty: nothing
   std::vector<kv::Alarm> alarms{};             // of the cluster, and of this node for want of room
   bool current = false;                        // a leader is known, and the state keeps up with it
+  bool space_affects_member = false;           // see StandingFacts
   std::optional<SnapshotProgress> snapshot{};  // that this node is receiving
 };
 
@@ -45,7 +46,8 @@ struct StandingFacts {
   std::string doubt;            // why the other members refuse this node's identity
   std::string damage;           // of the state, which is being repaired
   std::string full_disk;
-  std::string space_warning;  // who lacks space, and what follows for writes
+  std::string space_warning;          // who lacks space, and what follows for writes
+  bool space_affects_member = false;  // it is full itself, or its clients' puts are refused
   std::string no_room_for_snapshot;
   std::optional<SnapshotProgress> snapshot{};
 

@@ -66,11 +66,13 @@ TEST(Standing, AFullDiskIsAWarningWhileTheStateIsFresh) {
   StandingFacts facts = follower();
   facts.full_disk = "the disk is full: 1 is free";
   facts.space_warning = facts.full_disk + "; the other members store the writes";
+  facts.space_affects_member = true;
   const Standing standing = standing_of(facts);
   EXPECT_TRUE(standing.ready);
   EXPECT_EQ(standing.warning, facts.space_warning);
   EXPECT_EQ(errors_of(standing), std::vector<std::string>{standing.warning});
   facts.space_warning = "members with a full disk: n3; the other members store the writes";
+  facts.space_affects_member = false;
   EXPECT_TRUE(errors_of(standing_of(facts)).empty());
 }
 
