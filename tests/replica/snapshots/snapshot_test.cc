@@ -159,6 +159,20 @@ TEST_F(Snapshots, GoOnAfterTheLinkBroke) {
   expect_equal();
 }
 
+TEST_F(Snapshots, AnAbandonedPartIsRemovedOnlyWhenSpaceIsShort) {
+  leave_behind();
+  on_chunk = [&](NodeId) { return chunks.size() > 2; };
+  cluster.heal();
+  ASSERT_TRUE(cluster.run_until([&] { return chunks.size() > 2; }));
+  cluster.run_for(milliseconds(100));
+  cluster.isolate(lagging);
+  cluster.run_for(seconds(120));
+  const auto removed = [this] { return behind().files.list_directories("snapshots")->empty(); };
+  EXPECT_FALSE(removed());
+  behind().free_bytes = 1500;
+  EXPECT_TRUE(cluster.run_until(removed));
+}
+
 TEST_F(Snapshots, GoOnAfterTheReceiverStartedAgain) {
   leave_behind();
   std::size_t stop_at = 3;
