@@ -1,9 +1,11 @@
-// Where a node keeps its identity, and the plan of an Init that is under way.
+// Where a node keeps its identity, and the plan of its Init.
 //
 // Owner: the assembly. Thread: before the actors run, main; then the consensus worker (the node's
 // actor gives the node its place, the replica marks its log as begun). Calls may block on the disk
 // for a moment.
 #pragma once
+
+#include <cstdint>
 
 #include "node/base/error.h"
 #include "node/base/identity.h"
@@ -23,5 +25,15 @@ class IdentityStore {
   [[nodiscard]] virtual Result<Identity> load_plan() = 0;
   [[nodiscard]] virtual Result<void> save_plan(const Identity& plan) = 0;
 };
+
+// Whether the log from entry 1 on can rebuild the state.
+enum class InitialState : std::uint8_t { empty, maybe_restored };
+
+// A restore has a single founder. Only that member's plan of Init proves that it began empty.
+[[nodiscard]] inline InitialState initial_state_of(const Identity& identity, IdentityStore& store) {
+  if (identity.joined || identity.bootstrap.members.size() > 1) return InitialState::empty;
+  const Result<Identity> plan = store.load_plan();
+  return plan && plan->self == identity.self ? InitialState::empty : InitialState::maybe_restored;
+}
 
 }  // namespace aspen

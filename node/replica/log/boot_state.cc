@@ -65,12 +65,6 @@ Result<void> read_position(StateStore& state, Booted& booted) {
 
 }  // namespace
 
-InitialState initial_state_of(const Identity& identity, IdentityStore& store) {
-  if (identity.joined || identity.bootstrap.members.size() > 1) return InitialState::empty;
-  const Result<Identity> plan = store.load_plan();
-  return plan && plan->self == identity.self ? InitialState::empty : InitialState::maybe_restored;
-}
-
 Result<Booted> boot_state(raft::BootState begun, const LogRecovered& recovered, StateStore& state,
                           InitialState initial) {
   raft::BootState boot = std::move(begun);

@@ -19,11 +19,6 @@ struct Booted {
   std::vector<kv::Alarm> alarms;
 };
 
-// Whether the log from entry 1 on can rebuild the state.
-enum class InitialState : std::uint8_t { empty, maybe_restored };
-// A restore has a single founder. Only that member's plan of Init proves that it began empty.
-[[nodiscard]] InitialState initial_state_of(const Identity& identity, IdentityStore& store);
-
 // `begun` says who the node is, with its tuning and seed. A state that is damaged or ends before
 // the log begins is marked as damaged, and the core starts at the purge point. Possible errors:
 // corrupt (the log has lost its end: the member has to be replaced), invalid_argument (the tuning),

@@ -79,6 +79,19 @@ Result<std::unique_ptr<SegmentLog>> open_log(FileSystem& files, const std::strin
   return SegmentLog::open(files, options);
 }
 
+// Opens the log that continues the state. An empty state needs a log with the whole history.
+Result<std::unique_ptr<SegmentLog>> open_log_after(const kv::Store& store, FileSystem& files,
+                                                   const std::string& directory,
+                                                   const Identity& of) {
+  auto log = open_log(files, directory, of);
+  if (!log || store.applied().index != Index()) return log;
+  FileIdentityStore identities(files, directory);
+  const bool whole = (*log)->recovered().purged.index == Index() &&
+                     initial_state_of(of, identities) == InitialState::empty;
+  if (whole) return log;
+  return fail(Code::corrupt, "state/ is missing or empty, and the log cannot rebuild it");
+}
+
 // Entries behind the state that follow from it. There are none where the state became that of a
 // snapshot and the log did not follow yet.
 Result<void> replay(const SegmentLog& log, kv::Store& store) {
@@ -163,7 +176,7 @@ Result<Founded> take_over(FileSystem& files, Entropy& entropy, const RecoverRequ
   Result<kv::Store> store = kv::Store::open(**state);
   if (!store) return tl::unexpected<Error>(store.error());
   if (held.has_log && !held.log_abandoned) {
-    const auto log = open_log(files, directory, held.identity);
+    const auto log = open_log_after(*store, files, directory, held.identity);
     if (!log) return tl::unexpected<Error>(log.error());
     if (Result<void> done = replay(**log, *store); !done)
       return tl::unexpected<Error>(done.error());
@@ -212,7 +225,7 @@ Result<Remains> look_at(FileSystem& files, const std::string& directory, const H
   Bytes config =
       store->config() ? store->config()->payload : Bytes(encode(held.identity.bootstrap));
   if (held.has_log) {
-    const auto log = open_log(files, directory, held.identity);
+    const auto log = open_log_after(*store, files, directory, held.identity);
     if (!log) return tl::unexpected<Error>(log.error());
     const LogRecovered& found = (*log)->recovered();
     if (found.leads_to(remains.last) && found.last > remains.last.index) {

@@ -177,6 +177,18 @@ TEST_F(Recover, ADamagedStateIsRefusedBeforeAnythingChanges) {
   EXPECT_TRUE(std::filesystem::exists(directory + "/identity"));
 }
 
+TEST_F(Recover, ALostStateIsRebuiltOnlyIfTheClusterBeganEmpty) {
+  const std::string directory = leave_directory("n2", Config{{member(2, "n2")}});
+  std::filesystem::remove_all(directory + "/state");
+  const auto refused = recover(files_, entropy_, {directory, lost_cluster, new_cluster});
+  ASSERT_FALSE(refused.has_value());
+  EXPECT_EQ(refused.error().code, Code::corrupt);
+  FileIdentityStore identities(files_, directory);
+  ASSERT_TRUE(identities.save_plan(identities.load().value()).has_value());
+  expect_recovered(directory,
+                   recover(files_, entropy_, {directory, lost_cluster, new_cluster}).value());
+}
+
 // Method: the process is killed at its first change, then at its second, and so on.
 TEST_F(Recover, WhatWasCutShortStartsNoNodeAndIsFinishedByTheNextAttempt) {
   int cut_short = 0;
