@@ -294,6 +294,11 @@ void check_space(const Survey& survey, Findings& out) {
                      size_of("aspen_db_size_bytes"), size_of("aspen_log_size_bytes"), reports),
          "Delete or move what else is on that file system, or enlarge it."});
   }
+  const bool any_down = std::ranges::any_of(
+      survey.members, [](const MemberSurvey& each) { return !each.answered && !each.seen_alive; });
+  const std::string first_step =
+      full && any_down ? "Start the members that are down: deletes may not commit without them. "
+                       : "";
   out.push_back(
       {"storage_full", severity,
        full ? fmt::format("The storage of {} is full.", names)
@@ -303,8 +308,9 @@ void check_space(const Survey& survey, Findings& out) {
            : fmt::format("The state of {} holds {}; its quota or disk allows {}.{}", fullest->name,
                          size_of("aspen_db_in_use_bytes"), size_of("aspen_db_capacity_bytes"),
                          reports),
-       "Find what fills it with `aspenctl usage`, then delete keys and compact. Or enlarge the "
-       "disk, or raise --quota-bytes."});
+       first_step +
+           "Find what fills it with `aspenctl usage`, then delete keys and compact. Or enlarge the "
+           "disk, or raise --quota-bytes."});
 }
 
 }  // namespace aspen::diagnosis

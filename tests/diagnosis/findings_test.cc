@@ -119,6 +119,17 @@ TEST(Findings, APrefixIsNotBlamedForADiskThatOtherFilesFill) {
   EXPECT_EQ(checks_of(survey), "large_prefix storage_full");
 }
 
+TEST(Findings, AFullMemberNeedsTheMembersThatAreDownBeforeADelete) {
+  Survey survey = healthy();
+  survey.members[0].full = true;
+  const auto advises_start = [](const Finding& each) {
+    return each.advice.starts_with("Start the members");
+  };
+  EXPECT_FALSE(std::ranges::any_of(diagnose(survey), advises_start));
+  survey.members[1].answered = survey.members[1].seen_alive = false;
+  EXPECT_TRUE(std::ranges::any_of(diagnose(survey), advises_start));
+}
+
 TEST(Findings, AListLoopWithSmallResponsesIsFoundByItsReadTime) {
   Survey survey = healthy();
   v1::Traffic& key = *survey.last_minute.add_keys();
