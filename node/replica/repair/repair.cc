@@ -50,7 +50,8 @@ bool Repair::ask() noexcept {
   const Instant now = consensus_.now();
   const std::vector<Member>& members = consensus_.core->config().members;
   const bool alone = members.size() == 1 && members.front().peer.id == place_.identity.self.id;
-  if (alone || now >= give_up_at_) return false;
+  // A replacement waits: its disk is sound, and the leader may need this member's vote.
+  if (alone || (now >= give_up_at_ && !place_.replaces_state)) return false;
   if (now < next_ask_at_) return true;
   next_ask_at_ = now + repair_ask_interval;
   if (now >= next_source_at_) {

@@ -7,6 +7,7 @@
 #include "node/kv/command.h"
 #include "node/kv/layout.h"
 #include "node/replica/errors.h"
+#include "tests/replica/pieces.h"
 #include "tests/replica/sim_cluster.h"
 
 namespace aspen::replica {
@@ -189,6 +190,17 @@ TEST(StateRepairAlone, ASingleMemberChecksItsOwnFilesAndStops) {
   cluster.at(0).state.rot("r");
   ASSERT_TRUE(cluster.run_until([&] { return !cluster.at(0).fatal.errors.empty(); }));
   EXPECT_EQ(cluster.at(0).fatal.errors.front().code, Code::corrupt);
+}
+
+TEST(StateReplacement, WaitsForTheOtherMembersWhereARepairGivesUp) {
+  Pieces pieces;
+  std::optional<Instant> repaired_at;
+  Repair repair(pieces.consensus, pieces.place, repaired_at);
+  repair.begin("deleted", Index(1));
+  pieces.clock.advance(seconds(60));
+  EXPECT_FALSE(repair.ask());
+  pieces.place.replaces_state = true;
+  EXPECT_TRUE(repair.ask());
 }
 
 }  // namespace
