@@ -105,8 +105,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_state() {
   }
   storage::rocksdb::RocksdbOptions options;
   options.directory = directory.state_directory();
-  options.memory_bytes = std::max<std::uint64_t>(state_memory(limit) - recent_keys_memory(limit),
-                                                 limits::state_store_memory_bytes_min);
+  options.memory_bytes = rocksdb_memory(limit, config.request_bytes_max);
   options.open_files_max = open_files.tables;
   options.cpus = cpus;
   disk_budget = make_disk_budget();

@@ -21,6 +21,17 @@ constexpr std::uint64_t recent_keys_memory(std::uint64_t limit) {
   return std::min<std::uint64_t>(state_memory(limit) / 5, 256 * 1024 * 1024);
 }
 
+// The rest is RocksDB's, less the two copies of a request above the default size that a write
+// makes.
+constexpr std::uint64_t rocksdb_memory(std::uint64_t limit, std::uint64_t request_bytes_max) {
+  const std::uint64_t copies =
+      2 *
+      (request_bytes_max - std::min<std::uint64_t>(request_bytes_max, limits::request_bytes_max));
+  return std::max<std::uint64_t>(state_memory(limit) - recent_keys_memory(limit),
+                                 limits::state_store_memory_bytes_min + copies) -
+         copies;
+}
+
 // Log entries in memory, from the clients of all members. See replica::ReplicaOptions.
 struct ReplicationMemory {
   std::uint64_t uncommitted_bytes;
