@@ -47,10 +47,12 @@ Report report_of(const data_directory::Recovered& recovered) {
 client::Outcome<Report> recover(const RecoverArguments& arguments) {
   platform::posix::PosixFileSystem files;
   const std::string directory = data_directory::node_directory(files, arguments.data_directory);
-  const auto failed = [&directory](const Error& error) {
+  const auto failed = [&files, &directory](const Error& error) {
     client::Failure failure = backup::file_failure("--data-dir " + directory, error);
     if (error.code == Code::unavailable) failure.message += ": stop the node that uses it";
-    if (error.code == Code::corrupt) failure.message += ": use another member, or restore a backup";
+    if (error.code == Code::corrupt) {
+      failure.message += data_directory::explain_damage(files, directory);
+    }
     return tl::unexpected(std::move(failure));
   };
   if (arguments.given_up == 0) {

@@ -254,7 +254,13 @@ Result<void> Adoption::fence() {
 
 std::unique_ptr<StartFailure> Adoption::force_new_cluster() {
   const auto remains = data_directory::look_at_remains(ports_.files, config_.data_dir);
-  if (!remains) return failure("--force-new-cluster", remains.error());
+  if (!remains) {
+    auto failed = failure("--force-new-cluster", remains.error());
+    if (remains.error().code == Code::corrupt) {
+      failed->text += data_directory::explain_damage(ports_.files, config_.data_dir);
+    }
+    return failed;
+  }
   const bool interrupted = path_exists(config_.data_dir + "/" + data_directory::recovering_file);
   if (remains->members.members.size() == 1 && !interrupted) return nullptr;
   return recover(config_.data_dir, remains->cluster);

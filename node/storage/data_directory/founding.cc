@@ -10,6 +10,17 @@
 
 namespace aspen::data_directory {
 
+namespace {
+
+storage::rocksdb::RocksdbOptions offline_options(const std::string& data_directory) {
+  storage::rocksdb::RocksdbOptions options;
+  options.directory = data_directory + "/" + state_folder;
+  options.memory_bytes = 64ULL * 1024 * 1024;
+  return options;
+}
+
+}  // namespace
+
 Identity found_cluster(Entropy& entropy, const Member& member, ClusterId cluster) {
   const auto drawn = [&entropy] {
     const std::uint64_t value = entropy.u64();
@@ -26,10 +37,14 @@ Identity found_cluster(Entropy& entropy, const Member& member, ClusterId cluster
 }
 
 Result<std::unique_ptr<StateStore>> open_state(const std::string& data_directory) {
-  storage::rocksdb::RocksdbOptions options;
-  options.directory = data_directory + "/" + state_folder;
-  options.memory_bytes = 64ULL * 1024 * 1024;
-  return storage::rocksdb::RocksdbStateStore::open(options);
+  return storage::rocksdb::RocksdbStateStore::open(offline_options(data_directory));
+}
+
+std::optional<std::string> state_damage(const std::string& data_directory) {
+  storage::rocksdb::RocksdbOptions options = offline_options(data_directory);
+  options.if_damaged = storage::rocksdb::RocksdbOptions::IfDamaged::await_install;
+  const auto state = storage::rocksdb::RocksdbStateStore::open(options);
+  return state ? (*state)->damage() : std::nullopt;
 }
 
 Result<kv::Revision> read_back(const std::string& data_directory, const kv::AppliedConfig& config) {

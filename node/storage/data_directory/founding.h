@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "node/base/error.h"
@@ -22,6 +23,9 @@ namespace aspen::data_directory {
 
 // Opens the state of a data directory; closed, it is written to the disk.
 [[nodiscard]] Result<std::unique_ptr<StateStore>> open_state(const std::string& data_directory);
+
+// Why that state does not open, with the name of the file; absent unless it is damaged.
+[[nodiscard]] std::optional<std::string> state_damage(const std::string& data_directory);
 
 // The revision of a state that was closed, once it is shown that all of it is on the disk, with
 // `config` as its last entry: who closes a store is not told that there was no room. Possible

@@ -26,6 +26,9 @@ namespace {
 
 using storage::wal::SegmentLog;
 
+constexpr Error error_state_lost{
+    Code::corrupt, "state/ is missing, empty or outdated, and the log cannot rebuild it"};
+
 // A directory that no node uses meanwhile.
 struct Held {
   std::unique_ptr<FileLock> lock;
@@ -62,6 +65,11 @@ Result<Held> hold(FileSystem& files, const std::string& directory) {
   const auto folders = files.list_directories(directory);
   if (!folders) return tl::unexpected<Error>(folders.error());
   held.has_log = has(*folders, log_folder);
+  // A copy of only the identity and a state asks for a recovery without the log. Unlike the
+  // directory of a member that has run, it has no folder for snapshots.
+  if (!held.has_log && held.identity.started && !held.begun && has(*folders, snapshots_folder)) {
+    return fail(Code::corrupt, "log/ is missing, and the state may lack its newest writes");
+  }
   // One on a volume of its own stays, and was abandoned by a recovery that was cut short.
   const auto in_log = files.list_directories(directory + "/" + log_folder);
   held.log_abandoned = held.begun && in_log && has(*in_log, abandoned_log_folder);
@@ -69,27 +77,26 @@ Result<Held> hold(FileSystem& files, const std::string& directory) {
 }
 
 Result<std::unique_ptr<SegmentLog>> open_log(FileSystem& files, const std::string& directory,
-                                             const Identity& of) {
+                                             const Identity& of, LogDamage* damage = nullptr) {
   storage::wal::SegmentLogOptions options;
   options.directory = directory + "/" + log_folder;
   options.cluster = of.cluster;
   options.self = of.self;
   options.creation = storage::wal::Creation::never;
   options.preparation = storage::wal::Preparation::in_line;
-  return SegmentLog::open(files, options);
+  return SegmentLog::open(files, options, damage);
 }
 
-// Opens the log that continues the state. An empty state needs a log with the whole history.
+// Opens the log, which must leave no gap after the state.
 Result<std::unique_ptr<SegmentLog>> open_log_after(const kv::Store& store, FileSystem& files,
                                                    const std::string& directory,
                                                    const Identity& of) {
   auto log = open_log(files, directory, of);
-  if (!log || store.applied().index != Index()) return log;
+  if (!log) return log;
   FileIdentityStore identities(files, directory);
-  const bool whole = (*log)->recovered().purged.index == Index() &&
-                     initial_state_of(of, identities) == InitialState::empty;
-  if (whole) return log;
-  return fail(Code::corrupt, "state/ is missing or empty, and the log cannot rebuild it");
+  const Index restored(initial_state_of(of, identities) == InitialState::empty ? 0 : 1);
+  if (store.applied().index >= std::max((*log)->recovered().purged.index, restored)) return log;
+  return tl::unexpected(error_state_lost);
 }
 
 // Entries behind the state that follow from it. There are none where the state became that of a
@@ -248,6 +255,21 @@ Result<Remains> look_at_remains(FileSystem& files, const std::string& directory)
   return look_at(files, directory, *held);
 }
 
+std::string explain_damage(FileSystem& files, const std::string& directory) {
+  const std::string advice =
+      ". If a file is missing, put it back; otherwise use another member, or restore a backup "
+      "(docs/data-protection/disaster-recovery.md)";
+  const Result<Held> held = hold(files, directory);
+  std::string finding;
+  if (held) finding = state_damage(directory).value_or("");
+  LogDamage damage;
+  if (held && finding.empty() && held->has_log &&
+      !open_log(files, directory, held->identity, &damage)) {
+    finding = damage.file;
+  }
+  return (finding.empty() ? "" : " (" + finding + ")") + advice;
+}
+
 Result<Recovered> recover(FileSystem& files, Entropy& entropy, const RecoverRequest& request) {
   const std::string& directory = request.data_directory;
   ASPEN_ASSERT(request.given_up.value != 0 && request.cluster != request.given_up);
@@ -264,6 +286,7 @@ Result<Recovered> recover(FileSystem& files, Entropy& entropy, const RecoverRequ
   if (!held->begun) {
     const Result<Remains> remains = look_at(files, directory, *held);
     if (!remains) return tl::unexpected<Error>(remains.error());
+    if (remains->last.index == Index()) return tl::unexpected(error_state_lost);
     const Result<Member> member = own_member(lost, remains->members);
     if (!member) return tl::unexpected<Error>(member.error());
     if (Result<void> none = forget_former_log(files, directory); !none) {

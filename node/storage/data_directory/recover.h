@@ -33,6 +33,9 @@ struct Remains {
 // unsupported (of a newer version), permission_denied, no_space, io_error.
 [[nodiscard]] Result<Remains> look_at_remains(FileSystem& files, const std::string& directory);
 
+// What to append to an error `corrupt` of this module: the file, if it is known, and the remedies.
+[[nodiscard]] std::string explain_damage(FileSystem& files, const std::string& directory);
+
 struct RecoverRequest {
   std::string data_directory;
   ClusterId given_up;  // whose data it has to be: nobody recovers a directory by mistake

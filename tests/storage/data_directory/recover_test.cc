@@ -91,7 +91,8 @@ class Recover : public testing::Test {
     return directory;
   }
 
-  void write_log(const std::string& directory, const Identity& of, const std::vector<Entry>& log) {
+  void write_log(const std::string& directory, const Identity& of, const std::vector<Entry>& log,
+                 const std::optional<LogReset>& reset = std::nullopt) {
     storage::wal::SegmentLogOptions options;
     options.directory = directory + "/log";
     options.cluster = of.cluster;
@@ -103,6 +104,7 @@ class Recover : public testing::Test {
     LogBatch batch;
     batch.hard_state = HardState{Term(4), std::nullopt};
     batch.entries = log;
+    batch.reset = reset;
     ASSERT_TRUE((*opened)->append(batch).has_value());
     (*opened)->sync([](Result<void> done) { EXPECT_TRUE(done.has_value()); });
   }
@@ -187,6 +189,41 @@ TEST_F(Recover, ALostStateIsRebuiltOnlyIfTheClusterBeganEmpty) {
   ASSERT_TRUE(identities.save_plan(identities.load().value()).has_value());
   expect_recovered(directory,
                    recover(files_, entropy_, {directory, lost_cluster, new_cluster}).value());
+}
+
+TEST_F(Recover, AMissingFileIsNamedAndCanBePutBack) {
+  const std::string directory = leave_directory("n2", three_);
+  std::filesystem::create_directory(directory + "/snapshots");
+  const std::filesystem::path root(directory);
+  const std::string elsewhere = folder_.path() + "/elsewhere";
+  for (const char* name : {"log/", "state/db/CURRENT"}) {
+    std::filesystem::rename(root / name, elsewhere);
+    const auto refused = recover(files_, entropy_, {directory, lost_cluster, new_cluster});
+    ASSERT_FALSE(refused.has_value()) << name;
+    const std::string text = refused.error().what + explain_damage(files_, directory);
+    EXPECT_NE(text.find(name), std::string::npos) << text;
+    std::filesystem::rename(elsewhere, root / name);
+  }
+  expect_recovered(directory,
+                   recover(files_, entropy_, {directory, lost_cluster, new_cluster}).value());
+}
+
+TEST_F(Recover, AStateThatEndsBeforeTheLogIsRecoveredOnlyAsACopyWithoutIt) {
+  const std::string directory = leave_directory("n2", three_);
+  std::filesystem::remove_all(directory + "/log");
+  const Identity identity = FileIdentityStore(files_, directory).load().value();
+  write_log(directory, identity, {}, LogReset{{Term(3), Index(applied + 1)}, std::nullopt});
+  EXPECT_FALSE(recover(files_, entropy_, {directory, lost_cluster, new_cluster}).has_value());
+  std::filesystem::remove_all(directory + "/log");
+  EXPECT_EQ(recover(files_, entropy_, {directory, lost_cluster, new_cluster}).value().last.index,
+            Index(applied));
+}
+
+TEST_F(Recover, ADirectoryWithoutDataIsNotSealed) {
+  const std::string directory = leave_directory("n2", three_);
+  for (const char* name : {"/log", "/state"}) std::filesystem::remove_all(directory + name);
+  EXPECT_FALSE(recover(files_, entropy_, {directory, lost_cluster, new_cluster}).has_value());
+  EXPECT_TRUE(std::filesystem::exists(directory + "/identity"));
 }
 
 // Method: the process is killed at its first change, then at its second, and so on.
