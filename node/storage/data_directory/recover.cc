@@ -35,6 +35,7 @@ struct Held {
   Identity identity;   // of the lost cluster, or of one that was recovered already
   bool begun = false;  // a recovery was cut short
   bool has_log = false;
+  bool had_log = false;
   bool log_abandoned = false;  // in part, perhaps: the state has all of it
 };
 
@@ -47,7 +48,9 @@ Result<Held> hold(FileSystem& files, const std::string& directory) {
   if (!names) return tl::unexpected<Error>(names.error());
   const bool sealed = has(*names, recovering_file);
   const bool named = has(*names, identity_file);
-  if (!sealed && !named) return fail(Code::not_found, "the directory holds no member data");
+  if (!sealed && !named)
+    return fail(Code::not_found,
+                "the directory holds no member data, or its identity file is missing");
   Held held;
   Result<std::unique_ptr<FileLock>> locked = files.lock(directory + "/" + lock_file);
   if (!locked) return tl::unexpected<Error>(locked.error());
@@ -67,9 +70,7 @@ Result<Held> hold(FileSystem& files, const std::string& directory) {
   held.has_log = has(*folders, log_folder);
   // A copy of only the identity and a state asks for a recovery without the log. Unlike the
   // directory of a member that has run, it has no folder for snapshots.
-  if (!held.has_log && held.identity.started && !held.begun && has(*folders, snapshots_folder)) {
-    return fail(Code::corrupt, "log/ is missing, and the state may lack its newest writes");
-  }
+  held.had_log = held.identity.started && has(*folders, snapshots_folder);
   // One on a volume of its own stays, and was abandoned by a recovery that was cut short.
   const auto in_log = files.list_directories(directory + "/" + log_folder);
   held.log_abandoned = held.begun && in_log && has(*in_log, abandoned_log_folder);
@@ -85,6 +86,19 @@ Result<std::unique_ptr<SegmentLog>> open_log(FileSystem& files, const std::strin
   options.creation = storage::wal::Creation::never;
   options.preparation = storage::wal::Preparation::in_line;
   return SegmentLog::open(files, options, damage);
+}
+
+// The log may be gone only after an interrupted recovery has applied all of it. The state then has
+// this member alone, under a new id.
+Result<void> check_log_present(const Held& held, const kv::Store& store) {
+  if (held.has_log || !held.had_log) return {};
+  const Config config =
+      store.config() ? decode_config(store.config()->payload.view()).value_or(Config{}) : Config{};
+  const bool taken_over = held.begun && config.members.size() == 1 &&
+                          config.find(held.identity.self.id) == nullptr &&
+                          config.members.front().name == held.identity.name;
+  if (taken_over) return {};
+  return fail(Code::corrupt, "log/ is missing, and the state may lack its newest writes");
 }
 
 // Opens the log, which must leave no gap after the state.
@@ -182,6 +196,9 @@ Result<Founded> take_over(FileSystem& files, Entropy& entropy, const RecoverRequ
   if (!state) return tl::unexpected<Error>(state.error());
   Result<kv::Store> store = kv::Store::open(**state);
   if (!store) return tl::unexpected<Error>(store.error());
+  if (auto present = check_log_present(held, *store); !present) {
+    return tl::unexpected(present.error());
+  }
   if (held.has_log && !held.log_abandoned) {
     const auto log = open_log_after(*store, files, directory, held.identity);
     if (!log) return tl::unexpected<Error>(log.error());
@@ -227,6 +244,9 @@ Result<Remains> look_at(FileSystem& files, const std::string& directory, const H
   if (!state) return tl::unexpected<Error>(state.error());
   const Result<kv::Store> store = kv::Store::open(**state);
   if (!store) return tl::unexpected<Error>(store.error());
+  if (auto present = check_log_present(held, *store); !present) {
+    return tl::unexpected(present.error());
+  }
   if (Result<void> sound = kv::audit(**state); !sound) return tl::unexpected<Error>(sound.error());
   Remains remains{held.identity.cluster, held.identity.name, store->applied(), {}};
   Bytes config =

@@ -219,6 +219,14 @@ TEST_F(Recover, AStateThatEndsBeforeTheLogIsRecoveredOnlyAsACopyWithoutIt) {
             Index(applied));
 }
 
+TEST_F(Recover, AnInterruptedRecoveryStillNeedsTheLog) {
+  const std::string directory = leave_directory("n2", three_);
+  std::filesystem::create_directory(directory + "/snapshots");
+  std::filesystem::rename(directory + "/identity", directory + "/recovering");
+  std::filesystem::remove_all(directory + "/log");
+  EXPECT_FALSE(recover(files_, entropy_, {directory, lost_cluster, new_cluster}).has_value());
+}
+
 TEST_F(Recover, ADirectoryWithoutDataIsNotSealed) {
   const std::string directory = leave_directory("n2", three_);
   for (const char* name : {"/log", "/state"}) std::filesystem::remove_all(directory + name);
