@@ -258,6 +258,8 @@ std::unique_ptr<StartFailure> Adoption::force_new_cluster() {
     auto failed = failure("--force-new-cluster", remains.error());
     if (remains.error().code == Code::corrupt) {
       failed->text += data_directory::explain_damage(ports_.files, config_.data_dir);
+      if (generations_)
+        failed->text += ". Files belong in the highest-numbered folder of " + found_.root;
     }
     return failed;
   }

@@ -50,7 +50,14 @@ std::unique_ptr<StartFailure> Generations::open(const std::string& data_dir) {
   for (const std::string& name : *folders) generation_ = std::max(generation_, generation_of(name));
   for (const std::string& name : *folders) {
     if (generation_of(name) == 0 || generation_of(name) == generation_) continue;
-    log_.warn("node", "ignoring an older copy of this member's data; it can be deleted",
+    // An error may have named a missing file by a path that the next start has renamed.
+    const bool is_copy = data_directory::read_small_file(
+                             files_, root_ + "/" + name + "/" + data_directory::identity_file)
+                             .has_value();
+    log_.warn("node",
+              is_copy ? "ignoring an older copy of this member's data; it can be deleted"
+                      : "ignoring an older folder; if you put missing files back there, stop this "
+                        "member and move them to the folder with the highest number",
               {{"directory", root_ + "/" + name}});
   }
   const Result<void> begun = advance(directory()).and_then([this] { return write_marker(); });

@@ -159,6 +159,12 @@ def lose_end_of_log(node):
     assert re.search(report, node.log(0)), node.log(0)
 
 
+def put_back_under_an_old_number(node):
+    pathlib.Path(node.data_dir(0), "member/aspen/1/state").mkdir(parents=True)
+    assert start_once(node)
+    assert "highest number" in node.log(0) and "can be deleted" not in node.log(0), node.log(0)
+
+
 def restored_by(release, node, dice):
     """The log of such a member begins at entry 1, but lacks the restored keys."""
     programs = (*releases.NODE, "aspen-etcd")
@@ -202,6 +208,8 @@ def main(program, release=None):
         sweep(node, "restored", read_and_stop(node))
         with case("a zeroed end of the log is reported"):
             lose_end_of_log(node)
+        if program == "aspen-etcd":
+            put_back_under_an_old_number(node)
 
 
 if __name__ == "__main__":
