@@ -46,10 +46,11 @@ std::vector<std::string> all_worker_names(std::size_t readers) {
   return names;
 }
 
-std::vector<std::string> names_of(const config::InitialCluster& initial) {
-  std::vector<std::string> names(initial.members.size());
-  std::ranges::transform(initial.members, names.begin(), &config::InitialMember::name);
-  return names;
+std::vector<membership::Founder> founders_of(const config::InitialCluster& initial) {
+  std::vector<membership::Founder> founders;
+  founders.reserve(initial.members.size());
+  for (const auto& each : initial.members) founders.push_back({each.name, each.peer_address, {}});
+  return founders;
 }
 
 // For the log.
@@ -316,7 +317,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
                                                    {config.advertise_peer, config.advertise_client,
                                                     config.advertise_more_clients, renamed},
                                                    init_refusal(),
-                                                   names_of(config.initial_cluster)});
+                                                   founders_of(config.initial_cluster)});
   if (!spawned) return failure("node", spawned.error());
   node = *spawned;
   connect_handlers(memory, ClusterTargets{raft, node, log});

@@ -17,12 +17,30 @@ constexpr const char* member_has_cluster =
     "loss run `aspenctl recover` on that member. Move its data directory aside only to discard "
     "that cluster";
 
-}  // namespace
+constexpr Error omits_initial_member{
+    Code::invalid_argument,
+    "init: this member runs with --initial-cluster, which lists other members: `aspenctl cluster "
+    "status` says what it is waiting for"};
+// Transient, so that an init right after the last old member has stopped succeeds by a retry.
+constexpr Error address_claimed{
+    Code::unavailable,
+    "init: a running cluster has a member at this node's address: check --data-dir and its volume. "
+    "If the data is lost, use `aspenctl member add --replaces`, or after quorum loss run `aspenctl "
+    "recover` on a member with data. To discard that cluster, stop all its members first"};
 
-namespace {
-
+// Longer than a member's pause between two dials.
+constexpr Duration claim_time = std::chrono::milliseconds(2500);
 constexpr Duration member_timeout = std::chrono::seconds(5);
 constexpr Duration entry_check_interval = std::chrono::milliseconds(500);
+
+// Safety: the members that an Init leaves out are not probed, and may have a cluster's data.
+bool includes_all(const auto& members, const std::vector<membership::Founder>& listed) {
+  return std::ranges::all_of(listed, [&members](const membership::Founder& wanted) {
+    return std::ranges::any_of(members, [&wanted](const auto& each) {
+      return each.name == wanted.name && each.peer_address == wanted.peer_address;
+    });
+  });
+}
 
 std::uint64_t random_id(Entropy& entropy) {
   for (;;) {  // ends at once: 0 is one of 2^64
@@ -82,13 +100,8 @@ void NodeActor::on(InitCluster&& message, actor::Responder<Identity>&& responder
          "add` to add a member. Move the data directories aside only to discard this cluster"});
   }
   if (parts_.init_refusal && !message.by_bootstrap) return responder.fail(*parts_.init_refusal);
-  // Safety: the members that an Init leaves out are not probed, and may have a cluster's data.
-  for (const std::string& name : parts_.initial_members) {
-    if (std::ranges::count(message.members, name, &membership::Founder::name) > 0) continue;
-    return responder.fail({Code::invalid_argument,
-                           "init: this member runs with --initial-cluster, which lists other "
-                           "members: `aspenctl cluster status` says what it is waiting for"});
-  }
+  if (!includes_all(message.members, parts_.initial_members))
+    return responder.fail(omits_initial_member);
   if (init_.has_value()) {
     return responder.fail({Code::overloaded, "init: another init is in progress on this node"});
   }
@@ -205,6 +218,8 @@ Result<Identity> NodeActor::new_plan() noexcept {
   for (std::size_t i = 0; i + 1 < members.size(); ++i) {
     ASPEN_ASSERT(members[i].peer.id < members[i + 1].peer.id);
   }
+  // Safety: an Init needs no login, and that cluster's clients would reach an empty one.
+  if (parts_.clock.now() < claimed_until_) return tl::unexpected(address_claimed);
   if (Result<void> saved = parts_.identity.save_plan(plan); !saved) {
     return tl::unexpected<Error>(saved.error());
   }
@@ -242,7 +257,9 @@ void NodeActor::on(MemberAssigned&& message, Context&) noexcept {
   ASPEN_ASSERT(init_->open > 0);
   if (--init_->open > 0) return;  // whether nothing was changed is known by all answers only
   if (init_->all_placed) return finish_init();
-  end_assigning("init: a member did not join the cluster; run the same Init again to resume");
+  end_assigning(
+      "init: a member did not join the cluster: check its log, and run the same Init again to "
+      "resume");
 }
 
 // Whoever is told `unavailable` may conclude that nothing took effect.
@@ -304,6 +321,13 @@ void NodeActor::on(PlaceAssigned&& message, Context& context) noexcept {
     return message.done(
         fail(Code::overloaded, "assign: this node has an unfinished init of its own"));
   }
+  // An Init that another node runs must pass this node's guards too.
+  if (!assign.joining &&
+      (parts_.init_refusal || !includes_all(assign.config.members, parts_.initial_members))) {
+    const Error why = parts_.init_refusal.value_or(omits_initial_member);
+    parts_.log.warn("init", "refusing to join a new cluster", {{"error", why}});
+    return message.done(tl::unexpected(why));
+  }
   const Member* own = assign.config.find(assign.self.id);
   if (assign.self.incarnation != identity_.self.incarnation || own == nullptr ||
       own->peer != assign.self || assign.cluster.value == 0) {
@@ -329,6 +353,7 @@ void NodeActor::on(PlaceAssigned&& message, Context& context) noexcept {
 }
 
 void NodeActor::on(IdentityRefused&& message, Context&) noexcept {
+  claimed_until_ = parts_.clock.now() + claim_time;
   if (linked_.empty()) doubt(std::move(message.reason));
 }
 

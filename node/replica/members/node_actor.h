@@ -45,8 +45,8 @@ class NodeActor final : public actor::Actor<NodeActor, NodeProtocol> {
     Fatal& fatal;
     actor::Ref<RaftProtocol> raft;
     Advertised advertised = {};
-    std::optional<Error> init_refusal{};         // while the node has no cluster
-    std::vector<std::string> initial_members{};  // the names that an Init must include
+    std::optional<Error> init_refusal{};                 // while the node has no cluster
+    std::vector<membership::Founder> initial_members{};  // a new cluster must include them
   };
   explicit NodeActor(const Parts& parts) : parts_(parts) {}
 
@@ -89,6 +89,7 @@ class NodeActor final : public actor::Actor<NodeActor, NodeProtocol> {
   // ---- node_actor_address.cc
   void compare_addresses() noexcept;
   void update_own_entry(const ReplicaView& view, Context& context) noexcept;
+  [[nodiscard]] std::vector<std::string> advertised_addresses() const;
   void publish_name(Context& context) noexcept;
 
   const Parts parts_;
@@ -99,11 +100,13 @@ class NodeActor final : public actor::Actor<NodeActor, NodeProtocol> {
   bool half_done_ = false;
   std::uint64_t round_ = 0;  // of Inits, so that late answers to a former one are told apart
   bool stopping_ = false;
-  actor::TimerHandle entry_check_;  // until the members know this node's client address
-  bool updates_entry_ = false;      // a request for that is under way
-  bool entry_refused_ = false;      // at least once, as the log says
-  bool name_refused_ = false;       // likewise
-  std::set<NodeId> linked_;         // members that accept this node: at most limits::members_max
+  actor::TimerHandle entry_check_;    // until the members know this node's client address
+  bool publishes_addresses_ = false;  // the membership may lack the advertised ones
+  bool updates_entry_ = false;        // a request for that is under way
+  bool entry_refused_ = false;        // at least once, as the log says
+  bool name_refused_ = false;         // likewise
+  std::set<NodeId> linked_;           // members that accept this node: at most limits::members_max
+  Instant claimed_until_{};           // a running cluster has a member at this address
   std::string doubt_;  // why the members refuse this node's identity; empty: they do not
 };
 

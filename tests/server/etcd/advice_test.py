@@ -253,6 +253,27 @@ class OneOfThree(AdviceTest):
         self.c.wait_log("the cluster exists already")
         self.advice(init(self.c), "forms its cluster by itself")
 
+    def test_an_init_on_another_node_cannot_take_a_blank_member(self):
+        for flags in ([initial_cluster([self.c])], [EXISTING], [initial_cluster([self.b, self.c])]):
+            other, = self.new_members(f"other{len(flags[0])}")
+            other.name = "b"  # as in the list, but at another address
+            start_nodes(other)
+            self.move_away(self.c.data_dir)
+            self.c.start(*flags, *FAST)
+            self.c.wait_log('"running"')
+            self.advice(aspenctl(other, "cluster", "init", *member_flags(other, self.c)),
+                        "a member did not join")
+            self.c.wait_log("refusing to join a new cluster")
+            kill([other, self.c])
+
+    def test_a_blank_node_refuses_an_init_while_its_cluster_runs(self):
+        self.move_away(self.c.data_dir)
+        start_nodes(self.c)
+        self.c.wait_log("refuses this node as member")
+        self.advice(init(self.c), "stop all its members first")
+        kill([self.a, self.b])
+        run(ASPENCTL, "--endpoints", self.c.client_url, "cluster", "init", *member_flags(self.c))
+
     def test_a_copy_is_unmarked_or_replaced(self):
         def refusal_of_a_copy():
             run("cp", "-r", self.move_away(self.c.data_dir), self.c.data_dir)
