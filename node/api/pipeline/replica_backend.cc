@@ -377,12 +377,31 @@ void ReplicaBackend::raise_revision(Reply<NodeView>&& status, const RequestConte
     status.header.revision = std::max(highest, revision);
     done(std::move(status));
   };
-  dispatch(ListMembers{Consistency::serializable}, context, std::move(finish));
+  read<Config>(replica::MembersRead{}, Consistency::serializable, context,
+               Done<Config>(std::move(finish)));
 }
 
+// etcd publishes its client URLs before it serves. This node serves sooner, so it lists those that
+// it is publishing: a client that syncs its endpoints would otherwise keep a dead one.
 void ReplicaBackend::dispatch(ListMembers request, const RequestContext& context,
                               Done<Config> done) {
-  read<Config>(replica::MembersRead{}, request.consistency, context, std::move(done));
+  using Addresses = std::vector<std::string>;
+  auto list = [this, request, context, done = std::move(done)](Result<Addresses>&& unpublished) {
+    const auto amend = [done,
+                        own = unpublished.value_or(Addresses())](Result<Reply<Config>>&& reply) {
+      if (!reply) return done(std::move(reply));
+      for (Member& member : reply->body.members) {
+        const auto lacks = [&member](const std::string& address) {
+          return std::ranges::count(member.client_addresses, address) == 0;
+        };
+        if (member.peer.id == reply->header.member && std::ranges::any_of(own, lacks))
+          member.client_addresses = own;
+      }
+      done(std::move(reply));
+    };
+    read<Config>(replica::MembersRead{}, request.consistency, context, Done<Config>(amend));
+  };
+  parts_.node.ask_from_outside(replica::GetUnpublishedAddresses{}, std::move(list));
 }
 
 void ReplicaBackend::dispatch(InitRequest&& request, const RequestContext& context,

@@ -58,8 +58,8 @@ Result<void> NodeActor::pre_start(Context& context) noexcept {
     return tl::unexpected<Error>(identity.error());
   }
   identity_ = std::move(*identity);
-  const bool may_have_moved = identity_.initialised() && !parts_.advertised.client_address.empty();
-  if (may_have_moved || parts_.advertised.renamed) {
+  publishes_addresses_ = identity_.initialised() && !parts_.advertised.client_address.empty();
+  if (publishes_addresses_ || parts_.advertised.renamed) {
     entry_check_ = context.every(entry_check_interval, CheckOwnEntry{});
   }
   return {};
@@ -345,6 +345,7 @@ void NodeActor::on(PlaceAssigned&& message, Context& context) noexcept {
   ASPEN_MAYBE(parts_.raft.tell(Initialised{false}).has_value());
   // The cluster has learned only the first address from this node's probe reply.
   if (!parts_.advertised.more_client_addresses.empty()) {
+    publishes_addresses_ = true;
     entry_check_ = context.every(entry_check_interval, CheckOwnEntry{});
   }
   parts_.log.info("init", "this node joined a cluster",

@@ -60,6 +60,10 @@ class NodeActor final : public actor::Actor<NodeActor, NodeProtocol> {
   void on(IdentityRefused&& message, Context& context) noexcept;
   void on(Stopping&&, Context&) noexcept { stopping_ = true; }
   void on(CheckOwnEntry&& message, Context& context) noexcept;
+  void on(GetUnpublishedAddresses&&, actor::Responder<std::vector<std::string>>&& responder,
+          Context&) noexcept {
+    responder.reply(publishes_addresses_ ? advertised_addresses() : std::vector<std::string>());
+  }
 
  private:
   static constexpr Duration view_timeout = std::chrono::seconds(2);

@@ -49,16 +49,22 @@ void NodeActor::on(CheckOwnEntry&&, Context& context) noexcept {
   ASPEN_MAYBE(asked.has_value());  // otherwise with the next check
 }
 
+std::vector<std::string> NodeActor::advertised_addresses() const {
+  const Advertised& said = parts_.advertised;
+  std::vector<std::string> all = said.more_client_addresses;
+  if (!said.client_address.empty()) all.insert(all.begin(), said.client_address);
+  return all;
+}
+
 void NodeActor::update_own_entry(const ReplicaView& view, Context& context) noexcept {
-  const std::string& advertised = parts_.advertised.client_address;
-  ASPEN_ASSERT(!advertised.empty() || parts_.advertised.renamed);
+  ASPEN_ASSERT(!parts_.advertised.client_address.empty() || parts_.advertised.renamed);
   ASPEN_ASSERT(!updates_entry_);
   const Member* own = view.config.find(identity_.self.id);
   // Its log may end before it was added; a leader brings the rest.
   if (view.raft.soft.leader.value == 0 || own == nullptr) return;
-  std::vector<std::string> all = parts_.advertised.more_client_addresses;
-  if (!advertised.empty()) all.insert(all.begin(), advertised);
+  std::vector<std::string> all = advertised_addresses();
   if (std::ranges::all_of(all, [own](const std::string& at) { return reached_at(*own, at); })) {
+    publishes_addresses_ = false;
     // A renamed member keeps checking: entries that it still lacks may hold another of its names.
     if (!parts_.advertised.renamed) {
       entry_check_ = {};

@@ -24,6 +24,10 @@ struct NodeState {
 struct GetNode {
   using Reply = NodeState;
 };
+// The client addresses that this node advertises, for as long as the membership may lack them.
+struct GetUnpublishedAddresses {
+  using Reply = std::vector<std::string>;
+};
 
 // Possible errors: invalid_argument, already_initialised, unavailable (a member was not reached, or
 // none took its place), overloaded (another Init is going on), no_space, timed_out, connection_lost
@@ -63,8 +67,8 @@ struct Stopping {};
 // Whether the members know this node's client address.
 struct CheckOwnEntry {};
 
-using NodeProtocol =
-    actor::Protocol<GetNode, InitCluster, PlaceAssigned, MemberProbed, MemberAssigned,
-                    PeerLinkChanged, IdentityRefused, Stopping, CheckOwnEntry>;
+using NodeProtocol = actor::Protocol<GetNode, InitCluster, PlaceAssigned, MemberProbed,
+                                     MemberAssigned, PeerLinkChanged, IdentityRefused, Stopping,
+                                     CheckOwnEntry, GetUnpublishedAddresses>;
 
 }  // namespace aspen::replica

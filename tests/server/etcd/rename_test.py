@@ -37,6 +37,15 @@ class Rename(MembersTest):
         rename(member, "a")
         member.wait_log("published this member's new name")
 
+    def test_the_first_member_list_has_a_new_client_url(self):
+        member, = self.new_members("a")
+        member.start()
+        member.put("k", "v")
+        url = member.client_url.replace("127.0.0.1", "localhost")
+        rename(member, "a", f"--advertise-client-urls={url}")
+        listed = wait_until(lambda: member.call("cluster/member/list", linearizable=True), "a list")
+        self.assertEqual(listed["members"][0]["clientURLs"], [url])
+
     def test_three_with_peer_tls(self):
         members = a, b, c = self.new_members("a", "b", "c")
         for member in members:
