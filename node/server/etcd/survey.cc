@@ -122,8 +122,12 @@ class Surveyor {
   }
 
   Failed compare_with_etcd() {
-    if (is_fenced(files_, paths_)) {
-      if (root_.used) return nullptr;
+    const bool fenced = is_fenced(files_, paths_);
+    if (fenced && root_.used) return nullptr;
+    // One in a separate --wal-dir does not count: it outlives a member that is wiped on purpose.
+    const bool only_wal_fence = !root_.used && !etcd_files::has_etcd_data(files_, paths_) &&
+                                path_exists(dir_ + "/member/wal/" + etcd_files::wal_fence_file);
+    if (fenced || only_wal_fence) {
       return refuse("Aspen has used this directory, but its data in " + root_.path +
                     " is gone. Put it back; otherwise stop its service, move " + all_files() +
                     " away, then " + replace_or_restore);

@@ -125,6 +125,14 @@ class SoleVoter(AdviceTest):
         self.form_nodes(self.a)
         self.put_identity_back()
 
+    def test_only_the_wal_placeholder_is_left(self):
+        self.serves(self.a)
+        moved = [self.move_away(f"{self.a.data_dir}/member/{name}") for name in ("aspen", "snap")]
+        self.advice(self.refusal(self.a), "is gone. Put it back")
+        for folder in moved:
+            shutil.move(folder, f"{self.a.data_dir}/member")
+        self.serves(self.a)
+
     def test_etcd_left_only_its_wal(self):
         self.serves(self.a, program=ETCD)
         self.move_away(f"{self.a.data_dir}/member/snap")
