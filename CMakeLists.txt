@@ -40,7 +40,7 @@ enable_testing()
 
 # In the order of the layers.
 foreach(folder
-    proto node/base node/crypto node/port node/raft node/auth node/kv node/membership
+    proto node/base node/crypto node/port node/raft node/auth node/history node/kv node/membership
     node/platform/posix node/platform/prometheus node/platform/log node/platform/flags
     node/platform/json node/net/tcp node/net/tls node/net/quic node/net/http node/actors
     node/storage/snapshot node/wire node/replica

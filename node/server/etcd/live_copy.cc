@@ -8,6 +8,7 @@
 #include <system_error>
 #include <vector>
 
+#include "node/platform/posix/clock.h"
 #include "node/storage/data_directory/file_identity_store.h"
 #include "node/storage/data_directory/founding.h"
 #include "node/storage/data_directory/layout.h"
@@ -110,8 +111,13 @@ Result<data_directory::Recovered> recover_copy(FileSystem& files, Entropy& entro
       return tl::unexpected(cloned.error());
     if (!data_directory::state_damage(request.target)) break;
   }
-  return data_directory::recover(
-      files, entropy, {request.target, identity->cluster, {}, true, request.only_sole_voter});
+  return data_directory::recover(files, entropy,
+                                 {request.target,
+                                  identity->cluster,
+                                  {},
+                                  true,
+                                  request.only_sole_voter,
+                                  platform::posix::PosixClock().wall()});
 }
 
 }  // namespace aspen::etcd

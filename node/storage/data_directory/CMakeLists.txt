@@ -1,2 +1,2 @@
 aspen_module(data_directory DEPS aspen_base aspen_port aspen_kv aspen_snapshot aspen_wal
-                                 aspen_rocksdb aspen_etcd_files)
+                                 aspen_rocksdb aspen_etcd_files aspen_history)

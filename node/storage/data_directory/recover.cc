@@ -7,6 +7,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/history/revision_bump.h"
 #include "node/kv/audit.h"
 #include "node/kv/floor.h"
 #include "node/kv/lineage.h"
@@ -16,7 +17,6 @@
 #include "node/storage/data_directory/file_identity_store.h"
 #include "node/storage/data_directory/founding.h"
 #include "node/storage/data_directory/layout.h"
-#include "node/storage/data_directory/restore.h"
 #include "node/storage/data_directory/small_file.h"
 #include "node/storage/wal/segment_log.h"
 
@@ -217,13 +217,14 @@ Result<Founded> take_over(FileSystem& files, Entropy& entropy, const RecoverRequ
   }
   const Result<void> noted = kv::extend_lineage(**state, {held.identity.cluster, identity.cluster});
   if (!noted) return tl::unexpected<Error>(noted.error());
+  const kv::Revision bump =
+      history::bumped_revision(store->revision(), request.now) - store->revision();
   // A recovery is no promotion: a standby replays again what it has lost.
-  const auto raised =
-      store->state().role() != ClusterRole::primary
-          ? kv::clear_alarms(**state)
-          : kv::end_replication(**state).and_then([&state] {
-              return kv::raise_revision(**state, revision_bump_default).map([](kv::Revision) {});
-            });
+  const auto raised = store->state().role() != ClusterRole::primary
+                          ? kv::clear_alarms(**state)
+                          : kv::end_replication(**state).and_then([&] {
+                              return kv::raise_revision(**state, bump).map([](kv::Revision) {});
+                            });
   if (!raised) return tl::unexpected<Error>(raised.error());
   return Founded{std::move(identity), std::move(config)};
 }

@@ -16,6 +16,7 @@
 #include "node/base/error.h"
 #include "node/base/ids.h"
 #include "node/base/membership.h"
+#include "node/base/time.h"
 #include "node/port/entropy.h"
 #include "node/port/file_system.h"
 
@@ -49,6 +50,7 @@ struct RecoverRequest {
   ClusterId cluster;             // of the new one; 0: a random one
   bool live_copy = false;        // see SegmentLogOptions
   bool only_sole_voter = false;  // otherwise failed_precondition
+  WallTime now{};                // for the revision bump; unset: a constant one
 };
 
 struct Recovered {

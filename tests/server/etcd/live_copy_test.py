@@ -64,6 +64,17 @@ class LiveCopy(MembersTest):
         self.assertEqual(self.one.put("later", "2"), bumped + 1)
         self.assertIn("check that this member serves your data", self.one.log())
 
+    def test_a_copy_that_is_put_back_again_repeats_no_revision(self):
+        self.one.start()
+        self.take_copy()
+        revisions = []
+        for _ in range(3):
+            self.one.kill()
+            self.roll_back()
+            self.serves_the_copy()
+            revisions += [self.one.put("k", "lost") for _ in range(3)]
+        self.assertEqual(revisions, sorted(set(revisions)))
+
     def test_a_flush_during_the_copy(self):
         self.one.start()
         self.take_copy()

@@ -1,0 +1,1 @@
+aspen_module(history DEPS aspen_base)

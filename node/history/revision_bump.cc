@@ -1,0 +1,20 @@
+#include "node/history/revision_bump.h"
+
+#include <algorithm>
+
+#include "node/base/assert.h"
+
+namespace aspen::history {
+
+std::int64_t bumped_revision(std::int64_t known, WallTime now) noexcept {
+  constexpr std::int64_t epoch_ms = 1'704'067'200'000;  // the start of 2024
+  constexpr std::int64_t without_clock = 10'000'000'000'000;
+  ASPEN_ASSERT(known >= 0);
+  const std::int64_t by_clock =
+      (now.ns / 1'000'000 - epoch_ms) * (clock_revisions_per_second / 1000);
+  if (by_clock > std::max(known, without_clock)) return by_clock;
+  // The clock is behind, or earlier bumps were larger. The result still grows with time.
+  return known + std::max(by_clock, without_clock);
+}
+
+}  // namespace aspen::history

@@ -1,0 +1,19 @@
+// The revision at which a cluster continues after it has lost writes. It must exceed every revision
+// that clients know, also one after a bump that this cluster never saw. So it comes from the wall
+// clock, which runs faster than a cluster writes. Pure.
+#pragma once
+
+#include <cstdint>
+
+#include "node/base/time.h"
+
+namespace aspen::history {
+
+// A cluster must write less than this, on average since its last bump. Revisions stay below 2^53,
+// up to which JSON's readers are exact, for a thousand years.
+inline constexpr std::int64_t clock_revisions_per_second = 250'000;
+
+// Above `known`, the highest revision that the cluster has heard of.
+[[nodiscard]] std::int64_t bumped_revision(std::int64_t known, WallTime now) noexcept;
+
+}  // namespace aspen::history

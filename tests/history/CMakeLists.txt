@@ -1,0 +1,1 @@
+aspen_test(history_test LABEL unit DEPS aspen_history)
