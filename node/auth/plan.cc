@@ -155,7 +155,9 @@ Result<void> validate(const Change& change) {
   if (change.kind == Kind::add_role && change.role.empty()) {
     return tl::unexpected(errors::role_empty);
   }
-  if (std::max(change.user.size(), change.role.size()) > limits::auth_name_bytes_max) {
+  // Data from etcd may have longer names.
+  const bool adds = change.kind == Kind::add_user || change.kind == Kind::add_role;
+  if (adds && std::max(change.user.size(), change.role.size()) > limits::auth_name_bytes_max) {
     return tl::unexpected(errors::name_too_long);
   }
   if (change.limits.prefix.size() > limits::permission_key_bytes_max) {

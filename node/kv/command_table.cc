@@ -24,6 +24,8 @@ namespace {
 constexpr std::uint8_t tag_none = 0;  // an operation that names nothing
 // Replaces the tag of an outermost transaction that is_wide().
 constexpr std::uint8_t wide_txn_tag = 14;
+// Replaces the tag of a change of users that has_long_name().
+constexpr std::uint8_t long_name_tag = 20;
 
 // ---- the fields that follow the tag; `io` is a FieldWriter or a FieldReader
 
@@ -241,6 +243,13 @@ bool is_wide(const TxnRequest& request) {
   return longest > limits::txn_operations_max || any_operation(request, is_wide);
 }
 
+// Before format 9, a member refuses such a change when it applies it, and would diverge.
+bool has_long_name(const Request& request) {
+  const auto* one = std::get_if<AuthRequest>(&request);
+  return one != nullptr &&
+         std::max(one->change.user.size(), one->change.role.size()) > limits::auth_name_bytes_max;
+}
+
 constexpr auto always = [](const auto&) { return true; };
 constexpr auto never = [](const auto&) { return false; };
 
@@ -440,6 +449,7 @@ constexpr auto entries_by_tag = [] {
   constexpr std::uint8_t announced_tag_max = 11;
   std::array<TagEntry, UINT8_MAX + 1> entries{};
   entries[wide_txn_tag] = {command_format_large, read_wide_txn};
+  entries[long_name_tag] = {9, read_as<AuthRequest>};
   const auto add = [&entries]<class R>(const Row<R>& row) {
     ASPEN_ASSERT(row.tag != tag_none && row.tag != caller_tag && entries[row.tag].format == 0);
     static_assert(row_of<R>.tag <= announced_tag_max || row_of<R>.format > announced_format_max,
@@ -499,6 +509,9 @@ std::string encode_request(const Request& request, const auth::Caller* caller) {
   if (const auto* txn = std::get_if<TxnRequest>(&request); txn != nullptr && is_wide(*txn)) {
     io.byte(wide_txn_tag);
     txn_fields(io, *txn);
+  } else if (has_long_name(request)) {
+    io.byte(long_name_tag);
+    encode_auth(io, std::get<AuthRequest>(request));
   } else {
     std::visit([&io](const auto& one) { write_tagged(io, one); }, request);
   }
@@ -509,11 +522,13 @@ std::string encode_request(const Request& request, const auth::Caller* caller) {
 Result<Request> decode_request(std::string_view text, const Bytes* source) {
   ASPEN_ASSERT(source == nullptr || source->size() >= text.size());
   Reader in(text);
-  const TagEntry& entry = entries_by_tag[in.u8()];
+  const std::uint8_t tag = in.u8();
+  const TagEntry& entry = entries_by_tag[tag];
   FieldReader io{.in = in, .source = source};
   Request request;
   io.require(entry.format != 0);
   if (in.ok()) entry.decode(io, request);
+  io.require(has_long_name(request) == (tag == long_name_tag));
   if (!in.done()) return fail(Code::corrupt, "malformed request in a command");
   return request;
 }

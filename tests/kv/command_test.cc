@@ -163,6 +163,16 @@ std::uint8_t format_after_round_trip(const Request& request, const auth::Caller*
   return static_cast<std::uint8_t>(entry.view()[0]);
 }
 
+TEST(Command, OnlyANameThatOlderReleasesRefuseNeedsFormatNine) {
+  AuthRequest request{{.kind = auth::Change::Kind::delete_user,
+                       .user = std::string(limits::auth_name_bytes_max, 'u')}};
+  EXPECT_EQ(format_after_round_trip(request), command_format_auth);
+  request.change.user += 'u';
+  EXPECT_EQ(format_after_round_trip(request), 9);
+  std::swap(request.change.user, request.change.role);
+  EXPECT_EQ(format_after_round_trip(request), 9);
+}
+
 TEST(Command, OnlyWhatOlderReleasesRefuseHasTheLargeFormat) {
   const auth::Caller caller{.trusted = true};
   TxnRequest txn;

@@ -60,10 +60,11 @@ Result<void> validate_password(const ChangeAuth& request) {
               "etcdserver: a password has at most 72 bytes, and no zero byte");
 }
 
-// Older versions of etcd took longer passwords, and hashed their first 72 bytes.
+// Older versions of etcd took longer passwords, and hashed their first 72 bytes. etcd does not
+// limit names, but a name must fit a token.
 Result<void> validate_login(const LogIn& request) {
   const std::size_t longest = std::max(request.user.size(), request.password.size());
-  if (longest <= limits::auth_name_bytes_max) return {};
+  if (longest <= limits::token_bytes_max / 2) return {};
   return tl::unexpected(auth::errors::login_failed);
 }
 

@@ -102,15 +102,11 @@ void warn_of_users(FileSystem& files, const etcd_files::EtcdPaths& paths, LogSin
              "converted",
              {{"role", role}});
   }
-  const auto check_name = [&log](const auto& each) {
-    if (each.name.size() <= limits::auth_name_bytes_max) return;
-    log.warn("auth",
-             "a user or role with a name over 512 bytes cannot log in, be changed or be deleted: "
-             "replace it before the switch",
-             {{"name", each.name}});
-  };
-  std::ranges::for_each(policy.users, check_name);
-  std::ranges::for_each(policy.roles, check_name);
+  for (const auth::User& user : policy.users) {
+    if (user.name.size() <= limits::token_bytes_max / 2) continue;
+    log.warn("auth", "a user with a name over 6 KiB cannot log in with a password: replace it",
+             {{"name", user.name}});
+  }
 }
 
 std::unique_ptr<StartFailure> check_database(FileSystem& files, const etcd_files::EtcdPaths& paths,
