@@ -52,7 +52,8 @@ void add_cluster_commands(CLI::App& app, Parsed& parsed) {
       ->required()
       ->allow_extra_args(false)
       ->check(what_is_wrong_with_member);
-  init->add_option("--cluster-id", parsed.init.cluster_id, "cluster ID (default: random)");
+  init->add_option("--cluster-id", parsed.init.cluster_id,
+                   "cluster ID: decimal, or hexadecimal with 0x (default: random)");
   init->callback([&parsed] {
     for (const std::string& text : parsed.member_texts) {
       parsed.init.members.push_back(*parse_member(text));
