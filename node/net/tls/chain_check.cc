@@ -78,6 +78,8 @@ std::string certificate_fault(long verify_result, const std::string& ca_flag,
       return ", or its CA, is revoked";
     case X509_V_ERR_CERT_REJECTED:
       return " has no allowed host name";
+    case X509_V_ERR_INVALID_CA:
+      return " has an issuer that may not sign certificates: a CA needs CA:TRUE";
     case X509_V_ERR_INVALID_PURPOSE:
       return ", or its CA, has a key usage that does not allow " + usage;
     default:

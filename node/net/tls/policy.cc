@@ -71,13 +71,31 @@ bool has_allowed_name(X509* certificate, const TlsPolicy& policy) {
   return policy.allowed_hostnames.empty() || std::ranges::any_of(policy.allowed_hostnames, matches);
 }
 
+// OpenSSL lets any anchor issue without CA:TRUE, which Go does not. Only a root keeps that right.
+bool may_issue(X509* anchor) {
+  return (::X509_get_extension_flags(anchor) & (EXFLAG_CA | EXFLAG_SS)) != 0;
+}
+
+// Corrects the error if the chain ends early because find_anchor() skipped an issuer.
+int name_skipped_anchor(int good, X509_STORE_CTX* context) {
+  if (::X509_STORE_CTX_get_error(context) != X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY)
+    return good;
+  const auto* chain = ::X509_STORE_CTX_get0_chain(context);
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    X509* found = nullptr;
+    if (::X509_STORE_CTX_get1_issuer(&found, context, sk_X509_value(chain, i)) != 1) continue;
+    if (!may_issue(CertificatePtr(found).get()))
+      ::X509_STORE_CTX_set_error(context, X509_V_ERR_INVALID_CA);
+  }
+  return good;
+}
+
 // OpenSSL prefers an anchor to a presented CA, and tries no other path. So an intermediate CA in
 // the file that has expired, or is not valid yet, would lock out clients that present a valid one.
 int find_anchor(X509** issuer, X509_STORE_CTX* context, X509* certificate) {
   const int found = ::X509_STORE_CTX_get1_issuer(issuer, context, certificate);
   if (found != 1) return found;
-  // OpenSSL lets any anchor issue without CA:TRUE, which Go does not. Only a root keeps that right.
-  if ((::X509_get_extension_flags(*issuer) & (EXFLAG_CA | EXFLAG_SS)) == 0) {
+  if (!may_issue(*issuer)) {
     ::X509_free(std::exchange(*issuer, nullptr));
     return 0;
   }
@@ -143,7 +161,8 @@ int judge_certificate(int good, X509_STORE_CTX* context) {
   if (rules->policy.unverified) return verdict(X509_V_OK);
   if (good == 0) {
     const bool usage = ::X509_STORE_CTX_get_error(context) == X509_V_ERR_INVALID_PURPOSE;
-    return usage && has_client_usage_for_go(context) ? verdict(X509_V_OK) : 0;
+    return usage && has_client_usage_for_go(context) ? verdict(X509_V_OK)
+                                                     : name_skipped_anchor(0, context);
   }
   X509* certificate = ::X509_STORE_CTX_get_current_cert(context);
   if (!rules->lists.empty() && has_revoked(context, *rules))
@@ -188,9 +207,11 @@ bool restrict_protocol(SSL_CTX* context, const TlsPolicy& policy) {
 bool add_trust_anchors(SSL_CTX* context, const Chain& anchors) {
   // Not on the store: OpenSSL completes the own chain from it, and would stop at the first CA.
   ::X509_VERIFY_PARAM_set_flags(::SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
-  ::X509_STORE_set_get_issuer(::SSL_CTX_get_cert_store(context), find_anchor);
-  return std::ranges::all_of(anchors, [context](const CertificatePtr& anchor) {
-    return ::X509_STORE_add_cert(::SSL_CTX_get_cert_store(context), anchor.get()) == 1;
+  X509_STORE* store = ::SSL_CTX_get_cert_store(context);
+  ::X509_STORE_set_get_issuer(store, find_anchor);
+  if (rules_of(store) == nullptr) ::X509_STORE_set_verify_cb(store, name_skipped_anchor);
+  return std::ranges::all_of(anchors, [store](const CertificatePtr& anchor) {
+    return ::X509_STORE_add_cert(store, anchor.get()) == 1;
   });
 }
 

@@ -90,9 +90,9 @@ class Trust(MembersTest):
                 self.assertEqual(self.admitted(trusted, ASPEN_ETCD), expected)
 
     def test_a_refusal_names_its_reason(self):
-        member = self.serve("issuing")
+        member = self.serve("issuing signer")
         for chain, reason in (("direct", "is not signed by"), ("expired", "has expired"),
-                              ("server", "does not allow clientAuth")):
+                              ("server", "does not allow clientAuth"), ("signed", "CA:TRUE")):
             self.assertNotIn(reason, member.log())
             self.assertFalse(admits(member, presenting(chain)))
             member.wait_log(reason)
