@@ -82,6 +82,26 @@ class Conversion(MembersTest):
     def test_stopped_etcd(self):
         self.check_switch(lambda member: member.stop())
 
+    def test_long_names_can_log_in_and_be_deleted(self):
+        members = [member] = self.new_members("a")
+        start_etcd(members, "--bcrypt-cost=4")
+        name = "n" * 3000
+        for each in ("root", name):
+            member.call("auth/role/add", name=each)
+            member.call("auth/user/add", name=each, password="p")
+            member.call("auth/user/grant", user=each, role=each)
+        etcdctl(member, "role", "grant-permission", name, "readwrite", "k")
+        member.call("auth/enable")
+        member.stop()
+        start_cluster(members)
+        etcdctl(member, f"--user={name}:p", "put", "k", "v")
+        for kind in ("role", "user"):
+            etcdctl(member, "--user=root:p", kind, "delete", name)
+        member.kill()
+        start_cluster(members)
+        for kind in ("role", "user"):
+            self.assertEqual(etcdctl(member, "--user=root:p", kind, "list").split(), ["root"])
+
     def test_killed_etcd(self):
         self.check_switch(lambda member: member.kill())
 

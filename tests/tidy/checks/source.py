@@ -128,7 +128,7 @@ def in_adapter(module):
     return module.startswith(ADAPTERS)
 
 
-PURE = {"node/base", "node/raft", "node/kv", "operator/api", "operator/plan"}
+PURE = {"node/base", "node/raft", "node/kv", "node/history", "operator/api", "operator/plan"}
 DETERMINISTIC = PURE | {
     "node/actors/runtime", "node/actors/wire", "node/actors/links", "node/actors/remote",
     "node/actors/sim", "node/actors/ractor", "node/actors/store", "node/actors/durable",
