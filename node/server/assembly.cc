@@ -307,17 +307,18 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
   raft = *replica;
   peers->set_raft(raft);
   const auto spawned = system->spawn<replica::NodeActor>(
-      permanent("node"), replica::NodeActor::Parts{clock,
-                                                   entropy,
-                                                   directory.identity_store(),
-                                                   *peers,
-                                                   log,
-                                                   fatal,
-                                                   raft,
-                                                   {config.advertise_peer, config.advertise_client,
-                                                    config.advertise_more_clients, renamed},
-                                                   init_refusal(),
-                                                   founders_of(config.initial_cluster)});
+      permanent("node"),
+      replica::NodeActor::Parts{clock,
+                                entropy,
+                                directory.identity_store(),
+                                *peers,
+                                log,
+                                fatal,
+                                raft,
+                                {config.advertise_peer, config.advertise_client,
+                                 config.advertise_more_clients, renamed, hooks != nullptr},
+                                init_refusal(),
+                                founders_of(config.initial_cluster)});
   if (!spawned) return failure("node", spawned.error());
   node = *spawned;
   connect_handlers(memory, ClusterTargets{raft, node, log});

@@ -385,17 +385,14 @@ void ReplicaBackend::raise_revision(Reply<NodeView>&& status, const RequestConte
 // it is publishing: a client that syncs its endpoints would otherwise keep a dead one.
 void ReplicaBackend::dispatch(ListMembers request, const RequestContext& context,
                               Done<Config> done) {
-  using Addresses = std::vector<std::string>;
+  using Addresses = replica::ClientAddresses;
   auto list = [this, request, context, done = std::move(done)](Result<Addresses>&& unpublished) {
     const auto amend = [done,
                         own = unpublished.value_or(Addresses())](Result<Reply<Config>>&& reply) {
       if (!reply) return done(std::move(reply));
       for (Member& member : reply->body.members) {
-        const auto lacks = [&member](const std::string& address) {
-          return std::ranges::count(member.client_addresses, address) == 0;
-        };
-        if (member.peer.id == reply->header.member && std::ranges::any_of(own, lacks))
-          member.client_addresses = own;
+        if (member.peer.id == reply->header.member && !own.published_in(member))
+          member.client_addresses = own.all;
       }
       done(std::move(reply));
     };

@@ -21,15 +21,16 @@ constexpr Error omits_initial_member{
     Code::invalid_argument,
     "init: this member runs with --initial-cluster, which lists other members: `aspenctl cluster "
     "status` says what it is waiting for"};
-// Transient, so that an init right after the last old member has stopped succeeds by a retry.
 constexpr Error address_claimed{
     Code::unavailable,
     "init: a running cluster has a member at this node's address: check --data-dir and its volume. "
     "If the data is lost, use `aspenctl member add --replaces`, or after quorum loss run `aspenctl "
     "recover` on a member with data. To discard that cluster, stop all its members first"};
 
-// Longer than a member's pause between two dials.
+// Longer than a member's pause between two dials. An Init waits for a claim to lapse, so that it
+// succeeds right after the last member of the old cluster has stopped.
 constexpr Duration claim_time = std::chrono::milliseconds(2500);
+constexpr Duration timer_slack = std::chrono::milliseconds(50);
 constexpr Duration member_timeout = std::chrono::seconds(5);
 constexpr Duration entry_check_interval = std::chrono::milliseconds(500);
 
@@ -127,6 +128,13 @@ void NodeActor::probe_others(Context& context) noexcept {
         [self = context.self(), i, round = round_](Result<wire::ProbeReply> reply) {
           ASPEN_MAYBE(self.tell(MemberProbed{i, round, std::move(reply)}).has_value());
         });
+  }
+  const Instant now = parts_.clock.now();
+  if (now < claimed_until_ && claimed_until_ < init_->request.deadline) {
+    ++init_->open;
+    const wire::ProbeReply own{{}, identity_.self, init_->request.members[init_->self].name, {}};
+    init_->delay =
+        context.after(claimed_until_ - now + timer_slack, MemberProbed{init_->self, round_, own});
   }
   if (init_->open == 0) plan_and_assign(context);
 }
@@ -304,6 +312,14 @@ Result<void> NodeActor::take_place(const Identity& place) noexcept {
   return {};
 }
 
+// An Init that another node runs must pass this node's guards too.
+std::optional<Error> NodeActor::founding_refusal(const Config& founders) const {
+  if (parts_.init_refusal) return parts_.init_refusal;
+  if (!includes_all(founders.members, parts_.initial_members)) return omits_initial_member;
+  if (parts_.clock.now() < claimed_until_) return address_claimed;
+  return std::nullopt;
+}
+
 void NodeActor::on(PlaceAssigned&& message, Context& context) noexcept {
   const wire::Assign& assign = message.assign;
   if (identity_.initialised()) {
@@ -321,12 +337,15 @@ void NodeActor::on(PlaceAssigned&& message, Context& context) noexcept {
     return message.done(
         fail(Code::overloaded, "assign: this node has an unfinished init of its own"));
   }
-  // An Init that another node runs must pass this node's guards too.
-  if (!assign.joining &&
-      (parts_.init_refusal || !includes_all(assign.config.members, parts_.initial_members))) {
-    const Error why = parts_.init_refusal.value_or(omits_initial_member);
-    parts_.log.warn("init", "refusing to join a new cluster", {{"error", why}});
-    return message.done(tl::unexpected(why));
+  if (const auto why = assign.joining ? std::nullopt : founding_refusal(assign.config)) {
+    if (*why == address_claimed && !delayed_assign_.active() &&
+        !std::exchange(message.delayed, true)) {
+      const Duration left = std::max(claimed_until_ - parts_.clock.now(), Duration());
+      delayed_assign_ = context.after(left + timer_slack, std::move(message));
+      return;
+    }
+    parts_.log.warn("init", "refusing to join a new cluster", {{"error", *why}});
+    return message.done(tl::unexpected(*why));
   }
   const Member* own = assign.config.find(assign.self.id);
   if (assign.self.incarnation != identity_.self.incarnation || own == nullptr ||

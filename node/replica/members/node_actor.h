@@ -30,7 +30,8 @@ struct Advertised {
   std::string peer_address;
   std::string client_address;
   std::vector<std::string> more_client_addresses{};
-  bool renamed = false;  // the name of its identity goes into that entry too
+  bool renamed = false;    // the name of its identity goes into that entry too
+  bool exclusive = false;  // other client addresses leave that entry, as in etcd
 };
 
 class NodeActor final : public actor::Actor<NodeActor, NodeProtocol> {
@@ -60,9 +61,9 @@ class NodeActor final : public actor::Actor<NodeActor, NodeProtocol> {
   void on(IdentityRefused&& message, Context& context) noexcept;
   void on(Stopping&&, Context&) noexcept { stopping_ = true; }
   void on(CheckOwnEntry&& message, Context& context) noexcept;
-  void on(GetUnpublishedAddresses&&, actor::Responder<std::vector<std::string>>&& responder,
+  void on(GetUnpublishedAddresses&&, actor::Responder<ClientAddresses>&& responder,
           Context&) noexcept {
-    responder.reply(publishes_addresses_ ? advertised_addresses() : std::vector<std::string>());
+    responder.reply(publishes_addresses_ ? advertised_addresses() : ClientAddresses());
   }
 
  private:
@@ -75,6 +76,7 @@ class NodeActor final : public actor::Actor<NodeActor, NodeProtocol> {
     std::size_t self = 0;  // among request.members
     std::vector<std::optional<wire::ProbeReply>> probes;
     std::size_t open = 0;  // answers awaited
+    actor::TimerHandle delay;
     Identity plan;
     bool all_placed = true;  // of those who answered
     bool half_done = false;  // a member took its place, or may have
@@ -85,6 +87,7 @@ class NodeActor final : public actor::Actor<NodeActor, NodeProtocol> {
   [[nodiscard]] Result<Identity> make_plan() noexcept;
   [[nodiscard]] Result<Identity> new_plan() noexcept;
   void assign_others(Context& context) noexcept;
+  [[nodiscard]] std::optional<Error> founding_refusal(const Config& founders) const;
   void finish_init() noexcept;
   void end_assigning(const char* what) noexcept;
   void end_init(const Error& error) noexcept;
@@ -93,7 +96,7 @@ class NodeActor final : public actor::Actor<NodeActor, NodeProtocol> {
   // ---- node_actor_address.cc
   void compare_addresses() noexcept;
   void update_own_entry(const ReplicaView& view, Context& context) noexcept;
-  [[nodiscard]] std::vector<std::string> advertised_addresses() const;
+  [[nodiscard]] ClientAddresses advertised_addresses() const;
   void publish_name(Context& context) noexcept;
 
   const Parts parts_;
@@ -104,13 +107,14 @@ class NodeActor final : public actor::Actor<NodeActor, NodeProtocol> {
   bool half_done_ = false;
   std::uint64_t round_ = 0;  // of Inits, so that late answers to a former one are told apart
   bool stopping_ = false;
-  actor::TimerHandle entry_check_;    // until the members know this node's client address
-  bool publishes_addresses_ = false;  // the membership may lack the advertised ones
-  bool updates_entry_ = false;        // a request for that is under way
-  bool entry_refused_ = false;        // at least once, as the log says
-  bool name_refused_ = false;         // likewise
-  std::set<NodeId> linked_;           // members that accept this node: at most limits::members_max
-  Instant claimed_until_{};           // a running cluster has a member at this address
+  actor::TimerHandle entry_check_;     // until the members know this node's client address
+  bool publishes_addresses_ = false;   // the membership may lack the advertised ones
+  bool updates_entry_ = false;         // a request for that is under way
+  bool entry_refused_ = false;         // at least once, as the log says
+  bool name_refused_ = false;          // likewise
+  std::set<NodeId> linked_;            // members that accept this node: at most limits::members_max
+  Instant claimed_until_{};            // a running cluster has a member at this address
+  actor::TimerHandle delayed_assign_;  // until then
   std::string doubt_;  // why the members refuse this node's identity; empty: they do not
 };
 

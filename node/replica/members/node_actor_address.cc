@@ -49,11 +49,18 @@ void NodeActor::on(CheckOwnEntry&&, Context& context) noexcept {
   ASPEN_MAYBE(asked.has_value());  // otherwise with the next check
 }
 
-std::vector<std::string> NodeActor::advertised_addresses() const {
+bool ClientAddresses::published_in(const Member& member) const {
+  const auto listed = [&member](const std::string& at) { return reached_at(member, at); };
+  const auto advertised = [this](const std::string& at) { return std::ranges::count(all, at) > 0; };
+  return std::ranges::all_of(all, listed) &&
+         (!exclusive || all.empty() || std::ranges::all_of(member.client_addresses, advertised));
+}
+
+ClientAddresses NodeActor::advertised_addresses() const {
   const Advertised& said = parts_.advertised;
   std::vector<std::string> all = said.more_client_addresses;
   if (!said.client_address.empty()) all.insert(all.begin(), said.client_address);
-  return all;
+  return {std::move(all), said.exclusive};
 }
 
 void NodeActor::update_own_entry(const ReplicaView& view, Context& context) noexcept {
@@ -62,8 +69,8 @@ void NodeActor::update_own_entry(const ReplicaView& view, Context& context) noex
   const Member* own = view.config.find(identity_.self.id);
   // Its log may end before it was added; a leader brings the rest.
   if (view.raft.soft.leader.value == 0 || own == nullptr) return;
-  std::vector<std::string> all = advertised_addresses();
-  if (std::ranges::all_of(all, [own](const std::string& at) { return reached_at(*own, at); })) {
+  ClientAddresses addresses = advertised_addresses();
+  if (addresses.published_in(*own)) {
     publishes_addresses_ = false;
     // A renamed member keeps checking: entries that it still lacks may hold another of its names.
     if (!parts_.advertised.renamed) {
@@ -73,7 +80,7 @@ void NodeActor::update_own_entry(const ReplicaView& view, Context& context) noex
     }
     return;
   }
-  const membership::UpdateMember update{identity_.self.id, {}, std::move(all)};
+  const membership::UpdateMember update{identity_.self.id, {}, std::move(addresses.all)};
   const Instant deadline = parts_.clock.now() + update_timeout;
   const Result<void> asked = context.ask(
       parts_.raft, Control{membership::Change{update, std::nullopt}, deadline}, 2 * update_timeout,

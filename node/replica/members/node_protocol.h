@@ -24,9 +24,14 @@ struct NodeState {
 struct GetNode {
   using Reply = NodeState;
 };
-// The client addresses that this node advertises, for as long as the membership may lack them.
+struct ClientAddresses {
+  std::vector<std::string> all{};
+  bool exclusive = false;  // the member's entry must have no others
+  [[nodiscard]] bool published_in(const Member& member) const;
+};
+// The addresses that this node advertises; none once the membership has had them.
 struct GetUnpublishedAddresses {
-  using Reply = std::vector<std::string>;
+  using Reply = ClientAddresses;
 };
 
 // Possible errors: invalid_argument, already_initialised, unavailable (a member was not reached, or
@@ -45,6 +50,7 @@ struct InitCluster {
 struct PlaceAssigned {
   wire::Assign assign;
   std::function<void(Result<PeerId>)> done;
+  bool delayed = false;  // by the node itself
 };
 struct MemberProbed {
   std::size_t member = 0;

@@ -279,8 +279,12 @@ class OneOfThree(AdviceTest):
         start_nodes(self.c)
         self.c.wait_log("refuses this node as member")
         self.advice(init(self.c), "stop all its members first")
+        other, = self.new_members("other")
+        start_nodes(other)
+        command = ["cluster", "init", *member_flags(other, self.c)]
+        self.advice(aspenctl(other, *command), "a member did not join")
         kill([self.a, self.b])
-        run(ASPENCTL, "--endpoints", self.c.client_url, "cluster", "init", *member_flags(self.c))
+        run(ASPENCTL, "--endpoints", other.client_url, *command)
 
     def test_a_copy_is_unmarked_or_replaced(self):
         def refusal_of_a_copy():

@@ -42,9 +42,11 @@ class Rename(MembersTest):
         member.start()
         member.put("k", "v")
         url = member.client_url.replace("127.0.0.1", "localhost")
-        rename(member, "a", f"--advertise-client-urls={url}")
-        listed = wait_until(lambda: member.call("cluster/member/list", linearizable=True), "a list")
-        self.assertEqual(listed["members"][0]["clientURLs"], [url])
+        for urls in ([url], [url, member.client_url], [url]):
+            rename(member, "a", "--advertise-client-urls=" + ",".join(urls))
+            listed = wait_until(lambda: member.call("cluster/member/list", linearizable=True), "up")
+            self.assertEqual(listed["members"][0]["clientURLs"], urls)
+            member.wait_log("updated this member's client address")
 
     def test_three_with_peer_tls(self):
         members = a, b, c = self.new_members("a", "b", "c")
