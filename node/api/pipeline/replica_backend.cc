@@ -28,6 +28,10 @@ constexpr const char* older_member =
     "etcdserver: not capable: every member must run Aspen 0.4.0 or newer: finish the rolling "
     "upgrade, and start or remove the members that are down";
 
+constexpr const char* member_before_0_5 =
+    "etcdserver: not capable: every member must run Aspen 0.5.0 or newer: finish the rolling "
+    "upgrade, and start or remove the members that are down";
+
 class CheckpointReader final : public SnapshotReader {
  public:
   CheckpointReader(std::shared_ptr<const replica::Checkpoint> checkpoint,
@@ -186,8 +190,9 @@ void ReplicaBackend::propose(const kv::Request& request, const RequestContext& c
   }
   traits.format = kv::command_format_of(encoded.view());
   if (traits.format >= kv::command_format_large) {
-    const char* const advice =
-        traits.format == kv::command_format_large ? older_member_limits : older_member;
+    const char* advice =
+        traits.format > kv::command_format_standby ? member_before_0_5 : older_member;
+    if (traits.format == kv::command_format_large) advice = older_member_limits;
     done = [advice, done = std::move(done)](Result<Reply<kv::Response>>&& reply) {
       if (!reply && reply.error() == kv::errors::not_capable)
         reply = fail(Code::failed_precondition, advice);
