@@ -98,7 +98,10 @@ Outcome<std::shared_ptr<::grpc::ChannelCredentials>> load_tls(const Credentials&
   if (has_cert != has_key) {
     return refused("a client certificate and its key must be given together");
   }
-  return ::grpc::SslCredentials({*ca, *key, *cert});
+  const std::string anchors = net::tls::without_invalid_cas(*ca);
+  if (anchors.empty() && !ca->empty())
+    return refused("the CA file has no usable certificate: an intermediate CA needs CA:TRUE");
+  return ::grpc::SslCredentials({anchors, *key, *cert});
 }
 
 // The scheme decides; without one TLS is meant where a certificate is given. To speak plaintext

@@ -71,11 +71,6 @@ bool has_allowed_name(X509* certificate, const TlsPolicy& policy) {
   return policy.allowed_hostnames.empty() || std::ranges::any_of(policy.allowed_hostnames, matches);
 }
 
-// OpenSSL lets any anchor issue without CA:TRUE, which Go does not. Only a root keeps that right.
-bool may_issue(X509* anchor) {
-  return (::X509_get_extension_flags(anchor) & (EXFLAG_CA | EXFLAG_SS)) != 0;
-}
-
 // Corrects the error if the chain ends early because find_anchor() skipped an issuer.
 int name_skipped_anchor(int good, X509_STORE_CTX* context) {
   if (::X509_STORE_CTX_get_error(context) != X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY)
@@ -202,6 +197,10 @@ bool restrict_protocol(SSL_CTX* context, const TlsPolicy& policy) {
       SSL_CTX_set_max_proto_version(context, policy.allows_tls13 ? TLS1_3_VERSION : TLS1_2_VERSION);
   ASPEN_ASSERT(lowest == 1 && highest == 1);
   return true;
+}
+
+bool may_issue(X509* anchor) {
+  return (::X509_get_extension_flags(anchor) & (EXFLAG_CA | EXFLAG_SS)) != 0;
 }
 
 bool add_trust_anchors(SSL_CTX* context, const Chain& anchors) {

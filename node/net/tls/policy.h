@@ -25,6 +25,8 @@ namespace aspen::net::tls {
 // As in Go, each certificate becomes a trust anchor, whether or not it is a root; its issuer does
 // not. gRPC and libcurl follow the same rule by themselves. False if OpenSSL refuses one.
 [[nodiscard]] bool add_trust_anchors(SSL_CTX* context, const Chain& anchors);
+// OpenSSL lets any anchor issue without CA:TRUE, which Go does not. Only a root keeps that right.
+[[nodiscard]] bool may_issue(X509* anchor);
 
 // The context's verification also refuses a revoked certificate (X509_V_ERR_CERT_REVOKED) and one
 // without an allowed name (X509_V_ERR_CERT_REJECTED). As in etcd, a list is trusted like the CA

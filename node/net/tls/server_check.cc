@@ -32,6 +32,14 @@ long verify_server(const std::string& address, const std::string& ca_pem) {
 
 }  // namespace
 
+std::string without_invalid_cas(const std::string& ca_pem) {
+  Chain anchors = parse_chain(ca_pem);
+  const auto invalid = [](const CertificatePtr& each) {
+    return ::X509_check_ca(each.get()) != 0 && !may_issue(each.get());
+  };
+  return std::erase_if(anchors, invalid) == 0 ? ca_pem : pem_of(anchors);
+}
+
 std::string why_untrusted(const std::string& address, const std::string& ca_pem) {
   const long result = verify_server(address, ca_pem);
   ::ERR_clear_error();

@@ -105,6 +105,12 @@ class Trust(MembersTest):
                                 ("issuing", "certificate, or its CA, has expired")):
             self.assertIn(reason, aspenctl(member, "--cacert", bundle(trusted), "get", "k"))
 
+    def test_aspenctl_refuses_an_issuer_that_is_no_ca(self):
+        member = self.serve("ca", own="signed", program=ETCD)
+        for trusted in ("signer", "signer sibling"):
+            self.assertIn("CA:TRUE", aspenctl(member, "--cacert", bundle(trusted), "--cert",
+                                              "direct.crt", "--key", "direct.key", "get", "k"))
+
     def test_the_cas_above_an_anchor_are_presented_and_can_be_revoked(self):
         revoke("revoked.pem", "middle")
         member = self.serve("ca middle issuing", "--client-crl-file", "revoked.pem", own="leaf")
