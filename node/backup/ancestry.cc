@@ -3,6 +3,7 @@
 #include <string>
 
 #include "node/backup/failure.h"
+#include "node/history/revision_bump.h"
 
 namespace aspen::backup {
 namespace {
@@ -54,7 +55,7 @@ Outcome<Ancestry> ancestry_by_content(const UnpackedSnapshot& ours, ClusterId an
     // Init puts it at the start of the log, so a re-created cluster fails here without a download.
     const bool later = now.config_id.index >= then->id.index &&
                        now.config_id.term >= then->id.term && now.revision >= then->revision;
-    const bool bumped = now.revision - then->revision >= data_directory::revision_bump_default;
+    const bool bumped = now.revision - then->revision >= history::constant_bump;
     // An early backup has few keys, which a re-created cluster may well have too.
     const bool candidate = later && (bumped || is_newest || now.config_id == then->id);
     is_newest = false;

@@ -12,6 +12,7 @@
 #include "node/backup/failure.h"
 #include "node/backup/file_system_decorator.h"
 #include "node/backup/scratch.h"
+#include "node/platform/posix/clock.h"
 #include "node/platform/posix/entropy.h"
 #include "node/port/files.h"
 #include "node/storage/etcd_files/etcd_backup.h"
@@ -115,6 +116,7 @@ tl::expected<RestoredSnapshot, data_directory::RestoreFailure> restore_file(
     return etcd_files::replay_available(database, wal, state, entropy)
         .map([&replayed](const etcd_files::Replayed& result) { replayed = result; });
   };
+  request.now = platform::posix::PosixClock().wall();
   const auto restored = data_directory::restore(files, entropy, request);
   if (!restored) return tl::unexpected(restored.error());
   RestoredSnapshot out{*restored, std::nullopt, replayed.requests};

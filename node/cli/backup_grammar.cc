@@ -100,12 +100,11 @@ void add_restore_flags(CLI::App& app, Parsed& parsed) {
       ->required()
       ->expected(1)
       ->check(what_is_wrong_with_member);
-  app.add_option(
-         "--bump-revision", parsed.revision_bump,
-         "add this amount to the revision and compact all older history, so that watches that "
-         "resume from the old cluster are canceled; 0 keeps the revision and the history")
-      ->check(CLI::Range(std::int64_t{0}, data_directory::revision_bump_max))
-      ->capture_default_str();
+  app.add_option("--bump-revision", parsed.revision_bump,
+                 "add this amount to the revision and compact all older history, so that watches "
+                 "that resume from the old cluster are canceled; 0 keeps the revision and the "
+                 "history; default: above all earlier revisions, by the clock")
+      ->check(CLI::Range(std::int64_t{0}, data_directory::revision_bump_max));
 }
 
 data_directory::RestoreRequest restore_request(const Parsed& parsed) {

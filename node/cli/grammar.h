@@ -67,7 +67,7 @@ struct Parsed {
   double wait_seconds = 300;
   std::string data_directory;
   std::string file;
-  std::int64_t revision_bump = data_directory::revision_bump_default;
+  std::optional<std::int64_t> revision_bump{};  // unset: by the clock
   bool allow_stale = false;
   backup::BackupOptions backup;
   RecoverArguments recover;

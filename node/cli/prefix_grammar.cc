@@ -78,11 +78,13 @@ client::Outcome<Report> unfence(client::Client& client, const std::string& prefi
     return client::refused("the prefix " + printable(prefix) +
                            " is not fenced: `aspenctl prefix list` shows those that are");
   }
-  return backup::PrefixFence(client, prefix, 0).lift().map([&](std::int64_t) {
-    Report report;
-    report.facts = {{"prefix", Bytes{prefix}}, {"was", std::string(auth::name_of(state))}};
-    return report;
-  });
+  return backup::PrefixFence(client, prefix, 0)
+      .lift(list->revision_to_unfence(prefix))
+      .map([&](std::int64_t) {
+        Report report;
+        report.facts = {{"prefix", Bytes{prefix}}, {"was", std::string(auth::name_of(state))}};
+        return report;
+      });
 }
 
 std::string refuse_empty(const std::string& value) {
@@ -105,9 +107,8 @@ void add_prefix_restore_flags(CLI::App& restore, Parsed& parsed) {
   restore
       .add_option("--bump-revision", parsed.revision_bump,
                   "if the backup is of another cluster, raise this cluster's revision to the "
-                  "backup's plus this amount")
-      ->check(CLI::Range(std::int64_t{0}, data_directory::revision_bump_max))
-      ->capture_default_str();
+                  "backup's plus this amount; default: by the clock")
+      ->check(CLI::Range(std::int64_t{0}, data_directory::revision_bump_max));
   restore.callback([&parsed, snapshot] {
     if (snapshot->empty() && parsed.backup.location.empty())
       parsed.read_input = [] { return "prefix restore needs --from LOCATION or --snapshot FILE"; };

@@ -2,6 +2,7 @@
 
 #include "node/backup/failure.h"
 #include "node/base/ids.h"
+#include "node/platform/posix/clock.h"
 #include "node/platform/posix/entropy.h"
 #include "node/platform/posix/file_system.h"
 #include "node/storage/data_directory/etcd_layout.h"
@@ -42,6 +43,7 @@ Report report_of(const data_directory::Recovered& recovered) {
                   {"term", recovered.last.term.value},
                   {"index", recovered.last.index.value},
                   {"revision", recovered.revision}};
+  if (recovered.old_revision > 0) report.facts.emplace_back("old_revision", recovered.old_revision);
   if (recovered.without_log) {
     report.facts.emplace_back("warning", data_directory::recovery_without_log_warning);
   }
@@ -72,7 +74,9 @@ client::Outcome<Report> recover(const RecoverArguments& arguments) {
   }
   platform::posix::PosixEntropy entropy;
   const auto recovered = data_directory::recover(
-      files, entropy, {directory, ClusterId(arguments.given_up), ClusterId(arguments.cluster_id)});
+      files, entropy,
+      {directory, ClusterId(arguments.given_up), ClusterId(arguments.cluster_id), false, false,
+       platform::posix::PosixClock().wall()});
   if (!recovered) return failed(recovered.error());
   return report_of(*recovered);
 }

@@ -165,10 +165,12 @@ void add_standby_promote(CLI::App& standby, Parsed& parsed,
       ->check(CLI::Range(0.0, 86'400.0))
       ->needs(token)
       ->capture_default_str();
-  promote->add_option("--bump-revision", parsed.revision_bump, "add this amount to the revision")
+  promote
+      ->add_option(
+          "--bump-revision", parsed.revision_bump,
+          "add this amount to the revision; default: above all earlier revisions, by the clock")
       ->check(CLI::Range(std::int64_t{1}, kv::failover_bump_max))
-      ->needs(force)
-      ->capture_default_str();
+      ->needs(force);
   promote->callback([&parsed, arguments] {
     if (arguments->token.empty() && !arguments->force) {
       parsed.read_input = [] {
@@ -177,7 +179,7 @@ void add_standby_promote(CLI::App& standby, Parsed& parsed,
     }
     parsed.command = with_client(parsed, [&parsed, arguments](client::Client& client) {
       if (arguments->force)
-        return backup::fail_over(client, parsed.revision_bump).map(failover_report);
+        return backup::fail_over(client, parsed.revision_bump.value_or(0)).map(failover_report);
       return backup::promote(client, arguments->token, duration_of(arguments->wait_seconds))
           .map(role_report);
     });

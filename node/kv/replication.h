@@ -20,8 +20,7 @@
 namespace aspen::kv {
 
 inline constexpr std::size_t source_bytes_max = 4096;
-// As those of a restore.
-inline constexpr Revision failover_bump_default = 10'000'000'000'000;
+// As that of a restore.
 inline constexpr Revision failover_bump_max = 1'000'000'000'000'000;
 
 [[nodiscard]] const char* name_of(RoleRequest::Action action) noexcept;

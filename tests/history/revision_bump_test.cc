@@ -27,5 +27,11 @@ TEST(RevisionBump, IsLargeWithAnUnsetClock) {
   EXPECT_EQ(bumped_revision(5, WallTime{}), 10'000'000'000'005);
 }
 
+TEST(RevisionBump, HeadroomEndsAtTheClock) {
+  EXPECT_EQ(revision_ahead(5, 100, some_day), 105);
+  EXPECT_LT(revision_ahead(bumped_revision(5, some_day), constant_bump, some_day + second),
+            bumped_revision(5, some_day + 2 * second));
+}
+
 }  // namespace
 }  // namespace aspen::history

@@ -4,6 +4,7 @@
 
 #include "aspen/v1/standby.pb.h"
 #include "node/api/services/services.h"
+#include "node/history/revision_bump.h"
 #include "node/kv/replication.h"
 #include "node/kv/validate.h"
 
@@ -42,16 +43,23 @@ void get_cluster_role(const Clock& clock, const CallPtr& call, const v1::GetRole
   });
 }
 
+kv::Revision default_bump(const kv::ReplicationStatus& status, WallTime now) {
+  const kv::Revision known = std::max(status.revision, status.standby.source_revision);
+  return std::min(history::bumped_revision(known, now) - status.revision, kv::failover_bump_max);
+}
+
 // A change that would fail or do nothing stays out of the log: its entry would have the new format,
 // and so end the chance to roll back a cluster that never used a standby.
 void change_role(const Clock& clock, const CallPtr& call, kv::RoleRequest request) {
-  if (const auto valid = kv::validate(request); !valid) return call->end(valid.error());
   const WallTime now = clock.wall();
   request.unix_ms = now.ns / 1'000'000;
   submit(call, pipeline::GetReplication{}, [call, request, now](const StatusReply& before) {
     kv::RoleRequest command = request;
     command.self = before.header.cluster;
     if (command.timeline == 0) command.timeline = before.body.record.timelines.size();
+    if (command.action == RoleAction::fail_over && command.revision_bump == 0)
+      command.revision_bump = default_bump(before.body, now);
+    if (const auto valid = kv::validate(command); !valid) return call->end(valid.error());
     const Result<bool> changes = kv::check_role_change(before.body, command);
     if (!changes) return call->end(changes.error());
     if (!*changes) return respond_status(*call, before, now);
@@ -71,11 +79,10 @@ void demote(const Clock& clock, const CallPtr& call, const v1::DemoteRequest& re
 
 void promote(const Clock& clock, const CallPtr& call, const v1::PromoteRequest& request) {
   if (request.has_failover()) {
-    const kv::Revision bump = request.failover().revision_bump();
     return change_role(clock, call,
                        {.action = RoleAction::fail_over,
                         .timeline = request.failover().timeline(),
-                        .revision_bump = bump == 0 ? kv::failover_bump_default : bump});
+                        .revision_bump = request.failover().revision_bump()});
   }
   const auto token = parse_demotion_token(request.demotion_token());
   if (!token) {

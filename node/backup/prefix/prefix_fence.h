@@ -20,6 +20,8 @@ struct FenceList {
 
   // Its state is `none` if the prefix is not fenced.
   [[nodiscard]] auth::Fence of(const std::string& prefix) const;
+  // The clients of a moved prefix come back with the revisions of another cluster. Otherwise 0.
+  [[nodiscard]] std::int64_t revision_to_unfence(const std::string& prefix) const;
 };
 [[nodiscard]] Outcome<FenceList> list_fences(client::Client& client);
 

@@ -8,6 +8,8 @@
 #include "node/base/key_prefix.h"
 #include "node/base/printable.h"
 #include "node/client/range_walk.h"
+#include "node/history/revision_bump.h"
+#include "node/platform/posix/clock.h"
 #include "node/port/sleep.h"
 #include "node/port/thread_name.h"
 
@@ -75,7 +77,8 @@ Outcome<HandedOver> hand_over(client::Client& from, client::Client& to, const Im
   control.before_cutover = [&] {
     return retry_transient([&to] { return current_header(to); })
         .and_then([&](const auto& header) {
-          return_revision = header.revision() + return_revisions_max;
+          return_revision = history::revision_ahead(header.revision(), return_revisions_max,
+                                                    platform::posix::PosixClock().wall());
           paused = std::chrono::steady_clock::now();
           return source.make_read_only();
         })
@@ -136,7 +139,9 @@ Outcome<MovedPrefix> move_prefix(client::Client& from, client::Client& to,
                      options.stop);
   };
   const auto begin = [&] {
-    return fence.begin_restore(options.existing, source->revision + copy_revisions_max);
+    return fence.begin_restore(options.existing,
+                               history::revision_ahead(source->revision, copy_revisions_max,
+                                                       platform::posix::PosixClock().wall()));
   };
   const Outcome<HandedOver> done =
       resumes ? resume_after_hand_over(to, options.prefix, source->revision)

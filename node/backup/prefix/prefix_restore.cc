@@ -11,8 +11,10 @@
 #include "node/base/key_prefix.h"
 #include "node/base/printable.h"
 #include "node/client/range_walk.h"
+#include "node/history/revision_bump.h"
 #include "node/kv/auth_state.h"
 #include "node/kv/snapshot.h"
+#include "node/platform/posix/clock.h"
 #include "node/storage/data_directory/founding.h"
 
 namespace aspen::backup {
@@ -183,9 +185,12 @@ Outcome<RestoredPrefix> restore_prefix(client::Client& to, const PrefixRestoreOp
   if (!warning) return tl::unexpected(warning.error());
   if (!warning->empty()) unpacked->warning += (unpacked->warning.empty() ? "" : "; ") + *warning;
   const bool own = unpacked->snapshot.state.source_cluster.value == cluster->cluster;
+  const std::int64_t bumped =
+      options.revision_bump
+          ? backup->revision() + *options.revision_bump
+          : history::bumped_revision(backup->revision(), platform::posix::PosixClock().wall());
   PrefixFence fence(to, options.prefix, new_fencing_token());
-  const auto held =
-      fence.begin_restore(options.existing, own ? 0 : backup->revision() + options.revision_bump);
+  const auto held = fence.begin_restore(options.existing, own ? 0 : bumped);
   if (!held) return tl::unexpected(held.error());
   const auto written = write_prefix(*backup, to, *held, options.meter);
   auto opened = written.and_then([&fence](const auto&) { return fence.lift(); });

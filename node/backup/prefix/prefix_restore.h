@@ -21,8 +21,8 @@ struct PrefixRestoreOptions {
   RestorePoint point{};
   ExistingKeys existing = ExistingKeys::refuse;
   // Added to the revision of another cluster's backup, to give the least revision of this cluster.
-  std::int64_t revision_bump = data_directory::revision_bump_default;
-  std::stop_token stop{};  // removes the temporary folder
+  std::optional<std::int64_t> revision_bump{};  // unset: by the clock
+  std::stop_token stop{};                       // removes the temporary folder
   Meter meter{};
 };
 struct RestoredPrefix {

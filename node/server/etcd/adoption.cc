@@ -9,6 +9,7 @@
 
 #include "node/base/assert.h"
 #include "node/net/tls/self_signed.h"
+#include "node/platform/posix/clock.h"
 #include "node/server/bootstrap_plan.h"
 #include "node/server/etcd/fence.h"
 #include "node/server/etcd/live_copy.h"
@@ -319,7 +320,9 @@ std::unique_ptr<StartFailure> Adoption::force_new_cluster() {
 }
 
 std::unique_ptr<StartFailure> Adoption::recover(const std::string& directory, ClusterId of) {
-  const auto done = data_directory::recover(ports_.files, ports_.entropy, {directory, of, {}});
+  const auto done = data_directory::recover(
+      ports_.files, ports_.entropy,
+      {directory, of, {}, false, false, platform::posix::PosixClock().wall()});
   if (!done) return failure("--force-new-cluster", done.error());
   if (done->without_log) ports_.log.warn("node", data_directory::recovery_without_log_warning);
   ports_.log.warn(

@@ -191,6 +191,7 @@ Result<Recovered> describe(const Identity& identity, const std::string& director
 struct Founded {
   Identity identity;
   kv::AppliedConfig config;
+  kv::Revision old_revision = 0;
 };
 Result<Founded> take_over(FileSystem& files, Entropy& entropy, const RecoverRequest& request,
                           const Held& held) {
@@ -226,7 +227,7 @@ Result<Founded> take_over(FileSystem& files, Entropy& entropy, const RecoverRequ
                               return kv::raise_revision(**state, bump).map([](kv::Revision) {});
                             });
   if (!raised) return tl::unexpected<Error>(raised.error());
-  return Founded{std::move(identity), std::move(config)};
+  return Founded{std::move(identity), std::move(config), store->revision()};
 }
 
 // What a former recovery may have left would say that this one's log is abandoned already.
@@ -351,8 +352,8 @@ Result<Recovered> recover(FileSystem& files, Entropy& entropy, const RecoverRequ
   }
   clear_remains(files, directory);
   const Identity& identity = founded->identity;
-  return Recovered{identity.cluster,   identity.self, identity.name,
-                   founded->config.id, *revision,     held->without_log};
+  return Recovered{identity.cluster, identity.self,     identity.name,        founded->config.id,
+                   *revision,        held->without_log, founded->old_revision};
 }
 
 }  // namespace aspen::data_directory

@@ -60,6 +60,7 @@ struct Recovered {
   LogId last;  // of the lost cluster
   std::int64_t revision = 0;
   bool without_log = false;
+  std::int64_t old_revision = 0;  // before the bump; 0 if the recovery was done already
 };
 
 // Asking again for the same `cluster` once it is done changes nothing. Possible errors: those of

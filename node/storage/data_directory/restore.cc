@@ -6,6 +6,7 @@
 #include "node/auth/codec.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/history/revision_bump.h"
 #include "node/kv/auth_state.h"
 #include "node/kv/floor.h"
 #include "node/kv/lineage.h"
@@ -292,7 +293,9 @@ Result<void> fill(FileSystem& files, const RestoreRequest& request, Source& sour
   source.report.in_use = settings.in_use() || !source.report.undone.empty();
   source.report.enabled = settings.enabled;
   if (request.revision_bump == 0) return {};
-  const auto raised = kv::raise_revision(**store, request.revision_bump);
+  const kv::Revision by_clock =
+      history::bumped_revision(source.reached, request.now) - source.reached;
+  const auto raised = kv::raise_revision(**store, request.revision_bump.value_or(by_clock));
   return raised ? Result<void>() : tl::unexpected<Error>(raised.error());
 }
 
@@ -373,7 +376,7 @@ Result<void> check(const RestoreRequest& request) {
   if (request.in_place && request.in_place->others.size() >= limits::members_max) {
     return fail(Code::invalid_argument, "the cluster has too many members: remove some first");
   }
-  if (request.revision_bump < 0 || request.revision_bump > revision_bump_max) {
+  if (request.revision_bump.value_or(0) < 0 || request.revision_bump > revision_bump_max) {
     return fail(Code::invalid_argument, "the revision bump must be 0 to 1000000000000000");
   }
   return {};

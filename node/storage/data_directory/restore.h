@@ -21,6 +21,7 @@
 #include "node/base/error.h"
 #include "node/base/ids.h"
 #include "node/base/membership.h"
+#include "node/base/time.h"
 #include "node/port/entropy.h"
 #include "node/port/file_system.h"
 #include "node/port/state_store.h"
@@ -31,9 +32,6 @@ class EtcdBackup;
 
 namespace aspen::data_directory {
 
-// More than a cluster can have given out since its snapshot: 300,000 a second for a year. And 900
-// restores in a row stay below 2^53, up to which JSON's readers are exact.
-inline constexpr std::int64_t revision_bump_default = 10'000'000'000'000;
 inline constexpr std::int64_t revision_bump_max = 1'000'000'000'000'000;
 
 // The new cluster takes the place of an etcd. It keeps the ids and the log position, because
@@ -49,8 +47,8 @@ struct RestoreRequest {
   std::string file;
   std::string data_directory;  // must not exist, or hold nothing; a volume's lost+found is nothing
   Member member;               // its name and addresses; it is born here, so it has no id yet
-  // Added to the snapshot's revision. 0: it stays, and so does the history.
-  std::int64_t revision_bump = revision_bump_default;
+  // Added to the snapshot's revision. 0: it stays, and so does the history. Unset: by `now`.
+  std::optional<std::int64_t> revision_bump{};
   // node/storage/snapshot/changes_file.h, each going on where the one before ends, or earlier.
   std::vector<std::string> changes{};
   std::int64_t last_revision = std::numeric_limits<std::int64_t>::max();  // of the changes
@@ -64,6 +62,7 @@ struct RestoreRequest {
   std::vector<std::string> later_logs{};
   // If set, it is called on the copy of a database of etcd, to apply the commands that this lacks.
   std::function<Result<void>(const etcd_files::EtcdBackup&, StateStore&)> catch_up{};
+  WallTime now{};
 };
 
 struct RestoredAuth {

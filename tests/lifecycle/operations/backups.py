@@ -30,20 +30,22 @@ def new_cluster(state, successor):
     state.archive, state.following, state.successor = [], False, successor
 
 
-def restore(run, label, i, bump=BUMP):
-    """Restores into node i; returns the revision of the data."""
+def restore(run, label, i, bump=None):
+    """Restores into node i; returns the revision of the data, and that after the bump."""
     nodes = run.nodes
     flags, lowest, highest = run.archive.targets[label]
     if len(set(run.model.backups.owners.values()) | run.archive.lineage) == 1 or "--name" in flags:
         flags = flags[:2]  # only a shared location needs --cluster-id
     nodes.wipe(i)
     nodes.kinds[i] = "aspen-node"
-    made = nodes.ctl("backup", "restore", run.archive.location, *flags, "--bump-revision", bump,
+    if bump is not None:
+        flags = [*flags, "--bump-revision", bump]
+    made = nodes.ctl("backup", "restore", run.archive.location, *flags,
                      "--data-dir", nodes.data_dir(i), "--member", nodes.member_argument(i), at=[i])
     require(lowest <= made["old_revision"] <= highest and not made["damaged"]
-            and made["revision"] == made["old_revision"] + bump, "a restore missed its target",
-            f"{made}, expected {lowest} to {highest}")
-    return made["old_revision"]
+            and bump in (None, made["revision"] - made["old_revision"]),
+            "a restore missed its target", f"{made}, expected {lowest} to {highest}")
+    return made["old_revision"], made["revision"]
 
 
 def regrow(nodes, first):
@@ -126,8 +128,7 @@ class Restore(Operation):
         run.archive.stop_following()
         run.nodes.stop(run.nodes.members)
         with run.load.suspended():
-            revision = restore(run, self.label, self.node)
-            run.model.rewind(revision, revision + BUMP, self.rights)
+            run.model.rewind(*restore(run, self.label, self.node), self.rights)
         regrow(run.nodes, self.node)
 
 
@@ -148,7 +149,7 @@ class RestoreDrill(Operation):
         return {BACKUPS}
 
     def apply(self, run):
-        revision = restore(run, self.label, SPARE, self.bump)
+        revision, _ = restore(run, self.label, SPARE, self.bump)
         run.nodes.start(SPARE)
         check_spare(run, revision, self.rights, with_history=not self.bump)
         if self.keep:
@@ -184,8 +185,8 @@ class Recover(Operation):
         with run.load.suspended():
             made = nodes.ctl("recover", "--data-dir", nodes.data_dir(i), "--give-up", cluster,
                              at=[i])
-            require(made["revision"] - BUMP >= floor, "a recovery lost the survivor's writes",
+            require(made["old_revision"] >= floor, "a recovery lost the survivor's writes",
                     f"{made}, after serving {floor}")
-            model.rewind(made["revision"] - BUMP, made["revision"], model.access.current())
+            model.rewind(made["old_revision"], made["revision"], model.access.current())
             model.logins = []  # the manual leaves open whether tokens survive
         regrow(nodes, i)

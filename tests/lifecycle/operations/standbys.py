@@ -9,7 +9,7 @@ from model import Violation, require
 from nodes import SLOTS, SPARE
 from plan import BACKUPS, BULK, EVERYTHING, HISTORY, RIGHTS, Operation
 
-from .backups import BUMP, new_cluster
+from .backups import new_cluster
 from .storage import compact
 
 
@@ -204,9 +204,9 @@ class Failover(Operation):
         with run.load.suspended():
             made = standby_command(nodes, [SPARE], "promote", "--force")
             kept = made["last_replicated_revision"]
-            require(kept >= replicated and made["revision"] == kept + BUMP,
+            require(kept >= replicated and made["revision"] > kept,
                     "a failover missed its revision", made)
-            model.rewind(kept, kept + BUMP, model.access.current())
+            model.rewind(kept, made["revision"], model.access.current())
             model.logins = []  # a base copy ends all logins
             for i in nodes.members:
                 nodes.start(i)

@@ -68,10 +68,11 @@ class LiveCopy(MembersTest):
         self.one.start()
         self.take_copy()
         revisions = []
-        for _ in range(3):
+        for flags in ([], [], ["--force-new-cluster"], []):
             self.one.kill()
-            self.roll_back()
-            self.serves_the_copy()
+            if not flags:
+                self.roll_back()
+            self.one.start_ready(*flags)
             revisions += [self.one.put("k", "lost") for _ in range(3)]
         self.assertEqual(revisions, sorted(set(revisions)))
 

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "node/backup/file_system_decorator.h"
+#include "node/history/revision_bump.h"
 #include "node/kv/layout.h"
 #include "node/platform/posix/entropy.h"
 #include "node/platform/posix/file_system.h"
@@ -125,7 +126,7 @@ class Recover : public testing::Test {
     kv::Machine machine(*state);
     EXPECT_EQ(machine.range(kv::get("key"))->kvs.front().value, std::to_string(entries));
     EXPECT_EQ(machine.store().config()->payload.view(), encode(identity.bootstrap));
-    EXPECT_GT(recovered.revision, revision_bump_default);
+    EXPECT_GT(recovered.revision, history::constant_bump);
     EXPECT_EQ(machine.store().compact_revision(), recovered.revision);
     const LogId last{Term(3), Index(entries)};
     EXPECT_EQ(recovered.last, last);

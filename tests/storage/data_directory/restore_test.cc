@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "node/history/revision_bump.h"
 #include "node/platform/posix/entropy.h"
 #include "node/platform/posix/file_system.h"
 #include "node/storage/data_directory/data_directory.h"
@@ -45,7 +46,7 @@ class Restore : public testing::Test {
     EXPECT_TRUE(snapshot::save_container(files_, checkpoint, *manifest, file).has_value());
     return file;
   }
-  auto restore_from(const std::string& file, std::int64_t bump = revision_bump_default) {
+  auto restore_from(const std::string& file, std::int64_t bump = history::constant_bump) {
     return restore(files_, entropy_, request_for(file, bump));
   }
   RestoreRequest request_for(const std::string& file, std::int64_t bump) {
@@ -104,7 +105,7 @@ TEST_F(Restore, ANodeStartsWithWhatWasRestored) {
   kv::Machine machine(*state);
   EXPECT_EQ(machine.range(kv::get("key"))->kvs.front().value, "second");
   EXPECT_EQ(machine.store().revision(), restored->revision);
-  EXPECT_EQ(restored->revision, 3 + revision_bump_default);
+  EXPECT_EQ(restored->revision, 3 + history::constant_bump);
   EXPECT_EQ(machine.store().compact_revision(), restored->revision);
   EXPECT_EQ(machine.store().config()->payload.view(), encode(identity.bootstrap));
   // By this the first start knows that the log has to begin behind the state.
