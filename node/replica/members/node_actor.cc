@@ -266,7 +266,8 @@ void NodeActor::on(MemberAssigned&& message, Context&) noexcept {
   if (--init_->open > 0) return;  // whether nothing was changed is known by all answers only
   if (init_->all_placed) return finish_init();
   end_assigning(
-      "init: a member did not join the cluster: check its log, and run the same Init again to "
+      "init: a member did not join the cluster: correct what its log says, and run the same Init "
+      "again to "
       "resume");
 }
 

@@ -31,12 +31,13 @@ void Placement::look_after() noexcept {
   const raft::Metrics metrics = core.metrics();
   for (const Member& member : core.config().members) {
     const NodeId id = member.peer.id;
-    if (id == parts_.place.identity.self.id || asked_.contains(id)) continue;
+    if (asked_.contains(id)) continue;
     const auto peer =
         std::ranges::find(metrics.peers, id, [](const raft::PeerMetrics& m) { return m.peer.id; });
     const bool active = peer != metrics.peers.end() && peer->active;
     const bool bound = !member.peer.incarnation.empty();
-    if (bound && active) continue;
+    // A voter may be elected before it is bound. It then probes and binds itself.
+    if (bound && (active || id == parts_.place.identity.self.id)) continue;
     asked_.insert(id);
     parts_.probe(member);
   }
@@ -54,7 +55,9 @@ void Placement::found(NodeId id, const Result<wire::ProbeReply>& reply) noexcept
 
 // Safety: a bound member is only ever the directory that it is bound to.
 void Placement::adopt(const Member& member, const wire::ProbeReply& found) noexcept {
-  ASPEN_ASSERT(member.peer.id != parts_.place.identity.self.id);
+  const PeerId& self = parts_.place.identity.self;
+  ASPEN_ASSERT(!self.incarnation.empty());
+  if (member.peer.id == self.id && found.self != self) return;
   const bool bound = !member.peer.incarnation.empty();
   const bool empty = found.cluster.value == 0;
   const bool placed =

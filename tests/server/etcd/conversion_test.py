@@ -102,6 +102,20 @@ class Conversion(MembersTest):
         for kind in ("role", "user"):
             self.assertEqual(etcdctl(member, "--user=root:p", kind, "list").split(), ["root"])
 
+    def test_a_leader_that_was_never_bound_gets_its_name(self):
+        for trial in range(3):  # the first leader may bind the next one in time
+            members = self.new_members(*(f"{name}{trial}" for name in "abc"))
+            start_etcd(members, "--election-timeout=500", "--heartbeat-interval=50")
+            for member in members:
+                member.kill()
+            start_cluster(members)
+            leader = next(each for each in members if "became the leader" in each.log())
+            leader.kill()
+            left = [each for each in members if each is not leader]
+            wait_until(lambda: all(each.name in left[0].members() for each in left), "all names")
+            for member in left:
+                member.kill()
+
     def test_killed_etcd(self):
         self.check_switch(lambda member: member.kill())
 
