@@ -118,6 +118,17 @@ def a_switchover_loses_nothing_whatever_is_killed():
         expect(events, history(User(old.client[0]), 2, last), "the history")
 
 
+def a_second_failover_from_older_data_repeats_no_revision():
+    with Cluster.formed(1) as one, Cluster.formed(1) as two:
+        with follow(two, one) as follower:
+            wait_caught_up(follower, two, one)
+        ask(two.endpoints(), "standby", "promote", "--force")
+        User(two.client[0]).put("lost")
+        demote(one)
+        made = ask(one.endpoints(), "standby", "promote", "--force")
+        assert made["revision"] > status(two)["revision"], made
+
+
 def a_failover_raises_the_revision_and_fences_the_old_primary():
     with Cluster.formed(1) as one, Cluster.formed(1) as two, Cluster.formed(1) as three:
         user, survivor = User(one.client[0]), User(two.client[0])
@@ -320,6 +331,7 @@ def a_recovered_standby_stays_one_and_a_restored_one_is_a_primary():
 def main():
     run_cases((a_standby_has_the_revisions_history_and_leases, no_lease_ends_on_a_standby,
                a_switchover_loses_nothing_whatever_is_killed,
+               a_second_failover_from_older_data_repeats_no_revision,
                a_failover_raises_the_revision_and_fences_the_old_primary,
                compaction_costs_a_base_copy_only_while_the_follower_is_away,
                revisions_of_any_size_are_replayed_whole, users_roles_and_quotas_come_along,

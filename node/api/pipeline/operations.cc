@@ -154,7 +154,7 @@ constexpr Operation table[] = {
     {access_service, "GetLimits", unary, user, read, of<ReadAuth>},
     {access_service, "Usage", unary, admin, read, of<ReadAuth>},
     {access_service, "Export", unary, admin, read, of<ReadAuth>},
-    {access_service, "SetFence", unary, admin, write, of<kv::FenceRequest>},
+    {access_service, "SetFence", unary, admin, write, of<ReadAuth, kv::FenceRequest>},
     {access_service, "ListFences", unary, admin, read, of<ReadAuth>},
     {access_service, "FencedTxn", unary, admin, write, of<kv::FencedTxnRequest>},
 

@@ -9,6 +9,8 @@
 #include "node/api/services/services.h"
 #include "node/auth/codec.h"
 #include "node/auth/errors.h"
+#include "node/auth/rights.h"
+#include "node/history/revision_bump.h"
 #include "node/wire/etcd_codec.h"
 
 namespace aspen::services {
@@ -102,17 +104,26 @@ void export_policy(const CallPtr& call, const aspen::v1::ExportRequest& request)
          });
 }
 
-void set_fence(const CallPtr& call, const aspen::v1::SetFenceRequest& request) {
+void set_fence(const Clock& clock, const CallPtr& call, const aspen::v1::SetFenceRequest& request) {
   const aspen::v1::Fence& given = request.fence();
   const auto state = static_cast<auth::Fence::State>(
       std::min<unsigned>(static_cast<unsigned>(given.state()), UINT8_MAX));
-  serve<aspen::v1::SetFenceResponse>(
-      call,
-      kv::FenceRequest{{given.prefix(), state, given.token(), given.return_revision(),
-                        request.copied_revision()},
-                       request.min_revision(),
-                       request.require_empty()},
-      no_body);
+  const kv::FenceRequest asked{
+      {given.prefix(), state, given.token(), given.return_revision(), request.copied_revision()},
+      request.min_revision(),
+      request.require_empty()};
+  if (state != auth::Fence::State::none || given.token() != 0 || asked.revision_min != 0)
+    return serve<aspen::v1::SetFenceResponse>(call, kv::FenceRequest(asked), no_body);
+  // The clients of a moved prefix come back with the revisions of another cluster.
+  submit(call, pipeline::ReadAuth{}, [call, asked, now = clock.wall()](const auto& view) {
+    const auth::Fences* fences = view.body.policy->fences();
+    const auth::Fence* fence =
+        fences != nullptr ? fences->overlapping({asked.fence.prefix, {}}) : nullptr;
+    kv::FenceRequest lift = asked;
+    if (fence != nullptr && fence->state == auth::Fence::State::moved)
+      lift.revision_min = history::bumped_revision(view.header.revision, now);
+    serve<aspen::v1::SetFenceResponse>(call, std::move(lift), no_body);
+  });
 }
 
 void list_fences(const CallPtr& call, const aspen::v1::ListFencesRequest&) {
@@ -140,13 +151,14 @@ void fenced_txn(const CallPtr& call, aspen::v1::FencedTxnRequest& request) {
 
 }  // namespace
 
-void add_access_service(rpc::Router& router) {
+void add_access_service(rpc::Router& router, const Environment& environment) {
   const ServiceRoutes routes{router, pipeline::access_service, aspen_status};
   routes.add("SetLimits", on<aspen::v1::SetLimitsRequest>(set_limits));
   routes.add("GetLimits", on<aspen::v1::GetLimitsRequest>(get_limits));
   routes.add("Usage", on<aspen::v1::UsageRequest>(get_usage, std::cref(router.fair_queue())));
   routes.add("Export", on<aspen::v1::ExportRequest>(export_policy));
-  routes.add("SetFence", on<aspen::v1::SetFenceRequest>(set_fence));
+  routes.add("SetFence",
+             on<aspen::v1::SetFenceRequest>(set_fence, std::cref(environment.ports.clock)));
   routes.add("ListFences", on<aspen::v1::ListFencesRequest>(list_fences));
   routes.add("FencedTxn", on<aspen::v1::FencedTxnRequest>(fenced_txn));
 }

@@ -17,7 +17,7 @@ ClientServices::ClientServices(const Options& options, const Ports& ports)
   add_lock_service(router_);
   add_election_service(router_);
   add_auth_service(router_);
-  add_access_service(router_);
+  add_access_service(router_, *environment_);
   add_standby_service(router_, *environment_);
   add_aspen_cluster_service(router_, *environment_);
   add_actors_service(router_, *environment_);

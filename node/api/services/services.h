@@ -55,7 +55,7 @@ void add_election_service(rpc::Router& router);
 void add_cluster_service(rpc::Router& router, const Environment& environment);
 void add_maintenance_service(rpc::Router& router, Environment& environment);
 void add_auth_service(rpc::Router& router);
-void add_access_service(rpc::Router& router);
+void add_access_service(rpc::Router& router, const Environment& environment);
 void add_standby_service(rpc::Router& router, const Environment& environment);
 void add_aspen_cluster_service(rpc::Router& router, Environment& environment);
 void add_actors_service(rpc::Router& router, const Environment& environment);

@@ -20,8 +20,7 @@ auth::Fence FenceList::of(const std::string& prefix) const {
 std::int64_t FenceList::revision_to_unfence(const std::string& prefix) const {
   const auth::Fence fence = of(prefix);
   if (fence.state != auth::Fence::State::moved) return 0;
-  return history::bumped_revision(std::max(revision, fence.return_revision),
-                                  platform::posix::PosixClock().wall());
+  return history::bumped_revision(revision, platform::posix::PosixClock().wall());
 }
 
 Outcome<FenceList> list_fences(client::Client& client) {
@@ -33,8 +32,8 @@ Outcome<FenceList> list_fences(client::Client& client) {
   if (!listed) return tl::unexpected(listed.error());
   FenceList list{listed->header().cluster_id(), listed->header().revision()};
   for (const aspen::v1::Fence& each : listed->fences())
-    list.fences.push_back({each.prefix(), static_cast<auth::Fence::State>(each.state()),
-                           each.token(), each.return_revision()});
+    list.fences.push_back(
+        {each.prefix(), static_cast<auth::Fence::State>(each.state()), each.token()});
   return list;
 }
 

@@ -5,6 +5,9 @@
 #include <utility>
 
 #include "node/backup/cluster_calls.h"
+#include "node/history/revision_bump.h"
+#include "node/kv/replication.h"
+#include "node/platform/posix/clock.h"
 
 namespace aspen::backup {
 
@@ -55,6 +58,12 @@ Outcome<v1::StandbyStatus> promote(client::Client& standby, const std::string& t
 Outcome<Failover> fail_over(client::Client& standby, std::int64_t revision_bump) {
   auto before = standby_status(standby);
   if (!before) return tl::unexpected(before.error());
+  if (revision_bump == 0) {  // a server of 0.4.0 would add a constant
+    const std::int64_t revision = before->header().revision();
+    const std::int64_t bumped = history::bumped_revision(revision + before->lag_revisions(),
+                                                         platform::posix::PosixClock().wall());
+    revision_bump = std::min(bumped - revision, kv::failover_bump_max);
+  }
   v1::PromoteRequest request;
   request.mutable_failover()->set_timeline(static_cast<std::uint64_t>(before->timelines_size()));
   request.mutable_failover()->set_revision_bump(revision_bump);

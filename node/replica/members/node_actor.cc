@@ -267,8 +267,7 @@ void NodeActor::on(MemberAssigned&& message, Context&) noexcept {
   if (init_->all_placed) return finish_init();
   end_assigning(
       "init: a member did not join the cluster: correct what its log says, and run the same Init "
-      "again to "
-      "resume");
+      "again to resume");
 }
 
 // Whoever is told `unavailable` may conclude that nothing took effect.
