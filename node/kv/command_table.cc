@@ -510,6 +510,7 @@ std::string encode_request(const Request& request, const auth::Caller* caller) {
     io.byte(wide_txn_tag);
     txn_fields(io, *txn);
   } else if (has_long_name(request)) {
+    ASPEN_ASSERT(std::holds_alternative<AuthRequest>(request));
     io.byte(long_name_tag);
     encode_auth(io, std::get<AuthRequest>(request));
   } else {

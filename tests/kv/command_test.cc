@@ -125,11 +125,11 @@ TEST(Command, AnOperationThatNamesNothingComesBack) {
 
 TEST(Command, ANewerFormatIsRefusedByName) {
   std::string text(encode_command({}, encode_request(put("a", "1"))).view());
-  text[0] = 9;
+  text[0] = newest_command_format + 1;
   const auto command = decode_command(Bytes(text));
   ASSERT_FALSE(command.has_value());
   EXPECT_EQ(command.error().code, Code::unsupported);
-  EXPECT_EQ(command.error().detail, 9U);
+  EXPECT_EQ(command.error().detail, newest_command_format + 1U);
 }
 
 TEST(Command, TooDeepNestingIsRefused) {
