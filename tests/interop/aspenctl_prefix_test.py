@@ -154,6 +154,20 @@ def a_move_loses_no_acknowledged_write(one, two):
            "the keys that were left behind")
 
 
+def an_older_backup_restores_above_an_unfenced_source(*_):
+    with Cluster.formed(1) as one, Cluster.formed(1) as two, Cluster(1) as copy:
+        file, tenants = os.path.join(one.dir, "before.db"), ("/a/", "/b/", "/c/")
+        for tenant in tenants:
+            User(one.client[0]).put(tenant)
+        ask(one.endpoints(), "snapshot", "save", file)
+        for tenant in tenants:
+            moved = ask(one.endpoints(), "prefix", "move", tenant, "--to", two.endpoints())
+            ask(one.endpoints(), "prefix", "unfence", tenant)
+            assert revision(User(one.client[0])) > moved["revision"], moved
+        made = ask(copy.endpoints(), "snapshot", "restore", file, *copy.restore_flags(0))
+        assert made["revision"] > revision(User(one.client[0])), made
+
+
 def a_killed_move_is_resumed(one, two):
     source, destination = User(one.client[0]), User(two.client[0])
     fill(source, "/f/", 20_000)
@@ -218,6 +232,7 @@ def main():
                    a_new_cluster_gets_one_tenant_and_a_higher_revision,
                    a_move_loses_no_acknowledged_write, a_killed_move_is_resumed,
                    compactions_do_not_stop_a_restore, wrong_moves_change_nothing,
+                   an_older_backup_restores_above_an_unfenced_source,
                    a_neighbours_lease_is_not_taken_for_the_tenants), one, two)
 
 

@@ -104,6 +104,19 @@ void export_policy(const CallPtr& call, const aspen::v1::ExportRequest& request)
          });
 }
 
+// The clients of a moved prefix come back with the revisions of another cluster.
+void lift_moved(const CallPtr& call, auth::Fence moved, kv::FenceRequest lift,
+                kv::Revision bumped) {
+  lift.revision_min = std::max(lift.revision_min, bumped);
+  const auto finish = [call, lift](const auto&...) {
+    serve<aspen::v1::SetFenceResponse>(call, kv::FenceRequest(lift), no_body);
+  };
+  if (moved.return_revision <= bumped) return finish();
+  // Its margin would put the cluster ahead of the clock, where a later bump could miss it.
+  moved.return_revision = bumped;
+  submit(call, kv::FenceRequest{std::move(moved)}, finish);
+}
+
 void set_fence(const Clock& clock, const CallPtr& call, const aspen::v1::SetFenceRequest& request) {
   const aspen::v1::Fence& given = request.fence();
   const auto state = static_cast<auth::Fence::State>(
@@ -112,17 +125,18 @@ void set_fence(const Clock& clock, const CallPtr& call, const aspen::v1::SetFenc
       {given.prefix(), state, given.token(), given.return_revision(), request.copied_revision()},
       request.min_revision(),
       request.require_empty()};
-  if (state != auth::Fence::State::none || given.token() != 0 || asked.revision_min != 0)
+  if (state != auth::Fence::State::none || given.token() != 0)
     return serve<aspen::v1::SetFenceResponse>(call, kv::FenceRequest(asked), no_body);
-  // The clients of a moved prefix come back with the revisions of another cluster.
   submit(call, pipeline::ReadAuth{}, [call, asked, now = clock.wall()](const auto& view) {
     const auth::Fences* fences = view.body.policy->fences();
     const auth::Fence* fence =
         fences != nullptr ? fences->overlapping({asked.fence.prefix, {}}) : nullptr;
-    kv::FenceRequest lift = asked;
-    if (fence != nullptr && fence->state == auth::Fence::State::moved)
-      lift.revision_min = history::bumped_revision(view.header.revision, now);
-    serve<aspen::v1::SetFenceResponse>(call, std::move(lift), no_body);
+    if (fence == nullptr || fence->state != auth::Fence::State::moved ||
+        fence->prefix != asked.fence.prefix)
+      return serve<aspen::v1::SetFenceResponse>(call, kv::FenceRequest(asked), no_body);
+    const kv::Revision known =
+        std::max(view.header.revision, fence->return_revision - history::return_margin);
+    lift_moved(call, *fence, asked, history::bumped_revision(known, now));
   });
 }
 

@@ -79,8 +79,7 @@ Outcome<HandedOver> hand_over(client::Client& from, client::Client& to, const Im
         .and_then([&](const auto& header) {
           return_revision = history::revision_ahead(header.revision(), return_revisions_max,
                                                     platform::posix::PosixClock().wall());
-          // A source and an aspenctl of 0.4.0 rely on this alone when they unfence.
-          return_revision = std::max(return_revision, header.revision() + copy_revisions_max);
+          return_revision = std::max(return_revision, header.revision() + history::return_margin);
           paused = std::chrono::steady_clock::now();
           return source.make_read_only();
         })
