@@ -4,6 +4,8 @@
 #include <variant>
 
 #include "node/base/ids.h"
+#include "node/history/revision_bump.h"
+#include "node/platform/posix/clock.h"
 
 namespace aspen::cli {
 namespace {
@@ -48,6 +50,13 @@ void add_retention(const backup::RetentionResult& result, Report& report) {
 }
 
 }  // namespace
+
+std::string ahead_of_clock_note(std::int64_t revision) {
+  const WallTime soon = platform::posix::PosixClock().wall() + std::chrono::minutes(1);
+  if (revision <= history::bumped_revision(0, soon)) return "";
+  return "The revision is ahead of the clock. Take a new backup and let standbys catch up: a "
+         "restore or failover from older data might not bump the revision far enough.";
+}
 
 Report save_report(const backup::SavedSnapshot& saved) {
   Report report = manifest_report(saved.file, saved.manifest);

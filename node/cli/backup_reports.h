@@ -12,6 +12,9 @@
 
 namespace aspen::cli {
 
+// For the revision after a bump. Empty unless a later default bump could stay below it.
+[[nodiscard]] std::string ahead_of_clock_note(std::int64_t revision);
+
 [[nodiscard]] Report save_report(const backup::SavedSnapshot& saved);
 [[nodiscard]] Report export_report(const backup::ExportedSnapshot& exported);
 [[nodiscard]] Report verify_report(const std::string& file, const backup::VerifiedSnapshot& found);

@@ -7,10 +7,9 @@
 #include "node/backup/prefix/prefix_move.h"
 #include "node/backup/prefix/prefix_restore.h"
 #include "node/base/printable.h"
+#include "node/cli/backup_reports.h"
 #include "node/cli/grammar.h"
 #include "node/cli/interruption.h"
-#include "node/history/revision_bump.h"
-#include "node/platform/posix/clock.h"
 
 namespace aspen::cli {
 namespace {
@@ -19,20 +18,12 @@ backup::ExistingKeys existing_keys(const Parsed& parsed) {
   return parsed.replaces ? backup::ExistingKeys::replace : backup::ExistingKeys::refuse;
 }
 
-// The jump comes from another cluster, so this cluster's backups know nothing of it.
-std::string jump_note(std::int64_t revision) {
-  const WallTime soon = platform::posix::PosixClock().wall() + std::chrono::minutes(1);
-  if (revision <= history::bumped_revision(0, soon)) return "";
-  return "The revision is ahead of the clock. Take a new backup of the cluster that serves the "
-         "prefix: a restore of an older one might not bump the revision far enough.";
-}
-
 Report copied_prefix_report(const backup::ImportResult& copied, std::int64_t revision) {
   Report report;
   report.facts = {
       {"keys", copied.keys},     {"written", copied.written},       {"deleted", copied.deleted},
       {"leases", copied.leases}, {"old_revision", copied.revision}, {"revision", revision}};
-  report.note = jump_note(revision);
+  report.note = ahead_of_clock_note(revision);
   return report;
 }
 
@@ -94,7 +85,7 @@ client::Outcome<Report> unfence(client::Client& client, const std::string& prefi
       .map([&](std::int64_t revision) {
         Report report;
         report.facts = {{"prefix", Bytes{prefix}}, {"was", std::string(auth::name_of(state))}};
-        report.note = jump_note(revision);
+        report.note = ahead_of_clock_note(revision);
         return report;
       });
 }

@@ -12,6 +12,7 @@
 #include "node/backup/standby/follower.h"
 #include "node/backup/standby/promotion.h"
 #include "node/base/timestamp.h"
+#include "node/cli/backup_reports.h"
 #include "node/cli/grammar.h"
 #include "node/cli/interruption.h"
 #include "node/kv/replication.h"
@@ -62,6 +63,7 @@ Report failover_report(const backup::Failover& done) {
     report.note = "This cluster is a primary already. Nothing was changed.";
     return report;
   }
+  report.note = ahead_of_clock_note(done.after.header().revision());
   const std::int64_t kept = done.after.timelines().rbegin()->after_revision();
   report.facts.emplace_back("last_replicated_revision", kept);
   if (before.role() == v1::CLUSTER_ROLE_DEMOTED) {
