@@ -137,4 +137,8 @@ Result<void> Fences::set(const Fence& wanted, std::int64_t revision) {
   return {};
 }
 
+std::int64_t prefix_floor(const FencesPtr& fences, KeyRange range) {
+  return fences == nullptr ? 0 : fences->floor_of(range);
+}
+
 }  // namespace aspen::auth

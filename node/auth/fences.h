@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -63,5 +64,10 @@ struct Fences {
 
   friend bool operator==(const Fences&, const Fences&) = default;
 };
+
+// Null: there are none.
+using FencesPtr = std::shared_ptr<const Fences>;
+
+[[nodiscard]] std::int64_t prefix_floor(const FencesPtr& fences, KeyRange range);
 
 }  // namespace aspen::auth

@@ -25,32 +25,9 @@ Policy Policy::with(Update update) const {
   }
   next.roles_ = roles_.with(std::move(roles), update.deleted_roles);
   next.quotas_ = quotas_;
-  next.fences_ = fences_;
-  next.replication_ = replication_;
   next.has_rate_limits_ = has_rate_limits_;
   if (limits_change) next.index_limits();
   ASPEN_ASSERT(next.withdrawn_at_ <= next.settings_.version());
-  return next;
-}
-
-Policy Policy::with_fences(Fences fences) const {
-  Policy next = *this;
-  next.fences_ = fences.empty() ? nullptr : std::make_shared<Fences>(std::move(fences));
-  return next;
-}
-
-Policy Policy::with_replication(Replication replication) const {
-  ASPEN_ASSERT(!replication.timelines.empty());
-  Policy next = *this;
-  next.replication_ = std::make_shared<Replication>(std::move(replication));
-  return next;
-}
-
-Policy Policy::replaced_by(Update whole) const {
-  ASPEN_ASSERT(whole.deleted_users.empty() && whole.deleted_roles.empty());
-  Policy next = Policy().with(std::move(whole));
-  next.fences_ = fences_;
-  next.replication_ = replication_;
   return next;
 }
 

@@ -1,4 +1,4 @@
-// All users, roles and fences at one place in the log. It never changes, so any thread may read it
+// All users and roles at one place in the log. It never changes, so any thread may read it
 // without a lock; a change makes a new policy that shares nearly all memory with this one.
 #pragma once
 
@@ -8,12 +8,10 @@
 #include <string_view>
 #include <vector>
 
-#include "node/auth/fences.h"
 #include "node/auth/key_set.h"
 #include "node/auth/name_table.h"
 #include "node/auth/types.h"
 #include "node/base/error.h"
-#include "node/base/replication.h"
 
 namespace aspen::auth {
 
@@ -44,15 +42,6 @@ class Policy {
   // The roles whose quota counts this key.
   [[nodiscard]] std::vector<const Role*> quotas_of(std::string_view key) const;
 
-  // Null if there are none. They are no part of the version, nor of a dump.
-  [[nodiscard]] const Fences* fences() const noexcept { return fences_.get(); }
-  [[nodiscard]] Policy with_fences(Fences fences) const;
-  // Null if the cluster never used a standby. No part of the version or a dump either.
-  [[nodiscard]] const Replication* replication() const noexcept { return replication_.get(); }
-  [[nodiscard]] Policy with_replication(Replication replication) const;
-  // Has the users and roles of `whole` in place of its own.
-  [[nodiscard]] Policy replaced_by(Update whole) const;
-
   // What the change does. If it does nothing, the update has this policy's settings.
   // Possible errors: those of errors.h about users, roles and permissions.
   [[nodiscard]] Result<Update> plan(const Change& change) const;
@@ -73,8 +62,6 @@ class Policy {
   NameTable<User> users_;
   NameTable<IndexedRole> roles_;
   std::shared_ptr<const std::vector<Quota>> quotas_;  // ascending by prefix; null: none
-  std::shared_ptr<const Fences> fences_;
-  std::shared_ptr<const Replication> replication_;
 };
 
 using PolicyPtr = std::shared_ptr<const Policy>;

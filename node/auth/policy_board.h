@@ -10,6 +10,7 @@
 #include <mutex>
 #include <utility>
 
+#include "node/auth/fencing.h"
 #include "node/auth/policy.h"
 #include "node/base/time.h"
 
@@ -21,8 +22,20 @@ class PolicyBoard {
     const std::lock_guard lock(mutex_);
     enabled_.store(policy->enabled(), std::memory_order_release);
     in_use_.store(policy->settings().in_use(), std::memory_order_release);
-    replicates_.store(policy->replication() != nullptr, std::memory_order_release);
     policy_.swap(policy);
+  }
+
+  void publish(Fencing fencing) {
+    const std::lock_guard lock(mutex_);
+    replicates_.store(fencing.replication != nullptr, std::memory_order_release);
+    fenced_ = fencing.role != ClusterRole::primary || fencing.fences != nullptr;
+    fencing_ = std::move(fencing);
+  }
+  // A primary without fences takes no lock, and gets no replication record.
+  [[nodiscard]] Fencing fencing() const {
+    if (!fenced_) return {};
+    const std::lock_guard lock(mutex_);
+    return fencing_;
   }
 
   // Never null.
@@ -54,6 +67,8 @@ class PolicyBoard {
  private:
   mutable std::mutex mutex_;
   PolicyPtr policy_ = std::make_shared<Policy>();
+  Fencing fencing_;
+  std::atomic<bool> fenced_{false};
   std::atomic<bool> enabled_{false};
   std::atomic<bool> in_use_{false};
   std::atomic<bool> replicates_{false};

@@ -17,6 +17,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/auth/fencing.h"
 #include "node/auth/policy.h"
 #include "node/auth/rights.h"
 #include "node/kv/messages.h"
@@ -33,6 +34,7 @@ using UsageChanges = std::map<auth::RoleId, std::optional<auth::Usage>>;
 struct AuthState {
   auth::PolicyPtr policy = std::make_shared<auth::Policy>();
   UsageByRole usage{};
+  auth::Fencing fencing{};  // of the Store; read_auth() leaves it out
 
   void follow(const UsageChanges& changes);
 };

@@ -265,11 +265,16 @@ bool txn_reads_history(const TxnRequest& request) {
   return any_operation(request, range_reads_history);
 }
 
-// ---- applying; what changes keys or leases is a method of BatchBuilder
+// ---- applying; what changes keys or leases is a method of a part of the batch
+
+template <class Part, class Function>
+Part& part_with(BatchBuilder& builder, Function Part::*) {
+  return builder.part<Part>();
+}
 
 template <auto Method, class R>
 Result<typename R::Response> method(BatchBuilder& builder, const R& request) {
-  return (builder.*Method)(request);
+  return (part_with(builder, Method).*Method)(request);
 }
 
 Result<CompactResponse> apply_compact(BatchBuilder& builder, const CompactRequest& request) {
@@ -278,7 +283,7 @@ Result<CompactResponse> apply_compact(BatchBuilder& builder, const CompactReques
   if (request.revision <= state.compact_revision) return tl::unexpected(errors::compacted);
   if (request.revision > state.revision) return tl::unexpected(errors::future_revision);
   raise_floor(state, request.revision);
-  builder.prune_floors();
+  builder.part<FencePart>().prune_floors();
   return CompactResponse{state.revision};
 }
 
@@ -330,25 +335,25 @@ struct Row {
 // clang-format off
 constexpr std::tuple command_rows{
   Row<PutRequest>{.tag = 1, .format = 1, .validate = validate, .etcd_size = etcd_size_bytes,
-    .encode = put_fields, .decode = put_fields, .apply = method<&BatchBuilder::put>},
+    .encode = put_fields, .decode = put_fields, .apply = method<&KeyPart::put>},
   Row<DeleteRangeRequest>{.tag = 2, .format = 1, .frees_space = always,
     .validate = validate, .etcd_size = etcd_size_bytes,
     .encode = delete_range_fields, .decode = delete_range_fields,
-    .apply = method<&BatchBuilder::delete_range>},
+    .apply = method<&KeyPart::delete_range>},
   Row<TxnRequest>{.tag = 3, .format = 1, .frees_space = txn_has_no_put,
     .reads_stored_rows = txn_reads_history, .validate = validate, .etcd_size = etcd_size_bytes,
-    .encode = txn_fields, .decode = txn_fields, .apply = method<&BatchBuilder::txn>},
+    .encode = txn_fields, .decode = txn_fields, .apply = method<&KeyPart::txn>},
   Row<CompactRequest>{.tag = 4, .format = 1, .frees_space = always, .etcd_size = etcd_size_bytes,
     .encode = compact_fields, .decode = compact_fields, .apply = apply_compact},
   Row<RangeRequest>{.tag = 5, .format = 1,
     .reads_stored_rows = range_reads_history, .validate = validate, .etcd_size = etcd_size_bytes,
-    .encode = range_fields, .decode = range_fields, .apply = method<&BatchBuilder::range>},
+    .encode = range_fields, .decode = range_fields, .apply = method<&KeyPart::range>},
   Row<LeaseGrantRequest>{.tag = 6, .format = 2, .uses_lease_clock = true,
     .validate = validate_lease_grant, .encode = lease_grant_fields, .decode = lease_grant_fields,
-    .apply = method<&BatchBuilder::grant>},
+    .apply = method<&LeasePart::grant>},
   Row<LeaseRevokeRequest>{.tag = 7, .format = 2, .uses_lease_clock = true, .frees_space = always,
     .reads_stored_rows = always, .encode = lease_revoke_fields, .decode = lease_revoke_fields,
-    .apply = method<&BatchBuilder::revoke>},
+    .apply = method<&KeyPart::revoke>},
   // Counts as freeing space: no client must lose its lease because a disk is full.
   Row<LeaseRenewRequest>{.tag = 8, .format = 2, .uses_lease_clock = true, .frees_space = always,
     .encode = lease_renew_fields, .decode = lease_renew_fields,
@@ -374,7 +379,7 @@ constexpr std::tuple command_rows{
   // Counts as freeing space: a full disk must not keep a prefix fenced.
   Row<FenceRequest>{.tag = 15, .format = 7, .uses_lease_clock = true, .frees_space = always,
     .reads_stored_rows = always, .validate = validate_fence,
-    .encode = fence_fields, .decode = fence_fields, .apply = method<&BatchBuilder::set_fence>},
+    .encode = fence_fields, .decode = fence_fields, .apply = method<&FencePart::set_fence>},
   Row<FencedTxnRequest>{.tag = 16, .format = 7,
     .frees_space = [](const FencedTxnRequest& m) { return txn_has_no_put(m.txn); },
     .reads_stored_rows = [](const FencedTxnRequest& m) { return txn_reads_history(m.txn); },
@@ -382,16 +387,17 @@ constexpr std::tuple command_rows{
       return validate_fenced_prefix(m.prefix).and_then([&m] { return validate(m.txn); }); },
     .etcd_size = fenced_txn_bytes,
     .encode = fenced_txn_fields, .decode = fenced_txn_fields,
-    .apply = [](BatchBuilder& builder, const FencedTxnRequest& m) { return builder.txn(m.txn); }},
+    .apply = [](BatchBuilder& builder, const FencedTxnRequest& m) {
+      return builder.part<KeyPart>().txn(m.txn); }},
   // Counts as freeing space: a full cluster can be switched over.
   Row<RoleRequest>{.tag = 17, .format = 8, .uses_lease_clock = true, .frees_space = always,
     .reads_stored_rows = always, .validate = validate_role_change,
-    .encode = role_fields, .decode = role_fields, .apply = method<&BatchBuilder::change_role>},
+    .encode = role_fields, .decode = role_fields, .apply = method<&ReplayPart::change_role>},
   Row<ReplayRequest>{.tag = 18, .format = 8, .uses_lease_clock = true,
     .frees_space = [](const ReplayRequest& m) { return m.frees_space; },
     .reads_stored_rows = always, .validate = validate_replay,
     .etcd_size = [](const ReplayRequest& m) { return m.data.size(); },
-    .encode = replay_fields, .decode = replay_fields, .apply = method<&BatchBuilder::replay>},
+    .encode = replay_fields, .decode = replay_fields, .apply = method<&ReplayPart::replay>},
   // Store::erase_some() applies this one too.
   Row<ReplayEraseRequest>{.tag = 19, .format = 8, .frees_space = always,
     .validate = [](const ReplayEraseRequest& m) { return validate_erase(m.erase); },

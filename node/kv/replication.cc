@@ -72,8 +72,8 @@ Result<void> check_role(ClusterRole role, const Request& request) {
   return passes ? Result<void>() : tl::unexpected(refusal_of(role));
 }
 
-ReplicationStatus status_of(const State& state, const auth::Policy& policy, ClusterId self) {
-  const Replication* record = policy.replication();
+ReplicationStatus status_of(const State& state, const auth::Policy& policy,
+                            const Replication* record, ClusterId self) {
   ASPEN_ASSERT(state.standby.has_value() == (record != nullptr));
   return {state.revision, state.compact_revision, state.standby.value_or(StandbyState()),
           record != nullptr ? *record : Replication{{{self}}}, policy.settings().version()};
@@ -118,11 +118,11 @@ bool continues(const Timelines& theirs, const Timelines& own, Revision revision)
       [revision](const Timeline& each) { return each.nonce != 0 && each.after >= revision; });
 }
 
-Result<bool> check_step(const State& state, const auth::Policy& policy, const ReplayStep& step) {
+Result<bool> check_step(const State& state, const Replication* record, const ReplayStep& step) {
   if (state.role() == ClusterRole::primary) return tl::unexpected(errors::session_lost);
-  ASPEN_ASSERT(policy.replication() != nullptr);
+  ASPEN_ASSERT(record != nullptr);
   const std::uint64_t next = state.standby->sequence + 1;
-  if (step.session == 0 || step.session != policy.replication()->session || step.sequence > next)
+  if (step.session == 0 || step.session != record->session || step.sequence > next)
     return tl::unexpected(errors::session_lost);
   return step.sequence == next;
 }

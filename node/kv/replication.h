@@ -31,7 +31,7 @@ inline constexpr Revision failover_bump_max = 1'000'000'000'000'000;
 [[nodiscard]] Result<void> check_role(ClusterRole role, const Request& request);
 
 [[nodiscard]] ReplicationStatus status_of(const State& state, const auth::Policy& policy,
-                                          ClusterId self);
+                                          const Replication* record, ClusterId self);
 // Nothing unless the cluster has the final state of its last timeline.
 [[nodiscard]] std::optional<DemotionToken> token_of(const ReplicationStatus& status);
 
@@ -53,7 +53,7 @@ struct StandbyLag {
 [[nodiscard]] bool continues(const Timelines& theirs, const Timelines& own, Revision revision);
 
 // False: the step was applied already. Possible errors: session_lost.
-[[nodiscard]] Result<bool> check_step(const State& state, const auth::Policy& policy,
+[[nodiscard]] Result<bool> check_step(const State& state, const Replication* record,
                                       const ReplayStep& step);
 
 // Precondition: State::standby is set. Possible errors: io_error, corrupt.

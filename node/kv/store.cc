@@ -92,14 +92,13 @@ Result<Store> Store::open(StateStore& state, std::size_t recent_bytes) {
   if (store.state_.has_fences) {
     auto fences = read_fences(state);
     if (!fences) return tl::unexpected(fences.error());
-    store.auth_.policy =
-        std::make_shared<auth::Policy>(store.auth_.policy->with_fences(*std::move(fences)));
+    store.auth_.fencing.fences = std::make_shared<auth::Fences>(*std::move(fences));
   }
   if (store.state_.standby) {
     auto record = read_replication(state);
     if (!record) return tl::unexpected(record.error());
-    store.auth_.policy =
-        std::make_shared<auth::Policy>(store.auth_.policy->with_replication(*std::move(record)));
+    store.auth_.fencing.replication = std::make_shared<Replication>(*std::move(record));
+    store.auth_.fencing.role = store.state_.role();
   }
   ASPEN_ASSERT(store.state_.cleaned_revision <= store.state_.compact_revision);
   ASPEN_ASSERT(store.state_.compact_revision <= store.state_.revision);
@@ -111,13 +110,15 @@ Result<Applied> Store::apply(std::span<const Entry> entries) {
   ASPEN_ASSERT(entries.front().id.index == state_.applied.index + 1);
   ASPEN_ASSERT(entries.front().id.term >= state_.applied.term);
   if (is_erasure(entries.front())) return erase_some(entries.front());
-  BatchBuilder builder(*store_, state_, {known_, ends_, auth_});
-  builder.batch().reserve((entries.size() + 1) * put_rows_bytes);
+  BatchDraft draft{*store_, state_};
+  BatchBuilder builder(draft, {known_, ends_, auth_});
+  draft.rows.reserve((entries.size() + 1) * put_rows_bytes);
   Applied applied;
   std::optional<AppliedConfig> config;
   for (const Entry& entry : entries) {
-    const bool full = builder.memory_bytes() >= limits::apply_batch_bytes_max ||
-                      builder.response_bytes() >= limits::apply_batch_responses_bytes_max;
+    const bool full =
+        draft.memory_bytes >= limits::apply_batch_bytes_max ||
+        builder.part<KeyPart>().response_bytes() >= limits::apply_batch_responses_bytes_max;
     // The end of a base copy replaces the history, so no change may share its batch.
     const bool copying = state_.role() == ClusterRole::copying;
     if (full || (copying != (builder.state().role() == ClusterRole::copying))) break;
@@ -132,25 +133,26 @@ Result<Applied> Store::apply(std::span<const Entry> entries) {
     ++applied.entries;
   }
   ASPEN_ASSERT(applied.entries > 0);
-  if (config) builder.batch().put(layout::config_row, encode(*config));
+  if (config) draft.rows.put(layout::config_row, encode(*config));
   builder.finish();
-  if (const auto written = store_->write(builder.batch()); !written) {
+  if (const auto written = store_->write(draft.rows); !written) {
     return tl::unexpected(written.error());
   }
   applied.history.first = state_.revision + 1;
   const bool copied = state_.role() == ClusterRole::copying;
   state_ = builder.state();
   applied.history.last = state_.revision;
-  applied.history.rows = std::move(builder.batch());
-  remember(builder.overlay(), applied.history);
+  applied.history.rows = std::move(draft.rows);
+  remember(builder.part<KeyPart>().overlay(), applied.history);
   if (copied) {
     // Its rows are no changes. Watches read the history from the store.
     applied.history = {};
     known_.clear();
   }
-  ends_.follow(builder.leases());
-  auth_.policy = builder.policy();
-  auth_.follow(builder.usage());
+  ends_.follow(builder.part<LeasePart>().changes());
+  auth_.policy = builder.part<AccessPart>().policy();
+  auth_.fencing = builder.fencing();
+  auth_.follow(builder.part<QuotaPart>().changes());
   if (config) config_ = std::move(config);
   return applied;
 }
@@ -227,14 +229,14 @@ Result<bool> Store::check_erase(const Command& command) const {
   const Result<void> allowed = rights_of(*auth_.policy, command).and_then([&](auto&& rights) {
     return rights.permit(footprint_of(request))
         .and_then([&] { return check_role(state_.role(), request); })
-        .and_then([&] { return check_fences(*auth_.policy, request, rights); });
+        .and_then([&] { return check_fences(auth_.fencing.fences.get(), request, rights); });
   });
   const auto* replayed = std::get_if<ReplayEraseRequest>(&request);
   if (!allowed || replayed == nullptr) return allowed.map([] { return true; });
   // The batch before it has made the cluster a standby, and has ended any demotion token.
   const bool follows =
-      state_.role() == ClusterRole::standby && auth_.policy->replication()->nonce == 0;
-  const Result<bool> is_next = check_step(state_, *auth_.policy, replayed->step);
+      state_.role() == ClusterRole::standby && auth_.fencing.replication->nonce == 0;
+  const Result<bool> is_next = check_step(state_, auth_.fencing.replication.get(), replayed->step);
   return is_next.value_or(false) && !follows ? tl::unexpected(errors::diverged) : is_next;
 }
 

@@ -26,7 +26,8 @@ struct Site {
     return response ? Error{} : response.error();
   }
   ReplicationStatus status() {
-    return status_of(machine.store().state(), *machine.store().auth().policy, id);
+    return status_of(machine.store().state(), *machine.store().auth().policy,
+                     machine.store().auth().fencing.replication.get(), id);
   }
   Error change(RoleRequest request) {
     request.self = id;

@@ -160,9 +160,8 @@ void Pipeline::audit_when_done(PendingRequest& pending, const RequestContext& co
 }
 
 std::string Pipeline::name_primary(const Error& refusal) const {
-  const auth::PolicyPtr policy =
-      security_.policy != nullptr ? security_.policy->current() : nullptr;
-  const Replication* record = policy != nullptr ? policy->replication() : nullptr;
+  const auto record =
+      security_.policy != nullptr ? security_.policy->fencing().replication : nullptr;
   if (record == nullptr || record->source.empty()) return "";
   const std::string source = printable(record->source);
   if (refusal == kv::errors::is_demoted) return "; the next primary is at " + source;

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "node/api/pipeline/watch_session.h"
+#include "node/auth/fences.h"
 #include "node/auth/policy.h"
 #include "node/base/bytes.h"
 #include "node/base/error.h"
@@ -242,6 +243,7 @@ struct LogIn {
 struct AuthView {
   auth::PolicyPtr policy;  // all of it: the handler shows only what the scope allows
   std::map<auth::RoleId, auth::Usage> usage{};
+  auth::FencesPtr fences{};
 };
 // Linearizable. With the scope `status`, a member that is far behind gives up early. Possible
 // errors of that scope: those of known_policy.h, uninitialised, shutting_down, overloaded.

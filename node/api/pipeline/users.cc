@@ -58,7 +58,7 @@ void ReplicaBackend::dispatch(ReadAuth&& request, const RequestContext& context,
     if (!allowed) return done(tl::unexpected(allowed.error()));
     const replica::ReplyHeader& header = reply->header;
     done(Reply<AuthView>{{header.cluster, header.member, header.revision, header.term},
-                         {std::move(state.policy), std::move(state.usage)}});
+                         {std::move(state.policy), std::move(state.usage), state.fencing.fences}});
   };
   parts_.raft.ask_from_outside(replica::Read{operation, deadline}, std::move(finish));
 }

@@ -128,7 +128,7 @@ void set_fence(const Clock& clock, const CallPtr& call, const aspen::v1::SetFenc
   if (state != auth::Fence::State::none || given.token() != 0)
     return serve<aspen::v1::SetFenceResponse>(call, kv::FenceRequest(asked), no_body);
   submit(call, pipeline::ReadAuth{}, [call, asked, now = clock.wall()](const auto& view) {
-    const auth::Fences* fences = view.body.policy->fences();
+    const auth::Fences* fences = view.body.fences.get();
     const auth::Fence* fence =
         fences != nullptr ? fences->overlapping({asked.fence.prefix, {}}) : nullptr;
     if (fence == nullptr || fence->state != auth::Fence::State::moved ||
@@ -142,8 +142,8 @@ void set_fence(const Clock& clock, const CallPtr& call, const aspen::v1::SetFenc
 
 void list_fences(const CallPtr& call, const aspen::v1::ListFencesRequest&) {
   const auto encode = [](const pipeline::AuthView& view, auto& out) {
-    if (view.policy->fences() == nullptr) return;
-    for (const auth::Fence& fence : view.policy->fences()->fences) {
+    if (view.fences == nullptr) return;
+    for (const auth::Fence& fence : view.fences->fences) {
       aspen::v1::Fence& each = *out.add_fences();
       each.set_prefix(fence.prefix);
       each.set_state(static_cast<aspen::v1::FenceState>(fence.state));

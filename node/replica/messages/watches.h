@@ -5,6 +5,7 @@
 #include <memory>
 #include <variant>
 
+#include "node/auth/fencing.h"
 #include "node/kv/history.h"
 #include "node/port/watch.h"
 #include "node/replica/messages/client.h"
@@ -33,6 +34,7 @@ struct StateChanged {
   Instant applied_at{};
   auth::PolicyPtr policy{};              // after these changes; null: as before
   std::shared_ptr<const void> charge{};  // counts `history` until the message is handled
+  auth::Fencing fencing{};               // after these changes
 };
 // Of a client, by way of its WatchStream.
 struct CancelWatch {

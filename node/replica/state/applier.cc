@@ -253,17 +253,22 @@ bool Applier::apply_once(Context& context) noexcept {
 void Applier::tell_watches(kv::History&& history) noexcept {
   if (!tells_ || damaged_) return;
   const auth::PolicyPtr& policy = store_->auth().policy;
-  const Told now{store_->revision(), store_->compact_revision(), policy};
+  const Told now{store_->revision(), store_->compact_revision(), policy, store_->auth().fencing};
   if (now == told_) return;
   std::shared_ptr<const void> charge = charge_history(untold_, history);
-  if (parts_.watches.tell(StateChanged{
-          charge != nullptr ? std::move(history) : kv::History(), now.revision, now.compacted,
-          parts_.clock.now(), policy == told_.policy ? nullptr : policy, std::move(charge)})) {
+  if (parts_.watches.tell(StateChanged{charge != nullptr ? std::move(history) : kv::History(),
+                                       now.revision, now.compacted, parts_.clock.now(),
+                                       policy == told_.policy ? nullptr : policy, std::move(charge),
+                                       now.fencing})) {
     told_ = now;
   }
 }
 
 void Applier::publish_policy() noexcept {
+  if (published_ == nullptr || published_fencing_ != store_->auth().fencing) {
+    published_fencing_ = store_->auth().fencing;
+    parts_.policy->publish(published_fencing_);
+  }
   if (published_ == store_->auth().policy) return;
   published_ = store_->auth().policy;
   parts_.policy->publish(published_);
@@ -369,11 +374,12 @@ void Applier::serve(std::vector<PendingRead>& reads, const ExecuteReads& asked) 
 // A read of one key is done here; whatever may take longer gets a snapshot of its own.
 void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept {
   const auth::Policy& policy = *store_->auth().policy;
+  const auth::Fencing& fencing = store_->auth().fencing;
   if (policy.enabled() && !mutant_active(Mutant::read_not_checked)) {
     const auto allowed = auth::authorize(policy, read.caller.get(), keys_of(read.operation));
     if (!allowed) return read.responder.fail(allowed.error());
   }
-  if (const auth::Fences* fences = policy.fences()) {
+  if (const auth::Fences* fences = fencing.fences.get()) {
     const Result<void> open = fences->permit(keys_of(read.operation));
     if (!open) return read.responder.fail(open.error());
   }
@@ -384,11 +390,12 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
     history_hold_.pulled(*pull, parts_.clock.now());
   }
   if (std::holds_alternative<ReplicationRead>(read.operation)) {
-    return read.responder.reply(
-        ReadReply{header(asked.term), kv::status_of(store_->state(), policy, parts_.cluster)});
+    return read.responder.reply(ReadReply{
+        header(asked.term),
+        kv::status_of(store_->state(), policy, fencing.replication.get(), parts_.cluster)});
   }
   if (const auto* users = std::get_if<AuthRead>(&read.operation)) {
-    kv::AuthState state{store_->auth().policy};
+    kv::AuthState state{store_->auth().policy, {}, fencing};
     if (users->with_usage) state.usage = store_->auth().usage;
     return read.responder.reply(ReadReply{header(asked.term), std::move(state)});
   }

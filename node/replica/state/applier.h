@@ -79,6 +79,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
     kv::Revision revision = 0;
     kv::Revision compacted = 0;
     auth::PolicyPtr policy{};
+    auth::Fencing fencing{};
     friend bool operator==(const Told&, const Told&) noexcept = default;
   };
   // To the RaftActor.
@@ -128,6 +129,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   HistoryHold history_hold_;
   std::shared_ptr<MemoryBudget> untold_;  // changes in the WatchActor's mailbox
   auth::PolicyPtr published_;
+  auth::Fencing published_fencing_;
   std::optional<kv::Store> store_;  // absent: the state was damaged at the start
   Index committed_;                 // may be applied up to here
   std::deque<Entry> entries_;       // contiguous, the next ones after what is applied, if loaded

@@ -102,7 +102,7 @@ void WatchActor::open(Opening&& opening, Context& context) noexcept {
 
 void WatchActor::on(StateChanged&& message, Context& context) noexcept {
   const bool changes = !message.history.empty();
-  if (message.policy != nullptr) watches_.follow(std::move(message.policy));
+  watches_.follow(std::move(message.policy), std::move(message.fencing.fences));
   check(watches_.changed(std::move(message.history), message.revision, message.compact_revision),
         context);
   told_ = true;

@@ -51,10 +51,6 @@ kv::Revision first_untold(kv::Revision revision) {
   return revision;
 }
 
-kv::Revision prefix_floor(const auth::Policy& policy, auth::KeyRange range) {
-  return policy.fences() == nullptr ? 0 : policy.fences()->floor_of(range);
-}
-
 // False if the user may have been deleted in between. A snapshot skips changes, and a user who was
 // deleted and added again looks like one with a new password, unless that was the very next change.
 bool is_same_user(const auth::Policy& before, const auth::Policy& after, const std::string& name) {
@@ -181,8 +177,8 @@ Result<std::vector<auth::RoleId>> Watches::admit(const WatchSpec& spec) const {
   if (!rights->covers(auth::Mode::read, {spec.key, spec.range_end})) {
     return tl::unexpected(auth::errors::permission_denied);
   }
-  if (const auth::Fences* fences = policy_->fences()) {
-    const Result<void> open = fences->permit({.reads = {{spec.key, spec.range_end}}});
+  if (fences_ != nullptr) {
+    const Result<void> open = fences_->permit({.reads = {{spec.key, spec.range_end}}});
     if (!open) return tl::unexpected(open.error());
   }
   std::vector<auth::RoleId> roles;
@@ -197,14 +193,17 @@ Result<std::vector<auth::RoleId>> Watches::admit(const WatchSpec& spec) const {
   return roles;
 }
 
-void Watches::follow(auth::PolicyPtr policy) {
+void Watches::follow(auth::PolicyPtr policy, auth::FencesPtr fences) {
+  if (policy == nullptr && fences == fences_) return;
+  if (policy == nullptr) policy = policy_;
+  const auth::FencesPtr fences_before = std::exchange(fences_, std::move(fences));
   // A standby's base copy brings other users, and may keep the version.
   const bool withdrawn = policy->withdrawn_at() != policy_->withdrawn_at() ||
                          policy->settings().token_key != policy_->settings().token_key;
   const auth::PolicyPtr before = std::exchange(policy_, std::move(policy));
   const bool check_rights =
       withdrawn && policy_->enabled() && !mutant_active(Mutant::watch_outlives_right);
-  const bool check_fences = policy_->fences() != nullptr && policy_->fences() != before->fences();
+  const bool check_fences = fences_ != nullptr && fences_ != fences_before;
   if (!check_rights && !check_fences) return;
   for (const auto& [id, stream] : streams_) {
     for (auto at = stream->watches.begin(); at != stream->watches.end();) {
@@ -214,15 +213,15 @@ void Watches::follow(auth::PolicyPtr policy) {
       const auth::KeyRange range{watch.range.begin, end};
       Result<void> allowed;
       if (check_rights) allowed = may_go_on(*before, *policy_, watch.caller.get(), range);
-      if (allowed && check_fences) allowed = policy_->fences()->permit({.reads = {range}});
+      if (allowed && check_fences) allowed = fences_->permit({.reads = {range}});
       if (!allowed) {
         WatchMessage message{watch.id, revision_};
         message.cancelled = true;
         message.refusal = allowed.error();
         remove(*stream, checked);
         send(*stream, std::move(message));
-      } else if (const Revision floor = prefix_floor(*policy_, range);
-                 floor > prefix_floor(*before, range) && floor > watch.next) {
+      } else if (const Revision floor = prefix_floor(fences_, range);
+                 floor > prefix_floor(fences_before, range) && floor > watch.next) {
         cancel_compacted(watch, floor);
       }
     }
@@ -266,7 +265,7 @@ void Watches::create(StreamId id, WatchSpec&& spec, Instant now) {
   message.created = true;
   send(*stream, std::move(message));
   const bool past = spec.start_revision > 0 && spec.start_revision <= revision_;
-  const Revision floor = prefix_floor(*policy_, {spec.key, spec.range_end});
+  const Revision floor = prefix_floor(fences_, {spec.key, spec.range_end});
   if (spec.start_revision > 0 && spec.start_revision < floor)
     return cancel_compacted(placed, floor);
   if (past && spec.start_revision < compacted_) return cancel_compacted(placed, compacted_);

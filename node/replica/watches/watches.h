@@ -24,6 +24,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/auth/fences.h"
 #include "node/auth/policy.h"
 #include "node/base/time.h"
 #include "node/kv/history.h"
@@ -50,7 +51,8 @@ class Watches {
 
   // Cancels the watches whose callers lack the right under this policy, and those of a prefix that
   // has moved or was restored. Call it before the changes that were applied with it.
-  void follow(auth::PolicyPtr policy);
+  // A null `policy` is the one before.
+  void follow(auth::PolicyPtr policy, auth::FencesPtr fences = nullptr);
 
   // Every message from now on carries this term, or a higher one that was set before.
   void raise_term(Term term) noexcept { term_ = std::max(term_, term); }
@@ -199,6 +201,7 @@ class Watches {
   std::size_t lagging_ = 0;
   std::uint64_t events_ = 0;
   auth::PolicyPtr policy_ = std::make_shared<auth::Policy>();
+  auth::FencesPtr fences_;
   std::map<auth::RoleId, std::uint64_t> watches_by_role_;
 
   Revision revision_ = 0;  // told to all that keep up

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "node/base/assert.h"
-#include "node/kv/batch_builder.h"
+#include "node/kv/batch/key_part.h"
 #include "node/kv/errors.h"
 
 // Transactions: all compares, nested ones included, are evaluated against the state before the
@@ -13,7 +13,7 @@
 // bounded by limits::txn_depth_max (the decoder).
 namespace aspen::kv {
 
-class BatchBuilder::Path {
+class KeyPart::Path {
  public:
   // The position of a transaction whose choice is not made yet.
   [[nodiscard]] std::size_t reserve() {
@@ -39,7 +39,7 @@ class BatchBuilder::Path {
   bool succeeded_ = false;
 };
 
-Result<TxnResponse> BatchBuilder::txn(const TxnRequest& request) {
+Result<TxnResponse> KeyPart::txn(const TxnRequest& request) {
   ASPEN_ASSERT(!changed());
   Path path;
   if (const auto chosen = txn_choose(request, path); !chosen) {
@@ -56,7 +56,7 @@ Result<TxnResponse> BatchBuilder::txn(const TxnRequest& request) {
   return response;
 }
 
-Result<void> BatchBuilder::txn_choose(const TxnRequest& request, Path& path) const {
+Result<void> KeyPart::txn_choose(const TxnRequest& request, Path& path) const {
   ASPEN_ASSERT(!changed());
   const std::size_t at = path.reserve();
   const Reading state = reading();
@@ -77,7 +77,7 @@ Result<void> BatchBuilder::txn_choose(const TxnRequest& request, Path& path) con
   return {};
 }
 
-Result<void> BatchBuilder::txn_check(const TxnRequest& request, Path& path) const {
+Result<void> KeyPart::txn_check(const TxnRequest& request, Path& path) const {
   ASPEN_ASSERT(!changed());
   for (const RequestOp& operation : path.next_branch(request)) {
     Result<void> sound;
@@ -96,8 +96,8 @@ Result<void> BatchBuilder::txn_check(const TxnRequest& request, Path& path) cons
   return {};
 }
 
-Result<void> BatchBuilder::txn_check_put(const PutRequest& request) const {
-  if (const auto lives = check_lease(request.lease); !lives) return lives;
+Result<void> KeyPart::txn_check_put(const PutRequest& request) const {
+  if (const auto lives = leases_.check_lease(request.lease); !lives) return lives;
   if (request.ignore_value || request.ignore_lease) {
     const auto known = before(request.key);
     if (!known) return tl::unexpected(known.error());
@@ -107,7 +107,7 @@ Result<void> BatchBuilder::txn_check_put(const PutRequest& request) const {
   return {};
 }
 
-Result<TxnResponse> BatchBuilder::txn_execute(const TxnRequest& request, Path& path) {
+Result<TxnResponse> KeyPart::txn_execute(const TxnRequest& request, Path& path) {
   const std::vector<RequestOp>& operations = path.next_branch(request);
   TxnResponse response;
   response.succeeded = path.succeeded();
@@ -122,7 +122,7 @@ Result<TxnResponse> BatchBuilder::txn_execute(const TxnRequest& request, Path& p
   return response;
 }
 
-Result<ResponseOp> BatchBuilder::txn_execute_one(const RequestOp& operation, Path& path) {
+Result<ResponseOp> KeyPart::txn_execute_one(const RequestOp& operation, Path& path) {
   const auto as_operation = [](auto&& result) -> Result<ResponseOp> {
     if (!result) return tl::unexpected(result.error());
     return ResponseOp{std::move(*result)};

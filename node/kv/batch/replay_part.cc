@@ -1,40 +1,48 @@
-// The commands that change a cluster's role, and those that replay its source on a standby.
+#include "node/kv/batch/replay_part.h"
+
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <memory>
+#include <span>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "node/auth/codec.h"
 #include "node/base/assert.h"
 #include "node/base/key_prefix.h"
-#include "node/base/limits.h"
-#include "node/kv/batch_builder.h"
 #include "node/kv/errors.h"
 #include "node/kv/floor.h"
+#include "node/kv/lineage.h"
 #include "node/kv/read_state.h"
 #include "node/kv/replication.h"
 
 namespace aspen::kv {
+namespace {
 
-void BatchBuilder::write_replication(Replication record) {
-  ASPEN_ASSERT(state_.standby.has_value());
-  if (policy_->replication() != nullptr && *policy_->replication() == record) return;
-  batch_.put(layout::replication_row, auth::encode(record));
-  rights_ = {};  // they point into the policy
-  policy_ = std::make_shared<auth::Policy>(policy_->with_replication(std::move(record)));
+template <class Named>
+bool has_ascending_names(const std::vector<Named>& all) {
+  return std::ranges::adjacent_find(all, std::greater_equal(), &Named::name) == all.end();
 }
 
-Result<void> BatchBuilder::check_empty() {
-  ASPEN_ASSERT(leases_.empty());
-  const auto first =
-      range({.key = prefix_start(""), .range_end = prefix_end(""), .limit = 1, .keys_only = true});
-  if (!first) return tl::unexpected(first.error());
-  if (!first->kvs.empty() || ends_.size() > 0) return tl::unexpected(errors::not_empty);
-  return {};
+Result<auth::Update> policy_of(const ReplicationBatch& batch) {
+  Result<auth::Update> policy = auth::decode<auth::Update>(batch.policy);
+  if (!policy) return tl::unexpected(errors::invalid_batch);
+  const bool unused = !policy->settings.enabled && policy->users.empty() && policy->roles.empty();
+  if (!has_ascending_names(policy->users) || !has_ascending_names(policy->roles) ||
+      !(policy->settings.in_use() || unused) || batch.token_key.size() != auth::token_key_bytes)
+    return tl::unexpected(errors::invalid_batch);
+  ASPEN_ASSERT(policy->withdraws);
+  return policy;
 }
 
-Result<ReplicationResponse> BatchBuilder::change_role(const RoleRequest& request) {
+}  // namespace
+
+Result<ReplicationResponse> ReplayPart::change_role(const RoleRequest& request) {
   using enum RoleRequest::Action;
-  ReplicationStatus next = status_of(state_, *policy_, request.self);
+  ReplicationStatus next = status_of(state_, *access_.policy(), record_.get(), request.self);
   const Result<bool> changes = check_role_change(next, request);
   if (!changes) return tl::unexpected(changes.error());
   if (!*changes) return ReplicationResponse{state_.revision};
@@ -61,13 +69,13 @@ Result<ReplicationResponse> BatchBuilder::change_role(const RoleRequest& request
   state_.standby = next.standby;
   erase_staged_parts(batch_);
   write_replication(std::move(next.record));
-  ASPEN_ASSERT(!changed());
+  ASPEN_ASSERT(!keys_.changed());
   return ReplicationResponse{state_.revision};
 }
 
-Result<ReplicationResponse> BatchBuilder::replay(const ReplayRequest& request) {
-  ASPEN_ASSERT(overlay_.empty());
-  const Result<bool> is_next = check_step(state_, *policy_, request.step);
+Result<ReplicationResponse> ReplayPart::replay(const ReplayRequest& request) {
+  ASPEN_ASSERT(keys_.overlay().empty());
+  const Result<bool> is_next = check_step(state_, record_.get(), request.step);
   if (!is_next) return tl::unexpected(is_next.error());
   if (!*is_next) return ReplicationResponse{state_.revision};
   memory_bytes_ += request.data.size();
@@ -78,12 +86,28 @@ Result<ReplicationResponse> BatchBuilder::replay(const ReplayRequest& request) {
         [this](ReplicationBatch&& batch) { return replay_batch(std::move(batch)); });
     if (!applied) return tl::unexpected(applied.error());
   }
-  ASPEN_ASSERT(!changed());
+  ASPEN_ASSERT(!keys_.changed());
   ++state_.standby->sequence;
   return ReplicationResponse{state_.revision};
 }
 
-Result<ReplicationBatch> BatchBuilder::assemble(const ReplayRequest& last) {
+void ReplayPart::write_replication(Replication record) {
+  ASPEN_ASSERT(state_.standby.has_value());
+  if (record_ != nullptr && *record_ == record) return;
+  batch_.put(layout::replication_row, auth::encode(record));
+  record_ = std::make_shared<Replication>(std::move(record));
+}
+
+Result<void> ReplayPart::check_empty() {
+  ASPEN_ASSERT(leases_.changes().empty());
+  const auto first = keys_.range(
+      {.key = prefix_start(""), .range_end = prefix_end(""), .limit = 1, .keys_only = true});
+  if (!first) return tl::unexpected(first.error());
+  if (!first->kvs.empty() || leases_.ends().size() > 0) return tl::unexpected(errors::not_empty);
+  return {};
+}
+
+Result<ReplicationBatch> ReplayPart::assemble(const ReplayRequest& last) {
   ASPEN_ASSERT(!last.more && last.part < replay_parts_max);
   if (last.part == 0) return decode_batch(last.data);
   std::string text;
@@ -97,7 +121,7 @@ Result<ReplicationBatch> BatchBuilder::assemble(const ReplayRequest& last) {
   return decode_batch(text += last.data);
 }
 
-Result<void> BatchBuilder::replay_batch(ReplicationBatch&& batch) {
+Result<void> ReplayPart::replay_batch(ReplicationBatch&& batch) {
   using enum ReplicationBatch::Kind;
   ASPEN_ASSERT(state_.role() != ClusterRole::primary);
   if (batch.after != state_.revision) return tl::unexpected(errors::diverged);
@@ -111,9 +135,9 @@ Result<void> BatchBuilder::replay_batch(ReplicationBatch&& batch) {
   return {};
 }
 
-Result<void> BatchBuilder::replay_changes(ReplicationBatch& batch) {
+Result<void> ReplayPart::replay_changes(ReplicationBatch& batch) {
   ASPEN_ASSERT(batch.after == state_.revision);
-  if (!continues(batch.source.timelines, policy_->replication()->timelines, state_.revision))
+  if (!continues(batch.source.timelines, record_->timelines, state_.revision))
     return tl::unexpected(errors::diverged);
   // A sync reads the keys of leases from the view.
   if (!batch.erase.key.empty() || (batch.sync.present && !batch.changes.empty()))
@@ -121,12 +145,12 @@ Result<void> BatchBuilder::replay_changes(ReplicationBatch& batch) {
   Result<void> done = replay_policy(batch);
   if (done && batch.sync.present) done = replay_sync(batch.sync);
   for (const ReplicatedLease& each : batch.leases) {
-    if (done) done = keep_lease(each.id, each.ttl_s);
+    if (done) done = leases_.keep_lease(each.id, each.ttl_s);
   }
   for (auto first = batch.changes.begin(); done && first != batch.changes.end();) {
     const auto end = std::ranges::upper_bound(first, batch.changes.end(), first->mod_revision, {},
                                               &KeyValue::mod_revision);
-    done = replay_revision({std::exchange(first, end), end});
+    done = keys_.replay_revision({std::exchange(first, end), end});
   }
   if (!done) return done;
   ASPEN_ASSERT(state_.revision <= batch.through);
@@ -140,51 +164,9 @@ Result<void> BatchBuilder::replay_changes(ReplicationBatch& batch) {
   return {};
 }
 
-// The source has checked quotas and limits. A large delete that comes key by key takes a little
-// more memory here than a command may.
-Result<void> BatchBuilder::replay_revision(std::span<KeyValue> changes) {
-  const Revision before = std::exchange(state_.revision, changes.front().mod_revision - 1);
-  ASPEN_ASSERT(before <= state_.revision);
-  const std::size_t operations = batch_.size();
-  begin_revision(2 * limits::change_bytes_max);
-  Result<void> done;
-  for (KeyValue& change : changes) {
-    if (done) done = replay_change(change);
-  }
-  ASPEN_ASSERT(changed() || !done);
-  sub_ = 0;
-  state_.revision = done ? next_revision() : before;
-  if (!done) {
-    overlay_.roll_back();
-    batch_.truncate(operations);
-    return done;
-  }
-  book_charges();
-  memory_bytes_ += changes_.taken();
-  return {};
-}
-
-Result<void> BatchBuilder::replay_change(KeyValue& change) {
-  ASPEN_ASSERT(change.mod_revision == next_revision());
-  const auto known = before(change.key);
-  if (!known) return tl::unexpected(known.error());
-  // The key need not exist: the history may omit a put that the same revision deletes.
-  if (change.version == 0)
-    return write_tombstone(change.key, known->live ? known->meta : layout::Meta());
-  const layout::Meta meta{known->live ? known->meta.create : change.mod_revision,
-                          change.mod_revision, known->live ? known->meta.version + 1 : 1,
-                          change.lease};
-  if (meta.create != change.create_revision || meta.version != change.version)
-    return tl::unexpected(errors::diverged);
-  if (const auto kept = change.lease == 0 ? Result<void>() : keep_lease(change.lease, 0); !kept)
-    return kept;
-  ASPEN_ASSERT(meta.version > 0);
-  return write_version(change.key, *known, meta, Bytes::adopt(std::move(change.value)));
-}
-
-void BatchBuilder::note_source(const ReplicationBatch& batch) {
+void ReplayPart::note_source(const ReplicationBatch& batch) {
   const SourceState& source = batch.source;
-  Replication record = *policy_->replication();
+  Replication record = *record_;
   const std::size_t known = record.timelines.size();
   ASPEN_ASSERT(known <= source.timelines.size());
   for (const Timeline& each : std::span(source.timelines).subspan(known)) {
@@ -193,7 +175,7 @@ void BatchBuilder::note_source(const ReplicationBatch& batch) {
   }
   if (record.timelines.size() > known || batch.through > batch.after) record.nonce = 0;
   const bool same = record.timelines == source.timelines && state_.revision == source.revision &&
-                    policy_->settings().version() == source.policy_version;
+                    access_.policy()->settings().version() == source.policy_version;
   if (batch.sync.present && same && source.nonce != 0) record.nonce = source.nonce;
   StandbyState& standby = *state_.standby;
   standby.role = ClusterRole::standby;
@@ -205,7 +187,7 @@ void BatchBuilder::note_source(const ReplicationBatch& batch) {
 
 // The revision stays until the copy ends. Until then the rows contradict each other, and nothing
 // reads or audits them.
-Result<void> BatchBuilder::begin_copy(const ReplicationBatch& batch) {
+Result<void> ReplayPart::begin_copy(const ReplicationBatch& batch) {
   if (batch.policy.empty()) return tl::unexpected(errors::invalid_batch);
   if (const auto replaced = replay_policy(batch); !replaced) return replaced;
   for (const char table : copied_tables)
@@ -214,22 +196,22 @@ Result<void> BatchBuilder::begin_copy(const ReplicationBatch& batch) {
   state_.large_deletes = 0;
   state_.standby->role = ClusterRole::copying;
   state_.standby->source_revision = batch.source.revision;
-  const Replication& record = *policy_->replication();
+  const Replication& record = *record_;
   ASPEN_ASSERT(record.session != 0);
   write_replication({batch.source.timelines, 0, record.session, record.source});
   return {};
 }
 
-Result<void> BatchBuilder::end_copy(const ReplicationBatch& batch) {
+Result<void> ReplayPart::end_copy(const ReplicationBatch& batch) {
   ASPEN_ASSERT(state_.role() == ClusterRole::copying);
   const Result<State> copied = parse_state(batch.state_row);
   const Revision former = state_.revision;
   const bool later = copied && (former == revision_initial || copied->revision > former);
   if (!later || copied->erasing || copied->revision != batch.through || !batch.sync.present ||
-      batch.source.timelines != policy_->replication()->timelines)
+      batch.source.timelines != record_->timelines)
     return tl::unexpected(errors::invalid_batch);
-  for (const auth::Role* role : policy_->roles()) {
-    const auto counted = recount(auth::Role{role->name, role->id}, role->limits);
+  for (const auth::Role* role : access_.policy()->roles()) {
+    const auto counted = quotas_.recount(auth::Role{role->name, role->id}, role->limits);
     if (!counted) return counted;
   }
   if (const auto synced = replay_sync(batch.sync); !synced) return synced;
@@ -246,6 +228,62 @@ Result<void> BatchBuilder::end_copy(const ReplicationBatch& batch) {
   state_.standby->synced_ms = 0;
   note_source(batch);
   return {};
+}
+
+// Each cluster signs tokens with a key of its own. The command began the batch, so the view has
+// all keys.
+Result<void> ReplayPart::replay_policy(const ReplicationBatch& batch) {
+  if (batch.policy.empty()) return {};
+  Result<auth::Update> next = policy_of(batch);
+  if (!next) return tl::unexpected(next.error());
+  const bool copies = batch.kind == ReplicationBatch::Kind::begin_copy;
+  const auth::PolicyPtr former = access_.policy();
+  auth::Settings& settings = next->settings;
+  if (!copies && settings.version() <= former->settings().version()) return {};
+  const bool keeps_key = !copies && former->enabled();
+  settings.token_key = !settings.enabled ? ""
+                       : keeps_key       ? former->settings().token_key
+                                         : batch.token_key;
+  erase_policy_rows(*former, batch_);
+  if (copies) erase_lease_roles_rows(batch_);
+  state_.has_auth = settings.in_use();
+  if (state_.has_auth) write_rows(*next, batch_);
+  if (!state_.has_auth) *next = {};  // as a restart would find it
+  access_.replace(auth::Policy().with(std::move(*next)));
+  ASPEN_ASSERT(quotas_.changes().empty());
+  for (const auth::Role* role : former->roles()) {
+    const auth::Role* kept = access_.policy()->role(role->name);
+    if (copies || kept == nullptr || kept->id != role->id) quotas_.forget(role->id);
+  }
+  ASPEN_ASSERT(record_ != nullptr);
+  if (copies) return {};
+  for (const auth::Role* role : access_.policy()->roles()) {
+    const auth::Role* known = former->role(role->name);
+    const bool same = known != nullptr && known->id == role->id;
+    const auto counted =
+        quotas_.recount(same ? *known : auth::Role{role->name, role->id}, role->limits);
+    if (!counted) return counted;
+  }
+  return {};
+}
+
+Result<void> ReplayPart::replay_sync(const SyncState& sync) {
+  ASPEN_ASSERT(sync.present && keys_.overlay().empty());
+  auto fences = sync.fences.empty() ? auth::Fences() : auth::decode<auth::Fences>(sync.fences);
+  const auto has_roles = [](const ReplicatedLease& each) {
+    return decode_role_ids(each.roles).has_value();
+  };
+  if (!fences || !std::ranges::all_of(sync.leases, has_roles))
+    return tl::unexpected(errors::invalid_batch);
+  const auth::Fences* own = fences_.all().get();
+  if (own != nullptr ? *own != *fences : !fences->empty()) fences_.write_fences(std::move(*fences));
+  if (const auto dropped = leases_.drop_leases_except(sync.leases); !dropped) return dropped;
+  for (const ReplicatedLease& each : sync.leases) {
+    if (const auto kept = leases_.keep_lease(each.id, each.ttl_s); !kept) return kept;
+  }
+  if (state_.has_auth) quotas_.count_leases(sync.leases, leases_.changes());
+  ASPEN_ASSERT(!keys_.changed());
+  return add_to_lineage(view_, sync.lineage, batch_);
 }
 
 }  // namespace aspen::kv
