@@ -7,15 +7,15 @@
 #include <variant>
 #include <vector>
 
-#include "node/auth/codec.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/kv/batch_builder.h"
 #include "node/kv/command.h"
+#include "node/kv/command_checks.h"
+#include "node/kv/command_fields.h"
 #include "node/kv/errors.h"
 #include "node/kv/field_codec.h"
 #include "node/kv/floor.h"
-#include "node/kv/replication.h"
 #include "node/kv/validate.h"
 
 namespace aspen::kv {
@@ -27,243 +27,8 @@ constexpr std::uint8_t wide_txn_tag = 14;
 // Replaces the tag of a change of users that has_long_name().
 constexpr std::uint8_t long_name_tag = 20;
 
-// ---- the fields that follow the tag; `io` is a FieldWriter or a FieldReader
-
-constexpr auto put_fields = [](auto& io, auto& m) {
-  io.text(m.key);
-  io.value(m);
-  io.number(m.lease);
-  io.flags(m.prev_kv, m.ignore_value, m.ignore_lease);
-};
-
-constexpr auto delete_range_fields = [](auto& io, auto& m) {
-  io.text(m.key);
-  io.text(m.range_end);
-  io.flags(m.prev_kv);
-};
-
-constexpr auto range_fields = [](auto& io, auto& m) {
-  io.text(m.key);
-  io.text(m.range_end);
-  io.number(m.limit);
-  io.number(m.revision);
-  io.number(m.sort_order);
-  io.number(m.sort_target);
-  io.flags(m.serializable, m.keys_only, m.count_only);
-  io.number(m.min_mod_revision);
-  io.number(m.max_mod_revision);
-  io.number(m.min_create_revision);
-  io.number(m.max_create_revision);
-};
-
-constexpr auto compare_fields = [](auto& io, auto& m) {
-  io.number(m.result);
-  io.number(m.target);
-  io.text(m.key);
-  io.text(m.range_end);
-  io.number(m.number);
-  io.text(m.value);
-};
-
-void operation_fields(FieldWriter& io, const RequestOp& operation);
-void operation_fields(FieldReader& io, RequestOp& operation);
-
-// Depth: validate() bounds what is written, and the FieldReader what is read.
-constexpr auto txn_fields = [](auto& io, auto& m) {
-  const auto operation = [](auto& same, auto& each) { operation_fields(same, each); };
-  io.list(m.compare, io.operations_max, compare_fields);
-  io.list(m.success, io.operations_max, operation);
-  io.list(m.failure, io.operations_max, operation);
-};
-
-constexpr auto compact_fields = [](auto& io, auto& m) {
-  io.number(m.revision);
-  io.flags(m.physical);
-};
-
-constexpr auto lease_grant_fields = [](auto& io, auto& m) {
-  io.number(m.id);
-  io.number(m.ttl_s);
-  // A longer one would leave the lease clock's range.
-  io.require(m.id != 0 && m.ttl_s > 0 && m.ttl_s <= limits::lease_seconds_max);
-};
-
-constexpr auto lease_revoke_fields = [](auto& io, auto& m) { io.number(m.id); };
-
-constexpr auto lease_renew_fields = [](auto& io, auto& m) {
-  io.list(m.ids, limits::lease_renewals_max, [](auto& same, auto& id) { same.number(id); });
-};
-
-constexpr auto no_fields = [](auto& /*io*/, auto& /*m*/) {};
-
-constexpr auto erase_fields = [](auto& io, auto& m) {
-  io.text(m.key);
-  io.text(m.range_end);
-  io.require(!m.key.empty());
-};
-
-constexpr auto alarm_fields = [](auto& io, auto& m) {
-  io.flags(m.raise, m.alarm.found);
-  io.id(m.alarm.member);
-  io.byte(m.alarm.kind);
-  io.require(is_known(m.alarm.kind));
-};
-
-void encode_auth(FieldWriter& io, const AuthRequest& request) {
-  io.text(auth::encode(request.change));
-}
-
-void decode_auth(FieldReader& io, AuthRequest& request) {
-  Result<auth::Change> change = auth::decode<auth::Change>(io.in.bytes());
-  io.require(change.has_value());
-  if (change) request.change = std::move(*change);
-}
-
-Result<void> validate_fenced_prefix(const std::string& prefix) {
-  if (prefix.empty()) return tl::unexpected(errors::empty_key);
-  if (prefix.size() > limits::permission_key_bytes_max)
-    return tl::unexpected(errors::prefix_too_long);
-  return {};
-}
-
-Result<void> validate_fence(const FenceRequest& request) {
-  const auth::Fence& fence = request.fence;
-  const bool known = fence.state <= auth::Fence::State::moved;
-  const bool held = fence.token != 0 || fence.state == auth::Fence::State::none;
-  const auto [low, high] = std::minmax(request.revision_min, fence.return_revision);
-  const bool returns = (fence.return_revision == 0 && fence.frozen_at == 0) ||
-                       fence.state == auth::Fence::State::moved;
-  if (!known || !held || !returns || low < 0 || high > raised_revision_max)
-    return tl::unexpected(errors::invalid_fence);
-  return validate_fenced_prefix(fence.prefix);
-}
-
-constexpr auto fence_fields = [](auto& io, auto& m) {
-  io.text(m.fence.prefix);
-  io.byte(m.fence.state);
-  io.number(m.fence.token);
-  io.number(m.fence.return_revision);
-  io.number(m.fence.frozen_at);
-  io.number(m.revision_min);
-  io.flags(m.require_empty);
-  io.require(validate_fence(m).has_value());
-};
-
-// Whatever a put could write, a restore can write back.
-std::size_t fenced_txn_bytes(const FencedTxnRequest& request) {
-  const TxnRequest& txn = request.txn;
-  const bool single = txn.success.size() == 1 && txn.compare.empty() && txn.failure.empty();
-  const auto* put = single ? std::get_if<PutRequest>(&txn.success.front().request) : nullptr;
-  return put != nullptr ? etcd_size_bytes(*put) : etcd_size_bytes(txn);
-}
-
-constexpr auto fenced_txn_fields = [](auto& io, auto& m) {
-  io.text(m.prefix);
-  io.number(m.token);
-  txn_fields(io, m.txn);
-};
-
-Result<void> validate_role_change(const RoleRequest& request) {
-  using enum RoleRequest::Action;
-  const bool bumps = request.revision_bump > 0 && request.revision_bump <= failover_bump_max;
-  const bool valid = request.action <= fail_over && request.source.size() <= source_bytes_max &&
-                     request.unix_ms >= 0 && (request.action != fail_over || bumps) &&
-                     (request.action > demote || request.nonce != 0);
-  return valid ? Result<void>() : tl::unexpected(errors::invalid_role_change);
-}
-
-constexpr auto role_fields = [](auto& io, auto& m) {
-  io.byte(m.action);
-  io.number(m.self.value);
-  io.number(m.timeline);
-  io.number(m.nonce);
-  io.number(m.unix_ms);
-  io.text(m.source);
-  io.number(m.token.cluster.value);
-  io.number(m.token.timeline);
-  io.number(m.token.revision);
-  io.number(m.token.nonce);
-  io.number(m.revision_bump);
-  io.require(validate_role_change(m).has_value());
-};
-
-Result<void> validate_replay(const ReplayRequest& request) {
-  const bool valid =
-      request.part < replay_parts_max && request.data.size() <= replay_part_bytes_max;
-  return valid ? Result<void>() : tl::unexpected(errors::invalid_batch);
-}
-
-constexpr auto replay_fields = [](auto& io, auto& m) {
-  io.number(m.step.session);
-  io.number(m.step.sequence);
-  io.number(m.part);
-  io.flags(m.more, m.frees_space);
-  io.text(m.data);
-  io.require(validate_replay(m).has_value());
-};
-
-constexpr auto replay_erase_fields = [](auto& io, auto& m) {
-  io.number(m.step.session);
-  io.number(m.step.sequence);
-  erase_fields(io, m.erase);
-};
-
-// ---- validation and traits; the checks of a transaction's operations are in validate.cc
-
-Result<void> validate_lease_grant(const LeaseGrantRequest& request) {
-  if (request.ttl_s > limits::lease_seconds_max) return tl::unexpected(errors::lease_too_long);
-  return {};
-}
-
-Result<void> validate_erase(const EraseRequest& request) {
-  if (request.key.empty()) return tl::unexpected(errors::empty_key);
-  return {};
-}
-
-Result<void> validate_alarm(const AlarmRequest& request) {
-  if (!is_known(request.alarm.kind)) return tl::unexpected(errors::unknown_alarm);
-  return {};
-}
-
-// Looks at both branches and at nested transactions. Depth: limits::txn_depth_max.
-template <class R>
-bool any_operation(const TxnRequest& request, bool (*matches)(const R&)) {
-  const auto found = [matches](const RequestOp& operation) {
-    if (const auto* one = std::get_if<R>(&operation.request)) return matches(*one);
-    const auto* nested = std::get_if<TxnRequest>(&operation.request);
-    return nested != nullptr && any_operation(*nested, matches);
-  };
-  return std::ranges::any_of(request.success, found) || std::ranges::any_of(request.failure, found);
-}
-
-// A list at any depth is longer than the first formats allow. Depth: limits::txn_depth_max.
-bool is_wide(const TxnRequest& request) {
-  const std::size_t longest =
-      std::max({request.compare.size(), request.success.size(), request.failure.size()});
-  return longest > limits::txn_operations_max || any_operation(request, is_wide);
-}
-
-// Before format 9, a member refuses such a change when it applies it, and would diverge.
-bool has_long_name(const Request& request) {
-  const auto* one = std::get_if<AuthRequest>(&request);
-  return one != nullptr &&
-         std::max(one->change.user.size(), one->change.role.size()) > limits::auth_name_bytes_max;
-}
-
 constexpr auto always = [](const auto&) { return true; };
 constexpr auto never = [](const auto&) { return false; };
-
-bool txn_has_no_put(const TxnRequest& request) {
-  return !any_operation<PutRequest>(request, always);
-}
-
-bool range_reads_history(const RangeRequest& request) {
-  return request.revision > 0;
-}
-
-bool txn_reads_history(const TxnRequest& request) {
-  return any_operation(request, range_reads_history);
-}
 
 // ---- applying; what changes keys or leases is a method of a part of the batch
 
@@ -469,6 +234,8 @@ static_assert(std::ranges::max(entries_by_tag, {}, &TagEntry::format).format ==
                   newest_command_format,
               "newest_command_format is the highest format of a row");
 
+}  // namespace
+
 // ---- the operations of a transaction, which have the tags of the commands
 
 void operation_fields(FieldWriter& io, const RequestOp& operation) {
@@ -484,8 +251,6 @@ void operation_fields(FieldReader& io, RequestOp& operation) {
   if (tag == row_of<TxnRequest>.tag) return read_as<TxnRequest>(io, to);
   io.require(tag == tag_none);
 }
-
-}  // namespace
 
 // ---- look-ups
 

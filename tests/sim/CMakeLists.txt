@@ -31,6 +31,8 @@ foreach(core aspen_raft aspen_raft_mutants)
               ${CMAKE_SOURCE_DIR}/node/replica/watches/watch_fragments.cc
               ${CMAKE_SOURCE_DIR}/node/replica/watches/watch_limits.cc
               ${CMAKE_SOURCE_DIR}/node/replica/watches/watch_memory.cc
+              ${CMAKE_SOURCE_DIR}/node/replica/watches/watch_access.cc
+              ${CMAKE_SOURCE_DIR}/node/replica/watches/watch_pages.cc
               ${CMAKE_SOURCE_DIR}/node/replica/watches/watches.cc
               ${CMAKE_SOURCE_DIR}/node/wire/event_codec.cc)
   target_link_libraries(${core}_and_clients PUBLIC ${core} aspen_kv)

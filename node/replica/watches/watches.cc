@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/auth/errors.h"
 #include "node/auth/rights.h"
 #include "node/base/assert.h"
 #include "node/base/failpoint.h"
@@ -16,14 +15,8 @@ namespace aspen::replica {
 
 namespace {
 
-// Of changes that lie in memory, told before others have their turn.
-constexpr std::size_t turn_bytes = 64 * 1024;
 // Changes stay in memory at least this long, size permitting, for a client that reconnects.
 constexpr Duration recent_age = std::chrono::seconds(5);
-// From the disk: enough for several clients that are at different places.
-constexpr std::size_t pages_held = 4;
-constexpr std::size_t page_held_bytes_max = 4 * 1024 * 1024;
-
 constexpr const char* range_is_empty = "mvcc: watcher range is empty";
 constexpr const char* id_in_use = "mvcc: duplicate watch ID provided on the WatchStream";
 
@@ -49,29 +42,6 @@ kv::Revision first_untold(kv::Revision revision) {
   if (mutant_active(Mutant::slow_goes_on_behind_change)) return revision + 1;
   if (mutant_active(Mutant::slow_told_again)) return revision - 1;
   return revision;
-}
-
-// False if the user may have been deleted in between. A snapshot skips changes, and a user who was
-// deleted and added again looks like one with a new password, unless that was the very next change.
-bool is_same_user(const auth::Policy& before, const auth::Policy& after, const std::string& name) {
-  const auth::User* user = after.user(name);
-  return user != nullptr && user->password_revision <= before.settings().revision + 1;
-}
-
-// As in etcd, a watch outlives its user's password. It does not outlive the user, or the key that
-// signed its token.
-Result<void> may_go_on(const auth::Policy& before, const auth::Policy& policy,
-                       const auth::Caller* caller, auth::KeyRange range) {
-  ASPEN_ASSERT(policy.enabled());
-  if (caller == nullptr || caller->password_revision == 0) {
-    return auth::authorize(policy, caller, {.reads = {range}});
-  }
-  const bool same_key = policy.settings().token_key == before.settings().token_key;
-  if (!same_key || !is_same_user(before, policy, caller->name)) {
-    return tl::unexpected(auth::errors::invalid_token);
-  }
-  const auth::Caller user{false, caller->name};
-  return auth::authorize(policy, &user, {.reads = {range}});
 }
 
 }  // namespace
@@ -169,63 +139,6 @@ void Watches::refuse(Stream& stream, const char* reason, const Error& refusal) {
   message.cancelled = true;
   message.reason = reason;
   send(stream, std::move(message));
-}
-
-Result<std::vector<auth::RoleId>> Watches::admit(const WatchSpec& spec) const {
-  const Result<auth::Rights> rights = auth::Rights::of(*policy_, spec.caller.get());
-  if (!rights) return tl::unexpected(rights.error());
-  if (!rights->covers(auth::Mode::read, {spec.key, spec.range_end})) {
-    return tl::unexpected(auth::errors::permission_denied);
-  }
-  if (fences_ != nullptr) {
-    const Result<void> open = fences_->permit({.reads = {{spec.key, spec.range_end}}});
-    if (!open) return tl::unexpected(open.error());
-  }
-  std::vector<auth::RoleId> roles;
-  for (const auth::Role* role : rights->roles()) {
-    const auto open = watches_by_role_.find(role->id);
-    const std::uint64_t most = role->limits.watches;
-    if (most > 0 && open != watches_by_role_.end() && open->second >= most) {
-      return tl::unexpected(auth::errors::watches_exceeded);
-    }
-    roles.push_back(role->id);
-  }
-  return roles;
-}
-
-void Watches::follow(auth::PolicyPtr policy, auth::FencesPtr fences) {
-  if (policy == nullptr && fences == fences_) return;
-  if (policy == nullptr) policy = policy_;
-  const auth::FencesPtr fences_before = std::exchange(fences_, std::move(fences));
-  // A standby's base copy brings other users, and may keep the version.
-  const bool withdrawn = policy->withdrawn_at() != policy_->withdrawn_at() ||
-                         policy->settings().token_key != policy_->settings().token_key;
-  const auth::PolicyPtr before = std::exchange(policy_, std::move(policy));
-  const bool check_rights =
-      withdrawn && policy_->enabled() && !mutant_active(Mutant::watch_outlives_right);
-  const bool check_fences = fences_ != nullptr && fences_ != fences_before;
-  if (!check_rights && !check_fences) return;
-  for (const auto& [id, stream] : streams_) {
-    for (auto at = stream->watches.begin(); at != stream->watches.end();) {
-      const auto checked = at++;
-      Watch& watch = *checked->second;
-      const std::string end = watch.range.end.value_or(std::string(1, '\0'));
-      const auth::KeyRange range{watch.range.begin, end};
-      Result<void> allowed;
-      if (check_rights) allowed = may_go_on(*before, *policy_, watch.caller.get(), range);
-      if (allowed && check_fences) allowed = fences_->permit({.reads = {range}});
-      if (!allowed) {
-        WatchMessage message{watch.id, revision_};
-        message.cancelled = true;
-        message.refusal = allowed.error();
-        remove(*stream, checked);
-        send(*stream, std::move(message));
-      } else if (const Revision floor = prefix_floor(fences_, range);
-                 floor > prefix_floor(fences_before, range) && floor > watch.next) {
-        cancel_compacted(watch, floor);
-      }
-    }
-  }
 }
 
 void Watches::create(StreamId id, WatchSpec&& spec, Instant now) {
@@ -417,22 +330,6 @@ void Watches::drop_oldest_recent() noexcept {
   recent_.pop_front();
 }
 
-std::shared_ptr<const kv::History> Watches::held(Revision revision) const noexcept {
-  const auto at = std::ranges::partition_point(
-      recent_, [revision](const auto& history) { return history->last < revision; });
-  if (at != recent_.end() && (*at)->first <= revision) return *at;
-  const auto page = std::ranges::find_if(read_, [revision](const auto& history) {
-    return history->first <= revision && revision <= history->last;
-  });
-  return page != read_.end() ? *page : nullptr;
-}
-
-void Watches::keep_read(std::shared_ptr<const kv::History> page) {
-  if (page->rows.size_bytes() > page_held_bytes_max) return;  // one huge revision
-  read_.push_back(std::move(page));
-  if (read_.size() > pages_held) read_.pop_front();
-}
-
 void Watches::one_lags_no_more() noexcept {
   if (--lagging_ == 0) read_.clear();
 }
@@ -539,98 +436,6 @@ void Watches::flush(Revision revision) {
   }
   for (Watch* watch : touched_) deliver(watch->stream);
   touched_.clear();
-}
-
-// ---- pages for those that lag
-
-Result<std::optional<Watches::Page>> Watches::catch_up() {
-  if (reading_) return std::optional<Page>();
-  end_waits();
-  if (large_) {
-    reading_ = Page{large_->revision, large_->revision, large_->next_change};
-    return reading_;
-  }
-  std::size_t told_bytes = 0;
-  while (!ready_.empty() && told_bytes < turn_bytes) {
-    // One after the other, so that who begins far back does not hold up who is nearly there.
-    auto at = ready_.lower_bound({turn_, 0});
-    if (at == ready_.end()) at = ready_.begin();
-    const Revision from = at->first.first;
-    Watch& watch = *at->second;
-    ASPEN_ASSERT(from <= revision_);
-    if (from < compacted_ && !mutant_active(Mutant::compaction_not_told)) {
-      cancel_compacted(watch, compacted_);
-      continue;
-    }
-    if (const auto page = held(from)) {
-      told_bytes += watch.streamed ? turn_bytes : page->rows.size_bytes();
-      const Result<void> told = watch.streamed ? tell_fragment(watch, *page) : tell_page(*page);
-      if (!told) return tl::unexpected(told.error());
-      continue;
-    }
-    if (watch.streamed) {
-      reading_for_ = at->first;
-      reading_ = Page{from, from, watch.streamed->change};
-      return reading_;
-    }
-    const Revision last = recent_.empty() ? revision_ : recent_.front()->first - 1;
-    ASPEN_ASSERT(from <= last);
-    reading_ = Page{from, last};
-    return reading_;
-  }
-  return std::optional<Page>();
-}
-
-Result<void> Watches::read(Result<kv::History>&& page) {
-  ASPEN_ASSERT(reading_.has_value());
-  const bool rest = std::exchange(reading_, std::nullopt)->change > 0;
-  if (const auto position = std::exchange(reading_for_, std::nullopt); position && page) {
-    const auto at = ready_.find(*position);
-    return at == ready_.end() ? Result<void>() : tell_fragment(*at->second, *page);
-  }
-  if (page) {
-    if (rest && !large_) return {};  // nobody waits for it any more
-    if (rest || page->next_change > 0) return tell_part(*page);
-    const auto kept = std::make_shared<const kv::History>(std::move(*page));
-    keep_read(kept);
-    return tell_page(*kept);
-  }
-  if (page.error().code != Code::compacted) return tl::unexpected(page.error());
-  compacted_ = std::max(compacted_, static_cast<Revision>(page.error().detail));
-  if (large_) give_up_large_delete();
-  return {};
-}
-
-Watches::Group Watches::group_for(const kv::History& page) {
-  Group group;
-  for (auto at = ready_.lower_bound({page.first, 0});
-       at != ready_.end() && at->first.first <= page.last;) {
-    Watch* watch = at->second;
-    ++at;
-    if (watch->streamed) continue;
-    ready_.erase({watch->next, watch->number});
-    watch->ready = false;
-    watch->in_page = true;
-    group.emplace(watch->number, watch);
-  }
-  turn_ = page.last + 1;
-  return group;
-}
-
-void Watches::told_through(Watch& watch, Revision last) {
-  if (!watch.in_page) return;  // its stream has no room
-  watch.in_page = false;
-  watch.lags = last < revision_;
-  watch.next = watch.lags ? last + 1 : 0;
-  if (watch.lags) make_ready(watch);
-  if (!watch.lags) one_lags_no_more();
-}
-
-Result<void> Watches::tell_page(const kv::History& page) {
-  const Group group = group_for(page);
-  const Result<void> told = spread(page, false);
-  for (const auto& [number, watch] : group) told_through(*watch, page.last);
-  return told;
 }
 
 Watches::Counts Watches::counts() const noexcept {
