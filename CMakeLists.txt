@@ -47,7 +47,7 @@ foreach(folder
     node/storage/wal node/storage/rocksdb node/storage/etcd_files node/storage/data_directory
     node/observability node/diagnosis
     node/api/pipeline node/api/security node/api/json node/api/rpc node/api/services node/api
-    node/client node/backup/s3 node/backup/age node/backup node/cli
+    node/client node/backup/s3 node/backup/age node/backup node/replication node/cli
     node/server/config node/server node/server/etcd
     examples/remote examples/durable examples/replicated)
   add_subdirectory(${folder})

@@ -1,5 +1,5 @@
 set(folders
-    support released base crypto raft auth history kv storage/snapshot membership wire
+    support released base crypto raft auth history replication kv storage/snapshot membership wire
     actors/runtime actors/links actors/remote actors/ractor actors/durable actors/compat
     replica platform/posix platform/prometheus platform/log platform/json
     storage/wal storage/rocksdb storage/data_directory storage/etcd_files

@@ -1,7 +1,7 @@
 aspen_module(cli WAITS
              DEPS aspen_base aspen_auth aspen_client aspen_proto aspen_version aspen_posix
                   aspen_tls aspen_backup aspen_data_directory aspen_kv aspen_wal aspen_diagnosis
-                  aspen_json_text
+                  aspen_json_text aspen_replication
              SYSTEM_DEPS CLI11::CLI11)
 get_target_property(cli_sources aspen_cli SOURCES)
 list(FILTER cli_sources EXCLUDE REGEX "main\\.cc$")

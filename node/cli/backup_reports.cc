@@ -164,7 +164,7 @@ Report key_report(const std::string& file, const std::string& public_key) {
   return report_with({{"file", file}, {"public_key", public_key}});
 }
 
-Report import_report(const backup::ImportResult& result) {
+Report import_report(const replication::ImportResult& result) {
   return report_with({{"keys", result.keys},
                       {"revision", result.revision},
                       {"written", result.written},

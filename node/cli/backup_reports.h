@@ -7,8 +7,8 @@
 #include "node/backup/backups.h"
 #include "node/backup/continuous_backup.h"
 #include "node/backup/etcd_export.h"
-#include "node/backup/migration/importer.h"
 #include "node/cli/report.h"
+#include "node/replication/migration/importer.h"
 
 namespace aspen::cli {
 
@@ -26,7 +26,7 @@ namespace aspen::cli {
 [[nodiscard]] Report backup_restore_report(const std::string& member,
                                            const backup::RestoredBackup& restored);
 [[nodiscard]] Report key_report(const std::string& file, const std::string& public_key);
-[[nodiscard]] Report import_report(const backup::ImportResult& result);
+[[nodiscard]] Report import_report(const replication::ImportResult& result);
 [[nodiscard]] Facts row_of(const backup::ArchivedLog& archived);
 
 }  // namespace aspen::cli

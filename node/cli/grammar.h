@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "node/backup/backups.h"
-#include "node/backup/migration/importer.h"
 #include "node/cli/actors.h"
 #include "node/cli/feed.h"
 #include "node/cli/keys.h"
@@ -21,6 +20,7 @@
 #include "node/cli/watch.h"
 #include "node/client/client.h"
 #include "node/diagnosis/survey.h"
+#include "node/replication/migration/importer.h"
 
 namespace aspen::cli {
 
@@ -93,7 +93,7 @@ struct Parsed {
   Flags other;  // another cluster, to copy from or to
   std::string other_flag;
   client::Options other_options;
-  backup::ImportOptions import;
+  replication::ImportOptions import;
   bool follows = false;
   bool replaces = false;
   bool fences = false;

@@ -18,17 +18,17 @@ client::Outcome<Report> run_import(Parsed& parsed) {
   FileNumber copied(parsed.copied_file);
   parsed.import.copied_revision = copied.read();
   parsed.import.meter = parsed.meter;
-  backup::ImportControl control{parsed.progress};
+  replication::ImportControl control{parsed.progress};
   control.cutover = interruption.token();
   if (!parsed.until_file.empty()) {
     control.stop = interruption.token();
     control.cutover = word.token();
-    control.early_cutover = backup::ImportControl::EarlyCutover::waits;
+    control.early_cutover = replication::ImportControl::EarlyCutover::waits;
   }
   control.on_sync = [&equal](bool holds) { equal.set(holds); };
   control.copied = [&copied](std::int64_t revision) { copied.write(revision); };
-  if (parsed.fences) control.before_cutover = [&from] { return backup::fence_writes(**from); };
-  return backup::import_keys(**from, **to, parsed.import, control).map(import_report);
+  if (parsed.fences) control.before_cutover = [&from] { return replication::fence_writes(**from); };
+  return replication::import_keys(**from, **to, parsed.import, control).map(import_report);
 }
 
 // The other way: what this cluster has goes to another one.
@@ -39,9 +39,9 @@ client::Outcome<Report> run_mirror(Parsed& parsed) {
   const auto to = client::Client::create(parsed.other_options);
   if (!to) return tl::unexpected(to.error());
   parsed.import.meter = parsed.meter;
-  backup::ImportControl control{parsed.progress};
+  replication::ImportControl control{parsed.progress};
   control.cutover = interruption.token();
-  return backup::import_keys(**from, **to, parsed.import, control).map(import_report);
+  return replication::import_keys(**from, **to, parsed.import, control).map(import_report);
 }
 
 void add_mirror_command(CLI::App& app, Parsed& parsed) {
@@ -53,8 +53,8 @@ void add_mirror_command(CLI::App& app, Parsed& parsed) {
                    "delete destination keys that this cluster does not have");
   mirror->callback([&parsed] {
     parsed.other_flag = "--to";
-    parsed.import.mode = backup::CopyMode::follow;
-    if (parsed.replaces) parsed.import.extra_keys = backup::ExtraKeys::remove;
+    parsed.import.mode = replication::CopyMode::follow;
+    if (parsed.replaces) parsed.import.extra_keys = replication::ExtraKeys::remove;
     parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
     parsed.command = [&parsed] { return run_mirror(parsed); };
   });
@@ -106,8 +106,8 @@ void add_import_command(CLI::App& app, Parsed& parsed) {
   etcd->add_option("--report", parsed.report_file, "also write the result to this file, as JSON");
   etcd->add_flag("--replace", parsed.replaces, "delete destination keys that etcd does not have");
   etcd->callback([&parsed] {
-    if (parsed.follows) parsed.import.mode = backup::CopyMode::follow;
-    if (parsed.replaces) parsed.import.extra_keys = backup::ExtraKeys::remove;
+    if (parsed.follows) parsed.import.mode = replication::CopyMode::follow;
+    if (parsed.replaces) parsed.import.extra_keys = replication::ExtraKeys::remove;
     parsed.other_flag = "--from";
     parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
     parsed.command = reported(parsed, [&parsed] { return run_import(parsed); });

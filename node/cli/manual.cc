@@ -227,7 +227,7 @@ constexpr auto topics = std::to_array<Topic>({
     {"Coordination", " lease lock elect "},
     {"Cluster", " cluster member node alarm "},
     {"Backup", " snapshot backup recover "},
-    {"Migration", " import mirror "},
+    {"Replication", " standby prefix import mirror "},
     {"Access", " user role auth "},
     {"Diagnosis", " status diagnose usage top slow actors log "},
     {"Other", ""},  // every command that is not listed above

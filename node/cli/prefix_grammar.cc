@@ -4,21 +4,21 @@
 #include <string>
 
 #include "node/auth/fences.h"
-#include "node/backup/prefix/prefix_move.h"
-#include "node/backup/prefix/prefix_restore.h"
 #include "node/base/printable.h"
 #include "node/cli/backup_reports.h"
 #include "node/cli/grammar.h"
 #include "node/cli/interruption.h"
+#include "node/replication/prefix/prefix_move.h"
+#include "node/replication/prefix/prefix_restore.h"
 
 namespace aspen::cli {
 namespace {
 
-backup::ExistingKeys existing_keys(const Parsed& parsed) {
-  return parsed.replaces ? backup::ExistingKeys::replace : backup::ExistingKeys::refuse;
+replication::ExistingKeys existing_keys(const Parsed& parsed) {
+  return parsed.replaces ? replication::ExistingKeys::replace : replication::ExistingKeys::refuse;
 }
 
-Report copied_prefix_report(const backup::ImportResult& copied, std::int64_t revision) {
+Report copied_prefix_report(const replication::ImportResult& copied, std::int64_t revision) {
   Report report;
   report.facts = {
       {"keys", copied.keys},     {"written", copied.written},       {"deleted", copied.deleted},
@@ -27,7 +27,7 @@ Report copied_prefix_report(const backup::ImportResult& copied, std::int64_t rev
   return report;
 }
 
-Report prefix_restore_report(const backup::RestoredPrefix& restored) {
+Report prefix_restore_report(const replication::RestoredPrefix& restored) {
   Report report = copied_prefix_report(restored.copied, restored.revision);
   const backup::RestoredBackup& from = restored.backup;
   report.facts.emplace_back("file", from.file);
@@ -41,7 +41,7 @@ client::Outcome<Report> run_prefix_restore(const Parsed& parsed, const std::stri
   const CleanupOnSignal cleanup;  // before the client starts its threads
   const auto to = client::Client::create(parsed.options);
   if (!to) return tl::unexpected(to.error());
-  return backup::restore_prefix(
+  return replication::restore_prefix(
              **to, {parsed.key, parsed.backup.location, snapshot.empty() ? parsed.file : snapshot,
                     parsed.restore_point, existing_keys(parsed), parsed.revision_bump,
                     cleanup.token(), parsed.meter})
@@ -54,7 +54,7 @@ client::Outcome<Report> run_prefix_move(const Parsed& parsed) {
   if (!from) return tl::unexpected(from.error());
   const auto to = client::Client::create(parsed.other_options);
   if (!to) return tl::unexpected(to.error());
-  const auto moved = backup::move_prefix(
+  const auto moved = replication::move_prefix(
       **from, **to, {parsed.key, existing_keys(parsed), interruption.token(), parsed.meter});
   if (!moved) return tl::unexpected(moved.error());
   Report report = copied_prefix_report(moved->copied, moved->revision);
@@ -63,7 +63,7 @@ client::Outcome<Report> run_prefix_move(const Parsed& parsed) {
   return report;
 }
 
-Report fences_report(const backup::FenceList& list) {
+Report fences_report(const replication::FenceList& list) {
   Report report;
   report.list = "fences";
   report.columns = {"prefix", "state"};
@@ -73,14 +73,14 @@ Report fences_report(const backup::FenceList& list) {
 }
 
 client::Outcome<Report> unfence(client::Client& client, const std::string& prefix) {
-  const auto list = backup::list_fences(client);
+  const auto list = replication::list_fences(client);
   if (!list) return tl::unexpected(list.error());
   const auth::Fence::State state = list->of(prefix).state;
   if (state == auth::Fence::State::none) {
     return client::refused("the prefix " + printable(prefix) +
                            " is not fenced: `aspenctl prefix list` shows those that are");
   }
-  return backup::PrefixFence(client, prefix, 0)
+  return replication::PrefixFence(client, prefix, 0)
       .lift(list->revision_to_unfence(prefix))
       .map([&](std::int64_t revision) {
         Report report;
@@ -148,7 +148,7 @@ void add_prefix_commands(CLI::App& app, Parsed& parsed) {
   });
   list->callback([&parsed] {
     parsed.command = with_client(parsed, [](client::Client& client) {
-      return backup::list_fences(client).map(fences_report);
+      return replication::list_fences(client).map(fences_report);
     });
   });
   lift->callback([&parsed] {

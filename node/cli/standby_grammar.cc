@@ -9,14 +9,14 @@
 #include <thread>
 
 #include "node/backup/cluster_calls.h"
-#include "node/backup/standby/follower.h"
-#include "node/backup/standby/promotion.h"
 #include "node/base/timestamp.h"
 #include "node/cli/backup_reports.h"
 #include "node/cli/grammar.h"
 #include "node/cli/interruption.h"
 #include "node/kv/replication.h"
 #include "node/port/sleep.h"
+#include "node/replication/standby/follower.h"
+#include "node/replication/standby/promotion.h"
 
 namespace aspen::cli {
 namespace {
@@ -56,7 +56,7 @@ Report role_report(const v1::StandbyStatus& status) {
   return report;
 }
 
-Report failover_report(const backup::Failover& done) {
+Report failover_report(const replication::Failover& done) {
   const v1::StandbyStatus& before = done.before;
   Report report = role_report(done.after);
   if (before.role() == v1::CLUSTER_ROLE_PRIMARY) {
@@ -114,14 +114,14 @@ client::Outcome<Report> run_follow(const Parsed& parsed, const StandbyArguments&
   if (!standby) return tl::unexpected(standby.error());
   const auto source =
       other.endpoints.empty()
-          ? backup::open_location_source(arguments.source, parsed.meter, interruption.token())
-          : backup::open_cluster_source(other, interruption.token());
+          ? replication::open_location_source(arguments.source, parsed.meter, interruption.token())
+          : replication::open_cluster_source(other, interruption.token());
   if (!source) return tl::unexpected(source.error());
-  return backup::follow_source(**standby, **source,
-                               {arguments.source, arguments.replace_revision, interruption.token(),
-                                parsed.progress, parsed.meter})
-      .map([&parsed](backup::FollowEnd end) {
-        if (end == backup::FollowEnd::promoted) parsed.progress("the standby was promoted");
+  return replication::follow_source(**standby, **source,
+                                    {arguments.source, arguments.replace_revision,
+                                     interruption.token(), parsed.progress, parsed.meter})
+      .map([&parsed](replication::FollowEnd end) {
+        if (end == replication::FollowEnd::promoted) parsed.progress("the standby was promoted");
         return Report{};
       });
 }
@@ -181,8 +181,9 @@ void add_standby_promote(CLI::App& standby, Parsed& parsed,
     }
     parsed.command = with_client(parsed, [&parsed, arguments](client::Client& client) {
       if (arguments->force)
-        return backup::fail_over(client, parsed.revision_bump.value_or(0)).map(failover_report);
-      return backup::promote(client, arguments->token, duration_of(arguments->wait_seconds))
+        return replication::fail_over(client, parsed.revision_bump.value_or(0))
+            .map(failover_report);
+      return replication::promote(client, arguments->token, duration_of(arguments->wait_seconds))
           .map(role_report);
     });
   });
@@ -199,13 +200,13 @@ void add_standby_commands(CLI::App& app, Parsed& parsed) {
   standby->add_subcommand("status", "show this cluster's role, and a standby's replication lag")
       ->callback([&parsed] {
         parsed.command = with_client(parsed, [](client::Client& client) {
-          return backup::standby_status(client).map(role_report);
+          return replication::standby_status(client).map(role_report);
         });
       });
   standby->add_subcommand("demote", "make this primary read-only, and print its demotion token")
       ->callback([&parsed] {
         parsed.command = with_client(parsed, [&parsed](client::Client& client) {
-          return backup::demote(client).map([&parsed](const v1::StandbyStatus& status) {
+          return replication::demote(client).map([&parsed](const v1::StandbyStatus& status) {
             if (parsed.flags.output() == Format::json) return role_report(status);
             Report report;
             report.verbatim = status.demotion_token() + "\n";

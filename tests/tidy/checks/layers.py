@@ -6,7 +6,7 @@ from . import source
 
 # Library headers and where they may appear; tests may use what the module they mirror may.
 ADAPTERS_ONLY = ("rocksdb/", "prometheus/", "cpprest/", "pplx/")
-GRPC_ALSO = ("node/client", "node/cli", "node/backup/migration", "node/backup/prefix",
+GRPC_ALSO = ("node/client", "node/cli", "node/replication",
              "tests/bench", "tests/operator/fleet", "tests/interop", "tests/e2e", "tests/support")
 PRODUCT = ("node/", "operator/")
 # The border of the actor library, which no line of layers.txt can open. The library sees only
