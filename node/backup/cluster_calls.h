@@ -6,7 +6,7 @@
 
 #include "node/backup/failure.h"
 #include "node/base/replication.h"
-#include "node/client/retry.h"
+#include "node/port/retry.h"
 
 namespace aspen::backup {
 
@@ -25,11 +25,15 @@ struct RoleHistory {
 // Retries `call` on transient failures for a minute, which covers a leader election. Each attempt
 // may have taken effect, so the call must be idempotent.
 template <class Call, class IsTransient = bool (*)(const Failure&)>
-[[nodiscard]] auto retry_transient(const Call& call, IsTransient is_transient = client::may_pass) {
+[[nodiscard]] auto retry_transient(const Call& call, const std::stop_token& stop = {},
+                                   IsTransient is_transient = client::may_pass) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
-  return client::retry(std::chrono::milliseconds(200), call, [&](const Failure& failure) {
-    return is_transient(failure) && std::chrono::steady_clock::now() < deadline;
-  });
+  return retry(
+      std::chrono::milliseconds(200), call,
+      [&](const Failure& failure) {
+        return is_transient(failure) && std::chrono::steady_clock::now() < deadline;
+      },
+      stop);
 }
 
 }  // namespace aspen::backup

@@ -323,7 +323,7 @@ Outcome<void> ContinuousBackup::run() {
     if (!archived) return tl::unexpected(archived.error());
     if (*archived) break;
     if (auto stored = flush(); !stored) return stored;
-    const auto now = retry_transient([this] { return sample_revision(client_); });
+    const auto now = retry_transient([this] { return sample_revision(client_); }, stop_);
     if (!now) return tl::unexpected(now.error());
     if (now->cluster != cluster_) {
       return tl::unexpected(
@@ -457,20 +457,26 @@ Outcome<void> ContinuousBackup::flush() {
   const ChangeLog file{"", archived_, position_, sightings.back().unix_ms / 1000, name_suffix_};
   const std::string content = changes_->finish(position_, sightings);
   if (auto readable = check_changes(content); !readable) return readable;
-  while (true) {
-    auto stored = write_log(file, content);
-    if (stored) break;
+  // Between two writes the samples go on, one each second.
+  Outcome<void> stored;
+  int seconds = 0;
+  const auto attempt = [&] {
+    if (seconds++ % pause_s == 0) stored = write_log(file, content);
+    return stored;
+  };
+  const auto again = [&](const Failure& why) {
     // Only a restart can bring a new key from the environment.
-    const Code code = stored.error().code;
-    if (stop_.stop_requested() || code == Code::unauthenticated || code == Code::wrong_cluster)
-      return stored;
-    options_.progress(stored.error().message + ": trying again every " + std::to_string(pause_s) +
-                      " s");
-    options_.on_retry(stored.error());
-    for (int s = 0; s < pause_s && sleep_unless_stopped(stop_, std::chrono::seconds(1)); ++s) {
-      note_revision();
+    if (why.code == Code::unauthenticated || why.code == Code::wrong_cluster) return false;
+    if (seconds % pause_s == 1) {
+      options_.progress(why.message + ": trying again every " + std::to_string(pause_s) + " s");
+      options_.on_retry(why);
     }
-  }
+    note_revision();
+    return true;
+  };
+  if (!retry(poll_interval, attempt, again, stop_) && stop_.stop_requested())
+    stored = write_log(file, content);
+  if (!stored) return stored;
   archived_ = position_;
   published_ = {};
   start_log();

@@ -231,7 +231,8 @@ class S3Store final : public BackupStore {
     const auto objects = bucket_.list(place_.key);
     if (!objects) {
       Failure why = failure();
-      if (objects.error().code == Code::permission_denied) why.code = Code::permission_denied;
+      const Code code = objects.error().code;
+      if (code == Code::permission_denied || code == Code::unavailable) why.code = code;
       return tl::unexpected(std::move(why));
     }
     std::vector<StoredBackup> found;

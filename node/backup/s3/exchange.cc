@@ -15,7 +15,7 @@
 #include "node/base/assert.h"
 #include "node/base/backoff.h"
 #include "node/base/written_text.h"
-#include "node/port/sleep.h"
+#include "node/port/retry.h"
 
 namespace aspen::backup::s3 {
 namespace {
@@ -200,13 +200,15 @@ Exchange::Exchange(Access access)
 Exchange::~Exchange() = default;
 
 Answer Exchange::send(const Request& request) {
-  for (int attempt = 1;; ++attempt) {
-    Answer answer = access_.credentials ? send_signed(request) : send_once(request, nullptr);
-    if (attempt >= access_.attempts_max || !is_transient(answer)) return answer;
-    std::random_device entropy;
-    const double jitter = std::uniform_real_distribution<double>()(entropy);
-    if (!sleep_unless_stopped(access_.stop, retry_pause(answer, attempt, jitter))) return answer;
-  }
+  const auto call = [&] {
+    return access_.credentials ? send_signed(request) : send_once(request, nullptr);
+  };
+  return retry(
+      access_.stop, call, [this](const Answer& answer, int attempt) -> std::optional<Duration> {
+        if (attempt >= access_.attempts_max || !is_transient(answer)) return std::nullopt;
+        std::random_device entropy;
+        return retry_pause(answer, attempt, std::uniform_real_distribution<double>()(entropy));
+      });
 }
 
 Answer Exchange::send_signed(const Request& request) {

@@ -21,12 +21,6 @@ Failure interrupted() {
   return refusal("interrupted before the copy was complete: run the command again to resume");
 }
 
-auto may_pass_until(const std::stop_token& stop) {
-  return [&stop](const Failure& failure) {
-    return !stop.stop_requested() && client::may_pass(failure);
-  };
-}
-
 Failure lease_failure(const mvccpb::KeyValue& pair, Failure failure) {
   failure.message.insert(0, "cannot copy the lease of key " + printable(pair.key()) + ": ");
   return failure;
@@ -101,8 +95,7 @@ class Importer {
 Outcome<std::int64_t> Importer::compare(const Visitor& visit, const std::stop_token& stop) {
   const auto read = [this, &stop](client::RangeWalk& walk) {
     const bool answered = cluster_there_ != 0 || walk.revision() != 0;
-    return answered ? retry_transient([&walk] { return walk.now(); }, may_pass_until(stop))
-                    : walk.now();
+    return answered ? retry_transient([&walk] { return walk.now(); }, stop) : walk.now();
   };
   client::RangeWalk there(from_, begin_, end_);
   client::RangeWalk here(to_, begin_, end_);
@@ -309,8 +302,7 @@ Outcome<bool> Importer::follow(const ImportControl& control, std::int64_t last) 
 }
 
 Outcome<bool> Importer::catch_up(const ImportControl& control) {
-  const auto now =
-      retry_transient([&] { return current_header(from_); }, may_pass_until(control.stop));
+  const auto now = retry_transient([&] { return current_header(from_); }, control.stop);
   if (!now) return tl::unexpected(now.error());
   return follow({control.progress, control.stop}, now->revision());
 }

@@ -67,7 +67,7 @@ Outcome<void> renew_or_grant(client::Client& to, std::int64_t id, std::int64_t t
     if (!granted) return tl::unexpected(granted.error());
     return {};
   };
-  return retry_transient(make, grant_may_pass);
+  return retry_transient(make, {}, grant_may_pass);
 }
 
 LeaseReplicator::LeaseReplicator(client::Client& from, client::Client& to, std::string prefix)

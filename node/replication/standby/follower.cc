@@ -223,7 +223,7 @@ class Follower {
     if (auto copied = writer_.copy(view, *std::move(batch), options_.meter); !copied) return copied;
     copied_ = true;
     sent_sync_.reset();
-    return retry_transient([this] { return read_status(); });
+    return retry_transient([this] { return read_status(); }, options_.stop);
   }
 
   Outcome<void> replay(StandbySource::Next next) {
@@ -250,7 +250,8 @@ class Follower {
     own_.revision = through;
     floor_ = std::max(floor_, floor);
     if (changes_status) {
-      if (auto read = retry_transient([this] { return read_status(); }); !read) return read;
+      if (auto read = retry_transient([this] { return read_status(); }, options_.stop); !read)
+        return read;
     }
     if (full) return {};
     if (!following_)

@@ -52,7 +52,7 @@ Outcome<v1::StandbyStatus> promote(client::Client& standby, const std::string& t
   const auto attempt = [&] {
     return retry_transient([&] { return standby.promote_standby(request); });
   };
-  return client::retry(std::chrono::milliseconds(20), attempt, waits);
+  return retry(std::chrono::milliseconds(20), attempt, waits);
 }
 
 Outcome<Failover> fail_over(client::Client& standby, std::int64_t revision_bump) {

@@ -48,7 +48,7 @@ Outcome<v1::StandbyStatus> StandbyWriter::begin(const std::string& source, std::
   request.set_session(new_fencing_token());
   request.set_source(source);
   request.set_timeline(timeline);
-  auto status = retry_transient([&] { return standby_.follow(request); });
+  auto status = retry_transient([&] { return standby_.follow(request); }, stop_);
   if (!status) return status;
   session_ = request.session();
   sequence_ = 0;
@@ -61,13 +61,12 @@ Outcome<kv::Revision> StandbyWriter::submit(v1::ReplayRequest& request, bool wai
   request.set_sequence(++sequence_);
   const auto again = [this, waits_for_space](const Failure& failure) {
     const bool passes =
-        (client::may_pass(failure) || (waits_for_space && failure.code == Code::no_space)) &&
-        !stop_.stop_requested();
+        client::may_pass(failure) || (waits_for_space && failure.code == Code::no_space);
     if (passes) on_retry_(failure);
     return passes;
   };
-  return client::retry(
-             std::chrono::milliseconds(100), [&] { return standby_.replay(request); }, again)
+  return retry(
+             std::chrono::milliseconds(100), [&] { return standby_.replay(request); }, again, stop_)
       .map([](const v1::ReplayResponse& response) { return response.header().revision(); });
 }
 
