@@ -15,13 +15,12 @@ namespace aspen::backup {
 namespace {
 
 // Until when the change logs continue a backup; nothing if there are none.
-std::optional<UnixSeconds> changes_until(Location& location, const StoredBackup& backup) {
+std::optional<UnixSeconds> changes_until(Location& location, RestorePlanner& planner,
+                                         const StoredBackup& backup) {
   if (location.stored().changes.empty()) return std::nullopt;
   const auto origin = location.origin_of(backup.name);
   if (!origin) return std::nullopt;
-  RestorePlanner planner(location.store(), location.stored());
-  const LogChain chain = planner.chain_after(backup, *origin);
-  return chain.files.empty() ? std::nullopt : std::optional(chain.files.back().until);
+  return planner.restorable_until(backup, *origin);
 }
 
 // Backups of other clusters and those with a damaged manifest do not count. Cluster 0: all owners.
@@ -36,8 +35,9 @@ std::optional<RestoreWindow> window_of(Location& location, ClusterId cluster,
   const auto oldest = std::ranges::find_if(backups, counts);
   if (oldest == backups.end()) return std::nullopt;
   const StoredBackup& latest = *std::find_if(backups.rbegin(), backups.rend(), counts);
+  RestorePlanner planner(location.store(), location.stored(), false, location.primary().timelines);
   const UnixSeconds until =
-      std::max(backup_time(latest.name), changes_until(location, latest).value_or(0));
+      std::max(backup_time(latest.name), changes_until(location, planner, latest).value_or(0));
   return RestoreWindow{backup_time(oldest->name), until};
 }
 
@@ -189,7 +189,10 @@ std::string promotion_warning(const Timelines& timelines, const data_directory::
       return promoted +
              ": this restore has later writes of the old primary, and none of the new one";
     if (!point.until && point.revision == 0)
-      return promoted + ", and has no backup here: this restore lacks its writes";
+      return promoted + ", and has no backup here: this restore lacks its writes" +
+             (timelines[next].nonce == 0
+                  ? ". --timeline " + std::to_string(next) + " adds those that the failover lost"
+                  : "");
     break;
   }
   return "";
@@ -243,10 +246,15 @@ Outcome<BackupList> list_backups(const std::string& where) {
   if (!location->listed()) return tl::unexpected(location->listed().error());
   BackupList list{window_of(*location, location->primary().cluster, location->stored().backups)};
   if (!list.window) list.window = window_of(*location, {}, location->stored().backups);
+  const Timelines& timelines = location->primary().timelines;
+  RestorePlanner planner(location->store(), location->stored(), false, timelines);
   for (const StoredBackup& backup : location->stored().backups) {
-    const auto until = changes_until(*location, backup);
+    const auto until = changes_until(*location, planner, backup);
     const auto origin = location->origin_of(backup.name);
     list.backups.push_back({backup, until, origin ? std::optional(origin->cluster) : std::nullopt});
+    if (origin)
+      list.backups.back().timeline =
+          history::position_of(timelines, origin->cluster, origin->revision).timeline;
   }
   return list;
 }
@@ -270,15 +278,23 @@ Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::st
   Listing stored = location->stored();
   if (named) stored.backups.push_back({request.file});
   if (stored.backups.empty()) return tl::unexpected(refusal(where + ": no backup found"));
+  const Timelines& timelines = location->primary().timelines;
+  if (const std::size_t newest = std::max<std::size_t>(timelines.size(), 1);
+      point.timeline > newest) {
+    return tl::unexpected(
+        refusal(where + ": --timeline must be from 1 to " + std::to_string(newest)));
+  }
   if (!named) drop_other_clusters(*location, point.cluster, stored.backups);
   if (stored.backups.empty()) {
     return tl::unexpected(refusal(where + ": no backup of cluster " + to_hex(point.cluster.value) +
                                   " found: `aspenctl backup list` shows the ids"));
   }
-  RestorePlanner planner(location->store(), stored, location->is_shared());
+  RestorePlanner planner(location->store(), stored, location->is_shared(), timelines);
   std::vector<std::string> damaged;
   Failure last = refusal(where + ": no backup precedes the recovery target: the oldest backup is " +
                          stored.backups.front().name);
+  if (timelines.size() > 1)
+    last.message += ". A backup with writes that a failover lost needs --timeline";
   for (auto each = stored.backups.rbegin(); each != stored.backups.rend(); ++each) {
     const auto leads = plan_restore(planner, *each, point, request);
     if (leads && !*leads) continue;
@@ -287,9 +303,9 @@ Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::st
     if (!chosen) return tl::unexpected(chosen.error());
     const auto restored = leads ? restore(request) : tl::unexpected(leads.error());
     if (restored) {
-      const std::string warning =
-          chosen->empty() ? promotion_warning(location->primary().timelines, restored->state, point)
-                          : *chosen;
+      const std::string warning = chosen->empty() && point.timeline == 0
+                                      ? promotion_warning(timelines, restored->state, point)
+                                      : *chosen;
       return RestoredBackup{*restored, request.file, std::move(damaged), warning};
     }
     last = restored.error();

@@ -3,6 +3,7 @@
 // Thread: one; calls block.
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <optional>
 #include <stop_token>
@@ -48,6 +49,7 @@ struct ListedBackup {
   StoredBackup file;
   std::optional<UnixSeconds> restorable_until;  // nothing: no change log continues it
   std::optional<ClusterId> cluster;             // nothing: its manifest is unreadable
+  std::size_t timeline = 0;                     // 0: the location records none for it
 };
 struct BackupList {
   std::optional<RestoreWindow> window;

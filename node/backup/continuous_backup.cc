@@ -20,6 +20,7 @@
 #include "node/base/assert.h"
 #include "node/base/key_prefix.h"
 #include "node/client/watch.h"
+#include "node/history/ancestry.h"
 #include "node/platform/posix/clock.h"
 #include "node/port/sleep.h"
 #include "node/port/thread_name.h"
@@ -38,13 +39,23 @@ constexpr int quiet_intervals = 10;
 struct Sample {
   ClusterId cluster;
   snapshot::Sighting sighting;
+  bool exact = true;  // the revision has no write from after that time
 };
 
+// Only a primary vouches for the present. Any other cluster knows when it last had all of its
+// primary's writes.
 Outcome<Sample> sample_revision(client::Client& client) {
-  const auto header = current_header(client);
+  const auto status = client.standby_status();
+  if (!status && status.error().status != ::grpc::StatusCode::UNIMPLEMENTED)
+    return tl::unexpected(status.error());
+  const bool has_keys = status && status->role() != v1::CLUSTER_ROLE_COPYING;
+  const auto header = has_keys ? status->header() : current_header(client);
   if (!header) return tl::unexpected(header.error());
   const std::int64_t now_ms = platform::posix::PosixClock().wall().ns / 1'000'000;
-  return Sample{ClusterId(header->cluster_id()), {now_ms, header->revision()}};
+  const bool primary = !status || status->role() == v1::CLUSTER_ROLE_PRIMARY;
+  return Sample{ClusterId(header->cluster_id()),
+                {primary ? now_ms : status->synced_unix_ms(), header->revision()},
+                primary || status->lag_revisions() == 0};
 }
 
 snapshot::Change change_of(const mvccpb::Event& event) {
@@ -241,9 +252,12 @@ Sample ContinuousBackup::chain_start(const Sample& now) const {
   if (history_.timelines.size() < 2 || location_.stored().changes.empty()) return now;
   const Timeline& own = history_.timelines.back();
   const ChangeLog& last = newest(location_.stored().changes);
-  const bool continues = own.cluster == cluster_ && own.nonce != 0 && last.last == own.after &&
-                         last.last < now.sighting.revision;
-  return continues ? Sample{cluster_, {last.until * 1000, last.last}} : now;
+  const bool continues = own.cluster == cluster_ && own.nonce != 0 &&
+                         last.last >= history_.timelines.rbegin()[1].after;
+  if (!continues) return now;
+  const std::int64_t demoted_ms = history::demotion_ms(own.nonce);
+  if (last.last >= own.after) return {cluster_, {demoted_ms, own.after}};
+  return {cluster_, {std::min(last.until * 1000, demoted_ms), last.last}};
 }
 
 // False: a new log chain is needed.
@@ -347,6 +361,7 @@ Outcome<bool> ContinuousBackup::archive() {
   range.set_start_revision(position_ + 1);
   client::Watch watch(client_, range, cluster_.value);
   watch.when_lost([this](const Failure& why) {
+    if (history_.role == ClusterRole::demoted) return;  // it ends its watches every few seconds
     options_.progress("lost the connection to " + why.endpoint + " (" + why.message +
                       "): reconnecting");
   });
@@ -376,7 +391,7 @@ void ContinuousBackup::poll() {
 // After a failure, the next poll tries again.
 void ContinuousBackup::note_revision() {
   const auto now = sample_revision(client_);
-  if (now && now->cluster == cluster_) sightings_->add(now->sighting);
+  if (now && now->exact && now->cluster == cluster_) sightings_->add(now->sighting);
 }
 
 // A release without users does not know the call.

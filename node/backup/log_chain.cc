@@ -9,7 +9,6 @@ namespace aspen::backup {
 namespace {
 
 constexpr std::int64_t ms_per_second = 1000;
-constexpr UnixSeconds sampling_gap_s_max = 60;
 
 }  // namespace
 
@@ -62,7 +61,8 @@ std::vector<ChangeLog> obsolete_logs(std::int64_t revision, const std::vector<Ch
   return out;
 }
 
-std::optional<AsOf> as_of(UnixSeconds time, const std::vector<snapshot::Sighting>& sightings) {
+std::optional<AsOf> as_of(UnixSeconds time, const std::vector<snapshot::Sighting>& sightings,
+                          UnixSeconds gap_max) {
   // Where the clock was set back, the first time counts: what follows may be later.
   const auto later = std::ranges::find_if(sightings, [time](const snapshot::Sighting& sighting) {
     return sighting.unix_ms > time * ms_per_second;
@@ -71,7 +71,7 @@ std::optional<AsOf> as_of(UnixSeconds time, const std::vector<snapshot::Sighting
   const snapshot::Sighting& last = *(later - 1);
   AsOf found{last.revision, last.unix_ms / ms_per_second};
   const bool changed = later != sightings.end() && later->revision != last.revision;
-  found.ambiguous = time - found.seen > sampling_gap_s_max && (changed || later == sightings.end());
+  found.ambiguous = time - found.seen > gap_max && (changed || later == sightings.end());
   return found;
 }
 

@@ -39,11 +39,12 @@ struct LogChain {
 struct AsOf {
   std::int64_t revision = 0;
   UnixSeconds seen = 0;  // when it was the cluster's: what came later may be missing
-  // The time is over a minute into a sampling gap with writes, whose times are unknown.
+  // The time is over `gap_max` into a sampling gap with writes, whose times are unknown.
   bool ambiguous = false;
 };
 // By the sightings of the first file that is complete until `time`. Nothing: they begin later.
 [[nodiscard]] std::optional<AsOf> as_of(UnixSeconds time,
-                                        const std::vector<snapshot::Sighting>& sightings);
+                                        const std::vector<snapshot::Sighting>& sightings,
+                                        UnixSeconds gap_max = 60);
 
 }  // namespace aspen::backup

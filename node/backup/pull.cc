@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "node/history/ancestry.h"
 #include "node/platform/posix/clock.h"
 
 namespace aspen::backup {
@@ -19,7 +20,8 @@ Outcome<kv::ReplicationBatch> pull_from(client::Client& source, const kv::PullRe
   if (!answer) return tl::unexpected(answer.error());
   auto batch = kv::decode_batch(answer->batch());
   if (!batch) return client::refused(batch.error().what, batch.error().code);
-  if (!is_standby(batch->source.role)) batch->synced_ms = now_ms;
+  if (!is_standby(batch->source.role))
+    batch->synced_ms = std::min(now_ms, history::demotion_ms(batch->source.nonce));
   return *std::move(batch);
 }
 

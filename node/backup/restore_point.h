@@ -4,14 +4,19 @@
 // Thread: one; calls block.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "node/backup/catalog.h"
 #include "node/backup/failure.h"
 #include "node/backup/log_chain.h"
 #include "node/backup/store.h"
+#include "node/history/ancestry.h"
 #include "node/storage/data_directory/restore.h"
 
 namespace aspen::backup {
@@ -20,30 +25,60 @@ namespace aspen::backup {
 struct RestorePoint {
   std::int64_t revision = 0;
   std::optional<UnixSeconds> until{};
-  ClusterId cluster{};  // whose backups are used; 0: those of the location's primary cluster
+  ClusterId cluster{};       // whose backups are used; 0: those of the location's primary cluster
+  std::size_t timeline = 0;  // at which the history ends; 0: the newest
 };
 
 class RestorePlanner {
  public:
-  // `store` and `stored` outlive it. `shared`: several clusters write to the location.
-  RestorePlanner(BackupStore& store, const Listing& stored, bool shared = false)
-      : store_(store), stored_(stored), shared_(shared) {}
+  // `store` and `stored` outlive it. `shared`: several clusters write to the location. `timelines`:
+  // of its primary.
+  RestorePlanner(BackupStore& store, const Listing& stored, bool shared = false,
+                 Timelines timelines = {})
+      : store_(store), stored_(stored), shared_(shared), timelines_(std::move(timelines)) {}
 
   // Fills in the files that lead from this backup to the point. False: the backup is newer than
-  // the point. Code::corrupt: it is damaged.
+  // the point, or not in its history. Code::corrupt: it is damaged.
   [[nodiscard]] Outcome<bool> plan(const StoredBackup& backup, const RestorePoint& point,
                                    data_directory::RestoreRequest& request);
-  // The change logs that continue a backup.
-  [[nodiscard]] LogChain chain_after(const StoredBackup& backup, const BackupOrigin& origin);
+  // The last time for which a primary vouches in the change logs that continue a backup.
+  [[nodiscard]] std::optional<UnixSeconds> restorable_until(const StoredBackup& backup,
+                                                            const BackupOrigin& origin);
 
  private:
-  // The revision that the cluster had at that time.
-  [[nodiscard]] Outcome<std::int64_t> revision_at(UnixSeconds time, const LogChain& chain);
-  [[nodiscard]] Failure missing(const std::string& wanted, const LogChain& chain) const;
+  // One primary's part of a path.
+  struct Leg {
+    Timeline timeline;
+    std::int64_t until_ms = history::open_end;  // its demotion
+  };
+  // From a backup through the change logs, across switchovers.
+  struct Path {
+    std::vector<Leg> legs{};  // empty: the backup is not in the chosen history
+    LogChain chain{};
+    std::int64_t end = history::open_end;  // the chosen history has no later revision of it
+    bool ends_in_failover = false;
+  };
+  [[nodiscard]] Path legs_from(const BackupOrigin& origin, const RestorePoint& point);
+  [[nodiscard]] Path path_from(const StoredBackup& backup, const BackupOrigin& origin,
+                               const RestorePoint& point);
+  [[nodiscard]] std::vector<ChangeLog> own_logs(const StoredBackup& backup,
+                                                const BackupOrigin& origin);
+  [[nodiscard]] bool is_foreign(const ChangeLog& log, ClusterId cluster);
+  [[nodiscard]] bool is_written_by(ClusterId cluster, const ChangeLog& log);
+  // By the cluster's state file, for a demotion that no successor has recorded.
+  [[nodiscard]] std::int64_t demotion_ms_of(ClusterId cluster);
+  [[nodiscard]] std::optional<UnixSeconds> vouched_until(const Path& path);
+  // Sets the revision that the primary of that time had, and the change log with its users.
+  [[nodiscard]] Outcome<void> aim_at(UnixSeconds time, const Path& along,
+                                     data_directory::RestoreRequest& request);
+  [[nodiscard]] Failure missing(const std::string& wanted, const Path& path);
 
   BackupStore& store_;
   const Listing& stored_;
   const bool shared_;
+  const Timelines timelines_;
+  std::map<ClusterId, bool> writes_unnamed_;
+  std::map<ClusterId, std::int64_t> demotions_ms_;
 };
 
 }  // namespace aspen::backup

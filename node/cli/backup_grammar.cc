@@ -159,6 +159,12 @@ void add_point_flags(CLI::App& restore, Parsed& parsed) {
   add_id(restore, "--cluster-id", parsed.restore_point.cluster.value,
          "restore the backups of this cluster, if several clusters share the location")
       ->excludes(name);
+  restore
+      .add_option("--timeline", parsed.restore_point.timeline,
+                  "after a promotion, end at this timeline from `backup list`; default: the newest")
+      ->check(CLI::PositiveNumber)
+      ->excludes(name)
+      ->excludes("--cluster-id");
 }
 
 void add_snapshot_commands(CLI::App& app, Parsed& parsed) {

@@ -132,10 +132,15 @@ Report list_report(const backup::BackupList& list) {
   add_window(list.window, report);
   report.list = "backups";
   report.columns = {"name", "size_bytes", "restorable_until", "cluster_id"};
-  for (const auto& [file, until, cluster] : list.backups) {
+  const bool promoted =
+      std::ranges::any_of(list.backups, [](const auto& each) { return each.timeline > 0; });
+  if (promoted) report.columns.emplace_back("timeline");
+  for (const auto& [file, until, cluster, timeline] : list.backups) {
     report.rows.push_back({file.name, file.size_bytes,
                            until ? Cell(time_text(*until)) : Cell(Absent{}),
                            cluster ? Cell(to_hex(cluster->value)) : Cell(Absent{})});
+    if (promoted)
+      report.rows.back().push_back(timeline > 0 ? Cell(std::uint64_t{timeline}) : Cell(Absent{}));
   }
   return report;
 }

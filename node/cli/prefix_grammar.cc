@@ -105,7 +105,8 @@ void add_prefix_restore_flags(CLI::App& restore, Parsed& parsed) {
                                "a snapshot file of Aspen or etcd, or s3://BUCKET/NAME")
                    ->check(refuse_empty);
   add_point_flags(restore, parsed);
-  for (const char* flag : {"--from", "--name", "--revision", "--until", "--cluster-id"})
+  for (const char* flag :
+       {"--from", "--name", "--revision", "--until", "--cluster-id", "--timeline"})
     file->excludes(restore.get_option(flag));
   restore
       .add_option("--bump-revision", parsed.revision_bump,

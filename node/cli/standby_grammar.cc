@@ -67,6 +67,9 @@ Report failover_report(const replication::Failover& done) {
   const std::int64_t kept = done.after.timelines().rbegin()->after_revision();
   report.facts.emplace_back("last_replicated_revision", kept);
   if (before.role() == v1::CLUSTER_ROLE_DEMOTED) {
+    if (before.lag_seconds() > 0)
+      report.facts.emplace_back("lost_seconds_max",
+                                static_cast<std::int64_t>(std::ceil(before.lag_seconds())));
     report.facts.emplace_back("warning",
                               "if a standby was promoted since the demotion, its writes are lost "
                               "to this cluster, and both take writes");

@@ -88,7 +88,7 @@ std::optional<DemotionToken> token_of(const ReplicationStatus& status) {
 }
 
 StandbyLag lag_of(const StandbyState& standby, Revision revision, WallTime now) {
-  if (!is_standby(standby.role)) return {};
+  if (standby.role == ClusterRole::primary) return {};
   const std::int64_t behind_ms = now.ns / 1'000'000 - standby.synced_ms;
   return {std::max<Revision>(standby.source_revision - revision, 0),
           static_cast<double>(std::max<std::int64_t>(behind_ms, 0)) / 1000};
@@ -109,13 +109,6 @@ Result<bool> check_role_change(const ReplicationStatus& status, const RoleReques
   // A promoted cluster may have no keys, and its former follower may be restarted.
   if (role == ClusterRole::primary && timeline > 1) return tl::unexpected(errors::not_empty);
   return status.record.session != request.nonce;
-}
-
-bool continues(const Timelines& theirs, const Timelines& own, Revision revision) {
-  if (!starts_with(theirs, own)) return false;
-  return std::ranges::all_of(
-      std::span(theirs).subspan(own.size()),
-      [revision](const Timeline& each) { return each.nonce != 0 && each.after >= revision; });
 }
 
 Result<bool> check_step(const State& state, const Replication* record, const ReplayStep& step) {

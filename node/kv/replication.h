@@ -39,7 +39,7 @@ struct StandbyLag {
   Revision revisions = 0;
   double seconds = 0;
 };
-// 0 unless the cluster is a standby.
+// 0 on a primary. A demoted cluster lags from its demotion on.
 [[nodiscard]] StandbyLag lag_of(const StandbyState& standby, Revision revision, WallTime now);
 
 // False: the request has taken effect already. It does not check that a primary that is to follow
@@ -47,10 +47,6 @@ struct StandbyLag {
 // own_token, wrong_token, token_not_reached, invalid_role_change.
 [[nodiscard]] Result<bool> check_role_change(const ReplicationStatus& status,
                                              const RoleRequest& request);
-
-// Whether a cluster with `own` can replay a source with `theirs` from its revision on. It cannot
-// across a failover, even from the same revision: it may have users that the failover has lost.
-[[nodiscard]] bool continues(const Timelines& theirs, const Timelines& own, Revision revision);
 
 // False: the step was applied already. Possible errors: session_lost.
 [[nodiscard]] Result<bool> check_step(const State& state, const Replication* record,

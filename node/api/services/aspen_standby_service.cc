@@ -4,6 +4,7 @@
 
 #include "aspen/v1/standby.pb.h"
 #include "node/api/services/services.h"
+#include "node/history/ancestry.h"
 #include "node/history/revision_bump.h"
 #include "node/kv/replication.h"
 #include "node/kv/validate.h"
@@ -72,7 +73,7 @@ void change_role(const Clock& clock, const CallPtr& call, kv::RoleRequest reques
 
 void demote(const Clock& clock, const CallPtr& call, const v1::DemoteRequest& request) {
   // It need not be secret, only differ between clusters that were given the same id.
-  const auto nonce = static_cast<std::uint64_t>(clock.wall().ns) | 1U;
+  const auto nonce = history::demotion_nonce(clock.wall().ns);
   change_role(clock, call,
               {.action = RoleAction::demote, .timeline = request.timeline(), .nonce = nonce});
 }

@@ -13,6 +13,7 @@
 #include "node/auth/codec.h"
 #include "node/base/assert.h"
 #include "node/base/key_prefix.h"
+#include "node/history/ancestry.h"
 #include "node/kv/errors.h"
 #include "node/kv/floor.h"
 #include "node/kv/lineage.h"
@@ -137,7 +138,7 @@ Result<void> ReplayPart::replay_batch(ReplicationBatch&& batch) {
 
 Result<void> ReplayPart::replay_changes(ReplicationBatch& batch) {
   ASPEN_ASSERT(batch.after == state_.revision);
-  if (!continues(batch.source.timelines, record_->timelines, state_.revision))
+  if (!history::continues(batch.source.timelines, record_->timelines, state_.revision))
     return tl::unexpected(errors::diverged);
   // A sync reads the keys of leases from the view.
   if (!batch.erase.key.empty() || (batch.sync.present && !batch.changes.empty()))

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
-#include "node/kv/replication.h"
+#include "node/history/ancestry.h"
 
 namespace aspen::replication {
 namespace {
@@ -48,7 +48,8 @@ Course not_ahead(const StandbyFacts& own, const kv::SourceState& source) {
                         ", and " + cluster_text(own.timelines.back().cluster) +
                         " was promoted to timeline " + std::to_string(own.timelines.size())};
   }
-  if (own.timelines.back().cluster == own.cluster) return {wait, "the source is not promoted yet"};
+  if (own.role == ClusterRole::demoted || own.timelines.back().cluster == own.cluster)
+    return {wait, "the source is not promoted yet"};
   if (source.revision < own.revision) {
     return {behind, "the source is behind this standby, which is at revision " +
                         std::to_string(own.revision)};
@@ -81,9 +82,8 @@ Course course_of(const StandbyFacts& own, const kv::SourceState& source) {
   if (theirs == source.timelines.end()) return not_ahead(own, source);
   if (own.role == ClusterRole::copying) return {copy};
   if (ours == own.timelines.end() && own.revision <= theirs->after)
-    return {kv::continues(source.timelines, own.timelines, own.revision) ? replay : copy};
-  const kv::Revision fork =
-      ours == own.timelines.end() ? theirs->after : std::min(ours->after, theirs->after);
+    return {history::continues(source.timelines, own.timelines, own.revision) ? replay : copy};
+  const kv::Revision fork = history::fork_revision(own.timelines, source.timelines);
   return replacement(own, source,
                      "the histories have diverged: " + cluster_text(theirs->cluster) +
                          " was promoted without what this cluster has after revision " +

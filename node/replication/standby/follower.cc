@@ -10,6 +10,7 @@
 #include "node/backup/cluster_calls.h"
 #include "node/base/assert.h"
 #include "node/base/key_prefix.h"
+#include "node/history/ancestry.h"
 #include "node/kv/auth_state.h"
 #include "node/kv/layout.h"
 #include "node/kv/pull.h"
@@ -218,7 +219,8 @@ class Follower {
     auth::Update policy = users->policy->dump();
     policy.settings.token_key.clear();
     batch->policy = auth::encode(policy);
-    if (!is_standby(batch->source.role)) batch->synced_ms = base->unix_ms;
+    if (!is_standby(batch->source.role))
+      batch->synced_ms = std::min(base->unix_ms, history::demotion_ms(batch->source.nonce));
     tell("copying the source's data at revision " + std::to_string(batch->source.revision));
     if (auto copied = writer_.copy(view, *std::move(batch), options_.meter); !copied) return copied;
     copied_ = true;
@@ -231,6 +233,7 @@ class Follower {
     // A full standby takes only what may free its space.
     const bool full = std::exchange(full_, false);
     if (full) batch = {.source = batch.source, .after = batch.after, .through = batch.after};
+    next.seen.unix_ms = std::min(next.seen.unix_ms, history::demotion_ms(batch.source.nonce));
     batch.synced_ms = synced_ms_at(batch.through, next.seen);
     const kv::SourceState source = batch.source;
     const bool awaits_token = source.nonce != 0 && !has_token_;

@@ -69,6 +69,9 @@ class LocationSource final : public StandbySource {
     idle_ = true;
     next.pause = std::chrono::milliseconds(location_.store().is_local() ? 200 : 2000);
     if (state_) {
+      // A demoted cluster's time stands still, so its last change log is replaced under its name.
+      if (state_->source.policy_version > position.policy_version && !chain.files.empty())
+        done_.erase(chain.files.back().name);
       next.batch.sync = state_->sync;
       next.seen = {state_->synced_ms, state_->source.revision};
       if (state_->after <= after) next.batch.through = std::max(after, state_->through);

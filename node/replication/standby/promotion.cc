@@ -58,6 +58,11 @@ Outcome<v1::StandbyStatus> promote(client::Client& standby, const std::string& t
 Outcome<Failover> fail_over(client::Client& standby, std::int64_t revision_bump) {
   auto before = standby_status(standby);
   if (!before) return tl::unexpected(before.error());
+  if (before->role() == v1::CLUSTER_ROLE_PRIMARY && before->timelines_size() == 1) {
+    return client::refused(
+        "this cluster has never been a standby, so it has none of another cluster's data: check "
+        "the endpoints, and the log of `aspenctl standby follow`. Nothing was changed");
+  }
   if (revision_bump == 0) {  // a server of 0.4.0 would add a constant
     const std::int64_t revision = before->header().revision();
     const std::int64_t bumped = history::bumped_revision(revision + before->lag_revisions(),

@@ -171,13 +171,18 @@ Result<auth::Update> policy_of(const Source& source, const StateStore& store) {
   return kv::read_auth(store).map([](const kv::AuthState& state) { return state.policy->dump(); });
 }
 
+bool continues(const snapshot::ChangesHead& head, const RestoreRequest& request,
+               const Source& source) {
+  return head.cluster == source.cluster || std::ranges::count(request.successors, head.cluster) > 0;
+}
+
 // False if the change log has no policy of this cluster.
 Result<bool> take_log(FileSystem& files, const std::string& path, const RestoreRequest& request,
                       Source& source) {
   const auto file = snapshot::ChangesFile::read(files, path);
   if (!file) return tl::unexpected(file.error());
   const snapshot::ChangesHead& head = file->head();
-  if (head.cluster != source.cluster || head.policies.empty()) return false;
+  if (!continues(head, request, source) || head.policies.empty()) return false;
   return take_policies(head, request, source).map([] { return true; });
 }
 
@@ -239,7 +244,7 @@ Result<void> take_on(FileSystem& files, const RestoreRequest& request, StateStor
     const auto file = snapshot::ChangesFile::read(files, path);
     if (!file) return tl::unexpected<Error>(file.error());
     const snapshot::ChangesHead& head = file->head();
-    if (head.cluster != source.cluster) {
+    if (!continues(head, request, source)) {
       return fail(Code::wrong_cluster, "the change log is from another cluster");
     }
     if (head.after > source.reached) {
@@ -251,6 +256,11 @@ Result<void> take_on(FileSystem& files, const RestoreRequest& request, StateStor
       return added;
     }
     if (Result<void> taken = take_policies(head, request, source); !taken) return taken;
+    if (head.cluster != source.cluster && head.last > source.reached) {
+      if (auto noted = kv::extend_lineage(store, {source.cluster, head.cluster}); !noted)
+        return noted;
+      source.cluster = head.cluster;
+    }
     source.reached = std::max(source.reached, head.last);
   }
   source.bad_changes.clear();

@@ -63,6 +63,7 @@ struct RestoreRequest {
   // If set, it is called on the copy of a database of etcd, to apply the commands that this lacks.
   std::function<Result<void>(const etcd_files::EtcdBackup&, StateStore&)> catch_up{};
   WallTime now{};
+  std::vector<ClusterId> successors{};  // by switchover: their change logs continue the snapshot
 };
 
 struct RestoredAuth {
