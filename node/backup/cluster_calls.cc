@@ -2,6 +2,8 @@
 
 #include <grpcpp/support/status_code_enum.h>
 
+#include "node/client/timelines.h"
+
 namespace aspen::backup {
 
 Outcome<etcdserverpb::ResponseHeader> current_header(client::Client& client) {
@@ -17,11 +19,7 @@ Outcome<etcdserverpb::ResponseHeader> current_header(client::Client& client) {
 }
 
 RoleHistory history_of(const v1::StandbyStatus& status) {
-  RoleHistory history{static_cast<ClusterRole>(status.role())};
-  for (const v1::Timeline& each : status.timelines())
-    history.timelines.push_back(
-        {ClusterId(each.cluster_id()), each.after_revision(), each.nonce()});
-  return history;
+  return {static_cast<ClusterRole>(status.role()), client::timelines_of(status)};
 }
 
 Outcome<RoleHistory> read_history(client::Client& client) {

@@ -118,7 +118,7 @@ struct Client::State {
   static bool elsewhere(const Failure& failure, Repeat repeat) {
     if (failure.conclusion == Conclusion::unreachable) return true;
     if (failure.conclusion == Conclusion::unknown) return repeat == Repeat::freely;
-    return of_one_endpoint(failure.code);
+    return of_one_endpoint(failure.code) || failure.reason == Reason::not_primary;
   }
 };
 

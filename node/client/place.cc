@@ -86,7 +86,8 @@ Outcome<std::int64_t> wait_for_turn(Client& client, const Place& place,
   while (!stop.stop_requested()) {
     const auto ahead = look_ahead(client, place);
     if (ahead && !ahead->next) return ahead->revision;
-    if (!ahead && !may_pass(ahead.error())) return tl::unexpected(ahead.error());
+    if (!ahead && !may_pass(ahead.error()) && ahead.error().reason != Reason::not_primary)
+      return tl::unexpected(ahead.error());
     // Whatever keeps the watch from telling, such as a compaction: the keys are read again.
     const bool told =
         ahead && wait_for_delete(client, ahead->next->key(), ahead->revision, stop).has_value();

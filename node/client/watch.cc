@@ -7,6 +7,8 @@
 
 #include "node/base/assert.h"
 #include "node/client/server.h"
+#include "node/client/timelines.h"
+#include "node/history/ancestry.h"
 #include "node/port/sleep.h"
 
 namespace aspen::client {
@@ -180,10 +182,43 @@ std::optional<Failure> Watch::start_at(std::size_t server, const std::stop_token
   if (got == Call::Got::nothing_yet) {
     return Failure{Conclusion::unreachable, "request timed out", asked.name, Code::ok};
   }
+  if (follows_ && cluster_ != 0 && response.header().cluster_id() != cluster_) {
+    if (auto failure = change_cluster(server)) return failure;
+  }
   if (auto failure = take(response, asked.name)) return failure;
   servers_.next.store(server);
   call_ = std::move(call);
   asks_at_ = from_now(progress_interval);
+  return std::nullopt;
+}
+
+// It leaves `cluster_` as it is for a foreign cluster, which take() refuses.
+std::optional<Failure> Watch::change_cluster(std::size_t server) {
+  v1::StandbyStatus status;
+  const Invoke<v1::StandbyStatus> ask = [](Server& to, auto& context, auto& response) {
+    return to.standby->GetRole(&context, {}, &response);
+  };
+  if (const auto asked = attempt(servers_, server, from_now(servers_.timeout), {ask, status});
+      !asked)
+    return may_pass(asked.error()) ? std::optional(asked.error()) : std::nullopt;
+  const Timelines timelines = timelines_of(status);
+  const std::string& name = servers_.all[server].name;
+  const history::Position seen =
+      history::position_of(timelines, ClusterId(primary_ != 0 ? primary_ : cluster_),
+                           std::max<std::int64_t>(next_revision() - 1, 0));
+  const bool ahead = seen.revision > status.header().revision();
+  if (status.role() == v1::CLUSTER_ROLE_DEMOTED ||
+      (ahead && status.role() != v1::CLUSTER_ROLE_PRIMARY))
+    return Failure{Conclusion::refused, "the cluster is not the primary", name, Code::unavailable};
+  if (seen.timeline == 0) return std::nullopt;
+  if (ahead || history::is_lost(timelines, seen)) {
+    return Failure{
+        Conclusion::refused,
+        "cannot resume the watch: a failover has lost revision " + std::to_string(seen.revision),
+        name, Code::compacted};
+  }
+  cluster_ = status.header().cluster_id();
+  primary_ = timelines.back().cluster.value;
   return std::nullopt;
 }
 
@@ -239,6 +274,8 @@ Outcome<Watch::Changes> Watch::next(const std::stop_token& stop, Duration within
       const Failure why = call_->end();
       call_.reset();
       if (!may_pass(why)) return tl::unexpected(why);
+      if (follows_ && why.code == Code::shutting_down)
+        servers_.next.store((servers_.next.load() + 1) % servers_.all.size());
       if (tell_lost_) tell_lost_(why);
     } else if (const auto failure = take(response, call_->server())) {
       if (!servers_.login.renews_after(*failure)) return tl::unexpected(*failure);

@@ -26,7 +26,7 @@ class Watch {
 
   // `range` as etcd's clients write it; start_revision 0: what happens after the first next() has
   // reached a member. `cluster`: the one whose revisions are meant, of which an answer came before;
-  // 0: the first one that answers.
+  // 0: the first one that answers, and then any that continues its history.
   Watch(Client& client, etcdserverpb::WatchCreateRequest range, std::uint64_t cluster = 0);
   ~Watch();
   Watch(const Watch&) = delete;
@@ -60,10 +60,15 @@ class Watch {
   [[nodiscard]] std::optional<Failure> take(const etcdserverpb::WatchResponse& response,
                                             const std::string& server);
 
+  // Nothing: that server's cluster has all that this watch has delivered.
+  [[nodiscard]] std::optional<Failure> change_cluster(std::size_t server);
+
   Servers& servers_;
   etcdserverpb::WatchCreateRequest range_;  // start_revision: the first one that is not told yet
   std::function<void(const Failure&)> tell_lost_;
   std::uint64_t cluster_;  // 0: not known yet
+  const bool follows_ = cluster_ == 0;
+  std::uint64_t primary_ = 0;  // of the history that `cluster_` serves; 0: itself
   std::unique_ptr<Call> call_;
   // When a quiet member is asked up to where it has told everything.
   std::chrono::system_clock::time_point asks_at_{};

@@ -58,6 +58,9 @@ inline constexpr Error is_demoted{
     Code::failed_precondition,
     "etcdserver: this cluster was demoted and is read-only: it serves only serializable reads and "
     "watches"};
+// Ends a stream with the code after which clients reconnect and resume.
+inline constexpr Error reconnect_to_primary{
+    Code::shutting_down, "etcdserver: this cluster is not the primary: reconnect"};
 inline constexpr Error is_copying{
     Code::failed_precondition,
     "etcdserver: this cluster is a standby whose base copy is incomplete"};

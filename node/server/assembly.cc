@@ -417,6 +417,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::serve() {
       observability::UsageSource{*state, state->row_heads()});
   pages = {[this] { return metrics(); }, [this] { return backend->health(); }, version};
   pages.actors = [this] { return actors_json(*actors, clock.now()); };
+  pages.role = [this] { return policy->fencing().role; };
   api::ClientPort::Options options;
   options.listen = listeners.client;
   options.reflection =

@@ -1,6 +1,7 @@
 #include "node/api/pipeline/stages.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <variant>
 
@@ -12,6 +13,7 @@
 #include "node/auth/errors.h"
 #include "node/base/limits.h"
 #include "node/kv/floor.h"
+#include "node/kv/replication.h"
 #include "node/kv/validate.h"
 
 namespace aspen::pipeline {
@@ -85,6 +87,30 @@ Result<void> admit_client(const RequestRef& request, const RequestContext& conte
   return rights->permit(footprint_of(request));
 }
 
+bool needs_primary(const RequestRef& request, ClusterRole role) {
+  const auto* command = request_as<kv::Request>(request);
+  const auto* range = std::get_if<kv::RangeRequest>(command);
+  if (const auto* whole = request_as<EncodedRange>(request)) range = &whole->range;
+  if (const auto* part = request_as<RangePart>(request)) range = &part->range;
+  if (range != nullptr) return !range->serializable;
+  const auto* txn = std::get_if<kv::TxnRequest>(command);
+  if (txn != nullptr && kv::is_read_only(*txn)) return !kv::is_serializable(*txn);
+  return command != nullptr && !kv::check_role(role, *command);
+}
+
+// The role comes before the caller's rights, because etcd's health check takes a denial for health.
+// The board may lag, so it decides only after a refresh.
+Result<void> admit_with_fencing(const auth::PolicyBoard& board, const RequestRef& request,
+                                RequestContext& context) {
+  const Result<void> admitted = admit(request, context);
+  if (!admitted && admitted.error() == auth::errors::permission_denied && context.refreshed) {
+    const ClusterRole role = board.fencing().role;
+    if (role != ClusterRole::primary && needs_primary(request, role))
+      return tl::unexpected(kv::refusal_of(role));
+  }
+  return admitted;
+}
+
 }  // namespace
 
 Result<void> validate(const RequestRef& request, RequestContext& context) {
@@ -127,6 +153,8 @@ Result<void> admit(const RequestRef& request, RequestContext& context) {
 
 std::vector<Stage> standard_stages(const Security& security) {
   std::vector<Stage> stages{authenticate(security), require_known_policy, validate, admit};
+  if (security.policy != nullptr)
+    stages.back() = std::bind_front(admit_with_fencing, std::cref(*security.policy));
   if (security.rate_limiter != nullptr) stages.push_back(limit_rate(*security.rate_limiter));
   return stages;
 }

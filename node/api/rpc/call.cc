@@ -312,6 +312,7 @@ void Call::finish() {
   if (!unary_ || !response_) {
     status_.metadata.emplace_back(wire::code_metadata, to_string(end_->code));
     const Reason reason = status_.reason != Reason::none ? status_.reason : reason_of(*end_);
+    status_.reason = reason;
     if (reason != Reason::none)
       status_.metadata.emplace_back(wire::reason_metadata, to_string(reason));
   }

@@ -102,7 +102,8 @@ void CallHandler::detach() {
 
 void CallHandler::note_end(const Status& status) {
   ended_ = true;
-  connection_.closing = connection_.closing || is_shutdown(status);
+  connection_.misdirected = connection_.misdirected || status.reason == Reason::not_primary;
+  connection_.closing = connection_.closing || connection_.misdirected || is_shutdown(status);
 }
 
 Status CallHandler::out_of_memory() const {

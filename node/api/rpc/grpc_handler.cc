@@ -5,6 +5,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/text.h"
+#include "node/kv/errors.h"
 #include "node/net/http/buffers.h"
 
 namespace aspen::rpc {
@@ -144,6 +145,15 @@ void GrpcHandler::reject(const Status& status) {
 
 void GrpcHandler::on_stop() {
   if (!ended_) reject(stopping());
+}
+
+void GrpcHandler::on_misdirected() {
+  if (call_ == nullptr) return;
+  const pipeline::Operation& called = route_->operation;
+  const bool waits = called.service == pipeline::watch_service ||
+                     called.shape == pipeline::Shape::long_poll ||
+                     (called.service == pipeline::election_service && called.streams());
+  if (waits) call_->end(kv::errors::reconnect_to_primary);
 }
 
 void GrpcHandler::begin_message(MessageView message) {

@@ -26,6 +26,7 @@ class GrpcHandler final : public CallHandler {
   void on_body(std::string_view bytes) override;
   void on_request_end() override;
   void on_stop() override;
+  void on_misdirected() override;
 
   [[nodiscard]] const net::http::Response* response() const noexcept override {
     return response_ ? &*response_ : nullptr;

@@ -311,6 +311,9 @@ void Http2Session::go_away() {
 
 // What the client has sent until now is the last.
 void Http2Session::send_final_goaway() {
+  if (connection_.misdirected) {
+    for (auto& [_, stream] : streams_) stream.on_misdirected();
+  }
   ::nghttp2_submit_goaway(shared_.session, NGHTTP2_FLAG_NONE,
                           ::nghttp2_session_get_last_proc_stream_id(shared_.session),
                           NGHTTP2_NO_ERROR, nullptr, 0);

@@ -52,6 +52,9 @@ class Http2Stream {
   void on_end_sent();
 
   void on_stop();
+  void on_misdirected() {
+    if (handler_ != nullptr) handler_->on_misdirected();
+  }
   [[nodiscard]] Instant deadline() const noexcept;
   // It waits for the client, and no byte has moved since the previous call.
   [[nodiscard]] bool stalled() noexcept;

@@ -12,11 +12,13 @@ constexpr const char* plain = "text/plain; charset=utf-8";
 constexpr const char* json_type = "application/json";
 
 constexpr std::string_view metrics_path = "/metrics";
+constexpr std::string_view primary_path = "/primary";
 constexpr std::string_view actors_path = "/actors";
 constexpr std::string_view actors_json_path = "/actors.json";
 
 bool is_page(std::string_view path, const PageSources& sources) {
   if (path == actors_path || path == actors_json_path) return sources.actors != nullptr;
+  if (path == primary_path) return sources.role != nullptr;
   return path == metrics_path || path == "/version" || is_health_page(path, sources.versions);
 }
 
@@ -26,6 +28,14 @@ HttpResponse nothing_there(const PageSources& sources) {
       sources.actors != nullptr
           ? "not found; the paths are /metrics, /livez, /readyz, /health, /version and /actors\n"
           : "not found; the paths are /metrics, /livez, /readyz, /health and /version\n"};
+}
+
+// Readiness comes first: a member that has not caught up may not know its cluster's role.
+HttpResponse primary_page(const PageSources& sources) {
+  if (const Health health = sources.health(); !health.ready)
+    return {503, plain, "not ready: " + health.reason + "\n"};
+  const ClusterRole role = sources.role();
+  return {role == ClusterRole::primary ? 200 : 503, plain, std::string(name_of(role)) + "\n"};
 }
 
 HttpResponse version(const std::string& own, Versions versions) {
@@ -71,6 +81,7 @@ HttpResponse page(const HttpRequest& request, const PageSources& sources) {
     return {200, "text/html; charset=utf-8", std::string(actors_page())};
   }
   if (request.path == actors_json_path) return {200, json_type, sources.actors()};
+  if (request.path == primary_path) return primary_page(sources);
   if (request.path == "/version") return version(sources.version, sources.versions);
   return health_page(request, sources.health(), sources.versions);
 }

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "node/base/replication.h"
 #include "node/port/health.h"
 
 namespace aspen::net::http {
@@ -26,6 +27,7 @@ struct PageSources {
   Versions versions = Versions::of_node;
   // The actors as JSON; empty: this process shows none.
   std::function<std::string()> actors = {};
+  std::function<ClusterRole()> role = {};  // empty: there is no /primary
 };
 
 struct HttpRequest {
@@ -44,9 +46,9 @@ struct HttpResponse {
 // address that ends in a slash gives two of them.
 [[nodiscard]] std::string path_of(std::string_view target);
 
-// GET, HEAD and OPTIONS of /metrics, /livez, /readyz, /health and /version. health_pages.h
-// describes the three for health; /actors asks for /actors.json. Anything else is 404, another
-// method 405.
+// GET, HEAD and OPTIONS of /metrics, /livez, /readyz, /health, /primary and /version.
+// health_pages.h describes the three for health; /actors asks for /actors.json. Anything else is
+// 404, another method 405.
 [[nodiscard]] HttpResponse page(const HttpRequest& request, const PageSources& sources);
 
 }  // namespace aspen::net::http

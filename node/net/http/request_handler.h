@@ -68,6 +68,7 @@ struct ConnectionState {
   bool closing = false;               // set by a handler: the client should reconnect elsewhere
   std::shared_ptr<void> of_router{};  // whatever the router's handlers keep between requests
   bool over_tls = false;
+  bool misdirected = false;  // with `closing`: its client needs another cluster
 
   // A connection that holds little is served beyond the budget, so that one client cannot lock out
   // the rest. "Little" shrinks as the excess grows, down to one small call for every connection.
@@ -138,6 +139,9 @@ class RequestHandler {
   virtual void on_request_end() = 0;
   // The server stops: the response should end now.
   virtual void on_stop() {}
+  // HTTP/2 only. A misdirected connection takes no more requests: one that waits for events should
+  // end.
+  virtual void on_misdirected() {}
 
   // Null until the server may start to send it.
   [[nodiscard]] virtual const Response* response() const noexcept = 0;

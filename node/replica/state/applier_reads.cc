@@ -78,6 +78,8 @@ void Applier::serve(std::vector<PendingRead>& reads, const ExecuteReads& asked) 
 
 // A read of one key is done here; whatever may take longer gets a snapshot of its own.
 void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept {
+  const ClusterRole role = store_->state().role();
+  if (role_refuses(role, read.operation, asked)) return read.responder.fail(kv::refusal_of(role));
   const auth::Policy& policy = *store_->auth().policy;
   const auth::Fencing& fencing = store_->auth().fencing;
   if (policy.enabled() && !mutant_active(Mutant::read_not_checked)) {
@@ -88,8 +90,6 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
     const Result<void> open = fences->permit(keys_of(read.operation));
     if (!open) return read.responder.fail(open.error());
   }
-  const ClusterRole role = store_->state().role();
-  if (role_refuses(role, read.operation, asked)) return read.responder.fail(kv::refusal_of(role));
   if (auto* pull = std::get_if<kv::PullRequest>(&read.operation)) {
     pull->self = parts_.cluster;
     history_hold_.pulled(*pull, parts_.clock.now());

@@ -14,6 +14,7 @@ namespace {
 
 constexpr Duration watch_tick_min = std::chrono::milliseconds(20);
 constexpr Duration watch_tick_max = std::chrono::seconds(1);
+constexpr Duration eviction_interval = std::chrono::seconds(2);
 constexpr std::size_t page_bytes = 1024 * 1024;
 // For ever: a disk is as slow as it is.
 constexpr Duration read_timeout = std::chrono::hours(24);
@@ -106,6 +107,9 @@ void WatchActor::on(StateChanged&& message, Context& context) noexcept {
   check(watches_.changed(std::move(message.history), message.revision, message.compact_revision),
         context);
   told_ = true;
+  evicts_at_ = message.fencing.role == ClusterRole::demoted
+                   ? std::min(evicts_at_, context.now() + eviction_interval)
+                   : Instant::never();
   if (changes) {
     metrics_.delay.observe(
         std::chrono::duration<double>(parts_.clock.now() - message.applied_at).count());
@@ -135,6 +139,12 @@ void WatchActor::on(EndStreams&& message, Context&) noexcept {
 
 void WatchActor::on(WatchTick&&, Context& context) noexcept {
   watches_.tick(context.now());
+  // A client that only watches is never refused. If it requires a leader, it must not wait in
+  // silence on a cluster that gets no more changes.
+  if (context.now() >= evicts_at_) {
+    watches_.end_for_want_of_leader(kv::errors::reconnect_to_primary);
+    evicts_at_ = context.now() + eviction_interval;
+  }
   const Watches::Counts counts = watches_.counts();
   metrics_.streams.set(static_cast<double>(counts.streams));
   metrics_.watches.set(static_cast<double>(counts.watches));

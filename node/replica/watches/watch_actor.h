@@ -77,7 +77,8 @@ class WatchActor final : public actor::Actor<WatchActor, WatchProtocol> {
   std::uint64_t numbers_from_ = 0;
   bool told_ = false;  // how far the state is
   std::vector<Opening> opening_;
-  std::uint64_t events_ = 0;  // counted in the metrics
+  std::uint64_t events_ = 0;              // counted in the metrics
+  Instant evicts_at_ = Instant::never();  // of a demoted cluster
   bool more_scheduled_ = false;
   actor::TimerHandle tick_;
 };
