@@ -11,7 +11,9 @@ namespace {
 constexpr std::string_view identity_magic = "ASPENID\n";
 // Format 1 has no members that joined or were removed: the byte of flags says `started` alone.
 constexpr std::uint32_t format_founders = 1;
-constexpr std::uint32_t identity_format = 2;
+constexpr std::uint32_t format_joined = 2;
+// Format 3 has the layout of format 2, and stands for `standby`.
+constexpr std::uint32_t identity_format = 3;
 constexpr unsigned started_flag = 1;
 constexpr unsigned joined_flag = 2;
 constexpr unsigned removed_flag = 4;
@@ -27,7 +29,8 @@ std::string encode(const Identity& identity) {
   ASPEN_ASSERT(identity.name.size() <= limits::node_name_bytes_max);
   Writer out;
   const bool founder = !identity.joined && !identity.removed;
-  out.raw(identity_magic).u32(founder ? format_founders : identity_format);
+  const std::uint32_t format = founder ? format_founders : format_joined;
+  out.raw(identity_magic).u32(identity.standby ? identity_format : format);
   out.u64(identity.cluster.value).u64(identity.self.id.value);
   out.u64(identity.self.incarnation.high).u64(identity.self.incarnation.low);
   const unsigned flags = (identity.started ? started_flag : 0U) |
@@ -57,6 +60,7 @@ Result<Identity> decode_identity(std::string_view bytes) {
   identity.started = (flags & started_flag) != 0;
   identity.joined = (flags & joined_flag) != 0;
   identity.removed = (flags & removed_flag) != 0;
+  identity.standby = format == identity_format;
   identity.name = in.bytes();
   if (identity.name.size() > limits::node_name_bytes_max) in.fail();
   const Result<Config> bootstrap = decode_config(in.bytes());

@@ -27,6 +27,8 @@ struct Identity {
   // The cluster removed this member: sealed for good, it takes part no more. The next start of its
   // node sets the directory aside.
   bool removed = false;
+  // Of a founder: the cluster begins as a standby.
+  bool standby = false;
   friend bool operator==(const Identity&, const Identity&) = default;
 
   [[nodiscard]] bool initialised() const noexcept { return cluster.value != 0; }

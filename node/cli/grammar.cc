@@ -54,6 +54,7 @@ void add_cluster_commands(CLI::App& app, Parsed& parsed) {
       ->check(what_is_wrong_with_member);
   init->add_option("--cluster-id", parsed.init.cluster_id,
                    "cluster ID: decimal, or hexadecimal with 0x (default: random)");
+  init->add_flag("--standby", parsed.init.standby, "take no writes, and wait for `standby follow`");
   init->callback([&parsed] {
     for (const std::string& text : parsed.member_texts) {
       parsed.init.members.push_back(*parse_member(text));

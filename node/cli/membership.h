@@ -24,6 +24,7 @@ namespace aspen::cli {
 struct InitArguments {
   std::vector<Member> members;
   std::uint64_t cluster_id = 0;  // 0: a random one
+  bool standby = false;
 };
 // Sent to the first endpoint.
 [[nodiscard]] client::Outcome<Report> cluster_init(client::Client& client,

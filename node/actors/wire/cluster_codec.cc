@@ -212,6 +212,7 @@ std::string encode(const Assign& assign) {
   io.out.bytes(encode(assign.config));
   // Absent in what Init assigns, which older nodes understand.
   if (assign.joining) io(std::uint8_t{1}, assign.entry);
+  if (assign.standby) io(std::uint8_t{2});  // older nodes refuse it
   return io.out.take();
 }
 
@@ -220,6 +221,8 @@ Result<Assign> decode_assign(std::string_view payload) {
   Assign assign;
   io(assign.cluster, assign.self);
   const std::string_view config_bytes = io.in.bytes();
+  assign.standby = io.in.left() == 1;
+  if (assign.standby) io.require(io.in.u8() == 2);
   assign.joining = io.in.left() > 0;
   if (assign.joining) {
     io.require(io.in.u8() == 1);

@@ -128,7 +128,8 @@ struct Assign {
   Config config;  // whom to expect; the log has the last word
   // Added to a cluster that exists: its log begins empty. Otherwise `config` is its first entry.
   bool joining = false;
-  LogId entry{};  // of `config`, where joining: who knows a newer one knows better
+  LogId entry{};         // of `config`, where joining: who knows a newer one knows better
+  bool standby = false;  // unless joining: the cluster begins as a standby
   friend bool operator==(const Assign&, const Assign&) = default;
 };
 struct AssignReply {

@@ -413,9 +413,9 @@ void ReplicaBackend::dispatch(InitRequest&& request, const RequestContext& conte
     const Header header{identity->cluster, identity->self.id, 0, Term()};
     done(Reply<InitResult>{header, {identity->cluster, std::move(identity->bootstrap)}});
   };
-  parts_.node.ask_from_outside(
-      replica::InitCluster{request.cluster, std::move(request.members), context.deadline},
-      std::move(finish));
+  parts_.node.ask_from_outside(replica::InitCluster{request.cluster, std::move(request.members),
+                                                    context.deadline, request.standby},
+                               std::move(finish));
 }
 
 template <class T>

@@ -155,6 +155,7 @@ struct InitRequest {
   using Response = InitResult;
   std::optional<ClusterId> cluster;          // random if absent
   std::vector<membership::Founder> members;  // 1 to limits::voters_max
+  bool standby = false;
 };
 
 // Any member accepts it and forwards it to the leader. It is answered when the final configuration

@@ -209,6 +209,7 @@ Result<pipeline::InitRequest> decode_init(const aspen::v1::InitRequest& message)
     return fail(Code::invalid_argument, "a new cluster must have 1 to 7 members");
   }
   pipeline::InitRequest request;
+  request.standby = message.standby();
   if (message.cluster_id() != 0) request.cluster = ClusterId(message.cluster_id());
   for (const auto& spec : message.members()) {
     auto member = decode_member(spec);

@@ -27,6 +27,12 @@ LogBatch bootstrap_batch(const Identity& identity) {
   ASPEN_ASSERT(!identity.bootstrap.empty());
   batch.entries.push_back(
       Entry{bootstrap_id, EntryKind::config, Bytes(encode(identity.bootstrap))});
+  if (!identity.standby) return batch;
+  // Safety: every founder has this entry, so no write can come before it.
+  const kv::RoleRequest follow{.self = identity.cluster, .timeline = 1, .nonce = 1};
+  batch.entries.push_back(Entry{{bootstrap_id.term, bootstrap_id.index + 1},
+                                EntryKind::command,
+                                kv::encode_command({}, kv::encode_request(follow))});
   return batch;
 }
 

@@ -93,6 +93,10 @@ void NodeActor::on(InitCluster&& message, actor::Responder<Identity>&& responder
   if (Result<void> valid = validate(message); !valid) return responder.fail(valid.error());
   if (identity_.initialised()) {
     if (same_cluster(message, identity_.cluster, identity_.bootstrap)) {
+      if (message.standby != identity_.standby)
+        return responder.fail(
+            {Code::already_initialised,
+             "init: this cluster was initialised in another role: see `aspenctl standby status`"});
       return responder.reply(identity_);
     }
     return responder.fail(
@@ -177,7 +181,7 @@ void NodeActor::plan_and_assign(Context& context) noexcept {
 Result<Identity> NodeActor::make_plan() noexcept {
   Result<Identity> former = parts_.identity.load_plan();
   if (!former && former.error().code != Code::not_found) return former;
-  const bool resumes = former.has_value() &&
+  const bool resumes = former.has_value() && former->standby == init_->request.standby &&
                        former->self.incarnation == identity_.self.incarnation &&
                        same_cluster(init_->request, former->cluster, former->bootstrap);
   for (std::size_t i = 0; i < init_->probes.size(); ++i) {
@@ -203,6 +207,7 @@ Result<Identity> NodeActor::make_plan() noexcept {
 
 Result<Identity> NodeActor::new_plan() noexcept {
   Identity plan = identity_;
+  plan.standby = init_->request.standby;
   plan.cluster = init_->request.cluster.value_or(ClusterId(random_id(parts_.entropy)));
   for (std::size_t i = 0; i < init_->request.members.size(); ++i) {
     const membership::Founder& asked = init_->request.members[i];
@@ -243,7 +248,8 @@ void NodeActor::assign_others(Context& context) noexcept {
   for (std::size_t i = 0; i < init_->plan.bootstrap.members.size(); ++i) {
     const Member& member = init_->plan.bootstrap.members[i];
     if (member.peer == init_->plan.self) continue;
-    const wire::Assign assign{init_->plan.cluster, member.peer, init_->plan.bootstrap};
+    const wire::Assign assign{init_->plan.cluster, member.peer, init_->plan.bootstrap, false, {},
+                              init_->plan.standby};
     parts_.peers.assign(member.peer_address, assign, timeout,
                         [self = context.self(), i, round = round_](Result<void> result) {
                           ASPEN_MAYBE(self.tell(MemberAssigned{i, round, result}).has_value());
@@ -358,6 +364,7 @@ void NodeActor::on(PlaceAssigned&& message, Context& context) noexcept {
   place.self = assign.self;
   place.bootstrap = assign.config;
   place.joined = assign.joining;
+  place.standby = assign.standby;
   if (Result<void> taken = take_place(place); !taken) {
     return message.done(tl::unexpected<Error>(taken.error()));
   }

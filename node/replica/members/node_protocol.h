@@ -43,6 +43,7 @@ struct InitCluster {
   std::optional<ClusterId> cluster;
   std::vector<membership::Founder> members;
   Instant deadline;
+  bool standby = false;
   bool by_bootstrap = false;
 };
 
