@@ -53,6 +53,9 @@ inline constexpr Error rate_exceeded{Code::overloaded,
 inline constexpr Error prefix_read_only{
     Code::failed_precondition,
     "etcdserver: the key prefix is read-only during a restore or move: see `aspenctl prefix list`"};
+inline constexpr Error prefix_incomplete{Code::failed_precondition,
+                                         "etcdserver: a key prefix is incomplete until its restore "
+                                         "or move ends: see `aspenctl prefix list`"};
 inline constexpr Error prefix_moved{Code::failed_precondition,
                                     "etcdserver: the key prefix has moved to another cluster"};
 // etcd's text, which makes clients list again.

@@ -41,7 +41,8 @@ Result<void> check_transition(const Fence& present, const Fence& wanted) {
   const bool holds = present.token == wanted.token;
   switch (wanted.state) {
     case restoring:
-      return {};
+      if (wanted.frozen_at == 0 || (holds && present.state == restoring)) return {};
+      break;
     case read_only:
       if (present.state == none || present.state == read_only) return {};
       return tl::unexpected(refusal_by(present));
@@ -101,6 +102,25 @@ Result<void> Fences::permit(const Footprint& footprint, bool admin) const {
   return {};
 }
 
+Result<void> Fences::permit_reads(const Footprint& footprint, std::uint64_t token) const {
+  for (const KeyRange& range : footprint.reads) {
+    const Fence* fence = overlapping(range);
+    for (; fence != nullptr && fence != fences.data() + fences.size(); ++fence) {
+      if (!begins_before_end(fence->prefix, range)) break;
+      if (is_hidden(*fence) && fence->token != token)
+        return tl::unexpected(errors::prefix_incomplete);
+    }
+  }
+  return {};
+}
+
+Result<void> Fences::permit_watch(KeyRange range) const {
+  const Fence* fence = overlapping(range);
+  if (fence != nullptr && is_hidden(*fence) && lies_within(range, fence->prefix))
+    return tl::unexpected(errors::prefix_incomplete);
+  return permit({.reads = {range}});
+}
+
 Result<void> Fences::permit_holder(const Fence& held, const Footprint& footprint) const {
   ASPEN_ASSERT(held.state == Fence::State::restoring);
   const Fence* fence = overlapping({held.prefix, {}});
@@ -127,9 +147,11 @@ Result<void> Fences::set(const Fence& wanted, std::int64_t revision) {
   Fence next = wanted;
   if (next.state == Fence::State::read_only)
     next.frozen_at = present.state == next.state ? present.frozen_at : revision;
+  const bool completes = next.state == Fence::State::restoring && next.frozen_at != 0;
+  if (completes) next.frozen_at = present.frozen_at != 0 ? present.frozen_at : revision;
   if (!lifts)
     fences.insert(std::ranges::lower_bound(fences, next.prefix, {}, &Fence::prefix), next);
-  if (wanted.state == Fence::State::restoring || (lifts && other_history)) {
+  if ((wanted.state == Fence::State::restoring && !completes) || (lifts && other_history)) {
     std::erase_if(floors,
                   [&wanted](const PrefixFloor& each) { return each.prefix == wanted.prefix; });
     floors.push_back({wanted.prefix, revision});

@@ -1,7 +1,7 @@
 // The fenced key prefixes of a cluster, and the compaction floors that fences have left.
 // They apply to every caller, with or without authentication.
 //
-// A request for more than a prefix may still read it, so that backups of all keys go on.
+// A watch of more than a prefix still sees its changes, so that backups of all keys go on.
 //
 // Thread: a value. Bound: fences_max fences and floors together.
 #pragma once
@@ -25,6 +25,14 @@ inline constexpr std::size_t fences_max = 10'000;
 
 [[nodiscard]] const char* name_of(Fence::State state) noexcept;
 
+// Tokens with these high bits hide their copy until it is complete. The aspenctl of 0.4.0 reads its
+// copy like any client, and the stored form of a fence must stay one that 0.4.0 reads.
+inline constexpr std::uint64_t hiding_token_bits = 0xffff'ff00'0000'0000;
+[[nodiscard]] constexpr bool is_hidden(const Fence& fence) noexcept {
+  return fence.state == Fence::State::restoring && fence.frozen_at == 0 &&
+         fence.token >= hiding_token_bits;
+}
+
 // Below `revision`, the history of the prefix counts as compacted: its clients come from another
 // history, and must list again.
 struct PrefixFloor {
@@ -46,6 +54,12 @@ struct Fences {
   // An administrator may delete a moved prefix as a whole.
   // Possible errors: prefix_read_only, prefix_moved, prefix_compacted.
   [[nodiscard]] Result<void> permit(const Footprint& footprint, bool admin = false) const;
+  // No read touches a hidden copy without its token. Commands are not checked where they are
+  // applied, because members of 0.4.0 would decide otherwise. Possible errors: prefix_incomplete.
+  [[nodiscard]] Result<void> permit_reads(const Footprint& footprint,
+                                          std::uint64_t token = 0) const;
+  // A watch of more than a fenced prefix passes. Possible errors: prefix_moved, prefix_incomplete.
+  [[nodiscard]] Result<void> permit_watch(KeyRange range) const;
   // Whether the fence is that of a restore with this token, and the footprint writes only its keys.
   // Possible errors: fence_lost.
   [[nodiscard]] Result<void> permit_holder(const Fence& held, const Footprint& footprint) const;
@@ -55,6 +69,7 @@ struct Fences {
   // prefix_read_only, prefix_moved.
   //
   //   restoring  from any state, and takes the fence over
+  //   restoring  with `frozen_at`: from restoring with its token; it records a complete copy
   //   read_only  from none or read_only, and takes the fence over
   //   moved      from read_only, with its token, if the writes have stayed stopped since the copy
   //   none       from restoring or read_only with its token; from any state with the token 0

@@ -106,7 +106,7 @@ struct Fence {
   // Of `moved`: above the revisions of the other cluster, for clients that come back.
   std::int64_t return_revision = 0;
   // Of `read_only`: the store's revision when the writes stopped. A request for `moved` names the
-  // revision that it has copied.
+  // revision that it has copied. Of `restoring`: the revision at which the copy was complete, or 0.
   std::int64_t frozen_at = 0;
   friend bool operator==(const Fence&, const Fence&) = default;
 };

@@ -14,6 +14,12 @@
 namespace aspen::cli {
 namespace {
 
+struct PrefixFlags {
+  bool skips_space_check = false;
+  bool discards = false;
+  bool forces = false;
+};
+
 replication::ExistingKeys existing_keys(const Parsed& parsed) {
   return parsed.replaces ? replication::ExistingKeys::replace : replication::ExistingKeys::refuse;
 }
@@ -48,14 +54,16 @@ client::Outcome<Report> run_prefix_restore(const Parsed& parsed, const std::stri
       .map(prefix_restore_report);
 }
 
-client::Outcome<Report> run_prefix_move(const Parsed& parsed) {
+client::Outcome<Report> run_prefix_move(const Parsed& parsed, const PrefixFlags& flags) {
   const Interruption interruption(-1);  // before the clients start their threads
   const auto from = client::Client::create(parsed.options);
   if (!from) return tl::unexpected(from.error());
   const auto to = client::Client::create(parsed.other_options);
   if (!to) return tl::unexpected(to.error());
-  const auto moved = replication::move_prefix(
-      **from, **to, {parsed.key, existing_keys(parsed), interruption.token(), parsed.meter});
+  const auto moved =
+      replication::move_prefix(**from, **to,
+                               {parsed.key, existing_keys(parsed), interruption.token(),
+                                parsed.meter, !flags.skips_space_check});
   if (!moved) return tl::unexpected(moved.error());
   Report report = copied_prefix_report(moved->copied, moved->revision);
   report.facts.emplace_back("write_pause_ms",
@@ -72,7 +80,8 @@ Report fences_report(const replication::FenceList& list) {
   return report;
 }
 
-client::Outcome<Report> unfence(client::Client& client, const std::string& prefix) {
+client::Outcome<Report> unfence(client::Client& client, const std::string& prefix,
+                                const PrefixFlags& flags) {
   const auto list = replication::list_fences(client);
   if (!list) return tl::unexpected(list.error());
   const auth::Fence::State state = list->of(prefix).state;
@@ -80,14 +89,33 @@ client::Outcome<Report> unfence(client::Client& client, const std::string& prefi
     return client::refused("the prefix " + printable(prefix) +
                            " is not fenced: `aspenctl prefix list` shows those that are");
   }
-  return replication::PrefixFence(client, prefix, 0)
-      .lift(list->revision_to_unfence(prefix))
-      .map([&](std::int64_t revision) {
-        Report report;
-        report.facts = {{"prefix", Bytes{prefix}}, {"was", std::string(auth::name_of(state))}};
-        report.note = ahead_of_clock_note(revision);
-        return report;
-      });
+  const bool incomplete = auth::is_hidden(list->of(prefix));
+  if (incomplete && !flags.discards && !flags.forces) {
+    return client::refused("the prefix " + printable(prefix) +
+                           " is incomplete: run its restore or move again. To give up, pass "
+                           "--discard to delete its keys, or --force to serve them as they are");
+  }
+  if (flags.discards && state != auth::Fence::State::restoring)
+    return client::refused(
+        "--discard is for a prefix in the state `restoring`. Nothing was changed");
+  replication::PrefixFence fence(client, prefix,
+                                 flags.discards
+                                     ? replication::new_fencing_token() | auth::hiding_token_bits
+                                 : incomplete ? list->of(prefix).token
+                                              : 0);
+  if (flags.discards) {
+    const auto deleted =
+        fence.begin_restore(replication::ExistingKeys::replace, 0).and_then([&fence](const auto&) {
+          return fence.discard();
+        });
+    if (!deleted) return tl::unexpected(deleted.error());
+  }
+  return fence.lift(list->revision_to_unfence(prefix)).map([&](std::int64_t revision) {
+    Report report;
+    report.facts = {{"prefix", Bytes{prefix}}, {"was", std::string(auth::name_of(state))}};
+    report.note = ahead_of_clock_note(revision);
+    return report;
+  });
 }
 
 std::string refuse_empty(const std::string& value) {
@@ -131,8 +159,7 @@ void add_prefix_commands(CLI::App& app, Parsed& parsed) {
       "move", "move a key prefix from this cluster to another, with a short pause of its writes");
   auto* list =
       prefix->add_subcommand("list", "list the prefixes that a restore or move has fenced");
-  auto* lift = prefix->add_subcommand(
-      "unfence", "let clients read and write a fenced prefix, in whatever state it is");
+  auto* lift = prefix->add_subcommand("unfence", "let clients read and write a fenced prefix");
   for (CLI::App* each : {restore, move, lift}) {
     each->add_option("prefix", parsed.key, "such as /tenant-a/")->required()->check(refuse_empty);
   }
@@ -142,19 +169,28 @@ void add_prefix_commands(CLI::App& app, Parsed& parsed) {
   }
   add_prefix_restore_flags(*restore, parsed);
   add_other_cluster(*move, parsed, "to", "the destination");
-  move->callback([&parsed] {
+  const auto flags = std::make_shared<PrefixFlags>();
+  move->add_flag("--skip-space-check", flags->skips_space_check,
+                 "move the prefix although it may not fit the destination");
+  lift->add_flag("--discard", flags->discards,
+                 "first delete the keys of an unfinished restore or move");
+  lift->add_flag("--force", flags->forces,
+                 "serve the keys of an unfinished restore or move as they are")
+      ->excludes("--discard");
+  move->callback([&parsed, flags] {
     parsed.other_flag = "--to";
     parsed.other.timeout_seconds = parsed.flags.timeout_seconds;
-    parsed.command = [&parsed] { return run_prefix_move(parsed); };
+    parsed.command = [&parsed, flags] { return run_prefix_move(parsed, *flags); };
   });
   list->callback([&parsed] {
     parsed.command = with_client(parsed, [](client::Client& client) {
       return replication::list_fences(client).map(fences_report);
     });
   });
-  lift->callback([&parsed] {
-    parsed.command = with_client(
-        parsed, [&parsed](client::Client& client) { return unfence(client, parsed.key); });
+  lift->callback([&parsed, flags] {
+    parsed.command = with_client(parsed, [&parsed, flags](client::Client& client) {
+      return unfence(client, parsed.key, *flags);
+    });
   });
 }
 

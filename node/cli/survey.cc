@@ -252,6 +252,9 @@ class Surveyor {
     const auto status = ready->connection->auth_status();
     if (status || status.error().code == Code::permission_denied)
       survey_.auth_enabled = !status || status->enabled();
+    if (!survey_.auth_enabled) return;
+    if (const auto role = ready->connection->standby_status())
+      survey_.reported_standby = {static_cast<ClusterRole>(role->role()), role->lag_seconds()};
   }
 
   // A member may be healthy although this machine cannot reach it.

@@ -54,6 +54,13 @@ Report status_report(const diagnosis::Survey& survey) {
                                                                         : "disabled")},
                   {"certificates", certificates_text(survey)},
                   {"backups", backups_text(survey)}};
+  const auto standby = survey.standby();
+  report.facts.emplace_back("cluster_role",
+                            std::string(standby ? name_of(standby->role) : "unknown"));
+  if (standby && (standby->role == ClusterRole::standby || standby->role == ClusterRole::demoted))
+    report.facts.emplace_back("lag_seconds", static_cast<std::int64_t>(standby->lag_seconds));
+  if (standby && standby->restoring_prefixes > 0)
+    report.facts.emplace_back("incomplete_prefixes", standby->restoring_prefixes);
   report.list = "members";
   report.columns = {"name",       "role",           "version",  "lag_entries",
                     "size_bytes", "capacity_bytes", "condition"};

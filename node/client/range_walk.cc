@@ -24,7 +24,9 @@ bool is_too_much(const Failure& failure) {
 
 }  // namespace
 
-RangeWalk::RangeWalk(Client& client, std::string begin, std::string end) : client_(client) {
+RangeWalk::RangeWalk(Client& client, std::string begin, std::string end, Read read)
+    : read_(std::move(read)) {
+  if (!read_) read_ = [&client](const auto& request) { return client.range(request); };
   request_.set_key(std::move(begin));
   request_.set_range_end(std::move(end));
   request_.set_limit(first_page_keys);
@@ -44,10 +46,10 @@ void RangeWalk::next() noexcept {
 }
 
 Outcome<void> RangeWalk::read_page() {
-  auto page = client_.range(request_);
+  auto page = read_(request_);
   while (!page && request_.limit() > 1 && is_too_much(page.error())) {
     request_.set_limit(std::max<std::int64_t>(request_.limit() / fewer, 1));
-    page = client_.range(request_);
+    page = read_(request_);
   }
   if (!page) return tl::unexpected(page.error());
   if (cluster() != 0 && page->header().cluster_id() != cluster()) {

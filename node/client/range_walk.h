@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "etcd/rpc.pb.h"
@@ -14,8 +15,11 @@ namespace aspen::client {
 
 class RangeWalk {
  public:
+  // In place of Client::range().
+  using Read =
+      std::function<Outcome<etcdserverpb::RangeResponse>(const etcdserverpb::RangeRequest&)>;
   // [begin, end) as etcd writes it. The revision is that of the first page.
-  RangeWalk(Client& client, std::string begin, std::string end);
+  RangeWalk(Client& client, std::string begin, std::string end, Read read = {});
 
   // The pair that it stands at, valid until next(); null behind the last one. Fails as the client,
   // and then may be called again; also if another cluster answers than before.
@@ -30,7 +34,7 @@ class RangeWalk {
  private:
   [[nodiscard]] Outcome<void> read_page();
 
-  Client& client_;
+  Read read_;
   etcdserverpb::RangeRequest request_;  // of the next page
   etcdserverpb::RangeResponse page_;
   int at_ = 0;

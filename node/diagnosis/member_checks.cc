@@ -269,26 +269,29 @@ void check_backups(const Survey& survey, Findings& out) {
                                    "that should have run."});
 }
 
-// A member that is cut off lags by itself, so the best one counts.
 void check_standby(const Survey& survey, Findings& out) {
   constexpr double lag_seconds_max = 300;
-  std::optional<double> lag;
-  bool demoted = false;
-  for (const MemberSurvey& member : survey.members) {
-    if (!member.has_leader || !member.metrics.contains("aspen_standby")) continue;
-    const double seconds = value_of(member.metrics, "aspen_standby_lag_seconds");
-    lag = std::min(lag.value_or(seconds), seconds);
-    demoted = demoted || value_of(member.metrics, "aspen_standby_demoted") > 0;
+  const Survey::Standby standby = survey.standby().value_or(Survey::Standby());
+  if (standby.restoring_prefixes > 0) {
+    out.push_back(
+        {"incomplete_prefix", Severity::warning,
+         "The restore or move of a key prefix has not finished.",
+         fmt::format("Prefixes in the state `restoring`: {}.", standby.restoring_prefixes),
+         "Run `aspenctl prefix list`. If the restore or move has stopped, run it again."});
   }
-  if (demoted) {
+  if (standby.role == ClusterRole::copying) {
+    out.push_back({"base_copy", Severity::warning, "The standby's base copy is incomplete.",
+                   "It serves no keys, and cannot be promoted.",
+                   "Check that `aspenctl standby follow` is running, and read its log."});
+  } else if (standby.role == ClusterRole::demoted) {
     out.push_back({"demoted", Severity::warning, "The cluster was demoted, and is read-only.",
                    "It has received no changes from a new primary.",
                    "Promote its standby, and run `aspenctl standby follow` on this cluster."});
-  } else if (lag > lag_seconds_max) {
-    out.push_back(
-        {"standby_lag", Severity::warning, "The standby lags behind its primary.",
-         fmt::format("A failover would lose the writes of the last {}.", seconds_text(*lag)),
-         "Check that `aspenctl standby follow` is running, and read its log."});
+  } else if (standby.lag_seconds > lag_seconds_max) {
+    out.push_back({"standby_lag", Severity::warning, "The standby lags behind its primary.",
+                   fmt::format("A failover would lose the writes of the last {}.",
+                               seconds_text(standby.lag_seconds)),
+                   "Check that `aspenctl standby follow` is running, and read its log."});
   }
 }
 

@@ -100,4 +100,24 @@ v1::ActivityResponse sum_activity(std::span<const v1::ActivityResponse> members)
   return sum;
 }
 
+// A member that is cut off lags by itself, so the best one counts.
+std::optional<Survey::Standby> Survey::standby() const {
+  std::optional<Standby> best = reported_standby;
+  for (const MemberSurvey& member : members) {
+    if (!member.has_leader || member.metrics.empty()) continue;
+    const auto value = [&member](const char* name) { return value_of(member.metrics, name); };
+    Standby own{ClusterRole::primary, value("aspen_standby_lag_seconds")};
+    if (const double count = value("aspen_prefixes_restoring"); count > 0 && count < UINT32_MAX)
+      own.restoring_prefixes = static_cast<std::uint64_t>(count);
+    if (value("aspen_standby") > 0) own.role = ClusterRole::standby;
+    if (value("aspen_standby_demoted") > 0) own.role = ClusterRole::demoted;
+    if (value("aspen_standby_copying") > 0) own.role = ClusterRole::copying;
+    const bool knows = member.metrics.contains("aspen_standby");
+    if (!best ||
+        (knows && (best->role == ClusterRole::primary || own.lag_seconds < best->lag_seconds)))
+      best = own;
+  }
+  return best;
+}
+
 }  // namespace aspen::diagnosis

@@ -10,6 +10,7 @@
 
 #include "aspen/v1/actors.pb.h"
 #include "aspen/v1/diagnostics.pb.h"
+#include "node/base/replication.h"
 #include "node/base/timestamp.h"
 #include "node/diagnosis/metrics_page.h"
 
@@ -73,6 +74,13 @@ struct Survey {
   };
   std::vector<Gap> gaps{};  // what could not be checked
 
+  struct Standby {
+    ClusterRole role = ClusterRole::primary;
+    double lag_seconds = 0;
+    std::uint64_t restoring_prefixes = 0;
+  };
+  std::optional<Standby> reported_standby{};  // for a user who may not read the metrics
+  [[nodiscard]] std::optional<Standby> standby() const;
   // Whether any member gave its settings and metrics.
   [[nodiscard]] bool inspected() const;
 };

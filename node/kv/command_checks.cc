@@ -40,7 +40,8 @@ Result<void> validate_fence(const FenceRequest& request) {
   const bool known = fence.state <= auth::Fence::State::moved;
   const bool held = fence.token != 0 || fence.state == auth::Fence::State::none;
   const auto [low, high] = std::minmax(request.revision_min, fence.return_revision);
-  const bool returns = (fence.return_revision == 0 && fence.frozen_at == 0) ||
+  const bool completes = fence.state == auth::Fence::State::restoring && fence.frozen_at > 0;
+  const bool returns = (fence.return_revision == 0 && (fence.frozen_at == 0 || completes)) ||
                        fence.state == auth::Fence::State::moved;
   if (!known || !held || !returns || low < 0 || high > raised_revision_max)
     return tl::unexpected(errors::invalid_fence);

@@ -24,8 +24,21 @@ namespace {
 constexpr std::uint8_t tag_none = 0;  // an operation that names nothing
 // Replaces the tag of an outermost transaction that is_wide().
 constexpr std::uint8_t wide_txn_tag = 14;
-// Replaces the tag of a change of users that has_long_name().
+// These replace the tag of a command that members before format 9 would apply otherwise.
 constexpr std::uint8_t long_name_tag = 20;
+constexpr std::uint8_t complete_copy_tag = 21;
+constexpr std::uint8_t rotating_replay_tag = 22;
+
+std::uint8_t replacing_tag(const Request& request) {
+  if (const auto* set = std::get_if<FenceRequest>(&request)) {
+    const bool completes =
+        set->fence.state == auth::Fence::State::restoring && set->fence.frozen_at != 0;
+    return completes ? complete_copy_tag : tag_none;
+  }
+  const auto* replay = std::get_if<ReplayRequest>(&request);
+  if (replay != nullptr && replay->rotates_key) return rotating_replay_tag;
+  return has_long_name(request) ? long_name_tag : tag_none;
+}
 
 constexpr auto always = [](const auto&) { return true; };
 constexpr auto never = [](const auto&) { return false; };
@@ -206,6 +219,11 @@ void read_wide_txn(FieldReader& io, Request& to) {
   io.require(is_wide(std::get<TxnRequest>(to)));
 }
 
+void read_rotating_replay(FieldReader& io, Request& to) {
+  read_as<ReplayRequest>(io, to);
+  std::get<ReplayRequest>(to).rotates_key = true;
+}
+
 // What is known of a command before it is decoded.
 struct TagEntry {
   std::uint8_t format = 0;  // 0: no command has the tag
@@ -221,6 +239,8 @@ constexpr auto entries_by_tag = [] {
   std::array<TagEntry, UINT8_MAX + 1> entries{};
   entries[wide_txn_tag] = {command_format_large, read_wide_txn};
   entries[long_name_tag] = {9, read_as<AuthRequest>};
+  entries[complete_copy_tag] = {9, read_as<FenceRequest>};
+  entries[rotating_replay_tag] = {9, read_rotating_replay};
   const auto add = [&entries]<class R>(const Row<R>& row) {
     ASPEN_ASSERT(row.tag != tag_none && row.tag != caller_tag && entries[row.tag].format == 0);
     static_assert(row_of<R>.tag <= announced_tag_max || row_of<R>.format > announced_format_max,
@@ -280,10 +300,10 @@ std::string encode_request(const Request& request, const auth::Caller* caller) {
   if (const auto* txn = std::get_if<TxnRequest>(&request); txn != nullptr && is_wide(*txn)) {
     io.byte(wide_txn_tag);
     txn_fields(io, *txn);
-  } else if (has_long_name(request)) {
-    ASPEN_ASSERT(std::holds_alternative<AuthRequest>(request));
-    io.byte(long_name_tag);
-    encode_auth(io, std::get<AuthRequest>(request));
+  } else if (const std::uint8_t tag = replacing_tag(request); tag != tag_none) {
+    ASPEN_ASSERT(entries_by_tag[tag].format > traits_of(request).format);
+    io.byte(tag);
+    with_row(request, [&io](const auto& row, const auto& one) { row.encode(io, one); });
   } else {
     std::visit([&io](const auto& one) { write_tagged(io, one); }, request);
   }
@@ -300,7 +320,8 @@ Result<Request> decode_request(std::string_view text, const Bytes* source) {
   Request request;
   io.require(entry.format != 0);
   if (in.ok()) entry.decode(io, request);
-  io.require(has_long_name(request) == (tag == long_name_tag));
+  io.require(replacing_tag(request) ==
+             (tag >= long_name_tag && tag <= rotating_replay_tag ? tag : tag_none));
   if (!in.done()) return fail(Code::corrupt, "malformed request in a command");
   return request;
 }

@@ -43,6 +43,7 @@ struct RangeRequest {
   Revision max_mod_revision = 0;
   Revision min_create_revision = 0;
   Revision max_create_revision = 0;
+  std::uint64_t fence_token = 0;  // reads that fence's incomplete copy; not in the log
   friend bool operator==(const RangeRequest&, const RangeRequest&) = default;
 };
 
@@ -210,6 +211,8 @@ struct ReplayRequest {
   bool more = false;
   bool frees_space = false;  // the batch adds no keys
   std::string data;
+  bool changes_users = false;  // for the audit log; not in the Raft log
+  bool rotates_key = false;    // the source has a new token key, so the standby takes the batch's
   friend bool operator==(const ReplayRequest&, const ReplayRequest&) = default;
 };
 // A large delete of the primary.

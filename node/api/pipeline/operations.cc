@@ -156,7 +156,7 @@ constexpr Operation table[] = {
     {access_service, "Export", unary, admin, read, of<ReadAuth>},
     {access_service, "SetFence", unary, admin, write, of<ReadAuth, kv::FenceRequest>},
     {access_service, "ListFences", unary, admin, read, of<ReadAuth>},
-    {access_service, "FencedTxn", unary, admin, write, of<kv::FencedTxnRequest>},
+    {access_service, "FencedTxn", unary, admin, write, of<kv::FencedTxnRequest, kv::RangeRequest>},
 
     {standby_service, "GetRole", unary, user, read, of<GetReplication>},
     {standby_service, "Demote", unary, admin, write, of<GetReplication, kv::RoleRequest>},

@@ -108,7 +108,12 @@ Result<void> admit_with_fencing(const auth::PolicyBoard& board, const RequestRef
     if (role != ClusterRole::primary && needs_primary(request, role))
       return tl::unexpected(kv::refusal_of(role));
   }
-  return admitted;
+  // The applier checks reads, but not those of a transaction that writes.
+  const auto* txn = std::get_if<kv::TxnRequest>(request_as<kv::Request>(request));
+  const auth::FencesPtr fences = admitted && txn != nullptr ? board.fencing().fences : nullptr;
+  if (fences == nullptr || fences->fences.empty() || fences->permit_reads(footprint_of(request)))
+    return admitted;
+  return tl::unexpected(context.refreshed ? auth::errors::prefix_incomplete : needs_refresh);
 }
 
 }  // namespace

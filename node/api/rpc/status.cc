@@ -123,6 +123,7 @@ Reason reason_of(const Error& error) noexcept {
       {auth::errors::not_enabled, Reason::auth_disabled},
       {auth::errors::no_root_user, Reason::no_root_user},
       {auth::errors::prefix_read_only, Reason::prefix_read_only},
+      {auth::errors::prefix_incomplete, Reason::prefix_read_only},
       {auth::errors::prefix_moved, Reason::prefix_moved},
       {auth::errors::prefix_not_empty, Reason::prefix_not_empty},
       {kv::errors::is_standby, Reason::not_primary},

@@ -131,6 +131,8 @@ void set_fence(const Clock& clock, const CallPtr& call, const aspen::v1::SetFenc
     const auth::Fences* fences = view.body.fences.get();
     const auth::Fence* fence =
         fences != nullptr ? fences->overlapping({asked.fence.prefix, {}}) : nullptr;
+    if (fence != nullptr && auth::is_hidden(*fence))
+      return call->end(auth::errors::prefix_incomplete);
     if (fence == nullptr || fence->state != auth::Fence::State::moved ||
         fence->prefix != asked.fence.prefix)
       return serve<aspen::v1::SetFenceResponse>(call, kv::FenceRequest(asked), no_body);
@@ -149,6 +151,8 @@ void list_fences(const CallPtr& call, const aspen::v1::ListFencesRequest&) {
       each.set_state(static_cast<aspen::v1::FenceState>(fence.state));
       each.set_token(fence.token);
       each.set_return_revision(fence.return_revision);
+      if (fence.state == auth::Fence::State::restoring)
+        each.set_completed_revision(fence.frozen_at);
     }
   };
   serve<aspen::v1::ListFencesResponse>(call, pipeline::ReadAuth{pipeline::ReadAuth::Scope::all},
@@ -156,10 +160,19 @@ void list_fences(const CallPtr& call, const aspen::v1::ListFencesRequest&) {
 }
 
 void fenced_txn(const CallPtr& call, aspen::v1::FencedTxnRequest& request) {
+  kv::TxnRequest txn = wire::decode(std::move(*request.mutable_txn()));
+  const bool single = txn.success.size() == 1 && txn.compare.empty();
+  // A single read stays out of the log.
+  if (auto* range = single ? std::get_if<kv::RangeRequest>(&txn.success[0].request) : nullptr) {
+    range->fence_token = request.token();
+    return serve<etcdserverpb::TxnResponse>(call, std::move(*range), [](auto& body, auto& out) {
+      kv::TxnResponse all{body.revision, true, {}};
+      all.responses.push_back({std::move(body)});
+      wire::encode(std::move(all), out);
+    });
+  }
   serve<etcdserverpb::TxnResponse>(
-      call,
-      kv::FencedTxnRequest{request.prefix(), request.token(),
-                           wire::decode(std::move(*request.mutable_txn()))},
+      call, kv::FencedTxnRequest{request.prefix(), request.token(), std::move(txn)},
       [](auto& body, auto& out) { wire::encode(std::move(body), out); });
 }
 

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "node/auth/rights.h"
+#include "node/base/key_prefix.h"
 
 namespace aspen::services {
 namespace {
@@ -43,10 +44,12 @@ bool UsageStream::take_slot(const std::string& user) {
 
 void UsageStream::on_open() {
   submit(call_, pipeline::ReadAuth{.counted_prefix = request_.prefix()},
-         [self = shared_from_this()](const auto& view) { self->start(view.body.policy); });
+         [self = shared_from_this()](const auto& view) {
+           self->start(view.body.policy, view.body.fences);
+         });
 }
 
-void UsageStream::start(const auth::PolicyPtr& policy) {
+void UsageStream::start(const auth::PolicyPtr& policy, const auth::FencesPtr& fences) {
   const auth::CallerPtr caller = call_->context().principal.caller;
   const Result<auth::Rights> rights = auth::Rights::of(*policy, caller.get());
   if (!rights) return call_->end(rights.error());
@@ -57,8 +60,12 @@ void UsageStream::start(const auth::PolicyPtr& policy) {
   observability::KeyUsageCount::Filter readable;
   if (!rights->admin()) {
     // The rights point into the policy and the caller.
-    readable = [policy, caller, allowed = *rights](std::string_view key) {
-      return next_readable(allowed, key);
+    readable = [policy, caller, fences, allowed = *rights, behind = std::string()](
+                   std::string_view key) mutable -> std::optional<std::string_view> {
+      if (fences == nullptr || fences->permit_watch({key, {}})) return next_readable(allowed, key);
+      behind = prefix_end(fences->overlapping({key, {}})->prefix);
+      if (behind < key) return std::nullopt;
+      return behind;
     };
   }
   call_->unless_ended([&] {

@@ -43,7 +43,7 @@ class UsageStream final : public rpc::StreamHandler,
   void on_sent() override { unsent_ = false; }
 
  private:
-  void start(const auth::PolicyPtr& policy);
+  void start(const auth::PolicyPtr& policy, const auth::FencesPtr& fences);
   [[nodiscard]] bool take_slot(const std::string& user);
   bool on_step(const Result<const v1::KeyUsageResponse*>& usage);
 

@@ -233,6 +233,8 @@ void Applier::publish_policy() noexcept {
   if (published_ == nullptr || published_fencing_ != store_->auth().fencing) {
     published_fencing_ = store_->auth().fencing;
     parts_.policy->publish(published_fencing_);
+    standby_metrics_.update(published_fencing_.fences);
+    standby_metrics_.update(store_->state(), parts_.clock.wall());
   }
   if (published_ == store_->auth().policy) return;
   published_ = store_->auth().policy;

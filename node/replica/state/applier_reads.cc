@@ -86,8 +86,11 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
     const auto allowed = auth::authorize(policy, read.caller.get(), keys_of(read.operation));
     if (!allowed) return read.responder.fail(allowed.error());
   }
+  const auto* range = std::get_if<kv::RangeRequest>(&read.operation);
   if (const auth::Fences* fences = fencing.fences.get()) {
-    const Result<void> open = fences->permit(keys_of(read.operation));
+    const auth::Footprint keys = keys_of(read.operation);
+    Result<void> open = fences->permit(keys);
+    if (open) open = fences->permit_reads(keys, range != nullptr ? range->fence_token : 0);
     if (!open) return read.responder.fail(open.error());
   }
   if (auto* pull = std::get_if<kv::PullRequest>(&read.operation)) {
@@ -109,7 +112,6 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
     if (!config) return read.responder.fail(config.error());
     return read.responder.reply(ReadReply{header(asked.term), std::move(*config)});
   }
-  const auto* range = std::get_if<kv::RangeRequest>(&read.operation);
   if (range == nullptr || !range->range_end.empty()) return delegate(std::move(read), asked.term);
   enter_stage(read.client.stages, RequestStage::read, parts_.clock.now());
   Result<kv::RangeResponse> response = store_->read_one(*range);

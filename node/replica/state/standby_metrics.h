@@ -6,6 +6,7 @@
 
 #include <optional>
 
+#include "node/auth/fences.h"
 #include "node/base/time.h"
 #include "node/kv/snapshot.h"
 #include "node/port/telemetry.h"
@@ -17,6 +18,7 @@ class StandbyMetrics {
   explicit StandbyMetrics(Telemetry& telemetry) : telemetry_(telemetry) {}
 
   void update(const kv::State& state, WallTime now);
+  void update(const auth::FencesPtr& fences);
 
  private:
   struct Gauges {
@@ -24,10 +26,12 @@ class StandbyMetrics {
     Gauge& demoted;
     Gauge& lag_revisions;
     Gauge& lag_seconds;
+    Gauge& copying;
   };
 
   Telemetry& telemetry_;
   std::optional<Gauges> gauges_;
+  Gauge* restoring_ = nullptr;  // from the first fence on
 };
 
 }  // namespace aspen::replica

@@ -46,7 +46,7 @@ Result<std::vector<auth::RoleId>> Watches::admit(const WatchSpec& spec) const {
     return tl::unexpected(auth::errors::permission_denied);
   }
   if (fences_ != nullptr) {
-    const Result<void> open = fences_->permit({.reads = {{spec.key, spec.range_end}}});
+    const Result<void> open = fences_->permit_watch({spec.key, spec.range_end});
     if (!open) return tl::unexpected(open.error());
   }
   std::vector<auth::RoleId> roles;

@@ -11,6 +11,7 @@
 #include "node/base/printable.h"
 #include "node/client/range_walk.h"
 #include "node/client/watch.h"
+#include "node/replication/migration/fenced_walk.h"
 #include "node/replication/migration/lease_replicator.h"
 #include "node/replication/migration/write_batcher.h"
 
@@ -38,6 +39,8 @@ class Importer {
         to_(to),
         begin_(prefix_start(options.prefix)),
         end_(prefix_end(options.prefix)),
+        fence_there_{options.prefix, options.source_fence},
+        fence_here_{options.prefix, options.fence.state, options.fence.token},
         meter_(options.meter),
         moves_(options.fence.state != auth::Fence::State::none),
         writes_(to, options.fence),
@@ -82,6 +85,8 @@ class Importer {
   client::Client& to_;
   const std::string begin_;
   const std::string end_;
+  const auth::Fence fence_there_;
+  const auth::Fence fence_here_;
   const Meter meter_;
   const bool moves_;  // the source's clients cannot write from before_cutover() on
   WriteBatcher writes_;
@@ -97,8 +102,8 @@ Outcome<std::int64_t> Importer::compare(const Visitor& visit, const std::stop_to
     const bool answered = cluster_there_ != 0 || walk.revision() != 0;
     return answered ? retry_transient([&walk] { return walk.now(); }, stop) : walk.now();
   };
-  client::RangeWalk there(from_, begin_, end_);
-  client::RangeWalk here(to_, begin_, end_);
+  client::RangeWalk there = walk_prefix(from_, fence_there_);
+  client::RangeWalk here = walk_prefix(to_, fence_here_);
   while (true) {
     const auto theirs = read(there);
     if (!theirs) return tl::unexpected(theirs.error());
@@ -159,8 +164,8 @@ Outcome<void> Importer::refuse_extra_keys() {
 }
 
 Outcome<void> Importer::refuse_empty_source() {
-  client::RangeWalk there(from_, begin_, end_);
-  client::RangeWalk here(to_, begin_, end_);
+  client::RangeWalk there = walk_prefix(from_, fence_there_);
+  client::RangeWalk here = walk_prefix(to_, fence_here_);
   const auto theirs = there.now();
   if (!theirs) return tl::unexpected(theirs.error());
   const auto ours = here.now();

@@ -28,6 +28,7 @@ struct ImportOptions {
   Meter meter{};
   // Of a move between Aspen clusters: the fence of the prefix in the destination.
   auth::Fence fence{};
+  auth::Fence::State source_fence = auth::Fence::State::none;
 };
 
 // Callbacks run on the importing thread.

@@ -9,6 +9,9 @@
 #include "node/base/printable.h"
 #include "node/history/revision_bump.h"
 #include "node/platform/posix/clock.h"
+#include "node/replication/capability.h"
+#include "node/replication/migration/fenced_walk.h"
+#include "node/replication/migration/write_batcher.h"
 
 namespace aspen::replication {
 
@@ -32,8 +35,8 @@ Outcome<FenceList> list_fences(client::Client& client) {
   if (!listed) return tl::unexpected(listed.error());
   FenceList list{listed->header().cluster_id(), listed->header().revision()};
   for (const aspen::v1::Fence& each : listed->fences())
-    list.fences.push_back(
-        {each.prefix(), static_cast<auth::Fence::State>(each.state()), each.token()});
+    list.fences.push_back({each.prefix(), static_cast<auth::Fence::State>(each.state()),
+                           each.token(), 0, each.completed_revision()});
   return list;
 }
 
@@ -51,6 +54,26 @@ Outcome<std::int64_t> PrefixFence::send(auth::Fence::State state,
   return retry_transient([&] { return client_.set_fence(request); }).map([](const auto& set) {
     return set.header().revision();
   });
+}
+
+Outcome<void> PrefixFence::record_complete(std::int64_t copied_revision) {
+  aspen::v1::SetFenceRequest request;
+  request.set_copied_revision(copied_revision);
+  const auto sent = send(auth::Fence::State::restoring, std::move(request));
+  if (sent || sent.error().code == Code::invalid_argument || is_not_capable(sent.error()))
+    return {};
+  return tl::unexpected(sent.error());
+}
+
+Outcome<void> PrefixFence::discard() {
+  const auth::Fence held{prefix_, auth::Fence::State::restoring, token_};
+  WriteBatcher writes(client_, held);
+  for (client::RangeWalk keys = walk_prefix(client_, held);; keys.next()) {
+    const auto pair = retry_transient([&keys] { return keys.now(); });
+    if (!pair) return tl::unexpected(pair.error());
+    if (*pair == nullptr) return writes.flush();
+    if (auto erased = writes.erase((*pair)->key()); !erased) return erased;
+  }
 }
 
 Outcome<std::int64_t> PrefixFence::make_read_only() {

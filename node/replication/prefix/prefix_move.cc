@@ -4,6 +4,7 @@
 #include <optional>
 #include <thread>
 
+#include "node/auth/fences.h"
 #include "node/backup/cluster_calls.h"
 #include "node/base/key_prefix.h"
 #include "node/base/printable.h"
@@ -12,6 +13,8 @@
 #include "node/platform/posix/clock.h"
 #include "node/port/sleep.h"
 #include "node/port/thread_name.h"
+#include "node/replication/migration/fenced_walk.h"
+#include "node/replication/prefix/space_check.h"
 
 namespace aspen::replication {
 namespace {
@@ -86,10 +89,13 @@ Outcome<HandedOver> hand_over(client::Client& from, client::Client& to, const Im
         .map([&](std::int64_t) { watchdog = bound_pause(source, stop); });
   };
   auto handed = import_keys(from, to, copy, control).and_then([&](ImportResult result) {
-    return source.mark_moved(result.revision, return_revision).map([&](std::int64_t revision) {
-      result.revision = revision;
-      return HandedOver{result, paused};
-    });
+    return PrefixFence(to, copy.prefix, copy.fence.token)
+        .record_complete(result.revision)
+        .and_then([&] { return source.mark_moved(result.revision, return_revision); })
+        .map([&](std::int64_t revision) {
+          result.revision = revision;
+          return HandedOver{result, paused};
+        });
   });
   if (handed) return handed;
   std::string& message = handed.error().message;
@@ -102,12 +108,33 @@ Outcome<HandedOver> hand_over(client::Client& from, client::Client& to, const Im
   message += left && left->of(copy.prefix).state == FenceState::none
                  ? ". The source still serves the prefix"
                  : ". The source may refuse the prefix: see `aspenctl prefix list`";
-  message +=
-      ". Run the command again; until then the destination keeps an incomplete, read-only copy";
+  message += ". Run the command again; until then the destination keeps a fenced copy";
   return handed;
 }
 
-// Nothing is left to copy.
+// Safety: equal tokens only show that the copy began. The destination may have been restored, or
+// failed over, to a moment during it.
+Outcome<HandedOver> copy_again(client::Client& from, client::Client& to, const auth::Fence& held,
+                               const MoveOptions& options) {
+  const auto first =
+      walk_prefix(from, {held.prefix, FenceState::moved}).now().map([](const auto* pair) {
+        return pair != nullptr;
+      });
+  if (!first) return tl::unexpected(first.error());
+  if (!*first) {
+    return client::refused(
+        "the destination's copy may be incomplete, and the source has deleted its keys: run "
+        "`aspenctl prefix restore` on the destination. Nothing was changed");
+  }
+  const Progress quiet = [](const std::string&) {};
+  return import_keys(from, to,
+                     {held.prefix, ExtraKeys::remove, CopyMode::once, 0, options.meter, held,
+                      FenceState::moved},
+                     {quiet, options.stop, options.stop})
+      .map([](const ImportResult& copied) { return HandedOver{copied}; });
+}
+
+// The destination has recorded that nothing is left to copy.
 Outcome<HandedOver> resume_after_hand_over(client::Client& to, const std::string& prefix,
                                            std::int64_t revision) {
   etcdserverpb::RangeRequest request;
@@ -130,10 +157,11 @@ Outcome<MovedPrefix> move_prefix(client::Client& from, client::Client& to,
   if (source->cluster == destination->cluster)
     return client::refused("the source and the destination are the same cluster");
   const auth::Fence there = source->of(options.prefix);
-  const bool resumes = there.state == FenceState::moved &&
-                       destination->of(options.prefix) ==
-                           auth::Fence{options.prefix, FenceState::restoring, there.token};
-  PrefixFence fence(to, options.prefix, resumes ? there.token : new_fencing_token());
+  const auth::Fence here = destination->of(options.prefix);
+  const bool resumes = there.state == FenceState::moved && here.state == FenceState::restoring &&
+                       here.token == there.token;
+  PrefixFence fence(to, options.prefix,
+                    resumes ? there.token : new_fencing_token() | auth::hiding_token_bits);
   const auto copy = [&](const auth::Fence& held) {
     return hand_over(from, to,
                      {options.prefix, ExtraKeys::remove, CopyMode::follow, 0, options.meter, held},
@@ -144,9 +172,15 @@ Outcome<MovedPrefix> move_prefix(client::Client& from, client::Client& to,
                                history::revision_ahead(source->revision, copy_revisions_max,
                                                        platform::posix::PosixClock().wall()));
   };
+  const auto fits = [&] {
+    return options.checks_space ? check_space(from, to, options.prefix) : Outcome<void>();
+  };
+  const auto resume = [&] {
+    return here.frozen_at > 0 ? resume_after_hand_over(to, options.prefix, source->revision)
+                              : copy_again(from, to, here, options);
+  };
   const Outcome<HandedOver> done =
-      resumes ? resume_after_hand_over(to, options.prefix, source->revision)
-              : check_source(from, there).and_then(begin).and_then(copy);
+      resumes ? resume() : check_source(from, there).and_then(fits).and_then(begin).and_then(copy);
   if (!done) return tl::unexpected(done.error());
   // A client resumes its watch at the revision after the last one that it saw in the source.
   auto opened = fence.lift(done->copied.revision + 2);

@@ -1,7 +1,7 @@
 // Moves a key prefix between two running Aspen clusters. At no moment do both take its writes:
 //
-//   source       open ............ read-only ... moved ..........
-//   destination  restoring ............................... open
+//   source       open ............ read-only ............ moved ......
+//   destination  restoring ................. complete ....... open
 //
 // All its state is in the two fences, so an interrupted move is resumed by running it again.
 //
@@ -24,6 +24,7 @@ struct MoveOptions {
   ExistingKeys existing = ExistingKeys::refuse;
   std::stop_token stop{};  // gives the source its writes back, unless the prefix has moved
   Meter meter{};
+  bool checks_space = true;
 };
 struct MovedPrefix {
   ImportResult copied;

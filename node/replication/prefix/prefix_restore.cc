@@ -13,6 +13,7 @@
 #include "node/kv/auth_state.h"
 #include "node/kv/snapshot.h"
 #include "node/platform/posix/clock.h"
+#include "node/replication/migration/fenced_walk.h"
 #include "node/replication/migration/lease_replicator.h"
 #include "node/replication/migration/write_batcher.h"
 #include "node/storage/data_directory/founding.h"
@@ -32,7 +33,7 @@ class PrefixWriter {
         to_(to),
         prefix_(fence.prefix),
         writes_(to, fence),
-        present_(to, fence.prefix, prefix_end(fence.prefix)),
+        present_(walk_prefix(to, fence)),
         page_{.key = fence.prefix, .range_end = prefix_end(fence.prefix), .limit = page_keys} {}
 
   Outcome<ImportResult> run(const Meter& meter) {
@@ -154,7 +155,7 @@ Outcome<std::string> check_backup_fences(const StateView& view, const kv::Snapsh
     const std::string when = "when the backup was taken, the prefix " + printable(fence.prefix);
     if (fence.state == auth::Fence::State::moved)
       warning = when + " had moved to another cluster, which may have newer keys";
-    if (fence.state != auth::Fence::State::restoring) continue;
+    if (fence.state != auth::Fence::State::restoring || fence.frozen_at > 0) continue;
     warning = when + " was being restored or moved in, so its keys may be incomplete";
     if (!replayed) return client::refused(warning + ": choose another backup. Nothing was changed");
   }
@@ -189,15 +190,15 @@ Outcome<RestoredPrefix> restore_prefix(client::Client& to, const PrefixRestoreOp
       options.revision_bump
           ? backup->revision() + *options.revision_bump
           : history::bumped_revision(backup->revision(), platform::posix::PosixClock().wall());
-  PrefixFence fence(to, options.prefix, new_fencing_token());
+  PrefixFence fence(to, options.prefix, new_fencing_token() | auth::hiding_token_bits);
   const auto held = fence.begin_restore(options.existing, own ? 0 : bumped);
   if (!held) return tl::unexpected(held.error());
   const auto written = write_prefix(*backup, to, *held, options.meter);
   auto opened = written.and_then([&fence](const auto&) { return fence.lift(); });
   if (!opened) {
     opened.error().message +=
-        ". The prefix may be incomplete, and stays read-only: run the command again, or accept it "
-        "as it is with `aspenctl prefix unfence`";
+        ". The prefix may be incomplete, and stays closed: run the command again, or give up with "
+        "`aspenctl prefix unfence`";
     return tl::unexpected(opened.error());
   }
   return RestoredPrefix{*std::move(unpacked), *written, *opened};

@@ -11,6 +11,7 @@
 #include "node/base/bytes.h"
 #include "node/base/protobuf.h"
 #include "node/kv/auth_state.h"
+#include "node/kv/errors.h"
 #include "node/kv/history.h"
 #include "node/kv/layout.h"
 #include "node/kv/read_state.h"
@@ -189,13 +190,19 @@ void write_meta(const kv::State& state, BoltWriter& out) {
 // Produces the database after its head, piece by piece.
 class EtcdExport::Pass {
  public:
-  Pass(const StateView& view, const kv::State& state, std::size_t sort_bytes)
+  Pass(const StateView& view, const kv::State& state, auth::Fences fences, std::size_t sort_bytes)
       : view_(view),
         state_(state),
+        fences_(std::move(fences)),
         old_(std::in_place, view, state, sort_bytes),
         history_{std::max<kv::Revision>(state.compact_revision, 1), state.revision} {}
 
   [[nodiscard]] const kv::State& state() const noexcept { return state_; }
+  [[nodiscard]] const auth::Fences& fences() const noexcept { return fences_; }
+  // The revision that etcd finds in what was written.
+  [[nodiscard]] kv::Revision revision() const noexcept {
+    return std::max({revision_, state_.compact_revision, kv::revision_initial});
+  }
   [[nodiscard]] std::uint64_t pages() const noexcept { return out_.pages(); }
 
   // Empty at the end.
@@ -239,6 +246,9 @@ class EtcdExport::Pass {
   }
 
   void add(const kv::Event& event) {
+    // etcd knows no fences, and would serve an incomplete copy.
+    const auth::Fence* fence = fences_.overlapping({event.key, {}});
+    if (fence != nullptr && auth::is_hidden(*fence)) return;
     const kv::layout::Meta& meta = event.meta;
     sub_ = meta.mod == revision_ ? sub_ + 1 : 0;
     revision_ = meta.mod;
@@ -266,6 +276,7 @@ class EtcdExport::Pass {
 
   const StateView& view_;
   const kv::State state_;
+  const auth::Fences fences_;
   std::optional<OldVersions> old_;  // until they are written
   kv::HistoryRange history_;        // what is left of it
   kv::Revision revision_ = 0;       // of the last pair
@@ -284,13 +295,22 @@ Result<bool> EtcdExport::measure() {
   if (pass_ == nullptr) {
     const auto state = kv::read_state(view_);
     if (!state) return tl::unexpected(state.error());
-    pass_ = std::make_unique<Pass>(view_, *state, sort_bytes_);
+    if (state->role() == ClusterRole::copying) return tl::unexpected(kv::errors::is_copying);
+    auto fences = state->has_fences ? kv::read_fences(view_) : auth::Fences();
+    if (!fences) return tl::unexpected(fences.error());
+    pass_ = std::make_unique<Pass>(view_, *state, *std::move(fences), sort_bytes_);
   }
   const auto piece = pass_->next();
   if (!piece) return tl::unexpected(piece.error());
   if (!piece->empty()) return false;
+  // Without a change at the newest revision, etcd learns it only from a compaction.
+  if (kv::State state = pass_->state(); pass_->revision() < state.revision) {
+    state.compact_revision = state.revision;
+    pass_ = std::make_unique<Pass>(view_, state, pass_->fences(), sort_bytes_);
+    return false;
+  }
   pages_ = pass_->pages();
-  pass_ = std::make_unique<Pass>(view_, pass_->state(), sort_bytes_);
+  pass_ = std::make_unique<Pass>(view_, pass_->state(), pass_->fences(), sort_bytes_);
   return true;
 }
 
