@@ -72,6 +72,8 @@ struct Settings {
   std::string token_key{};      // signs tokens; random, and new each time that auth is enabled
   std::int64_t changed_at = 0;  // the store's revision at the last change
 
+  // The public part of the key. A standby has its own key, and renews it when this part changes.
+  [[nodiscard]] std::string key_generation() const { return token_key.substr(0, 8); }
   // Grows with every change.
   [[nodiscard]] std::uint64_t version() const noexcept { return 2 * revision + (enabled ? 1 : 0); }
   // Whether a change was ever committed, so that every member knows the format.

@@ -156,6 +156,11 @@ Result<ReplicationBatch> pull(const StateView& view, const PullRequest& request)
   }
   if (read) read = read_named_leases(view, batch);
   if (read && request.sync) read = read_sync(view, *state, batch);
+  if (read && !request.sync && state->has_fences) {
+    read = view.get(layout::fences_row).map([&batch](const auto& row) {
+      batch.sync.fences = fences_checksum(row.value_or(""));
+    });
+  }
   if (!read) return tl::unexpected(read.error());
   ASPEN_ASSERT(batch.through >= batch.after);
   return batch;

@@ -4,6 +4,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/bytes.h"
+#include "node/base/checksum.h"
 #include "node/base/limits.h"
 #include "node/kv/errors.h"
 #include "node/kv/field_codec.h"
@@ -112,6 +113,10 @@ Result<ReplicationBatch> decode_batch(std::string_view text) {
   if (format == 0 || !in.done() || !is_sound(batch)) return tl::unexpected(errors::invalid_batch);
   ASPEN_ASSERT(!batch.source.timelines.empty());
   return batch;
+}
+
+std::string fences_checksum(std::string_view fences) {
+  return to_hex(checksum64(fences));
 }
 
 }  // namespace aspen::kv

@@ -49,8 +49,9 @@ struct SourceState {
 struct SyncState {
   bool present = false;
   std::vector<ReplicatedLease> leases{};  // all of them
-  std::string fences{};                   // an auth::Fences; empty: there are none
-  std::vector<ClusterId> lineage{};       // with the source itself
+  // An auth::Fences; empty: there are none. Unless `present`: their checksum, or empty.
+  std::string fences{};
+  std::vector<ClusterId> lineage{};  // with the source itself
   friend bool operator==(const SyncState&, const SyncState&) = default;
 };
 
@@ -86,5 +87,7 @@ inline constexpr std::string_view copied_tables = "aekrsv";
 [[nodiscard]] std::string encode(const ReplicationBatch& batch);
 // Possible errors: invalid_argument, unsupported (a newer format).
 [[nodiscard]] Result<ReplicationBatch> decode_batch(std::string_view text);
+
+[[nodiscard]] std::string fences_checksum(std::string_view fences);
 
 }  // namespace aspen::kv

@@ -131,6 +131,8 @@ bool is_audited(const RequestRef& request, const Operation* called, AuditLevel l
         std::holds_alternative<kv::FenceRequest>(*command) ||
         std::holds_alternative<kv::RoleRequest>(*command))
       return true;
+    const auto* replay = std::get_if<kv::ReplayRequest>(command);
+    if (replay != nullptr && replay->changes_users) return true;
     const auto* txn = std::get_if<kv::TxnRequest>(command);
     const bool read = std::holds_alternative<kv::RangeRequest>(*command) ||
                       (txn != nullptr && kv::is_read_only(*txn));

@@ -80,6 +80,11 @@ class Pipeline {
   void refresh(RequestContext context, std::function<void(RequestContext&&)> done) const;
 
   [[nodiscard]] Instant latest_deadline() const { return backend_.latest_deadline(); }
+  // For a command that its service refuses without submitting it.
+  void audit_refusal(const kv::Request& command, const RequestContext& context,
+                     const Error& why) const {
+    audit(&command, context, tl::unexpected(why));
+  }
   [[nodiscard]] Health health() const { return backend_.health(); }
   // What a refusal by a standby or a demoted cluster adds to its text.
   [[nodiscard]] std::string name_primary(const Error& refusal) const;

@@ -84,7 +84,7 @@ void send_policy(const CallPtr& call) {
   const auto encode = [](const pipeline::AuthView& view, auto& out) {
     out.set_version(view.policy->settings().version());
     auth::Update all = view.policy->dump();
-    all.settings.token_key.clear();
+    all.settings.token_key = all.settings.key_generation();
     out.set_policy(auth::encode(all));
   };
   serve<aspen::v1::ExportResponse>(

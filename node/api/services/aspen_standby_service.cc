@@ -6,6 +6,7 @@
 #include "node/api/services/services.h"
 #include "node/history/ancestry.h"
 #include "node/history/revision_bump.h"
+#include "node/kv/errors.h"
 #include "node/kv/replication.h"
 #include "node/kv/validate.h"
 
@@ -61,8 +62,15 @@ void change_role(const Clock& clock, const CallPtr& call, kv::RoleRequest reques
     if (command.action == RoleAction::fail_over && command.revision_bump == 0)
       command.revision_bump = default_bump(before.body, now);
     if (const auto valid = kv::validate(command); !valid) return call->end(valid.error());
-    const Result<bool> changes = kv::check_role_change(before.body, command);
-    if (!changes) return call->end(changes.error());
+    Result<bool> changes = kv::check_role_change(before.body, command);
+    // A recovery gives a demoted cluster another id than its token has.
+    if (changes && command.action == RoleAction::promote &&
+        before.body.standby.role == ClusterRole::demoted)
+      changes = tl::unexpected(kv::errors::own_token);
+    if (!changes) {
+      call->pipeline().audit_refusal(command, call->context(), changes.error());
+      return call->end(changes.error());
+    }
     if (!*changes) return respond_status(*call, before, now);
     submit(call, std::move(command), [call, now](const auto&) {
       submit(call, pipeline::GetReplication{},
@@ -120,7 +128,8 @@ void replay(const CallPtr& call, v1::ReplayRequest& request) {
   serve<v1::ReplayResponse>(
       call,
       kv::ReplayRequest{step, request.part(), request.more(), request.frees_space(),
-                        std::move(*request.mutable_data())},
+                        std::move(*request.mutable_data()), request.changes_users(),
+                        request.rotates_token_key()},
       no_body);
 }
 

@@ -79,6 +79,7 @@ Result<ReplicationResponse> ReplayPart::replay(const ReplayRequest& request) {
   const Result<bool> is_next = check_step(state_, record_.get(), request.step);
   if (!is_next) return tl::unexpected(is_next.error());
   if (!*is_next) return ReplicationResponse{state_.revision};
+  rotates_key_ = request.rotates_key;
   memory_bytes_ += request.data.size();
   if (request.more) {
     batch_.put(layout::staged_row(request.part), request.data);
@@ -241,7 +242,7 @@ Result<void> ReplayPart::replay_policy(const ReplicationBatch& batch) {
   const auth::PolicyPtr former = access_.policy();
   auth::Settings& settings = next->settings;
   if (!copies && settings.version() <= former->settings().version()) return {};
-  const bool keeps_key = !copies && former->enabled();
+  const bool keeps_key = !copies && !rotates_key_ && former->enabled();
   settings.token_key = !settings.enabled ? ""
                        : keeps_key       ? former->settings().token_key
                                          : batch.token_key;

@@ -56,6 +56,7 @@ class ReplayPart : private BatchPart {
   LeasePart& leases_;
   KeyPart& keys_;
   FencePart& fences_;
+  bool rotates_key_ = false;  // of the current command
 };
 
 }  // namespace aspen::kv

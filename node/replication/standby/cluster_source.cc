@@ -29,6 +29,10 @@ class ClusterSource final : public StandbySource {
   Outcome<Next> next(const Position& position) override {
     const auto now = std::chrono::steady_clock::now();
     auto batch = backup::pull_from(*client_, {position.revision, pull_bytes, now >= sync_at_, id_});
+    // A new fence must reach the standby before the changes behind it.
+    if (batch && !batch->sync.present && !batch->sync.fences.empty() &&
+        batch->sync.fences != fences_checksum_)
+      batch = backup::pull_from(*client_, {position.revision, pull_bytes, true, id_});
     if (!batch) return tl::unexpected(of_source(batch.error()));
     const kv::SourceState& source = batch->source;
     if (source.role == ClusterRole::copying)
@@ -41,6 +45,7 @@ class ClusterSource final : public StandbySource {
     }
     // The standby must have the last sync of a demoted primary, and all changes before it.
     if (batch->sync.present) {
+      fences_checksum_ = kv::fences_checksum(batch->sync.fences);
       if (batch->through == source.revision) synced_nonce_ = source.nonce;
       sync_at_ =
           now + std::max<Duration>(sync_interval, lease_cost * std::ssize(batch->sync.leases));
@@ -98,6 +103,7 @@ class ClusterSource final : public StandbySource {
     snapshot::Sighting seen;
   } last_;
   std::chrono::steady_clock::time_point sync_at_{};
+  std::string fences_checksum_;
   std::uint64_t synced_nonce_ = 0;
   Duration pause_ = pause_min;
 };

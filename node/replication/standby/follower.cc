@@ -8,6 +8,7 @@
 
 #include "node/auth/codec.h"
 #include "node/backup/cluster_calls.h"
+#include "node/backup/pull.h"
 #include "node/base/assert.h"
 #include "node/base/key_prefix.h"
 #include "node/history/ancestry.h"
@@ -16,6 +17,7 @@
 #include "node/kv/pull.h"
 #include "node/port/sleep.h"
 #include "node/replication/standby/course.h"
+#include "node/replication/standby/fence_history.h"
 #include "node/replication/standby/promotion.h"
 #include "node/replication/standby/standby_writer.h"
 
@@ -82,6 +84,13 @@ Outcome<void> check_descent(const StateView& base, client::Client& standby, kv::
   return {};
 }
 
+Outcome<auth::Fences> fences_in(const kv::ReplicationBatch& batch) {
+  if (batch.sync.fences.empty()) return {};
+  auto fences = auth::decode<auth::Fences>(batch.sync.fences);
+  if (!fences) return client::refused("the prefix fences of a replication batch are malformed");
+  return *std::move(fences);
+}
+
 class Follower {
  public:
   Follower(client::Client& standby, StandbySource& source, const FollowOptions& options)
@@ -114,6 +123,12 @@ class Follower {
   Outcome<Duration> step() {
     auto next = source_.next({own_.revision, policy_version_});
     if (!next) return tl::unexpected(next.error());
+    if (next->batch.sync.present) {
+      auto fences = fences_in(next->batch);
+      if (!fences) return tl::unexpected(fences.error());
+      source_fences_ = std::move(*fences);
+      if (!source_fences_.empty()) source_sync_ = next->batch.sync;
+    }
     const Course course = course_of(own_, next->batch.source);
     if (course.kind == Course::Kind::refuse) return client::refused(course.why + unchanged());
     const bool gap = course.kind == Course::Kind::replay && !next->gap.empty();
@@ -136,6 +151,8 @@ class Follower {
 
   // Decides what a failure means once the session has begun.
   Outcome<Duration> recover(const Failure& failure) {
+    own_fences_.reset();
+    sent_sync_.reset();
     const Outcome<void> status = read_status();
     if (promoted_ || (!status && !client::may_pass(status.error())))
       return status.map([] { return Duration(); });
@@ -184,6 +201,7 @@ class Follower {
 
   Outcome<void> begin() {
     if (begun_) return {};
+    own_fences_.reset();
     sent_sync_.reset();
     return writer_.begin(options_.source, own_.timelines.size())
         .and_then([this](const auto& status) {
@@ -217,13 +235,15 @@ class Follower {
     if (auto begun = begin(); !begun) return begun;
     if (own_.revision != revision) return {};  // a former follower has written meanwhile
     auth::Update policy = users->policy->dump();
-    policy.settings.token_key.clear();
+    policy.settings.token_key = policy.settings.key_generation();
     batch->policy = auth::encode(policy);
     if (!is_standby(batch->source.role))
       batch->synced_ms = std::min(base->unix_ms, history::demotion_ms(batch->source.nonce));
     tell("copying the source's data at revision " + std::to_string(batch->source.revision));
     if (auto copied = writer_.copy(view, *std::move(batch), options_.meter); !copied) return copied;
     copied_ = true;
+    own_fences_.reset();
+    source_fences_ = {};
     sent_sync_.reset();
     return retry_transient([this] { return read_status(); }, options_.stop);
   }
@@ -235,6 +255,7 @@ class Follower {
     if (full) batch = {.source = batch.source, .after = batch.after, .through = batch.after};
     next.seen.unix_ms = std::min(next.seen.unix_ms, history::demotion_ms(batch.source.nonce));
     batch.synced_ms = synced_ms_at(batch.through, next.seen);
+    if (auto placed = place_fences(batch); !placed) return placed;
     const kv::SourceState source = batch.source;
     const bool awaits_token = source.nonce != 0 && !has_token_;
     if (batch.through > batch.after) sent_sync_.reset();
@@ -260,6 +281,35 @@ class Follower {
     if (!following_)
       tell("following " + options_.source + " from revision " + std::to_string(through));
     following_ = true;
+    return {};
+  }
+
+  // Sends the fences that the batch's changes need, and gives the batch those that follow them.
+  Outcome<void> place_fences(kv::ReplicationBatch& batch) {
+    if (source_fences_.empty()) own_fences_.reset();
+    if (source_fences_.empty()) return {};
+    if (!own_fences_) {
+      auto read =
+          backup::pull_from(standby_, {.after = own_.revision, .sync = true}).and_then(fences_in);
+      if (!read) return tl::unexpected(read.error());
+      own_fences_ = std::move(*read);
+    }
+    const auto attach = [this](kv::ReplicationBatch& to, auth::Fences fences) {
+      // An older sync must not count as the last one of a demoted source.
+      if (!to.sync.present) to.source.nonce = 0;
+      to.sync = source_sync_;
+      to.sync.fences = fences.empty() ? "" : auth::encode(fences);
+      own_fences_ = std::move(fences);
+    };
+    auth::Fences fences = fences_at(source_fences_, *own_fences_, batch.after, batch.changes);
+    if (!batch.changes.empty() && fences != own_fences_) {
+      kv::ReplicationBatch before{
+          .source = batch.source, .after = batch.after, .through = batch.after};
+      attach(before, std::move(fences));
+      if (auto sent = writer_.replay(std::move(before)); !sent) return sent;
+    }
+    fences = fences_at(source_fences_, *own_fences_, batch.through);
+    if (batch.sync.present || fences != own_fences_) attach(batch, std::move(fences));
     return {};
   }
 
@@ -306,6 +356,9 @@ class Follower {
   std::chrono::steady_clock::time_point sent_at_{};
   std::deque<snapshot::Sighting> sightings_;  // that the standby has not reached
   std::int64_t synced_ms_ = 0;
+  auth::Fences source_fences_;
+  kv::SyncState source_sync_;  // that had them
+  std::optional<auth::Fences> own_fences_;
 };
 
 }  // namespace

@@ -64,7 +64,9 @@ class LocationSource final : public StandbySource {
       if (applied || log.after > after || unusable_.contains(log.name)) continue;
       const auto taken = take_log(log, next);
       if (!taken) return tl::unexpected(of_store(taken.error()));
-      if (*taken) return next;
+      if (!*taken) continue;
+      if (state_ && !state_->sync.fences.empty()) next.batch.sync = state_->sync;
+      return next;
     }
     idle_ = true;
     next.pause = std::chrono::milliseconds(location_.store().is_local() ? 200 : 2000);

@@ -5,12 +5,14 @@
 #include <iterator>
 #include <vector>
 
+#include "node/auth/codec.h"
 #include "node/backup/cluster_calls.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/kv/errors.h"
 #include "node/kv/layout.h"
 #include "node/platform/posix/entropy.h"
+#include "node/replication/capability.h"
 #include "node/replication/prefix/prefix_fence.h"
 
 namespace aspen::replication {
@@ -21,6 +23,11 @@ using BatchKind = kv::ReplicationBatch::Kind;
 // So that a batch usually fits one command.
 constexpr std::size_t piece_bytes_wanted = kv::replay_part_bytes_max / 4 * 3;
 constexpr std::size_t item_overhead_bytes = 32;
+
+// Empty without authentication, and from a server of 0.4.0.
+std::string key_generation_of(const std::string& policy) {
+  return auth::decode<auth::Update>(policy).value_or(auth::Update()).settings.key_generation();
+}
 
 std::size_t encoded_bytes(std::span<const kv::KeyValue> changes) {
   std::size_t bytes = 0;
@@ -59,7 +66,16 @@ Outcome<kv::Revision> StandbyWriter::submit(v1::ReplayRequest& request, bool wai
   ASPEN_ASSERT(session_ != 0);
   request.set_session(session_);
   request.set_sequence(++sequence_);
-  const auto again = [this, waits_for_space](const Failure& failure) {
+  const auto again = [&](Failure& failure) {
+    // Replication must go on. The generations still differ at the next change of users.
+    if (request.rotates_token_key() && is_not_capable(failure)) {
+      request.set_rotates_token_key(false);
+      failure.message =
+          "the standby's tokens stay valid until users change while all its members run 0.5.0 or "
+          "newer";
+      on_retry_(failure);
+      return true;
+    }
     const bool passes =
         client::may_pass(failure) || (waits_for_space && failure.code == Code::no_space);
     if (passes) on_retry_(failure);
@@ -70,12 +86,24 @@ Outcome<kv::Revision> StandbyWriter::submit(v1::ReplayRequest& request, bool wai
       .map([](const v1::ReplayResponse& response) { return response.header().revision(); });
 }
 
+Outcome<bool> StandbyWriter::add_token_key(kv::ReplicationBatch& batch) {
+  if (batch.policy.empty()) return false;
+  const std::string generation = key_generation_of(batch.policy);
+  batch.token_key.resize(auth::token_key_bytes);
+  platform::posix::PosixEntropy().fill(std::as_writable_bytes(std::span(batch.token_key)));
+  batch.token_key.replace(0, generation.size(), generation);
+  if (generation.empty() || batch.kind != BatchKind::changes) return false;
+  return retry_transient([this] { return standby_.export_auth(0); }, stop_)
+      .map([&generation](const v1::ExportResponse& own) {
+        const std::string former = key_generation_of(own.policy());
+        return !former.empty() && former != generation;
+      });
+}
+
 Outcome<void> StandbyWriter::send(kv::ReplicationBatch& batch) {
   if (stop_.stop_requested()) return client::refused("interrupted", Code::cancelled);
-  if (!batch.policy.empty()) {
-    batch.token_key.resize(auth::token_key_bytes);
-    platform::posix::PosixEntropy().fill(std::as_writable_bytes(std::span(batch.token_key)));
-  }
+  const Outcome<bool> rotates = add_token_key(batch);
+  if (!rotates) return tl::unexpected(rotates.error());
   const std::string text = kv::encode(batch);
   v1::ReplayRequest request;
   const auto deletes = [](const kv::KeyValue& change) { return change.version == 0; };
@@ -83,6 +111,8 @@ Outcome<void> StandbyWriter::send(kv::ReplicationBatch& batch) {
   for (std::size_t at = 0; at < text.size(); at += kv::replay_part_bytes_max) {
     request.set_part(static_cast<std::uint32_t>(at / kv::replay_part_bytes_max));
     request.set_more(at + kv::replay_part_bytes_max < text.size());
+    request.set_changes_users(!request.more() && !batch.policy.empty());
+    request.set_rotates_token_key(!request.more() && *rotates);
     request.mutable_data()->assign(text, at, kv::replay_part_bytes_max);
     if (const auto sent = submit(request, batch.kind != BatchKind::changes); !sent)
       return tl::unexpected(sent.error());

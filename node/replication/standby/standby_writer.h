@@ -38,6 +38,8 @@ class StandbyWriter {
                                    const Meter& meter);
 
  private:
+  // Gives a batch with users its token key. True if that must replace the standby's.
+  [[nodiscard]] Outcome<bool> add_token_key(kv::ReplicationBatch& batch);
   [[nodiscard]] Outcome<void> send(kv::ReplicationBatch& batch);
   // Sends the batch as far as `through`, and leaves an empty one that follows it.
   [[nodiscard]] Outcome<void> flush(kv::ReplicationBatch& batch, kv::Revision through);
