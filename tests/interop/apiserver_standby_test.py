@@ -1,58 +1,68 @@
 #!/usr/bin/env python3
-"""A kube-apiserver behind a load balancer is switched to a standby and back while clients change
-objects. One watch hears each change once, in order, with the resource version that its client got.
+"""A kube-apiserver behind HAProxy is switched to a standby and back while clients change objects.
+HAProxy runs the manual's configuration, and closes no connection. One watch hears each change once,
+in order, with the resource version that its client got, and etcdctl keeps a lock.
 
-Needs kube-apiserver in KUBEBUILDER_ASSETS. Exit 77: it is missing."""
+Needs haproxy, and kube-apiserver in KUBEBUILDER_ASSETS. Exit 77: kube-apiserver is missing."""
 import contextlib
-import socket
+import os
+import pathlib
+import re
 import threading
+import time
 
+import processes
 from apiserver_test import OBJECTS, Client, Watcher, api_server, compare
-from cluster import Cluster, wait_until
+from aspenctl import Running, expect, newest_etcdctl
+from auth_client import User, prefix
+from cluster import Cluster, http_get, wait_until
 from ports import free_ports
 from sites import demote, follow, promote, wait_caught_up
-from verdict import run_main, skip_without
+from verdict import must, run_main, skip_without
+
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/operations/standby.md"
+LOCK_TTL_S = 10
+WRITE_PAUSE_S_MAX = 5
 
 
-class Balancer:
-    """Forwards TCP connections to one site, and closes them when the site changes."""
+@contextlib.contextmanager
+def haproxy(primary, standby):
+    """Its address."""
+    address, file = f"127.0.0.1:{free_ports(1)[0]}", pathlib.Path(primary.dir, "haproxy.cfg")
+    shown = re.search(r"```haproxy\n(.*?)  server ", MANUAL.read_text(), re.S)[1]
+    file.write_text(shown.replace("bind :2379", f"bind {address}") + "".join(
+        f"  server m{i} {at}\n" for i, at in enumerate(primary.client + standby.client)))
+    process = processes.start(["/usr/sbin/haproxy", "-db", "-n", "1000", "-f", str(file)],
+                              os.path.join(primary.dir, "haproxy.log"))
+    try:
+        wait_until(lambda: all(http_get(address, "/primary")[0] == 200 for _ in range(6)),
+                   "HAProxy has found the primary")
+        yield address
+    finally:
+        processes.stop([process])
 
-    def __init__(self, site):
-        self.site, self.sockets, self.lock = site, [], threading.Lock()
-        self.listener = socket.create_server(("127.0.0.1", free_ports(1)[0]))
-        self.address = "%s:%d" % self.listener.getsockname()
-        threading.Thread(target=self.accept, daemon=True).start()
 
-    def accept(self):
-        while True:
-            client, _ = self.listener.accept()
-            with self.lock:
-                member = socket.create_connection(
-                    self.site.client[len(self.sockets) // 2 % len(self.site)].split(":"))
-                self.sockets += [client, member]
-            for pair in ((client, member), (member, client)):
-                pair[0].setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                threading.Thread(target=self.forward, args=pair, daemon=True).start()
+def expect_renewed_lock(cluster, promoted):
+    user = User(cluster.client[0])
 
-    @staticmethod
-    def forward(source, target):
-        with contextlib.suppress(OSError):
-            while data := source.recv(1 << 16):
-                target.sendall(data)
-
-    def switch_to(self, site):
-        with self.lock:
-            self.site, former, self.sockets = site, self.sockets, []
-        for each in former:
-            with contextlib.suppress(OSError):
-                each.shutdown(socket.SHUT_RDWR)
+    def outlives_its_first_ttl():
+        held = user.must("kv/range", **prefix("lock/")).get("kvs", [])
+        expect(len(held), 1, "the lock's holders")
+        left_s = int(user.must("lease/timetolive", ID=held[0]["lease"]).get("TTL", 0))
+        return time.monotonic() + left_s > promoted + LOCK_TTL_S + 3
+    wait_until(outlives_its_first_ttl, "the lock is renewed")
 
 
 def main():
     skip_without(api_server.missing())
-    with Cluster.formed(3) as old, Cluster.formed(3) as new:
-        balancer = Balancer(old)
-        with api_server.ApiServer(f"http://{balancer.address}") as server:
+    with Cluster.formed(3) as old, Cluster(3) as new:
+        for i in range(3):
+            new.start_live(i)
+        must(new.aspenctl(*new.init_arguments(0, 1, 2), "--standby"))
+        with haproxy(old, new) as address, api_server.ApiServer(f"http://{address}") as server, \
+                Running(address, "lock", "lock", f"--ttl={LOCK_TTL_S}",
+                        binary=newest_etcdctl()) as holder:
+            holder.wait_for(Running.text, "the lock is held")
             server.expect_range_stream(old)
             watcher = Watcher(server, server.call("GET", OBJECTS)[1]["metadata"]["resourceVersion"])
             stop = threading.Event()
@@ -60,10 +70,10 @@ def main():
             for thread in (watcher, *clients):
                 thread.start()
 
-            def wait_for_changes():
+            def wait_for_changes(count=200):
                 def changes():
                     return sum(len(client.changes) for client in clients)
-                goal = changes() + 200
+                goal = changes() + count
                 wait_until(lambda: changes() >= goal, "objects are changed", 120)
 
             try:
@@ -72,7 +82,12 @@ def main():
                         wait_caught_up(follower, new, old)
                         wait_for_changes()
                         promote(new, demote(old))
-                    balancer.switch_to(new)
+                    promoted = time.monotonic()
+                    wait_for_changes(len(clients) + 1)
+                    pause_s = time.monotonic() - promoted
+                    print(f"kube-apiserver wrote {pause_s:.1f} s after the promotion")
+                    assert pause_s < WRITE_PAUSE_S_MAX
+                    expect_renewed_lock(new, promoted)
                     wait_for_changes()
                     old, new = new, old
             finally:

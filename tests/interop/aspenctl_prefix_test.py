@@ -192,6 +192,42 @@ def a_killed_move_is_resumed(one, two):
     expect(pairs(destination, "/f/"), writer.known, "the tenant")
 
 
+def an_incomplete_copy_stays_closed_after_a_restore(*_):
+    with Cluster.formed(1) as one, Cluster.formed(1) as two, Cluster(1) as copy:
+        file, user = os.path.join(two.dir, "partial.db"), User(copy.client[0])
+        fill(User(one.client[0]), "/j/", 10_000)
+        with Running(one.endpoints(), "prefix", "move", "/j/", "--to", two.endpoints()) as moving:
+            User(two.client[0]).watch(**prefix("/"), start_revision=1).get(timeout=30)
+            moving.process.send_signal(signal.SIGSTOP)
+            ask(two.endpoints(), "snapshot", "save", file)
+            expect(moving.end(signal.SIGCONT, 120), 0, moving.errors())
+        ask(copy.endpoints(), "snapshot", "restore", file, *copy.restore_flags(0))
+        copy.start_ready(0)
+        read_and_write = [{"request_range": prefix("/j/")}, {"request_put": {"key": coded("k")}}]
+        for error in (user.get("/j/000000"), user.error("kv/range", **prefix("/")),
+                      user.error("kv/txn", success=read_and_write),
+                      user.error("watch", create_request=prefix("/j/"))):
+            assert "incomplete" in str(error), error
+        told(copy.aspenctl("prefix", "unfence", "/j/"), 1, "--discard", "--force")
+        assert "incomplete_prefix" in copy.aspenctl("-o", "json", "diagnose").stdout
+        ask(one.endpoints(), "prefix", "move", "/j/", "--to", copy.endpoints())
+        expect(len(pairs(user, "/j/")), 10_000, "the keys after a repeated move")
+        copy.kill(0)
+        copy.wipe(0)
+        ask(copy.endpoints(), "snapshot", "restore", file, *copy.restore_flags(0))
+        copy.start_ready(0)
+        ask(copy.endpoints(), "prefix", "unfence", "/j/", "--discard")
+        expect(pairs(user, "/j/"), {}, "the keys after giving up")
+
+
+def a_move_that_does_not_fit_changes_nothing(one, _):
+    fill(User(one.client[0]), "/k/", 10_000)
+    with Cluster.formed(1, flags=["--quota-bytes", "8MiB"]) as small:
+        told(one.aspenctl("prefix", "move", "/k/", "--to", small.endpoints()), 1,
+             "--skip-space-check", "Nothing was changed")
+        expect(fences(small), {}, "the fences")
+
+
 def compactions_do_not_stop_a_restore(one, _):
     user, file = User(one.client[0]), os.path.join(one.dir, "compacted.db")
     user.put("/h/kept")
@@ -231,6 +267,8 @@ def main():
         run_cases((a_point_in_time_replaces_one_prefix,
                    a_new_cluster_gets_one_tenant_and_a_higher_revision,
                    a_move_loses_no_acknowledged_write, a_killed_move_is_resumed,
+                   an_incomplete_copy_stays_closed_after_a_restore,
+                   a_move_that_does_not_fit_changes_nothing,
                    compactions_do_not_stop_a_restore, wrong_moves_change_nothing,
                    an_older_backup_restores_above_an_unfenced_source,
                    a_neighbours_lease_is_not_taken_for_the_tenants), one, two)

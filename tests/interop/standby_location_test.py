@@ -22,9 +22,9 @@ def wait_backups(archiver, place, count):
     archiver.wait_for(lambda _: len(glob.glob(f"{place}/*.db")) >= count, "a base backup")
 
 
-def restored_keys(place):
+def restored_keys(place, *flags):
     with Cluster(1) as copy:
-        must(copy.aspenctl("backup", "restore", place, *copy.restore_flags(0)))
+        must(copy.aspenctl("backup", "restore", place, *copy.restore_flags(0), *flags))
         copy.start_ready(0)
         return {kv["key"] for kv in User(copy.client[0]).must("kv/range", **ALL)["kvs"]}
 
@@ -78,9 +78,8 @@ def the_old_primary_follows_the_location_without_a_base_copy():
             assert "copying" not in returning.errors(), returning.errors()
         for backup in set(glob.glob(f"{place}/*.db")) - before:
             os.remove(backup)
-        with Cluster(1) as copy:
-            told(copy.aspenctl("backup", "restore", place, *copy.restore_flags(0)), 0,
-                 "lacks its writes")
+        expect(restored_keys(place), {coded("first"), coded("before continuous backup starts")},
+               "a restore across the switchover")
 
 
 def a_gap_is_refused_until_a_backup_bridges_it():
