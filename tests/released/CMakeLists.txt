@@ -17,6 +17,8 @@ aspen_python_test(released_join_test LABEL interop EXTENDED NEEDS aspen-node asp
   SCRIPT join_test.py)
 aspen_python_test(released_location_test LABEL interop EXTENDED NEEDS aspen-node aspenctl
   SCRIPT location_test.py)
+aspen_python_test(released_replication_test LABEL interop EXTENDED TIMEOUT 600
+  NEEDS aspen-node aspenctl SCRIPT replication_test.py)
 if(NOT ASPEN_SANITIZE)
   aspen_python_test(released_headers_test LABEL unit EXTENDED
     NEEDS ${ASPEN_LIBRARIES}

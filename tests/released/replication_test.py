@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+"""A standby, a backup location and a half-finished move of 0.4.0 continue under these programs,
+whichever site is upgraded first. Exit status 77: the released programs are missing."""
+import contextlib
+import os
+import pathlib
+import sys
+import tempfile
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "interop"))
+import releases  # noqa: E402
+from aspenctl import Running, ask, expect, follow_into  # noqa: E402
+from aspenctl_prefix_test import fences, fill, pairs  # noqa: E402
+from auth_client import User  # noqa: E402
+from cluster import Cluster, coded  # noqa: E402
+from sites import demote, expect_equal, follow, promote, wait_caught_up  # noqa: E402
+from standby_location_test import restored_keys, wait_archived, wait_backups  # noqa: E402
+from verdict import run_cases, run_main, skip_without  # noqa: E402
+
+RELEASE = "135ce28"
+PROGRAMS = tempfile.TemporaryDirectory(prefix="aspen-released-")
+
+
+@contextlib.contextmanager
+def released_site():
+    with Cluster(1) as site:
+        site.programs[0] = PROGRAMS.name
+        site.bootstrap()
+        yield site
+
+
+def released(site, *command):
+    return Running(site.endpoints(), *command, binary=os.path.join(PROGRAMS.name, "aspenctl"))
+
+
+def upgrade(site):
+    site.programs[0] = None
+    site.restart(0)
+    site.wait_ready()
+
+
+def a_standby_and_a_location_continue(upgraded):
+    with released_site() as one, released_site() as two:
+        place = os.path.join(one.dir, "backups")
+        with released(one, "-o", "json", "backup", "follow", place, "--interval", "1") as archiver:
+            wait_backups(archiver, place, 1)
+            with released(two, "standby", "follow", "--from", one.endpoints()) as follower:
+                wait_caught_up(follower, two, one)
+                upgrade((one, two)[upgraded])
+                User(one.client[0]).put("old programs")
+                wait_caught_up(follower, two, one)
+            wait_archived(archiver, one)
+        with follow_into(one.endpoints(), place), follow(two, place) as follower:
+            User(one.client[0]).put("new programs")
+            wait_caught_up(follower, two, one)
+            promote(two, demote(one))
+            assert "copying" not in follower.errors(), follower.errors()
+        with follow_into(two.endpoints(), place) as archiver, follow(one, two) as follower:
+            wait_backups(archiver, place, 2)
+            User(two.client[0]).put("promoted")
+            wait_caught_up(follower, one, two)
+            wait_archived(archiver, two)
+        expect_equal(one, two)
+        expect(restored_keys(place), set(map(coded, ("old programs", "new programs", "promoted"))),
+               "the restore")
+
+
+def a_killed_move_continues(upgraded):
+    with released_site() as one, released_site() as two:
+        fill(User(one.client[0]), "/a/", 20_000)
+        move = ("prefix", "move", "/a/", "--to", two.endpoints())
+        with released(one, *move) as moving:
+            moving.wait_for(lambda _: fences(two), "the copy has begun")
+        upgrade((one, two)[upgraded])
+        ask(one.endpoints(), *move)
+        expect(len(pairs(User(two.client[0]), "/a/")), 20_000, "the keys")
+        expect((fences(one), fences(two)), ({"/a/": "moved"}, {}), "the fences")
+
+
+def main():
+    for upgraded in (0, 1):
+        run_cases((a_standby_and_a_location_continue, a_killed_move_continues), upgraded)
+
+
+if __name__ == "__main__":
+    with PROGRAMS:
+        skip_without(releases.missing(RELEASE))
+        releases.unpack(RELEASE, PROGRAMS.name)
+        run_main(main)
