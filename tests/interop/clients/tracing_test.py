@@ -25,6 +25,7 @@ class Collector:
         work = work_folder("otlp")
         python_packages(work, "otlp")
         sys.path.insert(0, work)
+        os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"  # its threads can crash a child before exec
         import grpc
         from opentelemetry.proto.collector.trace.v1 import trace_service_pb2, trace_service_pb2_grpc
         self.response = trace_service_pb2.ExportTraceServiceResponse()
