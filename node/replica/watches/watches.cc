@@ -319,6 +319,19 @@ void Watches::all_fall_behind(Revision newest) {
   }
 }
 
+// A watch that waits for a revision which a failover skips has seen writes that are lost.
+void Watches::cancel_skipped(const kv::History& history) {
+  const auto events = kv::events_of(history);
+  const Revision end =
+      events && !events->empty() ? std::min(events->front().meta.mod, compacted_) : compacted_;
+  for (const auto& [id, stream] : streams_) {
+    for (auto at = stream->watches.begin(); at != stream->watches.end();) {
+      Watch& watch = *(at++)->second;
+      if (watch.next > revision_ + 1 && watch.next < end) cancel_compacted(watch, compacted_);
+    }
+  }
+}
+
 void Watches::keep_recent(std::shared_ptr<const kv::History> history) {
   recent_bytes_ += history->size_bytes();
   recent_.push_back(std::move(history));
@@ -346,6 +359,7 @@ Result<void> Watches::changed(kv::History&& history, Revision revision, Revision
     recent_.clear();
     recent_bytes_ = 0;
   }
+  if (follows && compacted_ > revision_ + 2) cancel_skipped(history);
   revision_ = revision;
   if (history.empty()) return {};
   ASPEN_ASSERT(history.last == revision);

@@ -131,6 +131,7 @@ class Watches {
   [[nodiscard]] bool has_room(const Watch& watch) const noexcept;
   void unblock(Stream& stream);
   void all_fall_behind(Revision newest);
+  void cancel_skipped(const kv::History& history);
   void keep_recent(std::shared_ptr<const kv::History> history);
   void drop_oldest_recent() noexcept;
   // Of those in memory, the one with this revision; null: it is on the disk alone.

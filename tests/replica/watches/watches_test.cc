@@ -424,5 +424,17 @@ TEST_F(WatchesTest, RecentChangesLeaveMemoryAfterSomeSeconds) {
   }
 }
 
+TEST_F(WatchesTest, AFailoverCancelsAWatchThatWaitsForALostRevision) {
+  using enum kv::RoleRequest::Action;
+  watch(all(2));
+  watch(all(3));
+  client_->take();
+  write(kv::RoleRequest{.action = demote, .self = ClusterId(1), .timeline = 1, .nonce = 1});
+  write(kv::RoleRequest{
+      .action = fail_over, .self = ClusterId(1), .timeline = 1, .revision_bump = 100});
+  write(put("a", "1"));
+  EXPECT_EQ(client_->take(), (Lines{"1@1 cancelled compacted 101", "0@102 a1"}));
+}
+
 }  // namespace
 }  // namespace aspen::replica
