@@ -33,9 +33,11 @@ Invoke<Response> unary(std::unique_ptr<Stub> Server::*stub,
                        ::grpc::Status (Stub::*method)(::grpc::ClientContext*, const Request&,
                                                       Response*),
                        const Request& request = Request::default_instance()) {
-  return [stub, method, &request](Server& to, ::grpc::ClientContext& context, Response& response) {
+  const auto send = [stub, method, &request](Server& to, ::grpc::ClientContext& context,
+                                             Response& response) {
     return (*(to.*stub).*method)(&context, request, &response);
   };
+  return {send, &request};
 }
 
 }  // namespace
@@ -203,17 +205,18 @@ Outcome<etcdserverpb::LeaseRevokeResponse> Client::revoke_lease(std::int64_t id)
 Outcome<etcdserverpb::LeaseKeepAliveResponse> Client::renew_lease(std::int64_t id, Within within) {
   etcdserverpb::LeaseKeepAliveRequest request;
   request.set_id(id);
-  return state_->anywhere<etcdserverpb::LeaseKeepAliveResponse>(
-      {Repeat::freely, within}, [&request](Server& endpoint, auto& context, auto& response) {
-        const auto stream = endpoint.lease->LeaseKeepAlive(&context);
-        const bool answered = stream->Write(request) && stream->Read(&response);
-        if (answered) context.TryCancel();  // a server need not end the stream when its client does
-        const ::grpc::Status status = stream->Finish();
-        if (answered) return ::grpc::Status::OK;
-        return status.ok()
-                   ? ::grpc::Status(::grpc::StatusCode::UNAVAILABLE, "the server sent no response")
-                   : status;
-      });
+  const auto send = [&request](Server& endpoint, auto& context, auto& response) {
+    const auto stream = endpoint.lease->LeaseKeepAlive(&context);
+    const bool answered = stream->Write(request) && stream->Read(&response);
+    if (answered) context.TryCancel();  // a server need not end the stream when its client does
+    const ::grpc::Status status = stream->Finish();
+    if (answered) return ::grpc::Status::OK;
+    return status.ok()
+               ? ::grpc::Status(::grpc::StatusCode::UNAVAILABLE, "the server sent no response")
+               : status;
+  };
+  return state_->anywhere<etcdserverpb::LeaseKeepAliveResponse>({Repeat::freely, within},
+                                                                {send, &request});
 }
 
 Outcome<etcdserverpb::LeaseTimeToLiveResponse> Client::lease_time_to_live(
@@ -427,6 +430,7 @@ Outcome<etcdserverpb::StatusResponse> Client::status(std::size_t endpoint) {
 
 Outcome<etcdserverpb::SnapshotResponse> Client::snapshot(std::size_t endpoint,
                                                          const TakePiece& take) {
+  if (Transport* other = servers().transport) return other->snapshot(endpoints()[endpoint], take);
   return state_->at<etcdserverpb::SnapshotResponse>(
       endpoint, Repeat::freely, [&take](Server& to, auto& context, auto& response) {
         constexpr auto patience = std::chrono::hours(24);

@@ -46,6 +46,8 @@ struct Credentials {
 // Whether connections use the HTTP proxy that the environment selects: see http_proxy.h.
 enum class Proxy { from_environment, none };
 
+class Transport;
+
 struct Options {
   // At least one, as parse_endpoint() takes them. TLS is spoken with https:// and, without a
   // scheme, when credentials are given.
@@ -53,6 +55,7 @@ struct Options {
   Credentials credentials;
   Duration timeout = std::chrono::seconds(5);  // of a call, all endpoints together
   Proxy proxy = Proxy::from_environment;
+  Transport* transport = nullptr;  // null: gRPC
 };
 
 enum class Conclusion {

@@ -190,10 +190,15 @@ void add_stubs(Server& server) {
 
 Outcome<std::unique_ptr<Servers>> open_servers(const Options& options) {
   if (options.endpoints.empty()) return refused("no endpoint was given");
-  const auto tls = load_tls(options.credentials);
-  if (!tls) return tl::unexpected(tls.error());
   auto servers = std::make_unique<Servers>(options.credentials);
   servers->timeout = options.timeout;
+  servers->transport = options.transport;
+  if (options.transport != nullptr) {
+    for (const std::string& name : options.endpoints) servers->all.emplace_back().name = name;
+    return servers;
+  }
+  const auto tls = load_tls(options.credentials);
+  if (!tls) return tl::unexpected(tls.error());
   for (const std::string& text : options.endpoints) {
     const auto parsed = parse_endpoint(text);
     if (!parsed) return refused(parsed.error());
@@ -240,6 +245,10 @@ Failure failure_of(const Server& server, const ::grpc::ClientContext& context,
 Outcome<void> attempt(Servers& servers, std::size_t i, SystemTime deadline, BoundCall call) {
   ASPEN_ASSERT(i < servers.all.size());
   Server& endpoint = servers.all[i];
+  if (servers.transport != nullptr) {
+    ASPEN_ASSERT(call.request != nullptr);
+    return servers.transport->call(endpoint.name, *call.request, call.response, deadline);
+  }
   if (const auto failure = connect(endpoint, deadline)) return tl::unexpected(*failure);
   for (bool renewed = false;; renewed = true) {
     const Outcome<std::string> token = servers.login.token(endpoint, deadline);

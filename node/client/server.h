@@ -25,10 +25,9 @@
 #include "node/client/connect_failure.h"
 #include "node/client/http_proxy.h"
 #include "node/client/login.h"
+#include "node/client/transport.h"
 
 namespace aspen::client {
-
-using SystemTime = std::chrono::system_clock::time_point;
 
 struct Server {
   std::string name;  // without its scheme
@@ -56,6 +55,7 @@ struct Servers {
   std::vector<Server> all;
   Duration timeout{};                // of a call
   std::atomic<std::size_t> next{0};  // the one that is asked first
+  Transport* transport = nullptr;    // if set, the servers have only names
 };
 
 // As Client::create().
@@ -77,19 +77,24 @@ using Send =
 template <class Response>
 struct Invoke {
   template <class Call>
-  Invoke(Call call)  // NOLINT(google-explicit-constructor)
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  Invoke(Call call, const Transport::Message* sent = nullptr)
       : send([call](Server& to, ::grpc::ClientContext& context,
                     google::protobuf::MessageLite& response) {
           return call(to, context, static_cast<Response&>(response));
-        }) {}
+        }),
+        request(sent) {}
   Send send;
+  const Transport::Message* request;  // null: only gRPC can make the call
 };
 
 // A call together with the message that receives its response.
 struct BoundCall {
   template <class Response>
-  BoundCall(const Invoke<Response>& invoke, Response& into) : send(invoke.send), response(into) {}
+  BoundCall(const Invoke<Response>& invoke, Response& into)
+      : send(invoke.send), request(invoke.request), response(into) {}
   const Send& send;
+  const Transport::Message* request;
   google::protobuf::MessageLite& response;
 };
 

@@ -29,10 +29,8 @@ SystemTime from_now(Duration duration) {
 }  // namespace
 
 // One call to one member. All its operations end in one queue, so that a read can have a deadline.
-class Watch::Call {
+class Watch::Call final : public WatchStream {
  public:
-  enum class Got { answer, nothing_yet, end };
-
   Call(Server& server, const etcdserverpb::WatchCreateRequest& range, const std::string& token)
       : server_(server) {
     add_token(token, context_);
@@ -44,7 +42,7 @@ class Watch::Call {
     request.mutable_create_request()->set_fragment(true);  // a revision may have any size
     write(request);
   }
-  ~Call() {
+  ~Call() override {
     context_.TryCancel();
     if (!finished_) static_cast<void>(end());
     queue_.Shutdown();
@@ -56,11 +54,10 @@ class Watch::Call {
   Call(const Call&) = delete;
   Call& operator=(const Call&) = delete;
 
-  [[nodiscard]] const std::string& server() const noexcept { return server_.name; }
+  [[nodiscard]] const std::string& server() const noexcept override { return server_.name; }
 
-  // Nothing comes any more once `stop` is requested.
   [[nodiscard]] Got next(const std::stop_token& stop, SystemTime by,
-                         etcdserverpb::WatchResponse& response) {
+                         etcdserverpb::WatchResponse& response) override {
     const std::stop_callback on_stop(stop, [this] { context_.TryCancel(); });
     if (!reading_) stream_->Read(&response_, tag_of(Operation::read));
     reading_ = true;
@@ -87,16 +84,14 @@ class Watch::Call {
     return Got::nothing_yet;
   }
 
-  // Answered like a change, without one, if all changes have been told.
-  void ask_progress() {
+  void ask_progress() override {
     if (writing_) return;
     etcdserverpb::WatchRequest request;
     request.mutable_progress_request();
     write(request);
   }
 
-  // Why it is over. Precondition: next() gave `end`, or it was cancelled.
-  [[nodiscard]] Failure end() {
+  [[nodiscard]] Failure end() override {
     ASPEN_ASSERT(!finished_);
     ::grpc::Status status;
     stream_->Finish(&status, tag_of(Operation::finish));
@@ -167,14 +162,22 @@ Outcome<void> Watch::start(const std::stop_token& stop) {
   return {};
 }
 
+Outcome<std::unique_ptr<WatchStream>> Watch::open(std::size_t server, SystemTime by) {
+  Server& asked = servers_.all[server];
+  if (servers_.transport != nullptr) return servers_.transport->watch(asked.name, range_);
+  if (const auto failure = connect(asked, by)) return tl::unexpected(*failure);
+  const Outcome<std::string> token = servers_.login.token(asked, by);
+  if (!token) return tl::unexpected(token.error());
+  return std::make_unique<Call>(asked, range_, *token);
+}
+
 // Nothing: this member has taken the watch, or `stop` was requested.
 std::optional<Failure> Watch::start_at(std::size_t server, const std::stop_token& stop) {
   Server& asked = servers_.all[server];
   const SystemTime by = from_now(servers_.timeout);
-  if (auto failure = connect(asked, by)) return failure;
-  const Outcome<std::string> token = servers_.login.token(asked, by);
-  if (!token) return token.error();
-  auto call = std::make_unique<Call>(asked, range_, *token);
+  auto opened = open(server, by);
+  if (!opened) return opened.error();
+  std::unique_ptr<WatchStream>& call = *opened;
   etcdserverpb::WatchResponse response;
   const Call::Got got = call->next(stop, by, response);
   if (stop.stop_requested()) return std::nullopt;
@@ -195,17 +198,22 @@ std::optional<Failure> Watch::start_at(std::size_t server, const std::stop_token
 // It leaves `cluster_` as it is for a foreign cluster, which take() refuses.
 std::optional<Failure> Watch::change_cluster(std::size_t server) {
   v1::StandbyStatus status;
-  const Invoke<v1::StandbyStatus> ask = [](Server& to, auto& context, auto& response) {
+  const auto send = [](Server& to, auto& context, auto& response) {
     return to.standby->GetRole(&context, {}, &response);
   };
+  const Invoke<v1::StandbyStatus> ask(send, &v1::GetRoleRequest::default_instance());
   if (const auto asked = attempt(servers_, server, from_now(servers_.timeout), {ask, status});
       !asked)
     return may_pass(asked.error()) ? std::optional(asked.error()) : std::nullopt;
   const Timelines timelines = timelines_of(status);
   const std::string& name = servers_.all[server].name;
-  const history::Position seen =
-      history::position_of(timelines, ClusterId(primary_ != 0 ? primary_ : cluster_),
-                           std::max<std::int64_t>(next_revision() - 1, 0));
+  const ClusterId former(primary_ != 0 ? primary_ : cluster_);
+  history::Position seen =
+      history::position_of(timelines, former, std::max<std::int64_t>(next_revision() - 1, 0));
+  // A quiet watch may still be at a revision from before that cluster's promotion.
+  const auto promoted = std::ranges::find(timelines, former, &Timeline::cluster);
+  if (seen.timeline == 0 && promoted != timelines.end())
+    seen.timeline = static_cast<std::size_t>(promoted - timelines.begin());
   const bool ahead = seen.revision > status.header().revision();
   if (status.role() == v1::CLUSTER_ROLE_DEMOTED ||
       (ahead && status.role() != v1::CLUSTER_ROLE_PRIMARY))

@@ -17,6 +17,7 @@
 #include "etcd/kv.pb.h"
 #include "etcd/rpc.pb.h"
 #include "node/client/client.h"
+#include "node/client/transport.h"
 
 namespace aspen::client {
 
@@ -56,6 +57,7 @@ class Watch {
  private:
   class Call;
 
+  [[nodiscard]] Outcome<std::unique_ptr<WatchStream>> open(std::size_t server, SystemTime by);
   [[nodiscard]] std::optional<Failure> start_at(std::size_t server, const std::stop_token& stop);
   [[nodiscard]] std::optional<Failure> take(const etcdserverpb::WatchResponse& response,
                                             const std::string& server);
@@ -69,7 +71,7 @@ class Watch {
   std::uint64_t cluster_;  // 0: not known yet
   const bool follows_ = cluster_ == 0;
   std::uint64_t primary_ = 0;  // of the history that `cluster_` serves; 0: itself
-  std::unique_ptr<Call> call_;
+  std::unique_ptr<WatchStream> call_;
   // When a quiet member is asked up to where it has told everything.
   std::chrono::system_clock::time_point asks_at_{};
 };

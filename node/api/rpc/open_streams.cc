@@ -45,7 +45,7 @@ std::optional<Error> OpenStreams::add(const std::shared_ptr<Call>& stream,
     const std::lock_guard lock(mutex_);
     if (ended_) return Error{Code::shutting_down, "the node is stopping"};
     if (streams_.size() >= streams_max_) return too_many_streams;
-    streams_.emplace(stream.get(), Entry{stream, leader});
+    streams_.emplace(stream.get(), Entry{stream, leader, ++added_});
     if (leader == pipeline::LeaderNeeded::yes && !std::exchange(leader_watched_, true)) {
       leader_watch_ = asks = std::make_shared<LeaderWatch>(this);
     }
@@ -84,17 +84,17 @@ void OpenStreams::on_leader_watched(std::shared_ptr<pipeline::WatchSession>&& se
 }
 
 void OpenStreams::on_no_leader(const Error& error) {
-  std::vector<std::shared_ptr<Call>> ending;
+  std::map<std::uint64_t, std::shared_ptr<Call>> ending;
   std::shared_ptr<pipeline::WatchSession> leader_session;  // closed outside of the lock
   {
     const std::lock_guard lock(mutex_);
     leader_watched_ = false;
     leader_session = std::move(leader_session_);
     for (const auto& [_, each] : streams_) {
-      if (each.leader == pipeline::LeaderNeeded::yes) ending.push_back(each.stream);
+      if (each.leader == pipeline::LeaderNeeded::yes) ending[each.number] = each.stream;
     }
   }
-  for (const auto& stream : ending) stream->end(error);
+  for (const auto& [_, stream] : ending) stream->end(error);
 }
 
 }  // namespace aspen::rpc

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -39,6 +40,7 @@ class OpenStreams {
   struct Entry {
     std::shared_ptr<Call> stream;
     pipeline::LeaderNeeded leader = pipeline::LeaderNeeded::no;
+    std::uint64_t number = 0;  // they end in this order, so that a simulation replays
   };
 
   void on_leader_watched(std::shared_ptr<pipeline::WatchSession>&& session);
@@ -49,6 +51,7 @@ class OpenStreams {
 
   std::mutex mutex_;  // of what follows
   std::map<Call*, Entry> streams_;
+  std::uint64_t added_ = 0;
   bool ended_ = false;
   bool leader_watched_ = false;  // by the following
   std::shared_ptr<LeaderWatch> leader_watch_;
