@@ -107,6 +107,7 @@ Outcome<bool> plan_restore(RestorePlanner& planner, const StoredBackup& backup,
   const bool none = leads ? !*leads : leads.error().code == Code::invalid_argument;
   if (!none || !point.until || *point.until != backup_time(backup.name)) return leads;
   request.changes.clear();
+  request.last_log.clear();
   return true;
 }
 
@@ -196,6 +197,12 @@ std::string promotion_warning(const Timelines& timelines, const data_directory::
     break;
   }
   return "";
+}
+
+std::string gap_warning(const data_directory::Restored& restored) {
+  if (!restored.in_journal_gap) return "";
+  return "continuous backup may have missed changes of leases, users and prefix fences at this "
+         "point: check `aspenctl user list` and `aspenctl prefix list`";
 }
 
 Outcome<CreatedBackup> try_backup(const client::Options& cluster, const BackupOptions& options) {
@@ -294,7 +301,7 @@ Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::st
   Failure last = refusal(where + ": no backup precedes the recovery target: the oldest backup is " +
                          stored.backups.front().name);
   if (timelines.size() > 1)
-    last.message += ". A backup with writes that a failover lost needs --timeline";
+    last.message += ". For writes that a failover lost, give the --timeline that wrote them";
   for (auto each = stored.backups.rbegin(); each != stored.backups.rend(); ++each) {
     const auto leads = plan_restore(planner, *each, point, request);
     if (leads && !*leads) continue;
@@ -303,9 +310,11 @@ Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::st
     if (!chosen) return tl::unexpected(chosen.error());
     const auto restored = leads ? restore(request) : tl::unexpected(leads.error());
     if (restored) {
-      const std::string warning = chosen->empty() && point.timeline == 0
-                                      ? promotion_warning(timelines, restored->state, point)
-                                      : *chosen;
+      std::string warning = chosen->empty() && point.timeline == 0
+                                ? promotion_warning(timelines, restored->state, point)
+                                : *chosen;
+      for (const std::string& more : {planner.warning(), gap_warning(restored->state)})
+        warning += (warning.empty() || more.empty() ? "" : "; ") + more;
       return RestoredBackup{*restored, request.file, std::move(damaged), warning};
     }
     last = restored.error();

@@ -1,20 +1,20 @@
 #include "node/backup/continuous_backup.h"
 
 #include <algorithm>
-#include <atomic>
-#include <future>
 #include <optional>
 #include <span>
 #include <thread>
 #include <vector>
 
 #include "node/auth/codec.h"
-#include "node/backup/backups.h"
+#include "node/backup/base_backup.h"
 #include "node/backup/cluster_calls.h"
+#include "node/backup/journal_reader.h"
 #include "node/backup/keys.h"
 #include "node/backup/location.h"
 #include "node/backup/log_chain.h"
 #include "node/backup/pull.h"
+#include "node/backup/samples.h"
 #include "node/backup/sightings.h"
 #include "node/backup/state_file.h"
 #include "node/base/assert.h"
@@ -23,7 +23,6 @@
 #include "node/history/ancestry.h"
 #include "node/platform/posix/clock.h"
 #include "node/port/sleep.h"
-#include "node/port/thread_name.h"
 
 namespace aspen::backup {
 namespace {
@@ -34,29 +33,6 @@ constexpr std::size_t file_bytes = 16 * 1024 * 1024;
 constexpr Duration poll_interval = std::chrono::seconds(1);
 // A time without changes costs files, too, but fewer.
 constexpr int quiet_intervals = 10;
-
-// The cluster as it was a moment ago.
-struct Sample {
-  ClusterId cluster;
-  snapshot::Sighting sighting;
-  bool exact = true;  // the revision has no write from after that time
-};
-
-// Only a primary vouches for the present. Any other cluster knows when it last had all of its
-// primary's writes.
-Outcome<Sample> sample_revision(client::Client& client) {
-  const auto status = client.standby_status();
-  if (!status && status.error().status != ::grpc::StatusCode::UNIMPLEMENTED)
-    return tl::unexpected(status.error());
-  const bool has_keys = status && status->role() != v1::CLUSTER_ROLE_COPYING;
-  const auto header = has_keys ? status->header() : current_header(client);
-  if (!header) return tl::unexpected(header.error());
-  const std::int64_t now_ms = platform::posix::PosixClock().wall().ns / 1'000'000;
-  const bool primary = !status || status->role() == v1::CLUSTER_ROLE_PRIMARY;
-  return Sample{ClusterId(header->cluster_id()),
-                {primary ? now_ms : status->synced_unix_ms(), header->revision()},
-                primary || status->lag_revisions() == 0};
-}
 
 snapshot::Change change_of(const mvccpb::Event& event) {
   const mvccpb::KeyValue& pair = event.kv();
@@ -82,73 +58,6 @@ Outcome<void> check_changes(const std::string& content) {
                                 read.error().what));
 }
 
-// Fills in the granted TTLs; an expired lease keeps 0. False: a request failed.
-bool fetch_ttls(client::Client& client, std::span<snapshot::Lease> leases) {
-  // Each answer takes a round through the cluster, and thousands may be new within a second.
-  const std::size_t workers = std::min<std::size_t>(leases.size(), 16);
-  std::atomic<bool> all = true;
-  const auto fetch = [&](std::size_t worker) {
-    for (std::size_t i = worker; i < leases.size(); i += workers) {
-      etcdserverpb::LeaseTimeToLiveRequest request;
-      request.set_id(leases[i].id);
-      const auto known = client.lease_time_to_live(request);
-      if (!known) all = false;
-      if (known && known->ttl() >= 0)
-        leases[i].ttl_s = std::max<std::int64_t>(known->grantedttl(), 0);
-    }
-  };
-  std::vector<std::jthread> others;
-  for (std::size_t worker = 1; worker < workers; ++worker) others.emplace_back(fetch, worker);
-  fetch(0);
-  others.clear();  // joins them
-  return all;
-}
-
-// Creates the backup that a log chain starts from, and retries until it succeeds. It runs in the
-// background: if archiving waited for it, the history could be compacted meanwhile.
-class BaseBackup {
- public:
-  BaseBackup(const client::Options& cluster, const ContinuousBackupOptions& options)
-      : cluster_(cluster), options_(options) {}
-  ~BaseBackup() { stop_.request_stop(); }
-  BaseBackup(const BaseBackup&) = delete;
-  BaseBackup& operator=(const BaseBackup&) = delete;
-
-  // A backup that is already running does not count: it may be older than the chain.
-  void want() noexcept { wanted_ = true; }
-
-  void poll() {
-    constexpr auto pause = std::chrono::seconds(30);
-    const auto now = steady_clock::now();
-    if (running_.valid()) {
-      if (running_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return;
-      const auto made = running_.get();
-      if (made) {
-        options_.progress("created the base backup that the changes follow");
-      } else {
-        options_.progress(made.error().message + ": trying again in 30 s");
-        options_.on_retry(made.error());
-        wanted_ = true;
-        next_ = now + pause;
-      }
-    }
-    if (!wanted_ || now < next_) return;
-    wanted_ = false;
-    running_ = std::async(std::launch::async, [this] {
-      name_this_thread("base-backup");
-      return create_backup(cluster_, {options_.location, {}, stop_.get_token()});
-    });
-  }
-
- private:
-  const client::Options& cluster_;
-  const ContinuousBackupOptions& options_;
-  bool wanted_ = false;
-  steady_clock::time_point next_{};
-  std::stop_source stop_;
-  std::future<Outcome<CreatedBackup>> running_;  // last: its destructor waits for the thread
-};
-
 class ContinuousBackup {
  public:
   ContinuousBackup(client::Client& client, const client::Options& cluster,
@@ -169,13 +78,17 @@ class ContinuousBackup {
   [[nodiscard]] Outcome<bool> resume_after(const ChangeLog& last, const Sample& now);
   [[nodiscard]] bool has_base(std::int64_t begin);
   [[nodiscard]] Sample chain_start(const Sample& now) const;
-  void start_new_chain(const Sample& now);
+  [[nodiscard]] std::optional<Sample> failover_start();
+  void start_new_chain(const Sample& start, const Sample& now);
   void start_log();
 
-  // Until a stop request. False: the next revision was compacted.
+  // Until a stop request. False: the next revision was compacted, or follows a failover.
   [[nodiscard]] Outcome<bool> archive();
   // Once a second.
   void poll();
+  [[nodiscard]] Outcome<void> await_journal(std::int64_t revision);
+  void note_journal();
+  [[nodiscard]] bool has_news() const;
   void note_revision();
   void note_policy();
   void note_role();
@@ -186,7 +99,8 @@ class ContinuousBackup {
   [[nodiscard]] Outcome<void> admit_again();
   [[nodiscard]] bool is_due() const;
   // Writes the change log and starts the next. Retries until a stop; always tries once.
-  [[nodiscard]] Outcome<void> flush();
+  enum class Retry : std::uint8_t { no, yes };
+  [[nodiscard]] Outcome<void> flush(Retry retries = Retry::yes);
   [[nodiscard]] Outcome<void> write_log(ChangeLog file, const std::string& content);
 
   client::Client& client_;
@@ -202,10 +116,14 @@ class ContinuousBackup {
   std::int64_t archived_ = 0;  // the store has all changes up to here
   std::int64_t position_ = 0;  // the watch has delivered all changes up to here
   std::optional<Sightings> sightings_;
+  std::optional<JournalReader> journal_;
+  steady_clock::time_point journal_due_{};
   std::optional<snapshot::ChangesWriter> changes_;
   auth::Settings policy_settings_;
   snapshot::SeenPolicy policy_;
   bool policy_changed_ = false;  // since the change log began
+  std::string last_name_;        // of the last change log, as the next
+  std::vector<snapshot::Sighting> last_sightings_;
   std::size_t leases_fetched_ = 0;
   steady_clock::time_point file_begun_;
   steady_clock::time_point polled_;
@@ -233,17 +151,18 @@ Outcome<void> ContinuousBackup::begin() {
     options_.progress(written.error().message);
   if (location_.is_shared()) name_suffix_ = cluster_;
   chain_ = logs_of(cluster_, location_.stored().changes);
-  if (!chain_.empty()) {
+  // After a switch back, the other primary's change logs know more than this cluster replicated.
+  const Sample start = chain_start(*now);
+  const bool superseded = !chain_.empty() && name_suffix_ && start.sighting != now->sighting &&
+                          start.sighting.revision > newest(chain_).last;
+  if (!chain_.empty() && !superseded) {
     const auto resumed = resume_after(newest(chain_), *now);
     if (!resumed) return tl::unexpected(resumed.error());
     if (*resumed) return {};
   }
-  const Sample start = chain_start(*now);
-  start_new_chain(start);
-  if (start.sighting != now->sighting) sightings_->add(now->sighting);
+  start_new_chain(start, *now);
   // An empty change log shows at once whether the location is writable.
-  return write_log({"", archived_, archived_, start.sighting.unix_ms / 1000, name_suffix_},
-                   changes_->finish(archived_, sightings_->take(archived_)));
+  return flush(Retry::no);
 }
 
 // After a switchover, the chain starts where that of the old primary ends, so that standbys that
@@ -286,7 +205,16 @@ Outcome<bool> ContinuousBackup::resume_after(const ChangeLog& last, const Sample
     return false;
   }
   archived_ = position_ = last.last;
-  sightings_.emplace(file->head().sightings.back());
+  journal_.emplace(client_, cluster_, position_);
+  journal_->resume(file->head().journal.entries);
+  if (!file->head().policies.empty()) {
+    policy_ = file->head().policies.back();
+    policy_settings_ =
+        auth::decode<auth::Update>(policy_.encoded).value_or(auth::Update()).settings;
+  }
+  last_name_ = last.name;
+  last_sightings_ = file->head().sightings;
+  sightings_.emplace(last_sightings_.back());
   sightings_->add(now.sighting);
   start_log();
   if (!has_base(last_chain_start(chain_))) base_.want();
@@ -310,11 +238,31 @@ bool ContinuousBackup::has_base(std::int64_t begin) {
   return false;
 }
 
-// The backup is taken later, so it has the revision from which the changes are kept.
-void ContinuousBackup::start_new_chain(const Sample& now) {
+// The moment of this cluster's promotion by failover, if the archive lacks it and the journal has
+// it.
+std::optional<Sample> ContinuousBackup::failover_start() {
+  if (history_.timelines.size() < 2) return std::nullopt;
+  const Timeline& own = history_.timelines.back();
+  if (own.cluster != cluster_ || own.nonce != 0 || archived_ > own.after) return std::nullopt;
+  JournalReader& journal = journal_.emplace(client_, cluster_, own.after + 1);
+  if (!journal.pull(own.after) || journal.entries().empty()) return std::nullopt;
+  const kv::JournalEntry& first = journal.entries().front();
+  if (first.kind != kv::JournalEntry::Kind::promotion) return std::nullopt;
+  return Sample{cluster_, {first.unix_ms, first.revision}};
+}
+
+// The backup is taken later, so it has the revision from which the changes are kept. After a
+// failover, the first change log spans the revision bump, and so joins the old primary's chain.
+void ContinuousBackup::start_new_chain(const Sample& start, const Sample& now) {
   ASPEN_ASSERT(now.cluster == cluster_);
-  archived_ = position_ = now.sighting.revision;
-  sightings_.emplace(now.sighting);
+  const std::optional<Sample> failover = failover_start();
+  const snapshot::Sighting first = failover.value_or(start).sighting;
+  position_ = first.revision;
+  archived_ = failover ? history_.timelines.back().after : position_;
+  if (!failover) journal_.emplace(client_, cluster_, position_);
+  policy_settings_ = {};  // the cluster may have another history
+  sightings_.emplace(first);
+  if (!failover && first != now.sighting) sightings_->add(now.sighting);
   start_log();
   base_.want();
   options_.progress("archiving changes from revision " + std::to_string(position_ + 1) +
@@ -343,15 +291,23 @@ Outcome<void> ContinuousBackup::run() {
       return tl::unexpected(
           refusal("the endpoints now serve a different cluster: restart the command"));
     }
-    options_.progress("the changes from revision " + std::to_string(archived_ + 1) + " to " +
-                      std::to_string(now->sighting.revision) +
-                      " are missing: they were compacted before they could be archived");
-    start_new_chain(*now);
+    note_role();
+    const std::int64_t reached = archived_;
+    start_new_chain(*now, *now);
+    if (archived_ == position_) {
+      options_.progress("the changes from revision " + std::to_string(reached + 1) + " to " +
+                        std::to_string(archived_) +
+                        " are missing: they were compacted before they could be archived");
+    }
     // So that a restart resumes in the new chain.
     if (auto stored = flush(); !stored) return stored;
   }
   note_policy();
-  return changes_->empty() && !policy_changed_ ? Outcome<void>() : flush();
+  note_journal();
+  // Otherwise no change log would say when the last revision was reached.
+  const bool untimed = last_sightings_.back().revision < archived_;
+  if (untimed) note_revision();
+  return has_news() || untimed ? flush() : Outcome<void>();
 }
 
 Outcome<bool> ContinuousBackup::archive() {
@@ -369,8 +325,17 @@ Outcome<bool> ContinuousBackup::archive() {
     const auto events = watch.next(stop_, poll_interval);
     if (!events && events.error().code == Code::compacted) return false;
     if (!events) return tl::unexpected(events.error());
-    for (const mvccpb::Event& event : *events) changes_->add(change_of(event));
-    if (!events->empty()) position_ = events->back().kv().mod_revision();
+    if (!events->empty()) {
+      const Outcome<void> covered = await_journal(events->back().kv().mod_revision());
+      if (!covered && stop_.stop_requested()) break;
+      if (!covered) return tl::unexpected(covered.error());
+    }
+    const std::int64_t failover = history::next_failover(journal_->timelines(), position_);
+    for (const mvccpb::Event& event : *events) {
+      position_ = std::min(event.kv().mod_revision(), failover);
+      if (position_ == event.kv().mod_revision()) changes_->add(change_of(event));
+    }
+    if (position_ == failover) return false;
     fetch_lease_ttls();  // at once, as some end soon
     if (steady_clock::now() - polled_ >= poll_interval) poll();
     Outcome<void> stored = is_due() ? flush() : Outcome<void>();
@@ -380,8 +345,28 @@ Outcome<bool> ContinuousBackup::archive() {
   return true;
 }
 
+// Safety: without the fence before them, a restore would take the writes of an incomplete copy for
+// an open prefix.
+Outcome<void> ContinuousBackup::await_journal(std::int64_t revision) {
+  constexpr Duration pull_interval = std::chrono::milliseconds(10);
+  if (journal_->covers(revision)) return {};
+  std::this_thread::sleep_until(journal_due_);
+  journal_due_ = steady_clock::now() + pull_interval;
+  const auto pull = [&] { return journal_->pull(revision); };
+  return retry(20 * pull_interval, pull, client::may_pass, stop_).map([](std::int64_t) {});
+}
+
+void ContinuousBackup::note_journal() {
+  position_ = journal_->pull(position_).value_or(position_);
+}
+
+bool ContinuousBackup::has_news() const {
+  return position_ > archived_ || policy_changed_ || journal_->has_news(position_);
+}
+
 void ContinuousBackup::poll() {
   polled_ = steady_clock::now();
+  note_journal();
   note_policy();
   note_revision();
   note_role();
@@ -442,12 +427,13 @@ Outcome<void> ContinuousBackup::publish_state() {
 // Archiving must not depend on reads. If the record is unreadable, a fenced cluster may add files,
 // which no restore of the new primary uses.
 Outcome<void> ContinuousBackup::admit_again() {
-  if (steady_clock::now() < admit_at_) return {};
+  const auto begun = steady_clock::now();
+  if (begun < admit_at_) return {};
   const auto promoted = location_.admit_again({cluster_options_, cluster_, position_, history_});
   if (!promoted && promoted.error().code == Code::wrong_cluster)
     return tl::unexpected(promoted.error());
-  admit_at_ = steady_clock::now() +
-              (promoted ? Duration(std::chrono::milliseconds(200)) : std::chrono::minutes(5));
+  const auto now = steady_clock::now();
+  admit_at_ = now + std::chrono::milliseconds(200) + (now - begun) * (promoted ? 0 : 15);
   if (promoted.value_or(false)) base_.want();
   return {};
 }
@@ -459,18 +445,26 @@ void ContinuousBackup::fetch_lease_ttls() {
 
 bool ContinuousBackup::is_due() const {
   if (changes_->size_bytes() >= file_bytes) return true;
-  if (awaits_token() && (!changes_->empty() || policy_changed_)) return true;
+  if (awaits_token() && has_news() && position_ >= journal_->revision()) return true;
   const Duration open = steady_clock::now() - file_begun_;
-  return open >= options_.interval * (changes_->empty() && !policy_changed_ ? quiet_intervals : 1);
+  return open >= options_.interval * (has_news() ? 1 : quiet_intervals);
 }
 
-Outcome<void> ContinuousBackup::flush() {
+Outcome<void> ContinuousBackup::flush(Retry retries) {
   constexpr int pause_s = 10;
   note_policy();
+  // The journal must not be older than the sample that it overrides.
+  const bool journaled =
+      ((!policy_changed_ && journal_->available()) || journal_->pull(position_)) &&
+      journal_->available();
   fetch_lease_ttls();
-  const std::vector<snapshot::Sighting> sightings = sightings_->take(position_);
+  std::vector<snapshot::Sighting> sightings = sightings_->take(position_);
   const ChangeLog file{"", archived_, position_, sightings.back().unix_ms / 1000, name_suffix_};
-  const std::string content = changes_->finish(position_, sightings);
+  // Within one second, a change log without revisions replaces the one before.
+  if (change_log_name(file) == last_name_)
+    sightings.insert(sightings.begin(), last_sightings_.begin(), last_sightings_.end() - 1);
+  const std::string content =
+      changes_->finish(position_, sightings, {journal_->encode(position_), journaled});
   if (auto readable = check_changes(content); !readable) return readable;
   // Between two writes the samples go on, one each second.
   Outcome<void> stored;
@@ -480,6 +474,7 @@ Outcome<void> ContinuousBackup::flush() {
     return stored;
   };
   const auto again = [&](const Failure& why) {
+    if (retries == Retry::no) return false;
     // Only a restart can bring a new key from the environment.
     if (why.code == Code::unauthenticated || why.code == Code::wrong_cluster) return false;
     if (seconds % pause_s == 1) {
@@ -493,6 +488,9 @@ Outcome<void> ContinuousBackup::flush() {
     stored = write_log(file, content);
   if (!stored) return stored;
   archived_ = position_;
+  last_name_ = change_log_name(file);
+  last_sightings_ = std::move(sightings);
+  journal_->note_archived(archived_);
   published_ = {};
   start_log();
   return {};

@@ -4,10 +4,14 @@
 #include <string_view>
 #include <utility>
 
+#include "node/auth/codec.h"
+#include "node/auth/fences.h"
 #include "node/backup/cluster_calls.h"
 #include "node/backup/store.h"
 #include "node/backup/unpacked_snapshot.h"
 #include "node/base/assert.h"
+#include "node/base/printable.h"
+#include "node/kv/layout.h"
 #include "node/port/files.h"
 #include "node/storage/etcd_files/export.h"
 
@@ -57,6 +61,19 @@ Outcome<ExportSource> unpack_cluster(const client::Options& options, const Backu
     if (source || request.stop.stop_requested()) break;
   }
   return source;
+}
+
+std::string omitted_prefixes(const StateView& view) {
+  const auth::Fences all =
+      auth::decode<auth::Fences>(view.get(kv::layout::fences_row).value_or("").value_or(""))
+          .value_or(auth::Fences());
+  std::string text;
+  for (const auth::Fence& each : all.fences) {
+    if (auth::is_hidden(each))
+      text.append(text.empty() ? "the file leaves out incomplete prefixes: " : ", ")
+          .append(printable(each.prefix));
+  }
+  return text;
 }
 
 // Returns the file's size.
@@ -109,7 +126,8 @@ Outcome<ExportedSnapshot> export_for_etcd(const client::Options& options,
     discard();
     return tl::unexpected(file_failure(path, named.error()));
   }
-  return ExportedSnapshot{path, (*source)->manifest().revision, *size_bytes};
+  return ExportedSnapshot{path, (*source)->manifest().revision, *size_bytes,
+                          omitted_prefixes((*source)->state().view())};
 }
 
 }  // namespace aspen::backup

@@ -22,6 +22,7 @@ struct ExportedSnapshot {
   std::string file;
   std::int64_t revision = 0;
   std::uint64_t size_bytes = 0;
+  std::string warning{};
 };
 // Of a cluster, it uses the first endpoint whose member proves that its data is current. The file
 // is not encrypted, and gets its name only once it is complete.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <tuple>
 
 #include "node/base/assert.h"
 
@@ -40,7 +41,9 @@ std::vector<ChangeLog> logs_of(ClusterId cluster, const std::vector<ChangeLog>& 
 
 const ChangeLog& newest(const std::vector<ChangeLog>& changes) {
   ASPEN_ASSERT(!changes.empty());
-  return *std::ranges::max_element(changes, {}, &ChangeLog::last);
+  return *std::ranges::max_element(changes, {}, [](const ChangeLog& each) {
+    return std::tie(each.last, each.until, each.after);
+  });
 }
 
 std::int64_t last_chain_start(const std::vector<ChangeLog>& changes) {

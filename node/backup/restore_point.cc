@@ -4,8 +4,11 @@
 #include <limits>
 #include <set>
 
+#include "node/auth/codec.h"
+#include "node/auth/fences.h"
 #include "node/backup/log_chain.h"
 #include "node/backup/state_file.h"
+#include "node/history/mutants.h"
 #include "node/storage/snapshot/container.h"
 
 namespace aspen::backup {
@@ -24,8 +27,10 @@ const ChangeLog& log_with_users(const RestorePoint& point, const LogChain& chain
 Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoint& point,
                                    data_directory::RestoreRequest& request) {
   request.file = store_.path_of(backup.name);
+  warning_.clear();
   request.changes.clear();
   request.last_log.clear();
+  request.spare_log.clear();
   request.later_logs.clear();
   request.last_revision = std::numeric_limits<std::int64_t>::max();
   const bool anything_else =
@@ -40,6 +45,7 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
   request.successors.clear();
   for (const Leg& leg : path.legs) request.successors.push_back(leg.timeline.cluster);
   request.last_revision = path.end;
+  request.lost_after = path.lost_after;
   if (point.until) {
     if (const auto aimed = aim_at(*point.until, path, request); !aimed)
       return tl::unexpected(aimed.error());
@@ -58,6 +64,16 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
   }
   if (!chain.files.empty() && !point.until)
     request.last_log = store_.path_of(log_with_users(point, chain).name);
+  for (const ChangeLog& file : chain.files) {
+    if (file.last == point.revision) request.spare_log = store_.path_of(file.name);
+  }
+  const auto state =
+      read_state_file(store_, path.legs.back().timeline.cluster).value_or(std::nullopt);
+  const bool later =
+      state && state->source.revision >= std::min(request.last_revision, chain.reaches);
+  request.later_fences = !later                       ? ""
+                         : state->sync.fences.empty() ? auth::encode(auth::Fences())
+                                                      : state->sync.fences;
   if (point.until) request.until_ms = *point.until * 1000;
   for (const ChangeLog& file :
        path.legs.size() > 1 ? chain.files : logs_of(manifest->cluster, stored_.changes)) {
@@ -69,26 +85,76 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
 RestorePlanner::Path RestorePlanner::legs_from(const BackupOrigin& origin,
                                                const RestorePoint& point) {
   const history::Position start = history::position_of(timelines_, origin.cluster, origin.revision);
+  if (point.until && mutant_active(history::Mutant::demoted_vouches)) return {{{{origin.cluster}}}};
   if (start.timeline == 0) return {{{{origin.cluster}, demotion_ms_of(origin.cluster)}}};
   std::size_t chosen = point.timeline;
   if (chosen == 0)
     chosen = history::position_of(timelines_, point.cluster, history::open_end).timeline;
   if (chosen == 0) chosen = timelines_.size();
   const history::Span span = history::span_of(timelines_, start.timeline);
-  const std::size_t last = std::min(span.last, chosen);
   Path path;
-  // A revision names its position by itself, also that of a lost write.
-  path.ends_in_failover = last < chosen && point.revision == 0;
-  if (last < span.last || path.ends_in_failover)
-    path.end = history::last_revision(timelines_, last);
-  if (origin.revision > path.end) return {};
-  for (std::size_t timeline = span.first; timeline <= last; ++timeline) {
-    const Timeline& each = timelines_[timeline - 1];
-    path.legs.push_back({each, timeline < timelines_.size()
-                                   ? history::demotion_ms(timelines_[timeline].nonce)
-                                   : demotion_ms_of(each.cluster)});
+  for (std::size_t timeline = span.first; timeline <= chosen; ++timeline) {
+    Leg leg{timelines_[timeline - 1]};
+    const bool failover = timeline > span.first && leg.timeline.nonce == 0;
+    if (failover) leg.bump = bump_of(leg.timeline);
+    // A revision names its position by itself, also that of a lost write.
+    if (failover && point.revision > 0 &&
+        (leg.bump == nullptr || point.revision < leg.bump->last)) {
+      if (point.timeline != 0 && point.revision > leg.timeline.after) return {};
+      break;
+    }
+    if (failover && origin.revision > leg.timeline.after) return {};
+    if (failover && leg.bump == nullptr) {
+      path.ends_in_failover = true;
+      path.end = leg.timeline.after;
+      break;
+    }
+    if (failover) path.legs.back().until_ms = leg.bump->until * 1000;
+    const bool newest = timeline == timelines_.size();
+    leg.until_ms = newest ? demotion_ms_of(leg.timeline.cluster)
+                          : history::demotion_ms(timelines_[timeline].nonce);
+    if (timeline == chosen && !newest && timelines_[timeline].nonce != 0)
+      path.end = history::last_revision(timelines_, timeline);
+    path.legs.push_back(leg);
   }
-  return path;
+  return origin.revision > path.end ? Path() : path;
+}
+
+const ChangeLog* RestorePlanner::bump_of(const Timeline& failover) {
+  const auto found = std::ranges::find_if(stored_.changes, [&](const ChangeLog& log) {
+    return log.after == failover.after && log.last > log.after &&
+           is_written_by(failover.cluster, log);
+  });
+  return found == stored_.changes.end() ? nullptr : &*found;
+}
+
+void RestorePlanner::drop_lost_writes(Path& path, std::vector<ChangeLog>& logs) {
+  // A cluster of the path may also have written a later timeline.
+  for (auto later = std::ranges::find(timelines_, path.legs.back().timeline);
+       later != timelines_.end() && ++later != timelines_.end();) {
+    if (const ChangeLog* bump = later->nonce == 0 ? bump_of(*later) : nullptr) {
+      std::erase_if(logs, [&](const ChangeLog& log) {
+        return log.last >= bump->last && is_written_by(later->cluster, log);
+      });
+    }
+  }
+  for (auto leg = path.legs.begin(); leg != path.legs.end(); ++leg) {
+    if (leg->bump == nullptr) continue;
+    const std::int64_t fork = leg->timeline.after;
+    std::erase_if(logs, [&](const ChangeLog& log) {
+      const auto wrote = [&](const Leg& later) {
+        return is_written_by(later.timeline.cluster, log);
+      };
+      return log.after > fork &&
+             (log.after < leg->bump->last || std::none_of(leg, path.legs.end(), wrote));
+    });
+    for (ChangeLog& log : logs) {
+      if (log.after <= fork && log.last >= fork && log.name != leg->bump->name)
+        path.lost_after[store_.path_of(log.name)] = log.last = fork;
+    }
+  }
+  std::ranges::stable_sort(logs, {},
+                           [](const ChangeLog& log) { return std::pair(log.after, log.last); });
 }
 
 RestorePlanner::Path RestorePlanner::path_from(const StoredBackup& backup,
@@ -101,13 +167,18 @@ RestorePlanner::Path RestorePlanner::path_from(const StoredBackup& backup,
   std::erase_if(logs, [&](const ChangeLog& log) {
     // A demoted cluster that was promoted by force goes on in another history.
     const auto wrote = [&](const Leg& leg) {
-      const bool ended = &leg != &path.legs.back() && log.after > (&leg)[1].timeline.after;
-      return leg.timeline.cluster != origin.cluster && !ended &&
+      const bool ended = &leg != &path.legs.back() && log.after >= (&leg)[1].timeline.after &&
+                         log.last > (&leg)[1].timeline.after;
+      // Before its promotion, it may have been a primary that did not know of a failover.
+      const bool deposed =
+          log.last < leg.timeline.after && history::next_failover(timelines_, 0) < log.last;
+      return leg.timeline.cluster != origin.cluster && !ended && !deposed &&
              is_written_by(leg.timeline.cluster, log);
     };
     return log.after > path.end ||
            !(own.contains(log.name) || std::ranges::any_of(path.legs, wrote));
   });
+  if (!path.legs.empty()) drop_lost_writes(path, logs);
   LogChain& chain = path.chain = chain_from(origin.revision, logs);
   chain.reaches = std::min(chain.reaches, path.end);
   // Release 0.3.0 put no id into the names of a copy's change logs.
@@ -177,6 +248,7 @@ std::vector<ChangeLog> RestorePlanner::own_logs(const StoredBackup& backup,
 Outcome<void> RestorePlanner::aim_at(UnixSeconds time, const Path& along,
                                      data_directory::RestoreRequest& request) {
   constexpr UnixSeconds promotion_gap_max = 2;
+  constexpr UnixSeconds usual_gap_max = 3;
   const auto leg = std::ranges::find_if(
       along.legs, [time](const Leg& each) { return time * 1000 <= each.until_ms; });
   if (leg == along.legs.end()) return tl::unexpected(missing(time_text(time), along));
@@ -197,8 +269,9 @@ Outcome<void> RestorePlanner::aim_at(UnixSeconds time, const Path& along,
   }
   auto found = as_of(time, changes->head().sightings);
   // A sample of the primary before says nothing about this one's writes.
-  if (found && leg->timeline.nonce != 0 &&
-      found->seen * 1000 <= history::demotion_ms(leg->timeline.nonce))
+  const std::int64_t begun_ms =
+      leg->bump != nullptr ? leg->bump->until * 1000 : history::demotion_ms(leg->timeline.nonce);
+  if (found && begun_ms != history::open_end && found->seen * 1000 <= begun_ms)
     found = as_of(time, changes->head().sightings, promotion_gap_max);
   if (!found) {
     return tl::unexpected(refusal(path + ": no revision was recorded for " + time_text(time) +
@@ -218,8 +291,12 @@ Outcome<void> RestorePlanner::aim_at(UnixSeconds time, const Path& along,
                                   ": use --revision, a time after the new primary's first backup, "
                                   "or --timeline for the old primary's history"));
   }
-  request.last_revision = std::max(found->revision, leg->timeline.after);
+  request.last_revision = std::max(std::min(found->revision, file->last), leg->timeline.after);
   request.last_log = path;
+  if (as_of(time, changes->head().sightings, usual_gap_max)->ambiguous) {
+    warning_ = "continuous backup took no sample between " + time_text(found->seen) +
+               " and the target, so this restore lacks the writes of that time";
+  }
   return {};
 }
 

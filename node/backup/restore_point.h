@@ -41,6 +41,8 @@ class RestorePlanner {
   // the point, or not in its history. Code::corrupt: it is damaged.
   [[nodiscard]] Outcome<bool> plan(const StoredBackup& backup, const RestorePoint& point,
                                    data_directory::RestoreRequest& request);
+  // About the last plan; empty if there is none.
+  [[nodiscard]] const std::string& warning() const noexcept { return warning_; }
   // The last time for which a primary vouches in the change logs that continue a backup.
   [[nodiscard]] std::optional<UnixSeconds> restorable_until(const StoredBackup& backup,
                                                             const BackupOrigin& origin);
@@ -49,15 +51,20 @@ class RestorePlanner {
   // One primary's part of a path.
   struct Leg {
     Timeline timeline;
-    std::int64_t until_ms = history::open_end;  // its demotion
+    std::int64_t until_ms = history::open_end;  // its demotion, or the failover
+    const ChangeLog* bump = nullptr;  // spans the revision bump of the failover that began it
   };
-  // From a backup through the change logs, across switchovers.
+  // From a backup through the change logs, across promotions.
   struct Path {
     std::vector<Leg> legs{};  // empty: the backup is not in the chosen history
     LogChain chain{};
     std::int64_t end = history::open_end;  // the chosen history has no later revision of it
-    bool ends_in_failover = false;
+    bool ends_in_failover = false;         // which no change log spans
+    std::map<std::string, std::int64_t> lost_after{};  // as in RestoreRequest
   };
+  // Null if there is none.
+  [[nodiscard]] const ChangeLog* bump_of(const Timeline& failover);
+  void drop_lost_writes(Path& path, std::vector<ChangeLog>& logs);
   [[nodiscard]] Path legs_from(const BackupOrigin& origin, const RestorePoint& point);
   [[nodiscard]] Path path_from(const StoredBackup& backup, const BackupOrigin& origin,
                                const RestorePoint& point);
@@ -77,6 +84,7 @@ class RestorePlanner {
   const Listing& stored_;
   const bool shared_;
   const Timelines timelines_;
+  std::string warning_;
   std::map<ClusterId, bool> writes_unnamed_;
   std::map<ClusterId, std::int64_t> demotions_ms_;
 };

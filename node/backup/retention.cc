@@ -64,6 +64,7 @@ std::size_t count_kept(const std::vector<std::string>& own, const RetentionPolic
 std::vector<std::string> obsolete_log_names(Location& location, ClusterId cluster) {
   const Listing& stored = location.stored();
   std::int64_t lowest = std::numeric_limits<std::int64_t>::max();
+  UnixSeconds oldest = std::numeric_limits<UnixSeconds>::max();
   std::set<std::string> foreign;
   for (const StoredBackup& backup : stored.backups) {
     const auto origin = location.origin_of(backup.name);
@@ -71,6 +72,7 @@ std::vector<std::string> obsolete_log_names(Location& location, ClusterId cluste
     if (!origin) return {};  // it may need any of them
     if (location.belongs_to(cluster, backup.name)) {
       lowest = std::min(lowest, origin->revision);
+      oldest = std::min(oldest, backup_time(backup.name));
       continue;
     }
     const LogChain chain = chain_from(origin->revision, logs_of(origin->cluster, stored.changes));
@@ -85,7 +87,8 @@ std::vector<std::string> obsolete_log_names(Location& location, ClusterId cluste
     const bool inherited = primary.cluster == cluster && primary.ancestors.contains(writer);
     if (writer && writer != cluster && !inherited) continue;
     for (const ChangeLog& file : obsolete_logs(lowest, logs)) {
-      if (foreign.contains(file.name)) continue;
+      // A restore to a time after the backup needs its samples.
+      if (foreign.contains(file.name) || (file.last == lowest && file.until > oldest)) continue;
       const bool own = writer || unnamed || is_written_by(cluster, file, location.store());
       if (own) names.push_back(file.name);
     }

@@ -1,6 +1,6 @@
 // The state file of a cluster in a backup location: what a standby needs and change logs lack. That
 // is the leases without keys, the compaction floor, fences, timelines and the demotion token.
-// Continuous backup replaces it at each interval; a restore reads only the demotion.
+// Continuous backup replaces it at each interval; a restore reads only the demotion and fences.
 //
 //   checksum of the rest   8 bytes
 //   a kv::ReplicationBatch without changes, with its sync

@@ -68,8 +68,10 @@ Report save_report(const backup::SavedSnapshot& saved) {
 }
 
 Report export_report(const backup::ExportedSnapshot& exported) {
-  return report_with(
+  Report report = report_with(
       {{"file", exported.file}, {"revision", exported.revision}, {"bytes", exported.size_bytes}});
+  if (!exported.warning.empty()) report.facts.emplace_back("warning", exported.warning);
+  return report;
 }
 
 Report verify_report(const std::string& file, const backup::VerifiedSnapshot& found) {

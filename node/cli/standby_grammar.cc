@@ -51,6 +51,8 @@ Report role_report(const v1::StandbyStatus& status) {
                          {"lag_ms", static_cast<std::int64_t>(status.lag_seconds() * 1000)},
                          {"synced_at", time_text(status.synced_unix_ms() / 1000)}});
   }
+  if (history.role == ClusterRole::demoted)
+    report.facts.emplace_back("lag_seconds", static_cast<std::int64_t>(status.lag_seconds()));
   if (!status.demotion_token().empty())
     report.facts.emplace_back("demotion_token", status.demotion_token());
   return report;

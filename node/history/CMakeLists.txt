@@ -1,1 +1,1 @@
-aspen_module(history DEPS aspen_base)
+aspen_module(history MUTANTS DEPS aspen_base)

@@ -33,6 +33,13 @@ Span span_of(const Timelines& timelines, std::size_t timeline) {
   return span;
 }
 
+std::int64_t next_failover(const Timelines& timelines, std::int64_t revision) {
+  for (std::size_t i = 1; i < timelines.size(); ++i) {
+    if (timelines[i].nonce == 0 && timelines[i].after >= revision) return timelines[i].after;
+  }
+  return open_end;
+}
+
 bool is_lost(const Timelines& timelines, Position position) {
   return position.revision > last_revision(timelines, span_of(timelines, position.timeline).last);
 }

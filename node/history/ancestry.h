@@ -31,6 +31,8 @@ struct Span {
   std::size_t last = 0;
 };
 [[nodiscard]] Span span_of(const Timelines& timelines, std::size_t timeline);
+// The revision after which the next failover bumped; `open_end` if none followed `revision`.
+[[nodiscard]] std::int64_t next_failover(const Timelines& timelines, std::int64_t revision);
 // Whether a failover has discarded the position.
 [[nodiscard]] bool is_lost(const Timelines& timelines, Position position);
 

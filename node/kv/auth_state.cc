@@ -153,6 +153,16 @@ Result<void> replace_auth(StateStore& store, const auth::Update& policy) {
   return store.write(batch);
 }
 
+Result<void> erase_auth(StateStore& store) {
+  Result<State> state = read_state(store);
+  if (!state) return tl::unexpected(state.error());
+  if (!std::exchange(state->has_auth, false)) return {};
+  StateBatch batch;
+  batch.erase_range("u", "v");
+  batch.put(layout::state_row, layout::encode(*state));
+  return store.write(batch);
+}
+
 void write_rows(const auth::Update& update, StateBatch& batch) {
   ASPEN_ASSERT(update.settings.in_use());
   batch.put(settings_row, auth::encode(update.settings));

@@ -46,6 +46,8 @@ struct AuthState {
 [[nodiscard]] Result<auth::Fences> read_fences(const StateView& view);
 // For a restore: replaces all users and roles, and counts their usage again. The writer alone.
 [[nodiscard]] Result<void> replace_auth(StateStore& store, const auth::Update& policy);
+// For a restore across a failover that has lost all users and roles.
+[[nodiscard]] Result<void> erase_auth(StateStore& store);
 // For the audit. Precondition: the row begins with 'u'.
 [[nodiscard]] Result<void> check_auth_row(std::string_view row, std::string_view text);
 

@@ -49,7 +49,18 @@ Result<Response> BatchBuilder::execute(const Command& command) {
   // These take several revisions, or skip some, and see to that themselves.
   const bool own_revisions = std::holds_alternative<LeaseClockRequest>(request) ||
                              std::holds_alternative<ReplayRequest>(request);
-  return own_revisions ? apply_request(*this, request) : execute_one(request);
+  Result<Response> response = own_revisions ? apply_request(*this, request) : execute_one(request);
+  add_to_journal();
+  return response;
+}
+
+void BatchBuilder::add_to_journal() {
+  if (noted_.empty()) return;
+  JournalEntry& entry = journal_.emplace_back(std::exchange(noted_, {}));
+  if (state_.role() != ClusterRole::primary) entry.kind = JournalEntry::Kind::replicated;
+  entry.revision = state_.revision;
+  entry.timeline = replay_.record() != nullptr ? replay_.record()->timelines.size() : 1;
+  entry.index = state_.applied.index.value + 1;
 }
 
 // Takes no revision.
@@ -68,6 +79,7 @@ Result<AuthResponse> BatchBuilder::change_auth(const AuthRequest& request) {
     quotas_.forget(access_.policy()->role(name)->id);
   update->settings.changed_at = state_.revision;
   write_rows(*update, batch_);
+  noted_.set_policy(*update, access_.policy()->settings().version());
   access_.replace(access_.policy()->with(std::move(*update)));
   state_.has_auth = true;
   ASPEN_ASSERT(access_.policy()->settings().in_use());
@@ -117,6 +129,7 @@ Result<LeaseClockResponse> BatchBuilder::end_leases() {
     }
     const auto ended = execute_one(LeaseRevokeRequest{end.id});
     if (!ended) return tl::unexpected(ended.error());
+    add_to_journal();
     ++response.ended;
   }
   ASPEN_ASSERT(!keys_.changed());

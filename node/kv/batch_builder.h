@@ -7,6 +7,7 @@
 #pragma once
 
 #include <tuple>
+#include <vector>
 
 #include "node/base/error.h"
 #include "node/kv/batch/replay_part.h"
@@ -39,6 +40,7 @@ class BatchBuilder : private BatchPart {
     return std::get<Part&>(std::tie(*this, access_, quotas_, leases_, keys_, fences_, replay_));
   }
   [[nodiscard]] State& state() noexcept { return state_; }
+  [[nodiscard]] const std::vector<JournalEntry>& journal() const noexcept { return journal_; }
   [[nodiscard]] auth::Fencing fencing() const {
     return {state_.role(), replay_.record(), fences_.all()};
   }
@@ -58,6 +60,7 @@ class BatchBuilder : private BatchPart {
  private:
   // Takes a revision if it changes something.
   [[nodiscard]] Result<Response> execute_one(const Request& request);
+  void add_to_journal();
 
   AccessPart access_;
   QuotaPart quotas_;
@@ -65,6 +68,7 @@ class BatchBuilder : private BatchPart {
   KeyPart keys_;
   FencePart fences_;
   ReplayPart replay_;
+  std::vector<JournalEntry> journal_;
 };
 
 }  // namespace aspen::kv

@@ -321,16 +321,31 @@ struct ReplicationStatus {
   std::uint64_t policy_version = 0;
 };
 
+// See journal.h.
+struct JournalPosition {
+  std::uint64_t index = 0;
+  Revision revision = 0;
+};
+struct JournalPage {
+  std::uint64_t index = 0;  // it has the entries up to here
+  bool complete = false;    // false: the member lacks some, and gives none
+  bool has_users = false;
+  std::string entries{};
+};
+
 // Asks the source of a standby for a ReplicationBatch.
 struct PullRequest {
   Revision after = 0;
-  std::uint64_t bytes_max = 0;  // of the changes, but for the last revision
-  bool sync = false;            // also all leases, the fences and the lineage
-  std::uint64_t follower = 0;   // not 0: the member delays the deletion of what it has to read
-  ClusterId self{};             // of the source; added by its replica
+  std::uint64_t bytes_max = 0;      // of the changes, but for the last revision
+  bool sync = false;                // also all leases, the fences and the lineage
+  std::uint64_t follower = 0;       // not 0: the member delays the deletion of what it has to read
+  ClusterId self{};                 // of the source; added by its replica
+  JournalPosition journal_after{};  // revision 0: no journal is wanted
+  JournalPage journal{};            // added by the replica
 };
 struct PullResponse {
   std::string batch;
+  JournalPage journal{};
 };
 
 struct HashKvResponse {

@@ -99,8 +99,9 @@ Result<void> read_named_leases(const StateView& view, ReplicationBatch& batch) {
   return {};
 }
 
-Result<void> read_all_leases(const StateView& view, const State& state, SyncState& sync) {
-  ASPEN_ASSERT(sync.leases.empty());
+Result<void> read_all_leases(const StateView& view, const State& state,
+                             std::vector<ReplicatedLease>& leases) {
+  ASPEN_ASSERT(leases.empty());
   const layout::RowRange range = layout::lease_rows();
   const auto rows = view.iterator(range.lower, range.upper);
   for (rows->seek(range.lower); rows->valid(); rows->next()) {
@@ -112,7 +113,7 @@ Result<void> read_all_leases(const StateView& view, const State& state, SyncStat
         state.has_auth ? view.get(lease_roles_row(*id)) : std::optional<std::string>();
     if (!roles) return tl::unexpected(roles.error());
     ASPEN_ASSERT(lease->ttl_s > 0);
-    sync.leases.push_back({*id, lease->ttl_s, roles->value_or("")});
+    leases.push_back({*id, lease->ttl_s, roles->value_or("")});
   }
   return rows->status();
 }
@@ -128,7 +129,7 @@ Result<void> read_sync(const StateView& view, const State& state, ReplicationBat
   if (!lineage) return tl::unexpected(lineage.error());
   sync.lineage = std::move(*lineage);
   sync.lineage.push_back(batch.source.cluster);
-  return read_all_leases(view, state, sync);
+  return read_all_leases(view, state, sync.leases);
 }
 
 }  // namespace
@@ -166,10 +167,33 @@ Result<ReplicationBatch> pull(const StateView& view, const PullRequest& request)
   return batch;
 }
 
+Result<JournalEntry> read_checkpoint(const StateView& view, const State& state) {
+  const auto fences = view.get(layout::fences_row);
+  if (!fences) return tl::unexpected(fences.error());
+  const auto users = state.has_auth ? read_auth(view) : AuthState();
+  if (!users) return tl::unexpected(users.error());
+  JournalEntry entry{.kind = JournalEntry::Kind::checkpoint,
+                     .revision = state.revision,
+                     .index = state.applied.index.value,
+                     .has_fences = true,
+                     .fences = fences->value_or("")};
+  entry.set_policy(users->policy->dump(), 0);
+  return read_all_leases(view, state, entry.leases).map([&entry] { return std::move(entry); });
+}
+
 Result<PullResponse> Snapshot::pull(const PullRequest& request) const {
-  return kv::pull(*view_, request).map([](const auto& batch) {
-    return PullResponse{encode(batch)};
-  });
+  const auto batch = kv::pull(*view_, request);
+  if (!batch) return tl::unexpected(batch.error());
+  if (request.journal.index == 0 || (request.journal.complete && !request.sync))
+    return PullResponse{encode(*batch), request.journal};
+  ASPEN_ASSERT(request.journal.index == state_.applied.index.value);
+  auto entry = read_checkpoint(*view_, state_);
+  if (!entry) return tl::unexpected(entry.error());
+  entry->timeline = batch->source.timelines.size();
+  entry->gap_from = request.journal.complete ? state_.revision : request.journal_after.revision;
+  return PullResponse{
+      encode(*batch),
+      {entry->index, true, state_.has_auth, request.journal.entries + encode(*entry)}};
 }
 
 }  // namespace aspen::kv

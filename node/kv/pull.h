@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "node/base/error.h"
+#include "node/kv/journal.h"
 #include "node/kv/messages.h"
 #include "node/kv/replication_batch.h"
 #include "node/kv/snapshot.h"
@@ -20,5 +21,8 @@ inline constexpr std::uint64_t pull_bytes_max = std::uint64_t{8} * 1024 * 1024;
 // it has none either, and still passes revisions that the source has skipped. Preconditions: the
 // view does not change; after > 0. Possible errors: io_error, corrupt.
 [[nodiscard]] Result<ReplicationBatch> pull(const StateView& view, const PullRequest& request);
+
+// All leases, fences, users and roles. Possible errors: io_error, corrupt.
+[[nodiscard]] Result<JournalEntry> read_checkpoint(const StateView& view, const State& state);
 
 }  // namespace aspen::kv

@@ -5,7 +5,6 @@
 #include "node/base/assert.h"
 #include "node/base/bytes.h"
 #include "node/base/checksum.h"
-#include "node/base/limits.h"
 #include "node/kv/errors.h"
 #include "node/kv/field_codec.h"
 #include "node/kv/floor.h"
@@ -29,13 +28,6 @@ constexpr auto change_fields = [](auto& io, auto& m) {
   io.number(m.create_revision);
   io.number(m.lease);
   io.text(m.value);
-};
-
-constexpr auto replicated_lease_fields = [](auto& io, auto& m) {
-  io.number(m.id);
-  io.number(m.ttl_s);
-  io.text(m.roles);
-  io.require(m.id != 0 && m.ttl_s >= 0 && m.ttl_s <= limits::lease_seconds_max);
 };
 
 constexpr auto copied_row_fields = [](auto& io, auto& m) {

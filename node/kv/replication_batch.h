@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/base/error.h"
+#include "node/base/limits.h"
 #include "node/base/replication.h"
 #include "node/kv/messages.h"
 
@@ -24,6 +25,14 @@ struct ReplicatedLease {
   std::int64_t ttl_s = 0;  // 0: it ended before it was read
   std::string roles{};     // whose limits it counts against, as encode_role_ids() writes them
   friend bool operator==(const ReplicatedLease&, const ReplicatedLease&) = default;
+};
+
+// For field_codec.h.
+inline constexpr auto replicated_lease_fields = [](auto& io, auto& m) {
+  io.number(m.id);
+  io.number(m.ttl_s);
+  io.text(m.roles);
+  io.require(m.id != 0 && m.ttl_s >= 0 && m.ttl_s <= limits::lease_seconds_max);
 };
 
 struct CopiedRow {

@@ -80,6 +80,7 @@ Result<Store> Store::open(StateStore& state, std::size_t recent_bytes) {
   const auto read = read_state(state);
   if (!read) return tl::unexpected(read.error());
   store.state_ = *read;
+  store.journal_.restart({read->applied.index.value, read->revision});
   auto config = read_config(state);
   if (!config) return tl::unexpected(config.error());
   store.config_ = std::move(*config);
@@ -144,9 +145,11 @@ Result<Applied> Store::apply(std::span<const Entry> entries) {
   applied.history.last = state_.revision;
   applied.history.rows = std::move(draft.rows);
   remember(builder.part<KeyPart>().overlay(), applied.history);
+  for (const JournalEntry& entry : builder.journal()) journal_.add(entry);
   if (copied) {
     // Its rows are no changes. Watches read the history from the store.
     applied.history = {};
+    journal_.restart({state_.applied.index.value, state_.revision});
     known_.clear();
   }
   ends_.follow(builder.part<LeasePart>().changes());

@@ -21,6 +21,7 @@
 #include "node/kv/command.h"
 #include "node/kv/erasure.h"
 #include "node/kv/history.h"
+#include "node/kv/journal.h"
 #include "node/kv/lease_ends.h"
 #include "node/kv/recent_keys.h"
 #include "node/kv/request.h"
@@ -89,6 +90,7 @@ class Store {
   [[nodiscard]] Revision compact_revision() const noexcept { return state_.compact_revision; }
   [[nodiscard]] const std::optional<AppliedConfig>& config() const noexcept { return config_; }
   [[nodiscard]] const AuthState& auth() const noexcept { return auth_; }
+  [[nodiscard]] const Journal& journal() const noexcept { return journal_; }
 
   [[nodiscard]] std::size_t leases() const noexcept { return ends_.size(); }
   // The lease had too many keys for one command. The leader's next LeaseClockRequests delete the
@@ -160,6 +162,7 @@ class Store {
   bool keeps_replaced_ = false;
   LeaseEnds ends_;
   AuthState auth_;
+  Journal journal_;
   std::optional<Erasure> erasure_;
 };
 

@@ -1,1 +1,2 @@
-aspen_module(replication WAITS ROOMS migration prefix standby DEPS aspen_backup aspen_diagnosis)
+aspen_module(replication MUTANTS WAITS ROOMS migration prefix standby
+             DEPS aspen_backup aspen_diagnosis)

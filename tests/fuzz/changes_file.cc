@@ -4,6 +4,7 @@
 #include "node/storage/snapshot/changes_file.h"
 
 #include "node/crypto/sha256.h"
+#include "node/kv/journal.h"
 #include "tests/fuzz/target.h"
 
 namespace aspen::fuzz::changes_file {
@@ -19,7 +20,9 @@ std::string sample() {
   writer.add({13, 0, true, "b", "", 0, 0, 0});
   writer.add({13, 1, false, "c", "", 3, 9, -77});
   writer.add(SeenPolicy{1500, "users"});
-  return writer.finish(15, {{1000, 10}, {2000, 15}});
+  const kv::JournalEntry entry{
+      .revision = 12, .leases = {{-77, 30}}, .policy = "p", .deleted_users = {"u"}};
+  return writer.finish(15, {{1000, 10}, {2000, 15}}, {kv::encode(entry), true});
 }
 
 std::string without_sum(const std::string& file) {
@@ -57,6 +60,10 @@ void attempt(std::string_view input) {
   if (!file) {
     ASPEN_ASSERT(!std::string_view(file.error().what).empty());
     return;
+  }
+  if (const auto journal = kv::decode_journal(file->head().journal.entries)) {
+    for (const kv::JournalEntry& each : *journal)
+      ASPEN_ASSERT(kv::decode_journal(kv::encode(each)).value().at(0) == each);
   }
   const std::string again = written_again(*file);
   if (again.empty()) return;

@@ -221,8 +221,8 @@ def an_incomplete_copy_stays_closed_after_a_restore(*_):
 
 
 def a_move_that_does_not_fit_changes_nothing(one, _):
-    fill(User(one.client[0]), "/k/", 10_000)
-    with Cluster.formed(1, flags=["--quota-bytes", "8MiB"]) as small:
+    fill(User(one.client[0]), "/k/", 20_000)
+    with Cluster.formed(1, flags=["--quota-bytes", "16MiB"]) as small:
         told(one.aspenctl("prefix", "move", "/k/", "--to", small.endpoints()), 1,
              "--skip-space-check", "Nothing was changed")
         expect(fences(small), {}, "the fences")

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """What clients, load balancers and restores see of a switchover or failover."""
+import glob
 import os
+import re
 import time
 
 from aspenctl import Running, ask, expect, follow_into
@@ -15,6 +17,11 @@ def primary_page(cluster):
     pages = {http_get(at, "/primary") for at in (cluster.client[0], cluster.http[0])}
     assert len(pages) == 1, pages
     return pages.pop()
+
+
+def watchers(cluster):
+    page = http_get(cluster.http[0], "/metrics")[1]
+    return float(re.search(r"^aspen_watches (.*)", page, re.M)[1])
 
 
 def switch_over(old, new, *login):
@@ -100,8 +107,11 @@ def a_watch_follows_the_primary():
             for turn in range(3):
                 User(old.client[0]).put("k", str(turn))
                 watch.wait_for(lambda w: len(w.rows()) > turn, "the event")
-                switch_over(old, new)
-                old, new = new, old
+                for _ in range(turn + 1):
+                    User(old.client[0]).put("unwatched")
+                    switch_over(old, new)
+                    old, new = new, old
+                    wait_until(lambda: watchers(old) == 1, "the watch has moved")
             expect([row["value"] for row in watch.rows()], ["0", "1", "2"], "the events")
 
 
@@ -152,10 +162,18 @@ def the_old_timeline_has_the_writes_that_a_failover_lost():
         ask(two.endpoints(), "standby", "promote", "--force")
         User(two.client[0]).put("new")
         ask(two.endpoints(), "backup", "create", place)
-        expect([row["timeline"] for row in ask(two.endpoints(), "backup", "list", place)["backups"]],
-               [1, 2], "the timelines")
+        listed = ask(two.endpoints(), "backup", "list", place)["backups"]
+        expect([row["timeline"] for row in listed], [1, 2], "the timelines")
         expect(restored_keys(place), {coded("kept"), coded("new")}, "the newest timeline")
         expect(restored_keys(place, "--timeline", "1"), {coded("kept"), coded("lost")}, "the first")
+        with follow_into(two.endpoints(), place) as archiver:
+            wait_archived(archiver, two)
+        for later in sorted(glob.glob(f"{place}/*.db"))[1:]:
+            os.remove(later)
+        expect(restored_keys(place), {coded("kept"), coded("new")}, "a replay across the failover")
+        with Cluster(1) as copy:
+            told(copy.aspenctl("backup", "restore", place, *copy.restore_flags(0),
+                               "--timeline", "2", "--revision", "3"), 1, "--timeline")
 
 
 def main():

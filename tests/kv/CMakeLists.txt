@@ -3,7 +3,7 @@ aspen_test(kv_test LABEL unit
                    erasure_test.cc floor_test.cc history_test.cc key_counts_test.cc layout_test.cc
                    lease_test.cc parts_test.cc recent_keys_test.cc replication_test.cc
                    snapshot_test.cc state_copy_test.cc store_test.cc txn_test.cc
-                   validate_test.cc
+                   fence_history_test.cc journal_test.cc validate_test.cc
            DEPS aspen_kv aspen_state_contract)
 aspen_test(kv_model_test LABEL unit SOURCES audit_test.cc model_test.cc model.cc
            DEPS aspen_kv aspen_state_contract aspen_rocksdb)

@@ -6,16 +6,19 @@ import os
 import pathlib
 import sys
 import tempfile
+import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "interop"))
-import releases  # noqa: E402
 from aspenctl import Running, ask, expect, follow_into  # noqa: E402
 from aspenctl_prefix_test import fences, fill, pairs  # noqa: E402
 from auth_client import User  # noqa: E402
-from cluster import Cluster, coded  # noqa: E402
+from backup_journal_test import restored  # noqa: E402
+from cluster import Cluster, coded, wait_until  # noqa: E402
+import releases  # noqa: E402
 from sites import demote, expect_equal, follow, promote, wait_caught_up  # noqa: E402
 from standby_location_test import restored_keys, wait_archived, wait_backups  # noqa: E402
+from switchover_test import archived_moment  # noqa: E402
 from verdict import run_cases, run_main, skip_without  # noqa: E402
 
 RELEASE = "135ce28"
@@ -78,7 +81,42 @@ def a_killed_move_continues(upgraded):
         expect((fences(one), fences(two)), ({"/a/": "moved"}, {}), "the fences")
 
 
+def the_released_follower_reads_change_logs_with_a_journal():
+    with Cluster.formed(1) as one, released_site() as two:
+        place, user = os.path.join(one.dir, "backups"), User(one.client[0])
+        with follow_into(one.endpoints(), place) as archiver:
+            wait_backups(archiver, place, 1)
+            with released(two, "standby", "follow", "--from", place) as follower:
+                user.must("auth/role/add", name="kept")
+                for lease in (1, 2, 3):
+                    user.must("lease/grant", ID=lease, TTL=600)
+                    user.put(f"held by {lease}", lease=lease)
+                    wait_caught_up(follower, two, one)
+                promote(two, demote(one))
+        expect_equal(one, two)
+        User(two.client[0]).must("auth/role/get", role="kept")
+
+
+def a_deleted_role_stays_deleted_when_continuous_backup_is_upgraded():
+    with Cluster.formed(1) as one:
+        place, user = os.path.join(one.dir, "backups"), User(one.client[0])
+        user.must("auth/role/add", name="deleted")
+        with released(one, "backup", "follow", place, "--interval", "1") as archiver:
+            wait_backups(archiver, place, 1)
+            user.must("auth/role/delete", role="deleted")
+            archived_moment(one, place)
+        stopped = int(time.time()) + 1
+        wait_until(lambda: time.time() > stopped, "the next second")
+        with follow_into(one.endpoints(), place):
+            archived_moment(one, place)
+        until = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(stopped))
+        with restored(place, until, "--until") as copy:
+            expect(User(copy.client[0]).must("auth/role/list").get("roles"), None, "the roles")
+
+
 def main():
+    run_cases((the_released_follower_reads_change_logs_with_a_journal,
+               a_deleted_role_stays_deleted_when_continuous_backup_is_upgraded))
     for upgraded in (0, 1):
         run_cases((a_standby_and_a_location_continue, a_killed_move_continues), upgraded)
 

@@ -162,7 +162,7 @@ constexpr Operation table[] = {
     {standby_service, "Demote", unary, admin, write, of<GetReplication, kv::RoleRequest>},
     {standby_service, "Promote", unary, admin, write, of<GetReplication, kv::RoleRequest>},
     {standby_service, "Follow", unary, admin, write, of<GetReplication, kv::RoleRequest>},
-    {standby_service, "Pull", unary, admin, read, of<Pull>},
+    {standby_service, "Pull", unary, user, read, of<Pull, ReadAuth>},
     {standby_service, "Replay", unary, admin, write, of<kv::ReplayRequest, kv::ReplayEraseRequest>},
 
     {diagnostics_service, "KeyUsage", server_stream, user, read, of<ReadAuth>},
@@ -194,6 +194,7 @@ constexpr Exemption exemptions[] = {
     {lock_service, {"Lock"}, {Unit::call, Unit::request}},
     {election_service, {"Campaign", "Observe"}, {Unit::call, Unit::request}},
     {diagnostics_service, {"KeyUsage"}, {Unit::call, Unit::request}},
+    {standby_service, {"Pull"}, {Unit::call, Unit::request}},
     // A throttled client must keep its leases, log in, and see its limits and the alarms.
     {lease_service, {"LeaseKeepAlive"}, {Unit::nothing, Unit::nothing}},
     {auth_service, {"AuthStatus", "Authenticate", "UserGet", "RoleGet"},

@@ -1,12 +1,16 @@
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "aspen/v1/standby.pb.h"
 #include "node/api/services/services.h"
+#include "node/auth/errors.h"
 #include "node/history/ancestry.h"
 #include "node/history/revision_bump.h"
 #include "node/kv/errors.h"
+#include "node/kv/journal.h"
 #include "node/kv/replication.h"
 #include "node/kv/validate.h"
 
@@ -110,12 +114,39 @@ void follow(const Clock& clock, const CallPtr& call, const v1::FollowRequest& re
                .source = request.source()});
 }
 
+// A base without a policy tells a restore that users have changed.
+std::string without_users(const std::string& journal) {
+  std::string text;
+  std::vector<kv::JournalEntry> entries = kv::decode_journal(journal).value();
+  for (kv::JournalEntry& each : entries) {
+    if (!each.policy.empty()) each.set_policy({}, 1);
+    each.policy.clear();
+    text += kv::encode(each);
+  }
+  return text;
+}
+
 void pull(const CallPtr& call, const v1::PullRequest& request) {
-  serve<v1::PullResponse>(
-      call,
-      pipeline::Pull{
-          {request.after_revision(), request.max_bytes(), request.sync(), request.follower()}},
-      [](kv::PullResponse& body, auto& out) { out.set_batch(std::move(body.batch)); });
+  kv::PullRequest asked{request.after_revision(), request.max_bytes(), request.sync(),
+                        request.follower()};
+  asked.journal_after = {request.journal_index(), request.journal_revision()};
+  submit(call, pipeline::Pull{std::move(asked)}, [call](pipeline::Reply<kv::PullResponse>& reply) {
+    kv::JournalPage& journal = reply.body.journal;
+    v1::PullResponse out;
+    out.set_batch(std::move(reply.body.batch));
+    out.set_journal(std::move(journal.entries));
+    out.set_journal_index(journal.index);
+    if (!journal.has_users) return respond(*call, out);
+    // This checks the right to export password hashes, and shows in the audit log.
+    call->pipeline().submit(
+        pipeline::ReadAuth{.scope = pipeline::ReadAuth::Scope::all, .with_hashes = true},
+        call->context(), [call, out = std::move(out)](auto&& users) mutable {
+          if (!users && users.error() != auth::errors::permission_denied)
+            return call->end(users.error());
+          if (!users) out.set_journal(without_users(out.journal()));
+          respond(*call, out);
+        });
+  });
 }
 
 void replay(const CallPtr& call, v1::ReplayRequest& request) {

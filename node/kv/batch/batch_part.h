@@ -6,6 +6,7 @@
 
 #include <cstddef>
 
+#include "node/kv/journal.h"
 #include "node/kv/snapshot.h"
 #include "node/port/state_store.h"
 
@@ -18,6 +19,7 @@ struct BatchDraft {
   State state;
   StateBatch rows{};
   std::size_t memory_bytes = 0;  // with the copies that will be made of the rows
+  JournalEntry noted{};          // by the current command
 };
 
 class BatchPart {
@@ -30,13 +32,15 @@ class BatchPart {
       : view_(draft.view),
         state_(draft.state),
         batch_(draft.rows),
-        memory_bytes_(draft.memory_bytes) {}
+        memory_bytes_(draft.memory_bytes),
+        noted_(draft.noted) {}
   ~BatchPart() = default;
 
   const StateView& view_;
   State& state_;
   StateBatch& batch_;
   std::size_t& memory_bytes_;
+  JournalEntry& noted_;
 };
 
 }  // namespace aspen::kv

@@ -104,7 +104,9 @@ void FencePart::prune_floors() {
 
 void FencePart::write_fences(auth::Fences fences) {
   state_.has_fences = !fences.empty();
-  state_.has_fences ? batch_.put(layout::fences_row, auth::encode(fences))
+  noted_.has_fences = true;
+  noted_.fences = state_.has_fences ? auth::encode(fences) : "";
+  state_.has_fences ? batch_.put(layout::fences_row, noted_.fences)
                     : batch_.erase(layout::fences_row);
   fences_ = fences.empty() ? nullptr : std::make_shared<auth::Fences>(std::move(fences));
   ASPEN_ASSERT(state_.has_fences == (fences_ != nullptr));

@@ -31,9 +31,10 @@ Result<LeaseGrantResponse> LeasePart::grant(const LeaseGrantRequest& request) {
   const auto known = lease(request.id);
   if (!known) return tl::unexpected(known.error());
   if (*known) return tl::unexpected(errors::lease_exists);
-  if (const auto fits = quotas_.charge_lease(request.id); !fits)
-    return tl::unexpected(fits.error());
+  auto roles = quotas_.charge_lease(request.id);
+  if (!roles) return tl::unexpected(roles.error());
   set_lease(request.id, std::nullopt, lasting(request.ttl_s, state_.lease_clock_ms));
+  noted_.leases.back().roles = std::move(*roles);
   return LeaseGrantResponse{state_.revision, request.id, request.ttl_s};
 }
 
@@ -52,6 +53,8 @@ void LeasePart::set_lease(LeaseId id, std::optional<layout::Lease> before,
                           std::optional<layout::Lease> now) {
   const auto [at, first] = changes_.try_emplace(id, LeaseChange{before, now});
   if (!first) at->second.now = now;
+  if (!before || !now || before->ttl_s != now->ttl_s)
+    noted_.leases.push_back({id, now ? now->ttl_s : 0});
   ASPEN_ASSERT(at->second.now == now);
 }
 

@@ -80,7 +80,7 @@ void QuotaPart::book_charges() {
   }
 }
 
-Result<void> QuotaPart::charge_lease(LeaseId id) {
+Result<std::string> QuotaPart::charge_lease(LeaseId id) {
   ASPEN_ASSERT(id != 0);
   std::vector<auth::RoleId> limited;
   for (const auth::Role* role : access_.rights().roles()) {
@@ -96,8 +96,9 @@ Result<void> QuotaPart::charge_lease(LeaseId id) {
     ++used.leases;
     usage_[role] = used;
   }
-  batch_.put(lease_roles_row(id), encode_role_ids(limited));
-  return {};
+  std::string ids = encode_role_ids(limited);
+  batch_.put(lease_roles_row(id), ids);
+  return ids;
 }
 
 // The command began the batch, so the view has the lease's row.

@@ -32,7 +32,8 @@ class QuotaPart : private BatchPart {
   // Possible errors: bytes_exceeded, keys_exceeded.
   [[nodiscard]] Result<void> check_charges() const;
   void book_charges();
-  [[nodiscard]] Result<void> charge_lease(LeaseId id);
+  // Returns the encoded ids of the roles that it counts against.
+  [[nodiscard]] Result<std::string> charge_lease(LeaseId id);
   [[nodiscard]] Result<void> refund_lease(LeaseId id);
   void count_leases(const std::vector<ReplicatedLease>& all, const LeaseChanges& changes);
 

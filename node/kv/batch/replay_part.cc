@@ -17,6 +17,7 @@
 #include "node/kv/errors.h"
 #include "node/kv/floor.h"
 #include "node/kv/lineage.h"
+#include "node/kv/pull.h"
 #include "node/kv/read_state.h"
 #include "node/kv/replication.h"
 
@@ -60,6 +61,8 @@ Result<ReplicationResponse> ReplayPart::change_role(const RoleRequest& request) 
   } else if (request.action == demote) {
     next.record.nonce = request.nonce;
   } else {
+    if (const auto noted = note_promotion(request.unix_ms); !noted)
+      return tl::unexpected(noted.error());
     const std::uint64_t nonce = request.action == promote ? request.token.nonce : 0;
     next.record.timelines.push_back({request.self, state_.revision, nonce});
     next = {.record = {std::move(next.record.timelines)}};
@@ -91,6 +94,17 @@ Result<ReplicationResponse> ReplayPart::replay(const ReplayRequest& request) {
   ASPEN_ASSERT(!keys_.changed());
   ++state_.standby->sequence;
   return ReplicationResponse{state_.revision};
+}
+
+// A restore that comes from the former primary's change logs needs the whole state.
+Result<void> ReplayPart::note_promotion(std::int64_t unix_ms) {
+  ASPEN_ASSERT(leases_.changes().empty());
+  return read_checkpoint(view_, state_).map([&](JournalEntry&& all) {
+    noted_ = std::move(all);
+    noted_.kind = JournalEntry::Kind::promotion;
+    noted_.gap_from = state_.revision;
+    noted_.unix_ms = unix_ms;
+  });
 }
 
 void ReplayPart::write_replication(Replication record) {
@@ -251,6 +265,7 @@ Result<void> ReplayPart::replay_policy(const ReplicationBatch& batch) {
   state_.has_auth = settings.in_use();
   if (state_.has_auth) write_rows(*next, batch_);
   if (!state_.has_auth) *next = {};  // as a restart would find it
+  noted_.set_policy(*next, 0);
   access_.replace(auth::Policy().with(std::move(*next)));
   ASPEN_ASSERT(quotas_.changes().empty());
   for (const auth::Role* role : former->roles()) {

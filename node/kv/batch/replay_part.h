@@ -39,6 +39,7 @@ class ReplayPart : private BatchPart {
   [[nodiscard]] Result<ReplicationResponse> replay(const ReplayRequest& request);
 
  private:
+  [[nodiscard]] Result<void> note_promotion(std::int64_t unix_ms);
   void write_replication(Replication record);
   [[nodiscard]] Result<void> check_empty();
   [[nodiscard]] Result<ReplicationBatch> assemble(const ReplayRequest& last);

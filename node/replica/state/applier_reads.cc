@@ -39,6 +39,15 @@ auth::Footprint keys_of(const ReadOperation& operation) {
   return {.admin = reads_all(operation) || std::holds_alternative<kv::PullRequest>(operation)};
 }
 
+// Whoever may watch all keys may read the journal. The service leaves out its users.
+auth::Footprint rights_for(const ReadOperation& operation) {
+  constexpr std::string_view all("\0", 1);
+  const auto* pull = std::get_if<kv::PullRequest>(&operation);
+  const bool journal = pull != nullptr && pull->journal_after.revision > 0 &&
+                       pull->bytes_max == 0 && pull->follower == 0;
+  return journal ? auth::Footprint{.reads = {{all, all}}} : keys_of(operation);
+}
+
 // Only a primary knows that its keys are the newest. During a base copy they are incomplete.
 bool role_refuses(ClusterRole role, const ReadOperation& operation, const ExecuteReads& asked) {
   if (role == ClusterRole::primary) return false;
@@ -83,7 +92,7 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
   const auth::Policy& policy = *store_->auth().policy;
   const auth::Fencing& fencing = store_->auth().fencing;
   if (policy.enabled() && !mutant_active(Mutant::read_not_checked)) {
-    const auto allowed = auth::authorize(policy, read.caller.get(), keys_of(read.operation));
+    const auto allowed = auth::authorize(policy, read.caller.get(), rights_for(read.operation));
     if (!allowed) return read.responder.fail(allowed.error());
   }
   const auto* range = std::get_if<kv::RangeRequest>(&read.operation);
@@ -95,6 +104,9 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
   }
   if (auto* pull = std::get_if<kv::PullRequest>(&read.operation)) {
     pull->self = parts_.cluster;
+    if (pull->journal_after.revision > 0) {
+      pull->journal = store_->journal().read(pull->journal_after, store_->applied().index);
+    }
     history_hold_.pulled(*pull, parts_.clock.now());
   }
   if (std::holds_alternative<ReplicationRead>(read.operation)) {

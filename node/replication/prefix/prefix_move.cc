@@ -9,6 +9,7 @@
 #include "node/base/key_prefix.h"
 #include "node/base/printable.h"
 #include "node/client/range_walk.h"
+#include "node/history/mutants.h"
 #include "node/history/revision_bump.h"
 #include "node/platform/posix/clock.h"
 #include "node/port/sleep.h"
@@ -160,8 +161,10 @@ Outcome<MovedPrefix> move_prefix(client::Client& from, client::Client& to,
   const auth::Fence here = destination->of(options.prefix);
   const bool resumes = there.state == FenceState::moved && here.state == FenceState::restoring &&
                        here.token == there.token;
-  PrefixFence fence(to, options.prefix,
-                    resumes ? there.token : new_fencing_token() | auth::hiding_token_bits);
+  const bool infers = mutant_active(history::Mutant::completion_inferred);
+  PrefixFence fence(
+      to, options.prefix,
+      resumes ? there.token : new_fencing_token() | (infers ? 0 : auth::hiding_token_bits));
   const auto copy = [&](const auth::Fence& held) {
     return hand_over(from, to,
                      {options.prefix, ExtraKeys::remove, CopyMode::follow, 0, options.meter, held},
@@ -176,8 +179,9 @@ Outcome<MovedPrefix> move_prefix(client::Client& from, client::Client& to,
     return options.checks_space ? check_space(from, to, options.prefix) : Outcome<void>();
   };
   const auto resume = [&] {
-    return here.frozen_at > 0 ? resume_after_hand_over(to, options.prefix, source->revision)
-                              : copy_again(from, to, here, options);
+    return here.frozen_at > 0 || infers
+               ? resume_after_hand_over(to, options.prefix, source->revision)
+               : copy_again(from, to, here, options);
   };
   const Outcome<HandedOver> done =
       resumes ? resume() : check_source(from, there).and_then(fits).and_then(begin).and_then(copy);

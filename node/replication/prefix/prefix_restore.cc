@@ -143,8 +143,8 @@ Outcome<void> require_keys(const kv::Snapshot& backup, const std::string& prefix
                          ". Nothing was changed");
 }
 
-// Returns a warning, or none. Change logs do not record fences, so after them the backup's may be
-// outdated.
+// Returns a warning, or none. After change logs without a journal, the backup's fences may be
+// outdated. A hidden copy is of a release that has one.
 Outcome<std::string> check_backup_fences(const StateView& view, const kv::Snapshot& backup,
                                          const std::string& prefix, bool replayed) {
   const auto all = backup.state().has_fences ? kv::read_fences(view) : auth::Fences();
@@ -157,7 +157,9 @@ Outcome<std::string> check_backup_fences(const StateView& view, const kv::Snapsh
       warning = when + " had moved to another cluster, which may have newer keys";
     if (fence.state != auth::Fence::State::restoring || fence.frozen_at > 0) continue;
     warning = when + " was being restored or moved in, so its keys may be incomplete";
-    if (!replayed) return client::refused(warning + ": choose another backup. Nothing was changed");
+    if (!replayed || auth::is_hidden(fence))
+      return client::refused(warning +
+                             ": choose another backup or recovery target. Nothing was changed");
   }
   return warning;
 }

@@ -12,12 +12,13 @@
 #include "node/base/assert.h"
 #include "node/base/key_prefix.h"
 #include "node/history/ancestry.h"
+#include "node/history/mutants.h"
 #include "node/kv/auth_state.h"
+#include "node/kv/fence_history.h"
 #include "node/kv/layout.h"
 #include "node/kv/pull.h"
 #include "node/port/sleep.h"
 #include "node/replication/standby/course.h"
-#include "node/replication/standby/fence_history.h"
 #include "node/replication/standby/promotion.h"
 #include "node/replication/standby/standby_writer.h"
 
@@ -49,6 +50,7 @@ Outcome<bool> is_empty(client::Client& cluster) {
   request.set_count_only(true);
   request.set_serializable(true);
   const auto counted = cluster.range(request);
+  if (!counted && counted.error().reason == Reason::prefix_read_only) return false;
   if (!counted || counted->count() > 0) return counted.map([](const auto&) { return false; });
   return cluster.leases().map([](const auto& list) { return list.leases().empty(); });
 }
@@ -287,7 +289,7 @@ class Follower {
   // Sends the fences that the batch's changes need, and gives the batch those that follow them.
   Outcome<void> place_fences(kv::ReplicationBatch& batch) {
     if (source_fences_.empty()) own_fences_.reset();
-    if (source_fences_.empty()) return {};
+    if (source_fences_.empty() || mutant_active(history::Mutant::fences_ahead)) return {};
     if (!own_fences_) {
       auto read =
           backup::pull_from(standby_, {.after = own_.revision, .sync = true}).and_then(fences_in);
@@ -301,14 +303,14 @@ class Follower {
       to.sync.fences = fences.empty() ? "" : auth::encode(fences);
       own_fences_ = std::move(fences);
     };
-    auth::Fences fences = fences_at(source_fences_, *own_fences_, batch.after, batch.changes);
+    auth::Fences fences = kv::fences_at(source_fences_, *own_fences_, batch.after, batch.changes);
     if (!batch.changes.empty() && fences != own_fences_) {
       kv::ReplicationBatch before{
           .source = batch.source, .after = batch.after, .through = batch.after};
       attach(before, std::move(fences));
       if (auto sent = writer_.replay(std::move(before)); !sent) return sent;
     }
-    fences = fences_at(source_fences_, *own_fences_, batch.through);
+    fences = kv::fences_at(source_fences_, *own_fences_, batch.through);
     if (batch.sync.present || fences != own_fences_) attach(batch, std::move(fences));
     return {};
   }

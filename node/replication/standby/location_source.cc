@@ -9,6 +9,7 @@
 #include "node/backup/location.h"
 #include "node/backup/log_chain.h"
 #include "node/backup/state_file.h"
+#include "node/kv/journal.h"
 #include "node/replication/standby/source.h"
 
 namespace aspen::replication {
@@ -27,6 +28,12 @@ Result<void> read_log(const snapshot::ChangesFile& file, StandbySource::Next& ne
   batch.through = std::max(batch.after, head.last);
   if (!head.sightings.empty()) next.seen = head.sightings.back();
   if (!head.policies.empty()) batch.policy = head.policies.back().encoded;
+  const auto journal = kv::decode_journal(head.journal.entries);
+  if (!journal) return tl::unexpected(journal.error());
+  for (const kv::JournalEntry& each : *journal) {
+    if (each.has_fences && each.revision >= batch.after)
+      batch.sync = {.present = true, .fences = each.fences};
+  }
   std::set<kv::LeaseId> named;
   const Result<void> walked = file.walk([&](const snapshot::Change& change) {
     if (change.revision <= batch.after) return Result<void>();
@@ -65,7 +72,10 @@ class LocationSource final : public StandbySource {
       const auto taken = take_log(log, next);
       if (!taken) return tl::unexpected(of_store(taken.error()));
       if (!*taken) continue;
-      if (state_ && !state_->sync.fences.empty()) next.batch.sync = state_->sync;
+      if (is_current(log.last) && (next.batch.sync.present || !state_->sync.fences.empty()))
+        next.batch.sync = state_->sync;
+      else if (state_ && next.batch.sync.present)
+        next.batch.sync.leases = state_->sync.leases;
       return next;
     }
     idle_ = true;
@@ -74,7 +84,7 @@ class LocationSource final : public StandbySource {
       // A demoted cluster's time stands still, so its last change log is replaced under its name.
       if (state_->source.policy_version > position.policy_version && !chain.files.empty())
         done_.erase(chain.files.back().name);
-      next.batch.sync = state_->sync;
+      if (is_current(after)) next.batch.sync = state_->sync;
       next.seen = {state_->synced_ms, state_->source.revision};
       if (state_->after <= after) next.batch.through = std::max(after, state_->through);
     }
@@ -107,6 +117,11 @@ class LocationSource final : public StandbySource {
   }
 
  private:
+  // The state file is written after its change log, and may be missing for longer.
+  [[nodiscard]] bool is_current(kv::Revision revision) const {
+    return state_ && state_->source.revision >= revision;
+  }
+
   // A listing costs more than the state file, which changes with every change log.
   Outcome<void> refresh() {
     constexpr auto listing_age_max = std::chrono::seconds(10);

@@ -5,21 +5,9 @@
 #include "node/base/assert.h"
 #include "node/crypto/sha256.h"
 #include "node/storage/data_directory/layout.h"
-#include "node/storage/rocksdb/rocksdb_state_store.h"
 #include "node/storage/snapshot/part_directory.h"
 
 namespace aspen::data_directory {
-
-namespace {
-
-storage::rocksdb::RocksdbOptions offline_options(const std::string& data_directory) {
-  storage::rocksdb::RocksdbOptions options;
-  options.directory = data_directory + "/" + state_folder;
-  options.memory_bytes = 64ULL * 1024 * 1024;
-  return options;
-}
-
-}  // namespace
 
 Identity found_cluster(Entropy& entropy, const Member& member, ClusterId cluster) {
   const auto drawn = [&entropy] {
@@ -34,17 +22,6 @@ Identity found_cluster(Entropy& entropy, const Member& member, ClusterId cluster
   identity.bootstrap.members.front().peer = identity.self;
   ASPEN_ASSERT(identity.initialised());
   return identity;
-}
-
-Result<std::unique_ptr<StateStore>> open_state(const std::string& data_directory) {
-  return storage::rocksdb::RocksdbStateStore::open(offline_options(data_directory));
-}
-
-std::optional<std::string> state_damage(const std::string& data_directory) {
-  storage::rocksdb::RocksdbOptions options = offline_options(data_directory);
-  options.if_damaged = storage::rocksdb::RocksdbOptions::IfDamaged::await_install;
-  const auto state = storage::rocksdb::RocksdbStateStore::open(options);
-  return state ? (*state)->damage() : std::nullopt;
 }
 
 Result<kv::Revision> read_back(const std::string& data_directory, const kv::AppliedConfig& config) {

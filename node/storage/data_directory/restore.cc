@@ -1,6 +1,7 @@
 #include "node/storage/data_directory/restore.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "node/auth/codec.h"
@@ -17,6 +18,7 @@
 #include "node/storage/data_directory/checked_state.h"
 #include "node/storage/data_directory/file_identity_store.h"
 #include "node/storage/data_directory/founding.h"
+#include "node/storage/data_directory/journal_replay.h"
 #include "node/storage/data_directory/layout.h"
 #include "node/storage/data_directory/restored_users.h"
 #include "node/storage/etcd_files/aspen_bucket.h"
@@ -89,10 +91,11 @@ struct Source {
   // The file of changes that is at fault, if one is, and how far those before it go.
   std::string bad_changes{};
   std::int64_t reached = 0;
-  auth::Update policy{};                   // the newest so far, up to the recovery target
+  std::optional<JournalReplay> journal{};
   auth::Update later_policy{};             // the newest beyond the target
   std::vector<std::int64_t> new_leases{};  // that only the change logs have
   RestoredAuth report{};
+  bool lacks_journal = false;  // a change log that was replayed
 };
 
 kv::StateCopy::Change copied(const snapshot::Change& change) {
@@ -137,38 +140,62 @@ Result<void> finish_copy(const RestoreRequest& request, Source& source, StateSto
 // Of those behind `source.reached`.
 Result<void> add_changes(const snapshot::ChangesFile& file, Source& source,
                          std::int64_t last_revision, kv::StateCopy& state) {
+  std::set<std::int64_t> named;
+  const Result<void> walked = file.walk([&](const snapshot::Change& change) {
+    if (change.revision <= source.reached || change.revision > last_revision) return Result<void>();
+    named.insert(change.lease);
+    return state.add(copied(change));
+  });
+  if (!walked) return walked;
   for (const snapshot::Lease& lease : file.head().leases) {
+    if (!named.contains(lease.id)) continue;
     const Result<bool> known = state.has_lease(lease.id);
     if (!known) return tl::unexpected<Error>(known.error());
-    if (lease.ttl_s == 0 && *known) continue;
+    if (*known && (lease.ttl_s == 0 || file.head().journal.complete)) continue;
     if (!*known) source.new_leases.push_back(lease.id);
     const std::int64_t ttl_s = lease.ttl_s == 0 ? unknown_ttl_s : lease.ttl_s;
     if (Result<void> added = state.add_lease(lease.id, ttl_s); !added) return added;
   }
-  return file.walk([&](const snapshot::Change& change) {
-    const bool wanted = change.revision > source.reached && change.revision <= last_revision;
-    return wanted ? state.add(copied(change)) : Result<void>();
-  });
+  return {};
 }
 
-Result<void> take_policies(const snapshot::ChangesHead& head, const RestoreRequest& request,
+// Whole policies stand in where there is no journal.
+Result<void> take_policies(const snapshot::ChangesHead& head, const JournalReplay::Target& target,
                            Source& source) {
   for (const snapshot::SeenPolicy& seen : head.policies) {
     Result<auth::Update> next = auth::decode<auth::Update>(seen.encoded);
     if (!next) return tl::unexpected<Error>(next.error());
     const auth::Settings& settings = next->settings;
     const bool in_time =
-        settings.changed_at < request.last_revision ||
-        (settings.changed_at == request.last_revision && seen.unix_ms <= request.until_ms);
-    auth::Update& policy = in_time ? source.policy : source.later_policy;
-    if (settings.version() > policy.settings.version()) policy = std::move(*next);
+        std::pair(settings.changed_at, seen.unix_ms) <= std::pair(target.revision, target.until_ms);
+    // A cluster that was copied anew is sampled in another history, so the journal goes first. But
+    // it may have been read later than the sample.
+    const bool needed = !head.journal.complete || source.lacks_journal ||
+                        source.journal->ends_in_gap() || source.report.logs_skipped ||
+                        settings.changed_at == target.revision;
+    if (in_time && needed) {
+      source.journal->take(std::move(*next));
+    } else if (settings.version() > source.later_policy.settings.version()) {
+      source.later_policy = std::move(*next);
+    }
   }
   return {};
 }
 
-Result<auth::Update> policy_of(const Source& source, const StateStore& store) {
-  if (source.etcd) return source.etcd->policy();
-  return kv::read_auth(store).map([](const kv::AuthState& state) { return state.policy->dump(); });
+JournalReplay::Target target_in(const std::string& log, const RestoreRequest& request) {
+  const auto lost = request.lost_after.find(log);
+  if (lost == request.lost_after.end() || lost->second >= request.last_revision)
+    return {request.last_revision, request.until_ms};
+  return {lost->second, std::numeric_limits<std::int64_t>::max()};
+}
+
+Result<void> take_head(const snapshot::ChangesHead& head, const JournalReplay::Target& target,
+                       Source& source) {
+  source.lacks_journal = source.lacks_journal || !head.journal.complete;
+  const JournalReplay::Target end{head.last, std::numeric_limits<std::int64_t>::max()};
+  return source.journal
+      ->take(head.cluster, head.journal.entries, head.last < target.revision ? end : target)
+      .and_then([&] { return take_policies(head, target, source); });
 }
 
 bool continues(const snapshot::ChangesHead& head, const RestoreRequest& request,
@@ -182,18 +209,11 @@ Result<bool> take_log(FileSystem& files, const std::string& path, const RestoreR
   const auto file = snapshot::ChangesFile::read(files, path);
   if (!file) return tl::unexpected(file.error());
   const snapshot::ChangesHead& head = file->head();
-  if (!continues(head, request, source) || head.policies.empty()) return false;
-  return take_policies(head, request, source).map([] { return true; });
-}
-
-// Its format tells, so that only its first bytes are read.
-bool lacks_policies(FileSystem& files, const std::string& path) {
-  std::string start(snapshot::changes_magic.size() + sizeof(snapshot::changes_format), '\0');
-  const auto file = files.open(path, OpenMode::existing);
-  if (!file || (*file)->read(0, start).value_or(0) != start.size()) return false;
-  Reader in(start);
-  return in.raw(snapshot::changes_magic.size()) == snapshot::changes_magic &&
-         in.u32() <= snapshot::changes_format_rewrites;
+  if (!continues(head, request, source)) return false;
+  const JournalReplay::Target target = target_in(path, request);
+  return (path == request.last_log ? take_head(head, target, source)
+                                   : take_policies(head, target, source))
+      .map([&head] { return !head.policies.empty(); });
 }
 
 // Each policy is whole, so the newest one is enough.
@@ -201,7 +221,7 @@ void find_later_policy(FileSystem& files, const RestoreRequest& request, Source&
   const std::vector<std::string>& logs = request.later_logs;
   for (std::size_t i = 0; i < std::min(logs.size(), later_logs_max); ++i) {
     const std::string& path = logs[logs.size() - 1 - i];
-    if (lacks_policies(files, path)) continue;
+    if (snapshot::ChangesFile::lacks_policies(files, path)) continue;
     const Result<bool> found = take_log(files, path, request, source);
     if (!found) source.report.logs_skipped = true;
     if (found.value_or(false)) return;
@@ -212,27 +232,55 @@ void find_later_policy(FileSystem& files, const RestoreRequest& request, Source&
 // The new token key ends all logins of the old cluster.
 Result<void> restore_policy(FileSystem& files, const RestoreRequest& request, StateStore& store,
                             Source& source) {
-  auth::Update& policy = source.policy;
   if (!request.last_log.empty()) {
     const Result<bool> taken = take_log(files, request.last_log, request, source);
     // It has no keys that are needed, so its loss stops only a cluster that has users. A restore to
     // a revision is the way around a damaged change log, and goes on.
     constexpr std::int64_t unset = std::numeric_limits<std::int64_t>::max();
     const bool to_revision = request.last_revision != unset && request.until_ms == unset;
-    if (!taken && policy.settings.in_use() && !to_revision) {
+    if (!taken && source.journal->policy().settings().in_use() && !to_revision) {
       source.bad_changes = request.last_log;
       return tl::unexpected(taken.error());
     }
     source.report.logs_skipped = !taken;
+    if (!taken && !request.spare_log.empty()) {
+      if (const auto spare = snapshot::ChangesFile::read(files, request.spare_log);
+          spare && continues(spare->head(), request, source)) {
+        if (auto kept = take_head(spare->head(), target_in(request.spare_log, request), source);
+            !kept)
+          return kept;
+      }
+    }
   }
   find_later_policy(files, request, source);
+  if (!source.etcd) {
+    if (auto written = source.journal->finish(source.lacks_journal ? request.later_fences : "");
+        !written)
+      return written;
+  }
+  Result<auth::Update> restored =
+      source.etcd ? source.etcd->policy() : source.journal->policy().dump();
+  if (!restored) return tl::unexpected(restored.error());
+  auth::Update& policy = *restored;
+  std::erase_if(source.new_leases,
+                [&source](kv::LeaseId id) { return source.journal->has_roles_of(id); });
   if (source.later_policy.settings.version() > policy.settings.version()) {
     source.report.undone = describe_changes(policy, source.later_policy);
   }
-  if (!policy.settings.in_use()) return {};
+  if (!policy.settings.in_use()) return kv::erase_auth(store);
   if (auto charged = charge_leases(store, policy, source.new_leases); !charged) return charged;
   policy.settings.token_key = policy.settings.enabled ? source.token_key : "";
   return kv::replace_auth(store, policy);
+}
+
+// Whether the change log spans the revision bump of a failover, and that skipped the revision.
+bool is_in_bump(const snapshot::ChangesHead& head, std::int64_t revision) {
+  if (revision <= head.after || revision >= head.last) return false;
+  const auto entries = kv::decode_journal(head.journal.entries);
+  return entries && std::ranges::any_of(*entries, [&head](const kv::JournalEntry& each) {
+           return each.kind == kv::JournalEntry::Kind::promotion && each.gap_from == head.after &&
+                  each.revision == head.last;
+         });
 }
 
 Result<void> take_on(FileSystem& files, const RestoreRequest& request, StateStore& store,
@@ -251,17 +299,22 @@ Result<void> take_on(FileSystem& files, const RestoreRequest& request, StateStor
       return fail(Code::failed_precondition,
                   "the change log has a gap: earlier changes are missing");
     }
-    if (Result<void> added = add_changes(*file, source, request.last_revision, *state); !added) {
+    const JournalReplay::Target target = target_in(path, request);
+    if (is_in_bump(head, source.reached) || is_in_bump(head, target.revision))
+      return fail(Code::failed_precondition,
+                  "the change log is of another history: its failover skipped the revision");
+    if (Result<void> added = add_changes(*file, source, target.revision, *state); !added) {
       if (added.error().code != Code::corrupt) source.bad_changes.clear();  // it is the disk
       return added;
     }
-    if (Result<void> taken = take_policies(head, request, source); !taken) return taken;
+    if (Result<void> taken = take_head(head, target, source); !taken) return taken;
+
     if (head.cluster != source.cluster && head.last > source.reached) {
       if (auto noted = kv::extend_lineage(store, {source.cluster, head.cluster}); !noted)
         return noted;
       source.cluster = head.cluster;
     }
-    source.reached = std::max(source.reached, head.last);
+    source.reached = std::max(source.reached, std::min(head.last, target.revision));
   }
   source.bad_changes.clear();
   return state->finish();
@@ -278,10 +331,10 @@ Result<void> fill(FileSystem& files, const RestoreRequest& request, Source& sour
   if (Result<void> sound = check_state(**store, config.id); !sound) {
     return fail(sound.error().code, sound.error().what);  // the detail is no offset in the file
   }
+  Result<JournalReplay> journal = JournalReplay::open(**store, source.cluster);
+  if (!journal) return tl::unexpected<Error>(journal.error());
+  source.journal = std::move(*journal);
   if (Result<void> ended = kv::end_replication(**store); !ended) return ended;
-  Result<auth::Update> policy = policy_of(source, **store);
-  if (!policy) return tl::unexpected<Error>(policy.error());
-  source.policy = std::move(*policy);
   if (!request.changes.empty()) {
     if (Result<void> taken = take_on(files, request, **store, source); !taken) return taken;
   }
@@ -354,8 +407,13 @@ Result<Restored> restore_to_empty(FileSystem& files, Entropy& entropy,
   if (Result<void> saved = identities.save(identity); !saved) {
     return tl::unexpected<Error>(saved.error());
   }
-  return Restored{identity.cluster, identity.self, manifest->id,  *revision,
-                  source.reached,   source.report, source.cluster};
+  // Without the role root, older releases archive neither users nor a state file.
+  const bool unprivileged =
+      source.lacks_journal && source.report.enabled && request.later_fences.empty();
+  return Restored{identity.cluster, identity.self,
+                  manifest->id,     *revision,
+                  source.reached,   source.report,
+                  source.cluster,   unprivileged || source.journal->ends_in_gap()};
 }
 
 // Possible errors: as restore(), of the file.

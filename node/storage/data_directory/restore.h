@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -63,7 +64,11 @@ struct RestoreRequest {
   // If set, it is called on the copy of a database of etcd, to apply the commands that this lacks.
   std::function<Result<void>(const etcd_files::EtcdBackup&, StateStore&)> catch_up{};
   WallTime now{};
-  std::vector<ClusterId> successors{};  // by switchover: their change logs continue the snapshot
+  std::vector<ClusterId> successors{};  // promoted standbys, whose change logs follow
+  // By the path of a change log: the revision after which a failover has discarded its changes.
+  std::map<std::string, std::int64_t> lost_after{};
+  std::string spare_log{};     // the one before `last_log`, in case that is damaged
+  std::string later_fences{};  // an auth::Fences from after the target, for logs without a journal
 };
 
 struct RestoredAuth {
@@ -80,7 +85,8 @@ struct Restored {
   std::int64_t revision = 0;         // of the new cluster
   std::int64_t source_revision = 0;  // of the old one, as of which this is
   RestoredAuth auth{};
-  ClusterId source_cluster{};  // 0: an etcd
+  ClusterId source_cluster{};   // 0: an etcd
+  bool in_journal_gap = false;  // so leases, users and fences may differ from those of that moment
 };
 
 struct RestoreFailure {

@@ -57,15 +57,37 @@ std::vector<Lease> get_leases(Reader& in) {
   return leases;
 }
 
-std::vector<SeenPolicy> get_policies(Reader& in) {
-  std::vector<SeenPolicy> policies;
+// A standby of 0.4.0 must be able to follow a newer primary's location, and exits at an unknown
+// format. So the journal is stored as a policy that older releases ignore: one without a time,
+// users or roles, whose token key is the journal.
+constexpr std::string_view journal_before("\1\0", 2);
+constexpr std::string_view journal_after("\0\0", 2);
+
+void get_policies(Reader& in, ChangesHead& head) {
   Reader all(in.bytes());
   while (all.ok() && all.left() > 0) {
     const std::int64_t unix_ms = get_number(all);
-    policies.push_back({unix_ms, std::string(all.bytes())});
+    const std::string_view text = all.bytes();
+    if (Reader policy(text); unix_ms == 0 && policy.raw(journal_before.size()) == journal_before) {
+      head.journal = {std::string(policy.bytes()), policy.u8() == 1};
+      if (policy.rest() != journal_after) all.fail();
+    } else {
+      head.policies.push_back({unix_ms, std::string(text)});
+    }
   }
   if (!all.ok()) in.fail();
-  return policies;
+}
+
+// Of a head that may be cut off.
+bool has_only_journal(Reader& in) {
+  const ChangesHead head{ClusterId(in.u64()), get_number(in), get_number(in), {}, {}, {}, {}};
+  get_sightings(in, head.last);
+  get_leases(in);
+  const std::uint64_t policies_bytes = in.varint();
+  const std::size_t left = in.left();
+  const bool is_journal = in.varint() == 0;
+  const std::uint64_t first_bytes = in.varint();
+  return in.ok() && is_journal && first_bytes + left - in.left() == policies_bytes;
 }
 
 // Behind `before`, the last one. Fails the reader if it is none.
@@ -137,10 +159,13 @@ void ChangesWriter::add(const SeenPolicy& policy) {
   format_ = changes_format;
 }
 
-std::string ChangesWriter::finish(std::int64_t last, const std::vector<Sighting>& sightings) const {
+std::string ChangesWriter::finish(std::int64_t last, const std::vector<Sighting>& sightings,
+                                  const ArchivedJournal& journal) const {
   ASPEN_ASSERT(last >= revision_);
   Writer head;
-  head.raw(changes_magic).u32(format_).u64(cluster_.value);
+  const bool has_journal = !journal.entries.empty() || journal.complete;
+  const std::uint32_t format = has_journal ? changes_format : format_;
+  head.raw(changes_magic).u32(format).u64(cluster_.value);
   head.varint(unsigned_of(after_)).varint(unsigned_of(last)).varint(sightings.size());
   for (const Sighting& sighting : sightings) {
     ASPEN_ASSERT(sighting.revision <= last);
@@ -150,7 +175,15 @@ std::string ChangesWriter::finish(std::int64_t last, const std::vector<Sighting>
   for (const Lease& lease : leases_) {
     head.u64(static_cast<std::uint64_t>(lease.id)).varint(unsigned_of(lease.ttl_s));
   }
-  if (format_ >= changes_format) head.bytes(policies_.view());
+  Writer policies;
+  if (has_journal)
+    policies.varint(0).bytes(Writer()
+                                 .raw(journal_before)
+                                 .bytes(journal.entries)
+                                 .u8(journal.complete ? 1 : 0)
+                                 .raw(journal_after)
+                                 .view());
+  if (format >= changes_format) head.bytes(policies.raw(policies_.view()).view());
   Writer file;
   file.reserve(head.size() + changes_.size() + sum_bytes);
   file.raw(head.view()).raw(changes_.view());
@@ -187,7 +220,7 @@ Result<ChangesFile> ChangesFile::decode(std::string text) {
   if (file.head_.last < file.head_.after) in.fail();
   file.head_.sightings = get_sightings(in, file.head_.last);
   file.head_.leases = get_leases(in);
-  if (format >= changes_format) file.head_.policies = get_policies(in);
+  if (format >= changes_format) get_policies(in, file.head_);
   if (!in.ok()) return malformed(kind_bytes);
   ASPEN_ASSERT(file.head_.after >= 0 && file.head_.after <= file.head_.last);
   file.changes_at_ = end - in.left();
@@ -198,6 +231,18 @@ Result<ChangesFile> ChangesFile::decode(std::string text) {
 
 Result<ChangesFile> ChangesFile::read(FileSystem& files, const std::string& path) {
   return read_content(files, path).and_then(decode);
+}
+
+bool ChangesFile::lacks_policies(FileSystem& files, const std::string& path) {
+  const auto file = files.open(path, OpenMode::existing);
+  for (const std::size_t bytes : {std::size_t{4} * 1024, std::size_t{256} * 1024}) {
+    std::string start(bytes, '\0');
+    start.resize(file ? (*file)->read(0, start).value_or(0) : 0);
+    Reader in(start);
+    if (start.size() < kind_bytes || in.raw(changes_magic.size()) != changes_magic) return false;
+    if (in.u32() <= changes_format_rewrites || has_only_journal(in)) return true;
+  }
+  return false;
 }
 
 Result<void> ChangesFile::walk(const std::function<Result<void>(const Change&)>& see) const {

@@ -48,6 +48,12 @@ struct SeenPolicy {
   friend bool operator==(const SeenPolicy&, const SeenPolicy&) = default;
 };
 
+struct ArchivedJournal {
+  std::string entries{};  // node/kv/journal.h
+  bool complete = false;  // so only older releases need the sampled TTLs and policies
+  friend bool operator==(const ArchivedJournal&, const ArchivedJournal&) = default;
+};
+
 struct ChangesHead {
   ClusterId cluster;
   std::int64_t after = 0;  // a state at this revision lacks nothing but the changes here
@@ -55,6 +61,7 @@ struct ChangesHead {
   std::vector<Sighting> sightings;  // by revision, none above `last`
   std::vector<Lease> leases;  // that keys are attached to; ttl_s 0: it was over before it was asked
   std::vector<SeenPolicy> policies;
+  ArchivedJournal journal;
 };
 
 // Collects the changes of one file. Owner: the caller.
@@ -76,7 +83,8 @@ class ChangesWriter {
   [[nodiscard]] std::vector<Lease>& leases() noexcept { return leases_; }
 
   // The whole file. Preconditions: `last` is not below the changes, nor are sightings above it.
-  [[nodiscard]] std::string finish(std::int64_t last, const std::vector<Sighting>& sightings) const;
+  [[nodiscard]] std::string finish(std::int64_t last, const std::vector<Sighting>& sightings,
+                                   const ArchivedJournal& journal = {}) const;
 
  private:
   [[nodiscard]] std::uint64_t number_of(std::int64_t lease);
@@ -100,6 +108,9 @@ class ChangesFile {
   [[nodiscard]] static Result<ChangesFile> decode(std::string text);
   // Possible errors: as decode(), not_found, permission_denied, io_error.
   [[nodiscard]] static Result<ChangesFile> read(FileSystem& files, const std::string& path);
+
+  // By the first bytes of the file. False if they do not tell.
+  [[nodiscard]] static bool lacks_policies(FileSystem& files, const std::string& path);
 
   [[nodiscard]] const ChangesHead& head() const noexcept { return head_; }
   // In the order of their revisions. Possible errors: corrupt, those of `see`.

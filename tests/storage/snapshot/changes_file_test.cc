@@ -5,6 +5,7 @@
 
 #include <tuple>
 
+#include "node/port/files.h"
 #include "tests/contract/sim_file_system.h"
 
 namespace aspen::snapshot {
@@ -92,6 +93,21 @@ TEST(ChangesFile, SaysWhatIsWrong) {
   EXPECT_EQ(ChangesFile::read(files, "newer").error().code, Code::unsupported);
   files.replace("whole", sample());
   EXPECT_TRUE(ChangesFile::read(files, "whole").has_value());
+}
+
+TEST(ChangesFile, AJournalIsNoPolicy) {
+  contract::SimFileSystem files;
+  const ArchivedJournal journal{std::string(1'000'000, 'j'), true};
+  ChangesWriter writer(ClusterId(7), 10);
+  for (const std::size_t policies : {0U, 1U}) {
+    const std::string path = "/" + std::to_string(policies);
+    ASSERT_TRUE(create_file(files, path, writer.finish(10, {{1000, 10}}, journal)));
+    const ChangesFile file = ChangesFile::read(files, path).value();
+    EXPECT_TRUE(file.head().journal == journal);
+    EXPECT_EQ(file.head().policies.size(), policies);
+    EXPECT_EQ(ChangesFile::lacks_policies(files, path), policies == 0);
+    writer.add(SeenPolicy{1000, "users"});
+  }
 }
 
 }  // namespace

@@ -1,10 +1,10 @@
-#include "node/replication/standby/fence_history.h"
+#include "node/kv/fence_history.h"
 
 #include <gtest/gtest.h>
 
 #include <vector>
 
-namespace aspen::replication {
+namespace aspen::kv {
 namespace {
 
 // The source finished a restore of /a/ at revision 20.
@@ -12,8 +12,8 @@ auth::Fences after_restore() {
   return {{}, {{"/a/", 20}}};
 }
 
-std::vector<kv::KeyValue> change_of(const char* key) {
-  std::vector<kv::KeyValue> changes(1);
+std::vector<KeyValue> change_of(const char* key) {
+  std::vector<KeyValue> changes(1);
   changes[0].key = key;
   return changes;
 }
@@ -44,4 +44,4 @@ TEST(FenceHistory, AMovedPrefixClosesAtOnce) {
 }
 
 }  // namespace
-}  // namespace aspen::replication
+}  // namespace aspen::kv

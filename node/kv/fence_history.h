@@ -8,12 +8,11 @@
 #include "node/auth/fences.h"
 #include "node/kv/messages.h"
 
-namespace aspen::replication {
+namespace aspen::kv {
 
 // `own`: the standby's so far. `next`: the changes that it is about to apply after `revision`. A
 // change below a floor that lies ahead may be a part of that restore, so it fences its prefix.
 [[nodiscard]] auth::Fences fences_at(const auth::Fences& source, const auth::Fences& own,
-                                     kv::Revision revision,
-                                     std::span<const kv::KeyValue> next = {});
+                                     Revision revision, std::span<const KeyValue> next = {});
 
-}  // namespace aspen::replication
+}  // namespace aspen::kv

@@ -1,13 +1,14 @@
-#include "node/replication/standby/fence_history.h"
+#include "node/kv/fence_history.h"
 
 #include <algorithm>
 #include <span>
 #include <string>
 
 #include "node/auth/rights.h"
+#include "node/base/assert.h"
 #include "node/base/key_prefix.h"
 
-namespace aspen::replication {
+namespace aspen::kv {
 namespace {
 
 auth::Fence fence_of(const auth::Fences& all, const std::string& prefix) {
@@ -17,9 +18,10 @@ auth::Fence fence_of(const auth::Fences& all, const std::string& prefix) {
 
 }  // namespace
 
-auth::Fences fences_at(const auth::Fences& source, const auth::Fences& own, kv::Revision revision,
-                       std::span<const kv::KeyValue> next) {
+auth::Fences fences_at(const auth::Fences& source, const auth::Fences& own, Revision revision,
+                       std::span<const KeyValue> next) {
   using enum auth::Fence::State;
+  ASPEN_ASSERT(revision > 0);
   auth::Fences out{source.fences};
   for (auth::Fence& fence : out.fences) {
     if (fence.state == restoring && fence.frozen_at > revision) fence.frozen_at = 0;
@@ -48,7 +50,8 @@ auth::Fences fences_at(const auth::Fences& source, const auth::Fences& own, kv::
     out.fences.insert(std::ranges::lower_bound(out.fences, prefix, {}, &auth::Fence::prefix),
                       fence);
   }
+  ASPEN_ASSERT(std::ranges::is_sorted(out.fences, {}, &auth::Fence::prefix));
   return out;
 }
 
-}  // namespace aspen::replication
+}  // namespace aspen::kv

@@ -1,0 +1,150 @@
+#!/usr/bin/env python3
+"""Point-in-time recovery has the leases, users, quotas and fences of its revision."""
+import contextlib
+import os
+import pathlib
+
+from aspenctl import Running, ask, expect, follow_into
+from aspenctl_prefix_test import fences, fill
+from auth_client import User, enable_auth
+from cluster import Cluster, coded
+from sites import ALL, leases
+from standby_location_test import wait_archived, wait_backups
+from switchover_test import archived_moment
+from verdict import must, run_cases, run_main, told
+
+
+def mark(user):
+    """The revision that holds all changes so far."""
+    return int(user.must("kv/put", key=coded("mark"))["header"]["revision"]) - 1
+
+
+def change_logs(place):
+    return pathlib.Path(place).glob("*.changes")
+
+
+def login(cluster, name):
+    file = os.path.join(cluster.dir, name)
+    with open(file, "w") as out:
+        out.write(f"{name}-secret")
+    return "--user", name, "--password-file", file
+
+
+@contextlib.contextmanager
+def archiving(cluster, *flags):
+    place = os.path.join(cluster.dir, "backups")
+    with Running(cluster.endpoints(), *flags, "-o", "json", "backup", "follow", place,
+                 "--interval", "1") as archiver:
+        wait_backups(archiver, place, 1)
+        yield place
+        last = ask(cluster.endpoints(), *flags, "standby", "status")["revision"]
+        archiver.wait_for(lambda f: any(row["revision"] >= last for row in f.rows()), "a log")
+
+
+@contextlib.contextmanager
+def restored(place, target, flag="--revision"):
+    with Cluster(1) as copy:
+        must(copy.aspenctl("backup", "restore", place, *copy.restore_flags(0),
+                           flag, str(target)))
+        copy.start_ready(0)
+        yield copy
+
+
+def short_lived_leases_and_roles_are_restored():
+    with Cluster.formed(1) as one:
+        root, as_root = enable_auth(one), login(one, "root")
+        shop = root.add_tenant("shop")
+        root.must("lease/grant", ID=1, TTL=100)
+        with archiving(one, *as_root):
+            ask(one.endpoints(), *as_root, "role", "limit", "shop", "--max-leases", "1")
+        root.must("lease/revoke", ID=1)
+        shop.must("lease/grant", ID=2, TTL=200)
+        root.must("auth/role/add", name="brief")
+        during = mark(root)
+        root.must("auth/role/delete", role="brief")
+        root.must("lease/revoke", ID=2)
+        root.must("lease/grant", ID=2, TTL=300)
+        after = mark(root)
+        with archiving(one, *as_root) as place:
+            pass
+        for revision, ttl in ((during, 200), (after, 300)):
+            with restored(place, revision) as copy:
+                root, shop = (User(copy.client[0]).login(name) for name in ("root", "shop"))
+                expect(leases(root), {"2": str(ttl)}, "the leases")
+                expect("brief" in root.must("auth/role/list")["roles"], revision == during, "role")
+                expect(bool(shop.error("lease/grant", TTL=9)), revision == during, "the quota")
+
+
+def a_point_during_a_move_has_a_closed_prefix(restarts=False):
+    with Cluster.formed(1) as one, Cluster.formed(1) as two:
+        fill(User(one.client[0]), "/a/", 1000)
+        with archiving(two) as place:
+            pass
+        ask(one.endpoints(), "prefix", "move", "/a/", "--to", two.endpoints())
+        done = mark(User(two.client[0]))
+        if restarts:
+            two.restart(0)
+            two.wait_ready()
+        with follow_into(two.endpoints(), place) as archiver:
+            wait_archived(archiver, two)
+        for revision, wanted in ((done - 2, {"/a/": "restoring"}), (done, {})):
+            with restored(place, revision) as copy:
+                expect(fences(copy), wanted, revision)
+        told(two.aspenctl("prefix", "restore", "/a/", "--from", place, "--replace",
+                          "--revision", str(done - 2)), 1, "incomplete", "Nothing was changed")
+
+
+def so_it_has_in_a_gap_of_the_journal():
+    a_point_during_a_move_has_a_closed_prefix(restarts=True)
+
+
+def a_login_that_only_reads_archives_leases_but_no_users():
+    with Cluster.formed(1) as one:
+        root = enable_auth(one)
+        root.add_user("reader", {"permType": "READ", **ALL})
+        with archiving(one, *login(one, "root")):
+            pass
+        with archiving(one, *login(one, "reader")) as place:
+            root.must("lease/grant", ID=1, TTL=100)
+            root.must("auth/role/add", name="unreadable")
+            revision = mark(root)
+        with restored(place, revision) as copy:
+            expect(leases(User(copy.client[0]).login("root")), {"1": "100"}, "the leases")
+        assert not any(b"unreadable" in log.read_bytes() for log in change_logs(place))
+        with Cluster(1) as copy:
+            made = ask(copy.endpoints(), "backup", "restore", place, *copy.restore_flags(0))
+        assert "may have missed" in made["warning"], made
+
+
+def a_quiet_change_outlives_restarts_retention_and_damage():
+    with Cluster.formed(1) as one:
+        user = User(one.client[0])
+        with archiving(one) as place:
+            user.must("lease/grant", ID=1, TTL=100)
+            moment = archived_moment(one, place)
+        one.restart(0)
+        one.wait_ready()
+        ask(one.endpoints(), "backup", "create", place, "--keep", "2")
+        user.must("lease/grant", ID=2, TTL=100)
+        revision = mark(user)
+        with archiving(one):
+            pass
+        for target in ((moment, "--until"), (revision,)):
+            with restored(place, *target) as copy:
+                expect(leases(User(copy.client[0])), {"1": "100"}, target)
+        for log in change_logs(place):
+            if int(log.name.split("-")[2]) > revision:
+                log.write_bytes(log.read_bytes()[:-1])
+        with restored(place, revision) as copy:
+            expect(leases(User(copy.client[0])), {"1": "100"}, "before a damaged change log")
+
+
+def main():
+    run_cases((short_lived_leases_and_roles_are_restored, a_point_during_a_move_has_a_closed_prefix,
+               so_it_has_in_a_gap_of_the_journal,
+               a_quiet_change_outlives_restarts_retention_and_damage,
+               a_login_that_only_reads_archives_leases_but_no_users))
+
+
+if __name__ == "__main__":
+    run_main(main)
