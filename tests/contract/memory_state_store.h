@@ -23,7 +23,7 @@ namespace aspen::contract {
 // However small split_checkpoints() says that they should be.
 inline constexpr std::size_t checkpoint_files_max = 40;
 
-class MemoryStateStore final : public StateStore {
+class MemoryStateStore : public StateStore {
  public:
   using Rows = std::map<std::string, std::string, std::less<>>;
   // Shared with views.

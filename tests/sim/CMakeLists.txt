@@ -52,3 +52,4 @@ aspen_test(sim_mutants_test LABEL mutations EXTENDED SOURCES mutants_test.cc
            DEPS aspen_sim aspen_raft_mutants_and_clients)
 
 add_subdirectory(node)
+add_subdirectory(sites)

@@ -31,18 +31,20 @@ void declare_common(CLI::App& app, Arguments& a) {
       ->transform(as_seconds())
       ->check(CLI::Range(1U, 100'000U));
   app.add_option("--millis", a.millis, "the same in milliseconds")->transform(as_milliseconds());
-  app.add_option("--profile", a.profile, "swarm, storm or calm; node: the whole node");
+  app.add_option("--profile", a.profile,
+                 "swarm, storm or calm; node: the whole node; sites: several clusters");
   app.add_option("--without", a.without, "leave out families of faults, such as pause,disk-slow");
   app.add_flag("--outside", a.outside, "without the checks that look at single messages");
   if (mutants_compiled_in()) app.add_option("--mutant", a.mutant, "with this mistake");
 }
 
-// The simulator of the whole node consists of far more, so it is another program.
-bool asks_for_node(int argc, char** argv) {
+// The simulators of whole nodes consist of far more, so they are other programs.
+bool asks_for(const std::string& profile, int argc, char** argv) {
   for (int i = 1; i < argc; ++i) {
     const std::string_view word = argv[i];
     const bool named = i > 1 && std::string_view(argv[i - 1]) == "--profile";
-    if ((named && word.starts_with("node")) || word.starts_with("--profile=node")) return true;
+    if ((named && word.starts_with(profile)) || word.starts_with("--profile=" + profile))
+      return true;
   }
   return false;
 }
@@ -83,7 +85,8 @@ ASPEN_OPEN_STANDARD_STREAMS_AT_START;
 
 int main(int argc, char** argv) {
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
-  if (asks_for_node(argc, argv)) return exec_beside(argv, "-node");
+  if (asks_for("sites", argc, argv)) return exec_beside(argv, "-sites");
+  if (asks_for("node", argc, argv)) return exec_beside(argv, "-node");
   CLI::App app("Deterministic simulator of Aspen's consensus (rung S1)");
   app.set_version_flag("--version", std::string("aspen-sim ") + aspen::version);
   app.require_subcommand(1);

@@ -1,6 +1,6 @@
 # The product as it is, over simulated ports.
 add_library(aspen_sim_node STATIC border.cc coverage.cc faults.cc history.cc holders.cc host.cc
-            host_checks.cc
+            host_checks.cc host_process.cc
             laggard.cc minimise.cc operator.cc plan.cc runner.cc small_disks.cc tenants.cc
             transfers.cc watchers.cc workload.cc workload_checks.cc world.cc ../promises.cc)
 target_include_directories(aspen_sim_node PUBLIC ${CMAKE_SOURCE_DIR})

@@ -22,7 +22,6 @@ namespace aspen::sim::node {
 namespace {
 
 constexpr std::uint64_t capacity_bytes = std::uint64_t{1} << 30U;
-constexpr const char* data_dir = "/data";
 constexpr std::uint64_t recovery_calls_max = 30;
 constexpr std::uint64_t long_log_segments = 16;
 constexpr Time restart_delay = second;  // of the service manager
@@ -30,7 +29,6 @@ constexpr Time stop_deadline = 10 * second;
 constexpr std::size_t log_worker = 1;
 constexpr std::size_t state_worker = 2;
 const std::size_t snapshot_worker = replica::ReplicaOptions{}.snapshot_worker;
-constexpr std::size_t workers = 7;
 
 }  // namespace
 
@@ -41,8 +39,7 @@ Host::Host(World& world, std::size_t number)
       disk_dice_(world.stream("disk", number)),
       crash_prng_(world.stream("crash", number)),
       clock_(world.sim()),
-      entropy_(world.stream("entropy", number)),
-      authenticator_("secret") {
+      entropy_(world.stream("entropy", number)) {
   insert_disk();
 }
 
@@ -121,18 +118,9 @@ void Host::take_identity(const Identity& identity) {
 }
 
 Result<std::shared_ptr<LogStore>> Host::open_log(const Identity& identity) {
-  storage::wal::SegmentLogOptions options;
-  options.directory = std::string(data_dir) + "/log";
-  options.cluster = identity.cluster;
-  options.self = identity.self;
-  options.segment_bytes = world_.plan().disk.segment_bytes;
-  options.initial_segment_bytes = limits::log_segment_bytes_min;
-  options.keep_free_bytes = options.segment_bytes;
-  options.creation =
-      identity.started ? storage::wal::Creation::never : storage::wal::Creation::if_absent;
-  options.preparation = storage::wal::Preparation::in_line;
   storage::wal::LogDamage damage;
-  auto opened = storage::wal::SegmentLog::open(disk_->files, options, &damage);
+  auto opened = storage::wal::SegmentLog::open(
+      disk_->files, log_options(identity, world_.plan().disk.segment_bytes), &damage);
   if (!opened) {
     if (!damage.file.empty()) world_.trace(number_, storage::wal::describe(damage));
     return tl::unexpected<Error>(opened.error());
@@ -177,53 +165,21 @@ void Host::spawn() {
   p.system = std::make_unique<actor::SimSystem>(
       options, world_.sim(),
       actor::SimWorkers{workers, [this](std::size_t worker) { return turn_delay(worker); }});
-  const Identity& identity = p.directory->identity();
-  p.memory.identity = {identity.cluster, identity.self, identity.name};
-  p.memory.members = identity.bootstrap;
-  actor::ChildOptions child;
-  child.mailbox_capacity = limits::replica_mailbox_max;
-  child.worker = 0;
-  cluster::NodeServerOptions server_options;
-  server_options.format = replica::announced_format;
-  const auto server = p.system->spawn<cluster::NodeServer>(
-      child,
-      cluster::NodeServerDeps{world_.network().host(name_), authenticator_, entropy_, *this,
-                              telemetry_, p.memory},
-      server_options);
-  p.peers = std::make_unique<ClusterPeers>(server.value(), name_);
-  p.border = std::make_unique<WatchedPeers>(
-      *p.peers,
-      WatchedPeers::Heard{[this](NodeId to, const raft::Message& message) { hear(to, message); },
-                          [this](NodeId to, const snapshot::Message& message) {
-                            world_.transfers().said(number_, to, message);
-                          }});
-  const replica::ReplicaOptions replica = replica_options();
-  p.raft = p.system
-               ->spawn<replica::RaftActor>(
-                   child,
-                   replica::ReplicaPorts{
-                       clock_, entropy_, p.directory->identity_store(),
-                       [this](const Identity& of) { return open_watched_log(of); }, *disk_->state,
-                       std::make_shared<replica::DiskBudget>(
-                           replica::Volume{[this] {
-                             return disk_->files.free_bytes(data_dir).value_or(UINT64_MAX);
-                           }},
-                           std::nullopt, 3 * world_.plan().disk.segment_bytes),
-                       *p.border, p.health, telemetry_, *this, *this, &disk_->files,
-                       std::string(data_dir) + "/snapshots",
-                       std::make_shared<replica::ReplicaMemory>(), p.policy},
-                   replica)
-               .value();
-  p.peers->set_raft(p.raft);
-  p.node = p.system
-               ->spawn<replica::NodeActor>(
-                   child, replica::NodeActor::Parts{clock_, entropy_, p.directory->identity_store(),
-                                                    *p.peers, *this, *this, p.raft})
-               .value();
-  connect_handlers(p.memory, ClusterTargets{p.raft, p.node, *this});
-  p.backend.emplace(pipeline::ReplicaBackend::Parts{clock_, p.health, p.raft, p.node, entropy_},
-                    pipeline::ReplicaBackend::Options{replica.election_timeout});
-  p.entry.emplace(*p.backend, pipeline::Security{p.policy.get(), &clock_});
+  p.spawn({name_,
+           world_.network().host(name_),
+           clock_,
+           entropy_,
+           *this,
+           *this,
+           disk_->files,
+           *disk_->state,
+           [this](const Identity& of) { return open_watched_log(of); },
+           world_.plan().disk.segment_bytes,
+           {[this](NodeId to, const raft::Message& message) { hear(to, message); },
+            [this](NodeId to, const snapshot::Message& message) {
+              world_.transfers().said(number_, to, message);
+            }}},
+          replica_options());
 }
 
 pipeline::Pipeline& Host::pipeline() noexcept {

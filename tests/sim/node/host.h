@@ -25,6 +25,7 @@
 namespace aspen::sim::node {
 
 class World;
+struct Process;
 
 [[nodiscard]] constexpr Duration to_duration(Time time) noexcept {
   return std::chrono::microseconds(time);
@@ -138,7 +139,6 @@ class Host final : private Fatal, private LogSink {
   }
 
  private:
-  struct Process;
   struct Disk {
     Disk();
     contract::SimFileSystem files;
@@ -185,8 +185,6 @@ class Host final : private Fatal, private LogSink {
   Prng crash_prng_;
   HostClock clock_;
   HostEntropy entropy_;
-  ToyAuthenticator authenticator_;
-  NullTelemetry telemetry_;
   std::unique_ptr<Disk> disk_;
   std::uint64_t lost_operations_ = 0;  // of disks that are gone
   Incarnation incarnation_;

@@ -1,12 +1,15 @@
-// The part of a Host that a crash destroys.
+// The part of a simulated machine that a crash destroys, wired as node/server/assembly.cc wires it.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "node/api/pipeline/replica_backend.h"
 #include "node/storage/data_directory/data_directory.h"
+#include "node/storage/wal/segment_log.h"
 #include "tests/sim/node/border.h"
 #include "tests/sim/node/host.h"
 
@@ -21,7 +24,32 @@ class KeptHealth final : public HealthBoard {
   Health health_;
 };
 
-struct Host::Process {
+inline constexpr const char* data_dir = "/data";
+inline constexpr std::size_t workers = 7;
+
+[[nodiscard]] storage::wal::SegmentLogOptions log_options(const Identity& identity,
+                                                          std::uint64_t segment_bytes);
+
+struct Process {
+  struct Ports {
+    const std::string& name;
+    Transport& network;
+    Clock& clock;
+    Entropy& entropy;
+    LogSink& log;
+    Fatal& fatal;
+    FileSystem& files;
+    StateStore& state;
+    std::function<Result<std::shared_ptr<LogStore>>(const Identity&)> open_log;
+    std::uint64_t segment_bytes;
+    WatchedPeers::Heard heard;
+  };
+
+  // Precondition: it has its directory and its system.
+  void spawn(const Ports& ports, const replica::ReplicaOptions& replica);
+
+  ToyAuthenticator authenticator{"secret"};
+  NullTelemetry telemetry;
   std::unique_ptr<data_directory::DataDirectory> directory;
   KeptHealth health;
   cluster::NodeMemory memory;

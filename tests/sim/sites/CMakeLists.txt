@@ -1,0 +1,28 @@
+# The sanitizers cannot follow its switches between stacks.
+if(ASPEN_SANITIZE)
+  return()
+endif()
+
+file(GLOB sources CONFIGURE_DEPENDS *.cc)
+set_source_files_properties(${sources} PROPERTIES UNITY_GROUP sites)
+set_source_files_properties(main.cc system_calls.cc PROPERTIES UNITY_GROUP main)
+# The objects with mistakes come before the libraries without.
+foreach(module history backup replication)
+  get_target_property(mutants aspen_${module} ASPEN_MUTANTS)
+  list(APPEND sources ${mutants})
+endforeach()
+aspen_program(aspen-sim-sites SOURCES ${sources}
+              DEPS aspen_sim_node aspen_sim_command_line aspen_services aspen_replication)
+target_compile_definitions(aspen-sim-sites PRIVATE ASPEN_MUTANTS=1)
+target_compile_options(aspen-sim-sites PRIVATE ${ASPEN_SMALL})
+
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS system_calls.cc)
+file(STRINGS system_calls.cc wrapped REGEX "^WRAP")
+list(TRANSFORM wrapped REPLACE "^WRAP..([^\"]+).*" "LINKER:--wrap=\\1")
+target_link_options(aspen-sim-sites PRIVATE ${wrapped})
+
+aspen_script_test(sim_sites_test LABEL sim TIMEOUT 1800 NEEDS aspen-sim-sites
+                  COMMAND sh -c "\"$0\" run --seeds \"\${ASPEN_SIM_SEEDS:-200}\""
+                          $<TARGET_FILE:aspen-sim-sites>)
+aspen_script_test(sim_sites_mutants_test LABEL mutations EXTENDED NEEDS aspen-sim-sites
+                  COMMAND $<TARGET_FILE:aspen-sim-sites> mutants --seeds 1000)

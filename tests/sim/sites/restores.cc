@@ -1,0 +1,136 @@
+// Restores from the backup location, and compares the result with the model.
+#include <fmt/format.h>
+
+#include <string>
+
+#include "node/backup/backups.h"
+#include "node/backup/location.h"
+#include "node/history/ancestry.h"
+#include "node/storage/data_directory/founding.h"
+#include "tests/sim/sites/world.h"
+
+namespace aspen::sim::sites {
+namespace {
+
+constexpr const char* equals_model = "a restore equals the model";
+
+UnixSeconds start_of(const World& world) {
+  return (world.clock.wall().ns - world.clock.now().ns) / 1'000'000'000;
+}
+
+// Whether primaries have archived all up to the write after the revision. A standby knows leases
+// and users only as of its last sync.
+bool is_archived_by_primaries(World& world, backup::Location& location, kv::Revision revision) {
+  const auto& versions = world.model.versions(0);
+  bool passed = false;
+  for (const backup::ChangeLog& log : location.stored().changes) {
+    if (log.after > revision) break;
+    const auto file =
+        snapshot::ChangesFile::read(location.store().files(), location.store().path_of(log.name));
+    if (!file) return false;
+    const ClusterId writer = file->head().cluster;
+    const auto first = versions.upper_bound(log.after);
+    const auto end = versions.upper_bound(log.last);
+    if (file->walk(
+            [](const auto&) -> Result<void> { return fail(Code::cancelled, "it has a change"); }))
+      continue;
+    if (std::any_of(first, end, [writer](const auto& each) {
+          return each.second.timelines.back().cluster != writer;
+        }))
+      return false;
+    passed = passed || log.last > revision;
+  }
+  return passed;
+}
+
+// It has no later write, and lacks only those of the last seconds.
+void check_time(World& world, const Version& restored, Time target, const Timelines& chosen) {
+  const Time slack = 4 * second + world.delay_max;
+  world.count(Event::restore_to_time);
+  if (restored.at > target)
+    world.violate(equals_model, fmt::format("it has a write of {} ms", restored.at / millisecond));
+  const auto& versions = world.model.versions(0);
+  const auto next = versions.upper_bound(restored.revision);
+  if (next == versions.end() || next->second.parent != &restored) return;
+  const Version& missed = next->second;
+  // A primary cannot know of a failover before the location does.
+  const std::size_t timeline = missed.timelines.size();
+  if (timeline > chosen.size() ? history::span_of(missed.timelines, timeline).first >
+                                     std::max<std::size_t>(chosen.size(), 1)
+                               : missed.revision > history::last_revision(chosen, timeline))
+    return;
+  if (!starts_with(chosen, missed.timelines) && !starts_with(missed.timelines, chosen)) return;
+  if (missed.at + slack < target)
+    world.violate("only a primary vouches for a time",
+                  fmt::format("revision {} is missing", missed.revision));
+}
+
+const Version* check_restore(World& world, const backup::RestorePoint& point) {
+  const std::string where = world.location;
+  auto location = backup::Location::at(where).value();
+  if (!location.read()) return nullptr;
+  data_directory::RestoreRequest request{
+      "", fmt::format("{}/{}", world.folder, world.dice.next()), {}, 0};
+  request.member.name = "restored";
+  request.member.client_addresses = {request.member.peer_address = "restored:2380"};
+  const auto restored = backup::restore_backup(where, request, point);
+  const UnixSeconds until = point.until.value_or(start_of(world)) - start_of(world);
+  world.tell(0, fmt::format("restore to revision {}, second {}, timeline {}: {}", point.revision,
+                            until, point.timeline,
+                            restored ? fmt::format("{} from {} {}",
+                                                   restored->snapshot.state.source_revision,
+                                                   restored->file, restored->warning)
+                                     : restored.error().message));
+  if (!restored) return nullptr;
+  const data_directory::Restored& state = restored->snapshot.state;
+  const Version* version = world.model.version_of(state.source_revision);
+  if (version == nullptr || (point.revision > 0 && point.revision != state.source_revision)) {
+    world.violate(equals_model, "it ends at another revision");
+    return nullptr;
+  }
+  const auto store = data_directory::open_state(request.data_directory).value();
+  world.model.check_keys(equals_model, *store, *version);
+  world.count(state.in_journal_gap ? Event::restore_in_journal_gap : Event::restore);
+
+  const std::string name = restored->file.substr(where.size() + 1);
+  if (point.until && point.timeline == 0 && restored->warning.empty() &&
+      *point.until != backup::backup_time(name))
+    check_time(world, *version, static_cast<Time>(until) * second + millisecond,
+               location.primary().timelines);
+  if (point.revision > 0 && !version->rest.empty() && !state.in_journal_gap &&
+      is_archived_by_primaries(world, location, point.revision)) {
+    world.count(Event::restore_of_leases_and_users);
+    const std::string rest = observation_of(*store, {}).rest;
+    if (rest != version->rest) world.violate(equals_model, rest + " instead of " + version->rest);
+  }
+  const auto base = location.origin_of(name);
+  for (const Timeline& each : version->timelines) {
+    if (base && each.after > base->revision)
+      world.count(each.nonce == 0 ? Event::restore_across_failover
+                                  : Event::restore_across_switchover);
+  }
+  return version;
+}
+
+}  // namespace
+
+const Version* check_newest_restore(World& world) {
+  return check_restore(world, {});
+}
+
+void check_random_restore(World& world) {
+  const auto& versions = world.model.versions(0);
+  backup::RestorePoint point;
+  if (world.dice.percent(15)) point.timeline = world.dice.between(1, 3);
+  if (world.dice.percent(45) && !versions.empty()) {
+    point.revision =
+        std::next(versions.begin(), static_cast<std::ptrdiff_t>(world.dice.below(versions.size())))
+            ->first;
+  } else if (world.dice.percent(80)) {
+    point.until =
+        start_of(world) + static_cast<UnixSeconds>(world.dice.below(world.now() / second + 1));
+  }
+  check_restore(world, point);
+}
+
+}  // namespace aspen::sim::sites
