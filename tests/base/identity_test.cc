@@ -52,9 +52,9 @@ TEST(Identity, ANameThatNoNodeMayHaveIsRefused) {
 
 TEST(Identity, ANewerFormatIsNamed) {
   std::string bytes = encode(placed());
-  bytes[8] = 3;
+  bytes[8] = 4;
   EXPECT_EQ(decode_identity(bytes).error().code, Code::unsupported);
-  EXPECT_EQ(decode_identity(bytes).error().detail, 3U);
+  EXPECT_EQ(decode_identity(bytes).error().detail, 4U);
 }
 
 // An older version reads what it can follow, and refuses what it would not understand.

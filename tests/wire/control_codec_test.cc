@@ -117,7 +117,9 @@ TEST(ControlCodec, AnAssignmentSaysWhetherItsNodeJoins) {
   assign.joining = false;
   assign.entry = {};
   EXPECT_EQ(*decode_assign(encode(assign)), assign);
-  EXPECT_FALSE(decode_assign(encode(assign) + std::string(1, '\2')).has_value());
+  EXPECT_FALSE(decode_assign(encode(assign) + std::string(1, '\3')).has_value());
+  assign.standby = true;
+  EXPECT_EQ(*decode_assign(encode(assign)), assign);
 }
 
 }  // namespace
