@@ -12,6 +12,7 @@
 #include "node/port/sleep.h"
 #include "node/port/thread_name.h"
 #include "node/replication/prefix/prefix_fence.h"
+#include "node/replication/standby/pruned_floors.h"
 #include "node/replication/standby/source.h"
 
 namespace aspen::replication {
@@ -30,8 +31,10 @@ class ClusterSource final : public StandbySource {
     const auto now = std::chrono::steady_clock::now();
     auto batch = backup::pull_from(*client_, {position.revision, pull_bytes, now >= sync_at_, id_});
     // A new fence must reach the standby before the changes behind it.
-    if (batch && !batch->sync.present && !batch->sync.fences.empty() &&
-        batch->sync.fences != fences_checksum_)
+    const bool pruned =
+        batch && may_lack_floors(*batch) && batch->source.compact_revision != compacted_;
+    if (batch && !batch->sync.present &&
+        (pruned || (!batch->sync.fences.empty() && batch->sync.fences != fences_checksum_)))
       batch = backup::pull_from(*client_, {position.revision, pull_bytes, true, id_});
     if (!batch) return tl::unexpected(of_source(batch.error()));
     const kv::SourceState& source = batch->source;
@@ -51,6 +54,15 @@ class ClusterSource final : public StandbySource {
           now + std::max<Duration>(sync_interval, lease_cost * std::ssize(batch->sync.leases));
     }
     if (source.nonce != synced_nonce_) sync_at_ = now;
+    if (batch->sync.present && may_lack_floors(*batch) && !batch->changes.empty()) {
+      v1::PullRequest request;
+      request.set_after_revision(position.revision);
+      request.set_journal_revision(position.revision);
+      const auto earlier = client_->pull(request);
+      if (!earlier) return tl::unexpected(of_source(earlier.error()));
+      keep_floors(*batch, earlier->journal());
+      compacted_ = source.compact_revision;
+    }
     const bool changed = batch->through > batch->after;
     const bool more = changed && batch->through < source.revision;
     pause_ = changed ? pause_min : std::min(2 * pause_, pause_max);
@@ -104,6 +116,7 @@ class ClusterSource final : public StandbySource {
   } last_;
   std::chrono::steady_clock::time_point sync_at_{};
   std::string fences_checksum_;
+  kv::Revision compacted_ = 0;  // as of the last look at the journal
   std::uint64_t synced_nonce_ = 0;
   Duration pause_ = pause_min;
 };

@@ -20,6 +20,7 @@
 #include "node/port/sleep.h"
 #include "node/replication/standby/course.h"
 #include "node/replication/standby/promotion.h"
+#include "node/replication/standby/pruned_floors.h"
 #include "node/replication/standby/standby_writer.h"
 
 namespace aspen::replication {
@@ -125,6 +126,11 @@ class Follower {
   Outcome<Duration> step() {
     auto next = source_.next({own_.revision, policy_version_});
     if (!next) return tl::unexpected(next.error());
+    if (next->batch.sync.present && may_lack_floors(next->batch) && next->gap.empty()) {
+      if (const auto read = read_own_fences(); !read) return tl::unexpected(read.error());
+      keep_floors(next->batch, source_fences_);
+      keep_floors(next->batch, *own_fences_);
+    }
     if (next->batch.sync.present) {
       auto fences = fences_in(next->batch);
       if (!fences) return tl::unexpected(fences.error());
@@ -286,16 +292,18 @@ class Follower {
     return {};
   }
 
+  Outcome<void> read_own_fences() {
+    if (own_fences_) return {};
+    return backup::pull_from(standby_, {.after = own_.revision, .sync = true})
+        .and_then(fences_in)
+        .map([this](auth::Fences&& read) { own_fences_ = std::move(read); });
+  }
+
   // Sends the fences that the batch's changes need, and gives the batch those that follow them.
   Outcome<void> place_fences(kv::ReplicationBatch& batch) {
     if (source_fences_.empty()) own_fences_.reset();
     if (source_fences_.empty() || mutant_active(history::Mutant::fences_ahead)) return {};
-    if (!own_fences_) {
-      auto read =
-          backup::pull_from(standby_, {.after = own_.revision, .sync = true}).and_then(fences_in);
-      if (!read) return tl::unexpected(read.error());
-      own_fences_ = std::move(*read);
-    }
+    if (auto read = read_own_fences(); !read) return read;
     const auto attach = [this](kv::ReplicationBatch& to, auth::Fences fences) {
       // An older sync must not count as the last one of a demoted source.
       if (!to.sync.present) to.source.nonce = 0;

@@ -10,6 +10,7 @@
 #include "node/backup/log_chain.h"
 #include "node/backup/state_file.h"
 #include "node/kv/journal.h"
+#include "node/replication/standby/pruned_floors.h"
 #include "node/replication/standby/source.h"
 
 namespace aspen::replication {
@@ -72,10 +73,6 @@ class LocationSource final : public StandbySource {
       const auto taken = take_log(log, next);
       if (!taken) return tl::unexpected(of_store(taken.error()));
       if (!*taken) continue;
-      if (is_current(log.last) && (next.batch.sync.present || !state_->sync.fences.empty()))
-        next.batch.sync = state_->sync;
-      else if (state_ && next.batch.sync.present)
-        next.batch.sync.leases = state_->sync.leases;
       return next;
     }
     idle_ = true;
@@ -193,6 +190,11 @@ class LocationSource final : public StandbySource {
     if (read.batch.source.timelines.back().cluster != writer_) read.seen = {};
     done_.insert(log.name);
     next = std::move(read);
+    if (is_current(log.last) && (next.batch.sync.present || !state_->sync.fences.empty()))
+      next.batch.sync = state_->sync;
+    else if (state_ && next.batch.sync.present)
+      next.batch.sync.leases = state_->sync.leases;
+    keep_floors(next.batch, file->head().journal.entries);
     return true;
   }
 
