@@ -8,6 +8,7 @@
 #include "node/history/revision_bump.h"
 #include "node/kv/replication.h"
 #include "node/platform/posix/clock.h"
+#include "node/replication/prefix/prefix_fence.h"
 
 namespace aspen::replication {
 
@@ -62,6 +63,16 @@ Outcome<Failover> fail_over(client::Client& standby, std::int64_t revision_bump)
     return client::refused(
         "this cluster has never been a standby, so it has none of another cluster's data: check "
         "the endpoints, and the log of `aspenctl standby follow`. Nothing was changed");
+  }
+  // The bump is relative, so a revision jump that arrives meanwhile would put the cluster ahead of
+  // the clock. A new session stops the follower.
+  if (before->role() == v1::CLUSTER_ROLE_STANDBY &&
+      before->lag_revisions() > history::clock_revisions_per_second) {
+    v1::FollowRequest stop;
+    stop.set_session(new_fencing_token());
+    stop.set_source(before->source());
+    stop.set_timeline(static_cast<std::uint64_t>(before->timelines_size()));
+    if (auto stopped = standby.follow(stop)) before = std::move(stopped);
   }
   if (revision_bump == 0) {  // a server of 0.4.0 would add a constant
     const std::int64_t revision = before->header().revision();
