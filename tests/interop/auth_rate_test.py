@@ -20,9 +20,10 @@ def tenant(cluster, root, name):
     return user
 
 
-def grpc(user, method, *fields):
+def grpc(user, method, *fields, encoded=b""):
     """The response's bytes and headers, for a request of short strings from field 1 on."""
     message = b"".join(bytes([8 * i + 10, len(text)]) + text for i, text in enumerate(fields))
+    message += encoded
     done = subprocess.run(
         ["curl", "-sv", "--noproxy", "*", "--http2-prior-knowledge", "--data-binary", "@-",
          "-H", "content-type: application/grpc", "-H", f"token: {user.token}",

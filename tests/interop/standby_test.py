@@ -7,6 +7,7 @@ import signal
 
 from aspenctl import Running, ask, expect
 from auth_client import DENIED, NO_LOGIN, User, enable_auth, prefix
+from auth_rate_test import grpc
 from cluster import Cluster, coded, wait_until
 from sites import (ALL, COMPACTED, Writer, demote, expect_equal, follow, history, leases, promote,
                    put_many, status, wait_caught_up)
@@ -129,6 +130,22 @@ def a_second_failover_from_older_data_repeats_no_revision():
         assert made["revision"] > status(two)["revision"], made
 
 
+def a_failover_pauses_the_follower_until_it_ends():
+    with Cluster.formed(1) as one, Cluster.formed(1) as two, follow(two, one) as follower:
+        wait_caught_up(follower, two, one)
+        session = 0xfa110fe2 << 32
+        varint = bytes(session >> shift & 127 | 128 for shift in range(0, 63, 7)) + b"\1"
+        _, headers = grpc(User(two.client[0]), "aspen.v1.Standby/Follow", encoded=b"\10" + varint)
+        assert "grpc-status: 0" in headers, headers
+        User(one.client[0]).put("after an abandoned failover")
+        wait_caught_up(follower, two, one)
+        made = ask(two.endpoints(), "standby", "promote", "--force")
+        expect((made["last_replicated_revision"], follower.wait(30)), (2, 0), made)
+        demote(one)
+        ahead = one.aspenctl("standby", "promote", "--force", "--bump-revision", str(10**15))
+        assert "ahead of the clock" in ahead.stdout + ahead.stderr, ahead
+
+
 def a_failover_raises_the_revision_and_fences_the_old_primary():
     with Cluster.formed(1) as one, Cluster.formed(1) as two, Cluster.formed(1) as three:
         user, survivor = User(one.client[0]), User(two.client[0])
@@ -172,7 +189,10 @@ def compaction_costs_a_base_copy_only_while_the_follower_is_away():
             wait_caught_up(follower, two, one)
             follower.process.send_signal(signal.SIGSTOP)
             put_many(user, "k", 300)
-            user.must("kv/compaction", revision=status(one)["revision"])
+            # A compaction that waits for its flush is not one that waits for disk space.
+            for _ in range(3):
+                put_many(user, "k", 1)
+                user.must("kv/compaction", revision=status(one)["revision"])
             follower.process.send_signal(signal.SIGCONT)
             wait_caught_up(follower, two, one)
             expect(follower.errors().count("copying"), 1, follower.errors())
@@ -332,6 +352,7 @@ def main():
     run_cases((a_standby_has_the_revisions_history_and_leases, no_lease_ends_on_a_standby,
                a_switchover_loses_nothing_whatever_is_killed,
                a_second_failover_from_older_data_repeats_no_revision,
+               a_failover_pauses_the_follower_until_it_ends,
                a_failover_raises_the_revision_and_fences_the_old_primary,
                compaction_costs_a_base_copy_only_while_the_follower_is_away,
                revisions_of_any_size_are_replayed_whole, users_roles_and_quotas_come_along,

@@ -8,6 +8,7 @@
 #include "node/api/services/services.h"
 #include "node/auth/errors.h"
 #include "node/history/ancestry.h"
+#include "node/history/failover_pause.h"
 #include "node/history/revision_bump.h"
 #include "node/kv/errors.h"
 #include "node/kv/journal.h"
@@ -54,17 +55,23 @@ kv::Revision default_bump(const kv::ReplicationStatus& status, WallTime now) {
   return std::min(history::bumped_revision(known, now) - status.revision, kv::failover_bump_max);
 }
 
+template <class Then>
+void apply_role_change(const CallPtr& call, const kv::RoleRequest& command, Then then) {
+  submit(call, command,
+         [call, then](const auto&) { submit(call, pipeline::GetReplication{}, then); });
+}
+
 // A change that would fail or do nothing stays out of the log: its entry would have the new format,
 // and so end the chance to roll back a cluster that never used a standby.
 void change_role(const Clock& clock, const CallPtr& call, kv::RoleRequest request) {
   const WallTime now = clock.wall();
   request.unix_ms = now.ns / 1'000'000;
-  submit(call, pipeline::GetReplication{}, [call, request, now](const StatusReply& before) {
+  submit(call, pipeline::GetReplication{}, [&clock, call, request, now](const StatusReply& before) {
     kv::RoleRequest command = request;
     command.self = before.header.cluster;
     if (command.timeline == 0) command.timeline = before.body.record.timelines.size();
-    if (command.action == RoleAction::fail_over && command.revision_bump == 0)
-      command.revision_bump = default_bump(before.body, now);
+    const bool by_clock = command.action == RoleAction::fail_over && command.revision_bump == 0;
+    if (by_clock) command.revision_bump = default_bump(before.body, now);
     if (const auto valid = kv::validate(command); !valid) return call->end(valid.error());
     Result<bool> changes = kv::check_role_change(before.body, command);
     // A recovery gives a demoted cluster another id than its token has.
@@ -76,9 +83,17 @@ void change_role(const Clock& clock, const CallPtr& call, kv::RoleRequest reques
       return call->end(changes.error());
     }
     if (!*changes) return respond_status(*call, before, now);
-    submit(call, std::move(command), [call, now](const auto&) {
-      submit(call, pipeline::GetReplication{},
-             [call, now](const StatusReply& after) { respond_status(*call, after, now); });
+    const auto finish = [call, now](const StatusReply& after) {
+      respond_status(*call, after, now);
+    };
+    if (!by_clock) return apply_role_change(call, command, finish);
+    const kv::RoleRequest pause{RoleAction::follow, command.self,
+                                command.timeline,   history::failover_session(now.ns),
+                                command.unix_ms,    before.body.record.source};
+    apply_role_change(call, pause, [&clock, call, command, finish](const StatusReply& paused) {
+      kv::RoleRequest failover = command;
+      failover.revision_bump = default_bump(paused.body, clock.wall());
+      apply_role_change(call, failover, finish);
     });
   });
 }

@@ -12,6 +12,7 @@
 #include "node/base/assert.h"
 #include "node/base/key_prefix.h"
 #include "node/history/ancestry.h"
+#include "node/history/failover_pause.h"
 #include "node/history/mutants.h"
 #include "node/kv/auth_state.h"
 #include "node/kv/fence_history.h"
@@ -161,8 +162,9 @@ class Follower {
   Outcome<Duration> recover(const Failure& failure) {
     own_fences_.reset();
     sent_sync_.reset();
+    const bool was_begun = begun_;
     const Outcome<void> status = read_status();
-    if (promoted_ || (!status && !client::may_pass(status.error())))
+    if (promoted_ || (was_begun && !begun_) || (!status && !client::may_pass(status.error())))
       return status.map([] { return Duration(); });
     if (!client::may_pass(failure) && failure.code != Code::no_space)
       return tl::unexpected(failure);
@@ -174,8 +176,21 @@ class Follower {
     return full_pause;
   }
 
+  // Waits for the outcome of a failover that has taken the session.
+  Outcome<v1::StandbyStatus> settled_status() {
+    for (;;) {
+      auto status = standby_status(standby_);
+      if (!status || !history::is_failover_session(status->session())) return status;
+      const auto now = std::chrono::steady_clock::now();
+      if (std::exchange(paused_by_, status->session()) != status->session()) paused_at_ = now;
+      if (now - paused_at_ >= history::failover_pause || options_.stop.stop_requested())
+        return status;
+      ASPEN_MAYBE(sleep_unless_stopped(options_.stop, std::chrono::milliseconds(50)));
+    }
+  }
+
   Outcome<void> read_status() {
-    const auto status = standby_status(standby_);
+    const auto status = settled_status();
     if (!status && begun_ && status.error().code == Code::invalid_argument) {
       return client::refused(status.error().message +
                              ": a standby has the users of its source, so log in as one of those");
@@ -189,7 +204,9 @@ class Follower {
     const ClusterId cluster(status.header().cluster_id());
     if (own_.cluster && own_.cluster != cluster)
       return client::refused("the endpoints now serve a different cluster: restart the command");
-    if (writer_.session() != 0 && status.session() != writer_.session()) {
+    if (history::is_failover_session(status.session())) {
+      begun_ = false;
+    } else if (writer_.session() != 0 && status.session() != writer_.session()) {
       promoted_ = history.timelines.size() > own_.timelines.size() &&
                   history.timelines.back().cluster == cluster;
       return client::refused("another `aspenctl standby follow` has taken over this standby");
@@ -211,7 +228,9 @@ class Follower {
     if (begun_) return {};
     own_fences_.reset();
     sent_sync_.reset();
-    return writer_.begin(options_.source, own_.timelines.size())
+    return retry_transient([this] { return settled_status(); }, options_.stop)
+        .and_then(
+            [this](const auto&) { return writer_.begin(options_.source, own_.timelines.size()); })
         .and_then([this](const auto& status) {
           begun_ = true;
           return take(status);
@@ -362,6 +381,8 @@ class Follower {
   bool promoted_ = false;
   bool following_ = false;  // that was the last line told
   std::string told_;
+  std::uint64_t paused_by_ = 0;  // the session of a failover
+  std::chrono::steady_clock::time_point paused_at_{};
   std::optional<kv::SyncState> sent_sync_;  // since the last change
   std::chrono::steady_clock::time_point sent_at_{};
   std::deque<snapshot::Sighting> sightings_;  // that the standby has not reached
