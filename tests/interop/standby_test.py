@@ -189,10 +189,8 @@ def compaction_costs_a_base_copy_only_while_the_follower_is_away():
             wait_caught_up(follower, two, one)
             follower.process.send_signal(signal.SIGSTOP)
             put_many(user, "k", 300)
-            # A compaction that waits for its flush is not one that waits for disk space.
-            for _ in range(3):
-                put_many(user, "k", 1)
-                user.must("kv/compaction", revision=status(one)["revision"])
+            user.must("kv/compaction", revision=status(one)["revision"])
+            put_many(user, "k", 300)
             follower.process.send_signal(signal.SIGCONT)
             wait_caught_up(follower, two, one)
             expect(follower.errors().count("copying"), 1, follower.errors())

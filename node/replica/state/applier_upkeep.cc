@@ -58,7 +58,7 @@ void Applier::defragment(Context& context) noexcept {
 
 void Applier::schedule_clean(Context& context) noexcept {
   if (ended_ || stalled_ || clean_scheduled_) return;
-  const bool awaited = !compactions_.empty() || !defragmenter_.idle() ||
+  const bool awaited = compactions_.awaits_deletion() || !defragmenter_.idle() ||
                        !store_->state().alarms.empty() || parts_.disk->full();
   const auto space = awaited ? HistoryHold::Space::awaited : HistoryHold::Space::unhurried;
   if (history_hold_.holds(store_->state(), space, context.now()) || !store_->clean_pending())

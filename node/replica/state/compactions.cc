@@ -23,13 +23,18 @@ void Compactions::add(Waiting&& waiting, CommandReply&& reply, kv::Revision to_c
 
 void Compactions::answer_complete(kv::Revision cleaned, Index secured, Instant now) noexcept {
   for (auto held = held_.begin(); held != held_.end();) {
-    if (held->to_clean <= cleaned && (held->index <= secured || now >= held->secure_by)) {
+    const bool deleted = held->to_clean == 0 || held->to_clean <= cleaned;
+    if (deleted && (held->index <= secured || now >= held->secure_by)) {
       held->responder.reply(std::move(held->reply));
       held = held_.erase(held);
     } else {
       ++held;
     }
   }
+}
+
+bool Compactions::awaits_deletion() const noexcept {
+  return std::ranges::any_of(held_, [](const Held& each) { return each.to_clean > 0; });
 }
 
 void Compactions::answer_all() noexcept {

@@ -21,6 +21,7 @@ class Compactions {
   void answer_all() noexcept;
   void fail(const Error& error) noexcept;
   [[nodiscard]] bool empty() const noexcept { return held_.empty(); }
+  [[nodiscard]] bool awaits_deletion() const noexcept;
 
  private:
   struct Held {
