@@ -284,6 +284,10 @@ Outcome<void> ContinuousBackup::run() {
     const auto archived = archive();
     if (!archived) return tl::unexpected(archived.error());
     if (*archived) break;
+    // The server cancels a watch from between two revision jumps, although no change is missing.
+    const std::int64_t canceled_at = position_;
+    note_journal();
+    if (position_ > canceled_at) continue;
     if (auto stored = flush(); !stored) return stored;
     const auto now = retry_transient([this] { return sample_revision(client_); }, stop_);
     if (!now) return tl::unexpected(now.error());

@@ -242,6 +242,11 @@ std::optional<Failure> Watch::take(const etcdserverpb::WatchResponse& response,
   if (response.compact_revision() > 0) {
     const std::string wanted = std::to_string(range_.start_revision());
     const std::string first = std::to_string(response.compact_revision());
+    if (response.compact_revision() < range_.start_revision()) {
+      return Failure{Conclusion::refused,
+                     "revision " + wanted + " may be of a replaced primary: read the keys again",
+                     server, Code::compacted};
+    }
     return Failure{
         Conclusion::refused,
         "revision " + wanted + " has been compacted: the history begins at revision " + first,

@@ -123,6 +123,22 @@ def a_large_delete_and_a_revision_jump_pass_through_change_logs():
         expect_equal(two, one)
 
 
+def continuous_backup_resumes_between_two_revision_jumps():
+    with Cluster.formed(1) as one, Cluster.formed(1) as tenant:
+        place = os.path.join(one.dir, "backups")
+        demote(one)
+        must(one.aspenctl("standby", "promote", "--force"))
+        User(tenant.client[0]).put("/tenant/k")
+        must(tenant.aspenctl("snapshot", "save", f"{place}.db"))
+        jump = ("prefix", "restore", "/tenant/", "--snapshot", f"{place}.db", "--replace")
+        must(one.aspenctl(*jump))
+        for _ in range(2):
+            must(one.aspenctl(*jump))
+            with follow_into(one.endpoints(), place) as archiver:
+                wait_archived(archiver, one)
+                assert "missing" not in archiver.errors(), archiver.errors()
+
+
 def the_old_primary_cannot_write_into_the_new_ones_backups():
     with Cluster.formed(1) as one, Cluster.formed(1) as two:
         place, own = os.path.join(one.dir, "backups"), os.path.join(two.dir, "backups")
@@ -149,7 +165,8 @@ def the_old_primary_cannot_write_into_the_new_ones_backups():
 
 
 def main():
-    run_cases((a_switchover_there_and_back_through_one_encrypted_location,
+    run_cases((continuous_backup_resumes_between_two_revision_jumps,
+               a_switchover_there_and_back_through_one_encrypted_location,
                the_old_primary_follows_the_location_without_a_base_copy,
                a_gap_is_refused_until_a_backup_bridges_it,
                a_large_delete_and_a_revision_jump_pass_through_change_logs,

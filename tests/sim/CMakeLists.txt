@@ -32,6 +32,7 @@ foreach(core aspen_raft aspen_raft_mutants)
               ${CMAKE_SOURCE_DIR}/node/replica/watches/watch_limits.cc
               ${CMAKE_SOURCE_DIR}/node/replica/watches/watch_memory.cc
               ${CMAKE_SOURCE_DIR}/node/replica/watches/watch_access.cc
+              ${CMAKE_SOURCE_DIR}/node/replica/watches/watch_history.cc
               ${CMAKE_SOURCE_DIR}/node/replica/watches/watch_pages.cc
               ${CMAKE_SOURCE_DIR}/node/replica/watches/watches.cc
               ${CMAKE_SOURCE_DIR}/node/wire/event_codec.cc)

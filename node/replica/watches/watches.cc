@@ -181,7 +181,8 @@ void Watches::create(StreamId id, WatchSpec&& spec, Instant now) {
   const Revision floor = prefix_floor(fences_, {spec.key, spec.range_end});
   if (spec.start_revision > 0 && spec.start_revision < floor)
     return cancel_compacted(placed, floor);
-  if (past && spec.start_revision < compacted_) return cancel_compacted(placed, compacted_);
+  if ((past && spec.start_revision < compacted_) || is_foreign(spec.start_revision, revision_))
+    return cancel_compacted(placed, compacted_);
   if (past) fall_behind(placed, spec.start_revision);
 }
 
@@ -319,19 +320,6 @@ void Watches::all_fall_behind(Revision newest) {
   }
 }
 
-// A watch that waits for a revision which a failover skips has seen writes that are lost.
-void Watches::cancel_skipped(const kv::History& history) {
-  const auto events = kv::events_of(history);
-  const Revision end =
-      events && !events->empty() ? std::min(events->front().meta.mod, compacted_) : compacted_;
-  for (const auto& [id, stream] : streams_) {
-    for (auto at = stream->watches.begin(); at != stream->watches.end();) {
-      Watch& watch = *(at++)->second;
-      if (watch.next > revision_ + 1 && watch.next < end) cancel_compacted(watch, compacted_);
-    }
-  }
-}
-
 void Watches::keep_recent(std::shared_ptr<const kv::History> history) {
   recent_bytes_ += history->size_bytes();
   recent_.push_back(std::move(history));
@@ -359,7 +347,7 @@ Result<void> Watches::changed(kv::History&& history, Revision revision, Revision
     recent_.clear();
     recent_bytes_ = 0;
   }
-  if (follows && compacted_ > revision_ + 2) cancel_skipped(history);
+  if (compacted_ > revision_ + 2) cancel_skipped(history, revision);
   revision_ = revision;
   if (history.empty()) return {};
   ASPEN_ASSERT(history.last == revision);

@@ -131,7 +131,6 @@ class Watches {
   [[nodiscard]] bool has_room(const Watch& watch) const noexcept;
   void unblock(Stream& stream);
   void all_fall_behind(Revision newest);
-  void cancel_skipped(const kv::History& history);
   void keep_recent(std::shared_ptr<const kv::History> history);
   void drop_oldest_recent() noexcept;
   // Of those in memory, the one with this revision; null: it is on the disk alone.
@@ -145,6 +144,10 @@ class Watches {
   [[nodiscard]] Group group_for(const kv::History& page);
   // The page was told to this one, up to its end.
   void told_through(Watch& watch, Revision last);
+
+  // ---- revisions of a replaced primary: watch_history.cc
+  [[nodiscard]] bool is_foreign(Revision start, Revision newest) const;
+  void cancel_skipped(const kv::History& history, Revision newest);
 
   // ---- large deletes: large_delete.cc
   [[nodiscard]] Result<void> tell_part(const kv::History& part);

@@ -436,5 +436,32 @@ TEST_F(WatchesTest, AFailoverCancelsAWatchThatWaitsForALostRevision) {
   EXPECT_EQ(client_->take(), (Lines{"1@1 cancelled compacted 101", "0@102 a1"}));
 }
 
+TEST_F(WatchesTest, AWatchFromAReplacedPrimaryThatHasJumpedIsCanceled) {
+  using enum kv::RoleRequest::Action;
+  constexpr kv::Revision bumped = 20'000'000'000'000;
+  constexpr kv::Revision foreign = bumped + 250'000;
+  constexpr kv::Revision jumped = bumped + 500'000;
+  const auto canceled = [this] {
+    return std::ranges::count_if(client_->take(), [](const std::string& line) {
+      return line.ends_with("cancelled compacted 20000000000000");
+    });
+  };
+  watch(all(foreign));
+  write(kv::RoleRequest{.action = demote, .self = ClusterId(1), .timeline = 1, .nonce = 1});
+  write(kv::RoleRequest{
+      .action = fail_over, .self = ClusterId(1), .timeline = 1, .revision_bump = bumped - 1});
+  EXPECT_EQ(canceled(), 1) << "it was waiting";
+  write(put("a", "1"));
+  watch(all(foreign));
+  EXPECT_EQ(canceled(), 1) << "in the future";
+  write(kv::FenceRequest{.fence = {"/p/"}, .revision_min = jumped});
+  write(put("a", "2"));
+  watch(all(foreign));
+  EXPECT_EQ(canceled(), 1) << "skipped";
+  for (const kv::Revision own : {bumped, bumped + 2, jumped, jumped + 1, jumped + 1000})
+    watch(all(own));
+  EXPECT_EQ(canceled(), 0);
+}
+
 }  // namespace
 }  // namespace aspen::replica

@@ -254,7 +254,7 @@ class Administrator {
     const kv::SourceState& primary = model_.of(model_.primary()).source;
     for (std::size_t site = 0; site < world_.replicas; ++site) {
       const kv::SourceState& own = model_.of(site).source;
-      // A cluster's revision never goes back, so one that is ahead must be created anew.
+      // A cluster's revision never goes back, so one that is ahead must be recreated.
       if (own.revision >= primary.revision && own.timelines != primary.timelines) continue;
       world_.threads.kill(followers_[site]);
       if (!world_.await(30 * second, [&] { return own.revision == primary.revision; }))

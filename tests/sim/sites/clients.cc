@@ -128,7 +128,6 @@ class Watcher {
   // As etcd's clients resume: at the next revision, whichever cluster answers.
   client::Outcome<void> resume_at(std::size_t site) {
     const auto client = world_.connect(site, site);
-    blind_ = true;
     client::Watch watch(*client, range);
     world_.sleep(world_.dice.exponential(500 * millisecond));
     return listen(watch, site);
@@ -145,7 +144,7 @@ class Watcher {
     const Version* before = version.parent;
     while (before != nullptr && before != seen_ && std::ranges::none_of(before->changes, watched))
       before = before->parent;
-    if (before != seen_ && !(blind_ && world_.model.overtook(*seen_, version.timelines)))
+    if (before != seen_)
       world_.violate(
           "a watch never silently misses an event",
           fmt::format("{}: {} follows {}", range.key(), version.revision, seen_->revision));
@@ -156,7 +155,6 @@ class Watcher {
 
   World& world_;
   const Version* seen_ = nullptr;
-  bool blind_ = false;  // to timelines
 };
 
 // One watch, with the endpoints of two sites.

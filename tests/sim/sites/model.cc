@@ -73,13 +73,6 @@ const Version* Model::version_of(kv::Revision revision) {
   return found != versions(0).end() ? &found->second : jumps_[revision];
 }
 
-bool Model::overtook(const Version& version, const Timelines& history) const {
-  return version.revision > 0 && version.timelines.front() == history.front() &&
-         std::any_of(bumps_.begin(), bumps_.upper_bound(version.revision), [&](const auto& bump) {
-           return starts_with(history, bump.second) && !starts_with(version.timelines, bump.second);
-         });
-}
-
 void Model::observe(std::size_t site, ClusterId cluster, const StateView& view) {
   if (kv::read_state(view).value().applied.index.value <= of(site).index) return;
   const Observation before = std::exchange(sites_[site], observation_of(view, cluster));
@@ -157,7 +150,6 @@ void Model::check_promotion(std::size_t site, const Observation& before) {
     for (const kv::KeyValue& change : each->changes) keys_[site].emplace(change.key, change);
   }
   world_.count(own.nonce == 0 ? Event::failover : Event::switchover);
-  if (own.nonce == 0) bumps_[source.compact_revision] = source.timelines;
   if (own.nonce == 0) return;
   const auto demotion = demotions_.extract(own.nonce);
   if (demotion.empty())

@@ -65,9 +65,6 @@ class Model {
   [[nodiscard]] const Version& version_at(const Timelines& timelines, kv::Revision revision) const;
   // The keys at a revision that a primary of the first site's history had; null if none had it.
   [[nodiscard]] const Version* version_of(kv::Revision revision);
-  // Whether a primary that a failover of this history had replaced jumped above that failover's
-  // bump, which the manual rules out.
-  [[nodiscard]] bool overtook(const Version& version, const Timelines& history) const;
   // Of all timelines that began where the site's did.
   [[nodiscard]] const std::map<kv::Revision, Version>& versions(std::size_t site) {
     return families_[of(site).source.timelines.front().cluster];
@@ -90,7 +87,6 @@ class Model {
   std::map<std::uint64_t, const Version*> moves_;  // by fencing token: what has left
   std::set<std::uint64_t> tenant_states_{0};       // that its clients have made
   std::map<kv::Revision, const Version*> jumps_{{kv::revision_initial, &root_}};
-  std::map<kv::Revision, Timelines> bumps_;
   std::size_t primary_ = 0;
   Timelines production_;  // as of its promotion
 };
