@@ -39,7 +39,7 @@ class StateCopy {
   // Goes on behind the newest revision. Possible errors: those of read_state().
   [[nodiscard]] static Result<StateCopy> behind(StateStore& store);
 
-  // It begins anew, with its whole time. Possible errors: corrupt.
+  // The lease restarts with its full TTL. Possible errors: corrupt.
   [[nodiscard]] Result<void> add_lease(LeaseId id, std::int64_t ttl_s);
   // Possible errors: io_error, corrupt.
   [[nodiscard]] Result<bool> has_lease(LeaseId id) const;

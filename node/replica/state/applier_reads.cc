@@ -39,7 +39,7 @@ auth::Footprint keys_of(const ReadOperation& operation) {
   return {.admin = reads_all(operation) || std::holds_alternative<kv::PullRequest>(operation)};
 }
 
-// Whoever may watch all keys may read the journal. The service leaves out its users.
+// Reading the journal needs read permission on all keys. The service removes its users.
 auth::Footprint rights_for(const ReadOperation& operation) {
   constexpr std::string_view all("\0", 1);
   const auto* pull = std::get_if<kv::PullRequest>(&operation);

@@ -42,8 +42,7 @@ class JournalReplay {
   }
 
   // Writes the leases and fences, after the keys. `later_fences`, unless empty, stand in for those
-  // that
-  // change logs without a journal lack.
+  // that change logs without a journal lack.
   [[nodiscard]] Result<void> finish(const std::string& later_fences);
 
  private:
