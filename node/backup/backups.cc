@@ -201,6 +201,10 @@ std::string promotion_warning(const Timelines& timelines, const data_directory::
 
 std::string gap_warning(const data_directory::Restored& restored) {
   if (!restored.in_journal_gap) return "";
+  if (restored.lacks_fences) {
+    return "change logs from before 0.5.0 may have missed changes of leases and users, and a "
+           "prefix that was being restored or moved in at this point is incomplete but open";
+  }
   return "continuous backup may have missed changes of leases, users and prefix fences at this "
          "point: check `aspenctl user list` and `aspenctl prefix list`";
 }

@@ -43,14 +43,15 @@ Report prefix_restore_report(const replication::RestoredPrefix& restored) {
   return report;
 }
 
-client::Outcome<Report> run_prefix_restore(const Parsed& parsed, const std::string& snapshot) {
+client::Outcome<Report> run_prefix_restore(const Parsed& parsed, const std::string& snapshot,
+                                           bool forces) {
   const CleanupOnSignal cleanup;  // before the client starts its threads
   const auto to = client::Client::create(parsed.options);
   if (!to) return tl::unexpected(to.error());
   return replication::restore_prefix(
              **to, {parsed.key, parsed.backup.location, snapshot.empty() ? parsed.file : snapshot,
                     parsed.restore_point, existing_keys(parsed), parsed.revision_bump,
-                    cleanup.token(), parsed.meter})
+                    cleanup.token(), parsed.meter, forces})
       .map(prefix_restore_report);
 }
 
@@ -141,10 +142,16 @@ void add_prefix_restore_flags(CLI::App& restore, Parsed& parsed) {
                   "if the backup is of another cluster, raise this cluster's revision to the "
                   "backup's plus this amount; default: by the clock")
       ->check(CLI::Range(std::int64_t{0}, data_directory::revision_bump_max));
-  restore.callback([&parsed, snapshot] {
+  const auto forces = std::make_shared<bool>();
+  restore.add_flag("--force", *forces,
+                   "accept a prefix that change logs from before 0.5.0 may have "
+                   "left incomplete");
+  restore.callback([&parsed, snapshot, forces] {
     if (snapshot->empty() && parsed.backup.location.empty())
       parsed.read_input = [] { return "prefix restore needs --from LOCATION or --snapshot FILE"; };
-    parsed.command = [&parsed, snapshot] { return run_prefix_restore(parsed, *snapshot); };
+    parsed.command = [&parsed, snapshot, forces] {
+      return run_prefix_restore(parsed, *snapshot, *forces);
+    };
   });
 }
 

@@ -13,13 +13,13 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "interop
 from aspenctl import Running, ask, expect, follow_into  # noqa: E402
 from aspenctl_prefix_test import fences, fill, pairs  # noqa: E402
 from auth_client import User  # noqa: E402
-from backup_journal_test import restored  # noqa: E402
+from backup_journal_test import archiving, restored  # noqa: E402
 from cluster import Cluster, coded, wait_until  # noqa: E402
 import releases  # noqa: E402
 from sites import demote, expect_equal, follow, promote, wait_caught_up  # noqa: E402
 from standby_location_test import restored_keys, wait_archived, wait_backups  # noqa: E402
 from switchover_test import archived_moment  # noqa: E402
-from verdict import run_cases, run_main, skip_without  # noqa: E402
+from verdict import run_cases, run_main, skip_without, told  # noqa: E402
 
 RELEASE = "135ce28"
 PROGRAMS = tempfile.TemporaryDirectory(prefix="aspen-released-")
@@ -114,8 +114,25 @@ def a_deleted_role_stays_deleted_when_continuous_backup_is_upgraded():
             expect(User(copy.client[0]).must("auth/role/list").get("roles"), None, "the roles")
 
 
+def a_prefix_that_may_be_incomplete_replaces_no_keys():
+    with released_site() as one, Cluster.formed(1) as two:
+        user, live = User(one.client[0]), User(two.client[0])
+        with archiving(one) as place:
+            fill(user, "/batch/", 100)
+            user.put("/single/key")
+        state, = pathlib.Path(place).glob("*state*")
+        state.unlink()
+        live.put("/batch/live")
+        restore = ("prefix", "restore", "--from", place, "--replace")
+        told(two.aspenctl(*restore, "/batch/"), 1, "incomplete", "--force", "Nothing was changed")
+        expect((len(pairs(live, "/batch/")), fences(two)), (1, {}), "the live prefix")
+        expect(ask(two.endpoints(), *restore, "/batch/", "--force")["keys"], 100, "the keys")
+        expect(ask(two.endpoints(), *restore, "/single/")["keys"], 1, "the keys")
+
+
 def main():
-    run_cases((the_released_follower_reads_change_logs_with_a_journal,
+    run_cases((a_prefix_that_may_be_incomplete_replaces_no_keys,
+               the_released_follower_reads_change_logs_with_a_journal,
                a_deleted_role_stays_deleted_when_continuous_backup_is_upgraded))
     for upgraded in (0, 1):
         run_cases((a_standby_and_a_location_continue, a_killed_move_continues), upgraded)

@@ -146,7 +146,8 @@ Outcome<void> require_keys(const kv::Snapshot& backup, const std::string& prefix
 // Returns a warning, or none. After change logs without a journal, the backup's fences may be
 // outdated. A hidden copy is of a release that has one.
 Outcome<std::string> check_backup_fences(const StateView& view, const kv::Snapshot& backup,
-                                         const std::string& prefix, bool replayed) {
+                                         const PrefixRestoreOptions& options, bool replayed) {
+  const std::string& prefix = options.prefix;
   const auto all = backup.state().has_fences ? kv::read_fences(view) : auth::Fences();
   if (!all) return tl::unexpected(unreadable_state(all.error()));
   std::string warning;
@@ -160,8 +161,18 @@ Outcome<std::string> check_backup_fences(const StateView& view, const kv::Snapsh
     if (!replayed || auth::is_hidden(fence))
       return client::refused(warning +
                              ": choose another backup or recovery target. Nothing was changed");
+    if (options.existing == ExistingKeys::replace && !options.forces)
+      return client::refused(
+          warning +
+          ". If that had finished by the recovery target, add --force. Nothing was changed");
   }
   return warning;
+}
+
+Failure needs_force(const std::string& prefix, std::int64_t revision) {
+  return refusal("change logs from before 0.5.0 do not record whether a restore or move of " +
+                 printable(prefix) + " was unfinished at revision " + std::to_string(revision) +
+                 ", so its keys may be incomplete. If none was, add --force. Nothing was changed");
 }
 
 }  // namespace
@@ -184,7 +195,7 @@ Outcome<RestoredPrefix> restore_prefix(client::Client& to, const PrefixRestoreOp
   if (!backup) return tl::unexpected(unreadable_state(backup.error()));
   if (const auto some = require_keys(*backup, options.prefix); !some)
     return tl::unexpected(some.error());
-  const auto warning = check_backup_fences(**store, *backup, options.prefix, replayed);
+  const auto warning = check_backup_fences(**store, *backup, options, replayed);
   if (!warning) return tl::unexpected(warning.error());
   if (!warning->empty()) unpacked->warning += (unpacked->warning.empty() ? "" : "; ") + *warning;
   const bool own = unpacked->snapshot.state.source_cluster.value == cluster->cluster;
@@ -193,7 +204,15 @@ Outcome<RestoredPrefix> restore_prefix(client::Client& to, const PrefixRestoreOp
           ? backup->revision() + *options.revision_bump
           : history::bumped_revision(backup->revision(), platform::posix::PosixClock().wall());
   PrefixFence fence(to, options.prefix, new_fencing_token() | auth::hiding_token_bits);
-  const auto held = fence.begin_restore(options.existing, own ? 0 : bumped);
+  // Safety: an unfinished copy must not replace live keys.
+  const bool unproven = unpacked->snapshot.state.lacks_fences && !options.forces;
+  if (unproven && cluster->of(options.prefix).state == auth::Fence::State::restoring)
+    return tl::unexpected(needs_force(options.prefix, backup->revision()));
+  const auto held =
+      fence.begin_restore(unproven ? ExistingKeys::refuse : options.existing, own ? 0 : bumped);
+  if (!held && options.existing == ExistingKeys::replace &&
+      held.error().reason == Reason::prefix_not_empty)
+    return tl::unexpected(needs_force(options.prefix, backup->revision()));
   if (!held) return tl::unexpected(held.error());
   const auto written = write_prefix(*backup, to, *held, options.meter);
   auto opened = written.and_then([&fence](const auto&) { return fence.lift(); });

@@ -24,6 +24,7 @@ struct PrefixRestoreOptions {
   std::optional<std::int64_t> revision_bump{};  // unset: by the clock
   std::stop_token stop{};                       // removes the temporary folder
   Meter meter{};
+  bool forces = false;  // replaces keys although the backup's prefix may be incomplete
 };
 struct RestoredPrefix {
   backup::RestoredBackup backup;

@@ -168,8 +168,8 @@ Result<void> take_policies(const snapshot::ChangesHead& head, const JournalRepla
     const auth::Settings& settings = next->settings;
     const bool in_time =
         std::pair(settings.changed_at, seen.unix_ms) <= std::pair(target.revision, target.until_ms);
-    // A cluster that was copied anew is sampled in another history, so the journal goes first. But
-    // it may have been read later than the sample.
+    // After a base copy, samples are of another timeline, so the journal takes precedence. But it
+    // may have been read later than the sample.
     const bool needed = !head.journal.complete || source.lacks_journal ||
                         source.journal->ends_in_gap() || source.report.logs_skipped ||
                         settings.changed_at == target.revision;
@@ -407,13 +407,12 @@ Result<Restored> restore_to_empty(FileSystem& files, Entropy& entropy,
   if (Result<void> saved = identities.save(identity); !saved) {
     return tl::unexpected<Error>(saved.error());
   }
-  // Without the role root, older releases archive neither users nor a state file.
-  const bool unprivileged =
-      source.lacks_journal && source.report.enabled && request.later_fences.empty();
-  return Restored{identity.cluster, identity.self,
-                  manifest->id,     *revision,
-                  source.reached,   source.report,
-                  source.cluster,   unprivileged || source.journal->ends_in_gap()};
+  const bool sampled = source.lacks_journal && !request.changes.empty();
+  // The state file may be older than the target, and a login without the role root writes none.
+  const bool unknown = sampled && request.later_fences.empty();
+  const bool in_gap = unknown || source.journal->ends_in_gap();
+  return Restored{identity.cluster, identity.self,  manifest->id, *revision,        source.reached,
+                  source.report,    source.cluster, in_gap,       in_gap && sampled};
 }
 
 // Possible errors: as restore(), of the file.

@@ -87,6 +87,7 @@ struct Restored {
   RestoredAuth auth{};
   ClusterId source_cluster{};   // 0: an etcd
   bool in_journal_gap = false;  // so leases, users and fences may differ from those of that moment
+  bool lacks_fences = false;    // and not even an incomplete prefix is sure to be fenced
 };
 
 struct RestoreFailure {
