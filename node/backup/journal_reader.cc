@@ -54,6 +54,8 @@ Outcome<kv::Revision> JournalReader::pull(kv::Revision position) {
   }
   read_ = {answer->journal_index(), source.revision};
   timelines_ = source.timelines;
+  // Safety: after a base copy, the revisions below the compaction are of another history.
+  if (source.compact_revision > position) return position;
   return std::min(batch->through, history::next_failover(timelines_, position));
 }
 
