@@ -11,12 +11,12 @@ import re
 import threading
 import time
 
-import processes
 from apiserver_test import OBJECTS, Client, Watcher, api_server, compare
 from aspenctl import Running, expect, newest_etcdctl
 from auth_client import User, prefix
 from cluster import Cluster, http_get, wait_until
 from ports import free_ports
+import processes
 from sites import demote, follow, promote, wait_caught_up
 from verdict import must, run_main, skip_without
 
