@@ -12,6 +12,8 @@ from sites import demote, follow, promote, status, wait_caught_up
 from standby_location_test import restored_keys, wait_archived, wait_backups
 from verdict import must, run_cases, run_main, told
 
+CHEAP = ["--bcrypt-cost", "4"]
+
 
 def primary_page(cluster):
     pages = {http_get(at, "/primary") for at in (cluster.client[0], cluster.http[0])}
@@ -68,7 +70,7 @@ def a_cluster_that_begins_as_a_standby_never_takes_a_write():
 
 
 def the_role_shows_without_rights():
-    with Cluster.formed(1) as one, Cluster.formed(1) as two:
+    with Cluster.formed(1, flags=CHEAP) as one, Cluster.formed(1, flags=CHEAP) as two:
         tenant, login = enable_auth(one).add_tenant("shop"), root_login(one)
         expect(primary_page(one), (200, "primary\n"), "before")
         switch_over(one, two, *login)
@@ -80,7 +82,7 @@ def the_role_shows_without_rights():
 
 
 def tokens_are_withdrawn_while_the_follower_is_down():
-    with Cluster.formed(1) as one, Cluster.formed(1) as two:
+    with Cluster.formed(1, flags=CHEAP) as one, Cluster.formed(1, flags=CHEAP) as two:
         root, login = enable_auth(one), root_login(one)
 
         def replicate():
