@@ -1,10 +1,13 @@
 #include "node/replication/prefix/prefix_restore.h"
 
+#include <algorithm>
 #include <chrono>
 #include <set>
 #include <utility>
 
+#include "node/auth/codec.h"
 #include "node/backup/cluster_calls.h"
+#include "node/backup/pull.h"
 #include "node/backup/scratch.h"
 #include "node/base/key_prefix.h"
 #include "node/base/printable.h"
@@ -169,6 +172,23 @@ Outcome<std::string> check_backup_fences(const StateView& view, const kv::Snapsh
   return warning;
 }
 
+// Asks the backup's own cluster, which is at revision `now`. A restore or move that was unfinished
+// at `revision` still has its fence there, or has left a later floor until that is compacted.
+bool was_complete(client::Client& cluster, const std::string& prefix, kv::Revision revision,
+                  kv::Revision now) {
+  const auto batch = backup::pull_from(cluster, {.after = now, .sync = true});
+  if (!batch || !batch->sync.present || batch->source.compact_revision > revision) return false;
+  if (batch->sync.fences.empty()) return true;
+  const auto all = auth::decode<auth::Fences>(batch->sync.fences);
+  const auto overlaps = [&prefix](const auto& each) {
+    return each.prefix.starts_with(prefix) || prefix.starts_with(each.prefix);
+  };
+  return all && std::ranges::none_of(all->fences, overlaps) &&
+         std::ranges::none_of(all->floors, [&](const auth::PrefixFloor& floor) {
+           return overlaps(floor) && floor.revision > revision;
+         });
+}
+
 Failure needs_force(const std::string& prefix, std::int64_t revision) {
   return refusal("change logs from before 0.5.0 do not record whether a restore or move of " +
                  printable(prefix) + " was unfinished at revision " + std::to_string(revision) +
@@ -205,7 +225,9 @@ Outcome<RestoredPrefix> restore_prefix(client::Client& to, const PrefixRestoreOp
           : history::bumped_revision(backup->revision(), platform::posix::PosixClock().wall());
   PrefixFence fence(to, options.prefix, new_fencing_token() | auth::hiding_token_bits);
   // Safety: an unfinished copy must not replace live keys.
-  const bool unproven = unpacked->snapshot.state.lacks_fences && !options.forces;
+  const bool unproven =
+      unpacked->snapshot.state.lacks_fences && !options.forces &&
+      !(own && was_complete(to, options.prefix, backup->revision(), cluster->revision));
   if (unproven && cluster->of(options.prefix).state == auth::Fence::State::restoring)
     return tl::unexpected(needs_force(options.prefix, backup->revision()));
   const auto held =
