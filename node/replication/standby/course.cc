@@ -21,6 +21,9 @@ Course replacement(const StandbyFacts& own, const kv::SourceState& source, const
     return {refuse, why + ". Its revision " + std::to_string(own.revision) +
                         " is not below the source's: create a new cluster for the standby"};
   }
+  // Safety: a watch may resume at the compacted revision itself, and would join two histories.
+  if (own.replaces && own.revision > kv::revision_initial && source.revision == own.revision + 1)
+    return {wait, "a base copy must be two revisions ahead: waiting for a write to the source"};
   if (own.replaces) return {copy};
   return {refuse, why +
                       ". To discard its data, save it with `aspenctl snapshot save`, and add "
