@@ -164,7 +164,7 @@ Outcome<std::string> check_backup_fences(const StateView& view, const kv::Snapsh
     if (!replayed || auth::is_hidden(fence))
       return client::refused(warning +
                              ": choose another backup or recovery target. Nothing was changed");
-    if (options.existing == ExistingKeys::replace && !options.forces)
+    if (!options.forces)
       return client::refused(
           warning +
           ". If that had finished by the recovery target, add --force. Nothing was changed");
