@@ -8,6 +8,7 @@
 
 #include "node/backup/location.h"
 #include "node/backup/log_chain.h"
+#include "node/backup/state_file.h"
 #include "node/base/assert.h"
 #include "node/platform/posix/clock.h"
 
@@ -104,7 +105,8 @@ Outcome<CreatedBackup> finish_backup(Location& location, const std::string& name
 Outcome<bool> plan_restore(RestorePlanner& planner, const StoredBackup& backup,
                            const RestorePoint& point, data_directory::RestoreRequest& request) {
   auto leads = planner.plan(backup, point, request);
-  const bool none = leads ? !*leads : leads.error().code == Code::invalid_argument;
+  const bool none =
+      leads ? !*leads && point.timeline == 0 : leads.error().code == Code::invalid_argument;
   if (!none || !point.until || *point.until != backup_time(backup.name)) return leads;
   request.changes.clear();
   request.last_log.clear();
@@ -181,7 +183,9 @@ Outcome<std::string> check_choice(Location& location, const std::string& name, C
 std::string promotion_warning(const Timelines& timelines, const data_directory::Restored& restored,
                               const RestorePoint& point) {
   for (std::size_t next = timelines.size(); next-- > 1;) {
-    if (timelines[next].cluster == restored.source_cluster) break;
+    const bool reached =
+        restored.source_revision >= std::min(timelines[next].after, timelines[next - 1].after + 1);
+    if (timelines[next].cluster == restored.source_cluster && reached) break;
     if (timelines[next - 1].cluster != restored.source_cluster) continue;
     const std::string promoted = "cluster " + to_hex(timelines[next].cluster.value) +
                                  " was promoted after revision " +
@@ -197,6 +201,16 @@ std::string promotion_warning(const Timelines& timelines, const data_directory::
     break;
   }
   return "";
+}
+
+// A standby's own location records no promotion of another cluster, but its state file does.
+Timelines known_timelines(Location& location, const StoredBackup& newest) {
+  const Timelines& recorded = location.primary().timelines;
+  const auto origin = location.origin_of(newest.name);
+  if (!origin) return recorded;
+  const auto state = read_state_file(location.store(), origin->cluster).value_or(std::nullopt);
+  return state && starts_with(state->source.timelines, recorded) ? state->source.timelines
+                                                                 : recorded;
 }
 
 std::string gap_warning(const data_directory::Restored& restored) {
@@ -263,9 +277,11 @@ Outcome<BackupList> list_backups(const std::string& where) {
     const auto until = changes_until(*location, planner, backup);
     const auto origin = location->origin_of(backup.name);
     list.backups.push_back({backup, until, origin ? std::optional(origin->cluster) : std::nullopt});
-    if (origin)
-      list.backups.back().timeline =
-          history::position_of(timelines, origin->cluster, origin->revision).timeline;
+    if (!origin) continue;
+    const history::Position at = history::position_of(timelines, origin->cluster, origin->revision);
+    // Past its end, a backup has lost writes, or is of a standby on a later timeline.
+    if (at.timeline > 0 && at.revision <= history::last_revision(timelines, at.timeline))
+      list.backups.back().timeline = at.timeline;
   }
   return list;
 }
@@ -289,7 +305,9 @@ Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::st
   Listing stored = location->stored();
   if (named) stored.backups.push_back({request.file});
   if (stored.backups.empty()) return tl::unexpected(refusal(where + ": no backup found"));
-  const Timelines& timelines = location->primary().timelines;
+  const Timelines timelines = point.timeline == 0
+                                  ? location->primary().timelines
+                                  : known_timelines(*location, stored.backups.back());
   if (const std::size_t newest = std::max<std::size_t>(timelines.size(), 1);
       point.timeline > newest) {
     return tl::unexpected(

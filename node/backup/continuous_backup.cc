@@ -301,7 +301,8 @@ Outcome<void> ContinuousBackup::run() {
     if (archived_ == position_) {
       options_.progress("the changes from revision " + std::to_string(reached + 1) + " to " +
                         std::to_string(archived_) +
-                        " are missing: they were compacted before they could be archived");
+                        " are missing: they were compacted before they could be archived" +
+                        (is_standby(history_.role) ? ", or a base copy skipped them" : ""));
     }
     // So that a restart resumes in the new chain.
     if (auto stored = flush(); !stored) return stored;

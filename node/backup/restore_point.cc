@@ -8,7 +8,9 @@
 #include "node/auth/fences.h"
 #include "node/backup/log_chain.h"
 #include "node/backup/state_file.h"
+#include "node/backup/unpacked_snapshot.h"
 #include "node/history/mutants.h"
+#include "node/kv/pull.h"
 #include "node/storage/snapshot/container.h"
 
 namespace aspen::backup {
@@ -33,13 +35,16 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
   request.spare_log.clear();
   request.later_logs.clear();
   request.last_revision = std::numeric_limits<std::int64_t>::max();
-  const bool anything_else =
-      point.until || point.revision > 0 || !stored_.changes.empty() || !timelines_.empty();
+  const bool anything_else = point.until || point.revision > 0 || point.timeline > 0 ||
+                             !stored_.changes.empty() || !timelines_.empty();
   if (!anything_else) return true;
   if (point.until && backup_time(backup.name) > *point.until) return false;
   const auto manifest = snapshot::read_container_manifest(store_.files(), request.file);
   if (!manifest) return tl::unexpected(store_.read_failure(request.file, manifest.error()));
-  const Path path = path_from(backup, {manifest->cluster, manifest->revision}, point);
+  const BackupOrigin origin{manifest->cluster, manifest->revision};
+  const auto start = timeline_of(request.file, origin, point);
+  if (!start) return tl::unexpected(start.error());
+  const Path path = path_from(backup, origin, *start, point);
   if (path.legs.empty()) return false;
   const LogChain& chain = path.chain;
   request.successors.clear();
@@ -53,6 +58,11 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
     request.last_revision = point.revision;
   } else if (chain.next) {
     return tl::unexpected(missing("the newest state", path));
+  } else if (point.timeline > 1 &&
+             (path.ends_in_failover || chain.reaches < timelines_[point.timeline - 1].after)) {
+    return tl::unexpected(missing("timeline " + std::to_string(point.timeline), path));
+  } else if (point.timeline > 0 && point.timeline < timelines_.size()) {
+    request.last_revision = chain.reaches;  // the last change log may have later users
   }
   if (request.last_revision < manifest->revision) return false;
   if (point.revision > chain.reaches) {
@@ -82,16 +92,36 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
   return true;
 }
 
-RestorePlanner::Path RestorePlanner::legs_from(const BackupOrigin& origin,
+// A standby's backup is on the timeline of another cluster, which only its content tells.
+Outcome<std::size_t> RestorePlanner::timeline_of(const std::string& file,
+                                                 const BackupOrigin& origin,
+                                                 const RestorePoint& point) {
+  std::size_t timeline = history::position_of(timelines_, origin.cluster, origin.revision).timeline;
+  if (point.timeline == 0) return timeline;
+  if (timeline <= point.timeline) {
+    UnpackedSnapshot unpacked(store_, file, {});
+    if (auto read = unpacked.read(store_, file); !read) return tl::unexpected(read.error());
+    const auto batch =
+        kv::pull(unpacked.state().view(), {.after = kv::revision_initial, .self = origin.cluster});
+    if (!batch) return tl::unexpected(file_failure(file, batch.error()));
+    const Timelines& own = batch->source.timelines;
+    if (timelines_.empty() ? own.size() == 1 : own.front() != timelines_.front()) return 0;
+    timeline = starts_with(timelines_, own) ? own.size() : timelines_.size() + 1;
+  }
+  if (timeline > point.timeline) later_backups_[origin.cluster] = origin.revision;
+  return timeline;
+}
+
+RestorePlanner::Path RestorePlanner::legs_from(const BackupOrigin& origin, std::size_t start,
                                                const RestorePoint& point) {
-  const history::Position start = history::position_of(timelines_, origin.cluster, origin.revision);
+  if (start > timelines_.size()) return {};
   if (point.until && mutant_active(history::Mutant::demoted_vouches)) return {{{{origin.cluster}}}};
-  if (start.timeline == 0) return {{{{origin.cluster}, demotion_ms_of(origin.cluster)}}};
+  if (start == 0) return {{{{origin.cluster}, demotion_ms_of(origin.cluster)}}};
   std::size_t chosen = point.timeline;
   if (chosen == 0)
     chosen = history::position_of(timelines_, point.cluster, history::open_end).timeline;
   if (chosen == 0) chosen = timelines_.size();
-  const history::Span span = history::span_of(timelines_, start.timeline);
+  const history::Span span = history::span_of(timelines_, start);
   Path path;
   for (std::size_t timeline = span.first; timeline <= chosen; ++timeline) {
     Leg leg{timelines_[timeline - 1]};
@@ -158,9 +188,9 @@ void RestorePlanner::drop_lost_writes(Path& path, std::vector<ChangeLog>& logs) 
 }
 
 RestorePlanner::Path RestorePlanner::path_from(const StoredBackup& backup,
-                                               const BackupOrigin& origin,
+                                               const BackupOrigin& origin, std::size_t start,
                                                const RestorePoint& point) {
-  Path path = legs_from(origin, point);
+  Path path = legs_from(origin, start, point);
   std::set<std::string> own;
   for (const ChangeLog& log : own_logs(backup, origin)) own.insert(log.name);
   std::vector<ChangeLog> logs = stored_.changes;
@@ -178,11 +208,18 @@ RestorePlanner::Path RestorePlanner::path_from(const StoredBackup& backup,
     return log.after > path.end ||
            !(own.contains(log.name) || std::ranges::any_of(path.legs, wrote));
   });
-  if (!path.legs.empty()) drop_lost_writes(path, logs);
+  if (path.legs.empty()) return path;
+  drop_lost_writes(path, logs);
   LogChain& chain = path.chain = chain_from(origin.revision, logs);
   chain.reaches = std::min(chain.reaches, path.end);
   // Release 0.3.0 put no id into the names of a copy's change logs.
   if (shared_ && path.legs.size() == 1 && chain.next && is_foreign(*chain.next, origin.cluster))
+    chain.next.reset();
+  // A gap before a later timeline is the base copy with which an old primary rejoined.
+  const auto later = later_backups_.find(origin.cluster);
+  if (chain.next && later != later_backups_.end() && path.end == history::open_end &&
+      chain_from(chain.next->after, logs).reaches >= later->second &&
+      chain.reaches >= history::next_failover(timelines_, path.legs.back().timeline.after))
     chain.next.reset();
   return path;
 }
@@ -214,7 +251,8 @@ std::int64_t RestorePlanner::demotion_ms_of(ClusterId cluster) {
 
 std::optional<UnixSeconds> RestorePlanner::restorable_until(const StoredBackup& backup,
                                                             const BackupOrigin& origin) {
-  return vouched_until(path_from(backup, origin, {}));
+  const history::Position start = history::position_of(timelines_, origin.cluster, origin.revision);
+  return vouched_until(path_from(backup, origin, start.timeline, {}));
 }
 
 std::optional<UnixSeconds> RestorePlanner::vouched_until(const Path& path) {

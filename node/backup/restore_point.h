@@ -65,9 +65,14 @@ class RestorePlanner {
   // Null if there is none.
   [[nodiscard]] const ChangeLog* bump_of(const Timeline& failover);
   void drop_lost_writes(Path& path, std::vector<ChangeLog>& logs);
-  [[nodiscard]] Path legs_from(const BackupOrigin& origin, const RestorePoint& point);
-  [[nodiscard]] Path path_from(const StoredBackup& backup, const BackupOrigin& origin,
+  // 0: the backup shares no history with `timelines_`. Above their count: it has left them.
+  [[nodiscard]] Outcome<std::size_t> timeline_of(const std::string& file,
+                                                 const BackupOrigin& origin,
+                                                 const RestorePoint& point);
+  [[nodiscard]] Path legs_from(const BackupOrigin& origin, std::size_t start,
                                const RestorePoint& point);
+  [[nodiscard]] Path path_from(const StoredBackup& backup, const BackupOrigin& origin,
+                               std::size_t start, const RestorePoint& point);
   [[nodiscard]] std::vector<ChangeLog> own_logs(const StoredBackup& backup,
                                                 const BackupOrigin& origin);
   [[nodiscard]] bool is_foreign(const ChangeLog& log, ClusterId cluster);
@@ -87,6 +92,8 @@ class RestorePlanner {
   std::string warning_;
   std::map<ClusterId, bool> writes_unnamed_;
   std::map<ClusterId, std::int64_t> demotions_ms_;
+  // The revision of each cluster's oldest backup so far that is past the chosen timeline.
+  std::map<ClusterId, std::int64_t> later_backups_;
 };
 
 }  // namespace aspen::backup

@@ -178,8 +178,43 @@ def the_old_timeline_has_the_writes_that_a_failover_lost():
                                "--timeline", "2", "--revision", "3"), 1, "--timeline")
 
 
+def timelines_stay_apart_in_the_locations_of_standbys():
+    with Cluster.formed(1) as one, Cluster.formed(1) as two:
+        east, west = os.path.join(one.dir, "backups"), os.path.join(two.dir, "backups")
+        User(one.client[0]).put("kept")
+        with follow(two, one) as follower:
+            wait_caught_up(follower, two, one)
+        with follow_into(one.endpoints(), east) as old, follow_into(two.endpoints(), west) as new:
+            wait_backups(old, east, 1)
+            wait_backups(new, west, 1)
+            User(one.client[0]).put("lost")
+            wait_archived(old, one)
+            ask(two.endpoints(), "standby", "promote", "--force")
+            User(two.client[0]).must("auth/role/add", name="new")
+            demote(one)
+            with follow(one, two, "--replace-revision", str(status(one)["revision"])) as follower:
+                wait_backups(old, east, 2)
+                User(two.client[0]).put("new")
+                wait_caught_up(follower, one, two)
+                wait_archived(old, one)
+                expect(restored_keys(east, "--timeline", "1"), {coded("kept"), coded("lost")}, 1)
+                promote(one, demote(two))
+            User(one.client[0]).put("back")
+            wait_archived(old, one)
+            wait_archived(new, two)
+        for place, timeline, keys in ((east, "1", "kept lost"), (east, "2", "kept new"),
+                                      (east, "3", "kept new back"), (west, "1", "kept")):
+            expect(restored_keys(place, "--timeline", timeline),
+                   set(map(coded, keys.split())), keys)
+        with Cluster(1) as copy:
+            must(copy.aspenctl("backup", "restore", east, *copy.restore_flags(0), "--timeline=1"))
+            copy.start_ready(0)
+            expect(User(copy.client[0]).must("auth/role/list").get("roles", []), [], "the roles")
+
+
 def main():
-    run_cases((a_cluster_that_begins_as_a_standby_never_takes_a_write,
+    run_cases((timelines_stay_apart_in_the_locations_of_standbys,
+               a_cluster_that_begins_as_a_standby_never_takes_a_write,
                the_role_shows_without_rights, tokens_are_withdrawn_while_the_follower_is_down,
                a_watch_follows_the_primary, a_standby_of_a_demoted_cluster_lags,
                only_the_primary_vouches_for_a_time,

@@ -88,6 +88,8 @@ const Version* check_restore(World& world, const backup::RestorePoint& point) {
     world.violate(equals_model, "it ends at another revision");
     return nullptr;
   }
+  if (point.timeline > 0 && version->timelines.size() > point.timeline)
+    world.violate(equals_model, "it ends on a later timeline");
   const auto store = data_directory::open_state(request.data_directory).value();
   world.model.check_keys(equals_model, *store, *version);
   world.count(state.in_journal_gap ? Event::restore_in_journal_gap : Event::restore);
