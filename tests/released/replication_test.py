@@ -130,10 +130,11 @@ def a_prefix_that_may_be_incomplete_replaces_no_keys():
         expect(ask(two.endpoints(), *restore, "/single/")["keys"], 1, "the keys")
 
         # The backup's own cluster knows, until the next restore or compaction.
+        expect(ask(one.endpoints(), *restore, "/single/")["written"], 0, "the written keys")
+        told(one.aspenctl(*restore, "/single/"), 1, "add --force")
         user.put("/batch/mistake")
         expect(ask(one.endpoints(), *restore, "/batch/")["deleted"], 1, "the deleted keys")
         told(one.aspenctl(*restore, "/"), 1, "add --force")
-        expect(ask(one.endpoints(), *restore, "/single/")["keys"], 1, "the keys")
         ask(one.endpoints(), "compact", str(ask(one.endpoints(), "standby", "status")["revision"]))
         told(one.aspenctl(*restore, "/batch/"), 1, "--force")
 

@@ -173,11 +173,11 @@ Outcome<std::string> check_backup_fences(const StateView& view, const kv::Snapsh
 }
 
 // Asks the backup's own cluster, which is at revision `now`. A restore or move that was unfinished
-// at `revision` still has its fence there, or has left a later floor until that is compacted.
+// at `revision` still has its fence there, or has left a floor, until that is compacted.
 bool was_complete(client::Client& cluster, const std::string& prefix, kv::Revision revision,
                   kv::Revision now) {
   const auto batch = backup::pull_from(cluster, {.after = now, .sync = true});
-  if (!batch || !batch->sync.present || batch->source.compact_revision > revision) return false;
+  if (!batch || !batch->sync.present || batch->source.compact_revision >= revision) return false;
   if (batch->sync.fences.empty()) return true;
   const auto all = auth::decode<auth::Fences>(batch->sync.fences);
   const auto overlaps = [&prefix](const auto& each) {
@@ -185,7 +185,7 @@ bool was_complete(client::Client& cluster, const std::string& prefix, kv::Revisi
   };
   return all && std::ranges::none_of(all->fences, overlaps) &&
          std::ranges::none_of(all->floors, [&](const auth::PrefixFloor& floor) {
-           return overlaps(floor) && floor.revision > revision;
+           return overlaps(floor) && floor.revision >= revision;
          });
 }
 
