@@ -213,6 +213,17 @@ Timelines known_timelines(Location& location, const StoredBackup& newest) {
                                                                  : recorded;
 }
 
+// 0 outside its writer's timeline: it has lost writes, or is a standby's.
+std::size_t listed_timeline(const Timelines& timelines, const StoredBackup& backup,
+                            const BackupOrigin& origin) {
+  const history::Position at = history::position_of(timelines, origin.cluster, origin.revision);
+  if (at.timeline == 0 || at.revision > history::last_revision(timelines, at.timeline)) return 0;
+  const Timeline& own = timelines[at.timeline - 1];
+  const bool early =
+      at.revision == own.after && backup_time(backup.name) < history::demotion_ms(own.nonce) / 1000;
+  return early ? 0 : at.timeline;
+}
+
 std::string gap_warning(const data_directory::Restored& restored) {
   if (!restored.in_journal_gap) return "";
   if (restored.lacks_fences) {
@@ -277,11 +288,7 @@ Outcome<BackupList> list_backups(const std::string& where) {
     const auto until = changes_until(*location, planner, backup);
     const auto origin = location->origin_of(backup.name);
     list.backups.push_back({backup, until, origin ? std::optional(origin->cluster) : std::nullopt});
-    if (!origin) continue;
-    const history::Position at = history::position_of(timelines, origin->cluster, origin->revision);
-    // Past its end, a backup has lost writes, or is of a standby on a later timeline.
-    if (at.timeline > 0 && at.revision <= history::last_revision(timelines, at.timeline))
-      list.backups.back().timeline = at.timeline;
+    if (origin) list.backups.back().timeline = listed_timeline(timelines, backup, *origin);
   }
   return list;
 }
@@ -343,6 +350,8 @@ Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::st
     if (last.code != Code::corrupt) break;
     damaged.push_back(each->name);
   }
+  if (last.code != Code::corrupt && !damaged.empty())
+    last.message += ". The newer backup " + damaged.back() + " is damaged";
   return tl::unexpected(last);
 }
 

@@ -51,6 +51,7 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
   for (const Leg& leg : path.legs) request.successors.push_back(leg.timeline.cluster);
   request.last_revision = path.end;
   request.lost_after = path.lost_after;
+  request.last_timeline = point.timeline < timelines_.size() ? point.timeline : 0;
   if (point.until) {
     if (const auto aimed = aim_at(*point.until, path, request); !aimed)
       return tl::unexpected(aimed.error());
@@ -58,10 +59,9 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
     request.last_revision = point.revision;
   } else if (chain.next) {
     return tl::unexpected(missing("the newest state", path));
-  } else if (point.timeline > 1 &&
-             (path.ends_in_failover || chain.reaches < timelines_[point.timeline - 1].after)) {
+  } else if (point.timeline > std::max<std::size_t>(*start, 1) && !enters(path, point.timeline)) {
     return tl::unexpected(missing("timeline " + std::to_string(point.timeline), path));
-  } else if (point.timeline > 0 && point.timeline < timelines_.size()) {
+  } else if (request.last_timeline > 0) {
     request.last_revision = chain.reaches;  // the last change log may have later users
   }
   if (request.last_revision < manifest->revision) return false;
@@ -92,13 +92,19 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
   return true;
 }
 
+bool RestorePlanner::enters(const Path& path, std::size_t timeline) const {
+  const std::int64_t first = timelines_[timeline - 1].after + 1;
+  return !path.ends_in_failover &&
+         path.chain.reaches >= std::min(first, history::last_revision(timelines_, timeline));
+}
+
 // A standby's backup is on the timeline of another cluster, which only its content tells.
 Outcome<std::size_t> RestorePlanner::timeline_of(const std::string& file,
                                                  const BackupOrigin& origin,
                                                  const RestorePoint& point) {
   std::size_t timeline = history::position_of(timelines_, origin.cluster, origin.revision).timeline;
   if (point.timeline == 0) return timeline;
-  if (timeline <= point.timeline) {
+  if (timeline <= point.timeline || origin.revision == timelines_[timeline - 1].after) {
     UnpackedSnapshot unpacked(store_, file, {});
     if (auto read = unpacked.read(store_, file); !read) return tl::unexpected(read.error());
     const auto batch =
@@ -114,7 +120,7 @@ Outcome<std::size_t> RestorePlanner::timeline_of(const std::string& file,
 
 RestorePlanner::Path RestorePlanner::legs_from(const BackupOrigin& origin, std::size_t start,
                                                const RestorePoint& point) {
-  if (start > timelines_.size()) return {};
+  if (start > timelines_.size() || (point.timeline > 0 && start > point.timeline)) return {};
   if (point.until && mutant_active(history::Mutant::demoted_vouches)) return {{{{origin.cluster}}}};
   if (start == 0) return {{{{origin.cluster}, demotion_ms_of(origin.cluster)}}};
   std::size_t chosen = point.timeline;

@@ -65,6 +65,7 @@ class RestorePlanner {
   // Null if there is none.
   [[nodiscard]] const ChangeLog* bump_of(const Timeline& failover);
   void drop_lost_writes(Path& path, std::vector<ChangeLog>& logs);
+  [[nodiscard]] bool enters(const Path& path, std::size_t timeline) const;
   // 0: the backup shares no history with `timelines_`. Above their count: it has left them.
   [[nodiscard]] Outcome<std::size_t> timeline_of(const std::string& file,
                                                  const BackupOrigin& origin,

@@ -199,6 +199,8 @@ def timelines_stay_apart_in_the_locations_of_standbys():
                 wait_archived(old, one)
                 expect(restored_keys(east, "--timeline", "1"), {coded("kept"), coded("lost")}, 1)
                 promote(one, demote(two))
+            User(one.client[0]).must("auth/role/add", name="back")
+            ask(one.endpoints(), "backup", "create", east)
             User(one.client[0]).put("back")
             wait_archived(old, one)
             wait_archived(new, two)
@@ -206,10 +208,12 @@ def timelines_stay_apart_in_the_locations_of_standbys():
                                       (east, "3", "kept new back"), (west, "1", "kept")):
             expect(restored_keys(place, "--timeline", timeline),
                    set(map(coded, keys.split())), keys)
-        with Cluster(1) as copy:
-            must(copy.aspenctl("backup", "restore", east, *copy.restore_flags(0), "--timeline=1"))
-            copy.start_ready(0)
-            expect(User(copy.client[0]).must("auth/role/list").get("roles", []), [], "the roles")
+        for timeline, roles in (("1", []), ("2", ["new"])):
+            with Cluster(1) as copy:
+                must(copy.aspenctl("backup", "restore", east, *copy.restore_flags(0),
+                                   "--timeline", timeline))
+                copy.start_ready(0)
+                expect(User(copy.client[0]).must("auth/role/list").get("roles", []), roles, "roles")
 
 
 def main():

@@ -57,7 +57,10 @@ Result<void> JournalReplay::take(ClusterId writer, std::string_view journal, con
   if (!entries) return tl::unexpected(entries.error());
   for (kv::JournalEntry& entry : *entries) {
     if (!is_new(writer, entry)) continue;
-    if (std::pair(entry.revision, entry.unix_ms) <= std::pair(target.revision, target.until_ms)) {
+    const bool later = target.timeline > 0 && entry.timeline > target.timeline &&
+                       entry.revision == target.revision;
+    if (!later &&
+        std::pair(entry.revision, entry.unix_ms) <= std::pair(target.revision, target.until_ms)) {
       writer_ = writer;
       if (auto applied = apply(entry); !applied) return applied;
       continue;

@@ -23,6 +23,7 @@ class JournalReplay {
   struct Target {
     kv::Revision revision = 0;
     std::int64_t until_ms = 0;  // for the entries of that very revision
+    std::size_t timeline = 0;   // likewise; 0: any
   };
 
   // `store` has a snapshot of `cluster`, and outlives the result. Possible errors of all calls:

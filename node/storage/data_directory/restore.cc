@@ -172,7 +172,7 @@ Result<void> take_policies(const snapshot::ChangesHead& head, const JournalRepla
     // may have been read later than the sample.
     const bool needed = !head.journal.complete || source.lacks_journal ||
                         source.journal->ends_in_gap() || source.report.logs_skipped ||
-                        settings.changed_at == target.revision;
+                        (settings.changed_at == target.revision && target.timeline == 0);
     if (in_time && needed) {
       source.journal->take(std::move(*next));
     } else if (settings.version() > source.later_policy.settings.version()) {
@@ -185,7 +185,7 @@ Result<void> take_policies(const snapshot::ChangesHead& head, const JournalRepla
 JournalReplay::Target target_in(const std::string& log, const RestoreRequest& request) {
   const auto lost = request.lost_after.find(log);
   if (lost == request.lost_after.end() || lost->second >= request.last_revision)
-    return {request.last_revision, request.until_ms};
+    return {request.last_revision, request.until_ms, request.last_timeline};
   return {lost->second, std::numeric_limits<std::int64_t>::max()};
 }
 

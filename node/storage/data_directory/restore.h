@@ -69,6 +69,8 @@ struct RestoreRequest {
   std::map<std::string, std::int64_t> lost_after{};
   std::string spare_log{};     // the one before `last_log`, in case that is damaged
   std::string later_fences{};  // an auth::Fences from after the target, for logs without a journal
+  // Two timelines share the revision of their switchover, but not its users. 0: any.
+  std::size_t last_timeline = 0;
 };
 
 struct RestoredAuth {

@@ -99,7 +99,11 @@ const Version* check_restore(World& world, const backup::RestorePoint& point) {
       *point.until != backup::backup_time(name))
     check_time(world, *version, static_cast<Time>(until) * second + millisecond,
                location.primary().timelines);
-  if (point.revision > 0 && !version->rest.empty() && !state.in_journal_gap &&
+  // The model has the leases and users before the next write, which may be on the next timeline.
+  const auto next = world.model.versions(0).upper_bound(point.revision);
+  const bool cut = point.timeline > 0 && (next == world.model.versions(0).end() ||
+                                          next->second.timelines.size() > point.timeline);
+  if (point.revision > 0 && !cut && !version->rest.empty() && !state.in_journal_gap &&
       is_archived_by_primaries(world, location, point.revision)) {
     world.count(Event::restore_of_leases_and_users);
     const std::string rest = observation_of(*store, {}).rest;
