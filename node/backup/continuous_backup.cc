@@ -434,7 +434,14 @@ Outcome<void> ContinuousBackup::publish_state() {
 Outcome<void> ContinuousBackup::admit_again() {
   const auto begun = steady_clock::now();
   if (begun < admit_at_) return {};
-  const auto promoted = location_.admit_again({cluster_options_, cluster_, position_, history_});
+  const auto admit = [this] {
+    return location_.admit_again({cluster_options_, cluster_, position_, history_});
+  };
+  auto promoted = admit();
+  if (!promoted && promoted.error().code == Code::wrong_cluster) {
+    note_role();  // `backup create` may have recorded this cluster's own promotion
+    promoted = admit();
+  }
   if (!promoted && promoted.error().code == Code::wrong_cluster)
     return tl::unexpected(promoted.error());
   const auto now = steady_clock::now();
