@@ -174,9 +174,8 @@ Sample ContinuousBackup::chain_start(const Sample& now) const {
   const bool continues = own.cluster == cluster_ && own.nonce != 0 &&
                          last.last >= history_.timelines.rbegin()[1].after;
   if (!continues) return now;
-  const std::int64_t demoted_ms = history::demotion_ms(own.nonce);
-  if (last.last >= own.after) return {cluster_, {demoted_ms, own.after}};
-  return {cluster_, {std::min(last.until * 1000, demoted_ms), last.last}};
+  // The time in a change log's name may be earlier than its last revision.
+  return {cluster_, {history::demotion_ms(own.nonce), std::min(last.last, own.after)}};
 }
 
 // False: a new log chain is needed.
