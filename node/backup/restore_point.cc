@@ -52,6 +52,7 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
   request.last_revision = path.end;
   request.lost_after = path.lost_after;
   request.last_timeline = point.timeline < timelines_.size() ? point.timeline : 0;
+  request.demoted_ms = request.last_timeline > 0 ? path.legs.back().until_ms : history::open_end;
   if (point.until) {
     if (const auto aimed = aim_at(*point.until, path, request); !aimed)
       return tl::unexpected(aimed.error());
@@ -63,6 +64,8 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
     return tl::unexpected(missing("timeline " + std::to_string(point.timeline), path));
   } else if (request.last_timeline > 0) {
     request.last_revision = chain.reaches;  // the last change log may have later users
+    if (path.end != history::open_end && vouched_until(path) < request.demoted_ms / 1000)
+      warning_ = "the backups end before the switchover, and may lack the timeline's last changes";
   }
   if (request.last_revision < manifest->revision) return false;
   if (point.revision > chain.reaches) {
@@ -93,9 +96,12 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
 }
 
 bool RestorePlanner::enters(const Path& path, std::size_t timeline) const {
-  const std::int64_t first = timelines_[timeline - 1].after + 1;
-  return !path.ends_in_failover &&
-         path.chain.reaches >= std::min(first, history::last_revision(timelines_, timeline));
+  const Timeline& wanted = timelines_[timeline - 1];
+  const LogChain& chain = path.chain;
+  if (path.ends_in_failover || chain.reaches < wanted.after) return false;
+  return chain.reaches > wanted.after ||
+         (!chain.files.empty() &&
+          newest(chain.files).until >= history::demotion_ms(wanted.nonce) / 1000);
 }
 
 // A standby's backup is on the timeline of another cluster, which only its content tells.

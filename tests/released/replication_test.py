@@ -120,8 +120,8 @@ def a_prefix_that_may_be_incomplete_replaces_no_keys():
         with archiving(one) as place:
             fill(user, "/batch/", 100)
             user.put("/single/key")
-        state, = pathlib.Path(place).glob("*state*")
-        state.unlink()
+        for state in pathlib.Path(place).glob("*state*"):
+            state.unlink()
         live.put("/batch/live")
         restore = ("prefix", "restore", "--from", place, "--replace")
         told(two.aspenctl(*restore, "/batch/"), 1, "incomplete", "--force", "Nothing was changed")
@@ -139,8 +139,28 @@ def a_prefix_that_may_be_incomplete_replaces_no_keys():
         told(one.aspenctl(*restore, "/batch/"), 1, "--force")
 
 
+def sampled_roles_end_with_their_timeline():
+    with Cluster.formed(1) as one, Cluster.formed(1) as two:
+        place = os.path.join(one.dir, "backups")
+        User(one.client[0]).put("old")
+        with released(one, "-o", "json", "backup", "follow", place, "--interval", "1") as archiver:
+            wait_backups(archiver, place, 1)
+            with follow(two, one) as follower:
+                wait_caught_up(follower, two, one)
+                promote(two, demote(one))
+            User(two.client[0]).must("auth/role/add", name="new")
+            with follow(one, two) as follower:
+                for key in ("new", "after the state file"):
+                    User(two.client[0]).put(key)
+                    wait_caught_up(follower, one, two)
+                    wait_archived(archiver, one)
+        with restored(place, 1, "--timeline") as copy:
+            expect(User(copy.client[0]).must("auth/role/list").get("roles", []), [], "the roles")
+
+
 def main():
-    run_cases((a_prefix_that_may_be_incomplete_replaces_no_keys,
+    run_cases((sampled_roles_end_with_their_timeline,
+               a_prefix_that_may_be_incomplete_replaces_no_keys,
                the_released_follower_reads_change_logs_with_a_journal,
                a_deleted_role_stays_deleted_when_continuous_backup_is_upgraded))
     for upgraded in (0, 1):

@@ -22,8 +22,9 @@ class JournalReplay {
  public:
   struct Target {
     kv::Revision revision = 0;
-    std::int64_t until_ms = 0;  // for the entries of that very revision
-    std::size_t timeline = 0;   // likewise; 0: any
+    std::int64_t until_ms = 0;            // for the entries of that very revision
+    std::size_t timeline = 0;             // likewise; 0: any
+    std::int64_t demoted_ms = INT64_MAX;  // stands in for `timeline`, which samples lack
   };
 
   // `store` has a snapshot of `cluster`, and outlives the result. Possible errors of all calls:

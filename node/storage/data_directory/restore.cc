@@ -166,13 +166,13 @@ Result<void> take_policies(const snapshot::ChangesHead& head, const JournalRepla
     Result<auth::Update> next = auth::decode<auth::Update>(seen.encoded);
     if (!next) return tl::unexpected<Error>(next.error());
     const auth::Settings& settings = next->settings;
-    const bool in_time =
-        std::pair(settings.changed_at, seen.unix_ms) <= std::pair(target.revision, target.until_ms);
+    const bool in_time = std::pair(settings.changed_at, seen.unix_ms) <=
+                         std::pair(target.revision, std::min(target.until_ms, target.demoted_ms));
     // After a base copy, samples are of another timeline, so the journal takes precedence. But it
     // may have been read later than the sample.
     const bool needed = !head.journal.complete || source.lacks_journal ||
                         source.journal->ends_in_gap() || source.report.logs_skipped ||
-                        (settings.changed_at == target.revision && target.timeline == 0);
+                        settings.changed_at == target.revision;
     if (in_time && needed) {
       source.journal->take(std::move(*next));
     } else if (settings.version() > source.later_policy.settings.version()) {
@@ -185,7 +185,7 @@ Result<void> take_policies(const snapshot::ChangesHead& head, const JournalRepla
 JournalReplay::Target target_in(const std::string& log, const RestoreRequest& request) {
   const auto lost = request.lost_after.find(log);
   if (lost == request.lost_after.end() || lost->second >= request.last_revision)
-    return {request.last_revision, request.until_ms, request.last_timeline};
+    return {request.last_revision, request.until_ms, request.last_timeline, request.demoted_ms};
   return {lost->second, std::numeric_limits<std::int64_t>::max()};
 }
 

@@ -71,6 +71,7 @@ struct RestoreRequest {
   std::string later_fences{};  // an auth::Fences from after the target, for logs without a journal
   // Two timelines share the revision of their switchover, but not its users. 0: any.
   std::size_t last_timeline = 0;
+  std::int64_t demoted_ms = std::numeric_limits<std::int64_t>::max();  // on `last_timeline`
 };
 
 struct RestoredAuth {
