@@ -58,6 +58,15 @@ Outcome<void> check_changes(const std::string& content) {
                                 read.error().what));
 }
 
+struct ChainStart {
+  std::int64_t after = 0;
+  snapshot::Sighting sample{};  // of no later revision
+};
+
+ChainStart start_at(const snapshot::Sighting& sample) {
+  return {sample.revision, sample};
+}
+
 class ContinuousBackup {
  public:
   ContinuousBackup(client::Client& client, const client::Options& cluster,
@@ -77,9 +86,9 @@ class ContinuousBackup {
  private:
   [[nodiscard]] Outcome<bool> resume_after(const ChangeLog& last, const Sample& now);
   [[nodiscard]] bool has_base(std::int64_t begin);
-  [[nodiscard]] Sample chain_start(const Sample& now) const;
+  [[nodiscard]] ChainStart chain_start(const Sample& now) const;
   [[nodiscard]] std::optional<Sample> failover_start();
-  void start_new_chain(const Sample& start, const Sample& now);
+  void start_new_chain(const ChainStart& start, const Sample& now);
   void start_log();
 
   // Until a stop request. False: the next revision was compacted, or follows a failover.
@@ -152,9 +161,9 @@ Outcome<void> ContinuousBackup::begin() {
   if (location_.is_shared()) name_suffix_ = cluster_;
   chain_ = logs_of(cluster_, location_.stored().changes);
   // After a switch back, the other primary's change logs know more than this cluster replicated.
-  const Sample start = chain_start(*now);
-  const bool superseded = !chain_.empty() && name_suffix_ && start.sighting != now->sighting &&
-                          start.sighting.revision > newest(chain_).last;
+  const ChainStart start = chain_start(*now);
+  const bool superseded = !chain_.empty() && name_suffix_ && start.sample != now->sighting &&
+                          start.after > newest(chain_).last;
   if (!chain_.empty() && !superseded) {
     const auto resumed = resume_after(newest(chain_), *now);
     if (!resumed) return tl::unexpected(resumed.error());
@@ -167,15 +176,21 @@ Outcome<void> ContinuousBackup::begin() {
 
 // After a switchover, the chain starts where that of the old primary ends, so that standbys that
 // follow the location find no gap.
-Sample ContinuousBackup::chain_start(const Sample& now) const {
-  if (history_.timelines.size() < 2 || location_.stored().changes.empty()) return now;
+ChainStart ContinuousBackup::chain_start(const Sample& now) const {
+  if (history_.timelines.size() < 2 || location_.stored().changes.empty())
+    return start_at(now.sighting);
   const Timeline& own = history_.timelines.back();
   const ChangeLog& last = newest(location_.stored().changes);
   const bool continues = own.cluster == cluster_ && own.nonce != 0 &&
                          last.last >= history_.timelines.rbegin()[1].after;
-  if (!continues) return now;
-  // The time in a change log's name may be earlier than its last revision.
-  return {cluster_, {history::demotion_ms(own.nonce), std::min(last.last, own.after)}};
+  if (!continues) return start_at(now.sighting);
+  const std::int64_t demoted_ms = history::demotion_ms(own.nonce);
+  if (last.last >= own.after) return start_at({demoted_ms, own.after});
+  // A change log's last sample may be older than its last revision.
+  const auto file = snapshot::ChangesFile::read(store_.files(), store_.path_of(last.name));
+  if (!file || file->head().sightings.empty()) return start_at(now.sighting);
+  const snapshot::Sighting& sample = file->head().sightings.back();
+  return {last.last, {std::min(sample.unix_ms, demoted_ms), sample.revision}};
 }
 
 // False: a new log chain is needed.
@@ -252,11 +267,11 @@ std::optional<Sample> ContinuousBackup::failover_start() {
 
 // The backup is taken later, so it has the revision from which the changes are kept. After a
 // failover, the first change log spans the revision bump, and so joins the old primary's chain.
-void ContinuousBackup::start_new_chain(const Sample& start, const Sample& now) {
+void ContinuousBackup::start_new_chain(const ChainStart& start, const Sample& now) {
   ASPEN_ASSERT(now.cluster == cluster_);
   const std::optional<Sample> failover = failover_start();
-  const snapshot::Sighting first = failover.value_or(start).sighting;
-  position_ = first.revision;
+  const snapshot::Sighting first = failover ? failover->sighting : start.sample;
+  position_ = failover ? first.revision : start.after;
   archived_ = failover ? history_.timelines.back().after : position_;
   if (!failover) journal_.emplace(client_, cluster_, position_);
   policy_settings_ = {};  // the cluster may have another history
@@ -296,7 +311,7 @@ Outcome<void> ContinuousBackup::run() {
     }
     note_role();
     const std::int64_t reached = archived_;
-    start_new_chain(*now, *now);
+    start_new_chain(start_at(now->sighting), *now);
     if (archived_ == position_) {
       options_.progress("the changes from revision " + std::to_string(reached + 1) + " to " +
                         std::to_string(archived_) +
