@@ -16,17 +16,19 @@ namespace {
 // A server of 0.4.0 would add a constant. Pauses the follower, and updates `status`.
 Outcome<std::int64_t> choose_bump(client::Client& standby, v1::StandbyStatus& status) {
   const platform::posix::PosixClock clock;
-  if (status.role() == v1::CLUSTER_ROLE_STANDBY || status.role() == v1::CLUSTER_ROLE_DEMOTED) {
-    v1::FollowRequest pause;
-    pause.set_session(history::failover_session(clock.wall().ns));
-    pause.set_source(status.source());
-    pause.set_timeline(static_cast<std::uint64_t>(status.timelines_size()));
-    auto paused = standby.follow(pause);
-    if (paused) {
-      status = std::move(*paused);
-    } else if (client::may_pass(paused.error())) {  // the promotion reports the other errors
-      return tl::unexpected(paused.error());
-    }
+  // Without a pause the revision may jump. The server then chooses the bump, or refuses.
+  constexpr std::int64_t servers_default = 0;
+  if (status.role() != v1::CLUSTER_ROLE_STANDBY && status.role() != v1::CLUSTER_ROLE_DEMOTED)
+    return servers_default;
+  v1::FollowRequest pause;
+  pause.set_session(history::failover_session(clock.wall().ns));
+  pause.set_source(status.source());
+  pause.set_timeline(static_cast<std::uint64_t>(status.timelines_size()));
+  auto paused = standby.follow(pause);
+  if (paused) {
+    status = std::move(*paused);
+  } else if (client::may_pass(paused.error())) {  // the promotion reports the other errors
+    return tl::unexpected(paused.error());
   }
   const std::int64_t revision = status.header().revision();
   const std::int64_t known = revision + status.lag_revisions();

@@ -26,5 +26,7 @@ aspen_script_test(sim_sites_test LABEL sim TIMEOUT 1800 NEEDS aspen-sim-sites
                           $<TARGET_FILE:aspen-sim-sites>)
 aspen_script_test(sim_sites_base_copy_test LABEL sim NEEDS aspen-sim-sites
                   COMMAND $<TARGET_FILE:aspen-sim-sites> run --seed 585)
+aspen_script_test(sim_sites_failover_in_copy_test LABEL sim NEEDS aspen-sim-sites
+                  COMMAND $<TARGET_FILE:aspen-sim-sites> run --seed 607)
 aspen_script_test(sim_sites_mutants_test LABEL mutations EXTENDED NEEDS aspen-sim-sites
                   COMMAND $<TARGET_FILE:aspen-sim-sites> mutants --seeds 1000)
