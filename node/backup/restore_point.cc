@@ -65,7 +65,8 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
   } else if (request.last_timeline > 0) {
     request.last_revision = chain.reaches;  // the last change log may have later users
     if (path.end != history::open_end && vouched_until(path) < request.demoted_ms / 1000)
-      warning_ = "the backups end before the switchover, and may lack the timeline's last changes";
+      warning_ = "this timeline's backups end before its switchover at revision " +
+                 std::to_string(path.end) + ", and may lack its last changes";
   }
   if (request.last_revision < manifest->revision) return false;
   if (point.revision > chain.reaches) {
@@ -306,7 +307,11 @@ Outcome<void> RestorePlanner::aim_at(UnixSeconds time, const Path& along,
     return log.until >= time &&
            (along.legs.size() == 1 || is_written_by(leg->timeline.cluster, log));
   });
-  if (file == along.chain.files.end()) return tl::unexpected(missing(time_text(time), along));
+  if (file == along.chain.files.end()) {
+    Failure failure = missing(time_text(time), along);
+    if (vouched_until(along) > time) failure.message += ", except for this gap before a promotion";
+    return tl::unexpected(std::move(failure));
+  }
   const std::string path = store_.path_of(file->name);
   const auto changes = snapshot::ChangesFile::read(store_.files(), path);
   if (!changes) {
