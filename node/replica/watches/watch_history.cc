@@ -38,7 +38,7 @@ bool Watches::is_foreign(Revision start, Revision newest) const {
   return !changes->valid() && changes->status().has_value();
 }
 
-// For watches that waited for a future revision when the cluster bumped.
+// For watches that waited for a future revision when the cluster bumped or jumped.
 void Watches::cancel_skipped(const kv::History& history, Revision newest) {
   const auto events = kv::events_of(history);
   const Revision end =

@@ -347,7 +347,9 @@ Result<void> Watches::changed(kv::History&& history, Revision revision, Revision
     recent_.clear();
     recent_bytes_ = 0;
   }
-  if (compacted_ > revision_ + 2) cancel_skipped(history, revision);
+  constexpr Revision jump_min = 1024;  // spares ordinary batches a walk over all watches
+  if (compacted_ > revision_ + 2 || revision - revision_ > jump_min)
+    cancel_skipped(history, revision);
   revision_ = revision;
   if (history.empty()) return {};
   ASPEN_ASSERT(history.last == revision);

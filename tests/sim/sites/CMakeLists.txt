@@ -24,9 +24,10 @@ target_link_options(aspen-sim-sites PRIVATE ${wrapped})
 aspen_script_test(sim_sites_test LABEL sim TIMEOUT 1800 NEEDS aspen-sim-sites
                   COMMAND sh -c "\"$0\" run --seeds \"\${ASPEN_SIM_SEEDS:-200}\""
                           $<TARGET_FILE:aspen-sim-sites>)
-aspen_script_test(sim_sites_base_copy_test LABEL sim NEEDS aspen-sim-sites
-                  COMMAND $<TARGET_FILE:aspen-sim-sites> run --seed 585)
-aspen_script_test(sim_sites_failover_in_copy_test LABEL sim NEEDS aspen-sim-sites
-                  COMMAND $<TARGET_FILE:aspen-sim-sites> run --seed 607)
+# A base copy under continuous backup, a failover as a base copy ends, a watch inside a jump.
+foreach(seed 585 607 1779)
+  aspen_script_test(sim_sites_seed_${seed}_test LABEL sim NEEDS aspen-sim-sites
+                    COMMAND $<TARGET_FILE:aspen-sim-sites> run --seed ${seed})
+endforeach()
 aspen_script_test(sim_sites_mutants_test LABEL mutations EXTENDED NEEDS aspen-sim-sites
                   COMMAND $<TARGET_FILE:aspen-sim-sites> mutants --seeds 1000)
