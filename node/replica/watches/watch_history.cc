@@ -43,9 +43,11 @@ void Watches::cancel_skipped(const kv::History& history, Revision newest) {
   const auto events = kv::events_of(history);
   const Revision end =
       events && !events->empty() ? std::min(events->front().meta.mod, compacted_) : compacted_;
+  awaited_ = INT64_MAX;
   for (const auto& [id, stream] : streams_) {
     for (auto at = stream->watches.begin(); at != stream->watches.end();) {
       Watch& watch = *(at++)->second;
+      if (watch.next > newest + 1) awaited_ = std::min(awaited_, watch.next);
       if (watch.next > revision_ + 1 && (watch.next < end || is_foreign(watch.next, newest)))
         cancel_compacted(watch, compacted_);
     }

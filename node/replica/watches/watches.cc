@@ -184,6 +184,7 @@ void Watches::create(StreamId id, WatchSpec&& spec, Instant now) {
   if ((past && spec.start_revision < compacted_) || is_foreign(spec.start_revision, revision_))
     return cancel_compacted(placed, compacted_);
   if (past) fall_behind(placed, spec.start_revision);
+  if (spec.start_revision > revision_ + 1) awaited_ = std::min(awaited_, spec.start_revision);
 }
 
 void Watches::remove(Stream& stream, std::map<WatchId, std::unique_ptr<Watch>>::iterator at) {
@@ -347,9 +348,7 @@ Result<void> Watches::changed(kv::History&& history, Revision revision, Revision
     recent_.clear();
     recent_bytes_ = 0;
   }
-  constexpr Revision jump_min = 1024;  // spares ordinary batches a walk over all watches
-  if (compacted_ > revision_ + 2 || revision - revision_ > jump_min)
-    cancel_skipped(history, revision);
+  if (compacted_ > revision_ + 2 || revision >= awaited_) cancel_skipped(history, revision);
   revision_ = revision;
   if (history.empty()) return {};
   ASPEN_ASSERT(history.last == revision);

@@ -210,6 +210,7 @@ class Watches {
 
   Revision revision_ = 0;  // told to all that keep up
   Revision compacted_ = 0;
+  Revision awaited_ = INT64_MAX;  // no watch waits for a lower future revision
   Term term_;
   std::deque<std::shared_ptr<const kv::History>> recent_;  // without gaps, up to revision_
   std::size_t recent_bytes_ = 0;

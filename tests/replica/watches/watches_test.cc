@@ -461,6 +461,12 @@ TEST_F(WatchesTest, AWatchFromAReplacedPrimaryThatHasJumpedIsCanceled) {
   for (const kv::Revision own : {bumped, bumped + 2, jumped, jumped + 1, jumped + 1000})
     watch(all(own));
   EXPECT_EQ(canceled(), 0);
+  watch(all(jumped + 10));
+  watch(all(jumped + 30));
+  for (const kv::Revision next : {jumped + 20, jumped + 40}) {
+    write(kv::FenceRequest{.fence = {"/" + std::to_string(next)}, .revision_min = next});
+    EXPECT_EQ(canceled(), 1) << "it was waiting inside a short jump";
+  }
 }
 
 }  // namespace
