@@ -139,6 +139,19 @@ def a_prefix_that_may_be_incomplete_replaces_no_keys():
         told(one.aspenctl(*restore, "/batch/"), 1, "--force")
 
 
+def a_move_that_the_base_backup_caught_needs_force():
+    with released_site() as one, released_site() as two, Cluster.formed(1) as empty:
+        fill(User(one.client[0]), "/a/", 20_000)
+        move = ("prefix", "move", "/a/", "--to", two.endpoints())
+        with released(one, *move) as moving:
+            moving.wait_for(lambda _: fences(two), "the copy has begun")
+        with archiving(two) as place, released(one, *move) as moving:
+            expect(moving.wait(), 0, moving.errors())
+        restore = ("prefix", "restore", "/a/", "--from", place)
+        told(empty.aspenctl(*restore), 1, "moved in", "add --force", "Nothing was changed")
+        expect(ask(empty.endpoints(), *restore, "--force")["keys"], 20_000, "the keys")
+
+
 def sampled_roles_end_with_their_timeline():
     with Cluster.formed(1) as one, Cluster.formed(1) as two:
         place = os.path.join(one.dir, "backups")
@@ -160,6 +173,7 @@ def sampled_roles_end_with_their_timeline():
 
 def main():
     run_cases((sampled_roles_end_with_their_timeline,
+               a_move_that_the_base_backup_caught_needs_force,
                a_prefix_that_may_be_incomplete_replaces_no_keys,
                the_released_follower_reads_change_logs_with_a_journal,
                a_deleted_role_stays_deleted_when_continuous_backup_is_upgraded))
