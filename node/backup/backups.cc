@@ -203,14 +203,26 @@ std::string promotion_warning(const Timelines& timelines, const data_directory::
   return "";
 }
 
-// A standby's own location records no promotion of another cluster, but its state file does.
-Timelines known_timelines(Location& location, const StoredBackup& newest) {
-  const Timelines& recorded = location.primary().timelines;
-  const auto origin = location.origin_of(newest.name);
-  if (!origin) return recorded;
-  const auto state = read_state_file(location.store(), origin->cluster).value_or(std::nullopt);
-  return state && starts_with(state->source.timelines, recorded) ? state->source.timelines
-                                                                 : recorded;
+// A standby's own location records no promotion of another cluster, but its state file and its
+// backups do.
+Outcome<Timelines> known_timelines(Location& location, const Listing& stored,
+                                   const RestorePoint& point) {
+  Timelines known = location.primary().timelines;
+  if (point.timeline == 0) return known;
+  BackupStore& store = location.store();
+  for (auto each = stored.backups.rbegin(); each != stored.backups.rend(); ++each) {
+    const auto origin = location.origin_of(each->name);
+    if (!origin) continue;
+    const auto state = read_state_file(store, origin->cluster).value_or(std::nullopt);
+    if (state && starts_with(state->source.timelines, known)) known = state->source.timelines;
+    if (point.timeline < known.size()) break;
+    const auto own = timelines_in(store, store.path_of(each->name), point.stop);
+    if (!own && own.error().code == Code::corrupt) continue;
+    if (!own) return tl::unexpected(own.error());
+    if (own->size() > 1 && starts_with(*own, known)) known = *own;
+    break;
+  }
+  return known;
 }
 
 // 0 outside its writer's timeline: it has lost writes, or is a standby's.
@@ -224,14 +236,24 @@ std::size_t listed_timeline(const Timelines& timelines, const StoredBackup& back
   return early ? 0 : at.timeline;
 }
 
-std::string gap_warning(const data_directory::Restored& restored) {
-  if (!restored.in_journal_gap) return "";
+std::string gap_warning(const data_directory::Restored& restored, const RestorePoint& point) {
   if (restored.lacks_fences) {
     return "change logs from before 0.5.0 may have missed changes of leases and users, and a "
            "prefix that was being restored or moved in at this point is incomplete but open";
   }
-  return "continuous backup may have missed changes of leases, users and prefix fences at this "
-         "point: check `aspenctl user list` and `aspenctl prefix list`";
+  const std::string changes = " changes of leases, users and prefix fences";
+  const std::string check = ": check `aspenctl user list` and `aspenctl prefix list`";
+  if (restored.in_journal_gap)
+    return "continuous backup may have missed" + changes + " at this point" + check;
+  if (restored.in_outage) {
+    return "continuous backup was interrupted at the target time, and this restore lacks the" +
+           changes + " since the interruption began" + check;
+  }
+  if (restored.on_standby && (point.until || point.revision > 0 || point.timeline > 0)) {
+    return "a standby archived this point, so its leases and users may differ from the primary's: "
+           "check `aspenctl user list`, or use the primary's backups";
+  }
+  return "";
 }
 
 Outcome<CreatedBackup> try_backup(const client::Options& cluster, const BackupOptions& options) {
@@ -312,9 +334,9 @@ Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::st
   Listing stored = location->stored();
   if (named) stored.backups.push_back({request.file});
   if (stored.backups.empty()) return tl::unexpected(refusal(where + ": no backup found"));
-  const Timelines timelines = point.timeline == 0
-                                  ? location->primary().timelines
-                                  : known_timelines(*location, stored.backups.back());
+  const auto known = known_timelines(*location, stored, point);
+  if (!known) return tl::unexpected(known.error());
+  const Timelines& timelines = *known;
   if (const std::size_t newest = std::max<std::size_t>(timelines.size(), 1);
       point.timeline > newest) {
     return tl::unexpected(
@@ -342,7 +364,7 @@ Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::st
       std::string warning = chosen->empty() && point.timeline == 0
                                 ? promotion_warning(timelines, restored->state, point)
                                 : *chosen;
-      for (const std::string& more : {planner.warning(), gap_warning(restored->state)})
+      for (const std::string& more : {planner.warning(), gap_warning(restored->state, point)})
         warning += (warning.empty() || more.empty() ? "" : "; ") + more;
       return RestoredBackup{*restored, request.file, std::move(damaged), warning};
     }

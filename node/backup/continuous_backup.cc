@@ -220,7 +220,7 @@ Outcome<bool> ContinuousBackup::resume_after(const ChangeLog& last, const Sample
   }
   archived_ = position_ = last.last;
   journal_.emplace(client_, cluster_, position_);
-  journal_->resume(file->head().journal.entries);
+  journal_->resume(file->head().journal.entries, file->head().sightings.back().unix_ms);
   if (!file->head().policies.empty()) {
     policy_ = file->head().policies.back();
     policy_settings_ =

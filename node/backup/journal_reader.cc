@@ -11,7 +11,8 @@
 
 namespace aspen::backup {
 
-void JournalReader::resume(std::string_view archived) {
+void JournalReader::resume(std::string_view archived, std::int64_t unix_ms) {
+  read_ms_ = unix_ms;
   entries_ = kv::decode_journal(archived).value_or(std::vector<kv::JournalEntry>());
   std::erase_if(entries_,
                 [this](const kv::JournalEntry& each) { return each.revision != read_.revision; });
@@ -25,7 +26,11 @@ Outcome<kv::Revision> JournalReader::pull(kv::Revision position) {
   request.set_after_revision(position);
   request.set_journal_revision(read_.revision);
   request.set_journal_index(read_.index);
-  request.set_sync(archived_ > repeated_max && entries_.front().revision == read_.revision);
+  const platform::posix::PosixClock clock;
+  const std::int64_t asked_ms = clock.wall().ns / 1'000'000;
+  // The checkpoint gets the time of the last entry, so it must not hide those of an outage.
+  request.set_sync(archived_ > repeated_max && entries_.front().revision == read_.revision &&
+                   asked_ms - read_ms_ <= kv::Journal::precision_ms);
   const auto answer = client_.pull(request);
   if (!answer && client::may_pass(answer.error())) return tl::unexpected(answer.error());
   unavailable_ = !answer || answer->journal_index() == 0;
@@ -45,14 +50,16 @@ Outcome<kv::Revision> JournalReader::pull(kv::Revision position) {
     entries_.clear();
     archived_ = 0;
   }
-  const std::int64_t now_ms = platform::posix::PosixClock().wall().ns / 1'000'000;
+  const std::int64_t now_ms = clock.wall().ns / 1'000'000;
   for (kv::JournalEntry& each : *entries) {
     const kv::JournalEntry* last = archived_ > 0 ? &entries_[archived_ - 1] : nullptr;
     if (last != nullptr && each.revision == last->revision && each.index <= last->index) continue;
+    each.earliest_ms = each.unix_ms == 0 ? read_ms_ : each.unix_ms;
     if (each.unix_ms == 0) each.unix_ms = now_ms;
     entries_.push_back(std::move(each));
   }
   read_ = {answer->journal_index(), source.revision};
+  read_ms_ = asked_ms;
   timelines_ = source.timelines;
   // Safety: after a base copy, the revisions below the compaction are of another history.
   if (source.compact_revision > position) return position;

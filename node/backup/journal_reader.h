@@ -19,8 +19,9 @@ class JournalReader {
   JournalReader(client::Client& client, ClusterId cluster, kv::Revision revision)
       : client_(client), cluster_(cluster), read_{0, revision} {}
 
-  // Takes over the entries of the last change log, which have their true times.
-  void resume(std::string_view archived);
+  // Takes over the entries of the last change log, which have their true times. That change log
+  // was current at `unix_ms`.
+  void resume(std::string_view archived, std::int64_t unix_ms);
 
   // Returns `position`, or the end of the revisions that the cluster has skipped after it, up to a
   // failover. A server before 0.5.0 gives no entries and no failure.
@@ -49,6 +50,7 @@ class JournalReader {
   client::Client& client_;
   const ClusterId cluster_;
   kv::JournalPosition read_;
+  std::int64_t read_ms_ = 0;  // unread entries are of a later time
   Timelines timelines_;
   bool unavailable_ = false;
   std::vector<kv::JournalEntry> entries_;

@@ -10,6 +10,7 @@
 #include "node/backup/state_file.h"
 #include "node/backup/unpacked_snapshot.h"
 #include "node/history/mutants.h"
+#include "node/kv/journal.h"
 #include "node/kv/pull.h"
 #include "node/storage/snapshot/container.h"
 
@@ -25,6 +26,16 @@ const ChangeLog& log_with_users(const RestorePoint& point, const LogChain& chain
 }
 
 }  // namespace
+
+Outcome<Timelines> timelines_in(BackupStore& store, const std::string& file,
+                                const std::stop_token& stop) {
+  UnpackedSnapshot unpacked(store, file, stop);
+  if (auto read = unpacked.read(store, file); !read) return tl::unexpected(read.error());
+  auto batch = kv::pull(unpacked.state().view(),
+                        {.after = kv::revision_initial, .self = unpacked.manifest().cluster});
+  if (!batch) return tl::unexpected(file_failure(file, batch.error()));
+  return std::move(batch->source.timelines);
+}
 
 Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoint& point,
                                    data_directory::RestoreRequest& request) {
@@ -44,15 +55,23 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
   const BackupOrigin origin{manifest->cluster, manifest->revision};
   const auto start = timeline_of(request.file, origin, point);
   if (!start) return tl::unexpected(start.error());
-  const Path path = path_from(backup, origin, *start, point);
+  Path path = *start ? path_from(backup, origin, **start, point) : Path();
   if (path.legs.empty()) return false;
+  const Leg& last = path.legs.back();
+  const bool after_demotion = origin.cluster == last.timeline.cluster &&
+                              origin.revision == path.end &&
+                              backup_time(backup.name) > last.until_ms / 1000;
+  const bool ends_early = point.timeline > 0 && !point.until && path.end != history::open_end &&
+                          !path.ends_in_failover && !after_demotion &&
+                          !is_complete(path, point.timeline);
+  if (ends_early) extend_by_successor(path, point.timeline);
   const LogChain& chain = path.chain;
-  request.successors.clear();
+  request.successors = {path.successor};
   for (const Leg& leg : path.legs) request.successors.push_back(leg.timeline.cluster);
   request.last_revision = path.end;
   request.lost_after = path.lost_after;
   request.last_timeline = point.timeline < timelines_.size() ? point.timeline : 0;
-  request.demoted_ms = request.last_timeline > 0 ? path.legs.back().until_ms : history::open_end;
+  request.demoted_ms = request.last_timeline > 0 ? last.until_ms : history::open_end;
   if (point.until) {
     if (const auto aimed = aim_at(*point.until, path, request); !aimed)
       return tl::unexpected(aimed.error());
@@ -60,20 +79,33 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
     request.last_revision = point.revision;
   } else if (chain.next) {
     return tl::unexpected(missing("the newest state", path));
-  } else if (point.timeline > std::max<std::size_t>(*start, 1) && !enters(path, point.timeline)) {
+  } else if (point.timeline > std::max<std::size_t>(**start, 1) && !enters(path, point.timeline)) {
     return tl::unexpected(missing("timeline " + std::to_string(point.timeline), path));
   } else if (request.last_timeline > 0) {
     request.last_revision = chain.reaches;  // the last change log may have later users
-    if (path.end != history::open_end && vouched_until(path) < request.demoted_ms / 1000)
-      warning_ = "this timeline's backups end before its switchover at revision " +
-                 std::to_string(path.end) + ", and may lack its last changes";
+  }
+  if (ends_early && request.last_revision == chain.reaches && !is_complete(path, point.timeline)) {
+    warning_ =
+        "this timeline's backups may lack its last changes before the switchover at revision " +
+        std::to_string(path.end);
   }
   if (request.last_revision < manifest->revision) return false;
   if (point.revision > chain.reaches) {
     return tl::unexpected(missing("revision " + std::to_string(point.revision), path));
   }
+  list_logs(path, origin, point, request);
+  return true;
+}
+
+void RestorePlanner::list_logs(const Path& path, const BackupOrigin& origin,
+                               const RestorePoint& point, data_directory::RestoreRequest& request) {
+  const LogChain& chain = path.chain;
   for (const ChangeLog& file : chain.files) {
-    const bool wanted = file.last > manifest->revision && file.after < request.last_revision;
+    // A successor does not repeat what its predecessor archived after its last revision.
+    const bool hands_over = &file != &chain.files.back() && (&file)[1].cluster != file.cluster &&
+                            file.last <= request.last_revision && path.successor;
+    const bool wanted =
+        hands_over || (file.last > origin.revision && file.after < request.last_revision);
     if (wanted) request.changes.push_back(store_.path_of(file.name));
   }
   if (!chain.files.empty() && !point.until)
@@ -89,11 +121,43 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
                          : state->sync.fences.empty() ? auth::encode(auth::Fences())
                                                       : state->sync.fences;
   if (point.until) request.until_ms = *point.until * 1000;
-  for (const ChangeLog& file :
-       path.legs.size() > 1 ? chain.files : logs_of(manifest->cluster, stored_.changes)) {
+  for (const ChangeLog& file : path.legs.size() > 1 || path.successor
+                                   ? chain.files
+                                   : logs_of(origin.cluster, stored_.changes)) {
     if (file.last >= request.last_revision) request.later_logs.push_back(store_.path_of(file.name));
   }
-  return true;
+}
+
+bool RestorePlanner::is_complete(const Path& path, std::size_t timeline) {
+  if (path.chain.reaches < path.end || path.chain.files.empty()) return false;
+  const ChangeLog& log = newest(path.chain.files);
+  const Leg& leg = path.legs.back();
+  if (is_written_by(leg.timeline.cluster, log) && log.until > leg.until_ms / 1000) return true;
+  const auto entries = snapshot::ChangesFile::read(store_.files(), store_.path_of(log.name))
+                           .and_then([](const auto& file) {
+                             return kv::decode_journal(file.head().journal.entries);
+                           });
+  return entries && std::ranges::any_of(*entries, [timeline](const kv::JournalEntry& each) {
+           return each.completes(timeline);
+         });
+}
+
+// The next primary's continuous backup begins where that of its predecessor ended.
+void RestorePlanner::extend_by_successor(Path& path, std::size_t timeline) {
+  const ClusterId successor = timelines_[timeline].cluster;
+  LogChain& chain = path.chain;
+  std::vector<ChangeLog> logs = stored_.changes;
+  std::erase_if(logs, [&](const ChangeLog& log) {
+    // It may have been a primary that did not know of a failover.
+    const bool deposed = history::next_failover(timelines_, 0) < log.last &&
+                         log.until < path.legs.back().until_ms / 1000;
+    return deposed || log.after > path.end || !is_written_by(successor, log);
+  });
+  const LogChain more = chain_from(chain.reaches, logs);
+  if (more.files.empty() || chain.next) return;
+  path.successor = successor;
+  chain.files.insert(chain.files.end(), more.files.begin(), more.files.end());
+  chain.reaches = std::min(more.reaches, path.end);
 }
 
 bool RestorePlanner::enters(const Path& path, std::size_t timeline) const {
@@ -106,28 +170,26 @@ bool RestorePlanner::enters(const Path& path, std::size_t timeline) const {
 }
 
 // A standby's backup is on the timeline of another cluster, which only its content tells.
-Outcome<std::size_t> RestorePlanner::timeline_of(const std::string& file,
-                                                 const BackupOrigin& origin,
-                                                 const RestorePoint& point) {
-  std::size_t timeline = history::position_of(timelines_, origin.cluster, origin.revision).timeline;
+Outcome<std::optional<std::size_t>> RestorePlanner::timeline_of(const std::string& file,
+                                                                const BackupOrigin& origin,
+                                                                const RestorePoint& point) {
+  std::optional timeline =
+      history::position_of(timelines_, origin.cluster, origin.revision).timeline;
   if (point.timeline == 0) return timeline;
-  if (timeline <= point.timeline || origin.revision == timelines_[timeline - 1].after) {
-    UnpackedSnapshot unpacked(store_, file, {});
-    if (auto read = unpacked.read(store_, file); !read) return tl::unexpected(read.error());
-    const auto batch =
-        kv::pull(unpacked.state().view(), {.after = kv::revision_initial, .self = origin.cluster});
-    if (!batch) return tl::unexpected(file_failure(file, batch.error()));
-    const Timelines& own = batch->source.timelines;
-    if (timelines_.empty() ? own.size() == 1 : own.front() != timelines_.front()) return 0;
-    timeline = starts_with(timelines_, own) ? own.size() : timelines_.size() + 1;
+  if (timeline <= point.timeline || origin.revision == timelines_[*timeline - 1].after) {
+    const auto own = timelines_in(store_, file, point.stop);
+    if (!own) return tl::unexpected(own.error());
+    if (timelines_.empty() ? own->size() == 1 : own->front() != timelines_.front())
+      return std::size_t{0};
+    timeline = starts_with(timelines_, *own) ? std::optional(own->size()) : std::nullopt;
   }
-  if (timeline > point.timeline) later_backups_[origin.cluster] = origin.revision;
+  if (!timeline || timeline > point.timeline) later_backups_[origin.cluster] = origin.revision;
   return timeline;
 }
 
 RestorePlanner::Path RestorePlanner::legs_from(const BackupOrigin& origin, std::size_t start,
                                                const RestorePoint& point) {
-  if (start > timelines_.size() || (point.timeline > 0 && start > point.timeline)) return {};
+  if (point.timeline > 0 && start > point.timeline) return {};
   if (point.until && mutant_active(history::Mutant::demoted_vouches)) return {{{{origin.cluster}}}};
   if (start == 0) return {{{{origin.cluster}, demotion_ms_of(origin.cluster)}}};
   std::size_t chosen = point.timeline;
@@ -273,7 +335,8 @@ std::optional<UnixSeconds> RestorePlanner::vouched_until(const Path& path) {
   for (const Leg& leg : path.legs) {
     for (const ChangeLog& log : path.chain.files) {
       if (path.ends_in_failover && log.last >= path.end) continue;
-      if (path.legs.size() > 1 && !is_written_by(leg.timeline.cluster, log)) continue;
+      if ((path.legs.size() > 1 || path.successor) && !is_written_by(leg.timeline.cluster, log))
+        continue;
       until = std::max(until.value_or(0), std::min(log.until, leg.until_ms / 1000));
     }
   }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,7 +28,12 @@ struct RestorePoint {
   std::optional<UnixSeconds> until{};
   ClusterId cluster{};       // whose backups are used; 0: those of the location's primary cluster
   std::size_t timeline = 0;  // at which the history ends; 0: the newest
+  std::stop_token stop{};    // removes the backups that the search for `timeline` has unpacked
 };
+
+// Unpacks the backup. Possible codes: as of UnpackedSnapshot.
+[[nodiscard]] Outcome<Timelines> timelines_in(BackupStore& store, const std::string& file,
+                                              const std::stop_token& stop);
 
 class RestorePlanner {
  public:
@@ -61,19 +67,25 @@ class RestorePlanner {
     std::int64_t end = history::open_end;  // the chosen history has no later revision of it
     bool ends_in_failover = false;         // which no change log spans
     std::map<std::string, std::int64_t> lost_after{};  // as in RestoreRequest
+    ClusterId successor{};  // promoted at `end`, if its change logs are needed to get there
   };
   // Null if there is none.
   [[nodiscard]] const ChangeLog* bump_of(const Timeline& failover);
   void drop_lost_writes(Path& path, std::vector<ChangeLog>& logs);
   [[nodiscard]] bool enters(const Path& path, std::size_t timeline) const;
-  // 0: the backup shares no history with `timelines_`. Above their count: it has left them.
-  [[nodiscard]] Outcome<std::size_t> timeline_of(const std::string& file,
-                                                 const BackupOrigin& origin,
-                                                 const RestorePoint& point);
+  // 0: the backup shares no history with `timelines_`. Nothing: it has diverged from them.
+  [[nodiscard]] Outcome<std::optional<std::size_t>> timeline_of(const std::string& file,
+                                                                const BackupOrigin& origin,
+                                                                const RestorePoint& point);
   [[nodiscard]] Path legs_from(const BackupOrigin& origin, std::size_t start,
                                const RestorePoint& point);
   [[nodiscard]] Path path_from(const StoredBackup& backup, const BackupOrigin& origin,
                                std::size_t start, const RestorePoint& point);
+  // Whether the path has all changes of its last timeline, which a switchover ended.
+  [[nodiscard]] bool is_complete(const Path& path, std::size_t timeline);
+  void extend_by_successor(Path& path, std::size_t timeline);
+  void list_logs(const Path& path, const BackupOrigin& origin, const RestorePoint& point,
+                 data_directory::RestoreRequest& request);
   [[nodiscard]] std::vector<ChangeLog> own_logs(const StoredBackup& backup,
                                                 const BackupOrigin& origin);
   [[nodiscard]] bool is_foreign(const ChangeLog& log, ClusterId cluster);

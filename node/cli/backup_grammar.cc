@@ -259,6 +259,8 @@ void add_backup_commands(CLI::App& app, Parsed& parsed) {
     parsed.asks = Asks::this_machine;
     parsed.command = reported(parsed, [&parsed] {
       const auto request = restore_request(parsed);
+      const CleanupOnSignal cleanup;
+      parsed.restore_point.stop = cleanup.token();
       return backup::restore_backup(parsed.backup.location, request, parsed.restore_point,
                                     parsed.meter)
           .map(std::bind_front(backup_restore_report, request.member.name));

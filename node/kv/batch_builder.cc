@@ -49,18 +49,27 @@ Result<Response> BatchBuilder::execute(const Command& command) {
   // These take several revisions, or skip some, and see to that themselves.
   const bool own_revisions = std::holds_alternative<LeaseClockRequest>(request) ||
                              std::holds_alternative<ReplayRequest>(request);
+  const ClusterRole role = state_.role();
+  const Revision revision = state_.revision;
   Result<Response> response = own_revisions ? apply_request(*this, request) : execute_one(request);
+  if (state_.role() != role && state_.role() == ClusterRole::demoted)
+    add_to_journal({JournalEntry::Kind::demotion}, revision);
+  if (is_standby(state_.role()) && !is_standby(role)) add_to_journal({}, revision);
   add_to_journal();
   return response;
 }
 
 void BatchBuilder::add_to_journal() {
-  if (noted_.empty()) return;
-  JournalEntry& entry = journal_.emplace_back(std::exchange(noted_, {}));
-  if (state_.role() != ClusterRole::primary) entry.kind = JournalEntry::Kind::replicated;
-  entry.revision = state_.revision;
+  if (!noted_.empty()) add_to_journal(std::exchange(noted_, {}), state_.revision);
+}
+
+void BatchBuilder::add_to_journal(JournalEntry entry, Revision revision) {
+  entry.on_standby = is_standby(state_.role());
+  if (entry.on_standby) entry.kind = JournalEntry::Kind::replicated;
+  entry.revision = revision;
   entry.timeline = replay_.record() != nullptr ? replay_.record()->timelines.size() : 1;
   entry.index = state_.applied.index.value + 1;
+  journal_.push_back(std::move(entry));
 }
 
 // Takes no revision.

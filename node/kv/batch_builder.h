@@ -61,6 +61,7 @@ class BatchBuilder : private BatchPart {
   // Takes a revision if it changes something.
   [[nodiscard]] Result<Response> execute_one(const Request& request);
   void add_to_journal();
+  void add_to_journal(JournalEntry entry, Revision revision);
 
   AccessPart access_;
   QuotaPart quotas_;

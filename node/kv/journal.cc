@@ -27,13 +27,14 @@ constexpr auto journal_fields = [](auto& io, auto& m) {
   io.number(m.unix_ms);
   io.number(m.gap_from);
   io.list(m.leases, items_max, replicated_lease_fields);
-  io.flags(m.has_fences);
+  io.flags(m.has_fences, m.on_standby);
   io.text(m.fences);
   io.text(m.policy);
   io.number(m.policy_base);
   io.list(m.deleted_users, items_max, name);
   io.list(m.deleted_roles, items_max, name);
-  io.require(m.kind <= JournalEntry::Kind::checkpoint && m.revision > 0 && m.unix_ms >= 0);
+  io.number(m.earliest_ms);
+  io.require(m.kind <= JournalEntry::Kind::demotion && m.revision > 0 && m.unix_ms >= 0);
 };
 
 }  // namespace

@@ -27,6 +27,7 @@ struct JournalEntry {
     replicated,  // a change on a standby, without the roles of its leases
     promotion,   // all leases, fences, users and roles
     checkpoint,  // the same, in place of the unknown entries from `gap_from` on
+    demotion,    // the timeline has no later change
   };
 
   Kind kind = Kind::change;
@@ -42,8 +43,17 @@ struct JournalEntry {
   std::uint64_t policy_base = 0;  // the version that it changes; 0: it is a whole policy
   std::vector<std::string> deleted_users{};
   std::vector<std::string> deleted_roles{};
+  std::int64_t earliest_ms = 0;  // it happened no earlier
+  bool on_standby = false;       // which only samples its primary's leases and users
 
-  [[nodiscard]] bool is_whole() const noexcept { return kind >= Kind::promotion; }
+  [[nodiscard]] bool is_whole() const noexcept {
+    return kind == Kind::promotion || kind == Kind::checkpoint;
+  }
+  // Whether a replay up to this entry has the final state of a timeline that a switchover ended.
+  [[nodiscard]] bool completes(std::uint64_t ended) const noexcept {
+    if (kind == Kind::promotion) return timeline == ended + 1 && gap_from == revision;
+    return kind == Kind::demotion && timeline == ended;
+  }
   [[nodiscard]] bool empty() const noexcept {
     return leases.empty() && !has_fences && policy.empty();
   }
@@ -59,6 +69,8 @@ struct JournalEntry {
 class Journal {
  public:
   static constexpr std::size_t bytes_max = std::size_t{2} * 1024 * 1024;
+  // Of the times of entries, while continuous backup runs.
+  static constexpr std::int64_t precision_ms = 3000;
 
   // Forgets all entries. The store is at this position.
   void restart(JournalPosition start);

@@ -190,6 +190,7 @@ Result<PullResponse> Snapshot::pull(const PullRequest& request) const {
   auto entry = read_checkpoint(*view_, state_);
   if (!entry) return tl::unexpected(entry.error());
   entry->timeline = batch->source.timelines.size();
+  entry->on_standby = is_standby(state_.role());
   entry->gap_from = request.journal.complete ? state_.revision : request.journal_after.revision;
   return PullResponse{
       encode(*batch),

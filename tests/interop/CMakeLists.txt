@@ -96,7 +96,7 @@ aspen_python_test(differential_test LABEL interop EXTENDED TIMEOUT 600
 aspen_python_test(restored_watch_test LABEL interop NEEDS aspen-node aspenctl)
 aspen_python_test(aspenctl_prefix_test LABEL interop TIMEOUT 400 NEEDS aspen-node aspenctl)
 aspen_python_test(standby_test LABEL interop EXTENDED TIMEOUT 900 NEEDS aspen-node aspenctl)
-aspen_python_test(backup_journal_test LABEL interop TIMEOUT 300 NEEDS aspen-node aspenctl)
+aspen_python_test(backup_journal_test LABEL interop TIMEOUT 600 NEEDS aspen-node aspenctl)
 aspen_python_test(switchover_test LABEL interop EXTENDED TIMEOUT 600 NEEDS aspen-node aspenctl)
 aspen_python_test(standby_location_test LABEL interop TIMEOUT 400 NEEDS aspen-node aspenctl)
 aspen_python_test(apiserver_standby_test LABEL kube TIMEOUT 400 NEEDS aspen-node aspenctl)

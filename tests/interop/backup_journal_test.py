@@ -3,15 +3,16 @@
 import contextlib
 import os
 import pathlib
+import time
 
 from aspenctl import Running, ask, expect, follow_into
 from aspenctl_prefix_test import fences, fill
 from auth_client import User, enable_auth
-from cluster import Cluster, coded
-from sites import ALL, leases
+from cluster import Cluster, coded, wait_until
+from sites import ALL, demote, follow, leases, promote, wait_caught_up
 from standby_location_test import wait_archived, wait_backups
-from switchover_test import archived_moment
-from verdict import must, run_cases, run_main, told
+from switchover_test import archived_moment, switch_over
+from verdict import run_cases, run_main, told
 
 
 def mark(user):
@@ -44,8 +45,8 @@ def archiving(cluster, *flags):
 @contextlib.contextmanager
 def restored(place, target, flag="--revision"):
     with Cluster(1) as copy:
-        must(copy.aspenctl("backup", "restore", place, *copy.restore_flags(0),
-                           flag, str(target)))
+        copy.warning = ask(copy.endpoints(), "backup", "restore", place, *copy.restore_flags(0),
+                           flag, str(target)).get("warning") or ""
         copy.start_ready(0)
         yield copy
 
@@ -139,8 +140,97 @@ def a_quiet_change_outlives_restarts_retention_and_damage():
             expect(leases(User(copy.client[0])), {"1": "100"}, "before a damaged change log")
 
 
+def a_time_in_an_outage_warns_of_undated_changes():
+    with Cluster.formed(1) as one:
+        user = User(one.client[0])
+        user.must("auth/role/add", name="withdrawn")
+        with archiving(one) as place:
+            before = archived_moment(one, place)
+        user.must("auth/role/delete", role="withdrawn")
+        during = int(time.time()) + 5
+        wait_until(lambda: time.time() > during, "the target time has passed")
+        with archiving(one):
+            after = archived_moment(one, place)
+        during = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(during))
+        for target in (before, during, after):
+            with restored(place, target, "--until") as copy:
+                expect("interrupted" in copy.warning, target == during, copy.warning)
+
+
+def revisions_that_a_standby_archived_warn():
+    with Cluster.formed(1) as one, Cluster.formed(1) as two:
+        with archiving(one) as place:
+            own = mark(User(one.client[0]))
+            switch_over(one, two)
+            user = User(two.client[0])
+            user.must("lease/grant", ID=1, TTL=100)
+            replicated = mark(user)
+            user.must("lease/revoke", ID=1)
+            switch_over(two, one)
+            back = mark(User(one.client[0]))
+        for revision in (own, replicated, back):
+            with restored(place, revision) as copy:
+                expect("standby" in copy.warning, revision == replicated, copy.warning)
+
+
+def the_successor_completes_a_timeline(writes):
+    with Cluster.formed(1) as one, Cluster.formed(1) as two:
+        user = User(one.client[0])
+        with follow(two, one) as follower:
+            with archiving(one) as place:
+                user.put("archived")
+                wait_caught_up(follower, two, one)
+            for key in writes:
+                user.put(key)
+            user.must("lease/grant", ID=1, TTL=100)
+            user.must("auth/role/add", name="old")
+            promote(two, demote(one))
+        User(two.client[0]).must("auth/role/add", name="new")
+        User(two.client[0]).put("new")
+        ask(two.endpoints(), "backup", "create", place)
+        with restored(place, 1, "--timeline") as copy:
+            assert "may lack" in copy.warning, copy.warning
+        with follow_into(two.endpoints(), place) as archiver:
+            wait_archived(archiver, two)
+        with restored(place, 1, "--timeline") as copy:
+            found = User(copy.client[0])
+            expect((copy.warning, leases(found), found.must("auth/role/list")["roles"]),
+                   ("", {"1": "100"}, ["old"]), "the final state")
+            expect(int(found.must("kv/range", **ALL)["count"]), 1 + len(writes), "the keys")
+
+
+def an_archived_demotion_completes_a_timeline():
+    with Cluster.formed(1) as one, Cluster.formed(1) as two:
+        with archiving(one) as place:
+            User(one.client[0]).put("old")
+            switch_over(one, two)
+        ask(two.endpoints(), "backup", "create", place)
+        with restored(place, 1, "--timeline") as copy:
+            expect(copy.warning, "", "the warning")
+
+
+def the_backups_of_a_standby_know_their_timelines():
+    with Cluster.formed(1) as one, Cluster.formed(1) as two, Cluster.formed(1) as third:
+        place = os.path.join(third.dir, "backups")
+        for timeline, primary in enumerate((one, two), 1):
+            if primary is two:
+                switch_over(one, two)
+            User(primary.client[0]).put(str(timeline))
+            with follow(third, primary) as follower:
+                wait_caught_up(follower, third, primary)
+            ask(third.endpoints(), "backup", "create", place)
+        for timeline in "12":
+            with restored(place, timeline, "--timeline") as copy:
+                expect(User(copy.client[0]).must("kv/range", **ALL)["count"], timeline, "the keys")
+
+
 def main():
-    run_cases((short_lived_leases_and_roles_are_restored, a_point_during_a_move_has_a_closed_prefix,
+    for writes in ("", "ab"):
+        run_cases((the_successor_completes_a_timeline,), writes)
+    run_cases((a_time_in_an_outage_warns_of_undated_changes, revisions_that_a_standby_archived_warn,
+               an_archived_demotion_completes_a_timeline,
+               the_backups_of_a_standby_know_their_timelines,
+               short_lived_leases_and_roles_are_restored, a_point_during_a_move_has_a_closed_prefix,
                so_it_has_in_a_gap_of_the_journal,
                a_quiet_change_outlives_restarts_retention_and_damage,
                a_login_that_only_reads_archives_leases_but_no_users))

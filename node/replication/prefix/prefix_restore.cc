@@ -129,8 +129,10 @@ Outcome<backup::RestoredBackup> unpack_backup(const PrefixRestoreOptions& option
     return backup::restore_temporarily(request, options.meter, options.stop);
   };
   const data_directory::RestoreRequest request{options.file, {}, {}, 0};
+  backup::RestorePoint point = options.point;
+  point.stop = options.stop;
   if (!options.location.empty())
-    return backup::restore_backup_by(restore, options.location, request, options.point);
+    return backup::restore_backup_by(restore, options.location, request, point);
   return restore(request).map([&options](const backup::RestoredSnapshot& snapshot) {
     return backup::RestoredBackup{snapshot, options.file, {}};
   });

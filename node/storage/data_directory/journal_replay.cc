@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -38,6 +37,7 @@ Result<JournalReplay> JournalReplay::open(StateStore& store, ClusterId cluster) 
   JournalReplay replay(store);
   replay.snapshot_revision_ = state->revision;
   replay.writer_ = cluster;
+  replay.on_standby_ = is_standby(state->role());
   replay.timeline_ = record->timelines.size();
   replay.position_ = {state->applied.index.value + 1, state->revision};
   replay.policy_ = *users->policy;
@@ -52,19 +52,27 @@ bool JournalReplay::is_new(ClusterId writer, const kv::JournalEntry& entry) cons
   return entry.timeline + (entry.kind == JournalKind::replicated ? 0 : 1) > timeline_;
 }
 
-Result<void> JournalReplay::take(ClusterId writer, std::string_view journal, const Target& target) {
-  auto entries = kv::decode_journal(journal);
+Result<void> JournalReplay::take(const snapshot::ChangesHead& head, const Target& target) {
+  auto entries = kv::decode_journal(head.journal.entries);
   if (!entries) return tl::unexpected(entries.error());
+  const ClusterId writer = head.cluster;
+  // A successor was a standby up to the entry of its promotion.
+  if (writer != writer_ && head.journal.complete && head.last > position_.revision)
+    on_standby_ = true;
   for (kv::JournalEntry& entry : *entries) {
     if (!is_new(writer, entry)) continue;
     const bool later = target.timeline > 0 && entry.timeline > target.timeline &&
-                       entry.revision == target.revision;
+                       entry.revision == target.revision && !entry.completes(target.timeline);
     if (!later &&
         std::pair(entry.revision, entry.unix_ms) <= std::pair(target.revision, target.until_ms)) {
       writer_ = writer;
       if (auto applied = apply(entry); !applied) return applied;
       continue;
     }
+    if (entry.empty() && entry.policy_base == 0) continue;  // only the role changed
+    if (!later && entry.revision == target.revision &&
+        entry.earliest_ms < target.until_ms - kv::Journal::precision_ms)
+      in_outage_ = true;
     if (entry.kind != JournalKind::checkpoint || entry.gap_from > target.revision) break;
     auto fences = fences_of(entry);
     if (!fences) return tl::unexpected(fences.error());
@@ -85,6 +93,7 @@ void JournalReplay::take(auth::Update policy) {
 Result<void> JournalReplay::apply(kv::JournalEntry& entry) {
   position_ = {entry.index, entry.revision};
   timeline_ = entry.timeline;
+  if (entry.is_whole() || entry.on_standby) on_standby_ = entry.on_standby;
   if (entry.is_whole()) {
     leases_.clear();
     has_all_leases_ = true;

@@ -8,13 +8,13 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "node/auth/fences.h"
 #include "node/auth/policy.h"
 #include "node/kv/journal.h"
 #include "node/kv/snapshot.h"
 #include "node/port/state_store.h"
+#include "node/storage/snapshot/changes_file.h"
 
 namespace aspen::data_directory {
 
@@ -32,7 +32,7 @@ class JournalReplay {
   [[nodiscard]] static Result<JournalReplay> open(StateStore& store, ClusterId cluster);
 
   // In the order of the change logs, which may overlap. Entries beyond the target are left out.
-  [[nodiscard]] Result<void> take(ClusterId writer, std::string_view journal, const Target& target);
+  [[nodiscard]] Result<void> take(const snapshot::ChangesHead& head, const Target& target);
   // A whole policy. It counts if it is newer.
   void take(auth::Update policy);
   [[nodiscard]] const auth::Policy& policy() const noexcept { return policy_; }
@@ -42,6 +42,9 @@ class JournalReplay {
   [[nodiscard]] bool ends_in_gap() const noexcept {
     return gap_end_ || lacks_users_ || lacks_fences_;
   }
+  // Whether it left out a change that may precede the target time.
+  [[nodiscard]] bool ends_in_outage() const noexcept { return in_outage_; }
+  [[nodiscard]] bool ends_on_standby() const noexcept { return on_standby_; }
 
   // Writes the leases and fences, after the keys. `later_fences`, unless empty, stand in for those
   // that change logs without a journal lack.
@@ -71,6 +74,8 @@ class JournalReplay {
   bool has_all_leases_ = false;
   bool lacks_users_ = false;
   bool lacks_fences_ = false;
+  bool in_outage_ = false;
+  bool on_standby_ = false;
 };
 
 }  // namespace aspen::data_directory

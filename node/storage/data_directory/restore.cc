@@ -193,9 +193,9 @@ Result<void> take_head(const snapshot::ChangesHead& head, const JournalReplay::T
                        Source& source) {
   source.lacks_journal = source.lacks_journal || !head.journal.complete;
   const JournalReplay::Target end{head.last, std::numeric_limits<std::int64_t>::max()};
-  return source.journal
-      ->take(head.cluster, head.journal.entries, head.last < target.revision ? end : target)
-      .and_then([&] { return take_policies(head, target, source); });
+  return source.journal->take(head, head.last < target.revision ? end : target).and_then([&] {
+    return take_policies(head, target, source);
+  });
 }
 
 bool continues(const snapshot::ChangesHead& head, const RestoreRequest& request,
@@ -411,8 +411,12 @@ Result<Restored> restore_to_empty(FileSystem& files, Entropy& entropy,
   // The state file may be older than the target, and a login without the role root writes none.
   const bool unknown = sampled && request.later_fences.empty();
   const bool in_gap = unknown || source.journal->ends_in_gap();
-  return Restored{identity.cluster, identity.self,  manifest->id, *revision,        source.reached,
-                  source.report,    source.cluster, in_gap,       in_gap && sampled};
+  Restored restored{identity.cluster, identity.self,  manifest->id,
+                    *revision,        source.reached, source.report,
+                    source.cluster,   in_gap,         in_gap && sampled};
+  restored.in_outage = source.journal->ends_in_outage();
+  restored.on_standby = source.journal->ends_on_standby();
+  return restored;
 }
 
 // Possible errors: as restore(), of the file.

@@ -91,6 +91,8 @@ struct Restored {
   ClusterId source_cluster{};   // 0: an etcd
   bool in_journal_gap = false;  // so leases, users and fences may differ from those of that moment
   bool lacks_fences = false;    // and not even an incomplete prefix is sure to be fenced
+  bool in_outage = false;       // of continuous backup, so some of their changes have no exact time
+  bool on_standby = false;      // the target was archived by a standby, which samples them
 };
 
 struct RestoreFailure {

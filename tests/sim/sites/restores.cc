@@ -1,6 +1,7 @@
 // Restores from the backup location, and compares the result with the model.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 
 #include "node/backup/backups.h"
@@ -18,29 +19,15 @@ UnixSeconds start_of(const World& world) {
   return (world.clock.wall().ns - world.clock.now().ns) / 1'000'000'000;
 }
 
-// Whether primaries have archived all up to the write after the revision. A standby knows leases
-// and users only as of its last sync.
-bool is_archived_by_primaries(World& world, backup::Location& location, kv::Revision revision) {
-  const auto& versions = world.model.versions(0);
-  bool passed = false;
-  for (const backup::ChangeLog& log : location.stored().changes) {
-    if (log.after > revision) break;
-    const auto file =
-        snapshot::ChangesFile::read(location.store().files(), location.store().path_of(log.name));
-    if (!file) return false;
-    const ClusterId writer = file->head().cluster;
-    const auto first = versions.upper_bound(log.after);
-    const auto end = versions.upper_bound(log.last);
-    if (file->walk(
-            [](const auto&) -> Result<void> { return fail(Code::cancelled, "it has a change"); }))
-      continue;
-    if (std::any_of(first, end, [writer](const auto& each) {
-          return each.second.timelines.back().cluster != writer;
-        }))
-      return false;
-    passed = passed || log.last > revision;
-  }
-  return passed;
+// Whether the write after the revision is archived.
+bool is_passed(backup::Location& location, kv::Revision revision) {
+  backup::BackupStore& store = location.store();
+  return std::ranges::any_of(location.stored().changes, [&](const backup::ChangeLog& log) {
+    if (log.after > revision || log.last <= revision) return false;
+    const auto file = snapshot::ChangesFile::read(store.files(), store.path_of(log.name));
+    const auto stop = [](const auto&) -> Result<void> { return fail(Code::cancelled, "a change"); };
+    return file && !file->walk(stop);
+  });
 }
 
 // It has no later write, and lacks only those of the last seconds.
@@ -95,8 +82,11 @@ const Version* check_restore(World& world, const backup::RestorePoint& point) {
   world.count(state.in_journal_gap ? Event::restore_in_journal_gap : Event::restore);
 
   const std::string name = restored->file.substr(where.size() + 1);
-  if (point.until && point.timeline == 0 && restored->warning.empty() &&
-      *point.until != backup::backup_time(name))
+  // Warnings about leases and users come last, and excuse no missing key.
+  const std::string& warning = restored->warning;
+  const bool excused = !warning.empty() && !warning.starts_with("a standby archived") &&
+                       !warning.starts_with("continuous backup was interrupted");
+  if (point.until && point.timeline == 0 && !excused && *point.until != backup::backup_time(name))
     check_time(world, *version, static_cast<Time>(until) * second + millisecond,
                location.primary().timelines);
   // The model has the leases and users before the next write, which may be on the next timeline.
@@ -104,7 +94,7 @@ const Version* check_restore(World& world, const backup::RestorePoint& point) {
   const bool cut = point.timeline > 0 && (next == world.model.versions(0).end() ||
                                           next->second.timelines.size() > point.timeline);
   if (point.revision > 0 && !cut && !version->rest.empty() && !state.in_journal_gap &&
-      is_archived_by_primaries(world, location, point.revision)) {
+      !state.on_standby && is_passed(location, point.revision)) {
     world.count(Event::restore_of_leases_and_users);
     const std::string rest = observation_of(*store, {}).rest;
     if (rest != version->rest) world.violate(equals_model, rest + " instead of " + version->rest);
