@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <mutex>
 #include <vector>
 
 #include "node/backup/failure.h"
@@ -37,6 +38,10 @@ Result<std::unique_ptr<Scratch>> scratch_in(const std::string& parent, std::uint
   platform::posix::PosixFileSystem files;
   remove_abandoned(files, parent);
   std::string path = parent + "/" + std::string(scratch_prefix) + "XXXXXX";
+  // A signal ends the process after the stop callbacks, so it waits until the folder has its own.
+  std::mutex creating;
+  const std::stop_callback waits(stop, [&creating] { const std::scoped_lock done(creating); });
+  const std::scoped_lock held(creating);
   if (::mkdtemp(path.data()) == nullptr) {
     const int number = errno;
     const bool full = number == ENOSPC || number == EDQUOT;
