@@ -246,8 +246,9 @@ std::string gap_warning(const data_directory::Restored& restored, const RestoreP
   if (restored.in_journal_gap)
     return "continuous backup may have missed" + changes + " at this point" + check;
   if (restored.in_outage) {
-    return "continuous backup was interrupted at the target time, and this restore lacks the" +
-           changes + " since the interruption began" + check;
+    return "continuous backup was interrupted around the target time, so this restore may lack the "
+           "last" +
+           changes + check;
   }
   if (restored.on_standby && (point.until || point.revision > 0 || point.timeline > 0)) {
     return "a standby archived this point, so its leases and users may differ from the primary's: "

@@ -154,7 +154,8 @@ void RestorePlanner::extend_by_successor(Path& path, std::size_t timeline) {
     return deposed || log.after > path.end || !is_written_by(successor, log);
   });
   const LogChain more = chain_from(chain.reaches, logs);
-  if (more.files.empty() || chain.next) return;
+  if (more.files.empty()) return;
+  if (more.reaches >= path.end) chain.next.reset();
   path.successor = successor;
   chain.files.insert(chain.files.end(), more.files.begin(), more.files.end());
   chain.reaches = std::min(more.reaches, path.end);
@@ -410,7 +411,11 @@ Outcome<void> RestorePlanner::aim_at(UnixSeconds time, const Path& along,
                                   "or --timeline for the old primary's history"));
   }
   request.last_revision = std::max(std::min(found->revision, file->last), leg->timeline.after);
-  request.last_log = path;
+  // A change log begins with the last sample of the one before, which may be of an earlier
+  // revision.
+  const bool beyond = file->after > request.last_revision;
+  request.last_log =
+      beyond ? store_.path_of(log_with_users({request.last_revision}, along.chain).name) : path;
   if (as_of(time, changes->head().sightings, usual_gap_max)->ambiguous) {
     warning_ = "continuous backup took no sample between " + time_text(found->seen) +
                " and the target, so this restore lacks the writes of that time";

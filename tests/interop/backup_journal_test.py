@@ -20,6 +20,10 @@ def mark(user):
     return int(user.must("kv/put", key=coded("mark"))["header"]["revision"]) - 1
 
 
+def time_text(seconds):
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(seconds))
+
+
 def change_logs(place):
     return pathlib.Path(place).glob("*.changes")
 
@@ -151,10 +155,27 @@ def a_time_in_an_outage_warns_of_undated_changes():
         wait_until(lambda: time.time() > during, "the target time has passed")
         with archiving(one):
             after = archived_moment(one, place)
-        during = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(during))
+        during = time_text(during)
         for target in (before, during, after):
             with restored(place, target, "--until") as copy:
                 expect("interrupted" in copy.warning, target == during, copy.warning)
+
+
+def a_time_just_before_a_write_has_the_changes_since_the_last_one():
+    with Cluster.formed(1) as one:
+        user, targets = User(one.client[0]), []
+        with archiving(one) as place:
+            for lease in (1, 2, 3):
+                logged = f"aspen-*-{mark(user) + 1:019}-*"
+                wait_until(lambda: any(pathlib.Path(place).glob(logged)), "the write is archived")
+                user.must("lease/grant", ID=lease, TTL=100)
+                targets.append(int(time.time()) + 5)
+                wait_until(lambda: time.time() > targets[-1], "the target time has passed")
+            mark(user)
+            archived_moment(one, place)
+        for count, target in enumerate(targets, 1):
+            with restored(place, time_text(target), "--until") as copy:
+                expect(len(leases(User(copy.client[0]))), count, "the leases")
 
 
 def revisions_that_a_standby_archived_warn():
@@ -199,6 +220,19 @@ def the_successor_completes_a_timeline(writes):
             expect(int(found.must("kv/range", **ALL)["count"]), 1 + len(writes), "the keys")
 
 
+def the_successor_fills_a_gap_after_a_switch_back():
+    with Cluster.formed(1) as one, Cluster.formed(1) as two:
+        with archiving(one) as place:
+            User(one.client[0]).put("archived")
+        User(one.client[0]).put("replicated")
+        for old, new in ((one, two), (two, one)):
+            switch_over(old, new)
+            with follow_into(new.endpoints(), place) as archiver:
+                wait_archived(archiver, new)
+        with restored(place, 1, "--timeline") as copy:
+            expect(User(copy.client[0]).must("kv/range", **ALL)["count"], "2", "the keys")
+
+
 def an_archived_demotion_completes_a_timeline():
     with Cluster.formed(1) as one, Cluster.formed(1) as two:
         with archiving(one) as place:
@@ -228,6 +262,8 @@ def main():
     for writes in ("", "ab"):
         run_cases((the_successor_completes_a_timeline,), writes)
     run_cases((a_time_in_an_outage_warns_of_undated_changes, revisions_that_a_standby_archived_warn,
+               a_time_just_before_a_write_has_the_changes_since_the_last_one,
+               the_successor_fills_a_gap_after_a_switch_back,
                an_archived_demotion_completes_a_timeline,
                the_backups_of_a_standby_know_their_timelines,
                short_lived_leases_and_roles_are_restored, a_point_during_a_move_has_a_closed_prefix,

@@ -82,6 +82,7 @@ void Model::observe(std::size_t site, ClusterId cluster, const StateView& view) 
   world_.trace.fold(world_.now() + static_cast<std::uint64_t>(source.revision));
   const bool new_role =
       source.role != before.source.role || source.timelines != before.source.timelines;
+  sites_[site].rest_since = new_role || now.rest != before.rest ? world_.now() : before.rest_since;
   if (new_role || now.fences != before.fences) {
     world_.tell(site, fmt::format("is {} on timeline {} at {}; tenant: {}, frozen at {}, floor {}",
                                   name_of(source.role), source.timelines.size(), source.revision,
@@ -112,8 +113,10 @@ void Model::add_versions(std::size_t site, const StateView& view, const Observat
                      ((now.index == before.index + 1 && now.leases + 1 == before.leases) ||
                       now.rest == before.rest);
   if (exact && last != &root_ && last->revision == before.source.revision &&
-      last->timelines == source.timelines)
+      last->timelines == source.timelines) {
     family.at(last->revision).rest = before.rest;
+    family.at(last->revision).rest_since = before.rest_since;
+  }
   const auto batch = kv::pull(view, {before.source.revision, kv::pull_bytes_max}).value();
   if (is_replica(site))
     jumps_[batch.changes.empty() ? source.revision : batch.changes[0].mod_revision - 1] = last;

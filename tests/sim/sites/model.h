@@ -33,6 +33,7 @@ struct Version {
   std::uint64_t tenant_hash = 0;  // of the tenant's keys and values
   // The leases, users and fences just before the next write; empty if a batch hid that moment.
   std::string rest{};
+  Time rest_since = 0;
 };
 
 // One state of a cluster.
@@ -42,6 +43,7 @@ struct Observation {
   auth::Fences fences{};
   std::size_t leases = 0;
   std::string rest{};
+  Time rest_since = 0;
 
   [[nodiscard]] auth::Fence tenant_fence() const;
   [[nodiscard]] bool is_primary() const { return source.role == ClusterRole::primary; }

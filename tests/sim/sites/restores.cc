@@ -30,9 +30,12 @@ bool is_passed(backup::Location& location, kv::Revision revision) {
   });
 }
 
+Time slack_of(const World& world) {
+  return 4 * second + world.delay_max;
+}
+
 // It has no later write, and lacks only those of the last seconds.
 void check_time(World& world, const Version& restored, Time target, const Timelines& chosen) {
-  const Time slack = 4 * second + world.delay_max;
   world.count(Event::restore_to_time);
   if (restored.at > target)
     world.violate(equals_model, fmt::format("it has a write of {} ms", restored.at / millisecond));
@@ -47,7 +50,7 @@ void check_time(World& world, const Version& restored, Time target, const Timeli
                                : missed.revision > history::last_revision(chosen, timeline))
     return;
   if (!starts_with(chosen, missed.timelines) && !starts_with(missed.timelines, chosen)) return;
-  if (missed.at + slack < target)
+  if (missed.at + slack_of(world) < target)
     world.violate("only a primary vouches for a time",
                   fmt::format("revision {} is missing", missed.revision));
 }
@@ -93,8 +96,11 @@ const Version* check_restore(World& world, const backup::RestorePoint& point) {
   const auto next = world.model.versions(0).upper_bound(point.revision);
   const bool cut = point.timeline > 0 && (next == world.model.versions(0).end() ||
                                           next->second.timelines.size() > point.timeline);
-  if (point.revision > 0 && !cut && !version->rest.empty() && !state.in_journal_gap &&
-      !state.on_standby && is_passed(location, point.revision)) {
+  const bool settled = point.until && point.timeline == 0 && warning.empty() &&
+                       *point.until != backup::backup_time(name) &&
+                       version->rest_since + slack_of(world) < static_cast<Time>(until) * second;
+  if ((point.revision > 0 || settled) && !cut && !version->rest.empty() && !state.in_journal_gap &&
+      !state.on_standby && is_passed(location, state.source_revision)) {
     world.count(Event::restore_of_leases_and_users);
     const std::string rest = observation_of(*store, {}).rest;
     if (rest != version->rest) world.violate(equals_model, rest + " instead of " + version->rest);
