@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -111,6 +112,23 @@ Outcome<bool> plan_restore(RestorePlanner& planner, const StoredBackup& backup,
   request.changes.clear();
   request.last_log.clear();
   return true;
+}
+
+// A backup with the target time in its name may have changes from later in that second. If change
+// logs lead there from an older backup, it moves to the front, and so is tried last.
+void prefer_earlier_backup(RestorePlanner& planner, std::vector<StoredBackup>& backups,
+                           const RestorePoint& point) {
+  const auto same = std::ranges::find_if(backups, [&point](const StoredBackup& each) {
+    return backup_time(each.name) == point.until;
+  });
+  if (same == backups.end()) return;
+  data_directory::RestoreRequest unused;
+  for (auto older = std::make_reverse_iterator(same); older != backups.rend(); ++older) {
+    const auto leads = planner.plan(*older, point, unused);
+    if (leads && !*leads) continue;
+    if (leads && planner.warning().empty()) std::rotate(backups.begin(), same, same + 1);
+    return;
+  }
 }
 
 // Keeps the backups of `wanted`. Without one, keeps those of the primary, and any newer ones, which
@@ -354,6 +372,7 @@ Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::st
                          stored.backups.front().name);
   if (timelines.size() > 1)
     last.message += ". For writes that a failover lost, give the --timeline that wrote them";
+  if (point.until) prefer_earlier_backup(planner, stored.backups, point);
   for (auto each = stored.backups.rbegin(); each != stored.backups.rend(); ++each) {
     const auto leads = plan_restore(planner, *each, point, request);
     if (leads && !*leads) continue;
@@ -365,7 +384,11 @@ Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::st
       std::string warning = chosen->empty() && point.timeline == 0
                                 ? promotion_warning(timelines, restored->state, point)
                                 : *chosen;
-      for (const std::string& more : {planner.warning(), gap_warning(restored->state, point)})
+      const bool same_second =
+          point.until && !stored.changes.empty() && backup_time(each->name) == *point.until;
+      const std::string late =
+          same_second ? "this backup began in the target's second, and may have later changes" : "";
+      for (const std::string& more : {late, planner.warning(), gap_warning(restored->state, point)})
         warning += (warning.empty() || more.empty() ? "" : "; ") + more;
       return RestoredBackup{*restored, request.file, std::move(damaged), warning};
     }

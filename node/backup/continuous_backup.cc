@@ -326,7 +326,11 @@ Outcome<void> ContinuousBackup::run() {
   // Otherwise no change log would say when the last revision was reached.
   const bool untimed = last_sightings_.back().revision < archived_;
   if (untimed) note_revision();
-  return has_news() || untimed ? flush() : Outcome<void>();
+  if (has_news() || untimed) return flush();
+  // This only extends the recovery window, so a failure loses nothing.
+  if (steady_clock::now() - file_begun_ > 3 * poll_interval)
+    ASPEN_MAYBE(flush(Retry::no).has_value());
+  return {};
 }
 
 Outcome<bool> ContinuousBackup::archive() {

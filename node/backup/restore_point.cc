@@ -83,6 +83,9 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
     return tl::unexpected(missing("timeline " + std::to_string(point.timeline), path));
   } else if (request.last_timeline > 0) {
     request.last_revision = chain.reaches;  // the last change log may have later users
+  } else if (path.end == history::open_end && last.until_ms != history::open_end) {
+    warning_ = "the primary was demoted at " + time_text(last.until_ms / 1000) +
+               ", and no successor has backups here: this restore lacks any later writes";
   }
   if (ends_early && request.last_revision == chain.reaches && !is_complete(path, point.timeline)) {
     warning_ =
@@ -103,7 +106,7 @@ void RestorePlanner::list_logs(const Path& path, const BackupOrigin& origin,
   for (const ChangeLog& file : chain.files) {
     // A successor does not repeat what its predecessor archived after its last revision.
     const bool hands_over = &file != &chain.files.back() && (&file)[1].cluster != file.cluster &&
-                            file.last <= request.last_revision && path.successor;
+                            file.last <= request.last_revision && (path.successor || point.until);
     const bool wanted =
         hands_over || (file.last > origin.revision && file.after < request.last_revision);
     if (wanted) request.changes.push_back(store_.path_of(file.name));

@@ -36,7 +36,7 @@ def login(cluster, name):
 
 
 @contextlib.contextmanager
-def archiving(cluster, *flags):
+def archiving(cluster, *flags, ends_cleanly=False):
     place = os.path.join(cluster.dir, "backups")
     with Running(cluster.endpoints(), *flags, "-o", "json", "backup", "follow", place,
                  "--interval", "1") as archiver:
@@ -44,6 +44,8 @@ def archiving(cluster, *flags):
         yield place
         last = ask(cluster.endpoints(), *flags, "standby", "status")["revision"]
         archiver.wait_for(lambda f: any(row["revision"] >= last for row in f.rows()), "a log")
+        if ends_cleanly:
+            archiver.end()
 
 
 @contextlib.contextmanager
@@ -178,6 +180,23 @@ def a_time_just_before_a_write_has_the_changes_since_the_last_one():
                 expect(len(leases(User(copy.client[0]))), count, "the leases")
 
 
+def a_backup_in_the_second_of_the_target_adds_no_later_change():
+    with Cluster.formed(1) as one:
+        user = User(one.client[0])
+        user.put("kept")
+        with archiving(one, ends_cleanly=True) as place:
+            target = int(time.time()) + 2
+            wait_until(lambda: time.time() > target, "the target time has passed")
+            user.must("kv/deleterange", **ALL)
+            name = time.strftime("aspen-%Y%m%dT%H%M%SZ.db", time.gmtime(target))
+            ask(one.endpoints(), "snapshot", "save", os.path.join(place, name))
+            idle = int(time.time()) + 4
+            wait_until(lambda: time.time() > idle + 4, "an idle time has been sampled")
+        for moment, count in ((target, "1"), (idle, None)):
+            with restored(place, time_text(moment), "--until") as copy:
+                expect(User(copy.client[0]).must("kv/range", **ALL).get("count"), count, "the keys")
+
+
 def revisions_that_a_standby_archived_warn():
     with Cluster.formed(1) as one, Cluster.formed(1) as two:
         with archiving(one) as place:
@@ -235,7 +254,7 @@ def the_successor_fills_a_gap_after_a_switch_back():
 
 def an_archived_demotion_completes_a_timeline():
     with Cluster.formed(1) as one, Cluster.formed(1) as two:
-        with archiving(one) as place:
+        with archiving(one, ends_cleanly=True) as place:
             User(one.client[0]).put("old")
             switch_over(one, two)
         ask(two.endpoints(), "backup", "create", place)
@@ -263,6 +282,7 @@ def main():
         run_cases((the_successor_completes_a_timeline,), writes)
     run_cases((a_time_in_an_outage_warns_of_undated_changes, revisions_that_a_standby_archived_warn,
                a_time_just_before_a_write_has_the_changes_since_the_last_one,
+               a_backup_in_the_second_of_the_target_adds_no_later_change,
                the_successor_fills_a_gap_after_a_switch_back,
                an_archived_demotion_completes_a_timeline,
                the_backups_of_a_standby_know_their_timelines,

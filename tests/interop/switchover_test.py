@@ -141,6 +141,9 @@ def only_the_primary_vouches_for_a_time():
             wait_until(lambda: status(one)["lag_seconds"] >= 8, "that time has passed")
         restore = ("backup", "restore", place, *copy.restore_flags(0))
         told(copy.aspenctl(*restore, "--until", unsampled), 1, "cannot be restored")
+        with Cluster(1) as stale:
+            made = ask(stale.endpoints(), "backup", "restore", place, *stale.restore_flags(0))
+        assert "was demoted" in made["warning"], made
         with follow_into(two.endpoints(), place) as archiver:
             wait_backups(archiver, place, 2)
             after = archived_moment(two, place)
