@@ -11,6 +11,7 @@
 #include "node/backup/log_chain.h"
 #include "node/backup/state_file.h"
 #include "node/base/assert.h"
+#include "node/kv/journal.h"
 #include "node/platform/posix/clock.h"
 
 namespace aspen::backup {
@@ -105,28 +106,42 @@ Outcome<CreatedBackup> finish_backup(Location& location, const std::string& name
 // The time in a backup's name stands for that backup, where no change log leads to that time.
 Outcome<bool> plan_restore(RestorePlanner& planner, const StoredBackup& backup,
                            const RestorePoint& point, data_directory::RestoreRequest& request) {
+  request.successors.clear();  // they stay empty for a backup outside the chosen history
   auto leads = planner.plan(backup, point, request);
-  const bool none =
-      leads ? !*leads && point.timeline == 0 : leads.error().code == Code::invalid_argument;
+  const bool none = leads ? !*leads && (point.timeline == 0 || !request.successors.empty())
+                          : leads.error().code == Code::invalid_argument;
   if (!none || !point.until || *point.until != backup_time(backup.name)) return leads;
   request.changes.clear();
   request.last_log.clear();
   return true;
 }
 
+// Whether the journal tells on which side of the target time each change lies.
+bool is_dated(BackupStore& store, const data_directory::RestoreRequest& request) {
+  const auto entries =
+      snapshot::ChangesFile::read(store.files(), request.last_log).and_then([](const auto& file) {
+        return kv::decode_journal(file.head().journal.entries);
+      });
+  return entries && std::ranges::none_of(*entries, [&request](const kv::JournalEntry& each) {
+           return each.unix_ms > request.until_ms &&
+                  each.earliest_ms < request.until_ms - kv::Journal::precision_ms;
+         });
+}
+
 // A backup with the target time in its name may have changes from later in that second. If change
 // logs lead there from an older backup, it moves to the front, and so is tried last.
-void prefer_earlier_backup(RestorePlanner& planner, std::vector<StoredBackup>& backups,
-                           const RestorePoint& point) {
+void prefer_earlier_backup(BackupStore& store, RestorePlanner& planner,
+                           std::vector<StoredBackup>& backups, const RestorePoint& point) {
   const auto same = std::ranges::find_if(backups, [&point](const StoredBackup& each) {
     return backup_time(each.name) == point.until;
   });
   if (same == backups.end()) return;
-  data_directory::RestoreRequest unused;
+  data_directory::RestoreRequest request;
   for (auto older = std::make_reverse_iterator(same); older != backups.rend(); ++older) {
-    const auto leads = planner.plan(*older, point, unused);
+    const auto leads = planner.plan(*older, point, request);
     if (leads && !*leads) continue;
-    if (leads && planner.warning().empty()) std::rotate(backups.begin(), same, same + 1);
+    if (leads && planner.warning().empty() && is_dated(store, request))
+      std::rotate(backups.begin(), same, same + 1);
     return;
   }
 }
@@ -372,7 +387,7 @@ Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::st
                          stored.backups.front().name);
   if (timelines.size() > 1)
     last.message += ". For writes that a failover lost, give the --timeline that wrote them";
-  if (point.until) prefer_earlier_backup(planner, stored.backups, point);
+  if (point.until) prefer_earlier_backup(location->store(), planner, stored.backups, point);
   for (auto each = stored.backups.rbegin(); each != stored.backups.rend(); ++each) {
     const auto leads = plan_restore(planner, *each, point, request);
     if (leads && !*leads) continue;
@@ -398,6 +413,9 @@ Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::st
   }
   if (last.code != Code::corrupt && !damaged.empty())
     last.message += ". The newer backup " + damaged.back() + " is damaged";
+  if (!std::ranges::is_sorted(stored.backups, {}, &StoredBackup::name))
+    last.message +=
+        ". --name " + stored.backups.front().name + " restores the backup of that second";
   return tl::unexpected(last);
 }
 

@@ -328,7 +328,7 @@ Outcome<void> ContinuousBackup::run() {
   if (untimed) note_revision();
   if (has_news() || untimed) return flush();
   // This only extends the recovery window, so a failure loses nothing.
-  if (steady_clock::now() - file_begun_ > 3 * poll_interval)
+  if (sightings_->last().unix_ms / 1000 > last_sightings_.back().unix_ms / 1000)
     ASPEN_MAYBE(flush(Retry::no).has_value());
   return {};
 }
@@ -482,7 +482,7 @@ bool ContinuousBackup::is_due() const {
 
 Outcome<void> ContinuousBackup::flush(Retry retries) {
   constexpr int pause_s = 10;
-  note_policy();
+  if (!stop_.stop_requested()) note_policy();  // run() does it after a stop
   // The journal must not be older than the sample that it overrides.
   const bool journaled =
       ((!policy_changed_ && journal_->available()) || journal_->pull(position_)) &&

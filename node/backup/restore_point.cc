@@ -376,7 +376,10 @@ Outcome<void> RestorePlanner::aim_at(UnixSeconds time, const Path& along,
   });
   if (file == along.chain.files.end()) {
     Failure failure = missing(time_text(time), along);
-    if (vouched_until(along) > time) failure.message += ", except for this gap before a promotion";
+    if (vouched_until(along) > time)
+      failure.message +=
+          ", except for this gap before a promotion. Before a failover, give the old primary's "
+          "--timeline";
     return tl::unexpected(std::move(failure));
   }
   const std::string path = store_.path_of(file->name);

@@ -21,6 +21,7 @@ class Sightings {
   // Those up to `revision`, at least one. The last of them is also the first of the next file, so
   // that each file says what its first changes follow. Precondition: revisions do not go back.
   [[nodiscard]] std::vector<snapshot::Sighting> take(std::int64_t revision);
+  [[nodiscard]] const snapshot::Sighting& last() const noexcept { return all_.back(); }
 
  private:
   std::vector<snapshot::Sighting> all_;

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Point-in-time recovery has the leases, users, quotas and fences of its revision."""
+import calendar
 import contextlib
 import os
 import pathlib
@@ -154,13 +155,18 @@ def a_time_in_an_outage_warns_of_undated_changes():
             before = archived_moment(one, place)
         user.must("auth/role/delete", role="withdrawn")
         during = int(time.time()) + 5
-        wait_until(lambda: time.time() > during, "the target time has passed")
+        wait_until(lambda: time.time() > during + 1, "the target time has passed")
+        ask(one.endpoints(), "backup", "create", place)
+        name = max(pathlib.Path(place).glob("*.db")).name
+        saved = calendar.timegm(time.strptime(name, "aspen-%Y%m%dT%H%M%SZ.db"))
         with archiving(one):
             after = archived_moment(one, place)
         during = time_text(during)
         for target in (before, during, after):
             with restored(place, target, "--until") as copy:
                 expect("interrupted" in copy.warning, target == during, copy.warning)
+        with restored(place, time_text(saved), "--until") as copy:
+            expect(User(copy.client[0]).must("auth/role/list").get("roles"), None, "its roles")
 
 
 def a_time_just_before_a_write_has_the_changes_since_the_last_one():
