@@ -46,6 +46,7 @@ std::optional<Complaint> check_settings(const Json& settings) {
 std::optional<Complaint> read_service(const Json& service, ClientService& out) {
   const std::string type = text_of(service, "type");
   out.annotations = texts_of(child_of(service, "annotations"));
+  out.source_ranges = list_of_texts(service, "loadBalancerSourceRanges");
   if (type.empty()) return std::nullopt;
   out.type = type;
   if (type == "ClusterIP" || type == "NodePort" || type == "LoadBalancer") return std::nullopt;
@@ -136,8 +137,19 @@ NetworkAccess read_network_access(const Json& policy) {
   return {peers("clients"), peers("monitoring")};
 }
 
+Json read_env(const Json& parent) {
+  Json variables = Json::array();
+  for (const Json& each : parent.value("env", Json::array())) {
+    if (!text_of(each, "name").empty()) variables.push_back(each);
+  }
+  return variables;
+}
+
 // What pods, Services and certificates have beside what the operator gives them.
 std::optional<Complaint> read_extras(const Json& spec, Spec& out) {
+  const Json& helpers = child_of(spec, "helperPods");
+  out.helper_pods = {child_of(helpers, "resources"), read_env(helpers)};
+  out.env = read_env(spec);
   out.pod_labels = texts_of(child_of(spec, "podLabels"));
   out.pod_annotations = texts_of(child_of(spec, "podAnnotations"));
   if (std::string domain = text_of(spec, "clusterDomain"); !domain.empty()) {

@@ -96,6 +96,13 @@ struct IssuerRef {
 struct ClientService {
   std::string type = "ClusterIP";
   std::map<std::string, std::string> annotations;
+  std::vector<std::string> source_ranges{};  // of a load balancer; empty: all
+};
+
+// The pods that run aspenctl for a cluster.
+struct HelperPods {
+  Json resources = Json::object();  // empty: the defaults
+  Json env = Json::array();
 };
 
 // Lists of NetworkPolicy peers.
@@ -116,6 +123,8 @@ struct Spec {
   std::string image;    // whole reference; empty: the operator's repository and `version`
   Storage storage;
   Json resources = Json::object();  // as of a container
+  Json env = Json::array();         // likewise
+  HelperPods helper_pods{};
   TlsMode tls = TlsMode::managed;
   std::optional<IssuerRef> issuer{};     // nothing: the operator makes the CA
   std::vector<std::string> extra_names;  // DNS names and addresses, for the nodes' certificate

@@ -13,7 +13,7 @@ constexpr std::pair<std::string_view, double> suffixes[] = {
     {"Gi", 0x1p30}, {"Ti", 0x1p40}, {"Pi", 0x1p50}};
 }  // namespace
 
-std::optional<std::uint64_t> parse_quantity(std::string_view text) {
+std::optional<std::uint64_t> parse_quantity(std::string_view text, int scale) {
   double number = 0;
   const char* const end = text.data() + text.size();
   const auto [stop, code] = std::from_chars(text.data(), end, number);
@@ -21,7 +21,7 @@ std::optional<std::uint64_t> parse_quantity(std::string_view text) {
   const std::string_view rest(stop, static_cast<std::size_t>(end - stop));
   for (const auto& [suffix, factor] : suffixes) {
     if (suffix != rest) continue;
-    const double value = number * factor;
+    const double value = number * (factor * scale);
     const bool fits = value >= 0 && value <= quantity_max;
     return fits ? std::optional(static_cast<std::uint64_t>(value)) : std::nullopt;
   }

@@ -8,6 +8,7 @@
 namespace aspen::api {
 
 // Rounded down. Nothing if it is none, or not from 0 to 2^60.
-[[nodiscard]] std::optional<std::uint64_t> parse_quantity(std::string_view text);
+// The result is multiplied by `scale`: 1000 gives millicores.
+[[nodiscard]] std::optional<std::uint64_t> parse_quantity(std::string_view text, int scale = 1);
 
 }  // namespace aspen::api

@@ -162,7 +162,6 @@ Json backup_job(const api::Cluster& cluster, const api::Backup& backup, const De
   if (const std::int64_t age = prunes ? cluster.spec.backup->keep_for_seconds : 0; age != 0) {
     work.arguments.insert(work.arguments.end(), {"--keep-for", std::to_string(age) + "s"});
   }
-  work.resources = client_resources();
   Json pod = client_pod(cluster, work, defaults);
   give_access(place, pod);
   let_in(cluster, pod);
@@ -193,7 +192,6 @@ Json changes_deployment(const api::Cluster& cluster, const Defaults& defaults) {
   work.arguments = connection_to(cluster, all_endpoints(cluster));
   work.arguments.insert(work.arguments.end(),
                         {"-o", "json", "backup", "follow", place_of(cluster, place)});
-  work.resources = client_resources();
   Json pod = client_pod(cluster, work, defaults);
   give_access(place, pod);
   let_in(cluster, pod);
@@ -241,7 +239,7 @@ Json restore_job(const api::Cluster& cluster, const Defaults& defaults) {
   if (wish.revision != 0) {
     work.arguments.insert(work.arguments.end(), {"--revision", std::to_string(wish.revision)});
   }
-  work.resources = cluster.spec.resources;  // where this pod fits, the member will
+  work.on_member_volume = true;
   Json pod = client_pod(cluster, work, defaults);
   give_access(wish.from, pod);
   return job_on_volume(cluster, name, work.name, std::move(pod));
@@ -283,7 +281,7 @@ Json recovery_job(const api::Cluster& cluster, const Defaults& defaults) {
                     to_hex(recovered_id(cluster)),
                     "--report",
                     report_file};
-  work.resources = cluster.spec.resources;  // where this pod fits, the member will
+  work.on_member_volume = true;
   Json pod = client_pod(cluster, work, defaults);
   if (cluster.spec.storage.log) mount_claim("log-" + wish.survivor, {"log", log_dir}, pod);
   return job_on_volume(cluster, wish.survivor, work.name, std::move(pod));

@@ -49,6 +49,8 @@ Json client_service(const api::Cluster& cluster) {
   Json object = service(cluster, "-client",
                         {{"type", asked.type}, {"ports", {port_of("client", client_port)}}});
   if (!asked.annotations.empty()) object["metadata"]["annotations"] = asked.annotations;
+  if (!asked.source_ranges.empty())
+    object["spec"]["loadBalancerSourceRanges"] = asked.source_ranges;
   return object;
 }
 

@@ -6,6 +6,7 @@
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
+#include "operator/api/quantity.h"
 #include "operator/plan/children.h"
 #include "operator/plan/facts.h"
 
@@ -65,6 +66,21 @@ Json client_affinity(const api::Cluster& cluster, const Json& member_labels) {
   return affinity;
 }
 
+// A ResourceQuota on limits.cpu rejects a pod without one, so the members must have one there.
+Json helper_resources(const api::Spec& spec, const Work& work) {
+  if (!spec.helper_pods.resources.empty()) return spec.helper_pods.resources;
+  if (work.on_member_volume) return spec.resources;
+  Json resources = {{"requests", {{"cpu", "50m"}, {"memory", "192Mi"}}},
+                    {"limits", {{"memory", "512Mi"}}}};
+  const Json limit = entry_of(entry_of(spec.resources, "limits"), "cpu");
+  if (limit.is_null()) return resources;
+  const std::string text = limit.is_string() ? limit.get<std::string>() : limit.dump();
+  const std::uint64_t millicores = api::parse_quantity(text, 1000).value_or(1000);
+  resources["limits"]["cpu"] =
+      std::to_string(std::clamp<std::uint64_t>(millicores, 50, 1000)) + "m";
+  return resources;
+}
+
 }  // namespace
 
 Json client_labels(const api::Cluster& cluster, const char* component) {
@@ -72,10 +88,6 @@ Json client_labels(const api::Cluster& cluster, const char* component) {
   labels["app.kubernetes.io/component"] = component;
   labels.erase("aspen.io/cluster");
   return labels;
-}
-
-Json client_resources() {
-  return {{"requests", {{"cpu", "50m"}, {"memory", "192Mi"}}}, {"limits", {{"memory", "512Mi"}}}};
 }
 
 Json client_pod(const api::Cluster& cluster, const Work& work, const Defaults& defaults) {
@@ -103,7 +115,7 @@ Json client_pod(const api::Cluster& cluster, const Work& work, const Defaults& d
                           {"command", {"aspenctl"}},
                           {"args", work.arguments},
                           {"env", Json::array()},
-                          {"resources", work.resources},
+                          {"resources", helper_resources(cluster.spec, work)},
                           {"securityContext", member.at("securityContext")},
                           {"terminationMessagePolicy", "FallbackToLogsOnError"},
                           {"volumeMounts", Json::array()}};
@@ -114,6 +126,7 @@ Json client_pod(const api::Cluster& cluster, const Work& work, const Defaults& d
 
 Json client_template(const api::Cluster& cluster, const Json& labels, Json pod) {
   ASPEN_ASSERT(labels.is_object());
+  add_environment(cluster.spec.helper_pods.env, pod);
   Json metadata = {{"labels", cluster.spec.pod_labels}};
   metadata.at("labels").update(labels);
   if (!cluster.spec.pod_annotations.empty()) metadata["annotations"] = cluster.spec.pod_annotations;

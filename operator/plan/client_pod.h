@@ -19,18 +19,19 @@ inline constexpr const char* wish_annotation = "aspen.io/wish";
 struct Work {
   std::string name;
   std::vector<std::string> arguments;  // of aspenctl
-  api::Json resources;
+  bool on_member_volume =
+      false;  // so it defaults to a member's resources, and to a Node that fits one
 };
 
 // Labels of its objects. Only what is watched has aspen.io/cluster: nothing here wakes the
 // operator.
 [[nodiscard]] api::Json client_labels(const api::Cluster& cluster, const char* component);
-[[nodiscard]] api::Json client_resources();
 
 // The specification of such a pod, which ends with its work.
 [[nodiscard]] api::Json client_pod(const api::Cluster& cluster, const Work& work,
                                    const Defaults& defaults);
-// The pod template: `labels` beside the cluster's pod labels, and its pod annotations.
+// The pod template: `labels` beside the cluster's pod labels, its pod annotations, and
+// spec.helperPods.env.
 [[nodiscard]] api::Json client_template(const api::Cluster& cluster, const api::Json& labels,
                                         api::Json pod);
 // The value of wish_annotation for a pod template.

@@ -230,6 +230,7 @@ Json pod_spec(const api::Cluster& cluster, const Defaults& defaults) {
     spec["topologySpreadConstraints"] = std::move(constraints);
   }
   set_service_account(cluster.spec.service_account, spec);
+  add_environment(cluster.spec.env, spec);
   if (!placement.node_selector.empty()) spec["nodeSelector"] = placement.node_selector;
   if (!placement.tolerations.empty()) spec["tolerations"] = placement.tolerations;
   if (!placement.priority_class.empty()) spec["priorityClassName"] = placement.priority_class;
@@ -279,6 +280,16 @@ void set_service_account(const std::string& name, Json& pod) {
   if (name.empty()) return;
   pod["serviceAccountName"] = name;
   pod["serviceAccount"] = name;
+}
+
+void add_environment(const Json& variables, Json& pod) {
+  Json& present = pod.at("containers").at(0).at("env");
+  for (const Json& variable : variables) {
+    const auto same = [&variable](const Json& each) {
+      return each.at("name") == variable.at("name");
+    };
+    if (std::none_of(present.begin(), present.end(), same)) present.push_back(variable);
+  }
 }
 
 const char* volume_dir(const api::Spec& spec) noexcept {

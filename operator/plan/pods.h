@@ -38,6 +38,9 @@ struct Defaults {
 // Sets the pod's ServiceAccount, unless `name` is empty.
 void set_service_account(const std::string& name, api::Json& pod);
 
+// Appends those of `variables` that the pod's container does not set yet.
+void add_environment(const api::Json& variables, api::Json& pod);
+
 struct PodDesign {
   api::Json asked;     // the fields of the spec that it was rendered from
   std::string config;  // aspen.toml

@@ -114,8 +114,7 @@ api::Json follower_deployment(const api::Cluster& cluster, const Defaults& defau
   const api::StandbySpec& spec = *cluster.spec.standby;
   const api::StandbySource& source = *spec.source;
   ASPEN_ASSERT(source.endpoints.empty() == source.backup.has_value());
-  Work work{follower_name(cluster), connection_to(cluster, all_endpoints(cluster)),
-            client_resources()};
+  Work work{follower_name(cluster), connection_to(cluster, all_endpoints(cluster))};
   std::vector<std::string>& arguments = work.arguments;
   arguments.insert(arguments.end(), {"standby", "follow", "--from",
                                      source.backup ? place_of(cluster, *source.backup)

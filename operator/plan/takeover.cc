@@ -136,7 +136,7 @@ std::string takeover_name(const api::Cluster& cluster) {
 
 Json takeover_job(const api::Cluster& cluster, const Defaults& defaults) {
   ASPEN_ASSERT(cluster.spec.etcd.has_value());
-  const Work work{takeover_name(cluster), arguments_of(cluster), client_resources()};
+  const Work work{takeover_name(cluster), arguments_of(cluster)};
   Json pod = client_pod(cluster, work, defaults);
   pod["restartPolicy"] = "OnFailure";
   let_in(cluster, pod);

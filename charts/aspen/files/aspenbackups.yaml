@@ -1,3 +1,5 @@
+# Mark a field with `pod-permission` if it gives a pod an image, Secret, claim, ServiceAccount or outside
+# address. pod-permission.yaml must cover each marked field.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -102,7 +104,7 @@ spec:
                       description: A bucket in Amazon S3 or an S3-compatible store such as MinIO or Ceph.
                       required: [bucket]
                       properties:
-                        bucket:
+                        bucket:  # pod-permission
                           type: string
                           minLength: 3
                           maxLength: 63
@@ -112,7 +114,7 @@ spec:
                               message: >-
                                 must be a bucket name of lowercase letters, digits, '-' and '.', such as
                                 backups
-                        endpoint:
+                        endpoint:  # pod-permission
                           type: string
                           minLength: 8
                           maxLength: 253
@@ -132,7 +134,7 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?$')
                               message: must be a region such as eu-central-1
-                        secret:
+                        secret:  # pod-permission
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -143,7 +145,7 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               message: must be the name of a Secret, such as backup-credentials
-                        caSecret:
+                        caSecret:  # pod-permission
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -159,7 +161,7 @@ spec:
                           description: >-
                             Whether requests name the bucket in the URL path or in the host name. Defaults to
                             Virtual for Amazon S3 and to Path for other stores.
-                    serviceAccountName:
+                    serviceAccountName:  # pod-permission
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -169,7 +171,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                           message: must be the name of a ServiceAccount, such as backups
-                    encryptionSecret:
+                    encryptionSecret:  # pod-permission
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -180,7 +182,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                           message: must be the name of a Secret, such as backup-key
-                    claim:
+                    claim:  # pod-permission
                       type: string
                       minLength: 1
                       maxLength: 253

@@ -1,3 +1,5 @@
+# Mark a field with `pod-permission` if it gives a pod an image, Secret, claim, ServiceAccount or outside
+# address. pod-permission.yaml must cover each marked field.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -214,7 +216,7 @@ spec:
                       message: >-
                         must be a semantic version without a leading v or build metadata, such as 0.4.0 or
                         0.4.0-rc.1
-                image:
+                image:  # pod-permission
                   type: string
                   minLength: 1
                   maxLength: 512
@@ -675,7 +677,7 @@ spec:
                       description: >-
                         Number of the largest and of the busiest key prefixes that get metrics. Anyone who can
                         scrape a member sees their names. Defaults to 0.
-                    tracingEndpoint:
+                    tracingEndpoint:  # pod-permission
                       type: string
                       maxLength: 270
                       pattern: '^(https?://)?[A-Za-z0-9]([-.A-Za-z0-9]*[A-Za-z0-9])?:([1-9][0-9]{0,3}|[1-5][0-9]{4})$'
@@ -1407,10 +1409,287 @@ spec:
                     - rule: >-
                         !self.exists(key, key.startsWith('aspen.io/'))
                       message: the annotation prefix aspen.io/ is reserved for the operator
+                env:  # pod-permission
+                  type: array
+                  maxItems: 100
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  description: >-
+                    Additional environment variables of the members. ASPEN_* variables set node flags, and
+                    override settings. Changing them starts a rolling restart.
+                  items:
+                    type: object
+                    description: An environment variable.
+                    required: [name]
+                    x-kubernetes-validations:
+                      - rule: "!has(self.value) || !has(self.valueFrom)"
+                        message: set either value or valueFrom
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 253
+                        pattern: '^[-._a-zA-Z][-._a-zA-Z0-9]*$'
+                        description: The name of the variable.
+                        x-kubernetes-validations:
+                          - rule: >-
+                              !self.matches('^ASPEN_(NAME|CONFIG|(DATA|CONTROL)_DIR|ROOT_COMMON_NAME|CLIENT_CERTIFICATE|PEER_TRANSPORT|(LISTEN|ADVERTISE|INITIAL|CLIENT_TLS|PEER_TLS)_.*)$')
+                            message: is reserved, because the operator sets the members' names, paths, addresses and TLS
+                      value:
+                        type: string
+                        maxLength: 32768
+                        description: The value. $(NAME) expands to an earlier variable.
+                      valueFrom:
+                        type: object
+                        minProperties: 1
+                        maxProperties: 1
+                        description: The source of the value.
+                        properties:
+                          secretKeyRef:
+                            type: object
+                            description: A key of a Secret in the cluster's namespace.
+                            required: [name, key]
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 253
+                                pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                                description: The name of the Secret.
+                              key:
+                                type: string
+                                maxLength: 253
+                                pattern: '^[-._a-zA-Z0-9]+$'
+                                description: The key.
+                              optional:
+                                type: boolean
+                                description: If true, the pod also starts without the Secret or the key.
+                          configMapKeyRef:
+                            type: object
+                            description: A key of a ConfigMap in the cluster's namespace.
+                            required: [name, key]
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 253
+                                pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                                description: The name of the ConfigMap.
+                              key:
+                                type: string
+                                maxLength: 253
+                                pattern: '^[-._a-zA-Z0-9]+$'
+                                description: The key.
+                              optional:
+                                type: boolean
+                                description: If true, the pod also starts without the ConfigMap or the key.
+                          fieldRef:
+                            type: object
+                            description: A field of the pod.
+                            required: [fieldPath]
+                            properties:
+                              apiVersion:
+                                type: string
+                                maxLength: 2
+                                pattern: '^v1$'
+                                description: The API version of the pod, v1.
+                              fieldPath:
+                                type: string
+                                maxLength: 400
+                                pattern: '^(metadata[.](name|namespace|uid|(labels|annotations)\[.+\])|spec[.](nodeName|serviceAccountName)|status[.](host|pod)IPs?)$'
+                                description: The path of the field, such as status.hostIP.
+                helperPods:
+                  type: object
+                  description: >-
+                    The pods for backup, restore, recovery, migration and a standby's follower. They also take
+                    placement, podLabels and podAnnotations from this spec.
+                  properties:
+                    resources:
+                      type: object
+                      description: >-
+                        Resource requests and limits, which replace the defaults. Restore and recovery default
+                        to spec.resources. The others request 50m and 192Mi, and are limited to 512Mi and to
+                        the members' CPU limit, if any, but at most one CPU.
+                      x-kubernetes-validations:
+                        - rule: >-
+                            !has(self.requests) || !has(self.limits) || !has(self.requests.cpu) ||
+                            !has(self.limits.cpu) || !isQuantity(string(self.requests.cpu)) ||
+                            !isQuantity(string(self.limits.cpu)) ||
+                            quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0
+                          message: requests.cpu must not exceed limits.cpu
+                          fieldPath: .requests
+                        - rule: >-
+                            !has(self.requests) || !has(self.limits) || !has(self.requests.memory) ||
+                            !has(self.limits.memory) || !isQuantity(string(self.requests.memory)) ||
+                            !isQuantity(string(self.limits.memory)) ||
+                            quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0
+                          message: requests.memory must not exceed limits.memory
+                          fieldPath: .requests
+                        - rule: >-
+                            !has(self.requests) || !has(self.limits) ||
+                            !has(self.requests.ephemeral__dash__storage) ||
+                            !has(self.limits.ephemeral__dash__storage) ||
+                            !isQuantity(string(self.requests.ephemeral__dash__storage)) ||
+                            !isQuantity(string(self.limits.ephemeral__dash__storage)) ||
+                            quantity(string(self.requests.ephemeral__dash__storage)).compareTo(
+                            quantity(string(self.limits.ephemeral__dash__storage))) <= 0
+                          message: requests.ephemeral-storage must not exceed limits.ephemeral-storage
+                          fieldPath: .requests
+                      properties:
+                        requests:
+                          type: object
+                          description: Resources reserved for each pod.
+                          properties:
+                            cpu:
+                              x-kubernetes-int-or-string: true
+                              anyOf: [{type: integer}, {type: string}]
+                              maxLength: 20
+                              description: CPU in cores, such as 2 or 500m.
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self)) && quantity(string(self)).isGreaterThan(quantity('0'))
+                                  message: must be a quantity greater than zero, such as 2 or 500m
+                            memory:
+                              x-kubernetes-int-or-string: true
+                              anyOf: [{type: integer}, {type: string}]
+                              maxLength: 20
+                              description: Memory in bytes, at least 64Mi.
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('64Mi')) >= 0
+                                  message: must be a quantity of at least 64Mi, such as 1Gi
+                            ephemeral-storage:
+                              x-kubernetes-int-or-string: true
+                              anyOf: [{type: integer}, {type: string}]
+                              maxLength: 20
+                              description: Local ephemeral storage in bytes, such as 256Mi.
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self)) && quantity(string(self)).isGreaterThan(quantity('0'))
+                                  message: must be a quantity greater than zero, such as 256Mi
+                        limits:
+                          type: object
+                          description: Maximum resources that each pod may use.
+                          properties:
+                            cpu:
+                              x-kubernetes-int-or-string: true
+                              anyOf: [{type: integer}, {type: string}]
+                              maxLength: 20
+                              description: CPU in cores, such as 2 or 500m.
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self)) && quantity(string(self)).isGreaterThan(quantity('0'))
+                                  message: must be a quantity greater than zero, such as 2 or 500m
+                            memory:
+                              x-kubernetes-int-or-string: true
+                              anyOf: [{type: integer}, {type: string}]
+                              maxLength: 20
+                              description: >-
+                                Memory in bytes, at least 256Mi.
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self)) && quantity(string(self)).compareTo(quantity('256Mi')) >= 0
+                                  message: must be a quantity of at least 256Mi, such as 1Gi
+                            ephemeral-storage:
+                              x-kubernetes-int-or-string: true
+                              anyOf: [{type: integer}, {type: string}]
+                              maxLength: 20
+                              description: Local ephemeral storage in bytes, such as 256Mi.
+                              x-kubernetes-validations:
+                                - rule: isQuantity(string(self)) && quantity(string(self)).isGreaterThan(quantity('0'))
+                                  message: must be a quantity greater than zero, such as 256Mi
+                    env:  # pod-permission
+                      type: array
+                      maxItems: 100
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys: [name]
+                      description: >-
+                        Additional environment variables, such as HTTPS_PROXY. A variable that the operator sets
+                        from another field keeps that value.
+                      items:
+                        type: object
+                        description: An environment variable.
+                        required: [name]
+                        x-kubernetes-validations:
+                          - rule: "!has(self.value) || !has(self.valueFrom)"
+                            message: set either value or valueFrom
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 253
+                            pattern: '^[-._a-zA-Z][-._a-zA-Z0-9]*$'
+                            description: The name of the variable.
+                          value:
+                            type: string
+                            maxLength: 32768
+                            description: The value. $(NAME) expands to an earlier variable.
+                          valueFrom:
+                            type: object
+                            minProperties: 1
+                            maxProperties: 1
+                            description: The source of the value.
+                            properties:
+                              secretKeyRef:
+                                type: object
+                                description: A key of a Secret in the cluster's namespace.
+                                required: [name, key]
+                                properties:
+                                  name:
+                                    type: string
+                                    maxLength: 253
+                                    pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                                    description: The name of the Secret.
+                                  key:
+                                    type: string
+                                    maxLength: 253
+                                    pattern: '^[-._a-zA-Z0-9]+$'
+                                    description: The key.
+                                  optional:
+                                    type: boolean
+                                    description: If true, the pod also starts without the Secret or the key.
+                              configMapKeyRef:
+                                type: object
+                                description: A key of a ConfigMap in the cluster's namespace.
+                                required: [name, key]
+                                properties:
+                                  name:
+                                    type: string
+                                    maxLength: 253
+                                    pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                                    description: The name of the ConfigMap.
+                                  key:
+                                    type: string
+                                    maxLength: 253
+                                    pattern: '^[-._a-zA-Z0-9]+$'
+                                    description: The key.
+                                  optional:
+                                    type: boolean
+                                    description: If true, the pod also starts without the ConfigMap or the key.
+                              fieldRef:
+                                type: object
+                                description: A field of the pod.
+                                required: [fieldPath]
+                                properties:
+                                  apiVersion:
+                                    type: string
+                                    maxLength: 2
+                                    pattern: '^v1$'
+                                    description: The API version of the pod, v1.
+                                  fieldPath:
+                                    type: string
+                                    maxLength: 400
+                                    pattern: '^(metadata[.](name|namespace|uid|(labels|annotations)\[.+\])|spec[.](nodeName|serviceAccountName)|status[.](host|pod)IPs?)$'
+                                    description: The path of the field, such as status.hostIP.
                 clientService:
                   type: object
                   description: The Service NAME-client, through which clients reach the members.
+                  x-kubernetes-validations:
+                    - rule: >-
+                        !has(self.loadBalancerSourceRanges) || size(self.loadBalancerSourceRanges) == 0 ||
+                        (has(self.type) && self.type == 'LoadBalancer')
+                      message: loadBalancerSourceRanges needs type LoadBalancer
                   properties:
+                    loadBalancerSourceRanges:
+                      type: array
+                      maxItems: 1000
+                      description: The client addresses that the load balancer admits. Defaults to all.
+                      items:
+                        type: string
+                        maxLength: 49
+                        pattern: '^(([0-9]{1,3}[.]){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:.]+/[0-9]{1,3})$'
+                        description: An address range in CIDR notation, such as 192.0.2.0/24.
                     type:
                       type: string
                       enum: [ClusterIP, NodePort, LoadBalancer]
@@ -1539,7 +1818,7 @@ spec:
                           description: A bucket in Amazon S3 or an S3-compatible store such as MinIO or Ceph.
                           required: [bucket]
                           properties:
-                            bucket:
+                            bucket:  # pod-permission
                               type: string
                               minLength: 3
                               maxLength: 63
@@ -1549,7 +1828,7 @@ spec:
                                   message: >-
                                     must be a bucket name of lowercase letters, digits, '-' and '.', such as
                                     backups
-                            endpoint:
+                            endpoint:  # pod-permission
                               type: string
                               minLength: 8
                               maxLength: 253
@@ -1569,7 +1848,7 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?$')
                                   message: must be a region such as eu-central-1
-                            secret:
+                            secret:  # pod-permission
                               type: string
                               minLength: 1
                               maxLength: 253
@@ -1580,7 +1859,7 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                   message: must be the name of a Secret, such as backup-credentials
-                            caSecret:
+                            caSecret:  # pod-permission
                               type: string
                               minLength: 1
                               maxLength: 253
@@ -1596,7 +1875,7 @@ spec:
                               description: >-
                                 Whether requests name the bucket in the URL path or in the host name. Defaults
                                 to Virtual for Amazon S3 and to Path for other stores.
-                        serviceAccountName:
+                        serviceAccountName:  # pod-permission
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -1606,7 +1885,7 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               message: must be the name of a ServiceAccount, such as backups
-                        encryptionSecret:
+                        encryptionSecret:  # pod-permission
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -1617,7 +1896,7 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               message: must be the name of a Secret, such as backup-key
-                        claim:
+                        claim:  # pod-permission
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -1654,7 +1933,7 @@ spec:
                         replicates changes until you set switch. status.etcd shows the progress.
                       required: [endpoints]
                       properties:
-                        endpoints:
+                        endpoints:  # pod-permission
                           type: array
                           minItems: 1
                           maxItems: 16
@@ -1668,7 +1947,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches('^(https?://)?([A-Za-z0-9]([-A-Za-z0-9._]*[A-Za-z0-9])?|[[][0-9A-Fa-f:.]+[]]):[0-9]{1,5}$')
                                 message: must be a host and a port, such as https://etcd.example.com:2379
-                        secret:
+                        secret:  # pod-permission
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -1678,7 +1957,7 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               message: must be the name of a Secret, such as etcd-client
-                        loginSecret:
+                        loginSecret:  # pod-permission
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -1735,7 +2014,7 @@ spec:
                                 A bucket in Amazon S3 or an S3-compatible store such as MinIO or Ceph.
                               required: [bucket]
                               properties:
-                                bucket:
+                                bucket:  # pod-permission
                                   type: string
                                   minLength: 3
                                   maxLength: 63
@@ -1745,7 +2024,7 @@ spec:
                                       message: >-
                                         must be a bucket name of lowercase letters, digits, '-' and '.', such
                                         as backups
-                                endpoint:
+                                endpoint:  # pod-permission
                                   type: string
                                   minLength: 8
                                   maxLength: 253
@@ -1765,7 +2044,7 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?$')
                                       message: must be a region such as eu-central-1
-                                secret:
+                                secret:  # pod-permission
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -1777,7 +2056,7 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                       message: must be the name of a Secret, such as backup-credentials
-                                caSecret:
+                                caSecret:  # pod-permission
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -1793,7 +2072,7 @@ spec:
                                   description: >-
                                     Whether requests name the bucket in the URL path or in the host name.
                                     Defaults to Virtual for Amazon S3 and to Path for other stores.
-                            serviceAccountName:
+                            serviceAccountName:  # pod-permission
                               type: string
                               minLength: 1
                               maxLength: 253
@@ -1803,7 +2082,7 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                   message: must be the name of a ServiceAccount, such as backups
-                            encryptionSecret:
+                            encryptionSecret:  # pod-permission
                               type: string
                               minLength: 1
                               maxLength: 253
@@ -1814,7 +2093,7 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                   message: must be the name of a Secret, such as backup-key
-                            claim:
+                            claim:  # pod-permission
                               type: string
                               minLength: 1
                               maxLength: 253
@@ -1882,7 +2161,7 @@ spec:
                         - rule: has(self.endpoints) || !(has(self.secret) || has(self.loginSecret))
                           message: secret and loginSecret need endpoints
                       properties:
-                        endpoints:
+                        endpoints:  # pod-permission
                           type: array
                           minItems: 1
                           maxItems: 16
@@ -1892,7 +2171,7 @@ spec:
                             maxLength: 253
                             pattern: '^(https?://)?([A-Za-z0-9]([-A-Za-z0-9._]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}$'
                             description: An endpoint with host and port, such as https://east.example.com:2379.
-                        secret:
+                        secret:  # pod-permission
                           type: string
                           maxLength: 253
                           pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
@@ -1900,7 +2179,7 @@ spec:
                             Name of a Secret in this namespace with ca.crt, tls.crt and tls.key of an
                             administrator of the primary, such as a copy of its Secret NAME-client-tls. By
                             default the connection is plaintext.
-                        loginSecret:
+                        loginSecret:  # pod-permission
                           type: string
                           maxLength: 253
                           pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
@@ -1925,7 +2204,7 @@ spec:
                                 A bucket in Amazon S3 or an S3-compatible store such as MinIO or Ceph.
                               required: [bucket]
                               properties:
-                                bucket:
+                                bucket:  # pod-permission
                                   type: string
                                   minLength: 3
                                   maxLength: 63
@@ -1935,7 +2214,7 @@ spec:
                                       message: >-
                                         must be a bucket name of lowercase letters, digits, '-' and '.', such
                                         as backups
-                                endpoint:
+                                endpoint:  # pod-permission
                                   type: string
                                   minLength: 8
                                   maxLength: 253
@@ -1955,7 +2234,7 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?$')
                                       message: must be a region such as eu-central-1
-                                secret:
+                                secret:  # pod-permission
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -1967,7 +2246,7 @@ spec:
                                   x-kubernetes-validations:
                                     - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                       message: must be the name of a Secret, such as backup-credentials
-                                caSecret:
+                                caSecret:  # pod-permission
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -1983,7 +2262,7 @@ spec:
                                   description: >-
                                     Whether requests name the bucket in the URL path or in the host name.
                                     Defaults to Virtual for Amazon S3 and to Path for other stores.
-                            serviceAccountName:
+                            serviceAccountName:  # pod-permission
                               type: string
                               minLength: 1
                               maxLength: 253
@@ -1993,7 +2272,7 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                   message: must be the name of a ServiceAccount, such as backups
-                            encryptionSecret:
+                            encryptionSecret:  # pod-permission
                               type: string
                               minLength: 1
                               maxLength: 253
@@ -2004,7 +2283,7 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                   message: must be the name of a Secret, such as backup-key
-                            claim:
+                            claim:  # pod-permission
                               type: string
                               minLength: 1
                               maxLength: 253
@@ -2098,12 +2377,12 @@ spec:
                         Where members get the keys that verify service account tokens, if not from the API server.
                         Changing it starts a rolling restart.
                       properties:
-                        issuer:
+                        issuer:  # pod-permission
                           type: string
                           maxLength: 512
                           pattern: '^https://[A-Za-z0-9][-A-Za-z0-9._~:/?&=%+]*$'
                           description: The issuer in the tokens, an https:// URL with an OIDC discovery document.
-                        jwksUrl:
+                        jwksUrl:  # pod-permission
                           type: string
                           maxLength: 512
                           pattern: '^https://[A-Za-z0-9][-A-Za-z0-9._~:/?&=%+]*$'
@@ -2168,13 +2447,15 @@ spec:
                                 format: int64
                                 minimum: 1
                                 description: Request rate on each member.
-                serviceAccountName:
+                serviceAccountName:  # pod-permission
                   type: string
                   maxLength: 253
                   pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
                   description: >-
                     ServiceAccount of the members' pods. Defaults to the namespace's default ServiceAccount. Changing it
                     starts a rolling restart.
+                # Pruning a misspelt field of a peer would admit more clients, because an empty selector
+                # selects everything. So peers keep unknown fields, and anyOf rejects them.
                 networkPolicy:
                   type: object
                   description: >-
@@ -2189,7 +2470,121 @@ spec:
                       items:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
+                        anyOf:
+                          - {maxProperties: 1, required: [namespaceSelector]}
+                          - {maxProperties: 1, required: [podSelector]}
+                          - {maxProperties: 2, required: [namespaceSelector, podSelector]}
+                          - {maxProperties: 1, required: [ipBlock]}
                         description: A NetworkPolicy peer, with namespaceSelector, podSelector or ipBlock.
+                        properties:
+                          namespaceSelector:
+                            type: object
+                            description: Selects namespaces, by matchLabels and matchExpressions. If empty, it selects all.
+                            x-kubernetes-preserve-unknown-fields: true
+                            anyOf:
+                              - {maxProperties: 1, required: [matchLabels]}
+                              - {maxProperties: 1, required: [matchExpressions]}
+                              - {maxProperties: 2, required: [matchLabels, matchExpressions]}
+                              - {maxProperties: 0}
+                            properties:
+                              matchLabels:
+                                type: object
+                                maxProperties: 256
+                                description: Labels that must be present.
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                                  description: The label value.
+                              matchExpressions:
+                                type: array
+                                maxItems: 256
+                                description: Label requirements that must all be met.
+                                items:
+                                  type: object
+                                  description: A label requirement.
+                                  required: [key, operator]
+                                  properties:
+                                    key:
+                                      type: string
+                                      maxLength: 317
+                                      description: The label key.
+                                    operator:
+                                      type: string
+                                      enum: [In, NotIn, Exists, DoesNotExist]
+                                      description: How the label is compared with values.
+                                    values:
+                                      type: array
+                                      maxItems: 10000
+                                      description: The values for In and NotIn.
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                                        description: A label value.
+                          podSelector:
+                            type: object
+                            description: Selects pods, by matchLabels and matchExpressions. If empty, it selects all.
+                            x-kubernetes-preserve-unknown-fields: true
+                            anyOf:
+                              - {maxProperties: 1, required: [matchLabels]}
+                              - {maxProperties: 1, required: [matchExpressions]}
+                              - {maxProperties: 2, required: [matchLabels, matchExpressions]}
+                              - {maxProperties: 0}
+                            properties:
+                              matchLabels:
+                                type: object
+                                maxProperties: 256
+                                description: Labels that must be present.
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                                  description: The label value.
+                              matchExpressions:
+                                type: array
+                                maxItems: 256
+                                description: Label requirements that must all be met.
+                                items:
+                                  type: object
+                                  description: A label requirement.
+                                  required: [key, operator]
+                                  properties:
+                                    key:
+                                      type: string
+                                      maxLength: 317
+                                      description: The label key.
+                                    operator:
+                                      type: string
+                                      enum: [In, NotIn, Exists, DoesNotExist]
+                                      description: How the label is compared with values.
+                                    values:
+                                      type: array
+                                      maxItems: 10000
+                                      description: The values for In and NotIn.
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                                        description: A label value.
+                          ipBlock:
+                            type: object
+                            description: Selects IP addresses. Cannot be combined with a selector.
+                            x-kubernetes-preserve-unknown-fields: true
+                            anyOf:
+                              - {maxProperties: 2, required: [cidr, except]}
+                              - {maxProperties: 1, required: [cidr]}
+                            properties:
+                              cidr:
+                                type: string
+                                maxLength: 49
+                                pattern: '^(([0-9]{1,3}[.]){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:.]+/[0-9]{1,3})$'
+                                description: An address range in CIDR notation, such as 192.0.2.0/24.
+                              except:
+                                type: array
+                                maxItems: 10000
+                                description: Ranges within cidr that are excluded.
+                                items:
+                                  type: string
+                                  maxLength: 49
+                                  pattern: '^(([0-9]{1,3}[.]){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:.]+/[0-9]{1,3})$'
+                                  description: An address range in CIDR notation, such as 192.0.2.0/24.
                     monitoring:
                       type: array
                       maxItems: 100
@@ -2198,7 +2593,121 @@ spec:
                       items:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
+                        anyOf:
+                          - {maxProperties: 1, required: [namespaceSelector]}
+                          - {maxProperties: 1, required: [podSelector]}
+                          - {maxProperties: 2, required: [namespaceSelector, podSelector]}
+                          - {maxProperties: 1, required: [ipBlock]}
                         description: A NetworkPolicy peer, with namespaceSelector, podSelector or ipBlock.
+                        properties:
+                          namespaceSelector:
+                            type: object
+                            description: Selects namespaces, by matchLabels and matchExpressions. If empty, it selects all.
+                            x-kubernetes-preserve-unknown-fields: true
+                            anyOf:
+                              - {maxProperties: 1, required: [matchLabels]}
+                              - {maxProperties: 1, required: [matchExpressions]}
+                              - {maxProperties: 2, required: [matchLabels, matchExpressions]}
+                              - {maxProperties: 0}
+                            properties:
+                              matchLabels:
+                                type: object
+                                maxProperties: 256
+                                description: Labels that must be present.
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                                  description: The label value.
+                              matchExpressions:
+                                type: array
+                                maxItems: 256
+                                description: Label requirements that must all be met.
+                                items:
+                                  type: object
+                                  description: A label requirement.
+                                  required: [key, operator]
+                                  properties:
+                                    key:
+                                      type: string
+                                      maxLength: 317
+                                      description: The label key.
+                                    operator:
+                                      type: string
+                                      enum: [In, NotIn, Exists, DoesNotExist]
+                                      description: How the label is compared with values.
+                                    values:
+                                      type: array
+                                      maxItems: 10000
+                                      description: The values for In and NotIn.
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                                        description: A label value.
+                          podSelector:
+                            type: object
+                            description: Selects pods, by matchLabels and matchExpressions. If empty, it selects all.
+                            x-kubernetes-preserve-unknown-fields: true
+                            anyOf:
+                              - {maxProperties: 1, required: [matchLabels]}
+                              - {maxProperties: 1, required: [matchExpressions]}
+                              - {maxProperties: 2, required: [matchLabels, matchExpressions]}
+                              - {maxProperties: 0}
+                            properties:
+                              matchLabels:
+                                type: object
+                                maxProperties: 256
+                                description: Labels that must be present.
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                                  description: The label value.
+                              matchExpressions:
+                                type: array
+                                maxItems: 256
+                                description: Label requirements that must all be met.
+                                items:
+                                  type: object
+                                  description: A label requirement.
+                                  required: [key, operator]
+                                  properties:
+                                    key:
+                                      type: string
+                                      maxLength: 317
+                                      description: The label key.
+                                    operator:
+                                      type: string
+                                      enum: [In, NotIn, Exists, DoesNotExist]
+                                      description: How the label is compared with values.
+                                    values:
+                                      type: array
+                                      maxItems: 10000
+                                      description: The values for In and NotIn.
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                                        description: A label value.
+                          ipBlock:
+                            type: object
+                            description: Selects IP addresses. Cannot be combined with a selector.
+                            x-kubernetes-preserve-unknown-fields: true
+                            anyOf:
+                              - {maxProperties: 2, required: [cidr, except]}
+                              - {maxProperties: 1, required: [cidr]}
+                            properties:
+                              cidr:
+                                type: string
+                                maxLength: 49
+                                pattern: '^(([0-9]{1,3}[.]){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:.]+/[0-9]{1,3})$'
+                                description: An address range in CIDR notation, such as 192.0.2.0/24.
+                              except:
+                                type: array
+                                maxItems: 10000
+                                description: Ranges within cidr that are excluded.
+                                items:
+                                  type: string
+                                  maxLength: 49
+                                  pattern: '^(([0-9]{1,3}[.]){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])|[0-9a-fA-F]*:[0-9a-fA-F:.]+/[0-9]{1,3})$'
+                                  description: An address range in CIDR notation, such as 192.0.2.0/24.
                 clientNamespaces:
                   type: array
                   maxItems: 100

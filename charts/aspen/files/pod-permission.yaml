@@ -1,5 +1,5 @@
-# These fields make the operator run an image, or use a ServiceAccount, Secret or volume of the
-# namespace. So only a user who may create pods there may set or change them.
+# These fields make the operator run an image, use a ServiceAccount, Secret or volume of the namespace,
+# or connect to an outside address. So only a user who may create pods there may set or change them.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -20,12 +20,16 @@ spec:
     expression: dyn(object).spec
   - name: before
     expression: 'oldObject == null ? dyn({}) : dyn(oldObject).spec'
+  - name: guarded
+    expression: >-
+      ['image', 'serviceAccountName', 'env', 'bootstrap', 'to', 'backup.to', 'standby.source',
+      'helperPods.env', 'auth.oidc', 'settings.tracingEndpoint']
   - name: fields
     expression: >-
-      ['image', 'serviceAccountName', 'bootstrap', 'to'].filter(f, f in variables.spec &&
-      !(f in variables.before && variables.before[f] == variables.spec[f])) +
-      ('backup' in variables.spec && !('backup' in variables.before &&
-      variables.before['backup']['to'] == variables.spec['backup']['to']) ? ['backup.to'] : [])
+      variables.guarded.map(f, f.split('.')).filter(p, p[0] in variables.spec && (size(p) == 1
+      ? !(p[0] in variables.before && variables.before[p[0]] == variables.spec[p[0]])
+      : p[1] in variables.spec[p[0]] && !(p[0] in variables.before && p[1] in variables.before[p[0]] &&
+      variables.before[p[0]][p[1]] == variables.spec[p[0]][p[1]]))).map(p, p.join('.'))
   validations:
   - expression: >-
       size(variables.fields) == 0 ||
