@@ -69,7 +69,9 @@ AccessWriter::RoleErrors AccessWriter::write(const ReconcilerPorts& ports,
   RoleErrors errors;
   std::erase_if(steps, [&](const plan::AccessStep& step) {
     if (role != ClusterRole::primary) {
-      if (!step.withdraws)
+      // The operator's user has the name of its cluster, and no client depends on it.
+      const bool own_user = step.role == auth::root && !step.change.user.empty();
+      if (!step.withdraws && !own_user)
         errors.emplace(step.role, "the cluster is read-only, and has the users of its primary");
       return true;
     }

@@ -21,18 +21,9 @@ class StandbyReconciler::StandbyPass {
         ports_(owner.ports_),
         jobs_(jobs),
         cluster_(cluster),
-        created_at_(creation_time(resource)),
         reference_(ObjectReference::of(resource)) {}
 
   ReconcileResult run() {
-    const auto is_adopted = [this](const Object& claim) {
-      return creation_time(*claim) < created_at_;
-    };
-    if (plan::starts_as_standby(
-            cluster_, std::ranges::any_of(jobs_.api().all_seen(resources::claims), is_adopted))) {
-      write_status({ClusterRole::copying, 1});
-      return {jobs_.failed(), {}};
-    }
     if (cluster_.spec.hibernated) reconcile_follower(false);
     const auto targets = member_targets(ports_.caches, cluster_);
     if (cluster_.spec.hibernated || !targets || !cluster_.status.is("Available"))
@@ -135,7 +126,6 @@ class StandbyReconciler::StandbyPass {
   const ReconcilerPorts& ports_;
   ClusterJobs& jobs_;
   const api::Cluster& cluster_;
-  const std::int64_t created_at_;
   const ObjectReference reference_;
   std::string apply_error_;
 };

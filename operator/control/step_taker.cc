@@ -1,5 +1,6 @@
 #include "operator/control/step_taker.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -7,7 +8,9 @@
 #include "node/base/assert.h"
 #include "node/base/ids.h"
 #include "operator/control/claims.h"
+#include "operator/control/cluster_jobs.h"
 #include "operator/control/fields.h"
+#include "operator/plan/standby.h"
 
 namespace aspen::control {
 
@@ -99,7 +102,25 @@ StepResult<> StepTaker::take_one(const plan::InitCluster& step) {
   first.endpoints = {plan::client_address(facts_.cluster, step.ordinals.front())};
   std::vector<MemberAddresses> listed;
   for (const int ordinal : step.ordinals) listed.push_back(addresses(ordinal));
-  StepResult<> done = answer_of(ports_.nodes.init(first, step.cluster_id, listed));
+  const ClusterRole role = plan::initial_role(facts_.cluster);
+  const bool begun = std::ranges::any_of(facts_.reports, [&step](const auto& each) {
+    return each.second.cluster_id == step.cluster_id;
+  });
+  if (!begun && is_standby(role) != (facts_.cluster.standby.role == ClusterRole::copying)) {
+    // Members before 0.5.0 ignore the role. This status has them demoted.
+    const api::StandbyStatus status =
+        is_standby(role) ? api::StandbyStatus{role, 1} : api::StandbyStatus();
+    const auto marked = patch_status(ports_.api, resources::aspen_clusters, facts_.cluster.name,
+                                     {{"standby", api::encode(status)}});
+    if (!marked) return Obstacle::failed(to_string(marked.error()));
+  }
+  ChangeResult result = ports_.nodes.init(first, step.cluster_id, listed, role);
+  // An interrupted Init resumes only in its own role, and the spec may have changed since.
+  if (begun && !result && result.error().conclusion == ChangeConclusion::refused) {
+    const ClusterRole other = is_standby(role) ? ClusterRole::primary : ClusterRole::copying;
+    if (ports_.nodes.init(first, step.cluster_id, listed, other)) result = {};
+  }
+  StepResult<> done = answer_of(result);
   if (done) {
     ports_.events.tell("ClusterInitialized", "InitCluster",
                        "The cluster " + to_hex(step.cluster_id) + " has " +

@@ -26,6 +26,17 @@ std::string location_field(const Backup& backup) {
   return backup.to ? "spec.to" : "spec.backup.to";
 }
 
+std::string backup_error(const api::Cluster& cluster, const std::string& error, Reason reason,
+                         const std::string& location) {
+  // Released programs have no reason of its own for this refusal.
+  const bool promoted = reason == Reason::foreign_location &&
+                        error.find(" was promoted after revision ") != std::string::npos;
+  if (!promoted) return in_field_names(error, reason, location);
+  if (cluster.standby.role.value_or(ClusterRole::primary) == ClusterRole::primary)
+    return demotion_advice(cluster);
+  return "another cluster was promoted, and makes the backups";
+}
+
 class Planner {
  public:
   explicit Planner(const BackupFacts& facts) : facts_(facts), backups_(facts.backups) {
@@ -185,7 +196,8 @@ class Planner {
       status.phase = BackupPhase::running;
       status.message = job.trouble(facts_.now);
     }
-    status.message = in_field_names(status.message, job.reason, location_field(backup));
+    status.message =
+        backup_error(facts_.cluster, status.message, job.reason, location_field(backup));
     if (status.phase == BackupPhase::running) return status;
     ASPEN_ASSERT(status.phase == BackupPhase::succeeded || !status.message.empty());
     status.completed_at = facts_.now;
@@ -338,13 +350,13 @@ BackupPlan plan_backups(const BackupFacts& facts) {
   const std::int64_t lost = facts.changes.lost_since;
   if (lost == 0) return plan;
   if (plan.late_since == 0 || lost < plan.late_since) plan.late_since = lost;
-  if (plan.record.message.empty()) {
+  if (plan.record.message.empty() || facts.changes.reason == Reason::foreign_location) {
     const std::string& error = facts.changes.error;
-    plan.record.message =
-        "continuous backup (Deployment " + changes_name(facts.cluster) +
-        ") has saved nothing since " + api::to_timestamp(lost) + ": " +
-        (error.empty() ? "see its pod"
-                       : in_field_names(error, facts.changes.reason, "spec.backup.to"));
+    plan.record.message = "continuous backup (Deployment " + changes_name(facts.cluster) +
+                          ") has saved nothing since " + api::to_timestamp(lost) + ": " +
+                          (error.empty() ? "see its pod"
+                                         : backup_error(facts.cluster, error, facts.changes.reason,
+                                                        "spec.backup.to"));
   }
   ASPEN_ASSERT(!plan.record.message.empty());
   return plan;

@@ -60,9 +60,21 @@ bool may_be_standby(const api::Cluster& cluster) {
   return cluster.standby.role ? is_standby(*cluster.standby.role) : has_source(cluster);
 }
 
-bool starts_as_standby(const api::Cluster& cluster, bool has_data) {
-  return has_source(cluster) && !cluster.standby.role && !cluster.status.is("Initialized") &&
-         !has_data;
+ClusterRole initial_role(const api::Cluster& cluster) {
+  return has_source(cluster) && !cluster.spec.etcd ? ClusterRole::copying : ClusterRole::primary;
+}
+
+std::string demotion_advice(const api::Cluster& cluster) {
+  const std::string& id = cluster.standby.timeline_id;
+  return "Another cluster was promoted, as the backup location shows, but this one still accepts "
+         "writes. Move its clients, and demote it: set spec.standby.source, and "
+         "spec.standby.demote.timelineId to " +
+         (id.empty() ? "status.standby.timelineId" : id);
+}
+
+bool is_superseded(const api::Cluster& cluster) {
+  return cluster.standby.role.value_or(ClusterRole::primary) == ClusterRole::primary &&
+         cluster.backups.message.ends_with(demotion_advice(cluster));
 }
 
 std::optional<api::RoleChange> role_change(const api::Cluster& cluster,
@@ -73,7 +85,7 @@ std::optional<api::RoleChange> role_change(const api::Cluster& cluster,
   const api::StandbySpec& spec = *cluster.spec.standby;
   const std::string present = to_hex(report.timeline_id);
   if (report.role == ClusterRole::primary) {
-    // A new standby must take no writes while its follower starts.
+    // Members before 0.5.0 cannot be initialized as a standby.
     if (spec.demote != present && !is_new_standby(cluster, report)) return std::nullopt;
     return api::RoleChange{demote, report.timeline};
   }

@@ -16,9 +16,13 @@ namespace aspen::plan {
 // Whether the cluster is a standby, or may be one and has not been asked yet.
 [[nodiscard]] bool may_be_standby(const api::Cluster& cluster);
 
-// Whether the cluster is being created with a source. Its status then says `Copying` before it has
-// members, so that it is demoted whatever they come to hold. `has_data`: it has adopted volumes.
-[[nodiscard]] bool starts_as_standby(const api::Cluster& cluster, bool has_data);
+// The role of a cluster that is initialized without data.
+[[nodiscard]] ClusterRole initial_role(const api::Cluster& cluster);
+// For a primary whose backup location records the promotion of another cluster. It names the
+// timeline, so that a message from before a later promotion of this cluster does not match.
+[[nodiscard]] std::string demotion_advice(const api::Cluster& cluster);
+// Whether status.backup gives that advice, and it still applies.
+[[nodiscard]] bool is_superseded(const api::Cluster& cluster);
 
 [[nodiscard]] std::optional<api::RoleChange> role_change(const api::Cluster& cluster,
                                                          const api::RoleReport& report);

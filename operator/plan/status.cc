@@ -8,6 +8,7 @@
 #include "operator/plan/children.h"
 #include "operator/plan/enforcement.h"
 #include "operator/plan/rules.h"
+#include "operator/plan/standby.h"
 
 namespace aspen::plan {
 
@@ -244,6 +245,8 @@ void set_degraded(const View& view, const Decision& decision,
                    ends + (decision.trouble.empty() ? "" : ": " + decision.message));
   } else if (!decision.trouble.empty()) {
     conditions.set("Degraded", Truth::yes, decision.trouble, decision.message);
+  } else if (is_superseded(view.cluster())) {
+    conditions.set("Degraded", Truth::yes, "Superseded", demotion_advice(view.cluster()));
   } else if (decision.operation == "Recover") {
     conditions.set("Degraded", Truth::yes, "Recovering", decision.message);
   } else if (!view.facts().volumes.empty()) {

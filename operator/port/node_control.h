@@ -80,9 +80,10 @@ class NodeControl {
   virtual void report(const NodeTargets& targets, Duration deadline, ReportLane lane,
                       TakeReports done) = 0;
 
-  // Asks the first endpoint. The same Init again succeeds.
+  // Asks the first endpoint. The same Init again succeeds. `role` is primary or copying.
   [[nodiscard]] virtual ChangeResult init(const NodeTargets& targets, std::uint64_t cluster_id,
-                                          const std::vector<MemberAddresses>& members) = 0;
+                                          const std::vector<MemberAddresses>& members,
+                                          ClusterRole role) = 0;
   // `expect`: the configuration that the change follows. `replaces`: the node id of the member
   // whose data directory is lost and whose address the new one has; 0 if there is none.
   [[nodiscard]] virtual ChangeResult add_learner(const NodeTargets& targets,

@@ -159,7 +159,8 @@ def the_old_primary_cannot_write_into_the_new_ones_backups():
         for location in (place, own):
             for words in (("create", "--keep", "1"), ("follow",),
                           ("create", "--take-over", status(one)["cluster_id"])):
-                told(one.aspenctl("backup", words[0], location, *words[1:]), 1, "was promoted")
+                told(one.aspenctl("backup", words[0], location, *words[1:]), 1,
+                     " was promoted after revision ")  # the operator relies on these words
         expect(sorted(os.listdir(place)), before, "the location")
         expect(restored_keys(place), {coded("kept"), coded("new")}, "the restore")
 

@@ -97,9 +97,10 @@ ChangeResult GrpcNodeControl::change(const NodeTargets& targets, const Call& cal
 }
 
 ChangeResult GrpcNodeControl::init(const NodeTargets& targets, std::uint64_t cluster_id,
-                                   const std::vector<MemberAddresses>& members) {
+                                   const std::vector<MemberAddresses>& members, ClusterRole role) {
   aspen::v1::InitRequest request;
   request.set_cluster_id(cluster_id);
+  request.set_standby(is_standby(role));
   for (const MemberAddresses& member : members) put(member, *request.add_members());
   NodeTargets first{{}, targets.credentials};
   if (!targets.endpoints.empty()) first.endpoints = {targets.endpoints.front()};

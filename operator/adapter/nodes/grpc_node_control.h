@@ -36,7 +36,8 @@ class GrpcNodeControl final : public NodeControl {
   void report(const NodeTargets& targets, Duration deadline, ReportLane lane,
               TakeReports done) override;
   [[nodiscard]] ChangeResult init(const NodeTargets& targets, std::uint64_t cluster_id,
-                                  const std::vector<MemberAddresses>& members) override;
+                                  const std::vector<MemberAddresses>& members,
+                                  ClusterRole role) override;
   [[nodiscard]] ChangeResult add_learner(const NodeTargets& targets, const api::LogPosition& expect,
                                          const MemberAddresses& member,
                                          std::uint64_t replaces) override;

@@ -43,8 +43,8 @@ class SilentNodes final : public NodeControl {
     ++asked;
   }
   std::atomic<int> asked = 0;
-  ChangeResult init(const NodeTargets&, std::uint64_t,
-                    const std::vector<MemberAddresses>&) override {
+  ChangeResult init(const NodeTargets&, std::uint64_t, const std::vector<MemberAddresses>&,
+                    ClusterRole) override {
     return {};
   }
   ChangeResult add_learner(const NodeTargets&, const api::LogPosition&, const MemberAddresses&,

@@ -164,7 +164,8 @@ class ToldNodes final : public NodeControl {
     delayed.emplace_back([found, done] { done(found); });
   }
   ChangeResult init(const NodeTargets& targets, std::uint64_t cluster_id,
-                    const std::vector<MemberAddresses>& members) override {
+                    const std::vector<MemberAddresses>& members, ClusterRole initial) override {
+    initial_roles.push_back(initial);
     return take("init " + std::to_string(cluster_id) + " of " + std::to_string(members.size()),
                 targets);
   }
@@ -208,7 +209,8 @@ class ToldNodes final : public NodeControl {
   }
 
   api::RoleReport role;
-  bool delays = false;  // reports arrive when the test calls `delayed`
+  std::vector<ClusterRole> initial_roles;  // of each Init
+  bool delays = false;                     // reports arrive when the test calls `delayed`
   std::vector<std::function<void()>> delayed;
   std::optional<auth::Change::Kind> refused_change;
   auth::Policy policy;

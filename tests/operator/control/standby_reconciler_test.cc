@@ -58,7 +58,8 @@ TEST_F(StandbyReconcilerTest, ANewClusterStopsWritingFollowsAndMakesNoBackups) {
   const Json backup = {
       {"backup", {{"schedule", "@daily"}, {"changes", true}, {"to", {{"claim", "b"}}}}}};
   EXPECT_EQ(declare({{"source", source_}}), Calls());
-  form({{"standby", {{"source", source_}}}});  // a client has written to it already
+  form({{"standby", {{"source", source_}}}});  // its members are of 0.4.0, and ignore the role
+  EXPECT_EQ(world_.nodes.initial_roles, std::vector{ClusterRole::copying});
   EXPECT_EQ(declare({{"source", source_}}, backup), Calls{"demote"});
   EXPECT_EQ(world_.cluster().standby.role, ClusterRole::copying);
   EXPECT_TRUE(has("c-standby"));
@@ -108,6 +109,31 @@ TEST_F(StandbyReconcilerTest, OldValuesInTheManifestChangeNoRole) {
   Json old = promote(2);
   old["failover"] = on(1);
   EXPECT_EQ(declare(old), Calls());
+}
+
+TEST_F(StandbyReconcilerTest, AdoptedDataKeepsItsRole) {
+  form();
+  world_.orphan_and_apply_again();
+  EXPECT_EQ(declare({{"source", source_}}), Calls());
+  for (int i = 0; i < 6; ++i) static_cast<void>(world_.pass());
+  EXPECT_EQ(declare({{"source", source_}}), Calls());
+  EXPECT_EQ(world_.cluster().standby.role, ClusterRole::primary);
+}
+
+TEST_F(StandbyReconcilerTest, AnInterruptedInitResumesInItsOwnRole) {
+  world_.ask_for(3);
+  for (int i = 0; i < 10 && world_.nodes.changes.empty(); ++i) {
+    static_cast<void>(world_.pass());
+    world_.control();
+  }
+  world_.nodes.reports[world_.endpoint(1)].cluster_id =
+      api::parse_id(world_.cluster().status.cluster_id);
+  world_.ask_for(3, {{"standby", {{"source", source_}}}});
+  world_.nodes.answer = tl::unexpected(ChangeFailure{{}, "a member has a cluster"});
+  static_cast<void>(world_.pass());
+  using enum ClusterRole;
+  EXPECT_EQ(world_.nodes.initial_roles, (std::vector{primary, copying, primary}));
+  EXPECT_FALSE(world_.cluster().standby.role);
 }
 
 }  // namespace

@@ -337,7 +337,7 @@ TEST_F(NodeControlTest, RequestsSayWhatIsAskedFor) {
   FakeNode other;
   const NodeTargets targets{{node.address(), other.address()}, {}};
   const MemberAddresses member{"c-1", "c-1.c-peer:2380", {"c-1.c-peer:2379", "b:1"}};
-  ASSERT_TRUE(control.init(targets, 77, {member}));
+  ASSERT_TRUE(control.init(targets, 77, {member}, ClusterRole::primary));
   EXPECT_EQ(node.init.cluster_id(), 77U);
   ASSERT_EQ(node.init.members_size(), 1);
   EXPECT_EQ(node.init.members(0).client_addresses_size(), 2);
@@ -360,7 +360,7 @@ TEST_F(NodeControlTest, RequestsSayWhatIsAskedFor) {
   EXPECT_EQ(other.calls, 0);
   // Init is never taken to a second node.
   node.answer = refusing(Code::unavailable);
-  EXPECT_FALSE(control.init(targets, 77, {member}));
+  EXPECT_FALSE(control.init(targets, 77, {member}, ClusterRole::primary));
   EXPECT_EQ(other.calls, 0);
 }
 
