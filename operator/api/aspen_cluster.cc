@@ -378,6 +378,12 @@ bool Status::is(std::string_view type) const noexcept {
   return found != nullptr && found->status == Truth::yes;
 }
 
+bool Status::may_serve() const noexcept {
+  const Condition* const available = condition("Available");
+  if (available == nullptr || available->status != Truth::unknown) return is("Available");
+  return std::ranges::any_of(members, &MemberStatus::ready);
+}
+
 tl::expected<Spec, Complaint> decode_spec(const Json& spec) {
   if (!spec.is_object()) return tl::unexpected<Complaint>("spec: not an object");
   Spec out;

@@ -203,6 +203,9 @@ struct Status {
   // Null if there is none.
   [[nodiscard]] const Condition* condition(std::string_view type) const noexcept;
   [[nodiscard]] bool is(std::string_view type) const noexcept;  // the condition is True
+  // Available, or last seen with ready members before a watch failed. Backups, revocations and
+  // failovers go on then.
+  [[nodiscard]] bool may_serve() const noexcept;
 };
 
 struct Cluster {

@@ -135,8 +135,8 @@ class BackupReconciler::BackupPass {
 
   // Adds the backup's Job to the facts, if it has one. False: it cannot be observed.
   bool add_job(const api::Backup& backup) {
-    const bool startable = (backup.to || cluster_.spec.backup) && !cluster_.spec.paused &&
-                           cluster_.status.is("Available");
+    const bool startable =
+        (backup.to || cluster_.spec.backup) && !cluster_.spec.paused && cluster_.status.may_serve();
     const Object job = api_.seen(resources::jobs, backup.name);
     const bool exists = job != nullptr && is_controlled_by(*job, backup.uid);
     if (exists || backup.finished() || backup.result || !startable)

@@ -116,7 +116,8 @@ std::vector<Caches::Trouble> Caches::troubles(Need need) const {
   for (const auto& [plural, follower] : followers_) {
     const InformerStatus status = follower->informer->status();
     if (status.error && follower->need == need) {
-      troubles.push_back({std::string(plural), follower->selection.space, *status.error});
+      troubles.push_back(
+          {std::string(plural), follower->selection.space, *status.error, status.failing_since});
     }
   }
   return troubles;

@@ -52,6 +52,7 @@ class Caches {
     std::string resource;  // plural
     std::string space;
     ApiError error;
+    Instant since{};
   };
   // What these informers could not do last.
   [[nodiscard]] std::vector<Trouble> troubles(Need need = Need::required) const;

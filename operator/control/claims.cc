@@ -259,15 +259,16 @@ StepResult<> mark_log_claim(ClusterApi& api, const plan::Facts& facts, int ordin
 
 // Labels of a Node may be gone for a while, its name is not.
 StepResult<> mark_claims(ClusterApi& api, const plan::Facts& facts) {
+  StepResult<> all;
   for (const auto& [ordinal, claim] : facts.claims) {
-    if (StepResult<> log = mark_log_claim(api, facts, ordinal); !log) return log;
+    if (!goes_on(all, mark_log_claim(api, facts, ordinal))) break;
     const Object object = api.seen(resources::claims, claim.name);
     // One that still goes with a cluster of this name that is gone was not to be kept.
     if (object == nullptr || claim.terminating || claim.of_former) continue;
     if (text_field(*object, {"metadata", "uid"}) != claim.uid) return Obstacle::outdated();
-    if (StepResult<> data = mark_claim(api, facts.cluster, *object, claim.host); !data) return data;
+    if (!goes_on(all, mark_claim(api, facts.cluster, *object, claim.host))) break;
   }
-  return {};
+  return all;
 }
 
 StepResult<> grow_claims(ClusterApi& api, ClusterEvents& events, plan::Facts& facts) {

@@ -86,7 +86,7 @@ class ClientReconciler::ClientPass {
 
   void write_access(const KnownClients& clients) {
     if (!cluster_ || !cluster_->spec.auth) return;
-    if (cluster_->deleting || !cluster_->status.is("Available")) {
+    if (cluster_->deleting || !cluster_->status.may_serve()) {
       access_errors_ = {{std::string(auth::root), "the cluster is unavailable"}};
       return;
     }

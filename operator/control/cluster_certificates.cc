@@ -67,11 +67,12 @@ StepResult<> ClusterCertificates::issue() {
   if (!ca && lacks_authority_) return {};
   if (!ca) return tl::unexpected<Obstacle>(ca.error());
   const auto nodes = issue_one(SecretKind::nodes, &*ca);
-  if (!nodes) return tl::unexpected<Obstacle>(nodes.error());
+  StepResult<> all;
+  if (!nodes && !goes_on(all, tl::unexpected(nodes.error()))) return all;
   auto clients = issue_one(SecretKind::clients, &*ca);
   if (!clients) return tl::unexpected<Obstacle>(clients.error());
-  clients_ = *std::move(clients);
-  return {};
+  if (all) clients_ = *std::move(clients);
+  return all;
 }
 
 // Certificates that are there are used without their CA as well.

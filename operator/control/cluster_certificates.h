@@ -56,6 +56,9 @@ class ClusterCertificates {
   // How far the exchange of the CA has come. Nothing: plaintext, or a Secret was written just now.
   [[nodiscard]] std::optional<plan::Authority> authority() const;
 
+  // Whether issue() has brought all Secrets up to date.
+  [[nodiscard]] bool current() const noexcept { return clients_.has_value(); }
+
  private:
   // Gives what the Secret holds after that. `ca`: of a leaf, who signs it.
   [[nodiscard]] StepResult<SecretContent> issue_one(SecretKind kind, const SecretContent* ca);

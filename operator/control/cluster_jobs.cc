@@ -35,6 +35,15 @@ std::string ClusterJobs::latest_warning(const Json& object) {
   return events ? newest_refusal(events->items, now()) : std::string();
 }
 
+std::string ClusterJobs::start_obstacle(const Json& owner, const std::vector<Json>& pods) {
+  if (const Json* const refused = condition_that_holds(owner, "ReplicaFailure"))
+    return text_field(*refused, {"message"});
+  const Json* const waiting = pods.empty() ? &owner : pending_pod(pods);
+  if (waiting == nullptr || now() - creation_time(*waiting) < plan::job_stuck_seconds) return "";
+  const std::string reason = pods.empty() ? "" : waiting_reason(*waiting);
+  return reason.empty() ? latest_warning(*waiting) : reason;
+}
+
 std::optional<plan::BackupJob> ClusterJobs::observe(const Json& job) {
   std::vector<Json> pods = pods_of("backup");
   if (condition_that_holds(job, "Complete") != nullptr ||
@@ -49,10 +58,7 @@ std::optional<plan::BackupJob> ClusterJobs::observe(const Json& job) {
   if (uid.empty()) return std::nullopt;
   std::erase_if(pods, [&uid](const Json& pod) { return !is_controlled_by(pod, uid); });
   plan::BackupJob out = observe_backup_job(job, pods);
-  if (out.stuck(now()) && out.obstacle.empty()) {
-    const Json* const pod = pending_pod(pods);
-    out.obstacle = latest_warning(pod == nullptr ? job : *pod);
-  }
+  if (out.stuck(now())) out.obstacle = start_obstacle(job, pods);
   return out;
 }
 

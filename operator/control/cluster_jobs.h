@@ -31,8 +31,8 @@ class ClusterJobs {
   [[nodiscard]] std::vector<Json> pods_of(const char* component) const;
   // Null if its pods cannot be listed.
   [[nodiscard]] std::optional<plan::BackupJob> observe(const Json& job);
-  // The newest warning among an object's events.
-  [[nodiscard]] std::string latest_warning(const Json& object);
+  // Why the pod of a Job or Deployment cannot be created or does not start; empty: no reason yet.
+  [[nodiscard]] std::string start_obstacle(const Json& owner, const std::vector<Json>& pods);
   // Logs an error once. An empty one reports success.
   void log_error(const std::string& subject, const std::string& error);
   // Returns whether it succeeded.
@@ -46,6 +46,9 @@ class ClusterJobs {
   [[nodiscard]] bool failed() const noexcept { return failed_; }
 
  private:
+  // The newest warning among an object's events.
+  [[nodiscard]] std::string latest_warning(const Json& object);
+
   const ReconcilerPorts& ports_;
   NamespacedName cluster_;
   LastErrors& errors_;

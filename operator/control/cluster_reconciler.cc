@@ -37,7 +37,10 @@ ReconcileResult ClusterReconciler::reconcile(const NamespacedName& key,
                           ObjectReference::of(*resource)});
     return {false, never_mind};
   }
-  if (cluster->deleting) return {};  // its objects follow it by their owner references
+  if (cluster->deleting) {  // its objects follow it by their owner references
+    metrics_.forget_cluster(key);
+    return {};
+  }
   const ReportRound::Ports reports = report_ports(*cluster, record);
   if (record.reports.awaits(reports, record.at_rest)) return ReconcileResult::suspend();
   const ReconcileResult result =
@@ -70,11 +73,11 @@ void ClusterReconciler::explain(const NamespacedName& key, const std::string& wh
                                 const std::stop_token& stop) {
   ASPEN_ASSERT(!why.empty());
   const Object resource = ports_.caches.store(resources::aspen_clusters).find(key);
-  if (resource == nullptr) return;
+  if (resource == nullptr) return metrics_.forget_cluster(key);
   ClusterRecord& record = records_.of(key);
   if (!record.own_writes.shown(ports_.clock.now())) return;
   auto cluster = api::decode_cluster(*resource);
-  if (!cluster || cluster->deleting) return;
+  if (!cluster || cluster->deleting) return metrics_.forget_cluster(key);
   const ReportRound::Ports reports = report_ports(*cluster, record);
   Pass({ports_, defaults_, metrics_, record, reports}, std::move(*cluster), resource, stop)
       .explain(why);

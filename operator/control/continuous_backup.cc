@@ -25,13 +25,8 @@ plan::ChangeLog observe_follower(ClusterJobs& jobs, const api::Cluster& cluster,
              : "cannot read the continuous backup's log, so restorableUntil does not advance: " +
                    to_string(tail.error()));
     log = read_change_log(tail.value_or(""), jobs.now());
-  } else if (const Json* const pending = pending_pod(pods)) {
-    if (jobs.now() - creation_time(*pending) >= plan::job_stuck_seconds) {
-      log.error = waiting_reason(*pending);
-      if (log.error.empty()) log.error = jobs.latest_warning(*pending);
-    }
-  } else if (const Json* const refused = condition_that_holds(deployment, "ReplicaFailure")) {
-    log.error = text_field(*refused, {"message"});
+  } else if (std::string obstacle = jobs.start_obstacle(deployment, pods); !obstacle.empty()) {
+    log.error = std::move(obstacle);
   } else {
     const JobMessage message = newest_message(pods);
     log.error = message.text;

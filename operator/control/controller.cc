@@ -12,6 +12,8 @@ namespace aspen::control {
 namespace {
 
 constexpr Duration retry_denied = std::chrono::seconds(2);
+// Above the informers' longest backoff, so that a restart of the API server changes no status.
+constexpr Duration watch_outage_max = std::chrono::seconds(90);
 constexpr Duration retry_unsynced = std::chrono::milliseconds(200);
 constexpr Duration stuck = std::chrono::minutes(10);  // a pass's calls all have limits far below
 
@@ -156,12 +158,18 @@ bool Controller::has_caches_for(const WorkKey& key) const {
 
 std::string Controller::denied(const NamespacedName& key) const {
   std::string list;
+  bool forbidden = false;
   for (const Caches::Trouble& trouble : caches_.troubles()) {
     const bool here = trouble.space.empty() || trouble.space == key.space;
-    if (!here || trouble.error.kind != ApiErrorKind::forbidden) continue;
+    const bool stale = ports_.clock.now() - trouble.since >= watch_outage_max;
+    if (!here || (trouble.error.kind != ApiErrorKind::forbidden && !stale)) continue;
+    forbidden = forbidden || trouble.error.kind == ApiErrorKind::forbidden;
     list += (list.empty() ? "" : "; ") + trouble.resource + ": " + to_string(trouble.error);
   }
-  return list.empty() ? list : "The operator lacks RBAC permission to watch: " + list;
+  if (list.empty()) return list;
+  return (forbidden ? "The operator lacks RBAC permission to watch: "
+                    : "The operator cannot watch: ") +
+         list;
 }
 
 ReconcileResult Controller::reconcile(const WorkKey& key, const std::stop_token& stop) {
@@ -179,7 +187,7 @@ ReconcileResult Controller::reconcile(const WorkKey& key, const std::stop_token&
 
 ReconcileResult Controller::reconcile_cluster(const NamespacedName& key,
                                               const std::stop_token& stop) {
-  // Without permission to watch, the caches only get older.
+  // Without a watch, the caches only get older.
   if (const std::string why = denied(key); !why.empty()) {
     clusters_.explain(key, why, stop);
     return {false, retry_denied};

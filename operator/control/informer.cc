@@ -77,6 +77,7 @@ InformerStatus Informer::status() const {
 void Informer::note(const std::optional<ApiError>& error) {
   const std::lock_guard lock(mutex_);
   status_.listed = status_.listed || !error;
+  if (error && !status_.error) status_.failing_since = ports_.clock.now();
   status_.error = error;
 }
 
@@ -145,6 +146,7 @@ Duration Informer::watch(const std::stop_token& stop) {
 bool Informer::take(Session& session, std::string_view line) {
   if (line.empty()) {
     // A quiet watch that is renewed is no stale one.
+    note(std::nullopt);
     note_event();
     return true;
   }

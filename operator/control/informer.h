@@ -21,6 +21,7 @@ struct InformerStatus {
   bool listed = false;
   // What went wrong last and has not gone right since: forbidden means that RBAC is missing.
   std::optional<ApiError> error;
+  Instant failing_since{};
 };
 
 class Informer {

@@ -5,6 +5,7 @@
 
 #include "node/base/assert.h"
 #include "operator/control/cluster_api.h"
+#include "operator/control/cluster_jobs.h"
 #include "operator/control/fields.h"
 #include "operator/control/job_words.h"
 #include "operator/control/observe.h"
@@ -89,7 +90,8 @@ ReconcileResult MigrationReconciler::reconcile(const NamespacedName& key,
     ports_.log.warn("takeover", error, {{"cluster", to_string(key)}});
   }
   if (!cutover) return {true, migration_retry};
-  return {false, *cutover ? cutover_poll : Duration()};
+  if (*cutover) return {false, cutover_poll};
+  return {false, cluster->takeover.phase == TakeoverPhase::copying ? job_recheck : Duration()};
 }
 
 ApiResult<std::optional<MigrationReconciler::ImportJob>> MigrationReconciler::find_job(
@@ -153,12 +155,21 @@ ApiResult<bool> MigrationReconciler::advance(const api::Cluster& cluster, const 
   if (*seen) {
     job = observe_import((*seen)->job, (*seen)->pods);
     job->lingers = (*seen)->lingers;
+    if (job->state == plan::TakeoverJob::State::copies && !job->suspended) {
+      ClusterJobs::Memory memory;
+      const std::string obstacle = ClusterJobs(ports_, {cluster.space, cluster.name}, memory, stop)
+                                       .start_obstacle((*seen)->job, (*seen)->pods);
+      if (!obstacle.empty()) job->report = "the import's pod cannot start: " + obstacle;
+    }
     job->outdated = cluster.spec.etcd &&
                     wish_hash((*seen)->job) != wish_hash(plan::takeover_job(cluster, defaults_));
   }
-  const plan::TakeoverPlan plan = plan::plan_takeover(cluster, job, *claims);
-  if (const ApiResult<void> taken = execute(plan.step, cluster, *seen, stop); !taken) {
-    return tl::unexpected(taken.error());
+  plan::TakeoverPlan plan = plan::plan_takeover(cluster, job, *claims);
+  const ApiResult<void> taken = execute(plan.step, cluster, *seen, stop);
+  if (!taken) {
+    if (plan.step != TakeoverStep::make_job) return tl::unexpected(taken.error());
+    plan.record = cluster.takeover;
+    plan.record.message = "the import Job cannot be created: " + to_string(taken.error());
   }
   if (plan.record != cluster.takeover) {
     if (const ApiResult<void> written = write_status(cluster, resource, plan.record, stop);
@@ -166,6 +177,7 @@ ApiResult<bool> MigrationReconciler::advance(const api::Cluster& cluster, const 
       return tl::unexpected(written.error());
     }
   }
+  if (!taken) return tl::unexpected(taken.error());
   if (!marked) return tl::unexpected(marked.error());
   return plan.record.phase == TakeoverPhase::switching;
 }

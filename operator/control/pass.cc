@@ -37,6 +37,7 @@ ReconcileResult outcome_of(const Obstacle& obstacle) {
     case Obstacle::Kind::budget:
       return {false, for_budget};
     case Obstacle::Kind::foreign:
+    case Obstacle::Kind::refused:
     case Obstacle::Kind::failed:
       break;
   }
@@ -68,7 +69,8 @@ ReconcileResult Pass::run() {
   if (const auto written = write_objects(); !written) return outcome_of(written.error());
   facts_.issuance = issuance();
   facts_.certificate = certificates_.first_to_end();
-  facts_.authority = certificates_.authority();
+  // A CA rotation must not go on with certificates of its previous stage.
+  if (certificates_.current()) facts_.authority = certificates_.authority();
   if (!observer.ask_nodes(context_.record.reports, context_.reports, certificates_.credentials()))
     return ReconcileResult::suspend();
   follow_auth_version();
@@ -131,7 +133,8 @@ bool Pass::settle(const StepResult<>& written, StepResult<>& end) {
   }
   context_.record.children.failed({"Apply", {}, obstacle.why}, facts_.now);
   const auto lasting = context_.record.children.lasting(facts_.now);
-  if (lasting) facts_.trouble = lasting->why;
+  if (lasting)
+    (obstacle.kind == Obstacle::Kind::refused ? facts_.refused : facts_.trouble) = lasting->why;
   if (!lasting && end) end = written;
   return false;
 }
@@ -172,7 +175,10 @@ StepResult<> Pass::write_status(const api::Status& status) {
 
 void Pass::explain(const std::string& why) {
   ASPEN_ASSERT(!why.empty());
-  if (write_status(degraded(facts_.cluster.status, why, facts_.now))) return;
+  const api::Status status = unobserved(facts_.cluster.status, why, facts_.now);
+  facts_.certificate = certificates_.first_to_end();
+  context_.metrics.saw(key_, facts_, status);
+  if (write_status(status)) return;
   ports_.log.warn("reconciler", "failed to reconcile the cluster",
                   {{"cluster", to_string(key_)}, {"why", why}});
 }
@@ -186,7 +192,9 @@ ReconcileResult Pass::rest(const plan::Plan& plan) {
   } else if (plan.status.operation) {
     context_.metrics.deferred(plan.status.operation->step);
   }
-  return {!facts_.trouble.empty(), std::chrono::seconds(plan.again_seconds)};
+  const bool failed =
+      !facts_.trouble.empty() || (!facts_.refused.empty() && !plan.status.operation);
+  return {failed, std::chrono::seconds(plan.again_seconds)};
 }
 
 ReconcileResult Pass::step(const plan::Plan& plan) {

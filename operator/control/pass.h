@@ -31,7 +31,7 @@ class Pass {
   Pass(const Context& context, api::Cluster cluster, Object resource, const std::stop_token& stop);
 
   [[nodiscard]] ReconcileResult run();
-  // Instead of a pass: the status as it was, but Degraded for this reason.
+  // Instead of a pass: says that the cluster cannot be observed, and why.
   void explain(const std::string& why);
 
  private:

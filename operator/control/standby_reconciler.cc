@@ -26,7 +26,7 @@ class StandbyReconciler::StandbyPass {
   ReconcileResult run() {
     if (cluster_.spec.hibernated) reconcile_follower(false);
     const auto targets = member_targets(ports_.caches, cluster_);
-    if (cluster_.spec.hibernated || !targets || !cluster_.status.is("Available"))
+    if (cluster_.spec.hibernated || !targets || !cluster_.status.may_serve())
       return {jobs_.failed(), {}};
     RoleResult report = ports_.nodes.read_role(*targets);
     const auto change = report ? plan::role_change(cluster_, *report) : std::nullopt;
@@ -99,12 +99,11 @@ class StandbyReconciler::StandbyPass {
     const std::vector<Json> pods = jobs_.pods_of("standby");
     if (std::ranges::any_of(pods, [](const Json& pod) { return observe_pod(pod).ready; }))
       return "";
-    const Json* const pending = pending_pod(pods);
-    if (pending == nullptr) return plan::follower_error(newest_message(pods).text);
-    if (jobs_.now() - creation_time(*pending) < plan::job_stuck_seconds) return "";
-    const std::string reason = waiting_reason(*pending);
-    return "the follower cannot start: " +
-           (reason.empty() ? jobs_.latest_warning(*pending) : reason);
+    const Object deployment =
+        jobs_.api().seen(resources::deployments, plan::follower_name(cluster_));
+    const std::string obstacle = deployment ? jobs_.start_obstacle(*deployment, pods) : "";
+    return obstacle.empty() ? plan::follower_error(newest_message(pods).text)
+                            : "the follower cannot start: " + obstacle;
   }
 
   // Each write causes a reconcile, so the lag alone is written only now and then.

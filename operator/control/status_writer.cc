@@ -51,17 +51,28 @@ StepResult<> write_status(ClusterApi& api, ClusterEvents& events, const api::Clu
   return {};
 }
 
-api::Status degraded(api::Status status, const std::string& why, std::int64_t now) {
+api::Status unobserved(api::Status status, const std::string& why, std::int64_t now) {
   ASPEN_ASSERT(!why.empty());
-  auto condition = std::ranges::find(status.conditions, "Degraded", &api::Condition::type);
-  if (condition == status.conditions.end()) {
-    condition = status.conditions.insert(condition, api::Condition{"Degraded", {}, {}, {}, 0, 0});
-  }
-  ASPEN_ASSERT(condition->type == "Degraded");
-  if (condition->status != api::Truth::yes) condition->transition = now;
-  condition->status = api::Truth::yes;
-  condition->reason = "ReconcileFailed";
-  condition->message = why;
+  const auto set = [&](const char* type, api::Truth truth, const char* reason) {
+    auto found = std::ranges::find(status.conditions, type, &api::Condition::type);
+    if (found == status.conditions.end())
+      found = status.conditions.insert(found, {type, truth, {}, {}, now, 0});
+    *found = {type,
+              truth,
+              reason,
+              why,
+              found->status == truth ? found->transition : now,
+              found->observed_generation};
+  };
+  set("Degraded", api::Truth::yes, "ReconcileFailed");
+  if (!status.is("Hibernated")) set("Ready", api::Truth::unknown, "NotObserved");
+  set("Available", api::Truth::unknown, "NotObserved");
+  set("Progressing", api::Truth::unknown, "NotObserved");
+  if (const std::optional<bool> enforced = plan::last_enforced(status); enforced.has_value())
+    set(plan::auth_condition, api::Truth::unknown,
+        *enforced ? "LastSeenEnforced" : "LastSeenDisabled");
+  status.leader.clear();
+  status.ready_members.clear();
   return status;
 }
 

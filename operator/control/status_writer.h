@@ -17,7 +17,8 @@ namespace aspen::control {
 [[nodiscard]] StepResult<> write_status(ClusterApi& api, ClusterEvents& events,
                                         const api::Cluster& cluster, const api::Status& status);
 
-// The status as it was, but Degraded for this reason. `now` in Unix seconds.
-[[nodiscard]] api::Status degraded(api::Status status, const std::string& why, std::int64_t now);
+// The last status, Degraded for this reason, and Unknown where it would have to be observed. `now`
+// in Unix seconds.
+[[nodiscard]] api::Status unobserved(api::Status status, const std::string& why, std::int64_t now);
 
 }  // namespace aspen::control

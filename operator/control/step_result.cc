@@ -20,7 +20,14 @@ tl::unexpected<Obstacle> Obstacle::of(const ApiResource& resource, const std::st
   if (error.kind == ApiErrorKind::conflict || error.kind == ApiErrorKind::already_exists) {
     return outdated();
   }
-  return failed(std::string(resource.kind) + " " + name + ": " + to_string(error));
+  return tl::unexpected(
+      Obstacle{Kind::refused, std::string(resource.kind) + " " + name + ": " + to_string(error)});
+}
+
+bool goes_on(StepResult<>& all, const StepResult<>& result) {
+  const bool stops = !result && result.error().kind != Obstacle::Kind::refused;
+  if (all || stops) all = result;
+  return !stops;
 }
 
 StepResult<> end_of_removal(const ApiResult<void>& removed) {

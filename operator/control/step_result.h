@@ -16,6 +16,7 @@ struct Obstacle {
     outdated,  // an object changed since it was seen, or is another one: the next pass looks again
     foreign,   // an object of one of our names is somebody else's
     budget,    // a PodDisruptionBudget does not allow it now
+    refused,   // the API server did not accept one object; others may still be written
     failed,    // anything else: it is tried again
   };
   Kind kind = Kind::failed;
@@ -30,6 +31,9 @@ struct Obstacle {
 
 template <class T = void>
 using StepResult = tl::expected<T, Obstacle>;
+
+// Collects the results of independent writes in `all`. False: the next writes have to wait.
+[[nodiscard]] bool goes_on(StepResult<>& all, const StepResult<>& result);
 
 // Of a removal or an eviction. An object that is gone already is removed.
 [[nodiscard]] StepResult<> end_of_removal(const ApiResult<void>& removed);

@@ -23,6 +23,12 @@ const ApiResource& resource_of(const std::string& plural) {
   return resources::disruption_budgets;
 }
 
+// Steps depend on the StatefulSet, so none is taken while it cannot be written.
+StepResult<> required(const StepResult<>& result) {
+  const bool refused = !result && result.error().kind == Obstacle::Kind::refused;
+  return refused ? Obstacle::failed(result.error().why) : result;
+}
+
 bool is_ending(const Json& object) {
   return field(object, {"metadata", "deletionTimestamp"}) != nullptr;
 }
@@ -73,7 +79,7 @@ StepResult<> WorkloadWriter::adopt_stateful_set() {
 }
 
 StepResult<> WorkloadWriter::write() {
-  if (StepResult<> adopted = adopt_stateful_set(); !adopted) return adopted;
+  if (StepResult<> adopted = adopt_stateful_set(); !adopted) return required(adopted);
   if (StepResult<> found = find_released_pods(); !found) return found;
   const api::Cluster& cluster = facts_.cluster;
   // A budget stays until the pods are gone whose votes it protects.
@@ -82,21 +88,36 @@ StepResult<> WorkloadWriter::write() {
                                        : replicas_of_pods();
   const int pods = std::max(cluster.spec.replicas, replicas);
   design_pods();
+  StepResult<> all;
   for (const plan::Child& child : plan::children_of(cluster, design_, pods)) {
-    StepResult<> done = ports_.children.apply(resource_of(child.plural), child.object);
-    if (!done) return done;
+    const StepResult<> done = ports_.children.apply(resource_of(child.plural), child.object);
+    if (!goes_on(all, done)) return all;
+    // Pods would restart with the old configuration, and then count as up to date.
+    if (!done && child.plural == resources::config_maps.plural) keep_design();
   }
-  if (!plan::has_budget(pods)) {
-    StepResult<> done = ports_.children.drop(resources::disruption_budgets, cluster.name);
-    if (!done) return done;
-  }
-  StepResult<> restricted =
+  if (!plan::has_budget(pods) &&
+      !goes_on(all, ports_.children.drop(resources::disruption_budgets, cluster.name)))
+    return all;
+  const StepResult<> restricted =
       cluster.spec.network_policy
           ? ports_.children.apply(resources::network_policies,
                                   plan::network_policy(cluster, ports_.defaults))
           : ports_.children.drop(resources::network_policies, cluster.name);
-  if (!restricted) return restricted;
-  return write_stateful_set(replicas);
+  if (!goes_on(all, restricted)) return all;
+  StepResult<> written = write_stateful_set(replicas);
+  // Members are repaired and scaled with the last template that was accepted.
+  if (!written && goes_on(all, written) && keep_design()) written = write_stateful_set(replicas);
+  return written ? all : required(written);
+}
+
+bool WorkloadWriter::keep_design() {
+  const Object live = ports_.api.seen(resources::stateful_sets, facts_.cluster.name);
+  if (live == nullptr || !facts_.workload) return false;
+  auto last =
+      plan::parse_design(text_field(*live, {"metadata", "annotations", plan::design_annotation}));
+  if (!last || *last == design_) return false;
+  design_ = *std::move(last);
+  return true;
 }
 
 // Safety: a StatefulSet ends the pods that it takes over and has no replicas for. The cache of pods

@@ -36,7 +36,7 @@ class WorkloadWriter {
 
   // All of it, as the specification says. `outdated` also where a StatefulSet is exchanged.
   [[nodiscard]] StepResult<> write();
-  // Precondition: write() succeeded, so that it is known how pods are made.
+  // Precondition: write() succeeded or was `refused`, so that it is known how pods are made.
   [[nodiscard]] StepResult<> scale(const plan::SetReplicas& step);
 
  private:
@@ -46,6 +46,8 @@ class WorkloadWriter {
   // As many replicas as leave each pod that there is alone.
   [[nodiscard]] int replicas_of_pods() const;
   void design_pods();
+  // Goes back to the design that the StatefulSet has. Returns whether that is another one.
+  bool keep_design();
   [[nodiscard]] StepResult<> write_stateful_set(int replicas);
   [[nodiscard]] StepResult<> release_pods(const Json& stateful_set);
   void observe_template();

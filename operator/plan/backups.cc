@@ -60,7 +60,7 @@ class Planner {
   [[nodiscard]] bool serves() const {
     const bool ready = std::ranges::any_of(facts_.cluster.status.members,
                                            [](const auto& member) { return member.ready; });
-    return ready && !spec().paused && facts_.cluster.status.is("Available");
+    return ready && !spec().paused && facts_.cluster.status.may_serve();
   }
 
   void schedule() {

@@ -164,6 +164,8 @@ struct Facts {
   std::string foreign;
   // Children could not be written or read: what the API server said. Nothing is decided then.
   std::string trouble;
+  // Likewise, of a child that no step depends on. Everything else goes on.
+  std::string refused;
   // Is tried again, and shown, as long as it is what is decided.
   std::optional<FailingStep> failing;
 };

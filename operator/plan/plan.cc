@@ -166,6 +166,10 @@ Plan plan(const Facts& facts) {
   Decision decision = decide(view);
   show_failing(view, decision);
   show_snapshots(view, decision);
+  if (!facts.refused.empty() && decision.operation.empty() && decision.trouble.empty()) {
+    decision.trouble = "ReconcileFailed";
+    decision.message = facts.refused;
+  }
   Plan plan;
   plan.status = status_of(view, decision);
   plan.step = std::move(decision.step);

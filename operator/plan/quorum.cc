@@ -107,6 +107,13 @@ std::string outlook_of(std::size_t needed, std::size_t there, std::size_t lost, 
 
 void explain_no_leader(const View& view, Decision& decision) {
   ASPEN_ASSERT(view.leader() == nullptr);
+  if (view.unreachable()) {
+    decision.trouble = "MembersUnreachable";
+    decision.message =
+        "The operator cannot reach a leader, although the pods of a quorum are ready. Check the "
+        "network and NetworkPolicies between the operator and port 2379 of the members";
+    return;
+  }
   decision.trouble = "NoLeader";
   decision.message =
       "The cluster has no leader: the operator makes no changes until one is elected";

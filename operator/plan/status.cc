@@ -249,6 +249,8 @@ void set_degraded(const View& view, const Decision& decision,
     conditions.set("Degraded", Truth::yes, "Superseded", demotion_advice(view.cluster()));
   } else if (decision.operation == "Recover") {
     conditions.set("Degraded", Truth::yes, "Recovering", decision.message);
+  } else if (!view.facts().refused.empty()) {
+    conditions.set("Degraded", Truth::yes, "ReconcileFailed", view.facts().refused);
   } else if (!view.facts().volumes.empty()) {
     conditions.set("Degraded", Truth::yes, "VolumeNotExpanded", view.facts().volumes);
   } else if (const std::string small = outgrown_message(view); !small.empty()) {
@@ -285,6 +287,10 @@ void set_ready(const View& view, const Decision& decision,
   ASPEN_ASSERT(static_cast<int>(members.size()) == replicas);
   ASPEN_ASSERT(view.voters_wanted() <= replicas);
   const bool rests = view.leader() != nullptr && all && nothing_is_under_way(decision);
+  if (view.unreachable() && decision.operation.empty()) {
+    conditions.set("Ready", Truth::unknown, "NotObserved", decision.message);
+    return;
+  }
   if (rests && refuses_writes(view)) {
     conditions.set("Ready", Truth::no, "DiskFull", full_disks(view));
     return;
@@ -337,6 +343,8 @@ void set_awake(const View& view, const Decision& decision,
   set_ready(view, decision, members, conditions);
   if (view.leader() != nullptr) {
     conditions.set("Available", Truth::yes, "LeaderElected", "The cluster has a leader and quorum");
+  } else if (view.unreachable()) {
+    conditions.set("Available", Truth::unknown, "NotObserved", decision.message);
   } else {
     const bool formed = view.cluster().status.is("Initialized");
     const bool asked = decision.operation == "Hibernate" || decision.operation == "Resume";

@@ -181,7 +181,7 @@ TakeoverPlan plan_takeover(const api::Cluster& cluster, const std::optional<Take
                    "spec.bootstrap.etcd was removed: the keys copied so far are kept"};
   } else if (cluster.spec.hibernated) {
     if (job) plan.step = TakeoverStep::remove_job;
-  } else if (cluster.status.is("Available") && !cluster.status.cluster_id.empty()) {
+  } else if (cluster.status.may_serve() && !cluster.status.cluster_id.empty()) {
     return follow(cluster, job);
   }
   return plan;

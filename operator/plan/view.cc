@@ -271,6 +271,21 @@ bool View::all_ready() const noexcept {
   return true;
 }
 
+bool View::unreachable() const {
+  if (leader_ != nullptr || spec().hibernated) return false;
+  int voters = 0;
+  int serving = 0;
+  bool silent = false;
+  for (const api::MemberStatus& member : cluster().status.members) {
+    const auto at = ordinal_of(cluster(), member.name);
+    if (!at || (member.role != "Leader" && member.role != "Voter")) continue;
+    ++voters;
+    serving += ready(*at) ? 1 : 0;
+    silent = silent || (ready(*at) && !answers(report(*at)));
+  }
+  return silent && serving * 2 > voters;
+}
+
 bool View::outdated(const Pod& pod) const noexcept {
   return facts_.workload && facts_.workload->observed &&
          !facts_.workload->update_revision.empty() &&

@@ -73,6 +73,9 @@ class View {
   [[nodiscard]] bool ready(int ordinal) const noexcept;
   // Those of all replicas are.
   [[nodiscard]] bool all_ready() const noexcept;
+  // No leader reports, but a quorum of the last known voters has ready pods, and some of those do
+  // not answer: the fault may lie between the operator and the members.
+  [[nodiscard]] bool unreachable() const;
   // The pod was made of another template than the present one, or has to remount its volume.
   [[nodiscard]] bool outdated(const Pod& pod) const noexcept;
   // It is on a disk of Nodes that do not exist any more, or are out of service for good.

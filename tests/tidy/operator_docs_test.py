@@ -88,8 +88,9 @@ def reasons():
                                          " ".join(between("bool asked =", ";", STATUS))))
     found["AuthEnforced"] |= passed("with", 1, source("plan/enforcement.cc"))
     found["Degraded"] |= (assigned(r"\.trouble") | passed("stop", 0)
-                          | returned("obstacle", STATUS) | returned("first_obstacle", STATUS)
-                          | assigned("condition->reason", CONTROL))
+                          | returned("obstacle", STATUS) | returned("first_obstacle", STATUS))
+    for condition, _, reason in calls("set", source("control/status_writer.cc")):
+        found[names([condition]).pop()] |= names([reason])
     return found
 
 

@@ -170,5 +170,68 @@ TEST(Pass, AClusterThatAnotherOperatorTookOverIsLeftToIt) {
   EXPECT_EQ(set["metadata"]["annotations"][plan::operator_annotation], "blue/aspen-operator");
 }
 
+void pass_for_a_while(PassWorld& world) {
+  for (int i = 0; i < 6; ++i) {
+    static_cast<void>(world.pass());
+    world.control();
+    world.clock.advance(std::chrono::seconds(5));
+  }
+}
+
+TEST(Pass, ARefusedChildDoesNotStopTheOthers) {
+  const Json spec = Json::parse(R"({"networkPolicy": {}, "settings": {"logLevel": "debug"},
+      "clientService": {"type": "NodePort"}, "tls": {"extraNames": ["kv.example"]},
+      "storage": {"labels": {"team": "kv"}}})");
+  for (const std::string kind : {"/configmaps", "/services", "/poddisruptionbudgets",
+                                 "/networkpolicies", "/secrets", "/persistentvolumeclaims"}) {
+    SCOPED_TRACE(kind);
+    FormedWorld world(1);
+    const auto pods = [&world] {
+      return world.kube.get(resources::stateful_sets, world.key)["spec"]["template"];
+    };
+    const Json before = pods();
+    refuse(world, kind, 403, "denied by a policy");
+    world.ask_for(3, spec);
+    pass_for_a_while(world);
+    EXPECT_GE(count(world.nodes.changes, "add c-1"), 1U);
+    EXPECT_TRUE(has(world.condition("Degraded").message, "denied by a policy"));
+    EXPECT_EQ(pods() == before, kind == "/configmaps");
+    EXPECT_EQ(world.kube.all(resources::network_policies).empty(), kind == "/networkpolicies");
+  }
+}
+
+TEST(Pass, ARefusedPodTemplateDoesNotStopScaling) {
+  FormedWorld world(1);
+  world.kube.fault = [](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
+    if (!has(request.body, "banned:1")) return std::nullopt;
+    return status_of(403, "Forbidden");
+  };
+  world.ask_for(3, {{"image", "banned:1"}});
+  pass_for_a_while(world);
+  EXPECT_GE(count(world.nodes.changes, "add c-1"), 1U);
+  EXPECT_TRUE(has(world.condition("Degraded").message, "StatefulSet c"));
+}
+
+TEST(Pass, ConditionsAreUnknownWithoutAWatchOrReports) {
+  FormedWorld world(3);
+  const auto unknown = [&world] {
+    return world.condition("Ready").status == api::Truth::unknown &&
+           world.condition("Available").status == api::Truth::unknown;
+  };
+  world.look();
+  world.reconciler->explain(world.key, "no watch", world.source.get_token());
+  EXPECT_TRUE(unknown());
+  EXPECT_TRUE(world.cluster().status.may_serve());
+  pass_for_a_while(world);
+  EXPECT_TRUE(world.cluster().status.is("Ready"));
+  world.nodes.reports.clear();
+  pass_for_a_while(world);
+  EXPECT_TRUE(unknown());
+  EXPECT_EQ(world.condition("Degraded").reason, "MembersUnreachable");
+  for (const int ordinal : {0, 1}) world.set_waiting(ordinal, "CrashLoopBackOff", "");
+  pass_for_a_while(world);
+  EXPECT_EQ(world.condition("Degraded").reason, "QuorumLost");
+}
+
 }  // namespace
 }  // namespace aspen::control

@@ -136,5 +136,17 @@ TEST_F(StandbyReconcilerTest, AnInterruptedInitResumesInItsOwnRole) {
   EXPECT_FALSE(world_.cluster().standby.role);
 }
 
+TEST_F(StandbyReconcilerTest, SaysWhyTheFollowersPodIsRefused) {
+  form();
+  become(ClusterRole::standby, 1, 50);
+  EXPECT_EQ(declare({{"source", source_}}), Calls());
+  Json follower = world_.kube.get(resources::deployments, {"blue", "c-standby"});
+  follower["status"]["conditions"][0] = {
+      {"type", "ReplicaFailure"}, {"status", "True"}, {"message", "exceeded quota"}};
+  world_.kube.put(resources::deployments, follower);
+  EXPECT_EQ(declare({{"source", source_}}), Calls());
+  EXPECT_EQ(world_.cluster().standby.message, "the follower cannot start: exceeded quota");
+}
+
 }  // namespace
 }  // namespace aspen::control

@@ -7,12 +7,12 @@
 namespace aspen::control {
 namespace {
 
-TEST(Status, DegradedKeepsWhatElseWasSaidAndWhenItTurned) {
+TEST(Status, UnobservedKeepsWhatElseWasSaidAndWhenItTurned) {
   api::Status status;
   status.cluster_id = "1";
-  status = degraded(status, "no rights", 100);
-  status = degraded(status, "fewer rights", 200);
-  ASSERT_EQ(status.conditions.size(), 1U);
+  status = unobserved(status, "no rights", 100);
+  status = unobserved(status, "fewer rights", 200);
+  ASSERT_EQ(status.conditions.size(), 4U);
   EXPECT_EQ(status.conditions[0].transition, 100);
   EXPECT_EQ(status.conditions[0].message, "fewer rights");
   EXPECT_EQ(status.cluster_id, "1");
@@ -23,7 +23,7 @@ TEST(Status, IsWrittenOnlyOverTheResourceThatWasSeen) {
   world.ask_for(3);
   ClusterRecord record;
   PassPieces pass(world, record);
-  const api::Status status = degraded({}, "no rights", 100);
+  const api::Status status = unobserved({}, "no rights", 100);
   world.ask_for(5);
   const auto late = write_status(pass.api, pass.events, pass.facts.cluster, status);
   ASSERT_FALSE(late);
