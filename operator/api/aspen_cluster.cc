@@ -321,6 +321,8 @@ Status read_status(const Json& status) {
       static_cast<int>(std::clamp<std::int64_t>(number_of(status, "replicas"), 0, replicas_max));
   out.selector = text_of(status, "selector");
   out.version = text_of(status, "version");
+  if (status.contains("appliedStorageClass"))
+    out.storage_class = text_of(status, "appliedStorageClass");
   out.volume_size = text_of(status, "volumeSize");
   const Json& operation = child_of(status, "operation");
   if (!text_of(operation, "type").empty()) {
@@ -438,6 +440,8 @@ Json encode(const Status& status) {
   put(object, "readyMembers", status.ready_members);
   put(object, "selector", status.selector);
   put(object, "version", status.version, version_max);
+  if (status.storage_class)
+    object["appliedStorageClass"] = truncated(*status.storage_class, text_max);
   put(object, "volumeSize", status.volume_size);
   if (status.operation) {
     Json operation{{"type", status.operation->type},

@@ -197,6 +197,9 @@ struct Status {
   std::string version;  // that all members run; empty while they differ
   // The last storage.size that all volumes reached, or "0". The schema refuses a smaller size.
   std::string volume_size;
+  // The last storage.className that was applied, or no valid name during a change. Nothing: the
+  // resource is new to this release.
+  std::optional<std::string> storage_class;
   std::optional<Operation> operation;
   friend bool operator==(const Status&, const Status&) = default;
 

@@ -11,6 +11,7 @@
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/plan/children.h"
+#include "operator/plan/volume_change.h"
 
 namespace aspen::control {
 
@@ -104,6 +105,13 @@ bool is_oversized(const ClusterApi& api, const plan::Facts& facts, int ordinal) 
   const bool waits = pod != facts.pods.end() && pod->second.waiting == "Unschedulable";
   if (!waits && claim.restore.empty()) return false;
   const Object set = api.seen(resources::stateful_sets, facts.cluster.name);
+  if (plan::changes_class(facts.cluster) && !makes_old_class(facts)) {
+    // The name of the default class is not known, but an earlier StatefulSet asked for another.
+    const bool earlier = set != nullptr && is_older(*object, *set);
+    if (facts.cluster.spec.storage.class_name.empty() ? earlier
+                                                      : plan::has_old_class(facts.cluster, claim))
+      return true;
+  }
   const std::string size = size_of_claim(*object);
   return is_larger(size, facts.cluster.spec.storage.size) &&
          (set == nullptr || is_larger(size, size_of_new_claims(*set)));
@@ -211,10 +219,15 @@ std::optional<Json> provisioning_class(ClusterApi& api, const plan::Claim& claim
   return std::optional<Json>(std::in_place, *std::move(found));
 }
 
+bool makes_old_class(const plan::Facts& facts) {
+  return plan::changes_class(facts.cluster) && facts.workload &&
+         facts.workload->storage_class != facts.cluster.spec.storage.class_name;
+}
+
 void mark_outgrown(const ClusterApi& api, const plan::Facts& facts, plan::Claim& claim) {
   const Object set = api.seen(resources::stateful_sets, facts.cluster.name);
-  claim.outgrown =
-      set != nullptr && !is_larger(facts.cluster.spec.storage.size, size_of_new_claims(*set));
+  claim.outgrown = set != nullptr && facts.workload && !makes_old_class(facts) &&
+                   !is_larger(facts.cluster.spec.storage.size, size_of_new_claims(*set));
   claim.unproven = claim.outgrown;
 }
 

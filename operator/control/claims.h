@@ -44,7 +44,9 @@ namespace aspen::control {
 [[nodiscard]] bool requests_storage_size(const Json& claim);
 // The claim's class, if it has a provisioner and the operator may read it.
 [[nodiscard]] std::optional<Json> provisioning_class(ClusterApi& api, const plan::Claim& claim);
-// Has the claim replaced by a larger one, once the StatefulSet makes claims of storage.size.
+// Whether the StatefulSet has yet to follow a change of storage.className.
+[[nodiscard]] bool makes_old_class(const plan::Facts& facts);
+// Has the claim replaced, once the StatefulSet makes claims as spec.storage describes them.
 void mark_outgrown(const ClusterApi& api, const plan::Facts& facts, plan::Claim& claim);
 
 // Where the specification lets volumes grow by themselves: makes those half as large again that are

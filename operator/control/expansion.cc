@@ -12,6 +12,7 @@
 #include "operator/control/observe.h"
 #include "operator/plan/children.h"
 #include "operator/plan/plan.h"
+#include "operator/plan/volume_change.h"
 
 namespace aspen::control {
 
@@ -107,17 +108,49 @@ std::string probe_name(const api::Cluster& cluster) {
   return "probe-" + cluster.name;
 }
 
+const std::string& new_class(const api::Cluster& cluster, const plan::Claim& claim) {
+  return plan::has_old_class(cluster, claim) ? cluster.spec.storage.class_name
+                                             : claim.storage_class;
+}
+
+// Why no probe can succeed; empty: one may. The operator needs no permission to read the class.
+std::string class_obstacle(ClusterApi& api, const std::string& name) {
+  const ApiResult<Json> found = api.get(resources::storage_classes, name);
+  if (!found && found.error().kind == ApiErrorKind::not_found)
+    return "The StorageClass " + name + " does not exist: correct storage.className";
+  if (!found || text_field(*found, {"provisioner"}) != "kubernetes.io/no-provisioner") return {};
+  return "The StorageClass " + name +
+         " has no provisioner: provide its volumes, and delete the members' PVCs one at a time";
+}
+
+void mark_old_classes(ClusterApi& api, plan::Facts& facts) {
+  const api::Cluster& cluster = facts.cluster;
+  if (!plan::changes_class(cluster) || cluster.spec.hibernated) return;
+  std::optional<std::string> obstacle;
+  for (auto& [ordinal, claim] : facts.claims) {
+    if (ordinal >= cluster.spec.replicas || !claim.bound || claim.terminating ||
+        !plan::has_old_class(cluster, claim))
+      continue;
+    if (!obstacle) obstacle = class_obstacle(api, cluster.spec.storage.class_name);
+    claim.outgrown = false;
+    if (obstacle->empty()) mark_outgrown(api, facts, claim);
+  }
+  if (obstacle)
+    facts.resizing = "Moving the volumes to the storage class " + cluster.spec.storage.class_name;
+  if (obstacle && !obstacle->empty()) facts.volumes = *obstacle;
+}
+
 // The annotation stands in for the scheduler, whose choice a WaitForFirstConsumer class waits for.
-Json probe_for(const api::Cluster& cluster, const plan::Claim& claim) {
-  ASPEN_ASSERT(claim.outgrown && !claim.storage_class.empty());
+Json probe_for(const api::Cluster& cluster, const plan::Claim& claim, const std::string& size) {
+  ASPEN_ASSERT(claim.outgrown && !new_class(cluster, claim).empty());
   Json metadata = plan::metadata_of(cluster, probe_name(cluster));
   metadata["labels"]["app.kubernetes.io/component"] = "volume-probe";
   metadata["annotations"][probe_annotation] = claim.uid;
   if (!claim.host.empty())
     metadata["annotations"]["volume.kubernetes.io/selected-node"] = claim.host;
   Json spec = {{"accessModes", Json::array({"ReadWriteOnce"})},
-               {"storageClassName", claim.storage_class}};
-  spec["resources"]["requests"]["storage"] = cluster.spec.storage.size;
+               {"storageClassName", new_class(cluster, claim)}};
+  spec["resources"]["requests"]["storage"] = size;
   return {{"apiVersion", "v1"},
           {"kind", "PersistentVolumeClaim"},
           {"metadata", std::move(metadata)},
@@ -143,15 +176,17 @@ const plan::Claim* next_to_replace(const plan::Facts& facts) {
     }
   }
   if (cluster.status.leader.empty() || cluster.status.operation) return nullptr;
-  // The volume of the only voter is never replaced.
-  return next != nullptr || api::voters_of(cluster.spec.replicas) == 1 ? next : of_leader;
+  return next != nullptr ? next : of_leader;
 }
 
 void note_probe_failure(plan::Facts& facts, const plan::Claim& claim, const std::string& why) {
   if (!facts.volumes.empty()) return;
-  facts.volumes = "PersistentVolumeClaim " + claim.name + " cannot grow, and the probe PVC " +
-                  probe_name(facts.cluster) + " gets no volume of " +
-                  facts.cluster.spec.storage.size + ": " + why + lower_size_hint +
+  const bool moves = plan::has_old_class(facts.cluster, claim);
+  const api::Storage& storage = facts.cluster.spec.storage;
+  facts.volumes = "PersistentVolumeClaim " + claim.name + (moves ? " stays" : " cannot grow") +
+                  ", and the probe PVC " + probe_name(facts.cluster) + " gets no volume of " +
+                  (moves ? "the storage class " + storage.class_name : storage.size) + ": " + why +
+                  (moves ? "" : lower_size_hint) +
                   ". To replace the volume without a probe, delete the PVC " + claim.name;
 }
 
@@ -159,8 +194,8 @@ void read_probe(ClusterApi& api, plan::Facts& facts, const Json& probe, plan::Cl
   ASPEN_ASSERT(claim.outgrown);
   claim.unproven = capacity_of_claim(probe).empty();
   if (!claim.unproven) return;
-  facts.resizing = "The probe PVC " + probe_name(facts.cluster) + " must get a volume of " +
-                   facts.cluster.spec.storage.size + " before " + claim.name + " is replaced";
+  facts.resizing = "The probe PVC " + probe_name(facts.cluster) + " must get a volume before " +
+                   claim.name + " is replaced";
   std::string why = newest_refusal(events_about(api, probe), facts.now);
   if (why.empty() && facts.now - created_at(probe).value_or(facts.now) >= expansion_seconds_max) {
     why = "it is still pending";
@@ -179,22 +214,25 @@ void follow_expansions(ClusterApi& api, plan::Facts& facts) {
 }
 
 void probe_replacement(ClusterApi& api, plan::Facts& facts) {
+  mark_old_classes(api, facts);
   const std::string name = probe_name(facts.cluster);
   const Object probe = api.seen(resources::claims, name);
   if (probe == nullptr) {
     const plan::Claim* const next = next_to_replace(facts);
     if (next == nullptr) return;
-    const ApiResult<Json> made = api.create(resources::claims, probe_for(facts.cluster, *next));
+    const ApiResult<Json> made =
+        api.create(resources::claims, probe_for(facts.cluster, *next, new_volume_size(api, facts)));
     if (!made) note_probe_failure(facts, *next, to_string(made.error()));
     return;
   }
   const std::string target = text_field(*probe, {"metadata", "annotations", probe_annotation});
   if (target.empty() || field(*probe, {"metadata", "deletionTimestamp"}) != nullptr) return;
   const std::string size = size_of_claim(*probe);
-  const std::string& wanted = facts.cluster.spec.storage.size;
+  const std::string wanted = new_volume_size(api, facts);
   const bool current = !is_larger(size, wanted) && !is_larger(wanted, size);
   for (auto& [ordinal, claim] : facts.claims) {
-    if (current && claim.outgrown && claim.uid == target)
+    if (current && claim.outgrown && claim.uid == target &&
+        observe_claim(*probe).storage_class == new_class(facts.cluster, claim))
       return read_probe(api, facts, *probe, claim);
   }
   // The next pass repeats a deletion that fails.

@@ -20,7 +20,9 @@ inline constexpr std::int64_t online_resize_seconds_max = 120;
 // mount, and a claim whose driver cannot expand an attached volume.
 void follow_expansions(ClusterApi& api, plan::Facts& facts);
 
-// Proves that the storage can provide a larger volume before an outgrown claim is deleted: creates
+// Marks the claims of a former storage class as outgrown.
+//
+// Proves that the storage can provide the new volume before an outgrown claim is deleted: creates
 // an empty probe claim on the member's Node, and clears `unproven` once that claim is bound. Probes
 // for one member at a time, and deletes the probe claim when no member needs it.
 void probe_replacement(ClusterApi& api, plan::Facts& facts);

@@ -14,7 +14,10 @@ namespace {
 
 std::vector<std::string> endpoints_by_health(const api::Cluster& cluster) {
   std::multimap<int, std::string> ranked;
-  for (int ordinal = 0; ordinal < cluster.spec.replicas; ++ordinal) {
+  // The status also has the temporary members of a volume replacement.
+  const int members =
+      std::max(cluster.spec.replicas, static_cast<int>(cluster.status.members.size()));
+  for (int ordinal = 0; ordinal < members; ++ordinal) {
     const std::string name = cluster.name + "-" + std::to_string(ordinal);
     const auto member = std::ranges::find(cluster.status.members, name, &api::MemberStatus::name);
     const bool ready = member != cluster.status.members.end() && member->ready;

@@ -125,6 +125,8 @@ plan::Workload observe_workload(const Json& stateful_set) {
   const auto generation = number_field(stateful_set, {"metadata", "generation"});
   const auto seen = number_field(stateful_set, {"status", "observedGeneration"});
   out.observed = generation && seen && *seen >= *generation;
+  const Json& claims = list_of(stateful_set, {"spec", "volumeClaimTemplates"});
+  if (!claims.empty()) out.storage_class = text_field(claims.front(), {"spec", "storageClassName"});
   out.written_by = text_field(stateful_set, {"metadata", "annotations", plan::operator_annotation});
   return out;
 }

@@ -9,6 +9,7 @@
 #include "operator/control/expansion.h"
 #include "operator/control/status_writer.h"
 #include "operator/control/step_taker.h"
+#include "operator/plan/volume_change.h"
 
 namespace aspen::control {
 
@@ -111,8 +112,10 @@ StepResult<> Pass::write_objects() {
       follow_expansions(api_, facts_);
       probe_replacement(api_, facts_);
     }
-    if (facts_.foreign.empty()) done = settle(workload_.write(), end) && done;
   }
+  facts_.cluster.spec.replicas = plan::replicas_needed(facts_);
+  if (!facts_.cluster.spec.paused && facts_.foreign.empty())
+    done = settle(workload_.write(), end) && done;
   if (done) context_.record.children.forget();
   return end;
 }

@@ -137,7 +137,7 @@ StepResult<> StepTaker::take_one(const plan::AddLearner& step) {
     ports_.events.tell(
         "MemberAdded", "AddLearner",
         member.name + (step.replaces == 0 ? " joined as a learner"
-                                          : " rejoined as a learner after losing its disk"));
+                                          : " rejoined as a learner with an empty volume"));
   }
   return done;
 }

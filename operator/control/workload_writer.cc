@@ -10,6 +10,7 @@
 #include "operator/control/observe.h"
 #include "operator/plan/network_policy.h"
 #include "operator/plan/pod_design.h"
+#include "operator/plan/volume_change.h"
 
 namespace aspen::control {
 
@@ -89,7 +90,9 @@ StepResult<> WorkloadWriter::write() {
   const int pods = std::max(cluster.spec.replicas, replicas);
   design_pods();
   StepResult<> all;
-  for (const plan::Child& child : plan::children_of(cluster, design_, pods)) {
+  for (plan::Child& child : plan::children_of(cluster, design_, pods)) {
+    if (child.plural == resources::disruption_budgets.plural && plan::may_evict_unready(facts_))
+      child.object["spec"]["unhealthyPodEvictionPolicy"] = "AlwaysAllow";
     const StepResult<> done = ports_.children.apply(resource_of(child.plural), child.object);
     if (!goes_on(all, done)) return all;
     // Pods would restart with the old configuration, and then count as up to date.
@@ -186,23 +189,30 @@ StepResult<> WorkloadWriter::write_stateful_set(int replicas) {
   return done;
 }
 
-// The size of new claims cannot be changed: for a different one another StatefulSet takes over the
-// pods of this one, which run on. `outdated`: it goes.
+// The size and class of new claims cannot be changed: for different ones another StatefulSet takes
+// over the pods of this one, which run on. `outdated`: it goes.
 StepResult<> WorkloadWriter::release_pods(const Json& stateful_set) {
   const std::string size = size_of_new_claims(stateful_set);
   const std::string wanted = new_volume_size(ports_.api, facts_);
   const bool taken_back = is_larger(size, wanted) && size_was_lowered(stateful_set, facts_.cluster);
-  if (size.empty() || !(is_larger(wanted, size) || taken_back)) return {};
   ASPEN_ASSERT(facts_.workload.has_value());
+  const bool moves = makes_old_class(facts_);
+  if (size.empty() || !(is_larger(wanted, size) || taken_back || moves)) return {};
+  const std::string& name = facts_.cluster.spec.storage.class_name;
+  const std::string of_class =
+      name.empty() ? "the default storage class" : "the storage class " + name;
   const RemoveOptions only{facts_.workload->uid, facts_.workload->version, Propagation::orphan};
   StepResult<> removed =
       end_of_removal(ports_.api.remove(resources::stateful_sets, facts_.cluster.name, only));
   if (removed) {
-    ports_.events.tell("VolumeSizeChanged", "Resize", "New volumes have " + wanted);
+    ports_.events.tell(moves ? "StorageClassChanged" : "VolumeSizeChanged", "Resize",
+                       "New volumes have " + (moves ? of_class : wanted));
     return Obstacle::outdated();
   }
   if (removed.error().kind == Obstacle::Kind::outdated) return removed;
-  facts_.volumes = "New volumes have " + size + " and not " + wanted + ": " + removed.error().why;
+  facts_.volumes =
+      (moves ? "New volumes lack " + of_class : "New volumes have " + size + " and not " + wanted) +
+      ": " + removed.error().why;
   return {};
 }
 

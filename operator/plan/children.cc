@@ -1,5 +1,6 @@
 #include "operator/plan/children.h"
 
+#include <algorithm>
 #include <set>
 
 #include "node/base/assert.h"
@@ -111,6 +112,27 @@ Json metadata_of(const api::Cluster& cluster, const std::string& name) {
 
 bool has_budget(int pods) {
   return pods > 0 && api::voters_of(pods) >= 3;
+}
+
+bool may_evict_unready(const Facts& facts) {
+  // The data of a deleted claim goes with its pod.
+  if (std::ranges::any_of(facts.claims, [](const auto& each) { return each.second.terminating; }))
+    return false;
+  const api::Status& status = facts.cluster.status;
+  const api::Condition* const degraded = status.condition("Degraded");
+  if (degraded != nullptr && degraded->reason == "QuorumLost") return true;
+  // The status does not list the voters that leave.
+  const bool leaving = status.replicas > static_cast<int>(status.members.size()) ||
+                       (status.operation && status.operation->step == "ChangingVoters");
+  int margin = 0;
+  int unready = 0;
+  bool joined = false;
+  for (const api::MemberStatus& member : status.members) {
+    if (member.role == "Leader" || member.role == "Voter") margin += member.ready ? 1 : -1;
+    unready += member.ready ? 0 : 1;
+    joined = joined || (!member.ready && member.role != "Pending");
+  }
+  return status.is("Available") && !leaving && margin > 0 && unready > 1 && joined;
 }
 
 std::vector<Child> children_of(const api::Cluster& cluster, const PodDesign& design, int pods) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "operator/plan/facts.h"
 #include "operator/plan/pods.h"
 
 namespace aspen::plan {
@@ -30,6 +31,10 @@ inline constexpr const char* size_annotation = "aspen.io/storage-size";
                                              int pods);
 // Whether there is a PodDisruptionBudget: with one voter it would forbid every drain.
 [[nodiscard]] bool has_budget(int pods);
+// Whether drains may evict all unready members: the quorum does not depend on them, or is lost
+// already. Kubernetes allows a single one by default.
+[[nodiscard]] bool may_evict_unready(const Facts& facts);
+
 struct Extent {
   int replicas = 0;
   std::string volume_size;   // of new claims

@@ -1,9 +1,10 @@
 // Volumes that give way to others while their members are well: because somebody deleted the claim,
-// or because they are too small and cannot grow. One member at a time; the others have the data.
+// or they need another size or class. One member at a time; the others have the data.
 #include <algorithm>
 
 #include "node/base/assert.h"
 #include "operator/plan/rules.h"
+#include "operator/plan/volume_change.h"
 
 namespace aspen::plan {
 
@@ -25,17 +26,7 @@ Ruling leaving_volume(const View& view, int ordinal) {
   return decision;
 }
 
-// By its own word: pods are seen late, and the leader counts a member for a while that is gone. One
-// whose claim was deleted, and that stays because a majority needs it, is one too few by itself.
-bool keeps_its_data(const View& view, int ordinal) {
-  const api::ReportedMember* const member = view.member_of(ordinal);
-  const api::NodeReport* const report = view.report(ordinal);
-  if (member == nullptr || report == nullptr || view.claim(ordinal) == nullptr) return false;
-  return report->condition == api::NodeCondition::running &&
-         report->incarnation == member->incarnation && !view.volume_leaves(ordinal);
-}
-
-// Its volume is too small and cannot grow: the claim goes, and exchange_volumes() does the rest.
+// The claim goes, and exchange_volumes() does the rest.
 Ruling outgrown_volume(const View& view, int ordinal) {
   const Claim* const claim = view.claim(ordinal);
   const api::ReportedMember* const member = view.member_of(ordinal);
@@ -44,9 +35,9 @@ Ruling outgrown_volume(const View& view, int ordinal) {
   }
   if (claim->unproven || !view.safe(view.voters(), member->node_id)) return std::nullopt;
   const std::string name = pod_name(view.cluster(), ordinal);
-  Decision decision =
-      replacing(name, "Rebuilding",
-                "The volume of " + name + " cannot grow and is being replaced with a larger one");
+  Decision decision = replacing(
+      name, "Rebuilding", "The volume of " + name + " is being replaced to match spec.storage");
+  decision.planned = ordinal;
   decision.step = DeleteClaim{claim->name, claim->uid, claim->version, decision.message};
   return decision;
 }
@@ -89,19 +80,6 @@ Ruling enlarge_volumes(const View& view) {
     }
   }
   return of_leader ? outgrown_volume(view, *of_leader) : std::nullopt;
-}
-
-std::string outgrown_message(const View& view) {
-  for (const auto& [ordinal, claim] : view.facts().claims) {
-    const api::ReportedMember* const member = view.member_of(ordinal);
-    if (!claim.outgrown || member == nullptr || !member->voter || view.voters().size() > 2) {
-      continue;
-    }
-    return "The volume of " + pod_name(view.cluster(), ordinal) +
-           " cannot grow, and no other member can keep the data while the volume is replaced. "
-           "Raise spec.replicas until the replacement is done";
-  }
-  return {};
 }
 
 }  // namespace aspen::plan

@@ -26,6 +26,7 @@ struct Workload {
   bool observed = false;        // its controller has seen the present template
   std::string written_by{};     // the lease of the operator that wrote it last
   std::string refused{};        // why a pod or claim of it cannot be made, as Kubernetes says
+  std::string storage_class{};  // of new data claims; empty: the default
 };
 
 struct Pod {
@@ -57,10 +58,10 @@ struct Claim {
   std::string host;                // the Node that its pod ran on last; empty: not known
   std::string restore{};           // what became of filling it from a backup; empty: it is not
   std::string recovery{};          // likewise, of making a new cluster of its data
-  // It cannot grow to the size that is asked for, which a new one would have.
+  // Only a new volume can have the size or the storage class that is asked for.
   bool outgrown = false;
-  bool unproven = false;       // outgrown, but no probe has shown that the larger volume can be had
-  bool oversized = false;      // it never had a volume, and requests a size that was taken back
+  bool unproven = false;       // outgrown, but no probe has shown that the new volume can be had
+  bool oversized = false;      // it never had a volume, and its size or class was taken back
   std::uint64_t capacity = 0;  // of its volume in bytes; 0 without one
   // The data is on a disk of the Nodes that `nodes` selects, and is lost with them. Without it the
   // volume can be used elsewhere, is not bound yet, or is not known: it is not lost.
@@ -158,7 +159,7 @@ struct Facts {
   std::optional<Issuance> issuance;    // nothing: no issuer is asked for, or all is as it should be
   std::optional<Authority> authority;  // nothing: plaintext, or it was written just now
   std::int64_t client_grace = 0;       // seconds that clients have to take what is new of a CA
-  std::string volumes;                 // why they are not as large as is asked for; empty: they are
+  std::string volumes;                 // why they lack the size or class that is asked for
   std::string resizing;                // the expansion in progress, for people; empty: none
   // An object of one of our names that is not ours: what and whose. Nothing is done then.
   std::string foreign;

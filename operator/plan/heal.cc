@@ -2,6 +2,7 @@
 
 #include "node/base/assert.h"
 #include "operator/plan/rules.h"
+#include "operator/plan/volume_change.h"
 
 namespace aspen::plan {
 
@@ -100,7 +101,7 @@ Ruling finish(const View& view, int ordinal) {
     return at_risk(name, name + " has caught up on its new disk");
   }
   Decision decision =
-      replacing(name, "Promoting", "Promoting the replacement member in place of the lost one");
+      replacing(name, "Promoting", "Promoting the replacement member in place of the old one");
   decision.step = ChangeVoters{expect, {voters.begin(), voters.end()}, Leavers::removed};
   return decision;
 }
@@ -144,9 +145,10 @@ Ruling lost_disk(const View& view, int ordinal) {
   ASPEN_ASSERT(report->incarnation != member->incarnation);
   ASPEN_ASSERT(pod->name == name);
   const std::string subject = name + " " + report->incarnation;
-  const std::string what = name + " lost its disk";
+  const bool planned = planned_replacement(view) == ordinal;
+  const std::string what = name + (planned ? " has its new volume" : " lost its disk");
   if (!view.safe(view.voters(), member->node_id)) return at_risk(subject, what);
-  if (Ruling wait = confirm(view, subject, what)) return wait;
+  if (Ruling wait = planned ? Ruling() : confirm(view, subject, what)) return wait;
   if (sealed) {
     // The directory of a member that was removed before came back: at its next start the node moves
     // it aside and is a new one.

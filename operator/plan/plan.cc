@@ -6,6 +6,7 @@
 #include "operator/plan/enforcement.h"
 #include "operator/plan/rules.h"
 #include "operator/plan/status.h"
+#include "operator/plan/volume_change.h"
 
 namespace aspen::plan {
 
@@ -21,8 +22,12 @@ Ruling await_ready(const View& view) {
   if (!operation || view.leader() == nullptr) return std::nullopt;
   ASPEN_ASSERT(view.facts().workload.has_value());  // growth made it
   const auto since = view.under_way(operation->type, members_subject);
-  if (view.all_ready() || (since && view.facts().now - *since >= ready_wait_seconds))
-    return std::nullopt;
+  // A new volume can take minutes to provision.
+  const bool over =
+      planned_replacement(view)
+          ? view.lasts(operation->type, members_subject)
+          : view.all_ready() || (since && view.facts().now - *since >= ready_wait_seconds);
+  if (over) return std::nullopt;
   ASPEN_ASSERT(!operation->type.empty());
   Decision decision;
   decision.operation = operation->type == "Hibernate" ? "Resume" : operation->type;
@@ -164,6 +169,7 @@ Plan plan(const Facts& facts) {
   ASPEN_ASSERT(facts.cluster.spec.replicas >= 1);
   const View view(facts);
   Decision decision = decide(view);
+  if (!decision.planned) decision.planned = planned_replacement(view);
   show_failing(view, decision);
   show_snapshots(view, decision);
   if (!facts.refused.empty() && decision.operation.empty() && decision.trouble.empty()) {

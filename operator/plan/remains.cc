@@ -49,7 +49,7 @@ Ruling clear_remains(const View& view) {
     decision.subject = claim.name;
     decision.message =
         "The PVC " + claim.name +
-        (claim.oversized ? " never got a volume, and is recreated with the lower storage.size"
+        (claim.oversized ? " never got a volume, and is recreated to match spec.storage"
                          : " of a former cluster never got a volume, and is recreated");
     decision.step = DeleteClaim{claim.name, claim.uid, claim.version, decision.message};
     return decision;

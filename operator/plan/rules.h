@@ -24,6 +24,7 @@ struct Decision {
   // What goes on beside a cluster at rest, which is ready all the same.
   std::string aside;
   int again_seconds = 5;
+  std::optional<int> planned{};  // the member whose volume is being replaced for the spec
 };
 
 // A stage of an operation that is under way, and is looked at again soon.
@@ -45,8 +46,6 @@ using Ruling = std::optional<Decision>;
 // backup", has to wait for a word of people.
 [[nodiscard]] std::string former_volumes_message(const View& view, const std::vector<int>& ordinals,
                                                  const std::string& what);
-// Of volumes that nobody but people can have exchanged for larger ones; empty: there are none.
-[[nodiscard]] std::string outgrown_message(const View& view);
 
 // ---- of a replacement
 [[nodiscard]] Decision replacing(std::string subject, std::string stage, std::string message);
@@ -110,7 +109,7 @@ void explain_no_leader(const View& view, Decision& decision);
 [[nodiscard]] Ruling shrink(const View& view);
 // One pod of an outdated template at a time, the leader's last.
 [[nodiscard]] Ruling roll(const View& view);
-// Volumes that are too small and cannot grow, for larger ones, while nothing else is under way.
+// Replaces volumes for another size or class, while nothing else is under way.
 [[nodiscard]] Ruling enlarge_volumes(const View& view);
 // The CA for a new one, while nothing else is under way.
 [[nodiscard]] Ruling renew(const View& view);

@@ -9,6 +9,7 @@
 #include "operator/plan/enforcement.h"
 #include "operator/plan/rules.h"
 #include "operator/plan/standby.h"
+#include "operator/plan/volume_change.h"
 
 namespace aspen::plan {
 
@@ -234,10 +235,25 @@ std::string volume_size_reached(const View& view) {
   return wanted;
 }
 
+// A volume is being replaced for the spec, and all other members are well.
+bool is_planned_absence(const View& view, const Decision& decision) {
+  if (!decision.planned || decision.operation.empty()) return false;
+  return std::ranges::all_of(view.members(), [&](const api::ReportedMember& member) {
+    const auto ordinal = view.ordinal(member);
+    return !ordinal || ordinal == decision.planned ||
+           (view.ready(*ordinal) && !view.volume_leaves(*ordinal));
+  });
+}
+
+std::string volume_reason(const View& view) {
+  return changes_class(view.cluster()) ? "ChangingStorageClass" : "ExpandingVolumes";
+}
+
 void set_degraded(const View& view, const Decision& decision,
                   const std::vector<api::MemberStatus>& members, Conditions& conditions) {
   const std::string hosts = silent_message(view);
   const std::string ends = certificate_end(view);
+  const bool planned = is_planned_absence(view, decision);
   ASPEN_ASSERT(!members.empty());
   ASPEN_ASSERT(decision.trouble.empty() || !decision.message.empty());
   if (!ends.empty() && (decision.trouble.empty() || decision.trouble == "ReconcileFailed")) {
@@ -252,24 +268,25 @@ void set_degraded(const View& view, const Decision& decision,
   } else if (!view.facts().refused.empty()) {
     conditions.set("Degraded", Truth::yes, "ReconcileFailed", view.facts().refused);
   } else if (!view.facts().volumes.empty()) {
-    conditions.set("Degraded", Truth::yes, "VolumeNotExpanded", view.facts().volumes);
-  } else if (const std::string small = outgrown_message(view); !small.empty()) {
-    conditions.set("Degraded", Truth::yes, "VolumeNotExpanded", small);
+    conditions.set("Degraded", Truth::yes,
+                   changes_class(view.cluster()) ? "StorageClassNotChanged" : "VolumeNotExpanded",
+                   view.facts().volumes);
   } else if (const std::string full = full_disks(view); !full.empty()) {
     conditions.set("Degraded", Truth::yes, "DiskFull", full);
   } else if (!hosts.empty()) {
     conditions.set("Degraded", Truth::yes, "NodeLost", hosts);
   } else if (const std::string first = first_obstacle(view); !first.empty()) {
     conditions.set("Degraded", Truth::yes, first, faults_of(members));
-  } else if (decision.operation == "Replace") {
+  } else if (decision.operation == "Replace" && !planned) {
     conditions.set("Degraded", Truth::yes, "MemberLost", decision.message);
-  } else if (const std::string leaves = leaving_volume(view); !leaves.empty()) {
+  } else if (const std::string leaves = leaving_volume(view); !leaves.empty() && !planned) {
     conditions.set("Degraded", Truth::yes, "VolumeDeleted", leaves);
   } else if (const std::string faults = faults_of(members);
              !faults.empty() && view.cluster().status.is("Initialized") &&
              decision.operation.empty()) {
     conditions.set("Degraded", Truth::yes, "MemberNotReady", faults);
-  } else if (const std::string missing = missing_voters(view, decision); !missing.empty()) {
+  } else if (const std::string missing = missing_voters(view, decision);
+             !missing.empty() && !planned) {
     conditions.set("Degraded", Truth::yes, "VotersMissing", missing);
   } else if (const std::string lacks = lasting_issuance(view); !lacks.empty()) {
     conditions.set("Degraded", Truth::yes, ca_not_issued, lacks);
@@ -360,10 +377,10 @@ void set_awake(const View& view, const Decision& decision,
     conditions.set("Progressing", Truth::yes, "RenewingCA", decision.aside);
   } else if (const Facts& facts = view.facts();
              !facts.resizing.empty() && facts.volumes.empty() && decision.trouble.empty()) {
-    conditions.set("Progressing", Truth::yes, "ExpandingVolumes", facts.resizing);
+    conditions.set("Progressing", Truth::yes, volume_reason(view), facts.resizing);
   } else {
     conditions.set("Progressing", Truth::no, decision.trouble.empty() ? "Stable" : decision.trouble,
-                   decision.message);
+                   decision.message.empty() ? kept_class_message(view) : decision.message);
   }
   set_degraded(view, decision, members, conditions);
 }
@@ -407,8 +424,11 @@ std::vector<api::Condition> conditions_of(const View& view, const Decision& deci
     conditions.set(auth_condition, enforced->status, enforced->reason, enforced->message);
   }
   if (!view.facts().resizing.empty()) {
-    conditions.set(resizing_condition, Truth::yes, "ExpandingVolumes", view.facts().resizing);
+    conditions.set(resizing_condition, Truth::yes, volume_reason(view), view.facts().resizing);
   }
+  if (decision.planned)
+    conditions.set(replacing_condition, Truth::yes, "StorageChanged",
+                   pod_name(view.cluster(), *decision.planned));
   return conditions.take();
 }
 
@@ -445,6 +465,7 @@ api::Status status_of(const View& view, const Decision& decision) {
     return member.version == status.members.front().version;
   });
   if (same) status.version = status.members.front().version;
+  status.storage_class = applied_class(view);
   status.volume_size = volume_size_reached(view);
   if (!decision.operation.empty()) {
     const auto since = view.under_way(decision.operation, decision.subject);

@@ -83,6 +83,8 @@ def reasons():
         loop = between("const type : {", "}", STATUS) if condition == "type" else []
         for name in names([condition, *loop]):
             found.setdefault(name, set()).update(names([reason]))
+    for condition in ("Progressing", "Resizing"):
+        found[condition] |= returned("volume_reason", STATUS)
     found["Ready"] |= assigned(r"\breason", STATUS)
     found["Available"] |= set(re.findall(r"decision\.operation == " + NAME,
                                          " ".join(between("bool asked =", ";", STATUS))))

@@ -237,12 +237,6 @@ spec:
                   description: Persistent storage of each member.
                   x-kubernetes-validations:
                     - rule: >-
-                        has(self.className) == has(oldSelf.className) && (!has(self.className) ||
-                        self.className == oldSelf.className)
-                      message: storage.className is immutable
-                      fieldPath: .className
-                      reason: FieldValueForbidden
-                    - rule: >-
                         has(self.log) == has(oldSelf.log) && (!has(self.log) || self.log == oldSelf.log)
                       message: storage.log is immutable
                       fieldPath: .log
@@ -288,8 +282,8 @@ spec:
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        StorageClass of the data volumes. Defaults to the default StorageClass. Can be set
-                        only when the cluster is created.
+                        StorageClass of the data volumes. Defaults to the default StorageClass. Changing it
+                        replaces the volumes, one member at a time. Removing it keeps the present volumes.
                       x-kubernetes-validations:
                         - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                           message: must be the name of a StorageClass, such as standard
@@ -2783,6 +2777,12 @@ spec:
               # Without an observedGeneration, kstatus (Helm, Flux) takes a new cluster for ready.
               default: {}
               properties:
+                appliedStorageClass:
+                  type: string
+                  maxLength: 253
+                  description: >-
+                    The spec.storage.className that the operator last applied, or (changing) while it replaces
+                    the volumes. Adopted volumes keep their own class until that field changes.
                 volumeSize:
                   type: string
                   maxLength: 20
@@ -2802,7 +2802,7 @@ spec:
                   x-kubernetes-list-map-keys: [type]
                   description: >-
                     The conditions Ready, Available, Progressing, Degraded, Initialized and Paused. Hibernated
-                    appears once hibernation has been requested, and Resizing while volumes expand. A
+                    appears once hibernation has been requested, and Resizing and ReplacingVolume while volumes change. A
                     hibernated cluster has no Ready condition. AuthEnforced shows whether the members enforce
                     authentication.
                   items:

@@ -473,6 +473,36 @@ TEST_F(WorkloadTest, ClaimsTakeLabelsAndAnnotationsWithoutARestart) {
   EXPECT_TRUE(world_.kube.writes().empty()) << world_.kube.writes().front();
 }
 
+// ---- storage classes
+
+TEST_F(WorkloadTest, AnotherClassReplacesAVolumeOnlyAfterAProbeOfThatClass) {
+  use_class(true);
+  enlarge(2, "50Gi");
+  world_.ask_for(3, {{"storage", {{"className", "fast"}}}});
+  exchange_workload();
+  EXPECT_EQ(workload()["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"], "fast");
+  EXPECT_TRUE(has(degraded(), "fast does not exist")) << degraded();
+  world_.kube.put(resources::storage_classes, {{"metadata", {{"name", "fast"}}}});
+  passes();
+  EXPECT_EQ(probe()["spec"]["storageClassName"], "fast");
+  EXPECT_EQ(probe()["spec"]["resources"]["requests"]["storage"], "50Gi");
+  EXPECT_EQ(claims_deleted(), 0U);
+  bind_probe();
+  passes(1);
+  EXPECT_EQ(claims_deleted(), 1U);
+  EXPECT_EQ(degraded(), "");
+}
+
+TEST_F(WorkloadTest, AdoptedVolumesKeepTheirClass) {
+  use_class(true);
+  world_.ask_for(3, {{"storage", {{"className", "fast"}}}});
+  world_.orphan_and_apply_again();
+  passes(6);
+  EXPECT_TRUE(probe().is_null());
+  EXPECT_EQ(degraded(), "");
+  EXPECT_TRUE(has(world_.condition("Progressing").message, "keeps its storage class"));
+}
+
 // ---- adoption
 
 TEST_F(WorkloadTest, OrphansAreAdoptedWithTheirDataTheirCaAndTheirPods) {

@@ -328,12 +328,6 @@ NAMES = [
 # ---- at a change: title, specification before and after, part of the message
 AT_CHANGE = [
     ("a first schedule that is never due", {}, _schedule("0 0 30 2 *"), "schedule would never run"),
-    ("another class", {"storage": {"className": "fast"}}, {"storage": {"className": "slow"}},
-     "storage.className is immutable"),
-    ("a class where there was none", {}, {"storage": {"className": "slow"}},
-     "storage.className is immutable"),
-    ("no class where there was one", {"storage": {"className": "fast"}}, {},
-     "storage.className is immutable"),
     ("a smaller volume", {"storage": {"size": "2Gi"}}, {"storage": {"size": "2047Mi"}},
      "storage.size cannot be decreased"),
     ("a smaller volume by leaving it out", {"storage": {"size": "20Gi"}}, {},

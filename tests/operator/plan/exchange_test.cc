@@ -1,6 +1,7 @@
 // Volumes that give way to others while their members are well.
 #include <gtest/gtest.h>
 
+#include "operator/plan/volume_change.h"
 #include "tests/operator/plan/sample.h"
 
 namespace aspen::plan {
@@ -68,12 +69,29 @@ TEST(EnlargeVolumes, WaitsUntilTheOneBeforeIsDone) {
   EXPECT_EQ(deleted_claim(sample), "data-c-2") << "whose absence costs no majority";
 }
 
-TEST(EnlargeVolumes, AsksForReplicasWhereNobodyElseHasTheData) {
+TEST(EnlargeVolumes, ASingleVoterGetsTemporaryMembers) {
   Sample sample = outgrown(1);
   EXPECT_NE(as<Nothing>(sample.decide()), nullptr);
-  const api::Condition degraded = condition(sample.decide(), "Degraded");
-  EXPECT_EQ(degraded.reason, "VolumeNotExpanded");
-  EXPECT_NE(degraded.message.find("Raise spec.replicas"), std::string::npos) << degraded.message;
+  EXPECT_EQ(replicas_needed(sample.facts), 3);
+  sample.facts.claims[0].unproven = true;
+  EXPECT_EQ(replicas_needed(sample.facts), 1);
+}
+
+TEST(EnlargeVolumes, IsNotDegradedUnlessAnotherMemberFails) {
+  Sample sample = outgrown(5);
+  const auto degraded = [&sample] {
+    sample.facts.cluster.status = sample.decide().status;
+    return sample.facts.cluster.status.is("Degraded");
+  };
+  EXPECT_FALSE(degraded());
+  sample.facts.claims[1].terminating = true;
+  EXPECT_FALSE(degraded());
+  sample.facts.claims[1].terminating = false;
+  sample.lose_disk(1);
+  EXPECT_FALSE(degraded());
+  EXPECT_EQ(step_as<AddLearner>(sample.decide()).ordinal, 1);
+  sample.facts.pods[2].ready = false;
+  EXPECT_TRUE(degraded());
 }
 
 }  // namespace

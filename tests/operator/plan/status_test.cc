@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "operator/plan/children.h"
 #include "tests/operator/plan/sample.h"
 
 namespace aspen::plan {
@@ -427,6 +428,21 @@ TEST(MissingVoters, AreDegradedDuringAnotherOperation) {
   const Plan plan = sample.decide();
   EXPECT_EQ(plan.status.operation->type, "ScaleUp");
   EXPECT_EQ(condition(plan, "Degraded").message, "Voters are down: c-1");
+}
+
+TEST(Drains, EvictUnreadyMembersUnlessTheQuorumNeedsThem) {
+  Sample sample = Sample::healthy(5);
+  const auto evicts_with_unready = [&sample](int ordinal) {
+    sample.facts.pods[ordinal].ready = false;
+    sample.facts.cluster.status = sample.decide().status;
+    return may_evict_unready(sample.facts);
+  };
+  EXPECT_FALSE(evicts_with_unready(4)) << "the default policy allows one";
+  EXPECT_TRUE(evicts_with_unready(3));
+  sample.facts.claims[3].terminating = true;
+  EXPECT_FALSE(evicts_with_unready(3));
+  sample.facts.claims[3].terminating = false;
+  EXPECT_FALSE(evicts_with_unready(2)) << "one of them still acknowledges writes";
 }
 
 }  // namespace
