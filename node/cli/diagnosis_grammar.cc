@@ -9,6 +9,7 @@
 #include "node/cli/control_socket.h"
 #include "node/cli/grammar.h"
 #include "node/cli/key_usage.h"
+#include "node/cli/kubectl_plugin.h"
 #include "node/cli/survey.h"
 #include "node/cli/survey_reports.h"
 #include "node/cli/top.h"
@@ -193,7 +194,8 @@ client::Outcome<Report> run_diagnose(Parsed& parsed, const ClusterAccess& access
     platform::posix::PosixEntropy entropy;
     diagnosis::redact(*survey, Writer().u64(entropy.u64()).u64(entropy.u64()).view());
   }
-  const diagnosis::Findings findings = diagnosis::diagnose(*survey);
+  diagnosis::Findings findings = diagnosis::diagnose(*survey);
+  if (parsed.backups) advise_for_kubernetes(findings);  // only the kubectl plugin sets them
   // A script must not take a cluster for healthy that nobody could look into.
   if (findings.empty() && !survey->inspected() && !survey->gaps.empty()) {
     return client::refused("no member could be inspected: " + survey->gaps.front().why);

@@ -17,7 +17,7 @@ namespace aspen::cli {
 const char* const plugin_help = R"(Inspect and manage the Aspen clusters on Kubernetes
 Usage: kubectl aspen COMMAND CLUSTER [ARGUMENTS] [-n NAMESPACE]
 
-  status CLUSTER           members, lag, size, certificates and backups
+  status CLUSTER           role, members, lag, size, certificates and backups
   diagnose CLUSTER         what is wrong, and what to do
   usage CLUSTER [PREFIX]   keys, live bytes and history by prefix
   top CLUSTER              busiest clients and keys, and lagging watches
@@ -70,6 +70,8 @@ std::string text_at(const KubeJson& object, const char* pointer) {
 diagnosis::BackupSurvey backups_of(const KubeJson& cluster) {
   diagnosis::BackupSurvey backups;
   if (!cluster.contains(KubeJson::json_pointer("/spec/backup"))) return backups;
+  const std::string role = text_at(cluster, "/status/standby/role");
+  if (role == "Standby" || role == "Copying") return backups;
   const std::string file = text_at(cluster, "/status/backup/file");
   backups.location =
       file.empty() ? "spec.backup" : observability::readable(file.substr(0, file.rfind('/')));
@@ -131,7 +133,51 @@ tl::expected<void, std::string> forward_ports(const KubeTarget& target, KubeTunn
       target.cluster + "-0 :2379`");
 }
 
+constexpr const char* follower_advice =
+    "Read status.standby.message of the AspenCluster, and the log of its Deployment NAME-standby.";
+// By the name of the check.
+constexpr std::pair<std::string_view, const char*> operator_advice[] = {
+    {"not_initialized",
+     "The operator initializes the cluster: `kubectl describe aspen` says what it waits for."},
+    {"no_leader",
+     "Run `kubectl describe aspen`, and bring back the pods that it names. If half of the voters "
+     "have lost their volumes, recover from quorum loss with spec.recovery."},
+    {"member_down",
+     "Run `kubectl describe pod` and `kubectl logs` for it. The operator replaces a member whose "
+     "volume is lost; for unreachable Nodes, set spec.replaceAfter."},
+    {"certificate_expiry",
+     "The operator renews certificates: `kubectl describe aspen` says why it has not."},
+    {"stale_backup", "Read `kubectl get aspenbackups -o wide`, and create an AspenBackup."},
+    {"base_copy", follower_advice},
+    {"standby_lag", follower_advice},
+    {"demoted",
+     "Set spec.standby.promote on its standby, and spec.standby.source on this cluster."},
+    {"open_port",
+     "Set spec.networkPolicy, or move the data to a cluster with spec.tls.mode Managed."}};
+constexpr std::pair<const char*, const char*> fields_of_flags[] = {
+    {"--auto-compaction (on Kubernetes, spec.settings.autoCompaction)",
+     "spec.settings.autoCompaction"},
+    {"--election-timeout", "spec.settings.electionTimeout"},
+    {"--memory-limit", "spec.resources.limits.memory"},
+    {"--quota-bytes", "spec.settings.quotaBytes"},
+    {"enlarge the disk", "raise spec.storage.size"},
+    {"`aspenctl role limit`", "the limits of spec.auth.allow"},
+    {"this command on that member's machine with --data-dir",
+     "`kubectl exec POD -- aspenctl diagnose`"},
+    {"this command on each member's machine with --data-dir",
+     "`kubectl exec POD -- aspenctl diagnose`"},
+    {"`aspenctl ", "`kubectl exec POD -- aspenctl "}};
+
 }  // namespace
+
+void advise_for_kubernetes(diagnosis::Findings& findings) {
+  for (diagnosis::Finding& finding : findings) {
+    for (const auto& [flag, field] : fields_of_flags) replace_all(finding.advice, flag, field);
+    for (const auto& [check, advice] : operator_advice) {
+      if (check == finding.check) finding.advice = advice;
+    }
+  }
+}
 
 KubeTarget take_kube_target(const CLI::App& app, std::vector<std::string>& arguments) {
   KubeTarget target;

@@ -12,6 +12,7 @@
 
 #include "node/cli/kubectl_process.h"
 #include "node/client/client.h"
+#include "node/diagnosis/findings.h"
 #include "node/diagnosis/survey.h"
 
 namespace aspen::cli {
@@ -33,5 +34,8 @@ struct KubeTunnel {
 };
 // Fails with a text for people.
 [[nodiscard]] tl::expected<KubeTunnel, std::string> open_tunnel(const KubeTarget& target);
+
+// Replaces advice about flags and commands that the operator owns by the fields of an AspenCluster.
+void advise_for_kubernetes(diagnosis::Findings& findings);
 
 }  // namespace aspen::cli

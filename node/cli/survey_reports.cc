@@ -13,7 +13,10 @@ namespace {
 std::string backups_text(const diagnosis::Survey& survey) {
   if (!survey.backups) return "unknown: give their location with --backups";
   const diagnosis::BackupSurvey& backups = *survey.backups;
-  if (backups.location.empty()) return "not configured";
+  if (backups.location.empty()) {
+    const auto standby = survey.standby();
+    return standby && is_standby(standby->role) ? "see the primary" : "not configured";
+  }
   std::string text = "none in " + backups.location;
   if (backups.newest) {
     const auto age = static_cast<double>(std::max<UnixSeconds>(survey.time - *backups.newest, 1));

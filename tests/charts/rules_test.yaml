@@ -526,3 +526,24 @@ tests:
     exp_samples:
     - {labels: '{alertname="AspenStandbyLagging", aspen_io_cluster="a"}', value: 1}
     - {labels: '{alertname="AspenDemotedTooLong", aspen_io_cluster="d"}', value: 1}
+
+- name: a tenant at its limit fires nothing
+  interval: 1m
+  input_series:
+  - {series: 'aspen_grpc_server_handled_total{aspen_io_cluster="c", namespace="n", grpc_service="s", grpc_method="Put", grpc_code="ResourceExhausted"}', values: '0+60x60'}
+  - {series: 'aspen_grpc_server_limited_total{aspen_io_cluster="c", namespace="n", grpc_service="s", grpc_method="Put"}', values: '0+60x60'}
+  - {series: 'aspen_operator_leader_election_master_status{pod="o-0"}', values: '1x60'}
+  promql_expr_test:
+  - {expr: ALERTS, eval_time: 30m, exp_samples: []}
+
+- name: the alerts of a deleted cluster end
+  interval: 1m
+  input_series:
+  - {series: 'up{aspen_io_cluster="c", namespace="n", pod="c-0"}', values: '1x30 stale'}
+  - {series: 'aspen_state_repairs_total{aspen_io_cluster="c", namespace="n", pod="c-0"}', values: '0x9 1x20 stale'}
+  - {series: 'aspen_operator_cluster_ready{exported_namespace="n", name="c"}', values: '0x30 stale'}
+  - {series: 'aspen_operator_cluster_members{exported_namespace="n", name="c", role="voter"}', values: '3x30 stale'}
+  - {series: 'aspen_operator_leader_election_master_status{pod="o-0"}', values: '1x60'}
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 4}]}
+  - {expr: ALERTS, eval_time: 35m, exp_samples: []}

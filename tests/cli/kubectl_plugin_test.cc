@@ -29,5 +29,16 @@ TEST(KubectlPlugin, TheClusterIsTheFirstArgumentOfTheCommand) {
   EXPECT_EQ(target_of("help top"), "||help top");
 }
 
+TEST(KubectlPlugin, AdvisesFieldsInsteadOfMembershipCommands) {
+  diagnosis::Survey survey;
+  survey.cluster_id = 1;
+  survey.members.emplace_back().name = "demo-0";
+  diagnosis::Findings findings = diagnosis::diagnose(survey);
+  advise_for_kubernetes(findings);
+  ASSERT_GE(findings.size(), 2U);
+  EXPECT_NE(findings[0].advice.find("spec.recovery"), std::string::npos);
+  EXPECT_NE(findings[1].advice.find("spec.replaceAfter"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace aspen::cli

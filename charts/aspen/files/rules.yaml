@@ -45,11 +45,21 @@ groups:
       sum by (namespace, aspen_io_cluster, grpc_service, grpc_method) (
         max by (namespace, aspen_io_cluster, pod, grpc_service, grpc_method, grpc_code) (
           rate(aspen_grpc_server_handled_total[5m])))
-  - record: aspen:grpc_failures:ratio5m
+  - record: aspen:grpc_limited:rate5m
+    # Members before 0.5.0 lack the counter.
     expr: >-
       sum by (namespace, aspen_io_cluster, grpc_service, grpc_method) (
-        max by (namespace, aspen_io_cluster, pod, grpc_service, grpc_method, grpc_code) (
-          rate(aspen_grpc_server_handled_total{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[5m])))
+        max by (namespace, aspen_io_cluster, pod, grpc_service, grpc_method) (
+          rate(aspen_grpc_server_limited_total[5m])))
+      or 0 * aspen:grpc_requests:rate5m
+  - record: aspen:grpc_failures:ratio5m
+    # A refusal by a role's limit is no failure.
+    expr: >-
+      clamp_min(
+        sum by (namespace, aspen_io_cluster, grpc_service, grpc_method) (
+          max by (namespace, aspen_io_cluster, pod, grpc_service, grpc_method, grpc_code) (
+            rate(aspen_grpc_server_handled_total{grpc_code=~"Unknown|DeadlineExceeded|ResourceExhausted|Internal|Unavailable|DataLoss"}[5m])))
+        - aspen:grpc_limited:rate5m, 0)
       / (aspen:grpc_requests:rate5m > 0)
   - record: aspen:grpc_unary_seconds:p99_5m
     expr: >-
@@ -253,7 +263,7 @@ groups:
     # A member that repairs itself as it starts is first scraped with a count of 1.
     expr: |
       max by (namespace, aspen_io_cluster, pod) (
-        increase(aspen_state_repairs_total[1h]) > 0
+        (increase(aspen_state_repairs_total[1h]) > 0 and on (namespace, aspen_io_cluster) aspen_state_repairs_total)
         or (aspen_state_repairs_total > 0 unless aspen_state_repairs_total offset 1h))
     labels:
       severity: warning

@@ -318,6 +318,8 @@ void Call::finish() {
   }
   const Instant now = route_.shared.clock.now();
   stages_.enter(RequestStage::send, now);
+  if (status_.code == StatusCode::resource_exhausted && auth::errors::is_limit(*end_))
+    route_.metrics.on_limited();
   route_.metrics.on_handled(status_.code, now - started_);
   executor_.post([this, now] {
     finished_ = true;

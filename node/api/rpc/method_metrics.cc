@@ -22,6 +22,10 @@ MethodMetrics::MethodMetrics(Telemetry& telemetry, const pipeline::Operation& op
     : started_(&telemetry.counter({"aspen_grpc_server_started_total",
                                    "Total number of RPCs started on the server.",
                                    labels_of(operation)})),
+      limited_(
+          &telemetry.counter({"aspen_grpc_server_limited_total",
+                              "RPCs that ended with ResourceExhausted because of a role's limit.",
+                              labels_of(operation)})),
       received_bytes_(&telemetry.counter({"aspen_grpc_server_received_bytes_total",
                                           "Total bytes of messages received from clients.",
                                           {}})),

@@ -22,10 +22,12 @@ class MethodMetrics {
   // Sizes of protobuf messages; all methods share the two counters.
   void on_received(std::size_t bytes) noexcept { received_bytes_->add(static_cast<double>(bytes)); }
   void on_sent(std::size_t bytes) noexcept { sent_bytes_->add(static_cast<double>(bytes)); }
+  void on_limited() noexcept { limited_->add(1); }
   void on_handled(StatusCode code, Duration took) noexcept;
 
  private:
   Counter* started_;
+  Counter* limited_;
   Counter* received_bytes_;
   Counter* sent_bytes_;
   std::array<Counter*, status_codes> handled_{};
