@@ -197,6 +197,7 @@ StepResult<> WorkloadWriter::release_pods(const Json& stateful_set) {
   const bool taken_back = is_larger(size, wanted) && size_was_lowered(stateful_set, facts_.cluster);
   ASPEN_ASSERT(facts_.workload.has_value());
   const bool moves = makes_old_class(facts_);
+  if (moves && facts_.cluster.status.storage_class != plan::changing_class) return {};
   if (size.empty() || !(is_larger(wanted, size) || taken_back || moves)) return {};
   const std::string& name = facts_.cluster.spec.storage.class_name;
   const std::string of_class =

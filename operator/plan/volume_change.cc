@@ -33,7 +33,7 @@ std::string applied_class(const View& view) {
     done = claim != nullptr && claim->bound && !claim->terminating &&
            !has_old_class(view.cluster(), *claim);
   }
-  return done ? wanted : "(changing)";
+  return done ? wanted : changing_class;
 }
 
 std::string kept_class_message(const View& view) {

@@ -11,6 +11,9 @@ namespace aspen::plan {
 
 // Present from the deletion of a claim until its member is back. Its message is the member's name.
 inline constexpr const char* replacing_condition = "ReplacingVolume";
+// In status.appliedStorageClass. It is written before anything changes, so that a revert of the
+// spec is a change too.
+inline constexpr const char* changing_class = "(changing)";
 
 // Whether storage.className was changed, and that is not fully applied. A difference between the
 // spec and the volumes alone moves no data: a restore may have mapped their class to another one.

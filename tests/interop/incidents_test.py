@@ -137,6 +137,8 @@ def the_mistakes_and_limits_of_a_client_are_no_incidents():
         shop = root.add_tenant("shop")
         root.must("auth/user/grant", user="shop", role="limited")
         assert not shop.put("shop/1") and "max-keys" in shop.put("shop/2")
+        assert re.search(r'aspen_grpc_server_limited_total{.*"Put".*} 1\n',
+                         http_get(cluster.http[0], "/metrics")[1])
         wait_until(lambda: shop.get("shop/1"), "the rate limit is reached")
         assert shop.get("other") and nobody.get("k") and root.put("k", lease=1)
         assert root.error("kv/range", key=coded("k"), revision=99)

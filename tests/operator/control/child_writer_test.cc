@@ -123,7 +123,7 @@ TEST_F(Children, WhatTheServerSaysIsToldWithTheObject) {
   };
   const StepResult<> result = apply(1);
   ASSERT_FALSE(result);
-  EXPECT_EQ(result.error().kind, Obstacle::Kind::failed);
+  EXPECT_EQ(result.error().kind, Obstacle::Kind::refused);
   EXPECT_NE(result.error().why.find("Service c-client"), std::string::npos);
   EXPECT_NE(result.error().why.find("cannot patch"), std::string::npos);
 }

@@ -362,5 +362,20 @@ TEST_F(ClientReconcilerTest, ALimitThatAnAdministratorHasSetOutlivesTheClient) {
   EXPECT_EQ(max_keys("green/shop"), 1U);
 }
 
+TEST_F(ClientReconcilerTest, AStandbyServesClientsWithoutTheOperatorsOwnUser) {
+  allow();
+  ask_access("green", "shop", {{"/green/", "Read"}});
+  ASSERT_TRUE(look_at("green", "shop").ready);
+  ASSERT_TRUE(world_.nodes.change_auth({}, {auth::Change::Kind::delete_user, "c-client"}));
+  world_.kube.erase(resources::secrets, {"green", "shop"});
+  Json cluster = world_.kube.get(resources::aspen_clusters, world_.key);
+  cluster["status"]["standby"]["role"] = "Standby";
+  world_.kube.put(resources::aspen_clusters, cluster);
+  ask_access("green", "unknown", {{"/green/", "Read"}});
+  EXPECT_TRUE(look_at("green", "shop").ready);
+  EXPECT_FALSE(secret("green", "shop").is_null());
+  EXPECT_TRUE(secret("green", "unknown").is_null());
+}
+
 }  // namespace
 }  // namespace aspen::control

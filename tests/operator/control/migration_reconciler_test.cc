@@ -259,5 +259,20 @@ TEST_F(MigrationReconcilerTest, WritesNothingWithoutTheLeaseAndRetriesAFailedWri
   EXPECT_EQ(count(world_.log.warnings, "not allowed"), 1U);
 }
 
+TEST_F(MigrationReconcilerTest, SaysWhyItsJobOrPodDoesNotStart) {
+  ask(wish);
+  EXPECT_EQ(reconcile(), "Pending");
+  form();
+  refuse(world_, "/jobs", 403, "exceeded quota");
+  EXPECT_EQ(reconcile(), "Pending");
+  EXPECT_TRUE(has(world_.cluster().takeover.message, "exceeded quota"));
+  world_.kube.fault = nullptr;
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(reconcile(), "Copying");
+  put_pod("p", text_field(job(), {"metadata", "uid"}), Json::parse(R"({"phase": "Pending",
+      "conditions": [{"type": "PodScheduled", "status": "False", "message": "no Node"}]})"));
+  EXPECT_EQ(reconcile(), "Copying");
+  EXPECT_TRUE(has(world_.cluster().takeover.message, "no Node"));
+}
+
 }  // namespace
 }  // namespace aspen::control

@@ -57,10 +57,10 @@ TEST(Pass, AForeignStatefulSetIsNotScaledAndItsPodsAreNotOurs) {
 }
 
 TEST(Pass, MissingRightsAreToldAndAskedForAgainWithGrowingPauses) {
-  PassWorld world;
+  FormedWorld world(3);
+  world.kube.erase(resources::services, {"blue", "c-peer"});
   refuse(world, "/services", 403,
          "services \"c-peer\" is forbidden: User \"operator\" cannot patch resource \"services\"");
-  world.ask_for(3);
   for (int i = 0; i < 5; ++i) {
     const auto outcome = world.pass();
     EXPECT_TRUE(outcome.failed) << "a failure is tried again after a back-off";

@@ -479,6 +479,7 @@ TEST_F(WorkloadTest, AnotherClassReplacesAVolumeOnlyAfterAProbeOfThatClass) {
   use_class(true);
   enlarge(2, "50Gi");
   world_.ask_for(3, {{"storage", {{"className", "fast"}}}});
+  passes(1);
   exchange_workload();
   EXPECT_EQ(workload()["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"], "fast");
   EXPECT_TRUE(has(degraded(), "fast does not exist")) << degraded();

@@ -20,7 +20,7 @@ TEST(StepResult, AnObjectThatChangedIsLookedAtAgain) {
 TEST(StepResult, AnythingElseSaysWhichObjectItIsAbout) {
   const Obstacle obstacle =
       Obstacle::of(resources::secrets, "c-ca", error_of_kind(ApiErrorKind::forbidden)).value();
-  EXPECT_EQ(obstacle.kind, Obstacle::Kind::failed);
+  EXPECT_EQ(obstacle.kind, Obstacle::Kind::refused);
   EXPECT_EQ(obstacle.why, "Secret c-ca: forbidden: said");
 }
 

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "operator/plan/backup_job.h"
+#include "operator/plan/standby.h"
 #include "operator/plan/takeover.h"
 #include "tests/operator/plan/sample.h"
 
@@ -385,6 +386,37 @@ TEST_F(BackupsTest, ClustersWithOneScheduleStartSpreadOverFiveMinutes) {
     facts.now = start;
     EXPECT_EQ(steps<MakeBackup>(plan_backups(facts)).at(0).name, "c-203104020300");
   }
+}
+
+TEST_F(BackupsTest, APromotionInTheLocationSupersedesOnlyThatTimelinesPrimary) {
+  cluster_.backups.scheduled_at = due_;
+  cluster_.standby = {ClusterRole::primary, 1, "a1"};
+  add("one", BackupPhase::running, now_);
+  jobs_["one"] = {BackupJob::State::running, "job", "cluster 2 was promoted after revision 7"};
+  jobs_["one"].reason = Reason::foreign_location;
+  cluster_.backups = plan().record;
+  EXPECT_TRUE(is_superseded(cluster_));
+  cluster_.standby.role = ClusterRole::demoted;
+  EXPECT_FALSE(is_superseded(cluster_));
+  cluster_.standby = {ClusterRole::primary, 3, "a3"};
+  EXPECT_FALSE(is_superseded(cluster_));
+}
+
+TEST_F(BackupsTest, HelperPodsTakeResourcesAndEnvironmentFromTheSpec) {
+  const auto container = [this] {
+    return changes_deployment(cluster_, {"node", "1"})["spec"]["template"]["spec"]["containers"][0];
+  };
+  EXPECT_FALSE(container()["resources"]["limits"].contains("cpu"));
+  cluster_.spec.resources["limits"]["cpu"] = 8;
+  EXPECT_EQ(container()["resources"]["limits"]["cpu"], "1000m");
+  cluster_.spec.resources["limits"]["cpu"] = "0.25";
+  EXPECT_EQ(container()["resources"]["limits"]["cpu"], "250m");
+  api::HelperPods& helpers = cluster_.spec.helper_pods;
+  helpers.resources["limits"]["memory"] = "2Gi";
+  cluster_.spec.backup->to.encryption_secret = "key";
+  helpers.env = api::Json::parse(R"([{"name": "HTTPS_PROXY"}, {"name": "ASPEN_BACKUP_KEY_FILE"}])");
+  EXPECT_EQ(container()["resources"], helpers.resources);
+  EXPECT_EQ(container()["env"].back(), helpers.env[0]);
 }
 
 }  // namespace
