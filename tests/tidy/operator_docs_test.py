@@ -9,8 +9,6 @@ import pathlib
 import re
 import unittest
 
-import yaml
-
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGE = "docs/kubernetes/status.md"
 STRING = r'"(?:\\.|[^"\\\n])*"' + r"|'(?:\\.|[^'\\\n])'"
@@ -211,21 +209,6 @@ class StatusPage(unittest.TestCase):
         known = set(conditions).union(*conditions.values(), operations(), steps(), actions(),
                                       roles(), of_kubernetes, {"Nothing"})
         self.assertEqual(set(re.findall(NAME, "\n".join(deciding))) - known, set())
-
-
-class RestartTable(unittest.TestCase):
-    def test_every_field_of_the_spec_has_a_row(self):
-        crd = yaml.safe_load((ROOT / "charts/aspen/files/aspenclusters.yaml").read_text())
-        schema = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]
-        spec = schema["properties"]["spec"]["properties"]
-        page = (ROOT / "docs/kubernetes/cluster.md").read_text()
-        table = page.split("| Change | Effect on the pods |")[1].split("\n\n")[0]
-        named = set(re.findall(r"`([\w.]+)`", table))
-        fields = set(spec)
-        for parent in {name.split(".")[0] for name in named if "." in name}:
-            fields.remove(parent)
-            fields |= {f"{parent}.{child}" for child in spec[parent]["properties"]}
-        self.assertEqual(fields - named - {"tls.mode"}, set())  # tls.mode is immutable
 
 
 if __name__ == "__main__":

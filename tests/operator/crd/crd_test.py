@@ -10,6 +10,7 @@ import time
 import api_server
 from bad_specs import AT_CHANGE, AT_CREATION, BACKUPS, CLIENTS, GOOD, NAMES
 from cluster import wait_until
+from pod_permission_test import guarded
 from verdict import check, must, run_main, skip_without, told
 
 SOURCE = os.environ.get("ASPEN_SOURCE", os.path.join(os.path.dirname(__file__), "../../.."))
@@ -92,12 +93,12 @@ def tell_bad_ones(server):
     print(f"{count} bad specifications refused", flush=True)
 
 
-def store_unchecked(server, name, spec):
-    """Creates a cluster that the top-level rules refuse, as under an older definition."""
-    def set_rules(rules, answer):
-        path = "/spec/versions/0/schema/openAPIV3Schema/x-kubernetes-validations"
+def store_unchecked(server, name, spec, rules="x-kubernetes-validations"):
+    """Creates a cluster that the rules at that path refuse, as under an older definition."""
+    def set_rules(value, answer):
+        path = f"/spec/versions/0/schema/openAPIV3Schema/{rules}"
         server.kubectl("patch", "crd/aspenclusters.aspen.io", "--type=json", "-p",
-                       json.dumps([{"op": "replace", "path": path, "value": rules}]))
+                       json.dumps([{"op": "add", "path": path, "value": value}]))
         end = time.monotonic() + 60
         while server.call("POST", f"{CLUSTERS}?dryRun=All", cluster("new", spec))[0] != answer:
             if time.monotonic() > end:
@@ -106,8 +107,30 @@ def store_unchecked(server, name, spec):
     crd = definition(server)
     set_rules([], 201)
     server.call("POST", CLUSTERS, cluster(name, spec))
-    set_rules(crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["x-kubernetes-validations"],
-              422)
+    schema = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]
+    set_rules(functools.reduce(dict.get, rules.split("/"), schema), 422)
+
+
+def check_peers(server):
+    """A typo is never pruned, which would admit more clients. A stored one can be corrected."""
+    def admit(peer):
+        return {"networkPolicy": {"clients": [peer]}}
+
+    team = {"matchLabels": {"team": "web"}}
+    typo = {"namespaceSelector": team, "podSelecter": team}
+    for peer in (typo, {}, {"podSelector": {"matchLabel": {}}},
+                 {"podSelector": {**team, "matchExpression": []}}, {"ipBlock": {"cidr": "a"}},
+                 {"ipBlock": {"cidr": "10.0.0.0/8", "exept": []}}):
+        refused(peer, server.call("POST", CLUSTERS, cluster("bad", admit(peer))), "clients[0]")
+    store_unchecked(server, "typo", admit(typo),
+                    "properties/spec/properties/networkPolicy/properties/clients/items/anyOf")
+    status, stored = merge(server, f"{CLUSTERS}/typo/status", {"status": {"leader": "typo-0"}})
+    check(status == 200 and stored["spec"]["networkPolicy"]["clients"] == [typo], stored)
+    for spec in ({"replicas": 5}, admit({"namespaceSelector": {}, "podSelector": team}),
+                 admit({"ipBlock": {"cidr": "fd00::/8", "except": ["fd00::1/128"]}})):
+        status, answer = merge(server, f"{CLUSTERS}/typo", {"spec": spec})
+        check(status == 200, f"{spec} with a stored typo: {answer.get('message')}")
+    server.call("DELETE", f"{CLUSTERS}/typo")
 
 
 def check_auth(server):
@@ -358,15 +381,22 @@ def require_pod_permission(server):
     place = {"claim": "backups"}
     wait_until(lambda: "spec.image needs" in apply(cluster("new", {"image": "a:1"})).stderr,
                "the policy is in force")
-    for body in (cluster("new", {"serviceAccountName": "admin"}),
-                 cluster("new", {"backup": {"to": place}}),
-                 backup("new", {"cluster": "c", "to": place})):
-        told(apply(body), 1, "needs the permission to create pods")
+    env = [{"name": "A", "valueFrom": {"secretKeyRef": {"name": "payroll", "key": "a"}}}]
+    approved = {"image": "a:1", "serviceAccountName": "admin", "env": env, "backup": {"to": place},
+                "bootstrap": {"backup": {"from": place}}, "standby": {"source": {"backup": place}},
+                "helperPods": {"env": env}, "auth": {"oidc": {"issuer": "https://a.example"}},
+                "settings": {"tracingEndpoint": "a.example:4317"}}
+    for field in guarded():
+        top = field.split(".")[0]
+        body = (backup("new", {"cluster": "c", "to": place}) if field == "to"
+                else cluster("new", {top: approved[top]}))
+        told(apply(body), 1, f"spec.{field} needs the permission to create pods")
     must(apply(cluster("new", {})))
     must(apply(backup("new", {"cluster": "c"})))
-    approved = {"image": "a:1", "backup": {"to": place}}
     server.call("POST", CLUSTERS, cluster("approved", approved))
     must(apply(cluster("approved", {**approved, "replicas": 5})))
+    told(apply(cluster("approved", {**approved, "backup": {"to": {"claim": "other"}}})), 1,
+         "spec.backup.to needs")
 
 
 def scale(server):
@@ -427,6 +457,7 @@ def main():
         accept_good_ones(server)
         check_schedules(server)
         check_auth(server)
+        check_peers(server)
         change_default_version(server, version)
         fill_in(server, version)
         show(server)

@@ -1,18 +1,18 @@
 // What the CustomResourceDefinition fills in is what decoding fills in, and it stays installable.
 // Each of its fields restarts pods exactly if it changes them.
-// The file is read as text: one field a line, deeper fields further in.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "operator/api/aspen_cluster.h"
 #include "operator/plan/pod_design.h"
+#include "tests/operator/crd/spec_samples.h"
 
 namespace aspen::api {
 namespace {
@@ -20,26 +20,6 @@ namespace {
 std::string text_of_crd() {
   std::ifstream file(ASPEN_CRD);
   return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
-}
-
-struct Line {
-  std::size_t depth;
-  std::string key;
-  std::string value;
-};
-
-std::vector<Line> lines_of_crd() {
-  std::vector<Line> lines;
-  std::ifstream file(ASPEN_CRD);
-  for (std::string line; std::getline(file, line);) {
-    const std::size_t depth = line.find_first_not_of(' ');
-    const std::size_t colon = line.find(':');
-    if (depth == std::string::npos || colon == std::string::npos || line[depth] == '#') continue;
-    const std::size_t value = line.find_first_not_of(' ', colon + 1);
-    lines.push_back({depth, line.substr(depth, colon - depth),
-                     value == std::string::npos ? std::string() : line.substr(value)});
-  }
-  return lines;
 }
 
 // Defaults by the path of their field below spec, such as "storage.size".
@@ -138,63 +118,6 @@ TEST(Schema, IsSmallEnoughForClientSideApply) {
   EXPECT_EQ(text.find("{{"), std::string::npos) << "the file is no template";
 }
 
-// The schema of spec as nested objects. A line's own value is under the key "".
-Json schema_of_spec() {
-  Json root;
-  std::vector<std::pair<std::size_t, Json*>> open;
-  for (const Line& line : lines_of_crd()) {
-    while (!open.empty() && open.back().first >= line.depth) open.pop_back();
-    Json& parent = open.empty() || line.key == "openAPIV3Schema" ? root : *open.back().second;
-    parent[line.key][""] = line.value;
-    open.emplace_back(line.depth, &parent[line.key]);
-  }
-  return root.at("openAPIV3Schema").at("properties").at("spec");
-}
-
-// The first or the second of two values for a field, with every field below it set.
-Json sample_of(const Json& schema, const std::string& name, bool second) {
-  // Every other string takes a duration.
-  static const std::map<std::string, std::pair<std::string, std::string>> formats{
-      {"version", {"0.3.0", "0.3.1"}},
-      {"size", {"1Gi", "100Gi"}},
-      {"electionTimeout", {"1s", "2s"}},
-      {"heartbeatInterval", {"100ms", "200ms"}},
-      {"memoryLimit", {"1GiB", "2GiB"}},
-      {"quotaBytes", {"1GiB", "2GiB"}},
-      {"segmentBytes", {"32MiB", "128MiB"}},
-      {"snapshotRate", {"32MiB", "128MiB"}},
-      {"until", {"2031-04-01T12:30:00Z", "2031-04-02T12:30:00Z"}},
-      {"clusterId", {"00000000000000a1", "00000000000000a2"}}};
-  if (schema.contains("properties")) {
-    Json object;
-    for (const auto& field : schema.at("properties").items()) {
-      if (!field.key().empty()) object[field.key()] = sample_of(field.value(), field.key(), second);
-    }
-    return object;
-  }
-  if (schema.contains("items")) return Json::array({sample_of(schema.at("items"), name, second)});
-  if (schema.contains("additionalProperties")) return {{"key", second ? "b" : "a"}};
-  if (schema.contains("enum")) {
-    const std::string list = schema.at("enum").at("");
-    const std::size_t begin = second ? list.rfind(' ') + 1 : 1;
-    return list.substr(begin, list.find_first_of(",]", begin) - begin);
-  }
-  const std::string type = schema.value("type", Json::object()).value("", "");
-  if (type == "boolean") return second;
-  if (type == "integer") return second ? 2 : 1;
-  const auto format = formats.find(name);
-  if (format == formats.end()) return second ? "20m" : "10m";
-  return second ? format->second.second : format->second.first;
-}
-
-// Of fields that exclude each other, a spec keeps only those on one side.
-Json without(Json spec, const std::set<std::string>& names) {
-  if (!spec.is_object()) return spec;
-  for (const std::string& name : names) spec.erase(name);
-  for (Json& field : spec) field = without(field, names);
-  return spec;
-}
-
 // Checks one change. The operator's defaults change with it, so that pods which are rendered again
 // without need differ too.
 void expect_restart_only_if_pods_differ(const Json& from, const Json& to, bool exempt) {
@@ -211,41 +134,46 @@ void expect_restart_only_if_pods_differ(const Json& from, const Json& to, bool e
       << (differ ? "no restart from " : "needless restart from ") << from << " to " << to;
 }
 
-// Changes, sets and removes the field at `path`. Returns whether the spec with both values is
-// valid.
-bool expect_restarts_of(const Json& spec, const std::string& path, const Json& value) {
-  const Json::json_pointer field(path);
-  if (!spec.contains(field)) return false;
-  Json changed = spec;
-  changed[field] = value;
-  if (!decode_spec(spec) || !decode_spec(changed)) return false;
-  // Volumes grow without a restart, although their size sets the size of log files.
-  const bool exempt = path == "/storage/size" || path == "/storage/log/size";
-  Json unset = spec.patch(Json::array({{{"op", "remove"}, {"path", path}}}));
-  for (const Json& other : {std::move(changed), std::move(unset)}) {
-    if (!decode_spec(other)) continue;
-    expect_restart_only_if_pods_differ(spec, other, exempt);
-    expect_restart_only_if_pods_differ(other, spec, exempt);
+TEST(Schema, AFieldRestartsPodsExactlyIfItChangesWhatTheyStartWith) {
+  ASSERT_GT(field_samples().size(), 100U);
+  for (const auto& [path, before, after] : field_samples()) {
+    ASSERT_NE(before, after) << "sample_of() has no valid values for " << path;
+    // Volumes grow without a restart, although their size sets the size of log files.
+    const bool exempt = path == "/storage/size" || path == "/storage/log/size";
+    const Json unset = before.patch(Json::array({{{"op", "remove"}, {"path", path}}}));
+    for (const Json& other : {after, unset}) {
+      if (!decode_spec(other)) continue;
+      expect_restart_only_if_pods_differ(before, other, exempt);
+      expect_restart_only_if_pods_differ(other, before, exempt);
+    }
   }
-  return true;
 }
 
-TEST(Schema, AFieldRestartsPodsExactlyIfItChangesWhatTheyStartWith) {
-  const Json schema = schema_of_spec();
-  const Json first = sample_of(schema, "spec", false);
-  const Json changes = sample_of(schema, "spec", true).flatten();
-  ASSERT_GT(changes.size(), 100U);
-  for (const auto& change : changes.items()) {
-    const std::string& path = change.key();
-    ASSERT_NE(first.at(Json::json_pointer(path)), change.value()) << path;
-    const std::string top = path.substr(1, path.find('/', 1) - 1);
-    const Json spec = {{top, first.at(top)}};
-    EXPECT_TRUE(expect_restarts_of(without(spec, {"claim"}), path, change.value()) ||
-                expect_restarts_of(without(spec, {"backup"}), path, change.value()) ||
-                expect_restarts_of(without(spec, {"endpoints", "claim"}), path, change.value()) ||
-                expect_restarts_of(without(spec, {"endpoints", "s3"}), path, change.value()) ||
-                expect_restarts_of(without(spec, {"s3", "issuerRef"}), path, change.value()))
-        << "sample_of() has no valid values for " << path;
+// The first row of the manual's table that names the field, or else its closest parent.
+std::string restart_row(std::string field) {
+  std::ranges::replace(field, '/', '.');
+  for (; !field.empty(); field.erase(field.rfind('.'))) {
+    std::ifstream page(std::filesystem::path(ASPEN_CRD).parent_path() /
+                       "../../../docs/kubernetes/cluster.md");
+    bool in_table = false;
+    for (std::string row; std::getline(page, row);) {
+      in_table = row.starts_with(in_table ? "|" : "| Change | Effect on the pods |");
+      if (in_table && row.find("`" + field.substr(1) + "`") != std::string::npos) return row;
+    }
+  }
+  return {};
+}
+
+TEST(Schema, TheManualSaysWhichFieldsRestartPods) {
+  for (FieldSample sample : field_samples()) {
+    if (sample.path == "/tls/mode") continue;  // it is immutable
+    if (sample.path.starts_with("/auth/oidc/"))
+      sample.before["auth"]["serviceAccounts"] = sample.after["auth"]["serviceAccounts"] = true;
+    const bool restarts =
+        !plan::renders_same_pods(sample.before, decoded(sample.after), {"node", "1"});
+    const std::string row = restart_row(sample.path);
+    EXPECT_NE(row, "") << sample.path;
+    EXPECT_EQ(row.ends_with("| rolling restart |"), restarts) << sample.path;
   }
 }
 

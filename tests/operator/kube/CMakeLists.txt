@@ -13,7 +13,7 @@ aspen_python_test(kube_volumes_test LABEL kube-long TIMEOUT 900
   NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT volumes_test.py)
 aspen_python_test(kube_auth_test LABEL kube TIMEOUT 600
   NEEDS aspen-node aspenctl aspen-operator booking SCRIPT auth_test.py)
-foreach(test quorum upgrade issuer standby)
+foreach(test quorum upgrade issuer standby switchover storage_class)
   aspen_python_test(kube_${test}_test LABEL kube-long TIMEOUT 1500
     NEEDS aspen-node aspenctl aspen-operator aspen-writers SCRIPT ${test}_test.py)
 endforeach()
@@ -33,5 +33,6 @@ if(TEST kube_life_test)
   set_tests_properties(kube_auth_test PROPERTIES RESOURCE_LOCK kubernetes COST 50)
   set_tests_properties(kube_volumes_test PROPERTIES RESOURCE_LOCK kubernetes COST 150)
   set_tests_properties(kube_quorum_test kube_upgrade_test kube_issuer_test kube_outages_test
-                       kube_rotation_test kube_standby_test PROPERTIES RESOURCE_LOCK kubernetes)
+                       kube_rotation_test kube_standby_test kube_switchover_test
+                       kube_storage_class_test PROPERTIES RESOURCE_LOCK kubernetes)
 endif()

@@ -19,14 +19,14 @@ FILLING = 600          # MB at most, which are in the log and in the state
 EXACT = "memory"       # one whose volumes are file systems of their own, if there is such a class
 
 
-def make_fixed_class():
+def make_fixed_class(name=FIXED):
     """As the default class, whatever provisions its volumes."""
     classes = kube.get("storageclasses")["items"]
     mark = "storageclass.kubernetes.io/is-default-class"
     default = next(each for each in classes
                    if each["metadata"].get("annotations", {}).get(mark) == "true")
     kube.apply([{"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass",
-                 "metadata": {"name": FIXED}, "allowVolumeExpansion": False,
+                 "metadata": {"name": name}, "allowVolumeExpansion": False,
                  **{key: default[key] for key in ("provisioner", "parameters", "volumeBindingMode")
                     if key in default}}])
     return {each["metadata"]["name"] for each in classes}

@@ -10,6 +10,6 @@ target_compile_definitions(operator_plan_test PRIVATE
 file(GLOB worlds_sources CONFIGURE_DEPENDS world*.cc errands.cc *_model.cc)
 list(FILTER worlds_sources EXCLUDE REGEX "worlds_(test|main)")
 aspen_program(operator-worlds SOURCES worlds_main.cc ${worlds_sources}
-              DEPS aspen_operator_plan aspen_sim_command_line)
+              DEPS aspen_spec_samples aspen_sim_command_line)
 aspen_test(operator_worlds_test COMPUTES LABEL sim TIMEOUT 120
-           SOURCES worlds_test.cc ${worlds_sources} DEPS aspen_operator_plan)
+           SOURCES worlds_test.cc ${worlds_sources} DEPS aspen_spec_samples)

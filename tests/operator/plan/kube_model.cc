@@ -15,6 +15,7 @@ bool KubeModel::set_replicas(const SetReplicas& step, const std::string& revisio
   if (!workload_) {
     if (!step.uid.empty()) return false;
     workload_ = Workload{"set", {}, step.replicas, revision, false};
+    workload_->storage_class = class_;
     wanted_ = step.replicas;
     touch_workload();
     return true;
@@ -31,6 +32,13 @@ void KubeModel::set_template(const std::string& revision) {
   if (!workload_ || workload_->update_revision == revision) return;
   workload_->update_revision = revision;
   workload_->observed = false;
+  touch_workload();
+}
+
+void KubeModel::set_class(const std::string& name) {
+  class_ = name;
+  if (!workload_ || workload_->storage_class == name) return;
+  workload_->storage_class = name;
   touch_workload();
 }
 
@@ -57,7 +65,7 @@ bool KubeModel::budget_allows() const {
 }
 
 void KubeModel::evict_pod(int ordinal, std::uint64_t uid) {
-  if (budget_allows()) delete_pod(ordinal, uid);
+  if (budget_allows() || (evicts_unready && !pods_.at(ordinal).ready)) delete_pod(ordinal, uid);
 }
 
 // What runs on is not modelled: the member is out of the configuration, as the oracle sees to.
@@ -129,6 +137,7 @@ void KubeModel::control(sim::Dice& dice) {
     if (claim == claims_.end()) {
       claims_[ordinal].uid = fresh();
       claims_[ordinal].size = volume_size_;
+      claims_[ordinal].storage_class = class_;
     }
     if (claim != claims_.end() && claim->second.terminating) continue;
     if (pod != pods_.end()) continue;

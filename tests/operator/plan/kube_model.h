@@ -51,6 +51,8 @@ struct ClaimModel {
   int zone = -1;  // of a zonal one
   int last = -1;  // where its pod ran last
   int size = 0;   // generations: those of new ones may be larger, and no volume can grow
+  std::string storage_class;
+  bool moves = false;  // the operator is to give it another class
   std::optional<Disk> disk;
   std::string recovery;  // what became of making a new cluster of it
 };
@@ -67,6 +69,8 @@ class KubeModel {
   // Over that version alone, if one is given; false: it is another one by now.
   bool set_replicas(const SetReplicas& step, const std::string& revision);
   void set_template(const std::string& revision);
+  void set_class(const std::string& name);
+  bool evicts_unready = false;  // the budget has unhealthyPodEvictionPolicy AlwaysAllow
   void enlarge_new_volumes() { ++volume_size_; }
   // What the specification asks for stands on the object, so that its version is another one then.
   // False: it is not the one of `version` any more.
@@ -81,7 +85,10 @@ class KubeModel {
 
   // Where its pod is, or its disk while the pod waits for it; null: nowhere.
   [[nodiscard]] const HostModel* host_of(int ordinal) const;
-  [[nodiscard]] bool outgrown(const ClaimModel& claim) const { return claim.size < volume_size_; }
+  [[nodiscard]] bool outgrown(const ClaimModel& claim) const {
+    return too_small(claim) || claim.moves;
+  }
+  [[nodiscard]] bool too_small(const ClaimModel& claim) const { return claim.size < volume_size_; }
   [[nodiscard]] std::deque<HostModel>& hosts() { return hosts_; }
   [[nodiscard]] std::map<int, PodModel>& pods() { return pods_; }
   [[nodiscard]] std::map<int, ClaimModel>& claims() { return claims_; }
@@ -125,6 +132,7 @@ class KubeModel {
   std::map<int, PodModel> pods_;
   std::map<int, ClaimModel> claims_;
   int volume_size_ = 0;
+  std::string class_;  // of new claims
   std::string bad_revision_;
   std::uint64_t next_ = 0;
 };

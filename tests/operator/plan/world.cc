@@ -47,6 +47,7 @@ Result World::run() {
   for (int i = 0; i < steps && raft_.violation().empty(); ++i) {
     if (dice_.percent(fault_percent)) fault();
     if (enlarges_ && volume_dice_.percent(5)) enlarge_volumes();
+    while (enlarges_ && volume_dice_.percent(50)) draw_field();
     pass(Weather::rough);
     tick(static_cast<std::int64_t>(dice_.percent(80) ? dice_.between(1, 6) : dice_.between(6, 35)));
   }

@@ -7,6 +7,7 @@
 
 #include <array>
 #include <deque>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,9 +25,11 @@ struct Counts {
   std::uint64_t passes = 0;
   std::uint64_t faults = 0;
   std::uint64_t ticks = 0;
-  std::uint64_t fences = 0;      // of members on silent Nodes
-  std::uint64_t recoveries = 0;  // of clusters that had lost their majority
-  std::uint64_t exchanges = 0;   // of volumes that were too small
+  std::uint64_t fences = 0;         // of members on silent Nodes
+  std::uint64_t recoveries = 0;     // of clusters that had lost their majority
+  std::uint64_t exchanges = 0;      // of volumes, for another size or class
+  std::uint64_t class_changes = 0;  // that were completed
+  std::set<std::string> fields;     // of the spec, that were drawn
 };
 
 struct Result {
@@ -108,6 +111,15 @@ class World {
   // People do what a condition asks them to.
   void heed();
 
+  // ---- all fields of the spec (world_spec.cc)
+  void draw_field();
+  // False if the spec is invalid.
+  bool apply_fields(const api::Json& fields);
+  // What a pass does for storage.className and for drains before it plans.
+  void write_children(Facts& facts);
+  void reconcile_role();
+  void check_status(const Facts& facts, const api::Status& status);
+
   // ---- a lost majority (world_recovery.cc)
   void lose_majority();
   void choose_survivor();
@@ -126,7 +138,7 @@ class World {
   Verbosity verbosity_;
   sim::Dice dice_;
   sim::Dice volume_dice_;  // its own, so that a seed's faults are the same without it
-  bool enlarges_ = false;  // larger volumes are asked for now and then
+  bool enlarges_ = false;  // larger volumes and other fields are asked for now and then
   RaftModel raft_;
   KubeModel kube_;
   TrustModel trust_;
@@ -140,6 +152,11 @@ class World {
   std::uint64_t late_percent_ = 0;
   std::uint64_t drain_percent_ = 0;
   int versions_ = 1;
+  api::Json fields_ = api::Json::object();  // those that draw_field() has set
+  api::Json former_fields_ = api::Json::object();
+  std::string rendered_;  // a checksum of the pods that they give
+  bool child_refused_ = false;
+  ClusterRole role_ = ClusterRole::primary;
 
   api::Cluster cluster_;
   std::deque<Snapshot> past_;

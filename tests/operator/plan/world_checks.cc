@@ -241,6 +241,9 @@ bool World::sleeps() const {
 bool World::converged() const {
   if (cluster_.spec.hibernated) return sleeps();
   if (!cluster_.status.is("Ready") || cluster_.status.operation) return false;
+  if (cluster_.status.is("Degraded") ||
+      cluster_.status.storage_class != cluster_.spec.storage.class_name)
+    return false;
   const int replicas = cluster_.spec.replicas;
   const int voters = api::voters_of(replicas);
   const Config& config = raft_.config();

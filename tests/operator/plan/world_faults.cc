@@ -5,7 +5,7 @@
 namespace aspen::plan::model {
 
 std::string World::revision() const {
-  return "r" + cluster_.spec.version;
+  return "r" + cluster_.spec.version + rendered_;
 }
 
 void World::heed() {
@@ -20,6 +20,11 @@ void World::heed() {
   // Its eviction is refused as long as another pod is not ready, which may be one that waits for
   // it.
   const auto& operation = cluster_.status.operation;
+  if (operation && (operation->step == "Restoring" || operation->step == "TakingOver")) {
+    trace("spec.bootstrap is removed by hand");  // its Jobs are in errands.h
+    cluster_.spec.restore.reset();
+    cluster_.spec.etcd.reset();
+  }
   if (operation && operation->step == "Rebuilding" && now_ - operation->started_at > 300) {
     const auto ordinal = ordinal_of(cluster_, operation->subject);
     const auto pod = ordinal ? kube_.pods().find(*ordinal) : kube_.pods().end();
@@ -267,6 +272,7 @@ void World::meddle() {
     cluster_.spec.storage.retention = api::Retention::retain;
     cluster_.spec.replicas = static_cast<int>(dice_.between(1, 5));
     ++cluster_.generation;
+    cluster_.standby = {};
     kube_.end_workload();
     required_.fill(newest_ + 1);
   }
@@ -324,6 +330,7 @@ void World::fault() {
 void World::pacify() {
   trace("peace");
   cluster_.spec.paused = false;
+  child_refused_ = false;
   kube_.set_bad_revision("");
   unheard_.fill(false);
   partitioned_ = false;

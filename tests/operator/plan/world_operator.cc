@@ -1,6 +1,8 @@
 #include <algorithm>
 
 #include "node/base/ids.h"
+#include "operator/plan/standby.h"
+#include "operator/plan/volume_change.h"
 #include "tests/operator/plan/world.h"
 
 namespace aspen::plan::model {
@@ -72,7 +74,8 @@ World::Snapshot World::snapshot() const {
     claim.terminating = model.terminating;
     claim.host = host_name(model.last);
     claim.recovery = model.recovery;
-    claim.outgrown = kube_.outgrown(model);
+    claim.outgrown = kube_.too_small(model);
+    claim.storage_class = model.storage_class;
     claim.nodes = selector_of(model);
     claim.local = names_nodes(claim.nodes);
   }
@@ -114,6 +117,7 @@ api::NodeReport World::report(int ordinal) const {
     return out;
   }
   out.condition = api::NodeCondition::running;
+  out.auth_enforced = cluster_.spec.auth && cluster_.spec.auth->enabled;
   out.term = disk.term;
   out.leads = node.leads;
   out.leader = node.leads || node.silence < 3 ? node.leader : 0;
@@ -216,8 +220,12 @@ void World::pass(Weather weather) {
   Facts facts = gather(weather);
   const bool rough = weather == Weather::rough;
   acted_ = true;  // unless it comes to a plan that has nothing to do
+  reconcile_role();
+  if (!facts.cluster.spec.paused) write_children(facts);
+  facts.cluster.spec.replicas = replicas_needed(facts);
   if (!facts.cluster.spec.paused) {
     if (!trust_.issue(now_)) facts.authority = trust_.authority();
+    if (facts.authority) facts.authority->newer = facts.authority->granted != cluster_.renew_ca;
     kube_.set_template(revision());
     const int wanted = facts.cluster.spec.hibernated ? 0 : facts.cluster.spec.replicas;
     if (facts.workload && !write_wish(*facts.workload, wanted)) return;
@@ -226,6 +234,7 @@ void World::pass(Weather weather) {
   const Plan plan = plan::plan(facts);
   if (verbosity_ == Verbosity::trace) trace_plan(plan);
   check_plan(facts, plan);
+  check_status(facts, plan.status);
   again_ = plan.again_seconds;
   acted_ = !std::holds_alternative<Nothing>(plan.step);
   if (!(plan.status == facts.cluster.status)) {
@@ -291,6 +300,7 @@ struct World::Executor {
     RaftModel::InitCourse course{world.dice_.below(8000), step.ordinals.size()};
     // The node that is asked dies on the way.
     if (world.dice_.percent(15)) course.told = world.dice_.between(1, step.ordinals.size());
+    if (!world.raft_.formed()) world.role_ = initial_role(world.cluster_);
     static_cast<void>(world.raft_.init(step.cluster_id, step.ordinals, course));
   }
   void operator()(const AddLearner& step) const {

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <numeric>
 
+#include "tests/operator/crd/spec_samples.h"
 #include "tests/operator/plan/errands.h"
 #include "tests/operator/plan/world.h"
 #include "tests/support/first_seed.h"
@@ -28,18 +29,23 @@ TEST(Worlds, ArriveAtTheSpecificationAndNeverLoseQuorumByAPlan) {
 }
 
 // Goal: the worlds reach every step. Method: a fixed number of seeds, each step at least once.
-TEST(Worlds, TakeEveryKindOfStep) {
+TEST(Worlds, TakeEveryKindOfStepAndDrawEveryField) {
   Counts sum;
-  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 400; ++seed) {
     World world(seed);
     const Result result = world.run();
     sum.recoveries += result.counts.recoveries;
+    sum.fields.insert(result.counts.fields.begin(), result.counts.fields.end());
+    sum.class_changes += result.counts.class_changes;
     sum.exchanges += result.counts.exchanges;
     for (std::size_t k = 0; k < sum.steps.size(); ++k) sum.steps[k] += result.counts.steps[k];
   }
   for (std::size_t k = 1; k < sum.steps.size(); ++k) EXPECT_GT(sum.steps[k], 0U) << "step " << k;
   EXPECT_GT(sum.recoveries, 10U);
   EXPECT_GT(sum.exchanges, 10U);
+  EXPECT_GT(sum.class_changes, 10U);
+  for (const api::FieldSample& each : api::field_samples())
+    EXPECT_TRUE(sum.fields.contains(each.path)) << each.path;
 }
 
 // Campaigns found these: a Node that answers again in the second in which its member goes, and a
