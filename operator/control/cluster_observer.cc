@@ -6,6 +6,7 @@
 
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
+#include "operator/plan/volume_change.h"
 
 namespace aspen::control {
 
@@ -129,7 +130,13 @@ void ClusterObserver::observe_refusals() {
     const bool waits = !claim->second.bound && pod->second.waiting == "Unschedulable";
     if (waits) claim->second.refused = refusal_of(claim->second.uid);
   }
-  if (missing) facts_.workload->refused = refusal_of(facts_.workload->uid);
+  if (!missing) return;
+  const std::string why = refusal_of(facts_.workload->uid);
+  // Any replacement of a volume can cause this Event, and the Event outlives its cause.
+  const bool stuck =
+      !facts_.cluster.status.is(plan::replacing_condition) &&
+      std::ranges::any_of(facts_.claims, [](const auto& each) { return each.second.terminating; });
+  if (stuck || !why.ends_with(" is being deleted")) facts_.workload->refused = why;
 }
 
 std::string ClusterObserver::refusal_of(const std::string& uid) {

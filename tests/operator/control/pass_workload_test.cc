@@ -491,6 +491,9 @@ TEST_F(WorkloadTest, AnotherClassReplacesAVolumeOnlyAfterAProbeOfThatClass) {
   bind_probe();
   passes(1);
   EXPECT_EQ(claims_deleted(), 1U);
+  world_.kube.erase(resources::pods, name_of("c-1"));
+  warn_about(workload(), "pvc data-c-1 is being deleted");
+  passes();
   EXPECT_EQ(degraded(), "");
 }
 
