@@ -45,7 +45,7 @@ def write_through_switchovers(east, west):
 
     def wait_for_writes():
         say(str(writers.mark()))
-        kube.wait("writes are acknowledged", lambda: writers.mark()["acknowledged"], 60)
+        kube.wait("writes are acknowledged", lambda: writers.mark()["done"], 60)
 
     wait_for_writes()
     for timeline, (old, new) in enumerate(((east, west), (west, east)), 1):
