@@ -159,8 +159,8 @@ void note_refusal(const Growth& growth, plan::Claim& claim, const Json& object,
     mark_outgrown(growth.api, growth.facts, claim);
   } else if (growth.facts.volumes.empty()) {
     growth.facts.volumes = "PersistentVolumeClaim " + claim.name + " stays at " + size + ": " +
-                           why + ". To replace its volume with one of " + wanted +
-                           ", delete the PVC";
+                           why + ". To replace its volume with one of " + wanted + ", " +
+                           deletion_advice(growth.facts.cluster.spec, "the PVC");
   }
 }
 
@@ -217,6 +217,12 @@ std::optional<Json> provisioning_class(ClusterApi& api, const plan::Claim& claim
     return std::nullopt;
   }
   return std::optional<Json>(std::in_place, *std::move(found));
+}
+
+std::string deletion_advice(const api::Spec& spec, const std::string& claims) {
+  if (api::voters_of(spec.replicas) > 1) return "delete " + claims;
+  return "first set spec.replicas to 3 and wait until the cluster is Ready, and only then delete " +
+         claims;
 }
 
 bool makes_old_class(const plan::Facts& facts) {

@@ -44,6 +44,8 @@ namespace aspen::control {
 [[nodiscard]] bool requests_storage_size(const Json& claim);
 // The claim's class, if it has a provisioner and the operator may read it.
 [[nodiscard]] std::optional<Json> provisioning_class(ClusterApi& api, const plan::Claim& claim);
+// How to replace a volume by hand without losing the only copy of the data.
+[[nodiscard]] std::string deletion_advice(const api::Spec& spec, const std::string& claims);
 // Whether the StatefulSet has yet to follow a change of storage.className.
 [[nodiscard]] bool makes_old_class(const plan::Facts& facts);
 // Has the claim replaced, once the StatefulSet makes claims as spec.storage describes them.

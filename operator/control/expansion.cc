@@ -114,13 +114,14 @@ const std::string& new_class(const api::Cluster& cluster, const plan::Claim& cla
 }
 
 // Why no probe can succeed; empty: one may. The operator needs no permission to read the class.
-std::string class_obstacle(ClusterApi& api, const std::string& name) {
+std::string class_obstacle(ClusterApi& api, const api::Spec& spec) {
+  const std::string& name = spec.storage.class_name;
   const ApiResult<Json> found = api.get(resources::storage_classes, name);
   if (!found && found.error().kind == ApiErrorKind::not_found)
     return "The StorageClass " + name + " does not exist: correct storage.className";
   if (!found || text_field(*found, {"provisioner"}) != "kubernetes.io/no-provisioner") return {};
-  return "The StorageClass " + name +
-         " has no provisioner: provide its volumes, and delete the members' PVCs one at a time";
+  return "The StorageClass " + name + " has no provisioner. Once its volumes exist, " +
+         deletion_advice(spec, "the members' PVCs one at a time");
 }
 
 void mark_old_classes(ClusterApi& api, plan::Facts& facts) {
@@ -131,7 +132,7 @@ void mark_old_classes(ClusterApi& api, plan::Facts& facts) {
     if (ordinal >= cluster.spec.replicas || !claim.bound || claim.terminating ||
         !plan::has_old_class(cluster, claim))
       continue;
-    if (!obstacle) obstacle = class_obstacle(api, cluster.spec.storage.class_name);
+    if (!obstacle) obstacle = class_obstacle(api, cluster.spec);
     claim.outgrown = false;
     if (obstacle->empty()) mark_outgrown(api, facts, claim);
   }
@@ -186,8 +187,8 @@ void note_probe_failure(plan::Facts& facts, const plan::Claim& claim, const std:
   facts.volumes = "PersistentVolumeClaim " + claim.name + (moves ? " stays" : " cannot grow") +
                   ", and the probe PVC " + probe_name(facts.cluster) + " gets no volume of " +
                   (moves ? "the storage class " + storage.class_name : storage.size) + ": " + why +
-                  (moves ? "" : lower_size_hint) +
-                  ". To replace the volume without a probe, delete the PVC " + claim.name;
+                  (moves ? "" : lower_size_hint) + ". To replace the volume without a probe, " +
+                  deletion_advice(facts.cluster.spec, "the PVC " + claim.name);
 }
 
 void read_probe(ClusterApi& api, plan::Facts& facts, const Json& probe, plan::Claim& claim) {

@@ -195,9 +195,8 @@ ReconcileResult Pass::rest(const plan::Plan& plan) {
   } else if (plan.status.operation) {
     context_.metrics.deferred(plan.status.operation->step);
   }
-  const bool failed =
-      !facts_.trouble.empty() || (!facts_.refused.empty() && !plan.status.operation);
-  return {failed, std::chrono::seconds(plan.again_seconds)};
+  // A refused child causes no backoff, which would also delay the reports of the members.
+  return {!facts_.trouble.empty(), std::chrono::seconds(plan.again_seconds)};
 }
 
 ReconcileResult Pass::step(const plan::Plan& plan) {

@@ -24,7 +24,7 @@ const ApiResource& resource_of(const std::string& plural) {
   return resources::disruption_budgets;
 }
 
-// Steps depend on the StatefulSet, so none is taken while it cannot be written.
+// For an object that steps depend on: none is taken while it cannot be written.
 StepResult<> required(const StepResult<>& result) {
   const bool refused = !result && result.error().kind == Obstacle::Kind::refused;
   return refused ? Obstacle::failed(result.error().why) : result;
@@ -106,6 +106,8 @@ StepResult<> WorkloadWriter::write() {
           ? ports_.children.apply(resources::network_policies,
                                   plan::network_policy(cluster, ports_.defaults))
           : ports_.children.drop(resources::network_policies, cluster.name);
+  // Safety: the policy may be all that guards the data, so no first pod starts without it.
+  if (!restricted && replicas == 0 && cluster.spec.network_policy) return required(restricted);
   if (!goes_on(all, restricted)) return all;
   StepResult<> written = write_stateful_set(replicas);
   // Members are repaired and scaled with the last template that was accepted.
@@ -120,6 +122,7 @@ bool WorkloadWriter::keep_design() {
       plan::parse_design(text_field(*live, {"metadata", "annotations", plan::design_annotation}));
   if (!last || *last == design_) return false;
   design_ = *std::move(last);
+  design_refused_ = true;
   return true;
 }
 
@@ -180,13 +183,13 @@ StepResult<> WorkloadWriter::write_stateful_set(int replicas) {
   }
   const Object live = ports_.api.seen(resources::stateful_sets, facts_.cluster.name);
   if (live == nullptr || is_ending(*live)) return {};
-  if (StepResult<> kept = release_pods(*live); !kept) return kept;
   plan::Child workload = plan::workload_of(facts_.cluster, design_, extent(replicas));
   keep_storage_classes(*live, workload.object);
   only_as_seen(workload.object, facts_.workload->uid, facts_.workload->version);
   StepResult<> done = ports_.children.apply(resources::stateful_sets, workload.object);
   observe_template();
-  return done;
+  // Safety: the next StatefulSet gets the template of the spec, so that has to be accepted first.
+  return done && !design_refused_ ? release_pods(*live) : done;
 }
 
 // The size and class of new claims cannot be changed: for different ones another StatefulSet takes

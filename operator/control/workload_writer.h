@@ -56,6 +56,7 @@ class WorkloadWriter {
   Ports ports_;
   plan::Facts& facts_;
   plan::PodDesign design_;
+  bool design_refused_ = false;  // so `design_` is the one before
 };
 
 }  // namespace aspen::control

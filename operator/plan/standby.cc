@@ -46,7 +46,12 @@ std::string standby_advice(const api::Cluster& cluster, const api::RoleReport& r
   if (!spec.promotion_token.empty() && !parse_demotion_token(spec.promotion_token))
     return "spec.standby.promote.token is malformed: copy status.standby.demotionToken of the old "
            "primary";
-  if (role == ClusterRole::primary) return "";
+  if (role == ClusterRole::primary) {
+    const bool bootstrapped = (cluster.spec.restore || cluster.spec.etcd) && report.timeline == 1;
+    return bootstrapped && spec.source ? "spec.bootstrap has made this cluster a primary: it "
+                                         "follows spec.standby.source only after a demotion"
+                                       : "";
+  }
   if (!spec.source) return "the cluster is read-only, and follows nothing: set spec.standby.source";
   ASPEN_ASSERT(has_source(cluster));
   const std::string log = "see `kubectl logs deploy/" + follower_name(cluster) + "`";

@@ -56,14 +56,14 @@ TEST(Pass, AForeignStatefulSetIsNotScaledAndItsPodsAreNotOurs) {
   EXPECT_TRUE(has(text_field(events[0], {"note"}), "StatefulSet c already exists"));
 }
 
-TEST(Pass, MissingRightsAreToldAndAskedForAgainWithGrowingPauses) {
+TEST(Pass, MissingRightsAreToldAndAskedForAgain) {
   FormedWorld world(3);
   world.kube.erase(resources::services, {"blue", "c-peer"});
   refuse(world, "/services", 403,
          "services \"c-peer\" is forbidden: User \"operator\" cannot patch resource \"services\"");
   for (int i = 0; i < 5; ++i) {
     const auto outcome = world.pass();
-    EXPECT_TRUE(outcome.failed) << "a failure is tried again after a back-off";
+    EXPECT_EQ(outcome.failed, i < 3) << "a lasting back-off would delay the status";
     // What is mended by the next try is not shown.
     EXPECT_EQ(count(world.kube.writes(), "/status"), i < 3 ? 0U : 1U) << i;
     world.clock.advance(std::chrono::seconds(4));
@@ -206,8 +206,9 @@ TEST(Pass, ARefusedPodTemplateDoesNotStopScaling) {
     if (!has(request.body, "banned:1")) return std::nullopt;
     return status_of(403, "Forbidden");
   };
-  world.ask_for(3, {{"image", "banned:1"}});
+  world.ask_for(3, {{"image", "banned:1"}, {"storage", {{"className", "fast"}, {"size", "20Gi"}}}});
   pass_for_a_while(world);
+  EXPECT_EQ(count(world.kube.writes(), "DELETE /apis/apps"), 0U);
   EXPECT_GE(count(world.nodes.changes, "add c-1"), 1U);
   EXPECT_TRUE(has(world.condition("Degraded").message, "StatefulSet c"));
 }
@@ -231,6 +232,24 @@ TEST(Pass, ConditionsAreUnknownWithoutAWatchOrReports) {
   for (const int ordinal : {0, 1}) world.set_waiting(ordinal, "CrashLoopBackOff", "");
   pass_for_a_while(world);
   EXPECT_EQ(world.condition("Degraded").reason, "QuorumLost");
+}
+
+TEST(Pass, NoFirstPodStartsWithoutItsNetworkPolicy) {
+  PassWorld world;
+  refuse(world, "/networkpolicies", 422, "invalid");
+  world.ask_for(1, {{"networkPolicy", Json::object()}});
+  pass_for_a_while(world);
+  EXPECT_TRUE(world.kube.all(resources::pods).empty());
+  EXPECT_TRUE(has(world.condition("Degraded").message, "NetworkPolicy c"));
+}
+
+TEST(Pass, NeverAdvisesToDeleteTheOnlyVolume) {
+  FormedWorld world(1);
+  world.kube.put(resources::storage_classes, {{"metadata", {{"name", "static"}}},
+                                              {"provisioner", "kubernetes.io/no-provisioner"}});
+  world.ask_for(1, {{"storage", {{"className", "static"}}}});
+  static_cast<void>(world.pass());
+  EXPECT_TRUE(has(world.condition("Degraded").message, "first set spec.replicas to 3"));
 }
 
 }  // namespace
