@@ -34,7 +34,7 @@ class Reference(unittest.TestCase):
                          ["timestamp", "", "**required**"])
 
     def test_a_rule_of_the_parent_makes_a_field_and_all_below_it_immutable(self):
-        for path in ("spec.storage.className", "spec.storage.log.size", "spec.to.s3.bucket",
+        for path in ("spec.storage.log.className", "spec.storage.log.size", "spec.to.s3.bucket",
                      "spec.secretName"):
             self.assertIn("immutable", self.row(path)[2], path)
         for path in ("spec.storage", "spec.storage.size", "spec.clusterNamespace"):
