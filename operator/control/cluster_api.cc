@@ -56,6 +56,10 @@ ApiResult<Json> ClusterApi::wrote(const ApiResource& resource, ApiResult<Json> w
   return written;
 }
 
+ApiResult<Json> ClusterApi::try_create(const ApiResource& resource, const Json& object) {
+  return ports_.api.try_create(resource, object, stop_);
+}
+
 ApiResult<Json> ClusterApi::create(const ApiResource& resource, const Json& object) {
   return wrote(resource, ports_.api.create(resource, object, stop_));
 }

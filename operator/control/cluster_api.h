@@ -47,6 +47,7 @@ class ClusterApi {
   [[nodiscard]] ApiResult<ObjectList> list(const ApiResource& resource, Selection selection = {});
 
   // ---- writes, as in KubeApi
+  [[nodiscard]] ApiResult<Json> try_create(const ApiResource& resource, const Json& object);
   [[nodiscard]] ApiResult<Json> create(const ApiResource& resource, const Json& object);
   [[nodiscard]] ApiResult<Json> apply(const ApiResource& resource, const Json& object);
   [[nodiscard]] ApiResult<Json> apply_status(const ApiResource& resource, const Json& object);

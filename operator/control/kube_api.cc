@@ -289,6 +289,13 @@ ApiResult<Json> KubeApi::create(const ApiResource& resource, const Json& object,
   return send_for_object(create_request(resource, object), stop);
 }
 
+ApiResult<Json> KubeApi::try_create(const ApiResource& resource, const Json& object,
+                                    const std::stop_token& stop) {
+  KubeRequest request = create_request(resource, object);
+  request.query.emplace_back("dryRun", "All");
+  return send_for_object(request, stop);
+}
+
 ApiResult<Json> KubeApi::replace(const ApiResource& resource, const Json& object,
                                  const std::stop_token& stop) {
   return send_for_object(replace_request(resource, object), stop);

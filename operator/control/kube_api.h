@@ -104,6 +104,9 @@ class KubeApi {
                                              const std::stop_token& stop);
   [[nodiscard]] ApiResult<Json> patch(const ApiResource& resource, const NamespacedName& name,
                                       const Patch& patch, const std::stop_token& stop);
+  // A dry run of create(). Admission comes before the check that the name is free.
+  [[nodiscard]] ApiResult<Json> try_create(const ApiResource& resource, const Json& object,
+                                           const std::stop_token& stop);
   [[nodiscard]] ApiResult<Json> create(const ApiResource& resource, const Json& object,
                                        const std::stop_token& stop);
   // PUT. With metadata.resourceVersion: only over that version.

@@ -30,6 +30,16 @@ StepResult<> required(const StepResult<>& result) {
   return refused ? Obstacle::failed(result.error().why) : result;
 }
 
+// Whether the API server would admit this StatefulSet in place of the present one, which takes its
+// name and its share of a quota.
+StepResult<> check_admission(ClusterApi& api, const Json& stateful_set) {
+  const ApiResult<Json> tried = api.try_create(resources::stateful_sets, stateful_set);
+  if (tried || tried.error().kind == ApiErrorKind::already_exists ||
+      tried.error().message.find("exceeded quota") != std::string::npos)
+    return {};
+  return Obstacle::of(resources::stateful_sets, namespaced_name(stateful_set).name, tried.error());
+}
+
 bool is_ending(const Json& object) {
   return field(object, {"metadata", "deletionTimestamp"}) != nullptr;
 }
@@ -89,7 +99,7 @@ StepResult<> WorkloadWriter::write() {
                                        : replicas_of_pods();
   const int pods = std::max(cluster.spec.replicas, replicas);
   design_pods();
-  StepResult<> all;
+  StepResult<> all = check_design(replicas);
   for (plan::Child& child : plan::children_of(cluster, design_, pods)) {
     if (child.plural == resources::disruption_budgets.plural && plan::may_evict_unready(facts_))
       child.object["spec"]["unhealthyPodEvictionPolicy"] = "AlwaysAllow";
@@ -113,6 +123,18 @@ StepResult<> WorkloadWriter::write() {
   // Members are repaired and scaled with the last template that was accepted.
   if (!written && goes_on(all, written) && keep_design()) written = write_stateful_set(replicas);
   return written ? all : required(written);
+}
+
+StepResult<> WorkloadWriter::check_design(int replicas) {
+  const Object config = ports_.api.seen(resources::config_maps, facts_.cluster.name + "-config");
+  const Object live = ports_.api.seen(resources::stateful_sets, facts_.cluster.name);
+  if (!facts_.workload || !live || !config ||
+      text_field(*config, {"data", "aspen.toml"}) == design_.config)
+    return {};
+  Json next = plan::workload_of(facts_.cluster, design_, extent(replicas)).object;
+  keep_storage_classes(*live, next);
+  const StepResult<> admitted = check_admission(ports_.api, next);
+  return !admitted && keep_design() ? admitted : StepResult<>();
 }
 
 bool WorkloadWriter::keep_design() {
@@ -206,8 +228,11 @@ StepResult<> WorkloadWriter::release_pods(const Json& stateful_set) {
   const std::string of_class =
       name.empty() ? "the default storage class" : "the storage class " + name;
   const RemoveOptions only{facts_.workload->uid, facts_.workload->version, Propagation::orphan};
-  StepResult<> removed =
-      end_of_removal(ports_.api.remove(resources::stateful_sets, facts_.cluster.name, only));
+  StepResult<> removed = check_admission(
+      ports_.api, plan::workload_of(facts_.cluster, design_, {replicas_of_pods(), wanted}).object);
+  if (removed)
+    removed =
+        end_of_removal(ports_.api.remove(resources::stateful_sets, facts_.cluster.name, only));
   if (removed) {
     ports_.events.tell(moves ? "StorageClassChanged" : "VolumeSizeChanged", "Resize",
                        "New volumes have " + (moves ? of_class : wanted));

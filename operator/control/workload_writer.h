@@ -48,6 +48,8 @@ class WorkloadWriter {
   void design_pods();
   // Goes back to the design that the StatefulSet has. Returns whether that is another one.
   bool keep_design();
+  // Calls it if the configuration changes, and the template that goes with it would be refused.
+  [[nodiscard]] StepResult<> check_design(int replicas);
   [[nodiscard]] StepResult<> write_stateful_set(int replicas);
   [[nodiscard]] StepResult<> release_pods(const Json& stateful_set);
   void observe_template();

@@ -206,9 +206,12 @@ TEST(Pass, ARefusedPodTemplateDoesNotStopScaling) {
     if (!has(request.body, "banned:1")) return std::nullopt;
     return status_of(403, "Forbidden");
   };
-  world.ask_for(3, {{"image", "banned:1"}, {"storage", {{"className", "fast"}, {"size", "20Gi"}}}});
+  world.ask_for(3, {{"image", "banned:1"},
+                    {"settings", {{"logLevel", "debug"}}},
+                    {"storage", {{"className", "fast"}, {"size", "20Gi"}}}});
   pass_for_a_while(world);
   EXPECT_EQ(count(world.kube.writes(), "DELETE /apis/apps"), 0U);
+  EXPECT_EQ(count(world.kube.writes(), "/configmaps"), 0U);
   EXPECT_GE(count(world.nodes.changes, "add c-1"), 1U);
   EXPECT_TRUE(has(world.condition("Degraded").message, "StatefulSet c"));
 }
@@ -250,6 +253,20 @@ TEST(Pass, NeverAdvisesToDeleteTheOnlyVolume) {
   world.ask_for(1, {{"storage", {{"className", "static"}}}});
   static_cast<void>(world.pass());
   EXPECT_TRUE(has(world.condition("Degraded").message, "first set spec.replicas to 3"));
+}
+
+TEST(Pass, AStatefulSetStaysIfItsSuccessorWouldBeRefused) {
+  FormedWorld world(3);
+  world.kube.fault = [](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
+    if (!has(request.path, "/statefulsets") || !has(request.body, "99Gi") ||
+        request.method != KubeMethod::post)
+      return std::nullopt;
+    return status_of(403, "Forbidden");
+  };
+  world.ask_for(3, {{"storage", {{"size", "99Gi"}}}});
+  pass_for_a_while(world);
+  EXPECT_EQ(count(world.kube.writes(), "DELETE /apis/apps"), 0U);
+  EXPECT_TRUE(has(world.condition("Degraded").message, "StatefulSet c"));
 }
 
 }  // namespace
