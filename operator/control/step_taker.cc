@@ -117,8 +117,8 @@ StepResult<> StepTaker::take_one(const plan::InitCluster& step) {
   ChangeResult result = ports_.nodes.init(first, step.cluster_id, listed, role);
   // An interrupted Init resumes only in its own role, and the spec may have changed since.
   if (begun && !result && result.error().conclusion == ChangeConclusion::refused) {
-    const ClusterRole other = is_standby(role) ? ClusterRole::primary : ClusterRole::copying;
-    if (ports_.nodes.init(first, step.cluster_id, listed, other)) result = {};
+    const ClusterRole opposite = is_standby(role) ? ClusterRole::primary : ClusterRole::copying;
+    if (ports_.nodes.init(first, step.cluster_id, listed, opposite)) result = {};
   }
   StepResult<> done = answer_of(result);
   if (done) {
