@@ -96,7 +96,9 @@ const Version* check_restore(World& world, const backup::RestorePoint& point) {
   const auto next = world.model.versions(0).upper_bound(point.revision);
   const bool cut = point.timeline > 0 && (next == world.model.versions(0).end() ||
                                           next->second.timelines.size() > point.timeline);
-  const bool settled = point.until && point.timeline == 0 && warning.empty() &&
+  // After a failover and before the next write, `version` has those of the old primary.
+  const bool settled = version->revision == state.source_revision && point.until &&
+                       point.timeline == 0 && warning.empty() &&
                        *point.until != backup::backup_time(name) &&
                        version->rest_since + slack_of(world) < static_cast<Time>(until) * second;
   if ((point.revision > 0 || settled) && !cut && !version->rest.empty() && !state.in_journal_gap &&
