@@ -114,8 +114,8 @@ StepResult<> Pass::write_objects() {
     }
   }
   facts_.cluster.spec.replicas = plan::replicas_needed(facts_);
-  if (!facts_.cluster.spec.paused && facts_.foreign.empty())
-    done = settle(workload_.write(), end) && done;
+  const bool held = facts_.cluster.spec.paused || !facts_.foreign.empty();
+  done = settle(held ? workload_.reset_eviction_policy() : workload_.write(), end) && done;
   if (done) context_.record.children.forget();
   return end;
 }

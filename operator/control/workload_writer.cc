@@ -16,12 +16,13 @@ namespace aspen::control {
 
 namespace {
 
+// On a budget whose eviction policy the operator has set, and not a user.
+constexpr const char* evicts_annotation = "aspen.io/evicts-unready";
+
 const ApiResource& resource_of(const std::string& plural) {
   if (plural == resources::config_maps.plural) return resources::config_maps;
-  if (plural == resources::services.plural) return resources::services;
-  if (plural == resources::stateful_sets.plural) return resources::stateful_sets;
-  ASPEN_ASSERT(plural == resources::disruption_budgets.plural);
-  return resources::disruption_budgets;
+  ASPEN_ASSERT(plural == resources::services.plural);
+  return resources::services;
 }
 
 // For an object that steps depend on: none is taken while it cannot be written.
@@ -101,9 +102,9 @@ StepResult<> WorkloadWriter::write() {
   design_pods();
   StepResult<> all = check_design(replicas);
   for (plan::Child& child : plan::children_of(cluster, design_, pods)) {
-    if (child.plural == resources::disruption_budgets.plural && plan::may_evict_unready(facts_))
-      child.object["spec"]["unhealthyPodEvictionPolicy"] = "AlwaysAllow";
-    const StepResult<> done = ports_.children.apply(resource_of(child.plural), child.object);
+    const StepResult<> done = child.plural == resources::disruption_budgets.plural
+                                  ? write_budget(std::move(child.object))
+                                  : ports_.children.apply(resource_of(child.plural), child.object);
     if (!goes_on(all, done)) return all;
     // Pods would restart with the old configuration, and then count as up to date.
     if (!done && child.plural == resources::config_maps.plural) keep_design();
@@ -123,6 +124,33 @@ StepResult<> WorkloadWriter::write() {
   // Members are repaired and scaled with the last template that was accepted.
   if (!written && goes_on(all, written) && keep_design()) written = write_stateful_set(replicas);
   return written ? all : required(written);
+}
+
+StepResult<> WorkloadWriter::write_budget(Json budget) {
+  if (plan::may_evict_unready(facts_)) {
+    budget["metadata"]["annotations"][evicts_annotation] = "true";
+    budget["spec"]["unhealthyPodEvictionPolicy"] = "AlwaysAllow";
+  }
+  StepResult<> written = ports_.children.apply(resources::disruption_budgets, budget);
+  // Safety: without the budget, a drain may evict a second member while one is rebuilt.
+  for (auto& [ordinal, claim] : facts_.claims) {
+    if (written || !claim.outgrown) continue;
+    claim.unproven = true;
+    facts_.resizing = "The volume replacement waits for the PodDisruptionBudget to be accepted";
+  }
+  return written;
+}
+
+StepResult<> WorkloadWriter::reset_eviction_policy() {
+  const std::string& name = facts_.cluster.name;
+  const Object live = ports_.api.seen(resources::disruption_budgets, name);
+  if (!live || field(*live, {"metadata", "annotations", evicts_annotation}) == nullptr) return {};
+  Patch patch;
+  patch.body["metadata"]["annotations"][evicts_annotation] = nullptr;
+  patch.body["spec"]["unhealthyPodEvictionPolicy"] = nullptr;
+  const ApiResult<Json> reset = ports_.api.patch(resources::disruption_budgets, name, patch);
+  if (!reset) return Obstacle::of(resources::disruption_budgets, name, reset.error());
+  return {};
 }
 
 StepResult<> WorkloadWriter::check_design(int replicas) {

@@ -36,6 +36,8 @@ class WorkloadWriter {
 
   // All of it, as the specification says. `outdated` also where a StatefulSet is exchanged.
   [[nodiscard]] StepResult<> write();
+  // For a cluster that is not reconciled: evicting unready members may become unsafe at any time.
+  [[nodiscard]] StepResult<> reset_eviction_policy();
   // Precondition: write() succeeded or was `refused`, so that it is known how pods are made.
   [[nodiscard]] StepResult<> scale(const plan::SetReplicas& step);
 
@@ -50,6 +52,7 @@ class WorkloadWriter {
   bool keep_design();
   // Calls it if the configuration changes, and the template that goes with it would be refused.
   [[nodiscard]] StepResult<> check_design(int replicas);
+  [[nodiscard]] StepResult<> write_budget(Json budget);
   [[nodiscard]] StepResult<> write_stateful_set(int replicas);
   [[nodiscard]] StepResult<> release_pods(const Json& stateful_set);
   void observe_template();

@@ -81,6 +81,7 @@ class Operator {
   [[nodiscard]] int writes() const { return transport_.writes; }
   // Calls whose path ends like this hang until they are cancelled. Set before start().
   void block(std::vector<std::string> suffixes) { transport_.suffixes = std::move(suffixes); }
+  void skip(Duration time) { clock_.ahead = clock_.ahead.load() + time; }
   [[nodiscard]] int unanswered() const { return nodes_.asked; }
   [[nodiscard]] int blocked() const { return transport_.blocked; }
   [[nodiscard]] bool leads() const {
@@ -264,6 +265,23 @@ TEST_F(Controllers, WithoutRightsSayWhichAreMissingAndGoOnOnceTheyAreThere) {
   denied = false;
   EXPECT_TRUE(eventually([&] { return has_pods("c", 1); }));
   EXPECT_TRUE(eventually([&] { return degraded().reason != "ReconcileFailed"; }));
+}
+
+TEST_F(Controllers, ReportUnknownAfterALongWatchOutage) {
+  kube_.fault = [](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
+    if (request.path != "/api/v1/pods") return std::nullopt;
+    return status_of(500, "InternalError");
+  };
+  ask_for("c", 1);
+  Operator one(kube_, "one", 30);
+  one->start();
+  EXPECT_TRUE(eventually([&] {
+    one.skip(milliseconds(100));
+    const auto cluster = api::decode_cluster(kube_.get(resources::aspen_clusters, {"blue", "c"}));
+    const api::Condition* const found = cluster->status.condition("Available");
+    return found != nullptr && found->status == api::Truth::unknown &&
+           has(found->message, "cannot watch: pods");
+  }));
 }
 
 // Goal: a namespace that is gone with its rights, or never had them, holds up no other. Method: the

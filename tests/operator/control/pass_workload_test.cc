@@ -497,6 +497,25 @@ TEST_F(WorkloadTest, AnotherClassReplacesAVolumeOnlyAfterAProbeOfThatClass) {
   EXPECT_EQ(degraded(), "");
 }
 
+TEST_F(WorkloadTest, ReplacesNoVolumeWhileTheBudgetIsRefused) {
+  use_class(true);
+  world_.kube.put(resources::storage_classes, {{"metadata", {{"name", "fast"}}}});
+  world_.ask_for(3, {{"storage", {{"className", "fast"}}}});
+  passes(1);
+  exchange_workload();
+  world_.kube.erase(resources::disruption_budgets, world_.key);
+  refuse(world_, "/poddisruptionbudgets", 403, "denied by policy");
+  bind_probe();
+  passes();
+  world_.clock.advance(std::chrono::seconds(11));
+  passes();
+  EXPECT_EQ(claims_deleted(), 0U);
+  EXPECT_TRUE(has(degraded(), "denied by policy")) << degraded();
+  world_.kube.fault = nullptr;
+  passes(1);
+  EXPECT_EQ(claims_deleted(), 1U);
+}
+
 TEST_F(WorkloadTest, AdoptedVolumesKeepTheirClass) {
   use_class(true);
   world_.ask_for(3, {{"storage", {{"className", "fast"}}}});
@@ -505,6 +524,25 @@ TEST_F(WorkloadTest, AdoptedVolumesKeepTheirClass) {
   EXPECT_TRUE(probe().is_null());
   EXPECT_EQ(degraded(), "");
   EXPECT_TRUE(has(world_.condition("Progressing").message, "keeps its storage class"));
+}
+
+// ---- drains
+
+TEST(EvictionPolicy, APauseRemovesTheOperatorsAndKeepsAUsers) {
+  FormedWorld world(5);
+  const auto policy_after_passes = [&world] {
+    for (int i = 0; i < 3; ++i) static_cast<void>(world.pass());
+    return text_field(world.kube.get(resources::disruption_budgets, world.key),
+                      {"spec", "unhealthyPodEvictionPolicy"});
+  };
+  for (const int ordinal : {3, 4}) world.set_waiting(ordinal, "CrashLoopBackOff", "back-off");
+  EXPECT_EQ(policy_after_passes(), "AlwaysAllow");
+  world.ask_for(5, {{"paused", true}});
+  EXPECT_EQ(policy_after_passes(), "");
+  Json budget = world.kube.get(resources::disruption_budgets, world.key);
+  budget["spec"]["unhealthyPodEvictionPolicy"] = "AlwaysAllow";
+  world.kube.put(resources::disruption_budgets, budget);
+  EXPECT_EQ(policy_after_passes(), "AlwaysAllow");
 }
 
 // ---- adoption

@@ -294,12 +294,14 @@ TEST(Workload, PodsHaveFurtherLabelsAndAnnotationsButNoneInPlaceOfOurs) {
 
 TEST(Services, ThatOfClientsIsOfTheTypeThatIsAskedFor) {
   api::Cluster cluster = cluster_of(3);
-  cluster.spec.client_service = {"LoadBalancer", {{"cloud/internal", "true"}}};
+  cluster.spec.client_service = {"LoadBalancer", {{"cloud/internal", "true"}}, {"10.0.0.0/8"}};
   for (const Child& child : children(cluster)) {
     if (child.plural != "services") continue;
     const bool clients = child.object["metadata"]["name"] == "c-client";
     EXPECT_EQ(child.object["spec"].value("type", ""), clients ? "LoadBalancer" : "");
     EXPECT_EQ(child.object["metadata"].contains("annotations"), clients);
+    EXPECT_EQ(child.object["spec"].value("loadBalancerSourceRanges", Json()),
+              clients ? Json::array({"10.0.0.0/8"}) : Json());
   }
 }
 
