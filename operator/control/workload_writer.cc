@@ -41,6 +41,15 @@ StepResult<> check_admission(ClusterApi& api, const Json& stateful_set) {
   return Obstacle::of(resources::stateful_sets, namespaced_name(stateful_set).name, tried.error());
 }
 
+// The garbage collector orphans the pods, and then updates the StatefulSet to remove a finalizer.
+// If admission refuses that, the StatefulSet stays for ever and restarts no pod.
+StepResult<> check_update(ClusterApi& api, const std::string& name) {
+  Patch nothing;
+  nothing.body = Json::object();
+  const ApiResult<Json> tried = api.patch(resources::stateful_sets, name, nothing);
+  return tried ? StepResult<>() : Obstacle::of(resources::stateful_sets, name, tried.error());
+}
+
 bool is_ending(const Json& object) {
   return field(object, {"metadata", "deletionTimestamp"}) != nullptr;
 }
@@ -156,23 +165,25 @@ StepResult<> WorkloadWriter::reset_eviction_policy() {
 StepResult<> WorkloadWriter::check_design(int replicas) {
   const Object config = ports_.api.seen(resources::config_maps, facts_.cluster.name + "-config");
   const Object live = ports_.api.seen(resources::stateful_sets, facts_.cluster.name);
-  if (!facts_.workload || !live || !config ||
-      text_field(*config, {"data", "aspen.toml"}) == design_.config)
-    return {};
+  const bool reconfigures =
+      facts_.workload && config && text_field(*config, {"data", "aspen.toml"}) != design_.config;
+  if (!reconfigures && (!remembered_ || *remembered_ == design_)) return {};
   Json next = plan::workload_of(facts_.cluster, design_, extent(replicas)).object;
-  keep_storage_classes(*live, next);
+  if (live != nullptr) keep_storage_classes(*live, next);
   const StepResult<> admitted = check_admission(ports_.api, next);
   return !admitted && keep_design() ? admitted : StepResult<>();
 }
 
 bool WorkloadWriter::keep_design() {
   const Object live = ports_.api.seen(resources::stateful_sets, facts_.cluster.name);
-  if (live == nullptr || !facts_.workload) return false;
-  auto last =
-      plan::parse_design(text_field(*live, {"metadata", "annotations", plan::design_annotation}));
+  std::optional<plan::PodDesign> last = remembered_;
+  if (live != nullptr && facts_.workload)
+    last =
+        plan::parse_design(text_field(*live, {"metadata", "annotations", plan::design_annotation}));
   if (!last || *last == design_) return false;
   design_ = *std::move(last);
   design_refused_ = true;
+  ports_.record.design = plan::to_text(design_);
   return true;
 }
 
@@ -212,6 +223,7 @@ void WorkloadWriter::design_pods() {
   if (unformed && live != nullptr && size_was_lowered(*live, cluster)) present = {};
   design_ = plan::design_pods(cluster, ports_.defaults, present);
   ports_.record = {cluster.uid, plan::to_text(design_)};
+  if (!unformed) remembered_ = std::move(remembered);
 }
 
 // A StatefulSet keeps the size that it was made with.
@@ -258,6 +270,7 @@ StepResult<> WorkloadWriter::release_pods(const Json& stateful_set) {
   const RemoveOptions only{facts_.workload->uid, facts_.workload->version, Propagation::orphan};
   StepResult<> removed = check_admission(
       ports_.api, plan::workload_of(facts_.cluster, design_, {replicas_of_pods(), wanted}).object);
+  if (removed) removed = check_update(ports_.api, facts_.cluster.name);
   if (removed)
     removed =
         end_of_removal(ports_.api.remove(resources::stateful_sets, facts_.cluster.name, only));

@@ -5,6 +5,7 @@
 // Owner: the pass.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "operator/control/child_writer.h"
@@ -48,9 +49,9 @@ class WorkloadWriter {
   // As many replicas as leave each pod that there is alone.
   [[nodiscard]] int replicas_of_pods() const;
   void design_pods();
-  // Goes back to the design that the StatefulSet has. Returns whether that is another one.
+  // Goes back to the design that the StatefulSet has or had. Returns whether that is another one.
   bool keep_design();
-  // Calls it if the configuration changes, and the template that goes with it would be refused.
+  // Calls it if a new configuration or StatefulSet needs a template that would be refused.
   [[nodiscard]] StepResult<> check_design(int replicas);
   [[nodiscard]] StepResult<> write_budget(Json budget);
   [[nodiscard]] StepResult<> write_stateful_set(int replicas);
@@ -61,7 +62,8 @@ class WorkloadWriter {
   Ports ports_;
   plan::Facts& facts_;
   plan::PodDesign design_;
-  bool design_refused_ = false;  // so `design_` is the one before
+  std::optional<plan::PodDesign> remembered_;  // of a formed cluster whose StatefulSet is gone
+  bool design_refused_ = false;                // so `design_` is the one before
 };
 
 }  // namespace aspen::control

@@ -216,6 +216,36 @@ TEST(Pass, ARefusedPodTemplateDoesNotStopScaling) {
   EXPECT_TRUE(has(world.condition("Degraded").message, "StatefulSet c"));
 }
 
+TEST(Pass, ARecreatedStatefulSetGetsTheLastAcceptedTemplate) {
+  for (const Json& settings : {Json::object(), Json{{"logLevel", "debug"}}}) {
+    FormedWorld world(1);
+    const Json before = world.kube.get(resources::stateful_sets, world.key)["spec"]["template"];
+    world.kube.fault = [](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
+      if (!has(request.body, "banned:1")) return std::nullopt;
+      return status_of(403, "Forbidden");
+    };
+    world.ask_for(1, {{"image", "banned:1"}, {"settings", settings}});
+    pass_for_a_while(world);
+    world.kube.erase(resources::stateful_sets, world.key);
+    pass_for_a_while(world);
+    EXPECT_EQ(count(world.kube.writes(), "/configmaps"), 0U);
+    EXPECT_EQ(world.kube.get(resources::stateful_sets, world.key)["spec"]["template"], before);
+  }
+}
+
+TEST(Pass, DeletesNoStatefulSetWhoseFinalizerCouldNotBeRemoved) {
+  FormedWorld world(3);
+  world.kube.fault = [](const KubeRequest& request) -> std::optional<Result<KubeReply>> {
+    if (request.method != KubeMethod::patch || !has(request.path, "/statefulsets"))
+      return std::nullopt;
+    return reply_of(403, {{"kind", "Status"}, {"message", "its storage class is retired"}});
+  };
+  world.ask_for(3, {{"storage", {{"className", "fast"}}}});
+  pass_for_a_while(world);
+  EXPECT_EQ(count(world.kube.writes(), "DELETE /apis/apps"), 0U);
+  EXPECT_TRUE(has(world.condition("Degraded").message, "is retired"));
+}
+
 TEST(Pass, ConditionsAreUnknownWithoutAWatchOrReports) {
   FormedWorld world(3);
   const auto unknown = [&world] {
