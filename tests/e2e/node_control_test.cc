@@ -122,10 +122,12 @@ TEST_F(NodeControlTest, TheLifeOfAClusterAsTheOperatorLeadsIt) {
     });
   }));
   // From one to three, and the same Init again.
-  ASSERT_TRUE(
-      eventually([&] { return control.init(targets(), cluster_id, {addresses(0)}).has_value(); }));
-  EXPECT_TRUE(control.init(targets(), cluster_id, {addresses(0)}));
-  const ChangeResult other = control.init(targets(), cluster_id + 1, {addresses(0)});
+  ASSERT_TRUE(eventually([&] {
+    return control.init(targets(), cluster_id, {addresses(0)}, ClusterRole::primary).has_value();
+  }));
+  EXPECT_TRUE(control.init(targets(), cluster_id, {addresses(0)}, ClusterRole::primary));
+  const ChangeResult other =
+      control.init(targets(), cluster_id + 1, {addresses(0)}, ClusterRole::primary);
   ASSERT_FALSE(other);
   EXPECT_EQ(other.error().conclusion, ChangeConclusion::refused) << other.error().message;
   EXPECT_EQ(leader().cluster_id, cluster_id);
