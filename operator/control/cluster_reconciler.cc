@@ -60,9 +60,10 @@ ReportRound::Ports ClusterReconciler::report_ports(const api::Cluster& cluster,
     lane = ReportLane::changed;
   } else if (cluster.status.operation) {
     lane = ReportLane::operating;
-  } else if (record.reports.had_silence() ||
-             !std::ranges::all_of(ports_.caches.store(resources::pods).of_cluster(key), is_ready)) {
+  } else if (!std::ranges::all_of(ports_.caches.store(resources::pods).of_cluster(key), is_ready)) {
     lane = ReportLane::degraded;
+  } else if (record.reports.had_silence()) {
+    lane = ReportLane::suspect;
   }
   return {ports_.nodes, ports_.clock, lane, [this, key] {
             ports_.wake({WorkKind::cluster, key}, Priority::resumed);

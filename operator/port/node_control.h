@@ -66,8 +66,9 @@ using PolicyResult = tl::expected<std::optional<auth::Update>, ChangeFailure>;
 using RoleResult = tl::expected<api::RoleReport, ChangeFailure>;
 
 // A connection takes memory, so only so many clusters of each lane are asked at a time. Silent
-// members then delay no cluster of another lane.
-enum class ReportLane : std::uint8_t { changed, operating, healthy, degraded };
+// members then delay no cluster of another lane. `suspect`: a member missed a report although all
+// pods are ready. That is often transient, and revocations and backups wait for the next report.
+enum class ReportLane : std::uint8_t { changed, operating, healthy, suspect, degraded };
 
 class NodeControl {
  public:

@@ -267,6 +267,16 @@ TEST(Pass, ConditionsAreUnknownWithoutAWatchOrReports) {
   EXPECT_EQ(world.condition("Degraded").reason, "QuorumLost");
 }
 
+TEST(Pass, AMissedReportOfReadyPodsDoesNotQueueBehindBrokenClusters) {
+  FormedWorld world(3);
+  world.nodes.reports.clear();
+  pass_for_a_while(world);
+  EXPECT_EQ(world.nodes.last_lane, ReportLane::suspect);
+  world.set_waiting(0, "CrashLoopBackOff", "");
+  pass_for_a_while(world);
+  EXPECT_EQ(world.nodes.last_lane, ReportLane::degraded);
+}
+
 TEST(Pass, NoFirstPodStartsWithoutItsNetworkPolicy) {
   PassWorld world;
   refuse(world, "/networkpolicies", 422, "invalid");

@@ -150,7 +150,9 @@ class TextAuthority final : public CertificateAuthority {
 // Nodes by endpoint; changes are kept as text and answered as told.
 class ToldNodes final : public NodeControl {
  public:
-  void report(const NodeTargets& targets, Duration, ReportLane, TakeReports done) override {
+  ReportLane last_lane = ReportLane::healthy;
+  void report(const NodeTargets& targets, Duration, ReportLane lane, TakeReports done) override {
+    last_lane = lane;
     std::vector<api::NodeReport> found;
     credentials = targets.credentials;
     for (const std::string& endpoint : targets.endpoints) {
