@@ -88,6 +88,8 @@ class ClientReconciler::ClientPass {
     if (!cluster_ || !cluster_->spec.auth) return;
     if (cluster_->deleting || !cluster_->status.may_serve()) {
       access_errors_ = {{std::string(auth::root), "the cluster is unavailable"}};
+      // One missed report must not hold a revocation back until the next routine check.
+      ports_.wake({WorkKind::cluster, key_}, Priority::routine);
       return;
     }
     access_errors_ = record_.access.write(ports_, *cluster_, clients, stop_);

@@ -34,15 +34,25 @@ ReportLanes::~ReportLanes() {
 void ReportLanes::add(const std::shared_ptr<Round>& round) {
   {
     const std::lock_guard lock(mutex_);
-    Lane& lane = lanes_[round->lane];
-    if (lane.running == width_) return lane.waiting.push_back(round);
-    ++lane.running;
+    lanes_[round->lane].waiting.push_back(round);
   }
-  run(round);
+  run(round->lane);
 }
 
-void ReportLanes::run(std::shared_ptr<Round> round) {
-  for (; round != nullptr; round = close_part(*round)) {
+std::shared_ptr<ReportLanes::Round> ReportLanes::admit(ReportLane name) {
+  const std::lock_guard lock(mutex_);
+  Lane& lane = lanes_.at(name);
+  if (lane.waiting.empty() || lane.running == width_ || lane.connecting == connecting_max)
+    return nullptr;
+  ++lane.running;
+  ++lane.connecting;
+  std::shared_ptr<Round> next = std::move(lane.waiting.front());
+  lane.waiting.pop_front();
+  return next;
+}
+
+void ReportLanes::run(ReportLane lane) {
+  while (const std::shared_ptr<Round> round = admit(lane)) {
     const NodeTargets& targets = round->targets;
     round->reports.assign(targets.endpoints.size(), unreachable("too many members to query"));
     for (std::size_t i = 0; i < std::min(targets.endpoints.size(), limits::members_max); ++i) {
@@ -55,24 +65,21 @@ void ReportLanes::run(std::shared_ptr<Round> round) {
       prober_.start(*client, round->deadline, [this, round, i, used = *client](const auto& probe) {
         if (!probe && is_stale(probe.error())) connections_.drop(used);
         round->reports[i] = report_of(probe);
-        run(close_part(*round));
+        close_part(*round, probe.has_value());
+        run(round->lane);
       });
     }
+    close_part(*round, false);
   }
 }
 
-std::shared_ptr<ReportLanes::Round> ReportLanes::close_part(Round& round) {
-  if (--round.open > 0) return nullptr;
-  round.done(std::move(round.reports));
+void ReportLanes::close_part(Round& round, bool answered) {
+  const bool last = --round.open == 0;
+  if (last) round.done(std::move(round.reports));
   const std::lock_guard lock(mutex_);
   Lane& lane = lanes_.at(round.lane);
-  if (lane.waiting.empty()) {
-    --lane.running;
-    return nullptr;
-  }
-  std::shared_ptr<Round> next = std::move(lane.waiting.front());
-  lane.waiting.pop_front();
-  return next;
+  if (last) --lane.running;
+  if ((last || answered) && std::exchange(round.connecting, false)) --lane.connecting;
 }
 
 }  // namespace aspen::adapter::nodes

@@ -25,6 +25,7 @@ class ReportLanes {
     NodeControl::TakeReports done;
     std::vector<api::NodeReport> reports{};
     std::atomic<std::size_t> open = 1;  // the probes, and the loop that starts them
+    bool connecting = true;             // no member has answered yet
   };
 
   // `connections` outlives it.
@@ -40,12 +41,17 @@ class ReportLanes {
  private:
   struct Lane {
     std::size_t running = 0;
+    std::size_t connecting = 0;
     std::deque<std::shared_ptr<Round>> waiting;
   };
-  // Runs it in a place of its lane, and its successors for as long as they end at once.
-  void run(std::shared_ptr<Round> round);
-  // If the round has ended with this part, returns the next one of its lane; otherwise null.
-  std::shared_ptr<Round> close_part(Round& round);
+  // TLS handshakes share one thread. With more at once, healthy members miss their deadline, and
+  // the checks that follow keep the overload going.
+  static constexpr std::size_t connecting_max = 3;
+
+  // Null if no round of the lane may start.
+  std::shared_ptr<Round> admit(ReportLane name);
+  void run(ReportLane lane);
+  void close_part(Round& round, bool answered);
 
   Connections& connections_;
   const std::size_t width_;

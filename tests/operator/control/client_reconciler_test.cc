@@ -377,5 +377,16 @@ TEST_F(ClientReconcilerTest, AStandbyServesClientsWithoutTheOperatorsOwnUser) {
   EXPECT_TRUE(secret("green", "unknown").is_null());
 }
 
+TEST_F(ClientReconcilerTest, HasAnUnavailableClusterCheckedAgain) {
+  allow();
+  world_.nodes.reports.clear();
+  for (int i = 0; i < 3; ++i) world_.pass();
+  ASSERT_FALSE(world_.cluster().status.may_serve());
+  world_.woken.clear();
+  reconcile();
+  ASSERT_EQ(world_.woken.size(), 1U);
+  EXPECT_EQ(world_.woken[0].kind, WorkKind::cluster);
+}
+
 }  // namespace
 }  // namespace aspen::control

@@ -247,6 +247,18 @@ TEST_F(NodeControlTest, AFullLaneDelaysOnlyItselfAndEndsWithItsOwner) {
               NodeCondition::running);
   }
   EXPECT_EQ(silent.calls, 2);
+
+  // A wide lane admits few clusters of which no member has answered, and more of the others.
+  GrpcNodeControl wide(clock, {});
+  for (int i = 0; i < 8; ++i) {
+    wide.report({{silent.address()}, {}}, seconds(600), ReportLane::suspect, [](const auto&) {});
+    wide.report({{silent.address(), healthy.address()}, {}}, seconds(600), ReportLane::degraded,
+                [](const auto&) {});
+  }
+  ASSERT_TRUE(support::eventually([&silent] { return silent.calls >= 2 + 3 + 8; }));
+  EXPECT_EQ(await_reports(wide, {{healthy.address()}, {}}, seconds(30))[0].condition,
+            NodeCondition::running);
+  EXPECT_EQ(silent.calls, 2 + 3 + 8);
 }
 
 TEST_F(NodeControlTest, ConnectionsAreKeptUntilTheyFailOrAreNotUsed) {
