@@ -210,8 +210,10 @@ Changes Activation::take_changes(Environment& environment) {
     receipts_.save(record_);
     if (record_.state || !record_.reminders.empty()) {
       operations.emplace_back(store::Put{environment.layout.state(key_), encode(record_)});
+      changes_.record = Changes::RecordChange::put;
     } else {
       operations.emplace_back(store::Delete{environment.layout.state(key_)});
+      changes_.record = Changes::RecordChange::deleted;
     }
     std::vector<Receipt>().swap(record_.receipts);
   }

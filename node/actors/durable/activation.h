@@ -58,6 +58,8 @@ struct Changes {
   // What a full store can commit in place of `operations`, if anything.
   std::vector<store::Delete> deletions = {};
   bool erases = false;  // they include the record
+  enum class RecordChange : std::uint8_t { none, put, deleted };
+  RecordChange record = RecordChange::none;  // by `operations`
 };
 
 class Activation {

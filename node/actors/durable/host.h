@@ -11,7 +11,8 @@
 // Commits (host_commits.cc): each lane has one in flight. The commit compares and increments the
 // version of the lane's key, so the host can repeat it after a lost reply. The key's value tells
 // which commit was applied. It also compares the other lanes' keys, which fails in a restored store
-// that lacks one of the host's commits.
+// that lacks one of the host's commits, and its entities' records, which fails after a prefix
+// restore or a manual edit.
 //
 // Mail (host_inbox.cc): it reads what its Inbox asks for, and starts the attempts of effects.
 //
@@ -107,7 +108,7 @@ class Host final : public actor::Actor<Host, HostProtocol> {
     Phase phase = Phase::loading;
     std::list<std::variant<Asked, Delivery>> queue;
     std::size_t bytes = 0;
-    store::Revision revision = 0;  // of its load or its latest commit
+    store::Revision revision = 0;  // the mod_revision of its record; 0: it has none
     // What the next commit completes.
     Changes changes;
     std::vector<std::pair<actor::Responder<std::string>, std::string>> answers;

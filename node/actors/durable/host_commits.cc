@@ -12,7 +12,9 @@ namespace {
 
 // So many commits start at once. Further ones wait until they are worth their cost.
 constexpr std::size_t eager_lanes = 2;
-constexpr std::size_t worthwhile_batch = 64;
+constexpr std::size_t worthwhile_batch = 60;
+// Its record and the fence of its shard.
+constexpr std::size_t guards_of_entity = 2;
 
 }  // namespace
 
@@ -25,7 +27,8 @@ void Host::commit(const Ctx& context) {
     return true;
   });
   for (auto from = queries.begin(); from != queries.end();) {
-    const auto end = from + std::min<std::ptrdiff_t>(queries.end() - from, conditions_max);
+    const auto end =
+        from + std::min<std::ptrdiff_t>(queries.end() - from, conditions_max / guards_of_entity);
     confirm({std::exchange(from, end), end}, context);
   }
   for (Lane& lane : session_.lanes) {
@@ -38,7 +41,7 @@ void Host::commit(const Ctx& context) {
   }
 }
 
-// Entities that changed nothing answer when the store confirms that this host still owns them.
+// Entities that changed nothing answer when the store confirms their records and their owner.
 // That takes no write, so it works while the store is full.
 void Host::confirm(const Batch& batch, const Ctx& context) {
   // A cluster serves a transaction without a Get from any member's possibly stale state.
@@ -76,6 +79,13 @@ void Host::guard(const Batch& batch, const Lane* own, store::Txn& txn) const {
   for (const Entity* entity : batch) {
     const store::Revision fence = session_.shards[entity->shard].fence;
     ASPEN_ASSERT(fence != 0);
+    if (!mutant_active(Mutant::no_record_check) && !mutant_active(Mutant::no_restore_check)) {
+      // A repetition of fall_back() finds the record deleted.
+      const bool erases = own != nullptr && own->refusal && !entity->changes.deletions.empty();
+      txn.when.push_back({.key = setup_.layout.state(entity->activation.key()),
+                          .number = entity->revision + (erases ? 1 : 0),
+                          .relation = erases ? Compare::Relation::less : Compare::Relation::equal});
+    }
     if (std::exchange(seen[entity->shard], true)) continue;
     txn.when.push_back({.key = setup_.layout.owner(entity->shard), .number = fence});
   }
@@ -90,10 +100,9 @@ void Host::fill(Lane& lane) {
     Entity& entity = *session_.ready.front();
     Changes& changes = entity.changes;
     for (const store::Operation& each : changes.operations) bytes += store::size_bytes(each);
-    // With the fence, and with what fall_back() may need instead.
+    // With what fall_back() may need instead.
     operations += std::max(changes.operations.size(), changes.deletions.size());
-    conditions +=
-        1 + std::max<std::size_t>(changes.conditions.size(), changes.deletions.empty() ? 0 : 1);
+    conditions += guards_of_entity + changes.conditions.size();
     const bool fits = operations <= commit_operations_max && conditions <= conditions_max &&
                       bytes <= commit_bytes_max;
     if (!fits && !lane.batch.empty()) break;
@@ -117,12 +126,8 @@ void Host::fall_back(Lane& lane, const Error& refusal, const Ctx& context) {
   lane.refusal = refusal;
   store::Txn& txn = lane.txn = {.then = {store::Get{setup_.layout.host(session_.lease)}}};
   for (const Entity* entity : lane.batch) {
-    if (entity->changes.deletions.empty()) continue;
     txn.then.insert(txn.then.end(), entity->changes.deletions.begin(),
                     entity->changes.deletions.end());
-    txn.when.push_back({.key = setup_.layout.state(entity->activation.key()),
-                        .number = entity->revision + 1,
-                        .relation = store::Compare::Relation::less});
   }
   guard(lane.batch, &lane, txn);
   send_commit(lane, context);
@@ -164,8 +169,11 @@ void Host::on_commit(Lane& lane, const store::TxnResult& result, const Ctx& cont
   ++counted_.commits;
   for (const store::Operation& each : done.txn.then)
     counted_.committed_bytes += store::size_bytes(each);
+  const store::Revision applied =
+      result.succeeded ? result.revision : result.ranges[1].items.front().mod_revision;
   for (Entity* entity : done.batch) {
-    entity->revision = result.revision;
+    if (entity->changes.record == Changes::RecordChange::put) entity->revision = applied;
+    if (entity->changes.record == Changes::RecordChange::deleted) entity->revision = 0;
     complete(*entity);
     rest(*entity, context);
   }

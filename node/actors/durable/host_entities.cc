@@ -84,7 +84,7 @@ void Host::on_loaded(Entity& entity, const store::Range& record, const store::Ra
   const auto erased = tombstones_.find(entity.activation.key());
   if (bytes == nullptr && erased != tombstones_.end()) bytes = &erased->second.record;
   entity.activation.load(bytes, receipt_log.items);
-  entity.revision = record.revision;
+  entity.revision = record.items.empty() ? 0 : record.items.front().mod_revision;
   ++counted_.activations;
   measure(entity);
 }

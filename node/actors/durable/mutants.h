@@ -16,6 +16,7 @@ enum class Mutant : std::uint8_t {
   no_receipt_log,        // an activation ignores the receipts outside the record
   no_version_check,      // a release reads a state of a later version
   no_restore_check,      // a commit does not depend on the host's earlier commits
+  no_record_check,       // a commit does not depend on the records that the host has in memory
   no_mail_check,         // a commit does not depend on the mail that it consumes
   posts_overtake,        // later posts do not wait for one that failed
   no_dead_letter,        // a message that is given up is only deleted

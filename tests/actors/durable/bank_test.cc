@@ -163,7 +163,9 @@ class Bank {
   }
   void restore() {
     check_owners();
-    std::exchange(backup_, std::nullopt)->restore(store_, nodes_.world().now());
+    const Backup backup = *std::exchange(backup_, std::nullopt);
+    const Instant now = nodes_.world().now();
+    prng_.chance(1, 2) ? backup.restore(store_, now) : backup.restore_prefix(store_, now);
     ++restores;
     seen_ = store_.contents().revision();
     owners_.clear();
@@ -344,6 +346,7 @@ TEST(BankTest, NoticesMutants) {
   EXPECT_TRUE(causes(Mutant::no_receipt_log, "a request counted twice"));
   EXPECT_TRUE(causes(Mutant::no_version_check, "money was not conserved"));
   EXPECT_TRUE(causes(Mutant::no_restore_check, "a query saw what the restored store lacks"));
+  EXPECT_TRUE(causes(Mutant::no_record_check, "a query saw what the restored store lacks"));
   EXPECT_TRUE(causes(Mutant::no_mail_check, "money was not conserved"));
   EXPECT_TRUE(causes(Mutant::posts_overtake, "posts were reordered"));
   EXPECT_TRUE(causes(Mutant::no_dead_letter, "money was not conserved"));

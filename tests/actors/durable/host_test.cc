@@ -72,6 +72,37 @@ TEST_F(HostTest, DiscardsItsMemoryAfterARestore) {
   }
 }
 
+TEST_F(HostTest, DiscardsItsMemoryAfterAPrefixRestore) {
+  start();
+  run("k", "kept");
+  const Backup backup(store);
+  for (const char* key : {"k", "new"}) {
+    const std::string before = text(key);
+    run(key, "lost");
+    backup.restore_prefix(store, nodes.world().now());
+    EXPECT_EQ(text(key), before);
+  }
+}
+
+TEST_F(HostTest, NoticesARecordThatIsDeletedOrCreatedByHand) {
+  start();
+  run("k", "old");
+  const std::string record = store.contents().items().at(layout.state("k")).value;
+  store.contents().apply(store::Txn{.then = {store::Delete{layout.state("k")}}}, {}).value();
+  EXPECT_EQ(run("k", "x"), "1");
+  EXPECT_EQ(text("copy"), "");
+  put({layout.state("copy"), record});
+  EXPECT_EQ(text("copy"), "old");
+}
+
+TEST_F(HostTest, TakesNoLostReplyForAnEdit) {
+  options.lease = 10min;
+  start();
+  store.faults().lost_replies_percent = 10;
+  for (int i = 0; i < 50; ++i) post(std::to_string(i % 3), "x");
+  EXPECT_EQ(logged("restored or edited"), 0);
+}
+
 // A restored store may grant a lease id again, to a second host.
 TEST_F(HostTest, DoesNotTakeAnotherHostsCommitForItsOwn) {
   start();

@@ -32,6 +32,25 @@ class Backup {
     for (const store::Lease& lease : leases_) contents.apply(store::Renew{lease.id}, now).value();
   }
 
+  // As `aspenctl prefix restore --replace`: ordinary writes of the keys that differ.
+  void restore_prefix(store::SimStore& to, Instant now) const {
+    store::MemoryStore& contents = to.contents();
+    const store::MemoryStore::Items live = contents.items();
+    const auto kept = [&](const std::string& key) {
+      return items_.contains(key) &&
+             (items_.at(key).lease == 0 || contents.leases().contains(items_.at(key).lease));
+    };
+    for (const auto& [key, item] : live) {
+      if (!kept(key)) contents.apply(store::Txn{.then = {store::Delete{key}}}, now).value();
+    }
+    for (const auto& [key, item] : items_) {
+      const bool same = live.contains(key) && live.at(key).value == item.value &&
+                        live.at(key).lease == item.lease;
+      if (same || !kept(key)) continue;
+      contents.apply(store::Txn{.then = {store::Put{key, item.value, item.lease}}}, now).value();
+    }
+  }
+
  private:
   store::MemoryStore::Items items_;
   store::Revision revision_;
