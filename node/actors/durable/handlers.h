@@ -110,7 +110,8 @@ class InstanceOf<E, actor::Protocol<M...>> final : public Instance {
 
   template <class... Args>
   [[nodiscard]] static Behavior behavior(Args... args) {
-    static_assert(((alike<M> == 1) && ...), "two of the entity's messages have the same name");
+    static_assert(((alike<M> == 1) && ...),
+                  "two of the entity's messages have the same name and fields: rename one");
     return {{handler_of<E, M>()...}, [args...] { return std::make_unique<InstanceOf>(args...); }};
   }
 
@@ -129,8 +130,13 @@ class InstanceOf<E, actor::Protocol<M...>> final : public Instance {
  private:
   using State = decltype(E::state);
   static_assert(remote::HasFields<State>, "an entity's state must be a struct");
+  // Stored messages are dispatched by name and fields, without the reply type.
   template <class One>
-  static constexpr int alike = (0 + ... + (kind<E, M> == kind<E, One> ? 1 : 0));
+  static constexpr auto dispatch_key = std::pair(remote::name_mark_of(kind<E, One>),
+                                                 named_shape<One>);
+  template <class One>
+  static constexpr int alike =
+      (0 + ... + (kind<E, M> == kind<E, One> || dispatch_key<M> == dispatch_key<One> ? 1 : 0));
 
   template <class One>
   [[nodiscard]] static Result<One> decode(std::string_view payload, bool stored) {

@@ -21,13 +21,31 @@ bool load(Unversioned& a, Whole& b, std::string& bytes) {
          aspen::durable::StateCodec<Whole>::read(bytes, b, bytes);
 }
 """
+NAMESAKES = """
+#include "node/actors/durable/durable.h"
+namespace email { struct Done { bool ok; }; }
+namespace payment { struct Done { bool ok; }; }
+struct Plan : aspen::durable::Durable<Plan, email::Done, payment::Done> {
+  struct State { int paid; } state;
+  void on(email::Done) {}
+  bool on(payment::Done) { return true; }
+};
+auto host(aspen::remote::Node& node) { return node.host<Plan>("plans"); }
+"""
+
+
+def compiled(program):
+    return subprocess.run(
+        ["c++", "-std=c++20", "-fsyntax-only", "-I", os.environ["ASPEN_SOURCE"], "-xc++", "-"],
+        input=program, text=True, capture_output=True, env=dict(os.environ, LC_ALL="C"))
 
 
 class DiagnosticsTest(unittest.TestCase):
+    def test_refuses_messages_that_differ_only_in_namespace_and_reply(self):
+        self.assertIn("have the same name and fields", compiled(NAMESAKES).stderr)
+
     def test_names_the_field(self):
-        done = subprocess.run(
-            ["c++", "-std=c++20", "-fsyntax-only", "-I", os.environ["ASPEN_SOURCE"], "-xc++", "-"],
-            input=PROGRAM, text=True, capture_output=True, env=dict(os.environ, LC_ALL="C"))
+        done = compiled(PROGRAM)
         errors = [line for line in done.stderr.splitlines() if "error:" in line]
         self.assertEqual(len(errors), 4, done.stderr)
         for text, count in (("this field cannot be stored", 2), ("a higher durable_version", 1),
