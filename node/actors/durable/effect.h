@@ -39,6 +39,9 @@ struct Effect {
   std::string idempotency_key;  // the same in every attempt, on every host
   std::string entity;           // its key
   std::uint32_t attempt = 1;    // a number repeats if a host fails during the attempt
+
+  [[nodiscard]] std::uint64_t pool_key() const requires requires(const M& each) { each.pool_key(); }
+  { return request.pool_key(); }
 };
 
 // The runtime finds this overload by its argument. An exception fails the attempt instead of the

@@ -167,7 +167,8 @@ DeadLetter Layout::dead_letter(const std::string& id, const Mail& mail) const {
           death.text,
           death.reason,
           mail.failures.value_or(0),
-          death.at};
+          death.at,
+          mail.effect};
 }
 
 }  // namespace aspen::durable

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "node/base/limits.h"
@@ -40,6 +41,7 @@ struct DeadLetter {
   std::string reason;
   std::uint32_t attempts = 0;
   WallTime at;
+  std::optional<std::string> idempotency_key = {};  // of an effect
 };
 
 struct DurableOptions {

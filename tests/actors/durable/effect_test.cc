@@ -71,6 +71,14 @@ TEST_F(EffectTest, IsRetriedWithBackoffUnderOneKeyAndItsResultComesBack) {
   EXPECT_EQ(stored("inbox/"), 0);
 }
 
+TEST(EffectPoolKey, IsThatOfItsRequest) {
+  struct Keyed {
+    std::uint64_t account = 0;
+    [[nodiscard]] std::uint64_t pool_key() const { return account; }
+  };
+  EXPECT_EQ((Effect<Keyed>{{7}, "key", "entity"}.pool_key()), 7U);
+}
+
 TEST_F(EffectTest, DoesNotRunWithoutItsCommit) {
   script("regret", [](auto&, Ctx& context) { context.effect(Charge{}), throw 0; });
   start();
@@ -91,6 +99,7 @@ TEST_F(EffectTest, EndsAsADeadLetterOfWhichTheEntityIsTold) {
   const DeadLetter letter = dead_letters().at(0);
   EXPECT_EQ(letter.kind, MailKind::effect);
   EXPECT_EQ(letter.text, "Charge(7)");
+  EXPECT_EQ(letter.idempotency_key, service.attempts[0].second.idempotency_key);
   service.failures = 0;
   must(manage(RetryDeadLetter{letter.id}));
   nodes.run_for(1s);

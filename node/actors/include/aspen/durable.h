@@ -12,7 +12,9 @@ using durable::Durable;
 using durable::DurableOptions;
 using durable::Effect;
 using durable::EffectFailed;
+using durable::EffectOptions;
 using durable::EntityRef;
+using durable::RetryPolicy;
 using durable::run_effects;
 using durable::use_store;
 
