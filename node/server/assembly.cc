@@ -259,6 +259,10 @@ actor::ThreadOptions Assembly::Parts::thread_options() {
          {"error", note.error},
          {"delay_ms", static_cast<std::uint64_t>(delay.count())}});
   };
+  options.system.on_exception = [this](std::string_view type, const char* what) {
+    log.warn("node", "an actor threw an exception",
+             {{"actor", std::string(type)}, {"error", std::string(what)}});
+  };
   options.on_stuck = [this] {
     log.error("node", "an actor's handler did not return during shutdown; exiting");
     ::_exit(exit_supervision);

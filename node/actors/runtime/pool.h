@@ -75,8 +75,8 @@ class Pool final : public Actor<Pool<W>, PoolProtocol<ProtocolOf<W>>> {
   using Own = Context<Pool>;
   using Make = std::function<std::unique_ptr<W>()>;
 
-  // Without options the workers are spread over the threads. They are restarted after every end.
-  Pool(PoolOptions options, Make make, ChildOptions worker = {.worker = next_worker})
+  // The workers are restarted after every end.
+  Pool(PoolOptions options, Make make, ChildOptions worker = {.worker = like_pool})
       : options_(options),
         make_(std::move(make)),
         worker_(std::move(worker)),

@@ -10,6 +10,9 @@
 
 namespace aspen::actor {
 
+// The default placement of a pool's workers: next_worker, or own_thread if the pool runs on one.
+inline constexpr std::size_t like_pool = SIZE_MAX - 3;
+
 enum class Routing : std::uint8_t {
   any_free,  // jobs wait together, and the least busy worker takes the next
   in_turn,   // one worker after the other, whether it is busy or not

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <system_error>
 
+#include "node/actors/runtime/pool_options.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 
@@ -110,6 +111,15 @@ Result<void> System::check_blocking(const Address& awaited) noexcept {
 }
 
 Result<std::size_t> System::place(std::size_t wanted, const Worker& home) {
+  if (wanted == like_pool && home.number() < options_.workers) wanted = next_worker;
+  if (wanted == like_pool) {
+    // A large pool leaves some threads to other actors, and its further workers share its own.
+    constexpr std::size_t spare_threads = 8;
+    std::size_t used = options_.workers;
+    for (std::size_t i = options_.workers; i < homes_.size(); ++i)
+      used += homes_[i].taken > 0 ? 1U : 0U;
+    wanted = used + spare_threads < limits::workers_max ? own_thread : home_of_parent;
+  }
   if (wanted == home_of_parent) return home.number();
   if (wanted == next_worker) return next_worker_++ % options_.workers;
   if (wanted != own_thread) return wanted % options_.workers;

@@ -38,6 +38,26 @@ class MachineClock final : public Clock {
   }
 };
 
+[[nodiscard]] SystemOptions with_default_logging(SystemOptions options) {
+  if (!options.on_exception)
+    options.on_exception = [](std::string_view type, const char* what) {
+      std::fprintf(stderr, "actor %s: exception: %s\n", std::string(type).c_str(), what);
+    };
+  if (!options.on_failure)
+    options.on_failure = [](const FailureNote& note) {
+      const std::string who = note.name.empty() ? std::string(note.type) : note.name;
+      const bool restarts = note.remedy == Remedy::restart;
+      std::fprintf(stderr, "actor %s %s: %s\n", who.c_str(),
+                   restarts ? "is being restarted" : "will not be restarted",
+                   note.error.code == Code::ok ? "the actor stopped" : note.error.what);
+    };
+  if (!options.on_give_up)
+    options.on_give_up = [](const Error& error) {
+      std::fprintf(stderr, "the actor system has terminated: %s\n", error.what);
+    };
+  return options;
+}
+
 [[nodiscard]] ThreadOptions told_on_stderr() {
   ThreadOptions options;
   options.system.workers =
@@ -45,24 +65,11 @@ class MachineClock final : public Clock {
   ASPEN_ASSERT(options.system.workers >= 1);
   ASPEN_ASSERT(options.system.workers <= limits::workers_max);
   options.system.seed = std::random_device()();
-  options.system.on_exception = [](std::string_view type, const char* what) {
-    std::fprintf(stderr, "actor %s: exception: %s\n", std::string(type).c_str(), what);
-  };
-  options.system.on_failure = [](const FailureNote& note) {
-    const std::string who = note.name.empty() ? std::string(note.type) : note.name;
-    const bool restarts = note.remedy == Remedy::restart;
-    std::fprintf(stderr, "actor %s %s: %s\n", who.c_str(),
-                 restarts ? "is being restarted" : "will not be restarted",
-                 note.error.code == Code::ok ? "the actor stopped" : note.error.what);
-  };
   options.hang_after = hang_after_default;
   options.on_hang = [](const HangNote& note) {
     const std::string who = note.name.empty() ? std::string(note.type) : note.name;
     std::fprintf(stderr, "actor %s: a handler has not returned for %.0f s\n", who.c_str(),
                  std::chrono::duration<double>(note.time).count());
-  };
-  options.system.on_give_up = [](const Error& error) {
-    std::fprintf(stderr, "the actor system has terminated: %s\n", error.what);
   };
   return options;
 }
@@ -88,7 +95,7 @@ ThreadSystem::ThreadSystem() : ThreadSystem(told_on_stderr()) {
 }
 
 ThreadSystem::ThreadSystem(ThreadOptions options, const Clock& clock)
-    : System(std::move(options.system)),
+    : System(with_default_logging(std::move(options.system))),
       clock_(clock),
       spin_(options.spin),
       on_stuck_(std::move(options.on_stuck)),

@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <chrono>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "node/actors/tcp_node/tcp_node.h"
 #include "node/base/assert.h"
 #include "tests/actors/remote/counter.h"
+#include "tests/support/eventually.h"
 #include "tests/support/ports.h"
 
 namespace aspen::remote {
@@ -330,6 +332,25 @@ TEST_F(TcpNodes, AWrongSecretIsReportedByFindAndOnStderr) {
   const std::string log = testing::internal::GetCapturedStderr();
   EXPECT_EQ(seen.error().code, Code::unauthenticated);
   EXPECT_NE(log.find("give all nodes the same secret"), std::string::npos) << log;
+}
+
+struct Explode {};
+struct Exploder : actor::Actor<Exploder, Explode> {
+  static void on(Explode) { throw std::runtime_error("bad input"); }
+};
+
+TEST(TcpNodeLog, ShowsExceptionsRestartsAndTheEndOfTheRoot) {
+  testing::internal::CaptureStderr();
+  auto node = start_node("a", "");
+  const auto exploder = node->system().spawn<Exploder>({.restart_window = 1h}).value();
+  EXPECT_TRUE(support::eventually([&] {
+    const Result<void> told = exploder.tell(Explode{});
+    return !told && told.error().code != Code::overloaded;
+  }));
+  node.reset();
+  const std::string log = testing::internal::GetCapturedStderr();
+  for (const char* const part : {"bad input", "is being restarted", "has terminated"})
+    EXPECT_NE(log.find(part), std::string::npos) << log;
 }
 
 TEST(TcpNodeStart, AnAddressIsInUseAsSoonAsStartHasReturned) {

@@ -4,10 +4,13 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <set>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "node/actors/runtime/sim_system.h"
+#include "node/actors/runtime/thread_system.h"
 
 namespace aspen::actor {
 namespace {
@@ -380,6 +383,33 @@ TEST(StuckPoolLaw, WhoReplacesAWorkerThatIsStuckIsNotReplacedForIt) {
   ASSERT_TRUE(pool.tell(Finish{}));
   sim.run_until_idle();
   EXPECT_EQ(answers, (std::vector<Code>{Code::timed_out, Code::timed_out, Code::ok}));
+}
+
+struct WhichThread {
+  using Reply = std::thread::id;
+};
+struct ThreadReporter final : Actor<ThreadReporter, WhichThread> {
+  static std::thread::id on(WhichThread) { return std::this_thread::get_id(); }
+};
+
+TEST(PoolThreads, WorkersInheritOwnThreadAndLeaveSomeToOthers) {
+  for (const std::size_t workers : {4U, 100U}) {
+    ThreadSystem system(ThreadOptions{});
+    system.start();
+    const auto pool = system
+                          .spawn<Pool<ThreadReporter>>(
+                              {.worker = own_thread},
+                              PoolOptions{.workers = workers, .routing = Routing::in_turn},
+                              [] { return std::make_unique<ThreadReporter>(); })
+                          .value();
+    std::set<std::thread::id> threads;
+    for (std::size_t i = 0; i < workers; ++i)
+      threads.insert(system.ask(pool, WhichThread{}).value());
+    EXPECT_EQ(threads.size(), std::min<std::size_t>(workers, 55));
+    const auto plain = system.spawn<ThreadReporter>().value();
+    EXPECT_FALSE(threads.contains(system.ask(plain, WhichThread{}).value()));
+    EXPECT_TRUE(system.spawn<ThreadReporter>({.worker = own_thread}));
+  }
 }
 
 }  // namespace
