@@ -22,7 +22,7 @@ else()
   file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/node/actors/runtime/*.cc
        ${PROJECT_SOURCE_DIR}/node/actors/runtime/detail/*.cc)
 endif()
-set(base assert checksum error prng)
+set(base assert checksum error error_text prng)
 list(TRANSFORM base PREPEND ${PROJECT_SOURCE_DIR}/node/base/)
 list(TRANSFORM base APPEND .cc)
 set_source_files_properties(${base} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON

@@ -1,12 +1,18 @@
 // Errors are values. A Code is ordered by what the caller may conclude: the request certainly did
 // not take effect, its outcome is unknown, or a definite answer about the stored state was given.
-// An Error is trivially copyable and owns no memory; `what` is a string literal that says what was
-// wrong and, for bad input, what is accepted.
+// `what` says what was wrong and, for bad input, what is accepted. An Error owns the text that it
+// is initialized with; a string literal costs no allocation.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <tl/expected.hpp>
+#include <tuple>
+#include <type_traits>
+
+#include "node/base/error_text.h"
 
 namespace aspen {
 
@@ -51,8 +57,10 @@ enum class Code : std::uint8_t {
 
 struct [[nodiscard]] Error {
   Code code = Code::ok;
-  const char* what = "";     // a string literal
+  const char* what = "";     // valid while this Error or a copy exists. Assign only literals
   std::uint64_t detail = 0;  // meaning by code: a NodeId, an errno, a revision, an offset
+  // Error stays an aggregate and `what` a pointer, for designated initializers and printf.
+  ErrorText owner = ErrorText(what);
 
   friend bool operator==(const Error& a, const Error& b) noexcept {
     return a.code == b.code && a.detail == b.detail &&
@@ -81,5 +89,31 @@ using Result = tl::expected<T, Error>;
                                                 std::uint64_t detail = 0) noexcept {
   return tl::unexpected<Error>(Error{code, what, detail});
 }
+[[nodiscard]] inline tl::unexpected<Error> fail(Code code, const std::string& what,
+                                                std::uint64_t detail = 0) noexcept {
+  return fail(code, what.c_str(), detail);
+}
+
+// A structured binding has code, what and detail, without the owner.
+template <std::size_t index, class E>
+requires std::is_same_v<std::remove_cvref_t<E>, Error>
+[[nodiscard]] constexpr auto& get(E&& error) noexcept {
+  return std::get<index>(std::tie(error.code, error.what, error.detail));
+}
 
 }  // namespace aspen
+
+// tl::expected forgets noexcept on the move constructor for void, which a message needs.
+template <>
+struct tl::detail::expected_move_base<void, aspen::Error, false>
+    : expected_copy_base<void, aspen::Error> {
+  using expected_copy_base::expected_copy_base;
+  expected_move_base() = default;
+  expected_move_base(const expected_move_base&) noexcept = default;  // it also serves for moves
+};
+
+template <>
+struct std::tuple_size<aspen::Error> : std::integral_constant<std::size_t, 3> {};
+template <std::size_t index>
+struct std::tuple_element<index, aspen::Error>
+    : std::tuple_element<index, std::tuple<aspen::Code, const char*, std::uint64_t>> {};

@@ -74,7 +74,7 @@ Result<std::string> Activation::call(const Call& call, Environment& environment)
                 "the entity's host does not know this message, or knows it with other fields");
   }
   if (const auto ready = purge ? Attempt<void>() : prepare(environment.behavior); !ready) {
-    return fail(ready.error().code, remote::kept_words(ready.error().reason));
+    return fail(ready.error().code, ready.error().reason);
   }
   Effects effects{.key = key_, .now = environment.now, .erase = purge};
   Attempt<std::string> reply;

@@ -92,7 +92,6 @@ class Activation {
   // The name of the reminder that removes the record of an entity without state.
   static constexpr const char* cleanup = "";
 
-  // Not an Error, whose text would be kept until the process ends.
   struct Failure {
     Code code = Code::ok;
     std::string reason;

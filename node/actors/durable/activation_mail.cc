@@ -2,7 +2,6 @@
 
 #include "node/actors/durable/activation.h"
 #include "node/actors/durable/mutants.h"
-#include "node/actors/remote/words.h"
 #include "node/base/backoff.h"
 
 namespace aspen::durable {
@@ -57,7 +56,7 @@ Result<Behavior::Handler> handler_for(const Mail& mail, const Behavior& behavior
   }
   if (found) return *found;
   if (why.empty()) why = "the entity does not list the message " + name_of_message(mail, behavior);
-  return fail(Code::unsupported, remote::kept_words(why));
+  return fail(Code::unsupported, why);
 }
 
 }  // namespace

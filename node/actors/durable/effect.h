@@ -56,7 +56,7 @@ void call_handler(actor::Cell& cell, actor::Asked<Effect<M>>& asked) {
   } catch (...) {
     reason.append(" that is not a std::exception");
   }
-  asked.responder.fail({Code::failed_precondition, remote::kept_words(reason)});
+  asked.responder.fail({Code::failed_precondition, reason.c_str()});
 }
 
 // An entity that lists this message gets it when an effect becomes a dead letter. An attempt that
@@ -85,7 +85,7 @@ Result<void> run_effects(remote::Node& node, actor::Ref<P> actor,
   const auto start = [actor](const EffectAttempt& attempt, actor::Responder<Message>&& responder) {
     Effect<M> effect{M(), attempt.idempotency_key, attempt.entity, attempt.number};
     const std::string why = read_stored(attempt.payload, effect.request, schema_of<M>());
-    if (!why.empty()) return responder.fail({Code::failed_precondition, remote::kept_words(why)});
+    if (!why.empty()) return responder.fail({Code::failed_precondition, why.c_str()});
     auto answer = [to = std::move(responder)](Result<Reply>&& reply) mutable {
       if (!reply) return to.fail(reply.error());
       if constexpr (std::is_void_v<Reply>) {

@@ -143,7 +143,7 @@ class InstanceOf<E, actor::Protocol<M...>> final : public Instance {
     if (!stored) return remote::decoded<One>(payload, nullptr, remote::Format::named);
     auto message = One();
     const std::string why = read_stored(payload, message, schema_of<One>());
-    if (!why.empty()) return fail(Code::failed_precondition, remote::kept_words(why));
+    if (!why.empty()) return fail(Code::failed_precondition, why);
     return message;
   }
   template <class One>

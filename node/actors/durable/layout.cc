@@ -4,7 +4,6 @@
 #include <charconv>
 
 #include "node/actors/remote/codec.h"
-#include "node/actors/remote/words.h"
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
 
@@ -53,9 +52,9 @@ Result<void> View::admits(const Application& own) const {
   if (!application) return {};
   const auto refuse = [](const std::string& whose) {
     return fail(Code::failed_precondition,
-                remote::kept_words(
-                    "these entities belong to " + whose +
-                    "; if this is another application, give it its own DurableOptions::prefix"));
+
+                "these entities belong to " + whose +
+                    "; if this is another application, give it its own DurableOptions::prefix");
   };
   const bool same_secret = application->secret == own.secret;
   if (!same_secret && !hosts.empty()) {

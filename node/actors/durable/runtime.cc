@@ -76,9 +76,8 @@ class Runtime final : public remote::Hosting {
       const Signature& other = each.type.schema->signature;
       if (other.name != own.name || other.shape != own.shape) continue;
       if (&other != &own) {
-        return fail(Code::already_exists,
-                    remote::kept_words("two effects are called " + own.name +
-                                       " and have the same required fields: rename one"));
+        return fail(Code::already_exists, "two effects are called " + own.name +
+                                              " and have the same required fields: rename one");
       }
       each = std::move(runner);
       return {};
@@ -144,7 +143,7 @@ class Runtime final : public remote::Hosting {
     }
     if (why.empty())
       why = "no actor runs this effect: call run_effects<" + effect.name + ">() on every host";
-    return fail(Code::failed_precondition, remote::kept_words(why));
+    return fail(Code::failed_precondition, why);
   }
 
   remote::Node& node_;

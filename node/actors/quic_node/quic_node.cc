@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "node/actors/remote/words.h"
 #include "node/base/limits.h"
 #include "node/net/quic/node_key.h"
 #include "node/net/quic/quic_transport.h"
@@ -20,8 +19,7 @@ Result<quic::NodeKey> read_key(const std::string& path) {
   const Result<std::string> pem =
       platform::posix::read_written_text(path, limits::certificate_file_bytes_max);
   return pem.and_then(quic::NodeKey::parse).map_error([&path](const Error& error) {
-    return Error{error.code, remote::kept_words("key_file " + path + ": " + error.what),
-                 error.detail};
+    return Error{error.code, ("key_file " + path + ": " + error.what).c_str(), error.detail};
   });
 }
 

@@ -185,7 +185,7 @@ void Hub::search_again(Instant now) {
 
 void Hub::postpone(Contact& contact, const Error& why, Ctx& context) {
   const std::string text = with_option_names(why.what);
-  contact.error = {why.code, kept_words(text), why.detail};
+  contact.error = {why.code, text.c_str(), why.detail};
   contact.asked = false;
   Backoff backoff(contact_backoff);
   Duration wait = backoff.next(context.prng());

@@ -4,10 +4,10 @@ namespace aspen::remote {
 
 Error not_serializable(const MessageKind& kind) {
   ASPEN_ASSERT(kind.shape == 0);
-  return {Code::unsupported,
-          kept_words(std::string(kind.name) +
-                     " is not serializable: a field of the message or of its reply has an "
-                     "unsupported type (see Serialization in docs/actors/remoting.md)")};
+  return {Code::unsupported, (std::string(kind.name) +
+                              " is not serializable: a field of the message or of its reply has an "
+                              "unsupported type (see Serialization in docs/actors/remoting.md)")
+                                 .c_str()};
 }
 
 void write_error(Encoder& out, const Error& error) {
@@ -18,14 +18,11 @@ void write_error(Encoder& out, const Error& error) {
 }
 
 Error read_error(Decoder& in, std::uint8_t code) {
-  Error error;
-  error.detail = in.number<std::uint64_t>();
+  const auto detail = in.number<std::uint64_t>();
   const std::string_view text = in.text();
   const bool known = in.done() && code <= static_cast<std::uint8_t>(Code::corrupt);
   if (!known || code == 0) return {Code::connection_lost, "the answer was malformed"};
-  error.code = static_cast<Code>(code);
-  error.what = kept_words(text);
-  return error;
+  return received_error(static_cast<Code>(code), text, detail);
 }
 
 }  // namespace aspen::remote

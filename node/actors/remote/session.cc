@@ -30,8 +30,8 @@ void keep_for_refs(Represented&& represented) {
 }
 
 // "`what` (`option` is `limit`)"
-const char* with_limit(const char* what, const char* option, std::size_t limit) {
-  return kept_words(std::string(what) + " (" + option + " is " + std::to_string(limit) + ")");
+std::string with_limit(const char* what, const char* option, std::size_t limit) {
+  return std::string(what) + " (" + option + " is " + std::to_string(limit) + ")";
 }
 
 void write_message(Encoder& out, const MessageKind& kind, const void* message) {
@@ -46,8 +46,9 @@ Session::Session(SessionOwner& owner, const PeerId& peer, SessionLimits limits, 
       peer_(peer),
       limits_(limits),
       format_(format),
-      buffer_full_(with_limit("the send buffer for the actor's node is full", "waiting_bytes_max",
-                              limits.waiting_bytes_max)),
+      buffer_full_{Code::overloaded, with_limit("the send buffer for the actor's node is full",
+                                                "waiting_bytes_max", limits.waiting_bytes_max)
+                                         .c_str()},
       unlinked_since_(owner.now()) {
   ASPEN_ASSERT(peer.id.value != 0);
   ASPEN_ASSERT(limits.waiting_bytes_max > 0);
@@ -80,7 +81,7 @@ Result<void> Session::admit(const Distant& to) const noexcept {
   if (to.ended) return fail(Code::not_found, "no such actor");
   if (to.full) return fail(Code::overloaded, "the actor's mailbox is full");
   if (outbox_.held_bytes() + parked_there_bytes_ >= limits_.waiting_bytes_max) {
-    return fail(Code::overloaded, buffer_full_);
+    return tl::unexpected(buffer_full_);
   }
   return {};
 }
@@ -107,7 +108,8 @@ Result<std::size_t> Session::write_entry(const Written& head, const W& write) {
   Error error = out.refusal();
   if (error.code == Code::ok && body_bytes > limits_.message_bytes_max) {
     error = {Code::invalid_argument,
-             with_limit("the message is too large", "message_bytes_max", limits_.message_bytes_max),
+             with_limit("the message is too large", "message_bytes_max", limits_.message_bytes_max)
+                 .c_str(),
              body_bytes};
   }
   if (error.code != Code::ok) {

@@ -216,7 +216,7 @@ class Session {
   const PeerId peer_;
   const SessionLimits limits_;
   const Format format_;
-  const char* const buffer_full_;  // the error text, with the limit
+  const Error buffer_full_;
 
   mutable actor::ThreadLock lock_;  // of these
   std::string name_;

@@ -230,7 +230,7 @@ void Session::on_own_notice(Notice&& notice) {
   // A code that this program does not know is as good as none.
   const bool known = refused->code > Code::ok && refused->code <= Code::corrupt;
   owner_.on_undelivered(
-      *this, {message, 1, {known ? refused->code : Code::unavailable, kept_words(refused->why)}});
+      *this, {message, 1, received_error(known ? refused->code : Code::unavailable, refused->why)});
 }
 
 void Session::set_full(std::uint64_t id, bool full) {

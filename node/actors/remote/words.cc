@@ -19,16 +19,22 @@ struct Words {
 
 }  // namespace
 
-const char* kept_words(std::string_view text) {
+Error received_error(Code code, std::string_view text, std::uint64_t detail) {
+  constexpr std::size_t interned_max = 4096;
+  constexpr std::size_t interned_bytes_max = 512;
   // Never destroyed: errors are printed until the very end.
   static Words& words = *std::make_unique<Words>().release();
-  const std::string_view whole = text.substr(0, word_bytes_max);
   const actor::ThreadLockGuard guard(words.lock);
-  const auto found = words.kept.find(whole);
-  if (found != words.kept.end()) return found->c_str();
-  if (words.kept.size() >= words_max)
-    return "remote error (text dropped: too many distinct error texts)";
-  return words.kept.emplace(whole).first->c_str();
+  auto found = words.kept.find(text);
+  if (found == words.kept.end()) {
+    if (words.kept.size() >= interned_max || text.size() > interned_bytes_max) {
+      return {code, std::string(text.substr(0, word_bytes_max)).c_str(), detail};
+    }
+    found = words.kept.emplace(text).first;
+  }
+  Error error{.code = code, .detail = detail};
+  error.what = found->c_str();
+  return error;
 }
 
 std::string with_option_names(std::string text) {

@@ -1,22 +1,22 @@
-// Words that came from another node. An Error points to a text that lives as long as the process,
-// so these are kept as long.
-//
-// Any thread. Bound: words_max texts of word_bytes_max; others are replaced by a general one.
+// The texts of errors and log lines. Any thread.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <initializer_list>
 #include <string>
 #include <string_view>
 
+#include "node/base/error.h"
 #include "node/port/log.h"
 
 namespace aspen::remote {
 
-inline constexpr std::size_t words_max = 4096;
-inline constexpr std::size_t word_bytes_max = 256;
+inline constexpr std::size_t word_bytes_max = 4096;
 
-[[nodiscard]] const char* kept_words(std::string_view text);
+// An error from another node, an entity or a store. The first short texts are interned, because
+// programs written for release 0.4 keep such an error's `what` as they would a literal.
+[[nodiscard]] Error received_error(Code code, std::string_view text, std::uint64_t detail = 0);
 
 // The links and transports name the flags of aspen-node in their errors. This gives the text with
 // the options of the library in their place.

@@ -18,13 +18,23 @@
 
 namespace aspen::actor {
 
-// An answer on its way to the asking actor.
-template <class T>
+// An answer on its way to the asking actor. It holds the value or the error alone, because a Result
+// would not fit into one cache line.
+template <class T, class Held>
 struct Answer {
   std::uint32_t slot;
   std::uint32_t slot_generation;
-  Result<T> result;
+  Held held;
 
+  [[nodiscard]] Result<T> take() noexcept {
+    if constexpr (std::is_same_v<Held, T>) {
+      return Result<T>(tl::in_place, std::move(held));
+    } else if constexpr (std::is_same_v<Held, tl::unexpected<Error>>) {
+      return held;
+    } else {
+      return {};
+    }
+  }
   static void run(Cell& cell, Letter& letter) noexcept;  // context.h
   static void drop(Letter& letter, Code) noexcept { std::destroy_at(&payload<Answer>(letter)); }
   static constexpr MessageType type{&run, &drop};
@@ -80,7 +90,7 @@ class Responder {
   // Precondition: not answered yet, except for a Responder that answers nobody.
   void reply(Result<T> result) noexcept { finish(std::move(result)); }
   void reply() noexcept requires std::is_void_v<T> { finish(Result<T>{}); }
-  void fail(Error error) noexcept { finish(Result<T>(tl::unexpected<Error>(error))); }
+  void fail(const Error& error) noexcept { finish(Result<T>(tl::unexpected<Error>(error))); }
 
   // The runtime's: an answer to a slot of an asking actor.
   struct Slot {
@@ -113,10 +123,22 @@ class Responder {
   void abandon() noexcept {
     if (*this) fail(Error{Code::connection_lost, "the actor dropped the request"});
   }
+  template <class Held>
+  [[nodiscard]] Letter& holding(Held&& held) const noexcept {
+    using Sent = Answer<T, Held>;
+    return make_letter(Sent::type, Sent{slot_, slot_generation_, std::forward<Held>(held)});
+  }
+  [[nodiscard]] Letter& answer_of(Result<T>&& result) const noexcept {
+    if (!result) return holding(tl::unexpected<Error>(result.error()));
+    if constexpr (std::is_void_v<T>) {
+      return holding(true);
+    } else {
+      return holding(std::move(*result));
+    }
+  }
   void finish(Result<T>&& result) noexcept {
     if (Endpoint* endpoint = std::exchange(endpoint_, nullptr)) {
-      Letter& letter =
-          make_letter(Answer<T>::type, Answer<T>{slot_, slot_generation_, std::move(result)});
+      Letter& letter = answer_of(std::move(result));
       letter.generation = generation_;
       letter.order = order_;
       endpoint->push(letter);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/actors/remote/words.h"
 #include "node/base/backoff.h"
 #include "node/platform/posix/entropy.h"
 #include "node/platform/posix/written_file.h"
@@ -29,9 +28,7 @@ bool repeatable(const store::Request& request) noexcept {
 
 Result<std::string> read_token(const std::string& path) {
   const Result<std::string> text = platform::posix::read_written_text(path, token_bytes_max);
-  const auto named = [&path](const char* what) {
-    return remote::kept_words("token_file " + path + ": " + what);
-  };
+  const auto named = [&path](const char* what) { return "token_file " + path + ": " + what; };
   if (!text) return fail(text.error().code, named(text.error().what));
   std::string token = text->substr(0, text->find_last_not_of(" \t\r\n") + 1);
   if (token.empty() || std::ranges::any_of(token, [](char c) { return c < ' ' || c > '~'; })) {
@@ -241,7 +238,7 @@ void CallLoop::expire(Instant now) {
       continue;
     }
     const std::string text = std::string("the store is unavailable: ") + last_failure_.what;
-    call.done.fail({Code::unavailable, remote::kept_words(text), last_failure_.detail});
+    call.done.fail({Code::unavailable, text.c_str(), last_failure_.detail});
   }
 }
 

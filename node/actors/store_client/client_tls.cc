@@ -4,7 +4,6 @@
 
 #include <array>
 
-#include "node/actors/remote/words.h"
 #include "node/actors/runtime/thread_system.h"
 #include "node/base/text.h"
 #include "node/net/tls/pem.h"
@@ -15,13 +14,13 @@ namespace aspen::net {
 namespace {
 
 // The loader's texts name the flags of aspenctl.
-const char* with_store_options(std::string text) {
+std::string with_store_options(std::string text) {
   for (const auto& [flag, option] : {std::pair<std::string_view, const char*>{"--cacert", "ca"},
                                      {"--cert", "cert"},
                                      {"--key", "key"}}) {
     replace_all(text, flag, option);
   }
-  return remote::kept_words(text);
+  return text;
 }
 
 bool configure(SSL_CTX* context, const tls::ClientCertificates& files) {
@@ -102,8 +101,8 @@ Result<void> ClientTls::judge(int result) const {
   const long verdict = ::SSL_get_verify_result(ssl_.get());
   const char* const reason = verdict != X509_V_OK ? ::X509_verify_cert_error_string(verdict)
                                                   : ::ERR_reason_error_string(::ERR_peek_error());
-  return fail(Code::unauthenticated, remote::kept_words(std::string("TLS with the store failed: ") +
-                                                        (reason != nullptr ? reason : "unknown")));
+  return fail(Code::unauthenticated, std::string("TLS with the store failed: ") +
+                                         (reason != nullptr ? reason : "unknown"));
 }
 
 }  // namespace aspen::net

@@ -199,17 +199,18 @@ Error error_of_status(int status, std::string_view text) {
       ByStatus{12, Code::unsupported},        ByStatus{16, Code::unauthenticated}};
   const std::string plain = percent_decoded(text);
   const bool no_text = plain.empty() || plain.front() == '\0';
-  const char* const what = remote::kept_words(no_text ? "the store ended the call" : plain);
+  const std::string what = no_text ? "the store ended the call" : plain;
   for (const auto& [part, code] : by_text) {
-    if (plain.find(part) != std::string::npos) return {code, what};
+    if (plain.find(part) != std::string::npos) return remote::received_error(code, what);
   }
   for (const auto& [number, code] : by_status) {
-    if (number == status) return {code, what};
+    if (number == status) return remote::received_error(code, what);
   }
   // A member's own UNAVAILABLE means that it did nothing. That of a proxy proves nothing.
   const bool refused = plain.starts_with("etcdserver: ") || plain.starts_with("aspen: ") ||
                        plain == "there is no connection available";
-  return {status == 14 && refused ? Code::unavailable : Code::connection_lost, what};
+  return remote::received_error(status == 14 && refused ? Code::unavailable : Code::connection_lost,
+                                what);
 }
 
 }  // namespace aspen::net

@@ -5,7 +5,6 @@
 #include <thread>
 #include <utility>
 
-#include "node/actors/remote/words.h"
 #include "node/actors/runtime/thread_system.h"
 #include "node/actors/store_client/call_loop.h"
 #include "node/net/tcp/tcp_transport.h"
@@ -72,8 +71,7 @@ Result<StoreEndpoint> parse_endpoint(const std::string& text, bool has_certifica
   if (rest.ends_with('/')) rest.remove_suffix(1);
   const Result<tcp::HostPort> address = tcp::split_address(rest);
   if (!address || address->host.empty() || address->port == "0") {
-    return fail(Code::invalid_argument,
-                remote::kept_words("endpoint '" + text + "' is not [http[s]://]host:port"));
+    return fail(Code::invalid_argument, "endpoint '" + text + "' is not [http[s]://]host:port");
   }
   if (plain && has_certificates) {
     return fail(Code::invalid_argument, "an http:// endpoint cannot be used with ca or cert");

@@ -50,7 +50,7 @@ Result<std::unique_ptr<CertificateSource>> load_certificates(const TlsFiles& fil
   if (loaded) return std::unique_ptr<CertificateSource>(std::move(*loaded));
   const std::string text = remote::with_option_names(loaded.error().text);
   log.error("remote", text, {});
-  return fail(loaded.error().code, remote::kept_words(text));
+  return fail(loaded.error().code, text);
 }
 
 TransportOption mutual_tls(TlsFiles files) {

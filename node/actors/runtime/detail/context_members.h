@@ -37,11 +37,11 @@ struct Continuation : ContinuationHead<T> {
   static constexpr MessageType type{nullptr, &drop};
 };
 
-template <class T>
-void Answer<T>::run(Cell& cell, Letter& letter) noexcept {
+template <class T, class Held>
+void Answer<T, Held>::run(Cell& cell, Letter& letter) noexcept {
   Answer& answer = payload<Answer>(letter);
   if (Letter* waiting = cell.close_ask({answer.slot, answer.slot_generation})) {
-    payload<ContinuationHead<T>>(*waiting).run(cell, *waiting, std::move(answer.result));
+    payload<ContinuationHead<T>>(*waiting).run(cell, *waiting, answer.take());
     release_letter(*waiting);
   } else {
     cell.count_late_answer();

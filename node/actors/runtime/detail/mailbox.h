@@ -71,7 +71,7 @@ struct Letter {
 };
 static_assert(sizeof(Letter) == 24);
 
-inline constexpr std::array<std::size_t, 4> block_bytes = {64, 128, 256, 512};
+inline constexpr std::array<std::size_t, 5> block_bytes = {64, 128, 256, 512, 576};
 static_assert(limits::message_bytes_max + sizeof(Letter) == block_bytes.back());
 
 // Memory of a block of that size class, from this thread's cache. Any thread may release it.
@@ -95,7 +95,7 @@ template <class Payload>
 [[nodiscard]] Letter& make_letter(const MessageType& type, Payload&& value) noexcept {
   using Value = std::remove_cvref_t<Payload>;
   static_assert(sizeof(Value) <= limits::message_bytes_max,
-                "message is larger than the limit of 488 bytes: put its contents in a unique_ptr");
+                "message is larger than the limit of 552 bytes: put its contents in a unique_ptr");
   static_assert(alignof(Value) <= alignof(Letter));
   constexpr std::uint8_t size_class = size_class_of(sizeof(Letter) + sizeof(Value));
   Letter* letter = std::construct_at(static_cast<Letter*>(allocate_block(size_class)));
