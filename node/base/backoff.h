@@ -21,7 +21,8 @@ struct BackoffOptions {
   // The delay without jitter, for callers that count failures themselves.
   [[nodiscard]] constexpr Duration ceiling(std::uint64_t earlier_failures) const noexcept {
     Duration delay = min;
-    for (std::uint64_t i = 0; i < earlier_failures && delay < max; ++i) delay *= 2;
+    for (std::uint64_t i = 0; i < earlier_failures && delay < max; ++i)
+      delay += std::min(delay, max - delay);
     return std::min(delay, max);
   }
   // Uniform in the upper half of the ceiling ("equal jitter").

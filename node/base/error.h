@@ -55,6 +55,11 @@ enum class Code : std::uint8_t {
   corrupt,
 };
 
+// GCC loses track of which member of a Result's union is active, also in users' programs.
+#pragma GCC diagnostic push
+#ifndef __clang__
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#endif
 struct [[nodiscard]] Error {
   Code code = Code::ok;
   const char* what = "";     // valid while this Error or a copy exists. Assign only literals
@@ -67,6 +72,7 @@ struct [[nodiscard]] Error {
            std::string_view(a.what) == std::string_view(b.what);
   }
 };
+#pragma GCC diagnostic pop
 
 // True if the caller may safely try again without the request taking effect twice.
 [[nodiscard]] constexpr bool certainly_not_applied(Code code) noexcept {

@@ -26,6 +26,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -192,19 +193,35 @@ class Context<E> {
   // Delivers `message` to this entity once, no earlier than after `delay`, on whichever node owns
   // it then. It replaces a pending reminder of the same name.
   template <class M>
-  void remind(std::string name, Duration delay, const M& message) {
+  void remind(std::string name, SaturatedDuration delay, const M& message) {
     effects_.reminders.push_back({std::move(name), delay, encode(message, durable::kind<E, M>)});
+  }
+  // The same at a time of the host's clock; at once if that has passed.
+  template <class Unit, class M>
+  void remind_at(std::string name, std::chrono::sys_time<Unit> due, const M& message) {
+    const auto from = std::chrono::floor<Unit>(std::chrono::sys_time<Duration>(now()));
+    const SaturatedDuration ahead = std::max(due, from) - from;
+    remind(std::move(name), ahead - (Duration(now().ns) - from.time_since_epoch()), message);
+  }
+  template <class M>
+  void remind_at(std::string name, WallTime due, const M& message) {
+    remind_at(std::move(name), std::chrono::sys_time<Duration>(due), message);
   }
   // The same every `period` from now on, until it is cancelled or replaced. Periods that pass while
   // the entity is unavailable count as one.
   template <class M>
-  void remind_every(std::string name, Duration period, const M& message) {
+  void remind_every(std::string name, SaturatedDuration period, const M& message) {
+    remind_every(std::move(name), period, period, message);
+  }
+  template <class M>
+  void remind_every(std::string name, SaturatedDuration first_delay, SaturatedDuration period,
+                    const M& message) {
     static_assert(AcceptedBy<M, typename E::Messages>, "the entity does not list this message");
     if (period <= Duration::zero()) {
       effects_.fault = Error{Code::invalid_argument, "a reminder's period must be positive"};
     }
     // Without a kind, because release 0.3 would deliver it once.
-    effects_.reminders.push_back({std::move(name), period, encode(message, 0), period});
+    effects_.reminders.push_back({std::move(name), first_delay, encode(message, 0), period});
   }
   void cancel_reminder(std::string name) {
     effects_.reminders.push_back({std::move(name), {}, std::nullopt});

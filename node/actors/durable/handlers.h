@@ -129,7 +129,7 @@ class InstanceOf<E, actor::Protocol<M...>> final : public Instance {
 
  private:
   using State = decltype(E::state);
-  static_assert(remote::HasFields<State>, "an entity's state must be a struct");
+  static_assert(std::is_empty_v<CheckedState<State>>);
   // Stored messages are dispatched by name and fields, without the reply type.
   template <class One>
   static constexpr auto dispatch_key = std::pair(remote::name_mark_of(kind<E, One>),

@@ -46,7 +46,8 @@ inline constexpr std::uint32_t version_of<T> = T::durable_version;
 template <class Type, auto field>
 struct UnstorableField {
   static_assert(remote::travels<Type>,
-                "this field cannot be stored: use numbers, enums, strings, standard containers, "
+                "this field cannot be stored: use numbers, enums, std::string, vector, deque, "
+                "array, (unordered) map or set, optional, variant, pair, tuple, unique_ptr, "
                 "durations, system_clock time points, or structs of these");
 };
 
@@ -136,6 +137,41 @@ template <class T, std::size_t... I>
   }
 }
 
+// ---- states whose members cannot be found
+
+template <class T>
+struct BaseOf {
+  template <class U, class = std::enable_if_t<std::is_base_of_v<U, T> && !std::is_same_v<U, T>>>
+  operator U() const noexcept;
+};
+// A C array takes one pair of braces, but each of its elements was counted as a member.
+template <class T, std::size_t... I>
+[[nodiscard]] constexpr bool has_c_array(std::index_sequence<I...>) noexcept {
+  using std::make_index_sequence;
+  return ((takes_braces_between<T>(make_index_sequence<I>(), make_index_sequence<0>()) &&
+           !takes_braces_between<T>(make_index_sequence<I>(),
+                                    make_index_sequence<sizeof...(I) - I - 1>())) ||
+          ...);
+}
+template <class T>
+struct CheckedState {
+  static_assert(std::is_class_v<T>, "an entity's state must be a struct");
+  static_assert(!std::is_class_v<T> || remote::HasFields<T>,
+                "a state with a constructor, private members or virtual functions must list its "
+                "members: add 'auto fields() { return std::tie(a, b); }', or use default member "
+                "initializers in place of the constructor");
+};
+template <class T>
+requires(std::is_aggregate_v<T> && !remote::MatchedByPosition<T>) struct CheckedState<T> {
+  static constexpr std::size_t count = remote::count_fields<T>();
+  static constexpr bool derived = requires { T{BaseOf<T>()}; }
+  &&!requires { T{BaseOf<void>()}; };
+  static_assert(!derived || count < 2,
+                "a state cannot have a base class: repeat its members, or make it a member");
+  static_assert(!has_c_array<T>(std::make_index_sequence<count>()),
+                "a state cannot have a C array as a member: use std::string or std::array");
+};
+
 template <class T, std::size_t... I>
 [[nodiscard]] std::vector<std::string> member_names(std::index_sequence<I...>) {
   return {std::string(remote::member_name<remote::member_address<T, I>()>())...};
@@ -192,10 +228,14 @@ void add_positions(Schema& schema, const std::string& path);
 template <class T, std::size_t... I>
 void add_enumerators(Schema& schema, const std::string& path, std::index_sequence<I...>) {
   static constexpr std::array texts{enumerator_text<T, static_cast<T>(I)>()...};
+  const std::size_t first = schema.positions.size();
   for (std::uint8_t i = 0; i < enumerators_max; ++i) {
     const std::string_view name = enumerator_name(texts[i]);
     if (!name.empty()) schema.positions.push_back({path + "::" + std::string(name), i});
   }
+  if (schema.positions.size() == first) return;
+  schema.positions.push_back({path + ": enum " + std::string(remote::name_of<T>()), 0,
+                              path + "#enum", schema.positions.size() - first});
 }
 // Compilers agree only on the name of a struct that is no template.
 template <class T>

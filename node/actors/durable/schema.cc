@@ -36,7 +36,12 @@ std::vector<std::uint8_t> indexes_named(const std::string& name, std::string_vie
 
 std::string check_positions(const Schema& schema, std::string_view stored) {
   if (stored == schema.signature.positions) return {};
+  const auto is_stored = [stored](const auto& each) {
+    return !indexes_named(each.name, stored).empty();
+  };
   for (const Schema::Position& position : schema.positions) {
+    // An enum may get another name while it keeps one of its enumerators.
+    if (std::any_of(&position - position.enumerators, &position, is_stored)) continue;
     const std::vector<std::uint8_t> former = indexes_named(position.name, stored);
     if (former.empty() && !indexes_named(position.slot, stored).empty()) {
       return schema.signature.name + position.name + " has taken the place of another name";
@@ -154,6 +159,8 @@ std::string check_state(const Schema& schema, const StoredState& stored, std::st
   if (std::string why = check_version(schema, stored.version); !why.empty()) return why;
   const char* const advice = unknown != nullptr ? migration_advice : former_advice;
   bool unexplained = false;
+  // Only a hash of a field's name is stored, so an unknown field is described by its neighbour.
+  const Schema::Field* before = nullptr;
   for (const StoredState::Field& field : stored.fields) {
     const auto own = std::ranges::find(schema.fields, field.tag, &Schema::Field::tag);
     if (own == schema.fields.end()) {
@@ -162,6 +169,8 @@ std::string check_state(const Schema& schema, const StoredState& stored, std::st
       if (unknown != nullptr) unknown->append(field.whole);
     } else if (own->shape != field.shape) {
       return name + "." + own->name + " was stored with another type" + advice;
+    } else if (!unexplained) {
+      before = &*own;
     }
   }
   // A field that is missing beside one that is unknown may be the same field under another name.
@@ -172,8 +181,9 @@ std::string check_state(const Schema& schema, const StoredState& stored, std::st
            advice + ", or list a deleted field in removed_fields";
   }
   if (unexplained && unknown == nullptr) {
-    return "migrate() would lose a stored field that " + name +
-           " lacks: declare it there, or list it in removed_fields";
+    return "migrate() would lose a stored field that " + name + " lacks, " +
+           (before != nullptr ? "the one after " + before->name : "the first one") +
+           ": declare it there, or list it in removed_fields";
   }
   if (unknown != nullptr) carry_positions(schema, stored.positions, *unknown);
   const std::string moved = check_positions(schema, stored.positions);

@@ -32,7 +32,8 @@ struct Schema {
   struct Position {
     std::string name;  // with the path from the outermost struct
     std::uint8_t index = 0;
-    std::string slot = {};  // the path and the index, if another name there means other data
+    std::string slot = {};        // the path and the index, if another name there means other data
+    std::size_t enumerators = 0;  // for the name of an enum: so many precede it
   };
 
   Signature signature;

@@ -64,7 +64,8 @@ template <class T, class F>
 constexpr decltype(auto) with_members(T& value, F&& use) {
   constexpr std::size_t count = binding_count<std::remove_const_t<T>>;
   static_assert(count <= fields_max,
-                "more than 32 fields: nest a struct. A durable actor's state that is already "
+                "more than 32 fields: nest a struct, and replace C arrays, whose elements count, "
+                "with std::array. A durable actor's state that is already "
                 "stored also needs durable_version and migrate()");
   if constexpr (count == 0) return use();
     // clang-format off

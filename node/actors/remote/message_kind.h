@@ -29,6 +29,9 @@ struct MessageKind {
   // Another message of the protocol has the same key in that format.
   bool shares_positional_key = false;
   bool shares_named_key = false;
+  // Of a template's instance, without the namespaces of its arguments, which `named_key` includes.
+  // 0: it is no template, or another message of the protocol has the same.
+  std::uint64_t template_key = 0;
 
   [[nodiscard]] constexpr std::uint64_t key(Format format = Format::positional) const noexcept {
     return format == Format::named ? named_key : std::uint64_t{name_mark} << 32U | shape;
@@ -38,6 +41,7 @@ struct MessageKind {
   }
   // What precedes a message in the named format. An odd one matches only the same full name.
   [[nodiscard]] constexpr std::uint32_t qualifier() const noexcept {
+    if (template_key != 0) return static_cast<std::uint32_t>(template_key >> 32U);
     return (full_name_mark & ~1U) | (shares_named_key ? 1U : 0U);
   }
 };
@@ -60,6 +64,16 @@ struct MessageKind {
     begin = i;
   }
   return name.substr(begin);
+}
+
+[[nodiscard]] constexpr std::uint32_t template_mark_of(std::string_view name) noexcept {
+  std::uint32_t mark = 0;
+  for (std::size_t begin = 0, end = 0; end < name.size(); ++end) {
+    const bool separator = name[end] == '<' || name[end] == ',' || name[end] == '>';
+    if (separator) mark = mix(mark, mark_of(without_namespaces(name.substr(begin, end - begin))));
+    if (separator || (begin == end && name[end] == ' ')) begin = end + 1;
+  }
+  return mark & ~1U;
 }
 
 template <class T, class... Tag>
@@ -90,6 +104,10 @@ template <class M>
     const std::uint64_t name = mark_of(without_namespaces(actor::type_name<M>()));
     kind.named_key = name << 32U | shape_of_message<M, Named>();
     kind.full_name_mark = mark_of(actor::type_name<M>());
+    if (actor::type_name<M>().ends_with('>')) {
+      const std::uint64_t mark = template_mark_of(actor::type_name<M>());
+      kind.template_key = mark << 32U | shape_of_message<M, Named>();
+    }
     kind.write = [](Encoder& out, const void* message) {
       remote::write(out, *static_cast<const M*>(message));
     };
@@ -113,6 +131,8 @@ template <class M, class... All>
   MessageKind kind = kind_of<M>;
   kind.shares_positional_key = shared(Format::positional);
   kind.shares_named_key = shared(Format::named);
+  if ((0 + ... + (kind_of<All>.template_key == kind.template_key ? 1 : 0)) > 1)
+    kind.template_key = 0;
   return kind;
 }
 template <class P, class M>

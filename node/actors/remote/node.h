@@ -121,7 +121,7 @@ class Node {
   // secret or certificate), unsupported (no message of P is serializable).
   template <class P>
   [[nodiscard]] Result<actor::Ref<P>> find(std::string name,
-                                           Duration timeout = std::chrono::seconds(5)) {
+                                           SaturatedDuration timeout = std::chrono::seconds(5)) {
     ASPEN_ASSERT(system_ != nullptr);
     return typed<P>(
         system_->ask(hub_, Search{std::move(name), &speaker_of<P>, timeout}, timeout + grace));
@@ -129,7 +129,7 @@ class Node {
   // The same for an actor: `continuation(A& self, Result<Ref<P>>&&, Context<A>&)` runs once.
   // Possible errors: as Context::ask().
   template <class P, class A, class F>
-  Result<void> find(const actor::Context<A>& context, std::string name, Duration timeout,
+  Result<void> find(const actor::Context<A>& context, std::string name, SaturatedDuration timeout,
                     F continuation) {
     return context.ask(hub_, Search{std::move(name), &speaker_of<P>, timeout}, timeout + grace,
                        [then = std::move(continuation)](A& self, Result<actor::AnyRef>&& found,

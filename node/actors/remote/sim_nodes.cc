@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "node/actors/runtime/failure_log.h"
 #include "node/base/assert.h"
 
 namespace aspen::remote {
@@ -19,7 +20,8 @@ Result<void> SimNode::start() {
   node_ = std::make_unique<Node>(
       NodeDeps{network_.host(setup.node.name), *authenticator_, *entropy_, *this, telemetry_},
       setup.node);
-  actor::SystemOptions options = setup.system;
+  actor::SystemOptions options = actor::with_failure_log(
+      setup.system, [this](const std::string& line) { warn("actors", line, {}); });
   options.seed = world_.split_prng(start + "actors").next();
   system_ = std::make_unique<actor::SimSystem>(std::move(options), world_);
   Result<void> started = node_->start(*system_);
@@ -106,7 +108,7 @@ void SimNodes::cut(const std::string& a, const std::string& b) {
   network_.block(b, a);
 }
 
-Duration SimNodes::run_until(const std::function<bool()>& done, Duration limit) {
+Duration SimNodes::run_until(const std::function<bool()>& done, SaturatedDuration limit) {
   const Instant begin = world_.now();
   while (!done() && world_.now() < begin + limit) world_.run_for(std::chrono::milliseconds(1));
   return world_.now() - begin;

@@ -114,9 +114,9 @@ class SimNodes {
   [[nodiscard]] sim::SimNetwork& network() noexcept { return network_; }
 
   [[nodiscard]] actor::SimWorld& world() noexcept { return world_; }
-  void run_for(Duration duration) { world_.run_for(duration); }
+  void run_for(SaturatedDuration duration) { world_.run_for(duration); }
   // How long it took until `done`; the limit if that did not come.
-  Duration run_until(const std::function<bool()>& done, Duration limit);
+  Duration run_until(const std::function<bool()>& done, SaturatedDuration limit);
 
   // The latest 10,000 warnings and errors of all nodes, each after the name of its node.
   [[nodiscard]] const std::deque<std::string>& log() const noexcept { return log_; }

@@ -33,6 +33,10 @@ Result<const Speaker::Message*> Speaker::find(std::uint64_t key, Format format,
     const bool same_full_name = format == Format::named && kind.qualifier() / 2 == qualifier / 2;
     if (unique || same_full_name) return &message;
   }
+  const std::uint64_t template_key = std::uint64_t{qualifier} << 32U | static_cast<Shape>(key);
+  for (const Message& message : messages) {
+    if (qualifier != 0 && message.kind->template_key == template_key) return &message;
+  }
   return tl::unexpected<Error>(mismatch_of(*this, key, format));
 }
 
@@ -55,12 +59,17 @@ std::vector<std::uint64_t> Speaker::keys() const {
     if (message.kind->shape == 0) continue;
     all.push_back(message.kind->key(Format::positional));
     all.push_back(message.kind->key(Format::named));
+    if (message.kind->template_key != 0) all.push_back(message.kind->template_key);
   }
   return all;
 }
 
 bool Speaker::understands(const std::vector<std::uint64_t>& keys, Format format) const noexcept {
   if (messages.empty() && keys.empty()) return true;
+  for (const Message& message : messages) {
+    const std::uint64_t key = message.kind->template_key;
+    if (key != 0 && std::ranges::count(keys, key) > 0) return true;
+  }
   return std::ranges::any_of(keys,
                              [&](std::uint64_t key) { return !name_of(key, format).empty(); });
 }

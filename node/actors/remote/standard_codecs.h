@@ -145,7 +145,8 @@ struct TableCodec {
   static void read_entry(Decoder& in, Table& value, K key, V... mapped) {
     remote::read(in, key);
     (remote::read(in, mapped), ...);
-    if constexpr (ordered) {
+    // The order of composite keys changes when a release reorders their members.
+    if constexpr (ordered && (std::is_scalar_v<K> || std::is_same_v<K, std::string>)) {
       if (!value.empty() && !value.key_comp()(key_of(*value.rbegin()), key)) in.fail();
     }
     value.emplace_hint(value.end(), std::move(key), std::move(mapped)...);

@@ -72,21 +72,22 @@ class Asking {
       : context_(context), targets_(targets) {}
 
   template <AcceptedBy<P> M, class F>
-  Result<void> all(const M& message, Duration timeout, F then) const {
+  Result<void> all(const M& message, SaturatedDuration timeout, F then) const {
     using All = Gathering<typename M::Reply, F>;
     return ask(message, timeout,
                std::make_shared<All>(targets_.size(), targets_.size(), All::Until::all_answered,
                                      std::move(then)));
   }
   template <AcceptedBy<P> M, class F>
-  Result<void> quorum(std::size_t wanted, const M& message, Duration timeout, F then) const {
+  Result<void> quorum(std::size_t wanted, const M& message, SaturatedDuration timeout,
+                      F then) const {
     using All = Gathering<typename M::Reply, F>;
     return ask(
         message, timeout,
         std::make_shared<All>(targets_.size(), wanted, All::Until::decided, std::move(then)));
   }
   template <AcceptedBy<P> M, class F>
-  Result<void> any(const M& message, Duration timeout, F then) const {
+  Result<void> any(const M& message, SaturatedDuration timeout, F then) const {
     return quorum(1, message, timeout, std::move(then));
   }
 

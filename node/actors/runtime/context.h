@@ -154,17 +154,20 @@ class Context {
   // full), not_found, and those of RemoteAsk; the continuation does not run then, and the message
   // is not consumed.
   template <class P, AcceptedBy<P> M, class F>
-  Result<void> ask(const Ref<P>& target, M&& message, Duration timeout, F continuation) const;
+  Result<void> ask(const Ref<P>& target, M&& message, SaturatedDuration timeout,
+                   F continuation) const;
 
   // The same for one that is known to take this request.
   template <Request M, class F>
-  Result<void> ask(const Recipient<M>& target, M message, Duration timeout, F continuation) const {
+  Result<void> ask(const Recipient<M>& target, M message, SaturatedDuration timeout,
+                   F continuation) const {
     return ask_target<M>(target, std::move(message), timeout, std::move(continuation));
   }
 
   // The same for a durable actor (node/actors/durable).
   template <class Entity, class M, class F, class = typename Entity::EntityType>
-  Result<void> ask(const Entity& target, M message, Duration timeout, F continuation) const {
+  Result<void> ask(const Entity& target, M message, SaturatedDuration timeout,
+                   F continuation) const {
     return target.ask(*this, message, timeout, std::move(continuation));
   }
 
@@ -174,18 +177,18 @@ class Context {
   // Possible errors: overloaded (too many requests are open), not_found, unsupported (`target` is
   // on a node from which nobody tells); the continuation does not run then.
   template <class P, class F>
-  Result<void> when_room(const Ref<P>& target, Duration timeout, F continuation) const;
+  Result<void> when_room(const Ref<P>& target, SaturatedDuration timeout, F continuation) const;
 
   // Delivers `message` to this actor after `delay`, or every `period` from now on. Keep the handle:
   // destroying it cancels. It must not outlive the actor. All timers of an instance end with it. If
   // the actor has limits::actor_timers_max already, it fails with overloaded.
   template <class M>
-  TimerHandle after(Duration delay, M message) const {
+  TimerHandle after(SaturatedDuration delay, M message) const {
     return arm(delay, Duration::zero(), std::move(message));
   }
   // Precondition: period > 0.
   template <class M>
-  TimerHandle every(Duration period, M message) const {
+  TimerHandle every(SaturatedDuration period, M message) const {
     return arm(period, period, std::move(message));
   }
 

@@ -4,6 +4,7 @@
 #include <bit>
 #include <utility>
 
+#include "node/actors/runtime/failure_log.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 
@@ -182,14 +183,14 @@ void SimWorld::run_until(Instant at) {
 }
 
 SimSystem::SimSystem(SystemOptions options, SimWorld& world, SimWorkers workers)
-    : System(with_workers(std::move(options), workers.count)),
+    : System(with_workers(with_failure_log(std::move(options)), workers.count)),
       world_(world),
       delay_(std::move(workers.delay)) {
   attach();
 }
 
 SimSystem::SimSystem(const SystemOptions& options)
-    : System(with_workers(options, 1)),
+    : System(with_workers(with_failure_log(options), 1)),
       own_world_(std::make_unique<SimWorld>(options.seed)),
       world_(*own_world_) {
   attach();

@@ -58,7 +58,7 @@ class SimWorld final : public Clock {
   void run_until_idle();
   // Runs until that instant, which becomes the time.
   void run_until(Instant at);
-  void run_for(Duration duration) { run_until(now_ + duration); }
+  void run_for(SaturatedDuration duration) { run_until(now_ + duration); }
 
   // A stream of random numbers for what surrounds the actors.
   [[nodiscard]] Prng split_prng(std::string_view name) const { return prng_.split(name); }
@@ -138,7 +138,7 @@ class SimSystem final : public System {
   bool step() { return world_.step(); }
   void run_until_idle() { world_.run_until_idle(); }
   void run_until(Instant at) { world_.run_until(at); }
-  void run_for(Duration duration) { world_.run_for(duration); }
+  void run_for(SaturatedDuration duration) { world_.run_for(duration); }
 
  private:
   friend class SimWorld;

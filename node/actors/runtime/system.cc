@@ -390,7 +390,7 @@ Prng System::split_prng(const Cell& cell) const {
   return prng_.split("actor", entry.spawn_number);
 }
 
-std::vector<ActorStats> System::tree(Duration recent) const {
+std::vector<ActorStats> System::tree(SaturatedDuration recent) const {
   std::vector<ActorStats> lines;
   const Instant at = now();
   {
@@ -487,7 +487,7 @@ Result<Address> System::find_mortal(std::uint64_t id) const {
 
 // ---- those who look
 
-void System::observe(Duration how_long) noexcept {
+void System::observe(SaturatedDuration how_long) noexcept {
   ASPEN_ASSERT(how_long > Duration::zero());
   const Instant at = now();
   const ThreadLockGuard guard(lock_);

@@ -105,11 +105,11 @@ class System {
   // unsupported (the caller must not block; nothing was sent), and what the actor answers.
   template <class P, AcceptedBy<P> M>
   [[nodiscard]] Result<typename M::Reply> ask(const Ref<P>& target, M message,
-                                              Duration timeout = std::chrono::seconds(5));
+                                              SaturatedDuration timeout = std::chrono::seconds(5));
   // The same for a durable actor (node/actors/durable).
   template <class Entity, class M, class = typename Entity::EntityType>
   [[nodiscard]] auto ask(const Entity& target, const M& message,
-                         Duration timeout = std::chrono::seconds(5)) {
+                         SaturatedDuration timeout = std::chrono::seconds(5)) {
     return target.ask(*this, message, timeout);
   }
 
@@ -118,17 +118,19 @@ class System {
   // Possible errors: timed_out (it is told nevertheless), unsupported (it is on another node, or
   // the caller must not block), and those of spawn().
   template <class P>
-  Result<void> stop_and_wait(const Ref<P>& actor, Duration timeout = std::chrono::seconds(5)) {
+  Result<void> stop_and_wait(const Ref<P>& actor,
+                             SaturatedDuration timeout = std::chrono::seconds(5)) {
     return end_and_wait(actor.any(), Leaving::now, timeout);
   }
   template <class P>
-  Result<void> drain_and_wait(const Ref<P>& actor, Duration timeout = std::chrono::seconds(5)) {
+  Result<void> drain_and_wait(const Ref<P>& actor,
+                              SaturatedDuration timeout = std::chrono::seconds(5)) {
     return end_and_wait(actor.any(), Leaving::drains, timeout);
   }
 
   // The same for who only waits. Possible errors: likewise.
   template <class P>
-  Result<void> await_end(const Ref<P>& actor, Duration timeout = std::chrono::seconds(5)) {
+  Result<void> await_end(const Ref<P>& actor, SaturatedDuration timeout = std::chrono::seconds(5)) {
     return end_and_wait(actor.any(), Leaving::no, timeout);
   }
 
@@ -138,10 +140,11 @@ class System {
   [[nodiscard]] std::vector<ActorStats> snapshot() const;
   // Any thread. The same with the root, parents before their children. The longest turn is that of
   // the last `recent`, of Load::seconds_remembered at most.
-  [[nodiscard]] std::vector<ActorStats> tree(Duration recent = std::chrono::seconds(10)) const;
+  [[nodiscard]] std::vector<ActorStats> tree(
+      SaturatedDuration recent = std::chrono::seconds(10)) const;
   // Any thread. From now on, and for so long, it is measured what each actor does, which costs two
   // looks at the clock a turn.
-  void observe(Duration how_long) noexcept;
+  void observe(SaturatedDuration how_long) noexcept;
   // Any thread. Asks the actor itself: `take` is called on its worker's thread, between two of its
   // messages. It never is if the actor hangs or ends. Possible errors: not_found.
   [[nodiscard]] Result<void> inspect(std::uint64_t id, std::function<void(Inspection&&)> take);
@@ -290,7 +293,7 @@ class System {
 };
 
 template <class P, AcceptedBy<P> M>
-Result<typename M::Reply> System::ask(const Ref<P>& target, M message, Duration timeout) {
+Result<typename M::Reply> System::ask(const Ref<P>& target, M message, SaturatedDuration timeout) {
   using Answered = Result<typename M::Reply>;
   ASPEN_ASSERT(timeout >= Duration::zero());
   const Result<void> may_block = check_blocking(target.address());

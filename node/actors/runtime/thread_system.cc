@@ -10,6 +10,7 @@
 #include <system_error>
 
 #include "node/actors/runtime/detail/thread_poller.h"
+#include "node/actors/runtime/failure_log.h"
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/port/thread_name.h"
@@ -37,26 +38,6 @@ class MachineClock final : public Clock {
     return WallTime{std::chrono::duration_cast<Duration>(now).count()};
   }
 };
-
-[[nodiscard]] SystemOptions with_default_logging(SystemOptions options) {
-  if (!options.on_exception)
-    options.on_exception = [](std::string_view type, const char* what) {
-      std::fprintf(stderr, "actor %s: exception: %s\n", std::string(type).c_str(), what);
-    };
-  if (!options.on_failure)
-    options.on_failure = [](const FailureNote& note) {
-      const std::string who = note.name.empty() ? std::string(note.type) : note.name;
-      const bool restarts = note.remedy == Remedy::restart;
-      std::fprintf(stderr, "actor %s %s: %s\n", who.c_str(),
-                   restarts ? "is being restarted" : "will not be restarted",
-                   note.error.code == Code::ok ? "the actor stopped" : note.error.what);
-    };
-  if (!options.on_give_up)
-    options.on_give_up = [](const Error& error) {
-      std::fprintf(stderr, "the actor system has terminated: %s\n", error.what);
-    };
-  return options;
-}
 
 [[nodiscard]] ThreadOptions told_on_stderr() {
   ThreadOptions options;
@@ -95,7 +76,7 @@ ThreadSystem::ThreadSystem() : ThreadSystem(told_on_stderr()) {
 }
 
 ThreadSystem::ThreadSystem(ThreadOptions options, const Clock& clock)
-    : System(with_default_logging(std::move(options.system))),
+    : System(with_failure_log(std::move(options.system))),
       clock_(clock),
       spin_(options.spin),
       on_stuck_(std::move(options.on_stuck)),
@@ -169,7 +150,7 @@ bool ThreadSystem::wait(ThreadGate& gate, Duration timeout) {
   return gate.wait_for(timeout);
 }
 
-Result<void> ThreadSystem::stop(Duration deadline) {
+Result<void> ThreadSystem::stop(SaturatedDuration deadline) {
   if (Worker::current() != nullptr) {
     return fail(Code::unsupported, "a handler cannot stop a system: call stop() outside of actors");
   }

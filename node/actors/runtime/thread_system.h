@@ -63,7 +63,7 @@ class ThreadSystem final : public System {
   // Stops the tree in order, then the threads. Possible errors: unsupported (called in a handler),
   // timed_out (something did not end in time; the threads are joined nevertheless, which waits for
   // handlers that do not return: see ThreadOptions::on_stuck).
-  Result<void> stop(Duration deadline);
+  Result<void> stop(SaturatedDuration deadline);
 
   [[nodiscard]] Instant now() const noexcept override { return clock_.now(); }
   // Short periods begin together, up to one of them later: a thread that is woken for one timer

@@ -25,9 +25,15 @@ constexpr int socket_buffer_bytes = 4 * 1024 * 1024;
 // Which own address a datagram came to, or leaves from; and how a buffer is cut.
 constexpr std::size_t control_bytes =
     CMSG_SPACE(sizeof(in6_pktinfo)) + CMSG_SPACE(sizeof(int)) + CMSG_SPACE(sizeof(in_pktinfo));
+
+}  // namespace
+
+// Inbox::Memory has a member of this type, so it needs external linkage.
 struct alignas(cmsghdr) Control {
   std::array<char, control_bytes> bytes{};
 };
+
+namespace {
 
 void set(int file, int level, int option, int value) noexcept {
   // Without it the transport is slower, or finds a path's size later.

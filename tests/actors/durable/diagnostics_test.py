@@ -44,6 +44,16 @@ class DiagnosticsTest(unittest.TestCase):
     def test_refuses_messages_that_differ_only_in_namespace_and_reply(self):
         self.assertIn("have the same name and fields", compiled(NAMESAKES).stderr)
 
+    def test_the_first_error_says_what_is_wrong_with_a_state(self):
+        for state, advice in (("State { long cents; char iban[34]; }", "C array as a member"),
+                              ("State { int pair[2]; }", "C array as a member"),
+                              ("State { std::list<int> ids; }", "vector, deque"),
+                              ("State { State() {} int paid; }", "with a constructor"),
+                              ("State : email::Done { int paid; }", "base class")):
+            program = NAMESAKES.replace("State { int paid; }", state).replace(", payment::Done", "")
+            lines = compiled("#include <list>" + program).stderr.splitlines()
+            self.assertIn(advice, next(line for line in lines if "error:" in line))
+
     def test_names_the_field(self):
         done = compiled(PROGRAM)
         errors = [line for line in done.stderr.splitlines() if "error:" in line]

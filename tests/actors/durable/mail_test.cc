@@ -133,5 +133,42 @@ TEST_F(MailTest, MailForADamagedEntityEndsAsDeadLetters) {
   EXPECT_EQ(store.contents().items().at(layout.state("k")).value, "nonsense");
 }
 
+TEST_F(ScriptedTest, RemindersTakeAbsoluteTimesFirstDelaysAndHugeDurations) {
+  script("plan", [](auto&, Ctx& context) {
+    const std::chrono::system_clock::time_point now = context.now();
+    context.remind("far", std::chrono::seconds::max(), Do{"!"});
+    context.remind_every("rare", std::chrono::years(300), Do{"!"});
+    context.remind_at("never", std::chrono::sys_days::max(), Do{"!"});
+    context.remind_at("past", std::chrono::sys_seconds::min(), Do{"p"});
+    context.remind_at("soon", now + 3s, Do{"a"});
+    context.remind_every("tick", 1s, 4s, Do{"t"});
+  });
+  start();
+  run("k", "plan");
+  nodes.run_for(6s);
+  EXPECT_EQ(text("k"), "ptat");
+}
+
+TEST_F(ScriptedTest, AnyNumberOfComputedErrorTextsArrive) {
+  int count = 0;
+  scripts["refuse"] = [&count](auto&, Ctx&) {
+    return fail(Code::not_found, "no such order: " + std::to_string(count));
+  };
+  start();
+  for (; count < 4200; ++count) {
+    ASSERT_EQ(ask("k", Do{"refuse"}).error().what, "no such order: " + std::to_string(count));
+  }
+}
+
+TEST_F(ScriptedTest, ASimulatedNodeLogsThatItsRootGaveUp) {
+  struct Broken : actor::Actor<Broken> {
+    Broken() { std::vector<int>().at(0); }
+  };
+  must(nodes.add("a").system().spawn<Broken>());
+  nodes.run_for(10s);
+  EXPECT_EQ(logged("is being restarted"), 5);
+  EXPECT_EQ(logged("the actor system has terminated"), 1);
+}
+
 }  // namespace
 }  // namespace aspen::durable::test

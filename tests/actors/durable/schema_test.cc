@@ -66,6 +66,28 @@ To upgraded(const From& from) {
   return loaded.state;
 }
 
+TEST(SchemaTest, RefusesAnUnrelatedEnum) {
+  enum class Colour { red, green };
+  expect_refused<Order<Colour>>(Order<Status>{}, ".status: enum Colour");
+}
+
+struct ByRow {
+  int row, seat;
+  auto operator<=>(const ByRow&) const = default;
+};
+struct BySeat {
+  int seat, row;
+  auto operator<=>(const BySeat&) const = default;
+};
+TEST(SchemaTest, KeepsASetWhoseKeyHasItsMembersReordered) {
+  const Order<std::set<ByRow>> stored{0, {{1, 9}, {2, 3}}};
+  EXPECT_EQ(upgraded<Order<std::set<BySeat>>>(stored).status, (std::set<BySeat>{{9, 1}, {3, 2}}));
+}
+
+TEST(SchemaTest, LocatesTheFieldThatAMigrationWouldLose) {
+  expect_refused<Second>(Base{1, 2}, "the one after cents");
+}
+
 TEST(SchemaTest, RefusesWhatWouldResetAField) {
   expect_refused<Renamed>(Base{1, 2}, "Renamed.balance is not stored");
   expect_refused<Narrowed>(Base{1, 2}, "Narrowed.cents was stored with another type");

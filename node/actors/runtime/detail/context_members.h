@@ -197,7 +197,8 @@ Result<void> Context<A>::await_remote(RemoteTarget& remote, RemoteWait what, Dur
 
 template <class A>
 template <class P, class F>
-Result<void> Context<A>::when_room(const Ref<P>& target, Duration timeout, F continuation) const {
+Result<void> Context<A>::when_room(const Ref<P>& target, SaturatedDuration timeout,
+                                   F continuation) const {
   if (RemoteTarget* const remote = target.remote_actor()) {
     return await_remote(*remote, &RemoteTarget::await_room, timeout, std::move(continuation));
   }
@@ -214,7 +215,7 @@ Result<void> Context<A>::when_room(const Ref<P>& target, Duration timeout, F con
 
 template <class A>
 template <class P, AcceptedBy<P> M, class F>
-Result<void> Context<A>::ask(const Ref<P>& target, M&& message, Duration timeout,
+Result<void> Context<A>::ask(const Ref<P>& target, M&& message, SaturatedDuration timeout,
                              F continuation) const {
   using Message = std::remove_cvref_t<M>;
   static_assert(Request<Message>,
