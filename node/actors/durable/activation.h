@@ -27,6 +27,8 @@ namespace aspen::durable {
 
 // The kind of the call that erases an entity without a handler.
 inline constexpr std::uint64_t purge_kind = 1;
+// Of the call that cancels the attempt of the effect whose idempotency key is its payload.
+inline constexpr std::uint64_t withdraw_kind = 2;
 
 // What all entities of a host share.
 struct Environment {
@@ -55,6 +57,8 @@ struct Changes {
   std::vector<store::Compare> conditions = {};
   std::vector<store::Operation> operations = {};
   std::vector<DeadLetter> failures = {};  // one without an id will be retried
+  std::vector<std::pair<std::string, std::string>> failed_effects =
+      {};  // idempotency key, new place
   // What a full store can commit in place of `operations`, if anything.
   std::vector<store::Delete> deletions = {};
   bool erases = false;  // they include the record
@@ -123,7 +127,8 @@ class Activation {
   [[nodiscard]] bool is_pending(const Delivery& delivery) const;
   void send_all(Effects& effects, Environment& environment);
   void remind(Effects::Reminder reminder, Environment& environment);
-  void send(const Layout& layout, WallTime due, const Mail& mail, Environment& environment);
+  // The key of the mail.
+  std::string send(const Layout& layout, WallTime due, const Mail& mail, Environment& environment);
   void put(const std::string& place, const Mail& mail);
 
   std::string key_;

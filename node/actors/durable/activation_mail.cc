@@ -78,6 +78,12 @@ std::optional<WallTime> Activation::deliver(Delivery& delivery, Environment& env
 auto Activation::handle_mail(const Delivery& delivery, Environment& environment) -> Attempt<void> {
   const Mail& mail = delivery.mail;
   if (mail.effect) {
+    if (const auto signature = cancelled_signature(mail); signature && !delivery.result) {
+      Mail effect = mail;
+      effect.signature = signature;
+      tell_effect_failed(effect, delivery.result.error().what, environment);
+      return {};
+    }
     if (!delivery.result) return failure(delivery.result.error());
     if (delivery.result->schema != nullptr) {
       send(environment.layout, {}, mail_of(key_, *delivery.result), environment);
@@ -110,6 +116,7 @@ std::optional<WallTime> Activation::on_failure(Delivery& delivery, const Failure
     policy = runner->options.retry;
   }
   mail.failures = mail.failures.value_or(0) + 1;
+  mail.attempted_by.reset();
   Mail dead = mail;
   dead.death = {name_of_message(mail, environment.behavior), {}, why.reason, environment.now};
   // A damaged record cannot follow its reminder to another key.
@@ -119,7 +126,10 @@ std::optional<WallTime> Activation::on_failure(Delivery& delivery, const Failure
     if (type.print != nullptr) dead.death->text = type.print(mail.payload);
     if (!mutant_active(Mutant::no_dead_letter)) put(environment.layout.dead(id), dead);
     changes_.failures.push_back(environment.layout.dead_letter(id, dead));
-    if (mail.effect) tell_effect_failed(mail, why.reason, environment);
+    if (mail.effect) {
+      tell_effect_failed(mail, why.reason, environment);
+      changes_.failed_effects.emplace_back(*mail.effect, environment.layout.dead(id));
+    }
     consume(delivery, environment);
     return std::nullopt;
   }
@@ -134,7 +144,8 @@ std::optional<WallTime> Activation::on_failure(Delivery& delivery, const Failure
   if (mail.effect && mutant_active(Mutant::unstable_effect_key))
     mail.effect = environment.next_id();
   if (mail.effect && mutant_active(Mutant::effect_not_retried)) return std::nullopt;
-  send(environment.layout, next, mail, environment);
+  const std::string place = send(environment.layout, next, mail, environment);
+  if (mail.effect) changes_.failed_effects.emplace_back(*mail.effect, place);
   return std::nullopt;
 }
 
@@ -147,7 +158,8 @@ void Activation::tell_effect_failed(const Mail& effect, const std::string& reaso
     if (!wanted) continue;
     Message notice = handler.effect_failed({effect.payload, *effect.effect, key_}, reason);
     if (notice.schema == nullptr) continue;
-    return send(environment.layout, {}, mail_of(key_, std::move(notice)), environment);
+    send(environment.layout, {}, mail_of(key_, std::move(notice)), environment);
+    return;
   }
 }
 
@@ -203,14 +215,15 @@ void Activation::remind(Effects::Reminder reminder, Environment& environment) {
 }
 
 // The stamps of one sender increase, also across hosts with different clocks, and order its posts.
-void Activation::send(const Layout& layout, WallTime due, const Mail& mail,
-                      Environment& environment) {
+std::string Activation::send(const Layout& layout, WallTime due, const Mail& mail,
+                             Environment& environment) {
   record_.stamp = std::max(record_.stamp + 1, environment.now.ns);
-  const std::string place = layout.mail({shard_of(mail.to), due, mail.effect.has_value()},
-                                        record_.stamp, environment.next_id());
+  std::string place = layout.mail({shard_of(mail.to), due, mail.effect.has_value()}, record_.stamp,
+                                  environment.next_id());
   if (mail.reminder) record_.reminders[*mail.reminder] = place;
   record_changed_ |= mail.reminder.has_value();
   put(place, mail);
+  return place;
 }
 
 void Activation::put(const std::string& place, const Mail& mail) {

@@ -3,6 +3,8 @@
 #include <array>
 #include <string_view>
 
+#include "node/actors/durable/layout.h"
+
 namespace aspen::durable {
 
 namespace {
@@ -40,6 +42,19 @@ std::string label_value(std::string_view text) {
 }
 
 }  // namespace
+
+Result<std::string> payload_of(const std::optional<std::string>& body, const Schema& schema) {
+  const Result<Mail> mail = decode_mail(body.value_or(""));
+  if (!mail) return fail(Code::failed_precondition, "the message's body is missing or damaged");
+  const std::string& name = schema.signature.name;
+  if (mail->signature ? mail->signature->name != name
+                      : remote::name_mark_of(mail->kind) != remote::mark_of(name)) {
+    return fail(Code::invalid_argument, "the message is not of type " + name);
+  }
+  const std::string why = mail->signature ? check_message(schema, *mail->signature) : "";
+  if (!why.empty()) return fail(Code::failed_precondition, why);
+  return mail->payload;
+}
 
 std::string prometheus_text(const std::vector<Metrics>& types) {
   std::string text;

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "node/actors/durable/options.h"
+#include "node/actors/durable/reflection.h"
 #include "node/actors/runtime/protocol.h"
 #include "node/actors/runtime/ref.h"
 
@@ -65,6 +66,46 @@ struct DropDeadLetter {
   std::string id;
 };
 
+// An effect without a result.
+struct PendingEffect {
+  std::string entity;
+  std::string idempotency_key;
+  std::string message;  // the name of its type
+  std::uint32_t failed_attempts = 0;
+  bool in_flight = false;  // an attempt was sent to its actor
+  std::optional<WallTime> retry_at = {};
+  std::optional<std::string> body = {};  // for message_as<M>()
+};
+// In no particular order. An effect that is retried between two pages may be on both.
+struct ListEffects {
+  using Reply = Page<PendingEffect>;
+  std::string from = {};
+  std::size_t limit = page_items_max;
+};
+// No further attempt starts. With `notify`, the entity gets EffectFailed, or the reply if a running
+// attempt succeeds within its timeout. Without, it gets nothing, which works in a full store too.
+// Further error: not_found (the effect is not pending).
+struct CancelEffect {
+  using Reply = void;
+  std::string entity;
+  std::string idempotency_key;
+  bool notify = true;
+};
+
+[[nodiscard]] Result<std::string> payload_of(const std::optional<std::string>& body,
+                                             const Schema& schema);
+// The whole message of a DeadLetter or PendingEffect. Possible errors: invalid_argument (it is no
+// M), failed_precondition (it was stored with other fields, or is damaged).
+template <class M, class Listed>
+[[nodiscard]] Result<M> message_as(const Listed& listed) {
+  const Result<std::string> payload = payload_of(listed.body, schema_of<M>());
+  if (!payload) return tl::unexpected(payload.error());
+  auto message = M();
+  const std::string why = read_stored(*payload, message, schema_of<M>());
+  if (!why.empty()) return fail(Code::failed_precondition, why);
+  return message;
+}
+
 // Of this node's host; the counters start with it. All are 0 on a proxy.
 struct HostMetrics {
   std::uint64_t shards = 0;
@@ -92,7 +133,7 @@ struct GetMetrics {
 [[nodiscard]] std::string prometheus_text(const std::vector<Metrics>& types);
 
 using AdminProtocol = actor::Protocol<ListKeys, Exists, Purge, ListDeadLetters, RetryDeadLetter,
-                                      DropDeadLetter, GetMetrics>;
+                                      DropDeadLetter, GetMetrics, ListEffects, CancelEffect>;
 using AdminRef = actor::Ref<AdminProtocol>;
 
 }  // namespace aspen::durable

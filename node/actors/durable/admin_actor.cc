@@ -14,12 +14,17 @@ namespace {
 constexpr std::size_t large_values_max = 32;
 constexpr std::size_t listed_bytes_enough = 4 * 1024 * 1024;
 constexpr Duration purge_timeout = std::chrono::seconds(30);
+constexpr Duration withdraw_timeout = std::chrono::seconds(1);
 constexpr Error no_dead_letter{Code::not_found, "there is no dead letter with this id"};
 
 // A damaged record counts, so that it can be found and purged.
 bool has_state(const store::KeyValue& item) {
   const Result<Record> record = decode_record(item.value);
   return !record || record->state;
+}
+
+bool is_pending_effect(const Mail& mail) {
+  return mail.effect && mail.signature && !cancelled_signature(mail);
 }
 
 store::Get counting(store::Get range) {
@@ -187,34 +192,102 @@ class Admin final : public actor::Actor<Admin, AdminProtocol> {
 
   // ---- dead letters
 
-  void remove_dead_letter(const std::string& id, store::Txn txn, const To<void>& to,
-                          const Ctx& context) {
-    txn.when.push_back({.key = layout().dead(id), .relation = store::Compare::Relation::greater});
-    txn.then.emplace_back(store::Delete{layout().dead(id)});
+  void remove_dead_letter(store::Txn txn, const To<void>& to, const Ctx& context) {
     run(context, std::move(txn), to, [to](const Done& done, const Ctx&) {
       done.succeeded ? to->reply() : to->fail(no_dead_letter);
     });
   }
 
   void serve(const DropDeadLetter& request, const To<void>& to, const Ctx& context) {
-    remove_dead_letter(request.id, {}, to, context);
+    const std::string key = layout().dead(request.id);
+    remove_dead_letter(
+        {{{.key = key, .relation = store::Compare::Relation::greater}}, {store::Delete{key}}}, to,
+        context);
   }
 
   void serve(const RetryDeadLetter& request, const To<void>& to, const Ctx& context) {
-    const auto queue_again = [this, id = request.id, to](const Done& done, const Ctx& own) {
+    const auto queue_again = [this, to](const Done& done, const Ctx& own) {
       if (done.ranges[0].items.empty()) return to->fail(no_dead_letter);
       const Result<Mail> dead = decode_mail(done.ranges[0].items.front().value);
       if (!dead) return to->fail({Code::failed_precondition, "the dead letter is damaged"});
-      const Mail mail{.to = dead->to,
-                      .kind = dead->kind,
-                      .payload = dead->payload,
-                      .signature = dead->signature,
-                      .effect = dead->effect};
-      const std::string place = layout().mail({shard_of(mail.to), {}, mail.effect.has_value()},
-                                              setup_.options.clock->wall().ns, id);
-      remove_dead_letter(id, {.then = {store::Put{place, encode(mail)}}}, to, own);
+      remove_dead_letter(
+          layout().requeue(done.ranges[0].items.front(), *dead, setup_.options.clock->wall()), to,
+          own);
     };
     run(context, {.then = {store::Get{layout().dead(request.id)}}}, to, queue_again);
+  }
+
+  // ---- effects
+
+  void serve(const ListEffects& request, const To<ListEffects::Reply>& to, const Ctx& context) {
+    const auto job = std::make_shared<Listing<PendingEffect>>(
+        Listing<PendingEffect>{layout().inbox(), to, {}, request.limit});
+    list_effects(job, job->prefix + request.from, context);
+  }
+
+  // A shard's posts and reminders follow its effects, and are skipped.
+  void list_effects(const std::shared_ptr<Listing<PendingEffect>>& job, const std::string& from,
+                    const Ctx& context) {
+    const store::Get get{from, store::prefix_end(job->prefix),
+                         static_cast<std::int64_t>(std::min(job->left, large_values_max))};
+    run(context, {.then = {get}}, job->to, [this, job](const Done& done, const Ctx& own) {
+      std::string next;
+      for (const store::KeyValue& item : done.ranges[0].items) {
+        const std::optional<Layout::Slot> slot = layout().slot_of(item.key);
+        next = item.key + '\0';
+        if (slot && !slot->effect)
+          next = std::max(next, layout().inbox({slot->shard + 1, {}, true}));
+        const Mail mail = decode_mail(item.value).value_or(Mail());
+        if (!slot || !is_pending_effect(mail)) continue;
+        job->page.items.push_back({mail.to, *mail.effect, mail.signature->name,
+                                   mail.failures.value_or(0), mail.attempted_by.has_value(),
+                                   mail.failures ? std::optional(slot->due) : std::nullopt,
+                                   item.value});
+        job->bytes += item.value.size();
+        --job->left;
+      }
+      const bool more = done.ranges[0].more && !next.empty();
+      if (more && job->left > 0 && job->bytes < listed_bytes_enough)
+        return list_effects(job, next, own);
+      if (more) job->page.next = next.substr(job->prefix.size());
+      job->to->reply(std::move(job->page));
+    });
+  }
+
+  // A retry moves an effect to a later key, so the search cannot miss it.
+  void serve(const CancelEffect& request, const To<void>& to, const Ctx& context,
+             const std::string& from = {}) {
+    store::Get page = layout().queue(shard_of(request.entity), MailKind::effect);
+    page.key = std::max(page.key, from);
+    page.limit = commit_operations_max;
+    run(context, {.then = {page}}, to, [this, request, to](const Done& done, const Ctx& own) {
+      const store::Range& found = done.ranges[0];
+      for (const store::KeyValue& item : found.items) {
+        const Mail mail = decode_mail(item.value).value_or(Mail());
+        if (is_pending_effect(mail) && mail.to == request.entity &&
+            mail.effect == request.idempotency_key) {
+          return cancel(request, item, to, own);
+        }
+      }
+      if (found.more) return serve(request, to, own, found.items.back().key + '\0');
+      to->fail({Code::not_found, "the entity has no pending effect with this idempotency key"});
+    });
+  }
+
+  void cancel(const CancelEffect& request, const store::KeyValue& item, const To<void>& to,
+              const Ctx& context) {
+    Mail notice = decode_mail(item.value).value();
+    notice.signature->name.insert(0, cancelled_prefix);
+    store::Txn txn = layout().requeue(item, notice, setup_.options.clock->wall());
+    if (!request.notify) txn.then = {store::Delete{item.key}};
+    run(context, std::move(txn), to, [this, request, to](const Done& done, const Ctx& own) {
+      if (!done.succeeded) return serve(request, to, own);
+      // The owner's watch would tell it too, but only after this reply.
+      const Send withdraw{
+          request.entity, {}, {withdraw_kind, request.idempotency_key}, withdraw_timeout};
+      const auto answer = [to](Admin&, Result<std::string>&&, Ctx&) { to->reply(); };
+      if (!own.ask(router_, withdraw, withdraw_timeout + router_grace, answer)) to->reply();
+    });
   }
 
   // ---- metrics

@@ -13,6 +13,7 @@
 #include <exception>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -20,6 +21,11 @@
 #include "node/actors/durable/message.h"
 #include "node/actors/durable/runtime.h"
 #include "node/actors/runtime/actor.h"
+
+namespace aspen::actor {
+template <class W>
+class Pool;
+}  // namespace aspen::actor
 
 namespace aspen::durable {
 
@@ -38,16 +44,28 @@ struct Effect {
   M request;
   std::string idempotency_key;  // the same in every attempt, on every host
   std::string entity;           // its key
-  std::uint32_t attempt = 1;    // a number repeats if a host fails during the attempt
+  std::uint32_t attempt = 1;    // a number repeats if the entity moves during the attempt
+  std::optional<AttemptToken> token = {};
 
+  // Whether the host has stopped waiting for this attempt. For an actor with a queue of its own.
+  [[nodiscard]] bool cancelled() const noexcept { return token && token->cancelled(); }
   [[nodiscard]] std::uint64_t pool_key() const requires requires(const M& each) { each.pool_key(); }
   { return request.pool_key(); }
 };
+
+template <class M, class P>
+class EffectRelay;
 
 // The runtime finds this overload by its argument. An exception fails the attempt instead of the
 // actor: the retries would exceed its restart limit on one host after the other.
 template <class A, class M>
 void call_handler(actor::Cell& cell, actor::Asked<Effect<M>>& asked) {
+  constexpr bool forwards =
+      remote::is_instance<A, actor::Pool> || remote::is_instance<A, EffectRelay>;
+  if (!forwards && asked.message.token) {
+    const Result<void> started = asked.message.token->start();
+    if (!started) return asked.responder.fail(started.error());
+  }
   std::string reason = "the effect's actor threw an exception";
   try {
     return actor::call_handler<A, Effect<M>>(cell, asked);
@@ -72,18 +90,11 @@ struct StoredName<EffectFailed<M>> {
   [[nodiscard]] static std::string get() { return "EffectFailed<" + StoredName<M>::get() + ">"; }
 };
 
-// Names the actor, local or remote, that carries out the effects of type M for all entities on this
-// node. Call it on every host, before host(). A later call replaces the actor.
-// Possible errors: failed_precondition (no use_store()), invalid_argument (the ref or an option),
-// already_exists (another effect differs only in its namespace).
 template <class M, class P>
-Result<void> run_effects(remote::Node& node, actor::Ref<P> actor,
-                         const EffectOptions& options = {}) {
-  static_assert(actor::AcceptedBy<Effect<M>, P>, "the actor must list Effect<M> as a message");
+[[nodiscard]] auto sender_to(const actor::Ref<P>& actor) {
   using Reply = typename Effect<M>::Reply;
-  if (!actor) return fail(Code::invalid_argument, "the ref of the effect's actor is empty");
-  const auto start = [actor](const EffectAttempt& attempt, actor::Responder<Message>&& responder) {
-    Effect<M> effect{M(), attempt.idempotency_key, attempt.entity, attempt.number};
+  return [actor](const EffectAttempt& attempt, actor::Responder<Message>&& responder) {
+    Effect<M> effect{M(), attempt.idempotency_key, attempt.entity, attempt.number, attempt.token};
     const std::string why = read_stored(attempt.payload, effect.request, schema_of<M>());
     if (!why.empty()) return responder.fail({Code::failed_precondition, why.c_str()});
     auto answer = [to = std::move(responder)](Result<Reply>&& reply) mutable {
@@ -96,7 +107,18 @@ Result<void> run_effects(remote::Node& node, actor::Ref<P> actor,
     };
     actor.ask_from_outside(std::move(effect), std::move(answer));
   };
-  return add_runner(node, {message_type<M>(), options, start});
+}
+
+// Names the actor, local or remote, that carries out the effects of type M for all entities on this
+// node. Call it on every host, before host(). A later call replaces the actor.
+// Possible errors: failed_precondition (no use_store()), invalid_argument (the ref or an option),
+// already_exists (another effect differs only in its namespace).
+template <class M, class P>
+Result<void> run_effects(remote::Node& node, actor::Ref<P> actor,
+                         const EffectOptions& options = {}) {
+  static_assert(actor::AcceptedBy<Effect<M>, P>, "the actor must list Effect<M> as a message");
+  if (!actor) return fail(Code::invalid_argument, "the ref of the effect's actor is empty");
+  return add_runner(node, {message_type<M>(), options, sender_to<M>(actor), !actor.remote()});
 }
 
 // Looks the actor up for each attempt, because a remote ref ends with its process.
@@ -112,6 +134,7 @@ class EffectRelay final : public actor::Actor<EffectRelay<M, P>, Effect<M>> {
     const auto to = std::make_shared<Responder>(std::move(responder));
     auto send = [effect = std::move(effect), to](EffectRelay&, Result<actor::Ref<P>>&& found,
                                                  Ctx&) mutable {
+      if (found && !found->remote()) effect.token->report_queued();
       const Result<void> sent = found.and_then(
           [&](const actor::Ref<P>& actor) { return actor.request(effect, std::move(*to)); });
       if (!sent) to->fail(sent.error());
@@ -138,7 +161,7 @@ Result<void> run_effects(remote::Node& node, const std::string& name,
   const auto relay = system->spawn<EffectRelay<M, P>>(
       {.mailbox_capacity = durable_mailbox_capacity}, std::ref(node), name, options.timeout / 2);
   if (!relay) return tl::unexpected(relay.error());
-  return run_effects<M>(node, *relay, options);
+  return add_runner(node, {message_type<M>(), options, sender_to<M>(*relay)});
 }
 
 }  // namespace aspen::durable

@@ -1,10 +1,22 @@
 #include "node/actors/durable/effect_queue.h"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
+
+#include "node/actors/durable/mutants.h"
 
 namespace aspen::durable {
 
 namespace {
+
+constexpr Duration rejection_pause = std::chrono::milliseconds(250);
+
+bool is_rejection(Code code) {
+  return (code == Code::overloaded || code == Code::deadline_before_send ||
+          code == Code::cancelled) &&
+         !mutant_active(Mutant::rejection_counts);
+}
 
 std::size_t count_of(const std::map<std::string, std::size_t>& counts, const std::string& key) {
   const auto found = counts.find(key);
@@ -17,46 +29,128 @@ void count_down(std::map<std::string, std::size_t>& counts, const std::string& k
 
 }  // namespace
 
-void EffectQueue::push(Item item) {
-  ++waiting_of_[item.effect.mail.to];
-  waiting_.push_back(std::move(item));
+EffectQueue::~EffectQueue() {
+  while (!attempts_.empty()) static_cast<void>(remove(attempts_.begin()->first));
 }
 
-std::optional<EffectQueue::Item> EffectQueue::pop() {
-  if (running_.size() >= options_.concurrency) return std::nullopt;
+void EffectQueue::push(Delivery effect) {
+  ++waiting_of_[effect.mail.to];
+  waiting_.push_back(std::move(effect));
+}
+
+std::optional<Delivery> EffectQueue::pop(Instant now) {
+  if (attempts_.size() >= options_.concurrency) return std::nullopt;
+  // After a rejection, the window grows by one with each answer, and with each pause.
+  if (window_ && attempts_.size() >= *window_) {
+    if (now < resume_at_) return std::nullopt;
+    window_ = attempts_.size() + 1;
+    resume_at_ = now + rejection_pause;
+  }
   for (auto at = waiting_.begin(); at != waiting_.end(); ++at) {
-    if (2 * count_of(running_of_, at->effect.mail.to) >= options_.concurrency) continue;
-    count_down(waiting_of_, at->effect.mail.to);
-    Item item = std::move(*at);
+    if (2 * count_of(attempts_of_, at->mail.to) >= options_.concurrency) continue;
+    count_down(waiting_of_, at->mail.to);
+    Delivery effect = std::move(*at);
     waiting_.erase(at);
-    return item;
+    return effect;
   }
   return std::nullopt;
 }
 
-void EffectQueue::started(std::uint64_t attempt, Item item, const EffectOptions& options,
-                          Instant now) {
+void EffectQueue::reserve(std::uint64_t attempt, Delivery effect, const EffectOptions& options) {
   options_ = options;
-  ++running_of_[item.effect.mail.to];
-  running_[attempt] = {std::move(item), now};
+  ++attempts_of_[effect.mail.to];
+  attempts_.emplace(attempt, Attempt{std::move(effect)});
 }
 
-std::optional<EffectQueue::Item> EffectQueue::answered(std::uint64_t attempt, Instant now) {
-  for (auto at = running_.upper_bound(attempt); at != running_.end(); ++at) at->second.since = now;
-  if (!running_.contains(attempt)) return std::nullopt;
-  return finish(attempt);
+Delivery* EffectQueue::find(std::uint64_t attempt) {
+  const auto found = attempts_.find(attempt);
+  return found == attempts_.end() ? nullptr : &found->second.effect;
 }
 
-std::optional<EffectQueue::Item> EffectQueue::expired(Instant now) {
-  if (running_.empty() || now - running_.begin()->second.since < options_.timeout)
+void EffectQueue::sent(std::uint64_t attempt, const AttemptToken& token, bool local, Instant now) {
+  local_ = local;
+  reports_starts_ |= local;
+  attempts_.at(attempt).token = token;
+  if (!reports_starts_ || mutant_active(Mutant::queue_time_counts)) {
+    attempts_.at(attempt).deadline = now + options_.timeout;
+  }
+}
+
+void EffectQueue::queued(std::uint64_t attempt, actor::Responder<void>&& watcher) {
+  attempts_.at(attempt).watchers.push_back(std::move(watcher));
+  if (std::exchange(reports_starts_, true) || mutant_active(Mutant::queue_time_counts)) return;
+  // A node decodes only the first message that waits for a full mailbox.
+  for (auto& [number, each] : attempts_) {
+    if (!each.started) each.deadline = Instant::never();
+  }
+}
+
+void EffectQueue::started(std::uint64_t attempt, Instant now) {
+  attempts_.at(attempt).started = now;
+  attempts_.at(attempt).deadline = now + options_.timeout;
+}
+
+std::optional<Delivery> EffectQueue::answered(std::uint64_t attempt, Code code, Instant now) {
+  const Attempt& own = attempts_.at(attempt);
+  const bool probe = code == Code::cancelled && own.token->cancelled();
+  const bool rejected = reports_starts_ && is_rejection(code);
+  if (!own.started && (probe || rejected)) {
+    ++waiting_of_[waiting_.emplace_front(remove(attempt).effect).mail.to];
+    if (!probe) window_ = attempts_.size();
+    resume_at_ = now + rejection_pause;
     return std::nullopt;
-  return finish(running_.begin()->first);
+  }
+  if (window_) ++*window_;
+  // The actor may have been replaced by an older release.
+  if (!own.started && own.watchers.empty() && !local_) reports_starts_ = false;
+  if (now <= (own.started ? *own.started + options_.timeout : own.deadline)) {
+    answered_in_time_ = std::max(answered_in_time_, attempt);
+  }
+  // Later attempts may have waited behind this one in a queue of the actor's own.
+  for (auto at = attempts_.upper_bound(attempt); at != attempts_.end(); ++at) {
+    at->second.deadline = std::max(at->second.deadline, now + options_.timeout);
+  }
+  return remove(attempt).effect;
 }
 
-EffectQueue::Item EffectQueue::finish(std::uint64_t attempt) {
-  Item item = std::move(running_.extract(attempt).mapped().item);
-  count_down(running_of_, item.effect.mail.to);
-  return item;
+std::vector<Delivery> EffectQueue::expired(Instant now) {
+  std::vector<Delivery> effects;
+  for (auto at = attempts_.begin(); at != attempts_.end();) {
+    const auto& [number, attempt] = *at++;
+    if (now < attempt.deadline) continue;
+    const bool last = attempt.effect.mail.failures.value_or(0) + 1 >= options_.retry.attempts;
+    if (!last && number > answered_in_time_ && !mutant_active(Mutant::unlimited_retries)) {
+      if (now < retry_at_) continue;
+      retry_at_ = now + options_.timeout;
+    }
+    effects.push_back(remove(number).effect);
+  }
+  return effects;
+}
+
+EffectQueue::Removed EffectQueue::remove(std::uint64_t attempt) {
+  Attempt over = std::move(attempts_.extract(attempt).mapped());
+  if (over.token) over.token->cancel();
+  for (actor::Responder<void>& watcher : over.watchers) watcher.reply();
+  count_down(attempts_of_, over.effect.mail.to);
+  if (over.deadline == Instant::never()) return {std::move(over.effect)};
+  return {std::move(over.effect), over.deadline};
+}
+
+std::vector<EffectQueue::Removed> EffectQueue::remove_if(const Filter& matches) {
+  std::vector<Removed> removed;
+  for (auto at = attempts_.begin(); at != attempts_.end();) {
+    const auto& [number, attempt] = *at++;
+    if (matches(attempt.effect, attempt.deadline != Instant::never()))
+      removed.push_back(remove(number));
+  }
+  waiting_.remove_if([&](Delivery& effect) {
+    if (!matches(effect, false)) return false;
+    count_down(waiting_of_, effect.mail.to);
+    removed.push_back({std::move(effect)});
+    return true;
+  });
+  return removed;
 }
 
 std::size_t EffectQueue::waiting(const std::string& entity) const {

@@ -52,12 +52,14 @@ void Host::batch_end(Ctx& context) {
   renew(context);
   run_handlers(context);
   read_inboxes(context);
+  if (session_.rebalance || leaving_) hand_over_effects(context);
+  if (session_.rebalance && session_.recordings == 0) rebalance(context);
   start_effects(context);
   load(context);
   commit(context);
-  if (session_.rebalance) rebalance(context);
   passivate(context.now());
-  if (leaving_ && session_.lease != 0 && session_.idle.size() == session_.entities.size()) {
+  if (leaving_ && session_.lease != 0 && session_.recordings == 0 &&
+      session_.idle.size() == session_.entities.size()) {
     end_session(context);
   }
 }
@@ -65,7 +67,9 @@ void Host::batch_end(Ctx& context) {
 void Host::on(Tick, Ctx& context) {
   join(context);
   watch_inboxes(context);
-  expire_effects(context.now());
+  ticked_at_ = context.now();
+  expire_effects(ticked_at_);
+  requeue_late_successes(context);
   for (Lane& lane : session_.lanes) {
     if (!lane.batch.empty() && !lane.in_flight) send_commit(lane, context);
   }

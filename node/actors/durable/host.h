@@ -14,7 +14,9 @@
 // that lacks one of the host's commits, and its entities' records, which fails after a prefix
 // restore or a manual edit.
 //
-// Mail (host_inbox.cc): it reads what its Inbox asks for, and starts the attempts of effects.
+// Mail (host_inbox.cc): it reads what its Inbox asks for.
+//
+// Effects (host_effects.cc):   waiting -> marked in the store -> sent -> started -> result
 //
 // Bounds: options.h.
 #pragma once
@@ -27,6 +29,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -35,6 +38,7 @@
 
 #include "node/actors/durable/activation.h"
 #include "node/actors/durable/effect_queue.h"
+#include "node/actors/durable/late_effects.h"
 #include "node/actors/durable/layout.h"
 #include "node/actors/durable/setup.h"
 #include "node/actors/runtime/actor.h"
@@ -59,12 +63,12 @@ struct GetHostMetrics {
   using Reply = HostMetrics;
 };
 struct EffectAnswered {
-  std::string name;
+  std::string idempotency_key;
   std::uint64_t attempt = 0;
   Result<Message> result;
 };
-using HostProtocol =
-    actor::Protocol<Call, ViewChanged, Leave, Tick, Resume, GetHostMetrics, EffectAnswered>;
+using HostProtocol = actor::Protocol<Call, ViewChanged, Leave, Tick, Resume, GetHostMetrics,
+                                     EffectAnswered, AttemptQueued, AttemptStarted>;
 using HostRef = actor::Ref<HostProtocol>;
 
 // From a host to the router of its node.
@@ -90,11 +94,15 @@ class Host final : public actor::Actor<Host, HostProtocol> {
   void on(Resume) { resume_.reset(); }  // batch_end() runs the next slice
   [[nodiscard]] HostMetrics on(GetHostMetrics) const;
   void on(EffectAnswered&& answer, Ctx& context);
+  void on(AttemptQueued queued, actor::Responder<void>&& watcher, Ctx& context);
+  void on(AttemptStarted started, Ctx& context);
 
  private:
   static constexpr std::size_t lane_count = 8;
   // Of a transaction, besides those on the lanes.
   static constexpr std::size_t conditions_max = limits::txn_operations_max - lane_count;
+  // With so many uncommitted results, no further effect starts.
+  static constexpr std::size_t results_max = 4096;
 
   struct Asked {
     Call call;
@@ -174,6 +182,7 @@ class Host final : public actor::Actor<Host, HostProtocol> {
     bool watching = false;
     Inbox inbox;
     std::map<std::string, EffectQueue> effects;
+    std::size_t recordings = 0;  // transactions in flight that mark or unmark attempts
     // By the effect's key, until they are committed: a refused commit repeats no attempt.
     std::map<std::string, Result<Message>> results;
   };
@@ -230,10 +239,26 @@ class Host final : public actor::Actor<Host, HostProtocol> {
   [[nodiscard]] bool may_read(const Inbox::ScanId& scan) const;
   void take(Delivery&& delivery);
   void deliver(Entity& entity, Delivery& delivery);
+
+  // ---- host_effects.cc
+  void take_effect(Delivery&& effect);
+  // These two move the effect to its entity.
+  bool finish_if_known(Delivery& effect);
+  void finish_effect(Delivery& effect, const Result<Message>& result);
   void start_effects(const Ctx& context);
-  void start_effect(EffectQueue& queue, EffectQueue::Item&& item, const Ctx& context);
-  void finish_effect(EffectQueue::Item&& item, const Result<Message>& result);
+  void guard_effect(const Delivery& effect, store::Txn& txn) const;
+  void record_attempts(EffectQueue& queue, const std::vector<std::uint64_t>& attempts, bool mark,
+                       const Ctx& context);
+  void send_attempt(EffectQueue& queue, std::uint64_t attempt, const Ctx& context);
+  [[nodiscard]] EffectQueue* queue_of(std::uint64_t attempt);
   void expire_effects(Instant now);
+  void requeue_late_successes(const Ctx& context);
+  void put_back(EffectQueue::Removed&& removed);
+  void withdraw_effects(const EffectQueue::Filter& matches);
+  void withdraw_effect(const std::string& idempotency_key);
+  void withdraw_deleted_effects(const store::Changes& changes);
+  void hand_over_effects(const Ctx& context);
+  void unmark(EffectQueue::Removed&& removed, const Ctx& context);
   void start_uncommitted_effects(const store::Txn& txn) const;
 
   Setup setup_;
@@ -244,6 +269,9 @@ class Host final : public actor::Actor<Host, HostProtocol> {
   Session session_{setup_.layout};
   std::map<std::string, Tombstone> tombstones_;
   Instant sweep_at_;
+  Instant ticked_at_;
+  LateEffects late_;
+  std::set<std::string> to_requeue_;  // idempotency keys
   bool leaving_ = false;
   std::vector<actor::Responder<void>> leavers_;
   Error trouble_;

@@ -225,6 +225,11 @@ void Host::complete(Entity& entity) {
     session_.inbox.consumed(place);
     session_.results.erase(place);
   }
+  for (const auto& [key, place] : entity.changes.failed_effects) {
+    if (late_.find(key) == nullptr) continue;
+    late_[key].place = place;
+    to_requeue_.insert(key);
+  }
   for (const DeadLetter& failure : entity.changes.failures) announce(failure);
   entity.changes = {};
 }

@@ -30,6 +30,10 @@ void Host::on(Call&& call, actor::Responder<std::string>&& responder, Ctx&) {
   if (!session_.shards[shard_of(call.key)].open()) {
     return responder.fail({Code::not_leader, "the entity is moving to another host"});
   }
+  if (call.message.kind == withdraw_kind) {
+    withdraw_effect(call.message.payload);
+    return responder.reply({});
+  }
   const std::string key = call.key;
   enqueue(key, Asked{std::move(call), std::move(responder)});
 }

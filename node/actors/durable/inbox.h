@@ -72,6 +72,10 @@ class Inbox {
   [[nodiscard]] Found on_read(const Read& read, const Result<store::TxnResult>& result,
                               WallTime now, const Filter& allowed);
 
+  [[nodiscard]] bool holds_effect(const std::string& place) const {
+    const auto found = taken_.find(place);
+    return found != taken_.end() && found->second.scan.kind == MailKind::effect;
+  }
   // Its deletion is committed.
   void consumed(const std::string& place);
   // It stays in the store, and waits with its entity's later posts, or effects of its type.

@@ -24,6 +24,13 @@ MailKind mail_kind(const Mail& mail) noexcept {
   return mail.reminder ? MailKind::reminder : MailKind::post;
 }
 
+std::optional<Signature> cancelled_signature(const Mail& mail) {
+  if (!mail.signature || !mail.signature->name.starts_with(cancelled_prefix)) return std::nullopt;
+  Signature original = *mail.signature;
+  original.name.erase(0, cancelled_prefix.size());
+  return original;
+}
+
 std::string encode(const Record& record) {
   return remote::encoded(record, nullptr, remote::Format::named);
 }
@@ -119,6 +126,19 @@ std::string Layout::mail(Slot slot, std::int64_t stamp, const std::string& id) c
   return inbox(slot) + "/" + hex(static_cast<std::uint64_t>(stamp)) + "/" + id;
 }
 
+store::Txn Layout::requeue(const store::KeyValue& from, const Mail& message, WallTime now) const {
+  const Mail fresh{.to = message.to,
+                   .kind = message.kind,
+                   .payload = message.payload,
+                   .signature = message.signature,
+                   .effect = message.effect};
+  // The suffix keeps the two keys apart if their stamps are equal.
+  const std::string place = mail({shard_of(fresh.to), {}, fresh.effect.has_value()}, now.ns,
+                                 from.key.substr(from.key.rfind('/') + 1) + "r");
+  return {{{from.key, store::Compare::Target::create_revision, from.create_revision}},
+          {store::Delete{from.key}, store::Put{place, encode(fresh)}}};
+}
+
 View Layout::view_of(const store::Range& control) const {
   View view;
   view.revision = control.revision;
@@ -167,7 +187,8 @@ DeadLetter Layout::dead_letter(const std::string& id, const Mail& mail) const {
           death.reason,
           mail.failures.value_or(0),
           death.at,
-          mail.effect};
+          mail.effect,
+          encode(mail)};
 }
 
 }  // namespace aspen::durable

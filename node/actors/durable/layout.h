@@ -74,8 +74,13 @@ struct Mail {
   std::optional<std::string> effect = {};  // its idempotency key
   std::optional<std::uint32_t> failures = {};
   std::optional<Death> death = {};
+  std::optional<HostId> attempted_by = {};  // the host that has an attempt of the effect in flight
 };
 [[nodiscard]] MailKind mail_kind(const Mail& mail) noexcept;
+// A cancelled effect waits under this prefix of its name until its entity is told. Release 0.4
+// finds no actor for that name, so it does not run it.
+inline constexpr std::string_view cancelled_prefix = "cancelled ";
+[[nodiscard]] std::optional<Signature> cancelled_signature(const Mail& mail);
 
 // Whose entities these are.
 struct Application {
@@ -146,6 +151,9 @@ class Layout {
   [[nodiscard]] std::string inbox(Slot slot) const;
   [[nodiscard]] store::Get queue(std::size_t shard, MailKind kind) const;
   [[nodiscard]] std::string mail(Slot slot, std::int64_t stamp, const std::string& id) const;
+  // Replaces `from`, if it still exists, with the mail as due at once and without failures.
+  [[nodiscard]] store::Txn requeue(const store::KeyValue& from, const Mail& message,
+                                   WallTime now) const;
 
   // Keys that someone else has put there are skipped, or give nothing.
   [[nodiscard]] View view_of(const store::Range& control) const;

@@ -24,7 +24,7 @@ struct RetryPolicy {
 
 struct EffectOptions {
   RetryPolicy retry = {};
-  Duration timeout = std::chrono::seconds(30);  // of an attempt
+  Duration timeout = std::chrono::seconds(30);  // from the start of the handler
   std::size_t concurrency = 64;                 // attempts in flight, for each type of entity
 };
 
@@ -42,6 +42,7 @@ struct DeadLetter {
   std::uint32_t attempts = 0;
   WallTime at;
   std::optional<std::string> idempotency_key = {};  // of an effect
+  std::optional<std::string> body = {};             // the whole message, for message_as<M>()
 };
 
 struct DurableOptions {

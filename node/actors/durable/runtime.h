@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "node/actors/durable/admin.h"
+#include "node/actors/durable/attempt_token.h"
 #include "node/actors/durable/message.h"
 #include "node/actors/durable/options.h"
 #include "node/actors/remote/node.h"
@@ -66,11 +67,13 @@ struct EffectAttempt {
   std::string idempotency_key;
   std::string entity;
   std::uint32_t number = 0;
+  std::optional<AttemptToken> token = {};
 };
 struct EffectRunner {
   MessageType type;
   EffectOptions options;
   std::function<void(const EffectAttempt&, actor::Responder<Message>&&)> start;
+  bool local = false;  // the actor is in this process
 };
 
 struct Behavior {

@@ -1,7 +1,7 @@
 get_target_property(durable_mutants aspen_durable ASPEN_MUTANTS)
 aspen_test(durable_test LABEL sim DEPS aspen_durable
-           SOURCES admin_test.cc bank_test.cc effect_test.cc entity_test.cc host_test.cc
-                   inbox_test.cc mail_test.cc public_header_test.cc receipts_test.cc
+           SOURCES admin_test.cc bank_load_test.cc bank_test.cc effect_test.cc entity_test.cc
+                   host_test.cc inbox_test.cc mail_test.cc public_header_test.cc receipts_test.cc
                    released_test.cc ${durable_mutants})
 aspen_test(durable_schema_test LABEL sim DEPS aspen_durable SOURCES schema_test.cc shapes_test.cc)
 aspen_python_test(durable_diagnostics_test LABEL unit EXTENDED SCRIPT diagnostics_test.py)

@@ -1,4 +1,5 @@
 // Effects: retries, results, dead letters and concurrency.
+#include "node/actors/runtime/pool.h"
 #include "tests/actors/durable/scripted.h"
 
 namespace aspen::durable::test {
@@ -52,6 +53,23 @@ class EffectTest : public ScriptedTest {
       EXPECT_EQ(code_of(run_effects<sms::Notify>(node.node(), cashier)), Code::already_exists);
     };
   }
+  // One worker, on the host's node.
+  void start_with_pool(const EffectOptions& effects) {
+    before_host = [this, effects](remote::SimNode& node) {
+      const auto pool = node.system().spawn<actor::Pool<Cashier>>(
+          {}, actor::PoolOptions{.workers = 1},
+          [this] { return std::make_unique<Cashier>(service); });
+      must(run_effects<Charge>(node.node(), pool.value(), effects));
+    };
+    service.hangs = true;
+    start();
+  }
+  void answer_first() {
+    service.hangs = false;
+    service.unanswered->front().reply(Do{"$"});
+    nodes.run_for(2s);
+  }
+  std::vector<PendingEffect> pending() { return manage(ListEffects{}).value().items; }
   Service service;
 };
 
@@ -99,6 +117,8 @@ TEST_F(EffectTest, EndsAsADeadLetterOfWhichTheEntityIsTold) {
   const DeadLetter letter = dead_letters().at(0);
   EXPECT_EQ(letter.kind, MailKind::effect);
   EXPECT_EQ(letter.text, "Charge(7)");
+  EXPECT_EQ(message_as<Charge>(letter).value().cents, 7);
+  EXPECT_EQ(code_of(message_as<Do>(letter)), Code::invalid_argument);
   EXPECT_EQ(letter.idempotency_key, service.attempts[0].second.idempotency_key);
   service.failures = 0;
   must(manage(RetryDeadLetter{letter.id}));
@@ -203,6 +223,134 @@ TEST_F(EffectTest, EffectsThatHangDelayNoOtherEntityOrType) {
   nodes.run_for(20s);
   EXPECT_EQ(service.attempts.size(), 3009U);
   EXPECT_EQ(text("k"), std::string(1500, '$'));
+}
+
+TEST_F(EffectTest, ASlowSuccessIsNotFollowedByItsRetry) {
+  start_with_pool({.timeout = 1s});
+  run("k", "pay");
+  nodes.run_for(1min);
+  answer_first();
+  EXPECT_EQ(text("k"), "$");
+  EXPECT_EQ(service.attempts.size(), 1U);
+}
+
+TEST_F(EffectTest, ALateSuccessEndsTheBackoff) {
+  start_with_pool({{2, 1h, 1h}, 1s});
+  run("k", "pay");
+  nodes.run_for(5s);
+  EXPECT_EQ(pending().at(0).failed_attempts, 1U);
+  EXPECT_GT(pending().at(0).retry_at.value(), nodes.world().wall() + 29min);
+  answer_first();
+  EXPECT_EQ(text("k"), "$");
+}
+
+TEST_F(EffectTest, ALateSuccessResolvesItsDeadLetterAndWaitingCostsNoAttempt) {
+  start_with_pool({{1}, 1s});
+  run("k", "pay");
+  run("next", "pay");
+  nodes.run_for(1min);
+  EXPECT_EQ(dead_letters().size(), 1U);
+  answer_first();
+  EXPECT_EQ(text("k"), "7: the effect's actor did not answer in time$");
+  EXPECT_EQ(text("next"), "$");
+  EXPECT_EQ(service.attempts.size(), 2U);
+  EXPECT_TRUE(dead_letters().empty());
+}
+
+TEST_F(EffectTest, ACancelledEffectDoesNotStartButARunningOneMaySucceed) {
+  start_with_pool({});
+  for (const char* key : {"running", "queued", "silent"}) run(key, "pay"), nodes.run_for(1s);
+  for (const PendingEffect& each : pending()) {
+    const CancelEffect cancel{each.entity, each.idempotency_key, each.entity != "silent"};
+    must(manage(cancel));
+    EXPECT_EQ(code_of(manage(cancel)), Code::not_found);
+  }
+  nodes.run_for(1s);
+  answer_first();
+  EXPECT_EQ(text("running"), "$");
+  EXPECT_EQ(text("queued"), "7: the effect was cancelled");
+  EXPECT_EQ(text("silent"), "");
+  EXPECT_EQ(service.attempts.size(), 1U);
+  EXPECT_EQ(stored("inbox/"), 0);
+}
+
+TEST_F(EffectTest, AnEffectThatARestoreHasUndoneDoesNotStart) {
+  start_with_pool({});
+  run("k", "pay");
+  nodes.run_for(1s);
+  const Backup backup(store);
+  run("undone", "pay");
+  nodes.run_for(1s);
+  backup.restore_prefix(store, nodes.world().now());
+  nodes.run_for(3s);
+  answer_first();
+  EXPECT_EQ(service.attempts.size(), 1U);
+}
+
+TEST_F(EffectTest, PagesListEachPendingEffectOnceAmongReminders) {
+  script("wait", [](auto&, Ctx& context) { context.remind("later", 1h, Do{}); });
+  start_with_pool({});
+  for (int i = 0; i < 100; ++i) run(std::to_string(i), "wait"), post(std::to_string(i), "pay", 3);
+  nodes.run_for(1s);
+  std::set<std::string> keys;
+  for (std::optional<std::string> from = ""; from;) {
+    const Page<PendingEffect> page = manage(ListEffects{*from, 7}).value();
+    EXPECT_LE(page.items.size(), 7U);
+    for (const PendingEffect& each : page.items)
+      EXPECT_TRUE(keys.insert(each.idempotency_key).second);
+    from = page.next;
+  }
+  EXPECT_EQ(keys.size(), 300U);
+}
+
+TEST_F(EffectTest, ACrashCountsAsAnAttemptAndAnOrderlyStopDoesNot) {
+  service.hangs = true;
+  start();
+  run("k", "pay");
+  nodes.run_for(1s);
+  nodes["a"].stop();
+  for (std::uint32_t attempt = 1; attempt <= 4; ++attempt) {
+    nodes.restart("a");
+    nodes.run_for(9s);
+    EXPECT_EQ(service.attempts.back().second.attempt, attempt);
+  }
+  nodes.restart("a");
+  nodes.run_for(9s);
+  EXPECT_EQ(text("k"), "7: the host failed during the attempt");
+}
+
+namespace provider {
+struct Charge {
+  using Reply = Do;
+  int cents = 0;
+};
+// As release 0.4 declares it.
+template <class M>
+struct Effect {
+  using Reply = Do;
+  M request;
+  std::string idempotency_key;
+  std::string entity;
+  std::uint32_t attempt = 1;
+};
+struct Gateway : actor::Actor<Gateway, Effect<Charge>> {
+  void on(const Effect<Charge>& effect, actor::Responder<Do>&& to, actor::Context<Gateway>&) {
+    effect.attempt == 1 ? void(unanswered = std::move(to)) : to.reply(Do{"$"});
+  }
+  actor::Responder<Do> unanswered;
+};
+}  // namespace provider
+
+TEST_F(EffectTest, ARemoteActorMayLackTheTokenAndUseAnotherNamespace) {
+  before_host = [](remote::SimNode& node) {
+    must(run_effects<Charge, actor::ProtocolOf<Cashier>>(node.node(), "gateway"));
+  };
+  start();
+  remote::SimNode& worker = nodes.add("worker");
+  must(worker.node().expose("gateway", worker.system().spawn<provider::Gateway>().value()));
+  run("k", "pay");
+  nodes.run_for(35s);
+  EXPECT_EQ(text("k"), "$");
 }
 
 }  // namespace

@@ -162,9 +162,9 @@ TEST_F(ScriptedTest, AnyNumberOfComputedErrorTextsArrive) {
 
 TEST_F(ScriptedTest, ASimulatedNodeLogsThatItsRootGaveUp) {
   struct Broken : actor::Actor<Broken> {
-    Broken() { std::vector<int>().at(0); }
+    Broken() { static_cast<void>(std::vector<int>().at(0)); }
   };
-  must(nodes.add("a").system().spawn<Broken>());
+  ASSERT_TRUE(nodes.add("a").system().spawn<Broken>());
   nodes.run_for(10s);
   EXPECT_EQ(logged("is being restarted"), 5);
   EXPECT_EQ(logged("the actor system has terminated"), 1);

@@ -158,6 +158,7 @@ void Host::spawn() {
   Process& p = *process_;
   actor::SystemOptions options;
   options.seed = entropy_.u64();
+  options.on_failure = [](const actor::FailureNote&) {};  // injected faults cause many
   options.on_give_up = [this](const Error& error) {
     world_.coverage().hit(Site::ended_by_supervision);
     end_itself(error);

@@ -14,6 +14,8 @@ using durable::Effect;
 using durable::EffectFailed;
 using durable::EffectOptions;
 using durable::EntityRef;
+using durable::message_as;
+using durable::PendingEffect;
 using durable::RetryPolicy;
 using durable::run_effects;
 using durable::use_store;
