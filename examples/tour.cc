@@ -1,6 +1,6 @@
 // A tour of the concepts in Aspen's docs/actors/, run in a simulated system.
-#include <aspen/ask_many.h>
-#include <aspen/output.h>
+#include <aspen/scatter_gather.h>
+#include <aspen/topic.h>
 #include <aspen/sim_system.h>
 
 #include <algorithm>
@@ -34,7 +34,7 @@ struct Station : aspen::Actor<Station, Warmest> {
     for (int degrees : {19, 24, 20}) sensors.push_back(context.spawn<Sensor>({}, degrees));
   }
   void on(Warmest, aspen::Responder<int> to, Context<Station>& context) {
-    aspen::asking(context, sensors)
+    aspen::scatter_gather(context, sensors)
         .all(Degrees{}, 1s,
              [to = std::move(to)](Station&, aspen::Gathered<int>&& result, auto&) mutable {
                int warmest = 0;
@@ -77,10 +77,10 @@ struct Supervisor : aspen::Actor<Supervisor> {
   }
 };
 
-void print_failure(const aspen::FailureNote& note) {
+void print_failure(const aspen::FailureEvent& note) {
   const std::string who = note.name.empty() ? std::string(note.type) : note.name;
   std::printf("%s: %s, %s\n", who.c_str(), note.error.what,
-              note.remedy == aspen::Remedy::restart ? "restarted" : "escalated");
+              note.directive() == aspen::Directive::restart ? "restarted" : "escalated");
 }
 
 // ---- backpressure
@@ -103,7 +103,7 @@ struct Author : aspen::Actor<Author, Write> {
   void write(Context<Author>& context) {
     while (next <= 1000 && printer.tell(Line{next})) ++next;
     if (next > 1000) return;
-    context.when_room(printer, 10s, [](Author& self, Result<void>&&, Context<Author>& own) {
+    context.wait_for_capacity(printer, 10s, [](Author& self, Result<void>&&, Context<Author>& own) {
       self.write(own);
     });
   }
@@ -114,24 +114,24 @@ struct Author : aspen::Actor<Author, Write> {
 // ---- publish-subscribe
 
 struct Price { int cents; };
-struct Follow { aspen::Follower<Price> follower; };
+struct Subscribe { aspen::Subscriber<Price> subscriber; };
 
 struct Close {};
 
-struct Market : aspen::Actor<Market, Follow, Price, Close> {
-  aspen::Output<Price> prices;
-  void on(Follow follow) { prices.add(std::move(follow.follower)); }
-  void on(Price price, Context<Market>& context) { prices.send(price, context); }
+struct Market : aspen::Actor<Market, Subscribe, Price, Close> {
+  aspen::Topic<Price> prices;
+  void on(Subscribe request) { prices.subscribe(std::move(request.subscriber)); }
+  void on(Price price, Context<Market>& context) { prices.publish(price, context); }
   void on(Close, Context<Market>& context) { context.stop(); }
 };
 
 struct Trader : aspen::Actor<Trader, Price, aspen::Missed> {
   explicit Trader(RefTo<Market> watched) : market(watched) {}
-  void pre_start(Context<Trader>& context) { market.tell(Follow{context.self()}); }
+  void pre_start(Context<Trader>& context) { market.tell(Subscribe{context.self()}); }
   void on(Price price) { std::printf("%d cents\n", price.cents); }
   void on(aspen::Missed missed, Context<Trader>& context) {
     if (missed.count > 0) std::printf("missed %d\n", static_cast<int>(missed.count));
-    if (missed.over) market.tell(Follow{context.self()});
+    if (missed.closed()) market.tell(Subscribe{context.self()});
   }
   RefTo<Market> market;
 };

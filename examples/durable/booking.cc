@@ -130,7 +130,11 @@ int main(int argc, char** argv) {
       checked(aspen::TcpNode::start({.name = name,
                                      .address = serves ? words[1] : "",
                                      .secret = setting("BOOKING_SECRET"),
-                                     .peers = list_setting("BOOKING_PEERS")}));
+                                     .peers = list_setting("BOOKING_PEERS"),
+                                     .system = {.on_give_up = [](const aspen::Error& error) {
+                                       std::cerr << "booking: " << error.what << "\n";
+                                       std::_Exit(1);
+                                     }}}));
   connect(*node);
   if (!serves) {
     checked(node->proxy<Order>("orders"));

@@ -24,10 +24,10 @@ const std::string secret = "the shared secret of both nodes";
 // Runs in the child until the connection closes.
 void serve() {
   std::counting_semaphore<> over(0);
-  const auto node = aspen::TcpNode::start({.name = "child", .secret = secret, .others = {
+  const auto node = aspen::TcpNode::start({.name = "child", .secret = secret, .node = {
       .on_event = [&over](const aspen::NodeEvent& event) {
         using Of = aspen::NodeEvent::Kind;
-        if (event.kind == Of::cut || event.kind == Of::refused) over.release();
+        if (event.kind == Of::disconnected || event.kind == Of::refused) over.release();
       }}}).value();
   node->expose("counter", node->system().spawn<Counter>().value());
   node->accept(aspen::take_standard_streams());

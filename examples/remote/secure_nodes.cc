@@ -31,7 +31,7 @@ struct Observer : aspen::Actor<Observer, NodeEvent, Lost> {
     context.watch(counter, Lost{});
   }
   void on(const NodeEvent& event) {
-    if (event.kind == NodeEvent::Kind::gone) std::fprintf(stderr, "gone: %s\n", event.node.c_str());
+    if (event.kind == NodeEvent::Kind::down) std::fprintf(stderr, "gone: %s\n", event.node.c_str());
   }
   void on(Lost lost) {
     if (lost.reason == aspen::EndReason::unreachable) std::fputs("it may still run\n", stderr);

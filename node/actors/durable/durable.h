@@ -129,6 +129,9 @@ class Addressee {
   std::string key_;
 };
 
+template <class E>
+using EntityPostRef = Addressee<E>;
+
 template <class Self, class... M>
 class Durable {
  public:

@@ -29,6 +29,7 @@ struct EffectOptions {
 };
 
 enum class MailKind : std::uint8_t { post, reminder, effect };
+using MessageKind = MailKind;
 
 // A message that was given up. It stays in the store until it is retried or dropped (admin.h).
 struct DeadLetter {

@@ -53,6 +53,7 @@ struct LinkTiming {
   Duration silence_max = std::chrono::milliseconds(1200);  // then the link is dead
   // A frame that has begun is whole by then, or its size is a lie that bytes keep alive.
   Duration frame_max = std::chrono::seconds(10);
+  friend bool operator==(const LinkTiming&, const LinkTiming&) = default;
 };
 
 struct LinkFigures {

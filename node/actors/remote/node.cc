@@ -78,7 +78,7 @@ Result<void> Node::start(actor::System& system, std::size_t worker) {
       system.spawn_from<Hub>({.name = "remote",
                               .mailbox_capacity = 65'536,
                               .worker = worker,
-                              .stop_deadline = options_.linger + grace,
+                              .stop_deadline = SaturatedDuration(options_.linger) + grace,
                               .drain_on_stop = true},
                              [deps, hub] { return std::make_unique<Hub>(deps, hub); });
   if (!started) return tl::unexpected<Error>(started.error());

@@ -34,6 +34,10 @@
 
 namespace aspen::remote {
 
+using DiscoveryMode = Meeting;
+using UndeliveredEvent = UndeliveredNote;
+
+// A union gives an option a second name.
 struct NodeOptions {
   std::string name;  // for people: in events, and to find `actor@name`
   // host:port at which other nodes reach this one. No two nodes have the same. Empty: none can, and
@@ -41,12 +45,18 @@ struct NodeOptions {
   std::string address = {};
   std::string listen_address = {};      // empty: the same
   std::vector<std::string> peers = {};  // addresses; one of a running cluster is enough
-  Meeting meeting = Meeting::transitive;
+  union {
+    Meeting meeting = Meeting::transitive;
+    DiscoveryMode discovery;
+  };
   // So many nodes are linked with each other. Of more, each is linked with some ten, and for a
   // while with those that its actors speak with. All nodes have to agree on it.
   std::size_t mesh_max = 64;
   // A node that is away for so long is given up: what waited for it is answered and reported.
-  Duration silence_max = std::chrono::seconds(10);
+  union {
+    Duration silence_max = std::chrono::seconds(10);
+    Duration failure_timeout;
+  };
   SessionLimits limits = {};
   // Both are called on the thread of the transport, and must not block. Without the second there
   // are lines in the log.

@@ -23,6 +23,9 @@ struct NodeEvent {
     cut,      // there is no link: messages wait for the next one
     gone,     // what waited was given up; its actors have left their groups
     refused,  // by either side; text says why
+    authenticated = proven,
+    disconnected = cut,
+    down = gone,
   };
   Kind kind = Kind::opened;
   std::string node;  // its name; empty if it is not known yet

@@ -54,6 +54,7 @@ struct SessionLimits {
   // What waits for one node, there or here, before senders are refused.
   std::size_t waiting_bytes_max = 16 * 1024 * 1024;
   std::size_t message_bytes_max = 16 * 1024 * 1024;
+  friend bool operator==(const SessionLimits&, const SessionLimits&) = default;
 };
 
 // Messages that were accepted and did not arrive, or may not have.

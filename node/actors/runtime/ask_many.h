@@ -128,5 +128,10 @@ template <class A, class P>
 [[nodiscard]] Asking<A, P> asking(const Context<A>& context, const std::vector<Ref<P>>& targets) {
   return {context, targets};
 }
+template <class A, class P>
+[[nodiscard]] Asking<A, P> scatter_gather(const Context<A>& context,
+                                          const std::vector<Ref<P>>& targets) {
+  return asking(context, targets);
+}
 
 }  // namespace aspen::actor

@@ -178,6 +178,11 @@ class Context {
   // on a node from which nobody tells); the continuation does not run then.
   template <class P, class F>
   Result<void> when_room(const Ref<P>& target, SaturatedDuration timeout, F continuation) const;
+  template <class P, class F>
+  Result<void> wait_for_capacity(const Ref<P>& target, SaturatedDuration timeout,
+                                 F continuation) const {
+    return when_room(target, timeout, std::move(continuation));
+  }
 
   // Delivers `message` to this actor after `delay`, or every `period` from now on. Keep the handle:
   // destroying it cancels. It must not outlive the actor. All timers of an instance end with it. If

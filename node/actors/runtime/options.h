@@ -22,7 +22,11 @@ enum class Together : std::uint8_t {
   one,    // that one alone
   all,    // all: each works with the state of the others
   later,  // and those that were started after it: they were made of it
+  one_for_one = one,
+  one_for_all = all,
+  rest_for_one = later,
 };
+using RestartStrategy = Together;
 
 // Whom a full mailbox or queue turns away. The sender of a message learns of it at once, that of a
 // request by its answer: overloaded.
@@ -30,10 +34,14 @@ enum class WhenFull : std::uint8_t {
   refuse_new,
   // Of the lowest priority that waits; a message of a still lower one is turned away itself.
   refuse_oldest,
+  reject_new = refuse_new,
+  drop_oldest = refuse_oldest,
 };
+using OverflowStrategy = WhenFull;
 
 // Where an actor lives, instead of the number of a worker.
 inline constexpr std::size_t home_of_parent = SIZE_MAX;
+inline constexpr std::size_t parent_thread = home_of_parent;
 inline constexpr std::size_t next_worker = SIZE_MAX - 1;  // each in turn
 // A thread that it shares with its children alone, unless they have a worker of their own: for an
 // actor that blocks. At most limits::workers_max threads, these and the workers, are alive.

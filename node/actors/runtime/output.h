@@ -38,6 +38,7 @@ inline constexpr std::size_t followers_max = 4096;
 struct Missed {
   std::uint64_t count = 0;  // messages that would have come before the next one
   bool over = false;        // the output has ended, and nothing follows
+  [[nodiscard]] bool closed() const noexcept { return over; }
 };
 
 struct FollowOptions {
@@ -122,6 +123,17 @@ class Output {
     for (const auto& line : lines_) {
       if (!line->take(message) && !line->awaits_room) go_on(line, context);
     }
+  }
+
+  Result<void> subscribe(Follower<M> subscriber) { return add(std::move(subscriber)); }
+  template <class P>
+  void unsubscribe(const Ref<P>& actor) {
+    remove(actor);
+  }
+  [[nodiscard]] std::size_t subscribers() const noexcept { return followers(); }
+  template <class A>
+  void publish(const M& message, Context<A>& context) {
+    send(message, context);
   }
 
  private:
@@ -215,5 +227,11 @@ class Output {
 
   std::vector<std::shared_ptr<Line>> lines_;
 };
+
+template <class M>
+using Topic = Output<M>;
+template <class M>
+using Subscriber = Follower<M>;
+using SubscribeOptions = FollowOptions;
 
 }  // namespace aspen::actor

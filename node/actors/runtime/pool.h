@@ -80,7 +80,7 @@ class Pool final : public Actor<Pool<W>, PoolProtocol<ProtocolOf<W>>> {
       : options_(options),
         make_(std::move(make)),
         worker_(std::move(worker)),
-        pace_(options.pace, std::max<std::size_t>(options.burst, 1)) {}
+        pace_(options.interval(), std::max<std::size_t>(options.burst, 1)) {}
 
   Result<void> pre_start(Own& context) noexcept {
     const Result<void> valid = validate(options_);
@@ -122,7 +122,7 @@ class Pool final : public Actor<Pool<W>, PoolProtocol<ProtocolOf<W>>> {
     if (tuned) {
       options_ = wanted.options;
       dispatch_->tune(options_);
-      pace_ = PoolPace(options_.pace, options_.burst);
+      pace_ = PoolPace(options_.interval(), options_.burst);
       shrink_now_and_then(context);
     }
     responder.reply(std::move(tuned));
@@ -208,6 +208,10 @@ class Pool final : public Actor<Pool<W>, PoolProtocol<ProtocolOf<W>>> {
     }
     if (options.burst == 0 || options.pace < Duration::zero()) {
       return fail(Code::invalid_argument, "burst must be at least 1 and pace must not be negative");
+    }
+    if (!options.has_valid_rate() || (options.rate_limit && options.pace != Duration::zero())) {
+      return fail(Code::invalid_argument,
+                  "rate_limit must be at least 0.000001 jobs per second, and excludes pace");
     }
     if (options.workers_max > limits::children_max || options.idle_time <= Duration::zero()) {
       return fail(Code::invalid_argument,

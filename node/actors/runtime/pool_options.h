@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "node/actors/runtime/options.h"
 #include "node/base/time.h"
@@ -18,6 +19,8 @@ enum class Routing : std::uint8_t {
   in_turn,   // one worker after the other, whether it is busy or not
   by_key,    // jobs of one key go to one worker, as long as the number of workers is the same
   sticky,  // jobs of a key go where others of that key are; if there are none, to any that is free
+  least_busy = any_free,
+  round_robin = in_turn,
 };
 
 struct PoolOptions {
@@ -38,6 +41,13 @@ struct PoolOptions {
   // once. Zero: without such a limit.
   Duration pace = Duration::zero();
   std::size_t burst = 1;
+  std::optional<double> rate_limit = {};  // jobs per second, in place of `pace`
+
+  [[nodiscard]] bool has_valid_rate() const noexcept { return rate_limit.value_or(1) >= 1e-6; }
+  [[nodiscard]] Duration interval() const noexcept {
+    if (!rate_limit || !has_valid_rate()) return SaturatedDuration(pace);
+    return Duration(static_cast<std::int64_t>(1e9 / *rate_limit));
+  }
 };
 
 // When the next job may begin: a value without a clock.

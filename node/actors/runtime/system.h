@@ -31,13 +31,16 @@ namespace aspen::actor {
 // A child failed, or ended although it is permanent. It is started again after `delay`, or its
 // supervisor fails with it.
 enum class Remedy : std::uint8_t { restart, escalate };
+using Directive = Remedy;
 struct FailureNote {
   std::string name;  // empty if unnamed
   std::string_view type;
   Error error;  // Code::ok: it stopped
   Remedy remedy = Remedy::restart;
   Duration delay{};
+  [[nodiscard]] Directive directive() const noexcept { return remedy; }
 };
+using FailureEvent = FailureNote;
 
 // Messages that an actor had not handled when it ended for good. Their senders were told that it
 // takes them, and hear nothing more; requests are answered shutting_down instead.
@@ -48,6 +51,7 @@ struct UnhandledNote {
   std::string_view message;  // its type
   std::uint64_t count = 0;
 };
+using UnhandledEvent = UnhandledNote;
 
 struct SystemOptions {
   std::size_t workers = 1;  // 1 to limits::workers_max

@@ -27,6 +27,7 @@ struct HangNote {
   std::string_view type;
   Duration time;  // since it was first seen
 };
+using HangEvent = HangNote;
 
 struct ThreadOptions {
   SystemOptions system = {};

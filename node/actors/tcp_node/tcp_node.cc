@@ -12,6 +12,17 @@ namespace {
 
 constexpr Duration actors_stop_deadline = std::chrono::seconds(2);
 
+void apply_node_options(const remote::NodeOptions& from, remote::NodeOptions& to) {
+  using Options = remote::NodeOptions;
+  const auto apply = [&, defaults = Options()](auto... member) {
+    ((from.*member != defaults.*member ? void(to.*member = from.*member) : void()), ...);
+  };
+  apply(&Options::listen_address, &Options::meeting, &Options::mesh_max, &Options::silence_max,
+        &Options::limits, &Options::timing, &Options::linger, &Options::format);
+  if (from.on_event) to.on_event = from.on_event;
+  if (from.on_undelivered) to.on_undelivered = from.on_undelivered;
+}
+
 remote::NodeOptions options_of(TcpNodeOptions& options) {
   options.others.name = std::move(options.name);
   options.others.address = std::move(options.address);
@@ -75,7 +86,7 @@ TcpNode::TcpNode(std::unique_ptr<tcp::TcpTransport> its_transport, TcpNodeOption
                    {},
                    {},
                    {},
-                   options.others.linger,
+                   SaturatedDuration(options.others.linger),
                    std::move(its_secure)},
       Node({links, authenticator, entropy, log, telemetry}, options_of(options)),
       system_(threads_of(options, *transport)) {}
@@ -86,6 +97,7 @@ TcpNode::~TcpNode() {
 }
 
 Result<std::unique_ptr<TcpNode>> TcpNode::start(TcpNodeOptions options) {
+  apply_node_options(options.node, options.others);
   const Result<void> secret = check_secret(options);
   if (!secret) return tl::unexpected<Error>(secret.error());
   Result<std::unique_ptr<tcp::TcpTransport>> transport = tcp::TcpTransport::create();

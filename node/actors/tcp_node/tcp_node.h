@@ -87,6 +87,7 @@ struct TcpNodeOptions {
   actor::SystemOptions system = {};
   TransportOption transport = {};  // mutual_tls(...) or quic_transport(...); by default plain TCP
   RactorOption ractor = {};        // ractor_protocol(...): the node also joins a ractor cluster
+  remote::NodeOptions node = {};   // the same as `others`; what is set here takes precedence
 };
 
 // Warnings and errors, on stderr.

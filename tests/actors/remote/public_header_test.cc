@@ -17,5 +17,12 @@ TEST(PublicHeader, TheOldNamespaceNamesTheSameClasses) {
   EXPECT_TRUE((std::is_same_v<adapter::TcpNodeOptions, TcpNodeOptions>));
 }
 
+TEST(PublicHeader, BothNamesOfAnOptionSetIt) {
+  NodeOptions options{
+      .name = "a", .discovery = DiscoveryMode::direct, .failure_timeout = Duration(7)};
+  EXPECT_EQ(options.meeting, Meeting::direct);
+  EXPECT_EQ(options.silence_max, Duration(7));
+}
+
 }  // namespace
 }  // namespace aspen

@@ -34,7 +34,7 @@ std::unique_ptr<TcpNode> start_node(const std::string& name, const std::string& 
                                     const std::string& peer = {}, NodeOptions others = {}) {
   net::TcpNodeOptions options{.name = name, .address = address, .secret = "0123456789abcdef"};
   if (!peer.empty()) options.peers = {peer};
-  options.others = std::move(others);
+  (peer.empty() ? options.others : options.node) = std::move(others);  // both spellings
   options.system.workers = 2;
   auto node = TcpNode::start(std::move(options));
   EXPECT_TRUE(node.has_value());

@@ -338,6 +338,13 @@ TEST_F(SizedPoolLaw, JobsBeginAtTheirPaceAfterABurst) {
   EXPECT_EQ(stats().working, 5U);
 }
 
+TEST_F(SizedPoolLaw, TheRateLimitCountsJobsPerSecond) {
+  make({.workers = 10, .rate_limit = 4});
+  ask(10);
+  sim.run_for(999ms);
+  EXPECT_EQ(stats().working, 4U);
+}
+
 TEST_F(SizedPoolLaw, AJobWaitsForAWorkerThatHasStoppedUntilItIsStartedAgain) {
   make({.workers = 1});
   ASSERT_TRUE(pool.tell(GoHome{}));

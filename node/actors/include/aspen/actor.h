@@ -7,6 +7,7 @@
 
 namespace aspen {
 
+using actor::HangEvent;
 using actor::machine_clock;
 using actor::ThreadOptions;
 using actor::ThreadSystem;

@@ -8,5 +8,6 @@ namespace aspen {
 
 using actor::asking;
 using actor::Gathered;
+using actor::scatter_gather;
 
 }  // namespace aspen

@@ -10,5 +10,8 @@ using actor::Follower;
 using actor::FollowOptions;
 using actor::Missed;
 using actor::Output;
+using actor::SubscribeOptions;
+using actor::Subscriber;
+using actor::Topic;
 
 }  // namespace aspen

@@ -8,6 +8,7 @@ namespace aspen {
 
 using actor::GetPoolStats;
 using actor::jobs_of;
+using actor::like_pool;
 using actor::Pool;
 using actor::PoolOptions;
 using actor::PoolProtocol;

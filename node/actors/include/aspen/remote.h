@@ -12,11 +12,14 @@ namespace aspen {
 using net::TcpNode;
 using net::TcpNodeOptions;
 using net::tcp::take_standard_streams;
+using remote::DiscoveryMode;
 using remote::Meeting;
 using remote::NodeEvent;
 using remote::NodeInfo;
+using remote::NodeOptions;
 using remote::serializable;
 using remote::Subscription;
+using remote::UndeliveredEvent;
 using remote::UndeliveredNote;
 
 }  // namespace aspen

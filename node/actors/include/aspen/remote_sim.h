@@ -7,14 +7,18 @@
 
 namespace aspen {
 
+using remote::DiscoveryMode;
 using remote::Meeting;
 using remote::NodeEvent;
 using remote::NodeInfo;
+using remote::NodeOptions;
 using remote::serializable;
 using remote::SimNode;
 using remote::SimNodeOptions;
 using remote::SimNodes;
+using remote::SimNodesOptions;
 using remote::Subscription;
+using remote::UndeliveredEvent;
 using remote::UndeliveredNote;
 
 }  // namespace aspen

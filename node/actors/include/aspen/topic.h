@@ -1,0 +1,4 @@
+// Publish-subscribe: Topic and Subscriber.
+#pragma once
+
+#include <aspen/output.h>
