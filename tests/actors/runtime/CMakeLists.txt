@@ -1,6 +1,7 @@
 aspen_test(actor_test LABEL unit DEPS aspen_runtime)
 
 aspen_python_test(actor_manual_test LABEL unit SCRIPT package_test.py pages)
+aspen_python_test(actor_reference_test LABEL unit SCRIPT reference_test.py)
 if(NOT ASPEN_SANITIZE)
   aspen_python_test(actor_installed_test LABEL unit EXTENDED
     NEEDS ${ASPEN_LIBRARIES}
