@@ -11,6 +11,7 @@ namespace aspen::durable {
 namespace {
 
 constexpr Duration rejection_pause = std::chrono::milliseconds(250);
+constexpr int grace_timeouts_max = 15;
 
 bool is_rejection(Code code) {
   return (code == Code::overloaded || code == Code::deadline_before_send ||
@@ -105,12 +106,17 @@ std::optional<Delivery> EffectQueue::answered(std::uint64_t attempt, Code code, 
   if (!own.started && own.watchers.empty() && !local_) reports_starts_ = false;
   if (now <= (own.started ? *own.started + options_.timeout : own.deadline)) {
     answered_in_time_ = std::max(answered_in_time_, attempt);
+    grace_ = {};
   }
   // Later attempts may have waited behind this one in a queue of the actor's own.
   for (auto at = attempts_.upper_bound(attempt); at != attempts_.end(); ++at) {
     at->second.deadline = std::max(at->second.deadline, now + options_.timeout);
   }
   return remove(attempt).effect;
+}
+
+void EffectQueue::succeeded_late() {
+  grace_ = std::min(2 * grace_ + options_.timeout, grace_timeouts_max * options_.timeout);
 }
 
 std::vector<Delivery> EffectQueue::expired(Instant now) {
@@ -120,7 +126,7 @@ std::vector<Delivery> EffectQueue::expired(Instant now) {
     if (now < attempt.deadline) continue;
     const bool last = attempt.effect.mail.failures.value_or(0) + 1 >= options_.retry.attempts;
     if (!last && number > answered_in_time_ && !mutant_active(Mutant::unlimited_retries)) {
-      if (now < retry_at_) continue;
+      if (now < std::max(retry_at_, attempt.deadline + grace_)) continue;
       retry_at_ = now + options_.timeout;
     }
     effects.push_back(remove(number).effect);

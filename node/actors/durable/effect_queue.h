@@ -3,7 +3,9 @@
 //
 // - An attempt's timeout begins when its handler starts.
 // - An attempt that a full mailbox or pool rejects does not count, and shrinks the window.
-// - While the actor answers nothing in time, one attempt is retried per timeout, as in TCP.
+// - While the actor answers nothing in time, one attempt is retried per timeout, as in TCP. Each
+// late
+//   success doubles the wait before such a retry.
 //
 // One entity gets at most half of the attempts, so that its effects cannot hold up all others.
 //
@@ -53,6 +55,7 @@ class EffectQueue {
   void started(std::uint64_t attempt, Instant now);
   // Nothing if the attempt was rejected: the effect waits again.
   [[nodiscard]] std::optional<Delivery> answered(std::uint64_t attempt, Code code, Instant now);
+  void succeeded_late();
   [[nodiscard]] std::vector<Delivery> expired(Instant now);
   [[nodiscard]] Removed remove(std::uint64_t attempt);
   [[nodiscard]] std::vector<Removed> remove_if(const Filter& matches);
@@ -84,6 +87,7 @@ class EffectQueue {
   Instant resume_at_;
   std::uint64_t answered_in_time_ = 0;  // the latest such attempt
   Instant retry_at_;
+  Duration grace_{};  // beyond the timeout
 };
 
 }  // namespace aspen::durable

@@ -165,6 +165,7 @@ void Host::end_session(const Ctx& context) {
     if (entity.phase == Entity::Phase::committing) entity.answers.clear();
     drop(entity, {Code::not_leader, "the entity is moving to another host"});
   }
+  keep_effects_for_next_session();
   ++epoch_;
   session_ = Session(setup_.layout);
   ask_store(context, setup_, store::Revoke{lease}, [this](auto&&, const Ctx&) {

@@ -160,6 +160,10 @@ class Host final : public actor::Actor<Host, HostProtocol> {
     std::string record;
     Instant until;
   };
+  struct EffectResult {
+    std::string idempotency_key;
+    Result<Message> result;
+  };
   // All that ends with a lease.
   struct Session {
     explicit Session(const Layout& layout) : inbox(layout) {}
@@ -184,7 +188,7 @@ class Host final : public actor::Actor<Host, HostProtocol> {
     std::map<std::string, EffectQueue> effects;
     std::size_t recordings = 0;  // transactions in flight that mark or unmark attempts
     // By the effect's key, until they are committed: a refused commit repeats no attempt.
-    std::map<std::string, Result<Message>> results;
+    std::map<std::string, EffectResult> results;
   };
 
   // `then` does not run if the session has ended meanwhile.
@@ -257,6 +261,7 @@ class Host final : public actor::Actor<Host, HostProtocol> {
   void withdraw_effects(const EffectQueue::Filter& matches);
   void withdraw_effect(const std::string& idempotency_key);
   void withdraw_deleted_effects(const store::Changes& changes);
+  void keep_effects_for_next_session();
   void hand_over_effects(const Ctx& context);
   void unmark(EffectQueue::Removed&& removed, const Ctx& context);
   void start_uncommitted_effects(const store::Txn& txn) const;

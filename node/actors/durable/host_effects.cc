@@ -21,14 +21,13 @@ void Host::take_effect(Delivery&& effect) {
   const Mail& mail = effect.mail;
   const WallTime later = setup_.options.clock->wall() + effect_reread_delay;
   if (finish_if_known(effect)) return;
-  if (cancelled_signature(mail)) {
-    withdraw_effect(*mail.effect);
-    const LateEffects::Entry* const late = late_.find(*mail.effect);
-    if (late != nullptr && late->running_until > ticked_at_) {
-      return session_.inbox.defer(effect.place, later + 4 * effect_reread_delay);
-    }
-    return finish_effect(effect, fail(Code::cancelled, "the effect was cancelled"));
+  const bool cancelled = cancelled_signature(mail).has_value();
+  if (cancelled) withdraw_effect(*mail.effect);
+  const LateEffects::Entry* const late = late_.find(*mail.effect);
+  if (late != nullptr && late->running_until > ticked_at_) {
+    return session_.inbox.defer(effect.place, later + 4 * effect_reread_delay);
   }
+  if (cancelled) return finish_effect(effect, fail(Code::cancelled, "the effect was cancelled"));
   if (mail.attempted_by.value_or(environment_.host) != environment_.host &&
       !mutant_active(Mutant::crash_not_counted)) {
     return finish_effect(effect, fail(Code::connection_lost, "the host failed during the attempt"));
@@ -43,18 +42,18 @@ void Host::take_effect(Delivery&& effect) {
 
 bool Host::finish_if_known(Delivery& effect) {
   if (LateEffects::Entry* const late = late_.find(*effect.mail.effect); late && late->success) {
-    session_.results[effect.place] = *std::exchange(*late, {}).success;
+    session_.results[effect.place] = {*effect.mail.effect, *std::exchange(*late, {}).success};
   }
   const auto known = session_.results.find(effect.place);
   if (known == session_.results.end()) return false;
-  effect.result = known->second;
+  effect.result = known->second.result;
   const std::string entity = effect.mail.to;
   enqueue(entity, std::move(effect));
   return true;
 }
 
 void Host::finish_effect(Delivery& effect, const Result<Message>& result) {
-  session_.results[effect.place] = result;
+  session_.results[effect.place] = {*effect.mail.effect, result};
   finish_if_known(effect);
 }
 
@@ -132,7 +131,7 @@ void Host::send_attempt(EffectQueue& queue, std::uint64_t attempt, const Ctx& co
   // An actor that blocks would run a retry right after its slow attempt, before the host has seen
   // that succeed. So a cancelled attempt passes through its queue first.
   LateEffects::Entry* const late = late_.find(*mail.effect);
-  if (late != nullptr && std::exchange(late->timed_out, false)) token.cancel();
+  if (late != nullptr && std::exchange(late->needs_probe, false)) token.cancel();
   queue.sent(attempt, token, runner.local, context.now());
   auto answer = [host = context.self().address(), key = *mail.effect,
                  attempt](Result<Message>&& result) {
@@ -181,6 +180,8 @@ void Host::on(EffectAnswered&& answer, Ctx& context) {
     if (effect) finish_effect(*effect, answer.result);
   } else if (answer.result && !mutant_active(Mutant::late_success_ignored)) {
     late_[key].success = std::move(*answer.result);
+    const auto slow = session_.effects.find(late_[key].timed_out_in);
+    if (slow != session_.effects.end()) slow->second.succeeded_late();
     to_requeue_.insert(key);
     withdraw_effect(key);
   } else if (LateEffects::Entry* const late = late_.find(key)) {
@@ -191,7 +192,8 @@ void Host::on(EffectAnswered&& answer, Ctx& context) {
 void Host::expire_effects(Instant now) {
   for (auto& [name, queue] : session_.effects) {
     for (Delivery& effect : queue.expired(now)) {
-      late_[*effect.mail.effect].timed_out = true;
+      late_[*effect.mail.effect].needs_probe = true;
+      late_[*effect.mail.effect].timed_out_in = name;
       finish_effect(effect, fail(Code::timed_out, "the effect's actor did not answer in time"));
     }
   }
@@ -248,6 +250,19 @@ void Host::withdraw_deleted_effects(const store::Changes& changes) {
   withdraw_effects([&gone](const Delivery& each, bool) {
     return gone.contains(each.place) && gone.at(each.place) > each.created;
   });
+}
+
+// The host usually gets its shards back with the next lease.
+void Host::keep_effects_for_next_session() {
+  for (auto& [place, known] : session_.results) {
+    if (known.result) late_[known.idempotency_key].success = std::move(*known.result);
+  }
+  for (auto& [name, queue] : session_.effects) {
+    for (const auto& each :
+         queue.remove_if([](const Delivery&, bool started) { return started; })) {
+      late_[*each.effect.mail.effect].running_until = *each.running_until;
+    }
+  }
 }
 
 // A shard does not wait for its attempts. Its new owner repeats them, without counting a failure.

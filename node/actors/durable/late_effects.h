@@ -20,9 +20,10 @@ class LateEffects {
 
   struct Entry {
     std::optional<Message> success;
-    std::string place;      // the key of its retry or dead letter, if known
-    Instant running_until;  // a cancellation waits so long for the result
-    bool timed_out = false;
+    std::string place;         // the key of its retry or dead letter, if known
+    Instant running_until;     // the timeout of an attempt that is still running
+    std::string timed_out_in;  // the name of its queue
+    bool needs_probe = false;
   };
 
   [[nodiscard]] Entry* find(const std::string& idempotency_key) {

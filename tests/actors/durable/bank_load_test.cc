@@ -55,7 +55,7 @@ class SlowPayer final : public actor::Actor<SlowPayer, Effect<Payout>, Settle> {
 
 class LoadedBank {
  public:
-  static constexpr std::uint64_t payouts = 600;
+  static constexpr std::uint64_t payouts = 300;
 
   explicit LoadedBank(std::uint64_t seed)
       : service_(static_cast<Service>(seed % 4)),
@@ -63,13 +63,14 @@ class LoadedBank {
         world_{Prng(seed), true},
         nodes_({.seed = seed}) {
     remote::SimNode& provider = nodes_.add("provider");
-    must(provider.node().expose("payer", spawn_service(provider.system())));
+    payer_ = spawn_service(provider.system());
+    must(provider.node().expose("payer", payer_));
     // Neither a wait for a pool nor a handover may cost an attempt.
     const RetryPolicy retry{pooled() && fault_ == Fault::handover ? 1U : 6U, 20ms, 200ms};
     const auto program = [this, retry](remote::SimNode& node) {
       must(use_store(node, store_, {.lease = 2s}));
       must(run_effects<Payout, Payer>(node.node(), "payer",
-                                      {retry, payout_timeout, pooled() ? 32U : 16U}));
+                                      {retry, payout_timeout, pooled() ? 16U : 8U}));
       must(node.node().host<OldAccount>("accounts", &world_));
     };
     for (const char* name : {"a", "b", "c"}) nodes_.add(name, {.program = program});
@@ -79,6 +80,9 @@ class LoadedBank {
   // The first violation; empty if there is none.
   std::string run() {
     for (std::uint64_t i = 0; i < accounts; ++i) must(ask(i, Transfer{0, {}, payouts}));
+    // Another client is ahead in the queue.
+    for (int i = 0; i < 50; ++i)
+      must(payer_.request(Effect<Payout>{{payouts}, {}, {}}, actor::Responder<PaidOut>()));
     for (std::uint64_t id = 0; id < payouts; ++id) must(ask(id, Transfer{id, outside, 1}));
     cancel_some();
     nodes_.run_for(std::chrono::milliseconds(world_.prng.below(2000)));
@@ -94,13 +98,13 @@ class LoadedBank {
   enum class Service : std::uint8_t { long_queue, short_queue, own_queue, slower_than_timeout };
   enum class Fault : std::uint8_t { handover, crash, prefix_restore };
   using Payer = actor::ProtocolOf<SlowPayer>;
-  static constexpr std::uint64_t accounts = 60;
+  static constexpr std::uint64_t accounts = 30;
 
   [[nodiscard]] bool pooled() const { return service_ <= Service::short_queue; }
   actor::Ref<Payer> spawn_service(actor::System& system) {
     const bool serial = service_ != Service::slower_than_timeout;
     const Duration latency = std::chrono::milliseconds(serial ? world_.prng.between(20, 40)
-                                                              : world_.prng.between(600, 900));
+                                                              : world_.prng.between(700, 1400));
     const auto make = [=, this] { return std::make_unique<SlowPayer>(calls_, latency, serial); };
     if (!pooled()) return system.spawn_from<SlowPayer>({}, make).value();
     const actor::PoolOptions options{.workers = 1,
@@ -165,6 +169,7 @@ class LoadedBank {
   Fault fault_;
   World world_;
   Calls calls_;
+  actor::Ref<Payer> payer_;
   std::map<std::uint64_t, std::size_t> cancelled_;  // with the number of its calls by then
   remote::SimNodes nodes_;
   store::SimStore store_{nodes_.world()};

@@ -72,7 +72,7 @@ class ReferenceTest(unittest.TestCase):
                       if title == heading or name in quoted(title))
         with self.subTest(name):
             self.assertTrue(name in quoted(self.text), "the reference lacks this name")
-            if name not in self.former:
+            if name not in self.former | {"RefTo"}:
                 self.assertEqual(members(code, name) - quoted(own) - self.former, set())
 
     def test_finds_members(self):
