@@ -49,6 +49,7 @@ struct Effect {
 
   // Whether the host has stopped waiting for this attempt. For an actor with a queue of its own.
   [[nodiscard]] bool cancelled() const noexcept { return token && token->cancelled(); }
+  [[nodiscard]] bool exempt_from_rate_limit() const noexcept { return cancelled(); }
   [[nodiscard]] std::uint64_t pool_key() const requires requires(const M& each) { each.pool_key(); }
   { return request.pool_key(); }
 };
@@ -91,6 +92,17 @@ struct StoredName<EffectFailed<M>> {
 };
 
 template <class M, class P>
+void send_effect(const actor::Ref<P>& actor, Effect<M>&& effect,
+                 actor::Responder<typename Effect<M>::Reply>&& responder) {
+  const std::optional<AttemptToken> token = effect.token;
+  const Result<void> sent = actor.request(std::move(effect), std::move(responder));
+  if (sent) return;
+  // This shows the host that the error is not the handler's.
+  if (token && sent.error().code == Code::overloaded) token->report_queued();
+  responder.fail(sent.error());  // NOLINT(bugprone-use-after-move): not taken
+}
+
+template <class M, class P>
 [[nodiscard]] auto sender_to(const actor::Ref<P>& actor) {
   using Reply = typename Effect<M>::Reply;
   return [actor](const EffectAttempt& attempt, actor::Responder<Message>&& responder) {
@@ -105,7 +117,7 @@ template <class M, class P>
         to.reply(stored_message(*reply));
       }
     };
-    actor.ask_from_outside(std::move(effect), std::move(answer));
+    send_effect(actor, std::move(effect), actor::Responder<Reply>::calling(std::move(answer)));
   };
 }
 
@@ -134,10 +146,9 @@ class EffectRelay final : public actor::Actor<EffectRelay<M, P>, Effect<M>> {
     const auto to = std::make_shared<Responder>(std::move(responder));
     auto send = [effect = std::move(effect), to](EffectRelay&, Result<actor::Ref<P>>&& found,
                                                  Ctx&) mutable {
-      if (found && !found->remote()) effect.token->report_queued();
-      const Result<void> sent = found.and_then(
-          [&](const actor::Ref<P>& actor) { return actor.request(effect, std::move(*to)); });
-      if (!sent) to->fail(sent.error());
+      if (!found) return to->fail(found.error());
+      if (!found->remote()) effect.token->report_queued();
+      send_effect(*found, std::move(effect), std::move(*to));
     };
     const Result<void> asked = node_.find<P>(context, name_, timeout_, std::move(send));
     if (!asked) to->fail(asked.error());

@@ -103,7 +103,12 @@ std::optional<Delivery> EffectQueue::answered(std::uint64_t attempt, Code code, 
   }
   if (window_) ++*window_;
   // The actor may have been replaced by an older release.
-  if (!own.started && own.watchers.empty() && !local_) reports_starts_ = false;
+  if (code == Code::ok && !own.started && !local_ && std::exchange(reports_starts_, false)) {
+    for (auto& [number, each] : attempts_) {
+      if (each.token && each.watchers.empty())
+        each.deadline = std::min(each.deadline, now + options_.timeout);
+    }
+  }
   if (now <= (own.started ? *own.started + options_.timeout : own.deadline)) {
     answered_in_time_ = std::max(answered_in_time_, attempt);
     grace_ = {};
@@ -139,8 +144,7 @@ EffectQueue::Removed EffectQueue::remove(std::uint64_t attempt) {
   if (over.token) over.token->cancel();
   for (actor::Responder<void>& watcher : over.watchers) watcher.reply();
   count_down(attempts_of_, over.effect.mail.to);
-  if (over.deadline == Instant::never()) return {std::move(over.effect)};
-  return {std::move(over.effect), over.deadline};
+  return {std::move(over.effect), over.token ? attempt : 0, options_.timeout};
 }
 
 std::vector<EffectQueue::Removed> EffectQueue::remove_if(const Filter& matches) {

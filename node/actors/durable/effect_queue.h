@@ -34,7 +34,8 @@ class EffectQueue {
   // An effect that has left the queue. Its attempt is cancelled.
   struct Removed {
     Delivery effect;
-    std::optional<Instant> running_until = {};  // if its handler may have started: the timeout
+    std::uint64_t sent = 0;  // the attempt, if it was sent: its handler may be starting right now
+    Duration timeout = {};
   };
   using Filter = std::function<bool(const Delivery&, bool started)>;
 

@@ -69,6 +69,7 @@ void Host::on(Tick, Ctx& context) {
   watch_inboxes(context);
   ticked_at_ = context.now();
   expire_effects(ticked_at_);
+  drop_orphaned_results();
   requeue_late_successes(context);
   for (Lane& lane : session_.lanes) {
     if (!lane.batch.empty() && !lane.in_flight) send_commit(lane, context);
@@ -231,6 +232,7 @@ void Host::adopt_view(const Ctx& context) {
     }
     shard.leaving = leaving_ || view_->preferred(i) != environment_.host;
   }
+  to_requeue_ = late_.successes();  // their shards may have come back
   if (session_.watched == 0) {
     session_.watched = view_->revision;
     watch_inboxes(context);

@@ -119,7 +119,7 @@ class Host final : public actor::Actor<Host, HostProtocol> {
     store::Revision revision = 0;  // the mod_revision of its record; 0: it has none
     // What the next commit completes.
     Changes changes;
-    std::vector<std::pair<actor::Responder<std::string>, std::string>> answers;
+    std::vector<std::pair<actor::Responder<std::string>, Result<std::string>>> answers;
     std::vector<std::string> consumed;
     Instant idle_since;
     std::list<Entity*>::iterator idle_place;
@@ -163,6 +163,7 @@ class Host final : public actor::Actor<Host, HostProtocol> {
   struct EffectResult {
     std::string idempotency_key;
     Result<Message> result;
+    bool deleted = false;  // the effect may have left the store
   };
   // All that ends with a lease.
   struct Session {
@@ -257,6 +258,8 @@ class Host final : public actor::Actor<Host, HostProtocol> {
   [[nodiscard]] EffectQueue* queue_of(std::uint64_t attempt);
   void expire_effects(Instant now);
   void requeue_late_successes(const Ctx& context);
+  void await_attempt(const EffectQueue::Removed& removed);
+  void drop_orphaned_results();
   void put_back(EffectQueue::Removed&& removed);
   void withdraw_effects(const EffectQueue::Filter& matches);
   void withdraw_effect(const std::string& idempotency_key);

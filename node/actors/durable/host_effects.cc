@@ -22,7 +22,14 @@ void Host::take_effect(Delivery&& effect) {
   const WallTime later = setup_.options.clock->wall() + effect_reread_delay;
   if (finish_if_known(effect)) return;
   const bool cancelled = cancelled_signature(mail).has_value();
-  if (cancelled) withdraw_effect(*mail.effect);
+  if (cancelled) {
+    withdraw_effect(*mail.effect);
+    // The cancellation may have overtaken the commit of a success.
+    for (const auto& [place, known] : session_.results) {
+      if (known.result && known.idempotency_key == mail.effect)
+        return finish_effect(effect, known.result);
+    }
+  }
   const LateEffects::Entry* const late = late_.find(*mail.effect);
   if (late != nullptr && late->running_until > ticked_at_) {
     return session_.inbox.defer(effect.place, later + 4 * effect_reread_delay);
@@ -184,7 +191,8 @@ void Host::on(EffectAnswered&& answer, Ctx& context) {
     if (slow != session_.effects.end()) slow->second.succeeded_late();
     to_requeue_.insert(key);
     withdraw_effect(key);
-  } else if (LateEffects::Entry* const late = late_.find(key)) {
+  } else if (LateEffects::Entry* const late = late_.find(key);
+             late && late->running == answer.attempt) {
     late->running_until = {};
   }
 }
@@ -221,11 +229,27 @@ void Host::requeue_late_successes(const Ctx& context) {
 
 // ---- withdrawing
 
+void Host::await_attempt(const EffectQueue::Removed& removed) {
+  if (removed.sent == 0 || mutant_active(Mutant::running_attempt_ignored)) return;
+  LateEffects::Entry& late = late_[*removed.effect.mail.effect];
+  late.running = removed.sent;
+  late.running_until = ticked_at_ + removed.timeout;
+}
+
+// No commit will take the result of an effect that someone else has deleted.
+void Host::drop_orphaned_results() {
+  std::erase_if(session_.results, [this](const auto& each) {
+    const auto& [place, known] = each;
+    if (!known.deleted || session_.inbox.holds_effect(place)) return false;
+    if (known.result) late_[known.idempotency_key].success = *known.result;
+    return true;
+  });
+}
+
 // The inbox reads the effect again if it is still stored.
 void Host::put_back(EffectQueue::Removed&& removed) {
   if (finish_if_known(removed.effect)) return;
-  if (removed.running_until)
-    late_[*removed.effect.mail.effect].running_until = *removed.running_until;
+  await_attempt(removed);
   session_.inbox.defer(removed.effect.place, setup_.options.clock->wall() + effect_reread_delay);
 }
 
@@ -242,7 +266,10 @@ void Host::withdraw_effect(const std::string& idempotency_key) {
 void Host::withdraw_deleted_effects(const store::Changes& changes) {
   std::map<std::string, store::Revision> gone;
   for (const auto& [deleted, item] : changes.events) {
-    if (deleted && session_.inbox.holds_effect(item.key) && !session_.results.contains(item.key)) {
+    if (!deleted) continue;
+    if (const auto known = session_.results.find(item.key); known != session_.results.end()) {
+      known->second.deleted = true;
+    } else if (session_.inbox.holds_effect(item.key)) {
       gone[item.key] = item.mod_revision;
     }
   }
@@ -258,10 +285,8 @@ void Host::keep_effects_for_next_session() {
     if (known.result) late_[known.idempotency_key].success = std::move(*known.result);
   }
   for (auto& [name, queue] : session_.effects) {
-    for (const auto& each :
-         queue.remove_if([](const Delivery&, bool started) { return started; })) {
-      late_[*each.effect.mail.effect].running_until = *each.running_until;
-    }
+    for (const auto& each : queue.remove_if([](const Delivery&, bool) { return true; }))
+      await_attempt(each);
   }
 }
 

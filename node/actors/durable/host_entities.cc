@@ -126,8 +126,8 @@ void Host::run_next(Entity& entity) {
   if (asked == nullptr) return deliver(entity, std::get<Delivery>(work));
   if (asked->call.message.kind == purge_kind) session_.inbox.resume(asked->call.key);
   Result<std::string> answer = entity.activation.call(asked->call, environment_);
-  if (!answer) return asked->responder.fail(answer.error());
-  entity.answers.emplace_back(std::move(asked->responder), std::move(*answer));
+  // An error waits for the store too: a restore may have repaired the record.
+  entity.answers.emplace_back(std::move(asked->responder), std::move(answer));
 }
 
 void Host::measure(Entity& entity) {

@@ -14,6 +14,7 @@ void Host::watch_inboxes(const Ctx& context) {
     if (!changes) {  // the next tick or view starts it again
       if (changes.error().code != Code::compacted) return;
       session_.watched = 0;
+      for (auto& [place, known] : session_.results) known.deleted = true;
       withdraw_effects([](const Delivery&, bool started) { return !started; });
       return confirm({}, own);  // a restore compacts the history too
     }

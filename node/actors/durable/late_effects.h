@@ -5,9 +5,11 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "node/actors/durable/message.h"
@@ -20,9 +22,10 @@ class LateEffects {
 
   struct Entry {
     std::optional<Message> success;
-    std::string place;         // the key of its retry or dead letter, if known
-    Instant running_until;     // the timeout of an attempt that is still running
-    std::string timed_out_in;  // the name of its queue
+    std::string place;          // the key of its retry or dead letter, if known
+    std::uint64_t running = 0;  // an attempt that may still be running
+    Instant running_until;      // its timeout
+    std::string timed_out_in;   // the name of its queue
     bool needs_probe = false;
   };
 
@@ -37,6 +40,14 @@ class LateEffects {
       order_.pop_front();
     }
     return entries_[order_.emplace_back(idempotency_key)];
+  }
+  // The idempotency keys of those that have succeeded.
+  [[nodiscard]] std::set<std::string> successes() const {
+    std::set<std::string> keys;
+    for (const auto& [key, entry] : entries_) {
+      if (entry.success) keys.insert(key);
+    }
+    return keys;
   }
 
  private:

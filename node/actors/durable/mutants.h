@@ -10,26 +10,27 @@ namespace aspen::durable {
 
 enum class Mutant : std::uint8_t {
   none,
-  no_fence,                // a commit does not depend on the owner's lease
-  outbox_after_commit,     // posts are written by a transaction of their own
-  no_duplicate_check,      // a retried request runs again
-  no_receipt_log,          // an activation ignores the receipts outside the record
-  no_version_check,        // a release reads a state of a later version
-  no_restore_check,        // a commit does not depend on the host's earlier commits
-  no_record_check,         // a commit does not depend on the records that the host has in memory
-  no_mail_check,           // a commit does not depend on the mail that it consumes
-  posts_overtake,          // later posts do not wait for one that failed
-  no_dead_letter,          // a message that is given up is only deleted
-  effect_before_commit,    // an effect runs although its commit may fail
-  effect_not_retried,      // an effect is deleted after a failed attempt
-  unstable_effect_key,     // each attempt has another idempotency key
-  queue_time_counts,       // an attempt times out while it waits for its actor
-  rejection_counts,        // a full mailbox fails the attempt
-  unlimited_retries,       // all overdue attempts of a silent actor are retried
-  cancelled_attempt_runs,  // the handler runs although the attempt is over
-  late_success_ignored,    // a success after the timeout is discarded
-  crash_not_counted,       // the next owner repeats the attempt of a failed host
-  handover_counted,        // an orderly handover fails the attempts in flight
+  no_fence,                 // a commit does not depend on the owner's lease
+  outbox_after_commit,      // posts are written by a transaction of their own
+  no_duplicate_check,       // a retried request runs again
+  no_receipt_log,           // an activation ignores the receipts outside the record
+  no_version_check,         // a release reads a state of a later version
+  no_restore_check,         // a commit does not depend on the host's earlier commits
+  no_record_check,          // a commit does not depend on the records that the host has in memory
+  no_mail_check,            // a commit does not depend on the mail that it consumes
+  posts_overtake,           // later posts do not wait for one that failed
+  no_dead_letter,           // a message that is given up is only deleted
+  effect_before_commit,     // an effect runs although its commit may fail
+  effect_not_retried,       // an effect is deleted after a failed attempt
+  unstable_effect_key,      // each attempt has another idempotency key
+  queue_time_counts,        // an attempt times out while it waits for its actor
+  rejection_counts,         // a full mailbox fails the attempt
+  unlimited_retries,        // all overdue attempts of a silent actor are retried
+  cancelled_attempt_runs,   // the handler runs although the attempt is over
+  late_success_ignored,     // a success after the timeout is discarded
+  crash_not_counted,        // the next owner repeats the attempt of a failed host
+  running_attempt_ignored,  // a withdrawn attempt counts as not running
+  handover_counted,         // an orderly handover fails the attempts in flight
 };
 
 }  // namespace aspen::durable

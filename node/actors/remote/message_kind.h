@@ -29,8 +29,9 @@ struct MessageKind {
   // Another message of the protocol has the same key in that format.
   bool shares_positional_key = false;
   bool shares_named_key = false;
-  // Of a template's instance, without the namespaces of its arguments, which `named_key` includes.
-  // 0: it is no template, or another message of the protocol has the same.
+  // Of an Effect<M>, without the namespaces of its arguments, which `named_key` includes.
+  // 0: another message of the protocol has the same, or it is no Effect: other templates may need
+  // the qualifier to tell namesakes apart.
   std::uint64_t template_key = 0;
 
   [[nodiscard]] constexpr std::uint64_t key(Format format = Format::positional) const noexcept {
@@ -104,7 +105,7 @@ template <class M>
     const std::uint64_t name = mark_of(without_namespaces(actor::type_name<M>()));
     kind.named_key = name << 32U | shape_of_message<M, Named>();
     kind.full_name_mark = mark_of(actor::type_name<M>());
-    if (actor::type_name<M>().ends_with('>')) {
+    if (name_of<M>().starts_with("Effect<")) {
       const std::uint64_t mark = template_mark_of(actor::type_name<M>());
       kind.template_key = mark << 32U | shape_of_message<M, Named>();
     }

@@ -159,6 +159,7 @@ class Pool final : public Actor<Pool<W>, PoolProtocol<ProtocolOf<W>>> {
     // Asks the worker; the answer comes to Pool::finish() under `id`. Possible errors: as
     // Context::ask().
     virtual Result<void> give(const Ref<Jobs>& worker, std::uint64_t id, Own& context) = 0;
+    [[nodiscard]] virtual bool rate_limited() const = 0;
   };
 
   template <class M>
@@ -171,6 +172,11 @@ class Pool final : public Actor<Pool<W>, PoolProtocol<ProtocolOf<W>>> {
           responder_(std::move(responder)),
           time_max_(time_max) {}
 
+    [[nodiscard]] bool rate_limited() const override {
+      if constexpr (requires { message_.exempt_from_rate_limit(); })
+        return !message_.exempt_from_rate_limit();
+      return true;
+    }
     void refuse(const Error& error) noexcept override { responder_.fail(error); }
     Result<void> give(const Ref<Jobs>& worker, std::uint64_t id, Own& context) override {
       return context.ask(worker, std::move(message_), time_max_,
@@ -296,9 +302,9 @@ class Pool final : public Actor<Pool<W>, PoolProtocol<ProtocolOf<W>>> {
       auto next = dispatch_->next();
       if (!next) return;
       ASPEN_ASSERT(next->worker < workers_.size());
-      pace_.begin(context.now());
       const std::uint64_t id = ++last_id_;
       std::unique_ptr<AnyJob> job(static_cast<AnyJob*>(next->job.release()));
+      if (job->rate_limited()) pace_.begin(context.now());
       waited_time_ += context.now() - std::exchange(job->since, context.now());
       const Working& working =
           working_.emplace(id, Working{std::move(job), next->worker, workers_[next->worker]})

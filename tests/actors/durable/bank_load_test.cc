@@ -158,7 +158,8 @@ class LoadedBank {
       call_count += attempts.size();
       if (cancelled_.contains(id) && attempts.size() > cancelled_[id])
         return "a cancelled effect ran";
-      if (!cancelled_.contains(id) && results.count(id) != 1) return "a result did not count once";
+      if (results.count(id) != (cancelled_.contains(id) && attempts.empty() ? 0U : 1U))
+        return "a result did not count once";
       if (fault_ == Fault::crash && std::ranges::count(attempts, 1U) > 1)
         return "a crash was not counted";
     }

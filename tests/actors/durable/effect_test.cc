@@ -1,4 +1,5 @@
 // Effects: retries, results, dead letters and concurrency.
+#include "node/actors/durable/mutants.h"
 #include "node/actors/runtime/pool.h"
 #include "tests/actors/durable/scripted.h"
 
@@ -350,6 +351,45 @@ TEST_F(EffectTest, ARemoteActorMayLackTheTokenAndUseAnotherNamespace) {
   must(worker.node().expose("gateway", worker.system().spawn<provider::Gateway>().value()));
   run("k", "pay");
   nodes.run_for(35s);
+  EXPECT_EQ(text("k"), "$");
+}
+
+TEST_F(EffectTest, ACancellationThatRacesWithTheHandlerNeverHidesASuccess) {
+  start_with_pool({});
+  const auto hides_one = [this](const std::string& prefix) {
+    for (int i = 0; i < 40; ++i) {
+      const std::string key = prefix + std::to_string(i);
+      run(key, "pay");
+      nodes.run_for(50ms);
+      const PendingEffect effect = pending().at(0);
+      nodes.world().schedule(nodes.world().now() + i * 500us,
+                             [this] { service.unanswered->back().reply(Do{"$"}); });
+      static_cast<void>(manage(CancelEffect{key, effect.idempotency_key}));
+      nodes.run_for(2s);
+      if (text(key) != "$") return true;
+    }
+    return false;
+  };
+  EXPECT_FALSE(hides_one("k"));
+  mutant_in_force<Mutant> = Mutant::running_attempt_ignored;
+  EXPECT_TRUE(hides_one("m"));
+  mutant_in_force<Mutant> = Mutant::none;
+}
+
+TEST_F(EffectTest, EffectsRunAgainAfterABacklogWasDeletedFromAFullStore) {
+  service.hangs = true;
+  start();
+  for (int i = 0; i < 130; ++i) post(std::to_string(i), "pay", 32);
+  nodes.run_for(1s);
+  store.faults().full = true;
+  answer_first();
+  for (actor::Responder<Do>& each : *service.unanswered) each.reply(Do{"$"});
+  nodes.run_until([this] { return service.attempts.size() >= 4096; }, 1min);
+  const store::Delete backlog{layout.inbox(), prefix_end(layout.inbox())};
+  store.contents().apply(store::Txn{.then = {backlog}}, nodes.world().now()).value();
+  store.faults().full = false;
+  run("k", "pay");
+  nodes.run_for(3s);
   EXPECT_EQ(text("k"), "$");
 }
 

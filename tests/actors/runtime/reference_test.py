@@ -13,7 +13,8 @@ PUBLIC = sorted((ACTORS / "include/aspen").glob("*.h"))
 FOLDERS = {"actor": "runtime", "net": "*_[nc]*", "storage": "embedded"}
 # Public in C++ only because the library's own classes use them.
 INTERNAL = {
-    "Durable": "host_on proxy_on entity_on", "Effect": "token", "Error": "owner",
+    "Durable": "host_on proxy_on entity_on", "Error": "owner",
+    "Effect": "token exempt_from_rate_limit",
     "Node": "internals deps hosting", "Pool": "on pre_start unfinished",
     "PoolOptions": "has_valid_rate interval", "Protocol": "size accepts index_of",
     "Ref": "any remote_actor target", "Registry": "take release",
