@@ -3,9 +3,8 @@
 //
 // - An attempt's timeout begins when its handler starts.
 // - An attempt that a full mailbox or pool rejects does not count, and shrinks the window.
-// - While the actor answers nothing in time, one attempt is retried per timeout, as in TCP. Each
-// late
-//   success doubles the wait before such a retry.
+// - While the actor answers nothing in time, one attempt is retried per timeout, as in TCP.
+//   Each late success doubles the wait before such a retry.
 //
 // One entity gets at most half of the attempts, so that its effects cannot hold up all others.
 //

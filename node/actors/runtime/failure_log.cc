@@ -3,12 +3,15 @@
 #include <cstdio>
 #include <string_view>
 
+#include "node/base/assert.h"
+
 namespace aspen::actor {
 
 SystemOptions with_failure_log(SystemOptions options, std::function<void(const std::string&)> log) {
   if (!log) log = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); };
   if (!options.on_exception) {
     options.on_exception = [log](std::string_view type, const char* what) {
+      ASPEN_ASSERT(what != nullptr);
       log("actor " + std::string(type) + ": exception: " + what);
     };
   }

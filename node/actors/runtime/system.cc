@@ -118,6 +118,7 @@ Result<std::size_t> System::place(std::size_t wanted, const Worker& home) {
     std::size_t used = options_.workers;
     for (std::size_t i = options_.workers; i < homes_.size(); ++i)
       used += homes_[i].taken > 0 ? 1U : 0U;
+    ASPEN_ASSERT(used <= limits::workers_max);
     wanted = used + spare_threads < limits::workers_max ? own_thread : home_of_parent;
   }
   if (wanted == home_of_parent) return home.number();

@@ -59,7 +59,7 @@ class SegmentLogRecovery : public testing::Test {
   static void add_entry(SegmentLog& log, std::size_t payload_bytes) {
     const LogId id{Term(1), log.last() + 1};
     ASSERT_TRUE(log.append({{}, {}, contract::make_entries(id, id.index, payload_bytes)}));
-    log.sync([](Result<void> done) { ASSERT_TRUE(done.has_value()); });
+    log.sync([](const Result<void>& done) { ASSERT_TRUE(done.has_value()); });
   }
 
   contract::SimFileSystem disk_;
