@@ -79,6 +79,15 @@ void EffectQueue::sent(std::uint64_t attempt, const AttemptToken& token, bool lo
 
 void EffectQueue::queued(std::uint64_t attempt, actor::Responder<void>&& watcher) {
   attempts_.at(attempt).watchers.push_back(std::move(watcher));
+  expect_starts();
+}
+
+void EffectQueue::queued_late(std::uint64_t attempt) {
+  if (expired_unreported_.contains(attempt)) expect_starts();
+}
+
+void EffectQueue::expect_starts() {
+  expired_unreported_.clear();
   if (std::exchange(reports_starts_, true) || mutant_active(Mutant::queue_time_counts)) return;
   // A node decodes only the first message that waits for a full mailbox.
   for (auto& [number, each] : attempts_) {
@@ -134,6 +143,9 @@ std::vector<Delivery> EffectQueue::expired(Instant now) {
       if (now < std::max(retry_at_, attempt.deadline + grace_)) continue;
       retry_at_ = now + options_.timeout;
     }
+    if (!reports_starts_) expired_unreported_.insert(number);
+    if (expired_unreported_.size() > waiting_max)
+      expired_unreported_.erase(expired_unreported_.begin());
     effects.push_back(remove(number).effect);
   }
   return effects;

@@ -91,6 +91,7 @@ void Host::start_effects(const Ctx& context) {
 }
 
 void Host::guard_effect(const Delivery& effect, store::Txn& txn) const {
+  if (mutant_active(Mutant::no_effect_check)) return;
   const std::size_t shard = shard_of(effect.mail.to);
   txn.when.push_back({effect.place, store::Compare::Target::create_revision, effect.created});
   txn.when.push_back({.key = setup_.layout.owner(shard), .number = session_.shards[shard].fence});
@@ -170,8 +171,10 @@ EffectQueue* Host::queue_of(std::uint64_t attempt) {
 }
 
 void Host::on(AttemptQueued queued, actor::Responder<void>&& watcher, Ctx&) {
-  EffectQueue* const queue = queue_of(queued.attempt);
-  queue != nullptr ? queue->queued(queued.attempt, std::move(watcher)) : watcher.reply();
+  if (EffectQueue* const queue = queue_of(queued.attempt))
+    return queue->queued(queued.attempt, std::move(watcher));
+  for (auto& [name, queue] : session_.effects) queue.queued_late(queued.attempt);
+  watcher.reply();
 }
 
 void Host::on(AttemptStarted started, Ctx& context) {
@@ -200,7 +203,7 @@ void Host::on(EffectAnswered&& answer, Ctx& context) {
 void Host::expire_effects(Instant now) {
   for (auto& [name, queue] : session_.effects) {
     for (Delivery& effect : queue.expired(now)) {
-      late_[*effect.mail.effect].needs_probe = true;
+      late_[*effect.mail.effect].needs_probe = !mutant_active(Mutant::no_probe);
       late_[*effect.mail.effect].timed_out_in = name;
       finish_effect(effect, fail(Code::timed_out, "the effect's actor did not answer in time"));
     }
@@ -273,7 +276,7 @@ void Host::withdraw_deleted_effects(const store::Changes& changes) {
       gone[item.key] = item.mod_revision;
     }
   }
-  if (gone.empty()) return;
+  if (gone.empty() || mutant_active(Mutant::deletion_ignored)) return;
   withdraw_effects([&gone](const Delivery& each, bool) {
     return gone.contains(each.place) && gone.at(each.place) > each.created;
   });

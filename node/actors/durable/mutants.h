@@ -1,4 +1,4 @@
-// Known mistakes of durable actors, each of which the simulated bank must notice
+// Known mistakes of durable actors, each of which a simulation must notice
 // (node/base/mutants.h).
 #pragma once
 
@@ -31,6 +31,9 @@ enum class Mutant : std::uint8_t {
   crash_not_counted,        // the next owner repeats the attempt of a failed host
   running_attempt_ignored,  // a withdrawn attempt counts as not running
   handover_counted,         // an orderly handover fails the attempts in flight
+  no_probe,                 // a retry queues directly behind the attempt that timed out
+  no_effect_check,          // an attempt does not depend on its effect being stored
+  deletion_ignored,         // a queued attempt outlives its effect
 };
 
 }  // namespace aspen::durable

@@ -1,4 +1,5 @@
 // Effects: retries, results, dead letters and concurrency.
+#include "node/actors/durable/effect_queue.h"
 #include "node/actors/durable/mutants.h"
 #include "node/actors/runtime/pool.h"
 #include "tests/actors/durable/scripted.h"
@@ -226,13 +227,56 @@ TEST_F(EffectTest, EffectsThatHangDelayNoOtherEntityOrType) {
   EXPECT_EQ(text("k"), std::string(1500, '$'));
 }
 
-TEST_F(EffectTest, ASlowSuccessIsNotFollowedByItsRetry) {
+// Each test runs with its guard, and with the mutant that lacks it.
+class EffectGuardTest : public EffectTest, public testing::WithParamInterface<bool> {
+ protected:
+  ~EffectGuardTest() override { mutant_in_force<Mutant> = Mutant::none; }
+  static bool mutate(Mutant mutant) {
+    if (GetParam()) mutant_in_force<Mutant> = mutant;
+    return GetParam();
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Mutated, EffectGuardTest, testing::Bool());
+
+TEST_P(EffectGuardTest, RecordingAnAttemptDoesNotRecreateADeletedEffect) {
+  const bool mutated = mutate(Mutant::no_effect_check);
+  start_with_pool({});
+  const store::Delete backlog{layout.inbox(), prefix_end(layout.inbox())};
+  long recreated = 0;
+  for (int i = 0; i < 40; ++i) {
+    run(std::to_string(i), "pay");
+    nodes.run_for(i * 100us);
+    store.contents().apply(store::Txn{.then = {backlog}}, nodes.world().now()).value();
+    nodes.run_for(1s);
+    recreated += stored("inbox/");
+  }
+  EXPECT_EQ(recreated > 0, mutated);
+}
+
+// As behind a full remote mailbox, where an attempt is not decoded until its turn.
+TEST(EffectQueueTest, AReportAfterTheTimeoutShowsThatTheActorReportsStarts) {
+  EffectQueue queue;
+  Instant now;
+  const auto expires = [&](std::uint64_t attempt) {
+    queue.reserve(attempt, {}, {});
+    queue.sent(attempt, {}, false, now);
+    return !queue.expired(now += 1h).empty();
+  };
+  EXPECT_TRUE(expires(1));
+  queue.queued_late(2);  // of another queue
+  EXPECT_TRUE(expires(3));
+  queue.queued_late(1);
+  EXPECT_FALSE(expires(4));
+}
+
+TEST_P(EffectGuardTest, ASlowSuccessIsNotFollowedByItsRetry) {
+  const bool mutated = mutate(Mutant::no_probe);
   start_with_pool({.timeout = 1s});
   run("k", "pay");
   nodes.run_for(1min);
   answer_first();
   EXPECT_EQ(text("k"), "$");
-  EXPECT_EQ(service.attempts.size(), 1U);
+  EXPECT_EQ(service.attempts.size(), mutated ? 2U : 1U);
 }
 
 TEST_F(EffectTest, ALateSuccessEndsTheBackoff) {
@@ -275,7 +319,8 @@ TEST_F(EffectTest, ACancelledEffectDoesNotStartButARunningOneMaySucceed) {
   EXPECT_EQ(stored("inbox/"), 0);
 }
 
-TEST_F(EffectTest, AnEffectThatARestoreHasUndoneDoesNotStart) {
+TEST_P(EffectGuardTest, AnEffectThatARestoreHasUndoneDoesNotStart) {
+  const bool mutated = mutate(Mutant::deletion_ignored);
   start_with_pool({});
   run("k", "pay");
   nodes.run_for(1s);
@@ -285,7 +330,7 @@ TEST_F(EffectTest, AnEffectThatARestoreHasUndoneDoesNotStart) {
   backup.restore_prefix(store, nodes.world().now());
   nodes.run_for(3s);
   answer_first();
-  EXPECT_EQ(service.attempts.size(), 1U);
+  EXPECT_EQ(service.attempts.size(), mutated ? 2U : 1U);
 }
 
 TEST_F(EffectTest, PagesListEachPendingEffectOnceAmongReminders) {
