@@ -1,4 +1,4 @@
-// What release 0.3.0 stored opens whole, and stored messages outlive changes of their handlers.
+// What earlier releases stored opens whole, and stored messages outlive changes of their handlers.
 #include "tests/actors/durable/scripted.h"
 
 namespace aspen::durable::test {
@@ -26,12 +26,38 @@ const std::map<std::string, std::string> written_by_0_3{
      "0000000000000"},
 };
 
+// Written by 135ce28: 1,000 cents are billed, Bill{5} repeats every minute, Collect{1} is a dead
+// letter, and the second attempt of Collect{20} is in flight.
+const std::map<std::string, std::string> written_by_0_4{
+    {"control/application",
+     "b1c435e80005044f70656e054c617465720442696c6c06526566756e64045465787400"},
+    {"dead/17979cfe6bf924d8b932da169239f71100000008",
+     "0901000000000000000003616e6e0000000000000000046d69ab5f5252586a13011eecd25e0007436f6c6c6563"
+     "7419bb740400548d6e6e7300000021206239333264613136393233396637313130303030303030303030303030"
+     "303032e670f6b791fdfa3704020000004dbd28bd19b778872207436f6c6c656374d824f96bfe9c9717000a436f"
+     "6c6c65637428312904646f776e00"},
+    {"inbox/48.effects/17979cfe608b79b9/17979cfe37973bb0/b932da169239f71100000007",
+     "0914000000000000000003616e6e0000000000000000036d69ab5f5252586a13011eecd25e0007436f6c6c6563"
+     "7419bb740400548d6e6e7300000021206239333264613136393233396637313130303030303030303030303030"
+     "303034e670f6b791fdfa370401000000"},
+    {"inbox/48/17979d0c2f844cd8/17979cfe373cf4d8/b932da169239f71100000001",
+     "0905000000000000000003616e6e0000000000000000036d69ab5f5252586a10011eecd25e000442696c6c19bb"
+     "7404000447c9990fefcd7212005847f80d000000d84c842f0c9d971700008fc994b973000000050462696c6c"},
+    {"state/ann",
+     "010462696c6c542f64757261626c652f646562746f72732f696e626f782f34382f313739373964306332663834"
+     "346364382f313739373963666533373363663464382f6239333264613136393233396637313130303030303030"
+     "31daf43c37fe9c971700000000000000000189d3af01c5b767760000002a36fe9c97170100506e10c4cc12bca8"
+     "00002a36fe9c97170001f6323178730000002322cd31249b810be56108e80300000000000088749757810be561"
+     "080000000000000000"},
+};
+
 // clang-format off
 enum class Tier { basic, gold };
 struct Line { long cents = 0; std::optional<std::string> note; };
 struct Subscribe { Line line; };
 struct Bill { long cents = 0; };
 struct Refund { long cents = 0; };
+struct Collect { using Reply = Refund; long cents = 0; };
 struct Nag { long level = 0; };
 namespace former { struct Nag { int level = 0; }; }
 // clang-format on
@@ -56,16 +82,39 @@ struct Customer
   [[nodiscard]] std::string on(Text) const { return remote::printed(state); }
 };
 
-using ReleasedTest = ScriptedTest;
+struct Debtor : Durable<Debtor, Bill, Refund, Text> {
+  struct State {
+    long billed = 0;
+    long collected = 0;
+  } state;
+  void on(Bill bill) { state.billed += bill.cents; }
+  void on(Refund refund) { state.collected += refund.cents; }
+  [[nodiscard]] std::string on(Text) const { return remote::printed(state); }
+};
+struct Collector : actor::Actor<Collector, Effect<Collect>> {
+  explicit Collector(std::vector<std::string>* all) : attempts(all) {}
+  [[nodiscard]] Refund on(const Effect<Collect>& effect) const {
+    attempts->push_back(effect.idempotency_key + "/" + std::to_string(effect.attempt));
+    return {effect.request.cents};
+  }
+  std::vector<std::string>* attempts;
+};
+
+class ReleasedTest : public ScriptedTest {
+ protected:
+  void load(const std::string& type, const std::map<std::string, std::string>& written) {
+    for (const auto& [key, digits] : written) {
+      std::string value;
+      for (std::size_t i = 0; i < digits.size(); i += 2) {
+        value.push_back(static_cast<char>(std::stoi(digits.substr(i, 2), nullptr, 16)));
+      }
+      put({Layout("/durable/", type).root() + key, value});
+    }
+  }
+};
 
 TEST_F(ReleasedTest, StatesMailAndRequestIdsSurviveTwoUpgrades) {
-  for (const auto& [key, digits] : written_by_0_3) {
-    std::string value;
-    for (std::size_t i = 0; i < digits.size(); i += 2) {
-      value.push_back(static_cast<char>(std::stoi(digits.substr(i, 2), nullptr, 16)));
-    }
-    put({"/durable/customers/" + key, value});
-  }
+  load("customers", written_by_0_3);
   using First = Customer<Line>;
   remote::SimNode& a = nodes.add("a");
   must(use_store(a, store, {.retry = {1}}));
@@ -87,6 +136,23 @@ TEST_F(ReleasedTest, StatesMailAndRequestIdsSurviveTwoUpgrades) {
   must(b.system().ask(admin<Second>(b.node()), RetryDeadLetter{nag.id}));
   nodes.run_for(70s);
   EXPECT_TRUE(b.system().ask(b.node().entity<Second>("ann"), Text{})->ends_with(", 5073)"));
+}
+
+TEST_F(ReleasedTest, EffectsDeadLettersAndPeriodicRemindersSurviveAnUpgrade) {
+  load("debtors", written_by_0_4);
+  std::vector<std::string> attempts;
+  remote::SimNode& a = nodes.add("a");
+  must(use_store(a, store));
+  must(run_effects<Collect>(a.node(), a.system().spawn<Collector>({}, &attempts).value()));
+  must(a.node().host<Debtor>("debtors"));
+  nodes.run_for(130s);
+  const DeadLetter letter = a.system().ask(admin<Debtor>(a.node()), ListDeadLetters{})->items.at(0);
+  EXPECT_EQ(message_as<Collect>(letter).value().cents, 1);
+  must(a.system().ask(admin<Debtor>(a.node()), RetryDeadLetter{letter.id}));
+  nodes.run_for(2s);
+  EXPECT_EQ(a.system().ask(a.node().entity<Debtor>("ann"), Text{}).value(), "State(1010, 21)");
+  EXPECT_EQ(attempts, (std::vector<std::string>{"b932da169239f7110000000000000004/2",
+                                                "b932da169239f7110000000000000002/1"}));
 }
 
 }  // namespace
