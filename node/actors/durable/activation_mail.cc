@@ -79,6 +79,7 @@ auto Activation::handle_mail(const Delivery& delivery, Environment& environment)
   const Mail& mail = delivery.mail;
   if (mail.effect) {
     if (const auto signature = cancelled_signature(mail); signature && !delivery.result) {
+      if (mail.outcome_unknown) return failure(delivery.result.error(), true);
       Mail effect = mail;
       effect.signature = signature;
       tell_effect_failed(effect, delivery.result.error().what, environment);
@@ -107,6 +108,7 @@ auto Activation::handle_mail(const Delivery& delivery, Environment& environment)
 std::optional<WallTime> Activation::on_failure(Delivery& delivery, const Failure& why,
                                                Environment& environment) {
   Mail& mail = delivery.mail;
+  if (const auto signature = cancelled_signature(mail)) mail.signature = signature;
   RetryPolicy policy = environment.retry;
   MessageType type;
   if (!mail.effect) {
@@ -119,6 +121,7 @@ std::optional<WallTime> Activation::on_failure(Delivery& delivery, const Failure
   mail.attempted_by.reset();
   Mail dead = mail;
   dead.death = {name_of_message(mail, environment.behavior), {}, why.reason, environment.now};
+  if (mail.outcome_unknown) dead.death->reason += outcome_unknown_suffix;
   // A damaged record cannot follow its reminder to another key.
   if (why.final || *mail.failures >= policy.attempts || (mail.reminder && damaged_)) {
     const std::string id =
@@ -127,7 +130,7 @@ std::optional<WallTime> Activation::on_failure(Delivery& delivery, const Failure
     if (!mutant_active(Mutant::no_dead_letter)) put(environment.layout.dead(id), dead);
     changes_.failures.push_back(environment.layout.dead_letter(id, dead));
     if (mail.effect) {
-      tell_effect_failed(mail, why.reason, environment);
+      tell_effect_failed(mail, dead.death->reason, environment);
       changes_.failed_effects.emplace_back(*mail.effect, environment.layout.dead(id));
     }
     consume(delivery, environment);

@@ -279,6 +279,7 @@ class Admin final : public actor::Actor<Admin, AdminProtocol> {
     Mail notice = decode_mail(item.value).value();
     notice.signature->name.insert(0, cancelled_prefix);
     store::Txn txn = layout().requeue(item, notice, setup_.options.clock->wall());
+    txn.when = {{.key = item.key, .number = item.mod_revision}};  // an attempt may begin meanwhile
     if (!request.notify) txn.then = {store::Delete{item.key}};
     run(context, std::move(txn), to, [this, request, to](const Done& done, const Ctx& own) {
       if (!done.succeeded) return serve(request, to, own);

@@ -1,16 +1,33 @@
 #include "node/actors/durable/attempt_token.h"
 
 #include <tuple>
+#include <utility>
 
 #include "node/actors/durable/host.h"
 #include "node/actors/durable/mutants.h"
+#include "node/actors/remote/remote_ref.h"
+#include "node/actors/runtime/detail/thread_lock.h"
 
 namespace aspen::durable {
 
 struct AttemptToken::State {
   HostRef host;
   std::uint64_t attempt = 0;
-  actor::Tally cancelled;
+  actor::ThreadLock lock;  // of the flags
+  bool cancelled = false;
+  bool taken = false;  // by the handler, or by another node
+
+  [[nodiscard]] bool take() {
+    const actor::ThreadLockGuard guard(lock);
+    taken = true;
+    return !cancelled;
+  }
+  [[nodiscard]] bool host_disconnected() const {
+    // Only the codec makes a remote ref to a host.
+    const auto* const proxy = static_cast<remote::Sending<HostProtocol>*>(host.remote_actor());
+    return proxy != nullptr && proxy->session != nullptr && proxy->session->disconnected() &&
+           !mutant_active(Mutant::runs_without_host);
+  }
 };
 
 AttemptToken::AttemptToken(const actor::AnyRef& host, std::uint64_t attempt)
@@ -20,11 +37,19 @@ AttemptToken::AttemptToken(const actor::AnyRef& host, std::uint64_t attempt)
 }
 
 void AttemptToken::cancel() const noexcept {
-  if (!mutant_active(Mutant::cancelled_attempt_runs)) state_->cancelled.set(1);
+  if (mutant_active(Mutant::cancelled_attempt_runs)) return;
+  {
+    const actor::ThreadLockGuard guard(state_->lock);
+    if (std::exchange(state_->cancelled, true) || state_->taken) return;
+  }
+  // If this is lost, the host assumes that the attempt may have run.
+  static_cast<void>(state_->host.tell(AttemptSkipped{state_->attempt}));
 }
 
 bool AttemptToken::cancelled() const noexcept {
-  return state_ != nullptr && state_->cancelled.get() != 0;
+  if (state_ == nullptr) return false;
+  const actor::ThreadLockGuard guard(state_->lock);
+  return state_->cancelled;
 }
 
 // An attempt that was forwarded to a node which cannot reach the host must still run.
@@ -38,7 +63,10 @@ void AttemptToken::report_queued() const {
 }
 
 Result<void> AttemptToken::start() const {
-  if (cancelled()) return fail(Code::cancelled, "the attempt was cancelled before it started");
+  if (!state_->take()) return fail(Code::cancelled, "the attempt was cancelled before it started");
+  // If the host has crashed, the result would be lost. Otherwise it sends the attempt again.
+  if (state_->host_disconnected())
+    return fail(Code::overloaded, "the effect's host is disconnected");
   const Result<void> told = state_->host.tell(AttemptStarted{state_->attempt});
   return !told && told.error().code == Code::overloaded ? told : Result<void>();
 }
@@ -49,7 +77,7 @@ namespace aspen::remote {
 
 void Codec<durable::AttemptToken>::write(Encoder& out, const durable::AttemptToken& token) {
   const durable::HostRef host = out.port() != nullptr ? token.state_->host : durable::HostRef();
-  remote::write(out, std::tuple(host, token.state_->attempt, token.cancelled()));
+  remote::write(out, std::tuple(host, token.state_->attempt, !token.state_->take()));
 }
 
 void Codec<durable::AttemptToken>::read(Decoder& in, durable::AttemptToken& token) {
@@ -57,7 +85,7 @@ void Codec<durable::AttemptToken>::read(Decoder& in, durable::AttemptToken& toke
   remote::read(in, fields);
   const auto& [host, attempt, cancelled] = fields;
   token = durable::AttemptToken(host.any(), attempt);
-  if (cancelled) token.cancel();
+  token.state_->cancelled = cancelled;
   if (in.ok()) token.report_queued();
 }
 

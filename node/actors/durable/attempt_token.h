@@ -16,6 +16,10 @@ namespace aspen::durable {
 struct AttemptStarted {
   std::uint64_t attempt = 0;
 };
+// It was cancelled before its handler started, so it will never run.
+struct AttemptSkipped {
+  std::uint64_t attempt = 0;
+};
 // Answered when the attempt is over.
 struct AttemptQueued {
   using Reply = void;
@@ -30,7 +34,8 @@ class AttemptToken {
   void cancel() const noexcept;
   [[nodiscard]] bool cancelled() const noexcept;
   void report_queued() const;
-  // Possible errors, after which the handler must not run: cancelled, overloaded.
+  // Possible errors, after which the handler must not run: cancelled, overloaded (the host is
+  // busy or disconnected).
   [[nodiscard]] Result<void> start() const;
 
  private:

@@ -78,13 +78,15 @@ void call_handler(actor::Cell& cell, actor::Asked<Effect<M>>& asked) {
   asked.responder.fail({Code::failed_precondition, reason.c_str()});
 }
 
-// An entity that lists this message gets it when an effect becomes a dead letter. An attempt that
-// timed out may have taken effect, and the reply can still follow if the dead letter is retried.
+// An entity that lists this message gets it when an effect becomes a dead letter or is cancelled.
+// The reply can still follow: after a late success, or if the dead letter is retried.
 template <class M>
 struct EffectFailed {
   M request;
   std::string idempotency_key;
   std::string reason;
+
+  [[nodiscard]] bool outcome_unknown() const { return reason.ends_with(outcome_unknown_suffix); }
 };
 template <class M>
 struct StoredName<EffectFailed<M>> {

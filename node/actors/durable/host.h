@@ -68,7 +68,7 @@ struct EffectAnswered {
   Result<Message> result;
 };
 using HostProtocol = actor::Protocol<Call, ViewChanged, Leave, Tick, Resume, GetHostMetrics,
-                                     EffectAnswered, AttemptQueued, AttemptStarted>;
+                                     EffectAnswered, AttemptQueued, AttemptStarted, AttemptSkipped>;
 using HostRef = actor::Ref<HostProtocol>;
 
 // From a host to the router of its node.
@@ -96,6 +96,7 @@ class Host final : public actor::Actor<Host, HostProtocol> {
   void on(EffectAnswered&& answer, Ctx& context);
   void on(AttemptQueued queued, actor::Responder<void>&& watcher, Ctx& context);
   void on(AttemptStarted started, Ctx& context);
+  void on(AttemptSkipped skipped, Ctx& context);
 
  private:
   static constexpr std::size_t lane_count = 8;

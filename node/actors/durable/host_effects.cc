@@ -48,7 +48,11 @@ void Host::take_effect(Delivery&& effect) {
 }
 
 bool Host::finish_if_known(Delivery& effect) {
-  if (LateEffects::Entry* const late = late_.find(*effect.mail.effect); late && late->success) {
+  LateEffects::Entry* const late = late_.find(*effect.mail.effect);
+  const bool in_doubt = (late != nullptr && late->unknown_outcomes > 0) ||
+                        effect.mail.attempted_by.value_or(environment_.host) != environment_.host;
+  if (in_doubt && !mutant_active(Mutant::doubt_forgotten)) effect.mail.outcome_unknown = true;
+  if (late != nullptr && late->success) {
     session_.results[effect.place] = {*effect.mail.effect, *std::exchange(*late, {}).success};
   }
   const auto known = session_.results.find(effect.place);
@@ -60,6 +64,8 @@ bool Host::finish_if_known(Delivery& effect) {
 }
 
 void Host::finish_effect(Delivery& effect, const Result<Message>& result) {
+  if (!result && outcome_unknown(result.error().code))
+    ++late_[*effect.mail.effect].unknown_outcomes;
   session_.results[effect.place] = {*effect.mail.effect, result};
   finish_if_known(effect);
 }
@@ -182,6 +188,10 @@ void Host::on(AttemptStarted started, Ctx& context) {
     queue->started(started.attempt, context.now());
 }
 
+void Host::on(AttemptSkipped skipped, Ctx&) {
+  late_.ended(skipped.attempt, Code::cancelled);
+}
+
 void Host::on(EffectAnswered&& answer, Ctx& context) {
   const std::string& key = answer.idempotency_key;
   if (EffectQueue* const queue = queue_of(answer.attempt)) {
@@ -194,9 +204,8 @@ void Host::on(EffectAnswered&& answer, Ctx& context) {
     if (slow != session_.effects.end()) slow->second.succeeded_late();
     to_requeue_.insert(key);
     withdraw_effect(key);
-  } else if (LateEffects::Entry* const late = late_.find(key);
-             late && late->running == answer.attempt) {
-    late->running_until = {};
+  } else if (!answer.result) {
+    late_.ended(answer.attempt, answer.result.error().code);
   }
 }
 
@@ -236,6 +245,7 @@ void Host::await_attempt(const EffectQueue::Removed& removed) {
   if (removed.sent == 0 || mutant_active(Mutant::running_attempt_ignored)) return;
   LateEffects::Entry& late = late_[*removed.effect.mail.effect];
   late.running = removed.sent;
+  ++late.unknown_outcomes;
   late.running_until = ticked_at_ + removed.timeout;
 }
 
@@ -306,6 +316,7 @@ void Host::hand_over_effects(const Ctx& context) {
 
 void Host::unmark(EffectQueue::Removed&& removed, const Ctx& context) {
   Delivery& effect = removed.effect;
+  if (removed.sent != 0) effect.mail.outcome_unknown = true;
   if (std::exchange(effect.mail.attempted_by, std::nullopt) &&
       !mutant_active(Mutant::handover_counted)) {
     store::Txn txn{.then = {store::Put{effect.place, encode(effect.mail)}}};

@@ -22,10 +22,11 @@ class LateEffects {
 
   struct Entry {
     std::optional<Message> success;
-    std::string place;          // the key of its retry or dead letter, if known
-    std::uint64_t running = 0;  // an attempt that may still be running
-    Instant running_until;      // its timeout
-    std::string timed_out_in;   // the name of its queue
+    std::string place;                 // the key of its retry or dead letter, if known
+    std::uint64_t running = 0;         // an attempt that may still be running
+    Instant running_until;             // its timeout
+    std::string timed_out_in;          // the name of its queue
+    std::size_t unknown_outcomes = 0;  // attempts that may have taken effect, with `running`
     bool needs_probe = false;
   };
 
@@ -40,6 +41,15 @@ class LateEffects {
       order_.pop_front();
     }
     return entries_[order_.emplace_back(idempotency_key)];
+  }
+  // Does nothing unless the attempt is some entry's `running`.
+  void ended(std::uint64_t attempt, Code code) {
+    for (auto& [key, entry] : entries_) {
+      if (entry.running != attempt) continue;
+      entry.running = 0;
+      entry.running_until = {};
+      if (!outcome_unknown(code)) --entry.unknown_outcomes;
+    }
   }
   // The idempotency keys of those that have succeeded.
   [[nodiscard]] std::set<std::string> successes() const {

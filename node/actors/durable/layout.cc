@@ -131,7 +131,9 @@ store::Txn Layout::requeue(const store::KeyValue& from, const Mail& message, Wal
                    .kind = message.kind,
                    .payload = message.payload,
                    .signature = message.signature,
-                   .effect = message.effect};
+                   .effect = message.effect,
+                   .attempted_by = message.attempted_by,
+                   .outcome_unknown = message.outcome_unknown};
   // The suffix keeps the two keys apart if their stamps are equal.
   const std::string place = mail({shard_of(fresh.to), {}, fresh.effect.has_value()}, now.ns,
                                  from.key.substr(from.key.rfind('/') + 1) + "r");

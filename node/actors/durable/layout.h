@@ -74,7 +74,8 @@ struct Mail {
   std::optional<std::string> effect = {};  // its idempotency key
   std::optional<std::uint32_t> failures = {};
   std::optional<Death> death = {};
-  std::optional<HostId> attempted_by = {};  // the host that has an attempt of the effect in flight
+  std::optional<HostId> attempted_by = {};   // the host that has an attempt of the effect in flight
+  std::optional<bool> outcome_unknown = {};  // of an earlier attempt of the effect
 };
 [[nodiscard]] MailKind mail_kind(const Mail& mail) noexcept;
 // A cancelled effect waits under this prefix of its name until its entity is told. Release 0.4

@@ -34,6 +34,8 @@ enum class Mutant : std::uint8_t {
   no_probe,                 // a retry queues directly behind the attempt that timed out
   no_effect_check,          // an attempt does not depend on its effect being stored
   deletion_ignored,         // a queued attempt outlives its effect
+  runs_without_host,        // an attempt starts while its host is disconnected
+  doubt_forgotten,          // a failure hides that an attempt may have taken effect
 };
 
 }  // namespace aspen::durable

@@ -23,6 +23,9 @@
 
 namespace aspen::durable {
 
+// Part of an effect's reason, not a field, so that release 0.4 reads the stored EffectFailed.
+inline constexpr const char* outcome_unknown_suffix = "; an attempt may have taken effect";
+
 // Identifies a type of entity within one program.
 using TypeTag = const void*;
 

@@ -74,6 +74,11 @@ void Session::set_name(const std::string& name) {
   name_ = name;
 }
 
+bool Session::disconnected() const {
+  const ThreadLockGuard guard(lock_);
+  return link_lost_ && living();
+}
+
 // ---- what actors send
 
 Result<void> Session::admit(const Distant& to) const noexcept {
@@ -286,6 +291,7 @@ void Session::on_linked() {
   {
     const ThreadLockGuard guard(lock_);
     refusal_ = {};
+    link_lost_ = false;
   }
   greet();
 }
@@ -299,7 +305,11 @@ void Session::revive(Instant now) noexcept {
 }
 
 void Session::on_unlinked() noexcept {
-  if (linked_) unlinked_since_ = owner_.now();
+  if (linked_) {
+    unlinked_since_ = owner_.now();
+    const ThreadLockGuard guard(lock_);
+    link_lost_ = true;
+  }
   linked_ = false;
   open_ = false;
 }

@@ -106,6 +106,8 @@ class Session {
   // Of the other node; empty until it is known.
   [[nodiscard]] std::string name() const;
   void set_name(const std::string& name);
+  // The connection was lost, and messages are buffered until the node reconnects or is down.
+  [[nodiscard]] bool disconnected() const;
   // Possible errors: overloaded (the actor's mailbox is full, or too much waits for its node),
   // not_found (the actor or its node has ended), unavailable (the node has been silent for too
   // long), invalid_argument (the message is too large), unsupported (it is not serializable, or the
@@ -230,6 +232,7 @@ class Session {
   Error refusal_;                                // of what is sent now; ok: none
   std::uint64_t parked_there_bytes_ = 0;
   Instant ticked_;
+  bool link_lost_ = false;
   bool told_ = false;  // the owner was woken and has not collected yet
 
   // The hub's.

@@ -66,6 +66,27 @@ class EffectTest : public ScriptedTest {
     service.hangs = true;
     start();
   }
+  // One worker, on the node "worker". The effect of "running" hangs, and that of "queued" waits.
+  void start_with_busy_remote_pool(const EffectOptions& effects) {
+    before_host = [effects](remote::SimNode& node) {
+      must(run_effects<Charge, actor::ProtocolOf<Cashier>>(node.node(), "pool", effects));
+    };
+    service.hangs = true;
+    start();
+    remote::SimNode& worker = nodes.add("worker");
+    const auto pool = worker.system().spawn<actor::Pool<Cashier>>(
+        {}, actor::PoolOptions{.workers = 1},
+        [this] { return std::make_unique<Cashier>(service); });
+    must(worker.node().expose("pool", actor::jobs_of<actor::ProtocolOf<Cashier>>(pool.value())));
+    for (const char* key : {"running", "queued"}) run(key, "pay"), nodes.run_for(1s);
+  }
+  void cancel_all() {
+    for (const PendingEffect& each : pending())
+      must(manage(CancelEffect{each.entity, each.idempotency_key}));
+  }
+  [[nodiscard]] bool told_of_doubt(const std::string& key) {
+    return EffectFailed<Charge>{{}, {}, text(key)}.outcome_unknown();
+  }
   void answer_first() {
     service.hangs = false;
     service.unanswered->front().reply(Do{"$"});
@@ -296,7 +317,8 @@ TEST_F(EffectTest, ALateSuccessResolvesItsDeadLetterAndWaitingCostsNoAttempt) {
   nodes.run_for(1min);
   EXPECT_EQ(dead_letters().size(), 1U);
   answer_first();
-  EXPECT_EQ(text("k"), "7: the effect's actor did not answer in time$");
+  EXPECT_EQ(text("k"),
+            "7: the effect's actor did not answer in time; an attempt may have taken effect$");
   EXPECT_EQ(text("next"), "$");
   EXPECT_EQ(service.attempts.size(), 2U);
   EXPECT_TRUE(dead_letters().empty());
@@ -362,7 +384,7 @@ TEST_F(EffectTest, ACrashCountsAsAnAttemptAndAnOrderlyStopDoesNot) {
   }
   nodes.restart("a");
   nodes.run_for(9s);
-  EXPECT_EQ(text("k"), "7: the host failed during the attempt");
+  EXPECT_EQ(text("k"), "7: the host failed during the attempt; an attempt may have taken effect");
 }
 
 namespace provider {
@@ -436,6 +458,64 @@ TEST_F(EffectTest, EffectsRunAgainAfterABacklogWasDeletedFromAFullStore) {
   run("k", "pay");
   nodes.run_for(3s);
   EXPECT_EQ(text("k"), "$");
+}
+
+TEST_P(EffectGuardTest, ACancellationAfterACrashSaysThatTheOutcomeIsUnknown) {
+  const bool mutated = mutate(Mutant::doubt_forgotten);
+  start_with_busy_remote_pool({});
+  nodes.crash("a");
+  cancel_all();
+  nodes.restart("a");
+  nodes.run_for(10s);
+  EXPECT_EQ(told_of_doubt("running"), !mutated);
+  EXPECT_EQ(dead_letters().empty(), mutated);
+}
+
+TEST_F(EffectTest, ACancellationAfterAHandoverSaysThatTheOutcomeIsUnknown) {
+  start_with_busy_remote_pool({});
+  nodes["a"].stop();
+  nodes.restart("a");
+  nodes.run_for(2s);
+  cancel_all();
+  nodes.run_for(1s);
+  EXPECT_TRUE(told_of_doubt("running"));
+}
+
+TEST_F(EffectTest, ACancellationIsDefiniteOnlyIfTheActorsNodeConfirmsIt) {
+  start_with_busy_remote_pool({});
+  cancel_all();
+  nodes.run_for(1s);
+  EXPECT_EQ(text("queued"), "7: the effect was cancelled");
+  nodes.run_for(1min);
+  EXPECT_TRUE(told_of_doubt("running"));
+  EXPECT_EQ(message_as<Charge>(dead_letters().at(0)).value().cents, 7);
+  answer_first();
+  EXPECT_TRUE(text("running").ends_with("$"));
+  EXPECT_TRUE(dead_letters().empty());
+  EXPECT_EQ(service.attempts.size(), 1U);
+}
+
+TEST_F(EffectTest, ADefiniteFailureDoesNotHideAnEarlierUnknownOutcome) {
+  start_with_busy_remote_pool({{3, 1min, 1min}});
+  nodes.crash("worker");
+  nodes.run_for(20s);
+  nodes["a"].stop();
+  nodes.restart("a");
+  nodes.run_for(4min);
+  EXPECT_TRUE(told_of_doubt("running")) << text("running");
+}
+
+TEST_P(EffectGuardTest, AnAttemptDoesNotStartWhileItsHostIsDisconnected) {
+  const bool mutated = mutate(Mutant::runs_without_host);
+  start_with_busy_remote_pool({{1}});
+  nodes.cut("a", "worker");
+  nodes.run_for(2s);
+  answer_first();
+  EXPECT_EQ(service.attempts.size(), mutated ? 2U : 1U);
+  nodes.heal();
+  nodes.run_for(5s);
+  EXPECT_EQ(text("running") + text("queued"), "$$");
+  EXPECT_EQ(service.attempts.size(), 2U);
 }
 
 }  // namespace
