@@ -110,7 +110,16 @@ struct CacheKeeper {
 };
 thread_local CacheKeeper keeper;
 
-void give_batch(std::size_t size_class) {
+// Not inlined, so that the fast paths save no registers.
+[[gnu::noinline]] void* allocate_from_depot(std::size_t size_class) noexcept {
+  keeper.keep();
+  Stack& stack = cache[size_class] = depot().take(size_class);
+  ASPEN_ASSERT(stack.count > 0);
+  return stack.pop();
+}
+
+[[gnu::noinline]] void give_batch(std::size_t size_class) noexcept {
+  keeper.keep();
   Stack& stack = cache[size_class];
   ASPEN_ASSERT(stack.count >= batch_blocks);
   Stack batch{};
@@ -123,9 +132,7 @@ void give_batch(std::size_t size_class) {
 void* allocate_block(std::size_t size_class) noexcept {
   Stack& stack = cache[size_class];
   if (stack.count == 0) [[unlikely]] {
-    keeper.keep();
-    stack = depot().take(size_class);
-    ASPEN_ASSERT(stack.count > 0);
+    return allocate_from_depot(size_class);
   }
   return stack.pop();
 }
@@ -134,7 +141,6 @@ void release_block(void* block, std::size_t size_class) noexcept {
   Stack& stack = cache[size_class];
   stack.push(std::construct_at(static_cast<FreeBlock*>(block)));
   if (stack.count >= cached_blocks_max) [[unlikely]] {
-    keeper.keep();
     give_batch(size_class);
   }
 }
