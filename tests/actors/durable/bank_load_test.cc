@@ -142,6 +142,9 @@ class LoadedBank {
   }
 
   std::string audit() {
+    for (const auto& [id, earlier_calls] : cancelled_) {
+      if (calls_[id].size() > earlier_calls) return "a cancelled effect ran";
+    }
     for (const std::string& line : nodes_.log()) {
       if (line.find("dead letter") != std::string::npos) return "an effect was reported as failed";
     }
@@ -156,8 +159,6 @@ class LoadedBank {
     for (std::uint64_t id = 0; id < payouts; ++id) {
       const std::vector<std::uint32_t>& attempts = calls_[id];
       call_count += attempts.size();
-      if (cancelled_.contains(id) && attempts.size() > cancelled_[id])
-        return "a cancelled effect ran";
       if (results.count(id) != (cancelled_.contains(id) && attempts.empty() ? 0U : 1U))
         return "a result did not count once";
       if (fault_ == Fault::crash && std::ranges::count(attempts, 1U) > 1)

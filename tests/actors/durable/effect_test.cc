@@ -292,12 +292,11 @@ TEST(EffectQueueTest, AReportAfterTheTimeoutShowsThatTheActorReportsStarts) {
 
 TEST_P(EffectGuardTest, ASlowSuccessIsNotFollowedByItsRetry) {
   const bool mutated = mutate(Mutant::no_probe);
-  start_with_pool({.timeout = 1s});
-  run("k", "pay");
+  start_with_busy_remote_pool({.timeout = 1s});
   nodes.run_for(1min);
   answer_first();
-  EXPECT_EQ(text("k"), "$");
-  EXPECT_EQ(service.attempts.size(), mutated ? 2U : 1U);
+  EXPECT_EQ(text("running"), "$");
+  EXPECT_EQ(service.attempts.size(), mutated ? 3U : 2U);
 }
 
 TEST_F(EffectTest, ALateSuccessEndsTheBackoff) {
