@@ -19,7 +19,7 @@ Result<quic::NodeKey> read_key(const std::string& path) {
   const Result<std::string> pem =
       platform::posix::read_written_text(path, limits::certificate_file_bytes_max);
   return pem.and_then(quic::NodeKey::parse).map_error([&path](const Error& error) {
-    return Error{error.code, ("key_file " + path + ": " + error.what).c_str(), error.detail};
+    return fail(error.code, "key_file " + path + ": " + error.what, error.detail).value();
   });
 }
 

@@ -4,10 +4,11 @@ namespace aspen::remote {
 
 Error not_serializable(const MessageKind& kind) {
   ASPEN_ASSERT(kind.shape == 0);
-  return {Code::unsupported, (std::string(kind.name) +
-                              " is not serializable: a field of the message or of its reply has an "
-                              "unsupported type (see Serialization in docs/actors/remoting.md)")
-                                 .c_str()};
+  return fail(Code::unsupported,
+              std::string(kind.name) +
+                  " is not serializable: a field of the message or of its reply has an "
+                  "unsupported type (see Serialization in docs/actors/remoting.md)")
+      .value();
 }
 
 void write_error(Encoder& out, const Error& error) {

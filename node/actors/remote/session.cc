@@ -46,9 +46,9 @@ Session::Session(SessionOwner& owner, const PeerId& peer, SessionLimits limits, 
       peer_(peer),
       limits_(limits),
       format_(format),
-      buffer_full_{Code::overloaded, with_limit("the send buffer for the actor's node is full",
-                                                "waiting_bytes_max", limits.waiting_bytes_max)
-                                         .c_str()},
+      buffer_full_(fail(Code::overloaded, with_limit("the send buffer for the actor's node is full",
+                                                     "waiting_bytes_max", limits.waiting_bytes_max))
+                       .value()),
       unlinked_since_(owner.now()) {
   ASPEN_ASSERT(peer.id.value != 0);
   ASPEN_ASSERT(limits.waiting_bytes_max > 0);
@@ -112,10 +112,11 @@ Result<std::size_t> Session::write_entry(const Written& head, const W& write) {
   const std::size_t body_bytes = text.size() - from - entry_head_bytes;
   Error error = out.refusal();
   if (error.code == Code::ok && body_bytes > limits_.message_bytes_max) {
-    error = {Code::invalid_argument,
-             with_limit("the message is too large", "message_bytes_max", limits_.message_bytes_max)
-                 .c_str(),
-             body_bytes};
+    error =
+        fail(Code::invalid_argument,
+             with_limit("the message is too large", "message_bytes_max", limits_.message_bytes_max),
+             body_bytes)
+            .value();
   }
   if (error.code != Code::ok) {
     text.resize(from);

@@ -28,7 +28,7 @@ Error received_error(Code code, std::string_view text, std::uint64_t detail) {
   auto found = words.kept.find(text);
   if (found == words.kept.end()) {
     if (words.kept.size() >= interned_max || text.size() > interned_bytes_max) {
-      return {code, std::string(text.substr(0, word_bytes_max)).c_str(), detail};
+      return fail(code, std::string(text.substr(0, word_bytes_max)), detail).value();
     }
     found = words.kept.emplace(text).first;
   }
