@@ -52,6 +52,11 @@ bool AttemptToken::cancelled() const noexcept {
   return state_->cancelled;
 }
 
+bool AttemptToken::cancellable() const noexcept {
+  const actor::ThreadLockGuard guard(state_->lock);
+  return !state_->taken && !mutant_active(Mutant::attempt_waits_encoded);
+}
+
 // An attempt that was forwarded to a node which cannot reach the host must still run.
 void AttemptToken::report_queued() const {
   if (!state_->host) return;
@@ -77,15 +82,22 @@ namespace aspen::remote {
 
 void Codec<durable::AttemptToken>::write(Encoder& out, const durable::AttemptToken& token) {
   const durable::HostRef host = out.port() != nullptr ? token.state_->host : durable::HostRef();
-  remote::write(out, std::tuple(host, token.state_->attempt, !token.state_->take()));
+  std::tuple fields(host, token.state_->attempt, false, false);
+  {
+    const actor::ThreadLockGuard guard(token.state_->lock);
+    std::get<2>(fields) = token.state_->cancelled;
+    std::get<3>(fields) = std::exchange(token.state_->taken, true);
+  }
+  remote::write(out, fields);
 }
 
 void Codec<durable::AttemptToken>::read(Decoder& in, durable::AttemptToken& token) {
-  std::tuple<durable::HostRef, std::uint64_t, bool> fields;
+  std::tuple<durable::HostRef, std::uint64_t, bool, bool> fields;
   remote::read(in, fields);
-  const auto& [host, attempt, cancelled] = fields;
+  const auto& [host, attempt, cancelled, taken] = fields;
   token = durable::AttemptToken(host.any(), attempt);
   token.state_->cancelled = cancelled;
+  token.state_->taken = taken;
   if (in.ok()) token.report_queued();
 }
 

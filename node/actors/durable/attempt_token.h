@@ -33,6 +33,8 @@ class AttemptToken {
 
   void cancel() const noexcept;
   [[nodiscard]] bool cancelled() const noexcept;
+  // False once a handler or another node has taken the attempt.
+  [[nodiscard]] bool cancellable() const noexcept;
   void report_queued() const;
   // Possible errors, after which the handler must not run: cancelled, overloaded (the host is
   // busy or disconnected).

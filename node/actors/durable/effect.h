@@ -50,6 +50,10 @@ struct Effect {
   // Whether the host has stopped waiting for this attempt. For an actor with a queue of its own.
   [[nodiscard]] bool cancelled() const noexcept { return token && token->cancelled(); }
   [[nodiscard]] bool exempt_from_rate_limit() const noexcept { return cancelled(); }
+  // A message that waits for a remote mailbox stays encoded, where no cancellation reaches it.
+  [[nodiscard]] bool rejected_by_full_mailbox() const noexcept {
+    return token && token->cancellable();
+  }
   [[nodiscard]] std::uint64_t pool_key() const requires requires(const M& each) { each.pool_key(); }
   { return request.pool_key(); }
 };

@@ -120,10 +120,11 @@ void Host::register_host(const Ctx& context) {
          {Code::already_exists, "set DurableOptions::application to keep other applications out"},
          context);
   }
-  store::Txn txn{{{.key = layout.application(), .number = view_->application_revision}},
-                 {store::Put{layout.application(), encode(claim)},
-                  store::Put{layout.host(session_.lease), hex(environment_.host) + host_format,
-                             session_.lease}}};
+  store::Txn txn{
+      {{.key = layout.application(), .number = view_->application_revision}},
+      {store::Put{layout.application(), encode(claim)}, store::Put{layout.attempts(), {}},
+       store::Put{layout.host(session_.lease), hex(environment_.host) + host_format,
+                  session_.lease}}};
   ask(context, std::move(txn), [this](auto& result, const Ctx& own) {
     session_.asking = false;
     if (!result) {

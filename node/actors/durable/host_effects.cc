@@ -49,7 +49,8 @@ void Host::take_effect(Delivery&& effect) {
 
 bool Host::finish_if_known(Delivery& effect) {
   LateEffects::Entry* const late = late_.find(*effect.mail.effect);
-  const bool in_doubt = (late != nullptr && late->unknown_outcomes > 0) ||
+  const bool in_doubt = !view_->records_attempts_of(effect.created) ||
+                        (late != nullptr && late->unknown_outcomes > 0) ||
                         effect.mail.attempted_by.value_or(environment_.host) != environment_.host;
   if (in_doubt && !mutant_active(Mutant::doubt_forgotten)) effect.mail.outcome_unknown = true;
   if (late != nullptr && late->success) {
@@ -104,7 +105,8 @@ void Host::guard_effect(const Delivery& effect, store::Txn& txn) const {
 }
 
 // Marks the effects before they run, so that the next owner counts the attempt after a crash. In a
-// full store they run without the mark, since that is how their backlog shrinks.
+// full store they run without the mark, since that is how their backlog shrinks. A deletion,
+// which a full store accepts, tells later owners that marks are missing.
 void Host::record_attempts(EffectQueue& queue, const std::vector<std::uint64_t>& attempts,
                            bool mark, const Ctx& context) {
   store::Txn txn{.then = {store::Get{setup_.layout.host(session_.lease)}}};  // as in confirm()
@@ -115,6 +117,11 @@ void Host::record_attempts(EffectQueue& queue, const std::vector<std::uint64_t>&
     if (mark && !std::exchange(effect->mail.attempted_by, environment_.host)) {
       txn.then.emplace_back(store::Put{effect->place, encode(effect->mail)});
     }
+  }
+  if (mark && !view_->attempts_recorded_since) {
+    txn.then.emplace_back(store::Put{setup_.layout.attempts(), {}});
+  } else if (!mark && !mutant_active(Mutant::full_store_no_trace)) {
+    txn.then.emplace_back(store::Delete{setup_.layout.attempts()});
   }
   queue.recording = true;
   ++session_.recordings;

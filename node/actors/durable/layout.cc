@@ -153,6 +153,7 @@ View Layout::view_of(const store::Range& control) const {
       const auto stored = remote::decoded<Application>(value, nullptr, remote::Format::named);
       if (stored) view.application = *stored;
     }
+    if (key == "control/attempts") view.attempts_recorded_since = item.create_revision;
     const HostId host = take_hex(value, "").value_or(0);
     if (host == 0 || item.lease == 0) continue;
     if (key.starts_with("control/hosts/")) {

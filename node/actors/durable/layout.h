@@ -1,6 +1,7 @@
 // What one type of entity keeps in the store, below PREFIX NAME/:
 //
 //   control/application               an Application
+//   control/attempts                  empty. Older effects may have had unrecorded attempts
 //   control/hosts/LEASE               a host's id and host_format; attached to its lease
 //   control/shards/SHARD              the shard's owner, likewise. Its mod_revision is the fence
 //   commits/LEASE/LANE                the serial number of that lane's latest commit; likewise
@@ -111,9 +112,13 @@ struct View {
   bool has_old_host = false;  // one without host_format
   std::optional<Application> application;
   store::Revision application_revision = 0;
+  std::optional<store::Revision> attempts_recorded_since;
 
   // Possible errors: failed_precondition (the entities belong to another application).
   [[nodiscard]] Result<void> admits(const Application& own) const;
+  [[nodiscard]] bool records_attempts_of(store::Revision created) const noexcept {
+    return attempts_recorded_since && *attempts_recorded_since <= created;
+  }
   // Who should own the shard, by rendezvous hashing; 0 if there is no host.
   [[nodiscard]] HostId preferred(std::size_t shard) const noexcept;
 };
@@ -142,6 +147,7 @@ class Layout {
   [[nodiscard]] const std::string& root() const noexcept { return root_; }
   [[nodiscard]] std::string control() const { return root_ + "control/"; }
   [[nodiscard]] std::string application() const { return control() + "application"; }
+  [[nodiscard]] std::string attempts() const { return control() + "attempts"; }
   [[nodiscard]] std::string host(store::LeaseId lease) const;
   [[nodiscard]] std::string owner(std::size_t shard) const;
   [[nodiscard]] std::string lane(store::LeaseId lease, std::size_t number) const;

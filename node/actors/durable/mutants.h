@@ -36,6 +36,8 @@ enum class Mutant : std::uint8_t {
   deletion_ignored,         // a queued attempt outlives its effect
   runs_without_host,        // an attempt starts while its host is disconnected
   doubt_forgotten,          // a failure hides that an attempt may have taken effect
+  attempt_waits_encoded,    // a full remote mailbox does not reject the attempt
+  full_store_no_trace,      // an attempt in a full store leaves no trace
 };
 
 }  // namespace aspen::durable

@@ -93,7 +93,14 @@ Result<void> deliver(const actor::AnyRef& to, Decoder& in, const Caller& caller)
       auto responder = actor::Responder<Reply>::calling([caller](Result<Reply>&& answer) noexcept {
         caller.answer(&write_answer<Reply>, &answer);
       });
+      bool fail_fast = false;
+      if constexpr (requires { message.rejected_by_full_mailbox(); })
+        fail_fast = message.rejected_by_full_mailbox();
       Result<void> asked = ref.request(std::move(message), std::move(responder));
+      if (!asked && fail_fast && asked.error().code == Code::overloaded) {
+        responder.fail(asked.error());  // NOLINT(bugprone-use-after-move): not taken
+        return {};
+      }
       if (!asked) responder.release();  // NOLINT(bugprone-use-after-move): not taken
       return asked;
     } else {

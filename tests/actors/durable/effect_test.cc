@@ -517,5 +517,46 @@ TEST_P(EffectGuardTest, AnAttemptDoesNotStartWhileItsHostIsDisconnected) {
   EXPECT_EQ(service.attempts.size(), 2U);
 }
 
+TEST_P(EffectGuardTest, AFullRemoteMailboxDoesNotMakeARunningAttemptLookSkipped) {
+  const bool mutated = mutate(Mutant::attempt_waits_encoded);
+  before_host = [](remote::SimNode& node) {
+    must(run_effects<Charge, actor::ProtocolOf<Cashier>>(node.node(), "cashier", {{1}}));
+  };
+  service.hangs = true;
+  start();
+  remote::SimNode& worker = nodes.add("worker");
+  const auto cashier = worker.system().spawn<Cashier>({.mailbox_capacity = 1}, std::ref(service));
+  must(worker.node().expose("cashier", cashier.value()));
+  post("k", "pay", 20);
+  nodes.run_for(10s);
+  ASSERT_EQ(service.attempts.size(), 20U);
+  cancel_all();
+  nodes.run_for(1s);
+  EXPECT_EQ(text("k").empty(), !mutated);
+}
+
+TEST_P(EffectGuardTest, AnAttemptInAFullStoreIsInDoubtForTheNextOwner) {
+  const bool mutated = mutate(Mutant::full_store_no_trace);
+  start_with_pool({{2, 10s, 10s}});
+  service.hangs = false;
+  service.failures = 1;
+  for (const char* key : {"one", "two"}) run(key, "pay");
+  nodes.run_for(1s);
+  store.faults().full = true;
+  nodes.run_for(11s);
+  ASSERT_EQ(service.attempts.size(), 4U);
+  nodes.crash("a");
+  store.faults().full = false;
+  // One is cancelled, and the other fails its last attempt.
+  must(manage(CancelEffect{"one", service.attempts[0].second.idempotency_key}));
+  service.failures = 2;
+  nodes.restart("a");
+  run("later", "pay");
+  nodes.run_for(20s);
+  EXPECT_EQ(told_of_doubt("one"), !mutated);
+  EXPECT_EQ(told_of_doubt("two"), !mutated);
+  EXPECT_EQ(text("later"), "7: down");
+}
+
 }  // namespace
 }  // namespace aspen::durable::test

@@ -14,7 +14,7 @@ FOLDERS = {"actor": "runtime", "net": "*_[nc]*", "storage": "embedded"}
 # Public in C++ only because the library's own classes use them.
 INTERNAL = {
     "Durable": "host_on proxy_on entity_on", "Error": "owner",
-    "Effect": "token exempt_from_rate_limit",
+    "Effect": "token exempt_from_rate_limit rejected_by_full_mailbox",
     "Node": "internals deps hosting", "Pool": "on pre_start unfinished",
     "PoolOptions": "has_valid_rate interval", "Protocol": "size accepts index_of",
     "Ref": "any remote_actor target", "Registry": "take release",
