@@ -44,6 +44,7 @@ struct Environment {
   Prng prng;
   WallTime now = {};
   bool use_receipt_log = false;
+  std::optional<std::uint64_t> attempts_epoch = {};
   // Together they make the keys of mail unique.
   HostId host = 0;
   std::uint64_t mail_count = 0;

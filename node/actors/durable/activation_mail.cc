@@ -199,6 +199,7 @@ void Activation::send_all(Effects& effects, Environment& environment) {
   for (Message& effect : effects.external) {
     Mail mail = mail_of(key_, std::move(effect));
     mail.effect = hex(environment.host) + hex(++environment.mail_count);
+    mail.attempts_epoch = environment.attempts_epoch;
     send(environment.layout, {}, mail, environment);
   }
 }

@@ -260,16 +260,12 @@ class Admin final : public actor::Actor<Admin, AdminProtocol> {
     store::Get page = layout().queue(shard_of(request.entity), MailKind::effect);
     page.key = std::max(page.key, from);
     page.limit = commit_operations_max;
-    const store::Txn txn{.then = {page, store::Get{layout().attempts()}}};
-    run(context, txn, to, [this, request, to](const Done& done, const Ctx& own) {
+    run(context, {.then = {page}}, to, [this, request, to](const Done& done, const Ctx& own) {
       const store::Range& found = done.ranges[0];
-      for (store::KeyValue item : found.items) {
-        Mail mail = decode_mail(item.value).value_or(Mail());
+      for (const store::KeyValue& item : found.items) {
+        const Mail mail = decode_mail(item.value).value_or(Mail());
         if (is_pending_effect(mail) && mail.to == request.entity &&
             mail.effect == request.idempotency_key) {
-          if (!layout().view_of(done.ranges[1]).records_attempts_of(item.create_revision))
-            mail.outcome_unknown = true;
-          item.value = encode(mail);
           return cancel(request, item, to, own);
         }
       }

@@ -120,11 +120,11 @@ void Host::register_host(const Ctx& context) {
          {Code::already_exists, "set DurableOptions::application to keep other applications out"},
          context);
   }
-  store::Txn txn{
-      {{.key = layout.application(), .number = view_->application_revision}},
-      {store::Put{layout.application(), encode(claim)}, store::Put{layout.attempts(), {}},
-       store::Put{layout.host(session_.lease), hex(environment_.host) + host_format,
-                  session_.lease}}};
+  store::Txn txn{{{.key = layout.application(), .number = view_->application_revision}},
+                 {store::Put{layout.application(), encode(claim)},
+                  store::Put{layout.host(session_.lease), hex(environment_.host) + host_format,
+                             session_.lease}}};
+  ensure_attempts_epoch(txn);
   ask(context, std::move(txn), [this](auto& result, const Ctx& own) {
     session_.asking = false;
     if (!result) {
@@ -212,6 +212,7 @@ void Host::on(ViewChanged&& changed, Ctx& context) {
   view_ = std::move(changed.view);
   if (restored && session_.lease != 0) lose_session(context, true);
   environment_.use_receipt_log = !view_->has_old_host;
+  environment_.attempts_epoch = view_->attempts_epoch;
   check_compaction(context);
   join(context);
   adopt_view(context);

@@ -252,6 +252,7 @@ class Host final : public actor::Actor<Host, HostProtocol> {
   bool finish_if_known(Delivery& effect);
   void finish_effect(Delivery& effect, const Result<Message>& result);
   void start_effects(const Ctx& context);
+  void ensure_attempts_epoch(store::Txn& txn);
   void guard_effect(const Delivery& effect, store::Txn& txn) const;
   void record_attempts(EffectQueue& queue, const std::vector<std::uint64_t>& attempts, bool mark,
                        const Ctx& context);

@@ -49,7 +49,7 @@ void Host::take_effect(Delivery&& effect) {
 
 bool Host::finish_if_known(Delivery& effect) {
   LateEffects::Entry* const late = late_.find(*effect.mail.effect);
-  const bool in_doubt = !view_->records_attempts_of(effect.created) ||
+  const bool in_doubt = !view_->records_attempts_of(effect.mail) ||
                         (late != nullptr && late->unknown_outcomes > 0) ||
                         effect.mail.attempted_by.value_or(environment_.host) != environment_.host;
   if (in_doubt && !mutant_active(Mutant::doubt_forgotten)) effect.mail.outcome_unknown = true;
@@ -97,6 +97,11 @@ void Host::start_effects(const Ctx& context) {
   }
 }
 
+void Host::ensure_attempts_epoch(store::Txn& txn) {
+  if (view_->attempts_epoch) return;
+  txn.then.emplace_back(store::Put{setup_.layout.attempts(), hex(environment_.host + ++serials_)});
+}
+
 void Host::guard_effect(const Delivery& effect, store::Txn& txn) const {
   if (mutant_active(Mutant::no_effect_check)) return;
   const std::size_t shard = shard_of(effect.mail.to);
@@ -118,9 +123,9 @@ void Host::record_attempts(EffectQueue& queue, const std::vector<std::uint64_t>&
       txn.then.emplace_back(store::Put{effect->place, encode(effect->mail)});
     }
   }
-  if (mark && !view_->attempts_recorded_since) {
-    txn.then.emplace_back(store::Put{setup_.layout.attempts(), {}});
-  } else if (!mark && !mutant_active(Mutant::full_store_no_trace)) {
+  if (mark) {
+    ensure_attempts_epoch(txn);
+  } else if (!mutant_active(Mutant::full_store_no_trace)) {
     txn.then.emplace_back(store::Delete{setup_.layout.attempts()});
   }
   queue.recording = true;

@@ -133,7 +133,8 @@ store::Txn Layout::requeue(const store::KeyValue& from, const Mail& message, Wal
                    .signature = message.signature,
                    .effect = message.effect,
                    .attempted_by = message.attempted_by,
-                   .outcome_unknown = message.outcome_unknown};
+                   .outcome_unknown = message.outcome_unknown,
+                   .attempts_epoch = message.attempts_epoch};
   // The suffix keeps the two keys apart if their stamps are equal.
   const std::string place = mail({shard_of(fresh.to), {}, fresh.effect.has_value()}, now.ns,
                                  from.key.substr(from.key.rfind('/') + 1) + "r");
@@ -153,7 +154,7 @@ View Layout::view_of(const store::Range& control) const {
       const auto stored = remote::decoded<Application>(value, nullptr, remote::Format::named);
       if (stored) view.application = *stored;
     }
-    if (key == "control/attempts") view.attempts_recorded_since = item.create_revision;
+    if (key == "control/attempts") view.attempts_epoch = take_hex(value, "");
     const HostId host = take_hex(value, "").value_or(0);
     if (host == 0 || item.lease == 0) continue;
     if (key.starts_with("control/hosts/")) {

@@ -1,7 +1,7 @@
 // What one type of entity keeps in the store, below PREFIX NAME/:
 //
 //   control/application               an Application
-//   control/attempts                  empty. Older effects may have had unrecorded attempts
+//   control/attempts                  an epoch, which ends when an attempt cannot be recorded
 //   control/hosts/LEASE               a host's id and host_format; attached to its lease
 //   control/shards/SHARD              the shard's owner, likewise. Its mod_revision is the fence
 //   commits/LEASE/LANE                the serial number of that lane's latest commit; likewise
@@ -77,6 +77,8 @@ struct Mail {
   std::optional<Death> death = {};
   std::optional<HostId> attempted_by = {};   // the host that has an attempt of the effect in flight
   std::optional<bool> outcome_unknown = {};  // of an earlier attempt of the effect
+  // At the effect's creation. Not a revision, which a prefix move would change.
+  std::optional<std::uint64_t> attempts_epoch = {};
 };
 [[nodiscard]] MailKind mail_kind(const Mail& mail) noexcept;
 // A cancelled effect waits under this prefix of its name until its entity is told. Release 0.4
@@ -112,12 +114,12 @@ struct View {
   bool has_old_host = false;  // one without host_format
   std::optional<Application> application;
   store::Revision application_revision = 0;
-  std::optional<store::Revision> attempts_recorded_since;
+  std::optional<std::uint64_t> attempts_epoch;
 
   // Possible errors: failed_precondition (the entities belong to another application).
   [[nodiscard]] Result<void> admits(const Application& own) const;
-  [[nodiscard]] bool records_attempts_of(store::Revision created) const noexcept {
-    return attempts_recorded_since && *attempts_recorded_since <= created;
+  [[nodiscard]] bool records_attempts_of(const Mail& effect) const noexcept {
+    return attempts_epoch && effect.attempts_epoch == attempts_epoch;
   }
   // Who should own the shard, by rendezvous hashing; 0 if there is no host.
   [[nodiscard]] HostId preferred(std::size_t shard) const noexcept;

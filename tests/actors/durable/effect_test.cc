@@ -547,6 +547,12 @@ TEST_P(EffectGuardTest, AnAttemptInAFullStoreIsInDoubtForTheNextOwner) {
   ASSERT_EQ(service.attempts.size(), 4U);
   nodes.crash("a");
   store.faults().full = false;
+  // As after a host has begun a new epoch, and a prefix move has rewritten all keys.
+  if (!mutated) put({layout.attempts(), hex(1)});
+  const Backup moved(store);
+  const store::Delete all{layout.root(), prefix_end(layout.root())};
+  store.contents().apply(store::Txn{.then = {all}}, nodes.world().now()).value();
+  moved.restore_prefix(store, nodes.world().now());
   // One is cancelled, and the other fails its last attempt.
   must(manage(CancelEffect{"one", service.attempts[0].second.idempotency_key}));
   service.failures = 2;
