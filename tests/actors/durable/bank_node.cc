@@ -83,7 +83,8 @@ class Loader final : public actor::Actor<Loader, Load> {
       auto counter = node_.entity<Counter>(key);
       if (load_.kind == "reminders") return must(context.ask(counter, load_.schedule, 60s, then));
       // As long as a UUID.
-      if (load_.kind == "ids") counter = counter.with_request_id(hex(context.prng().next(), 36));
+      if (load_.kind == "ids")
+        counter = counter.with_request_id(std::string(20, '0') + hex(context.prng().next()));
       return must(context.ask(counter, Add{}, 60s, then));
     }
     store::Txn put{{{key, store::Compare::Target::version, round}},
