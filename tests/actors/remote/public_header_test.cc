@@ -7,7 +7,9 @@
 #include "node/actors/include/aspen/ractor.h"
 #include "node/actors/include/aspen/remote.h"
 #include "node/actors/include/aspen/remote_sim.h"
+#include "node/actors/include/aspen/scatter_gather.h"
 #include "node/actors/include/aspen/tls.h"
+#include "node/actors/include/aspen/topic.h"
 
 namespace aspen {
 namespace {
@@ -22,6 +24,10 @@ TEST(PublicHeader, BothNamesOfAnOptionSetIt) {
       .name = "a", .discovery = DiscoveryMode::direct, .failure_timeout = Duration(7)};
   EXPECT_EQ(options.meeting, Meeting::direct);
   EXPECT_EQ(options.silence_max, Duration(7));
+}
+
+TEST(PublicHeader, ATopicIsAnOutput) {
+  EXPECT_TRUE((std::is_same_v<Topic<int>, Output<int>>));
 }
 
 }  // namespace
