@@ -30,7 +30,8 @@ template <class T> struct Cart { std::vector<T> items; };
 enum class Status { open, paid };
 enum class Appended { open, settled, refunded };
 enum class Inserted { open, held, paid };
-enum class Shortened { open };
+namespace older { enum class Status { open }; }
+using Shortened = older::Status;
 template <class T> struct Order { long cents = 0; T status{}; };
 struct Open {};
 struct Paid {};
