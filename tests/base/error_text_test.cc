@@ -1,8 +1,8 @@
 #include <gtest/gtest.h>
 
 #include <string>
-#include <vector>
 #include <type_traits>
+#include <vector>
 
 #include "node/base/error.h"
 

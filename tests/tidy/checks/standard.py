@@ -53,15 +53,16 @@ DECLARES = {
     "string_view": "string_view",
     "system_error": "errc error_code generic_category",
     "thread": "jthread this_thread thread",
-    "tuple": "apply get make_tuple tie tuple tuple_size",
+    "tuple": "apply get make_tuple tie tuple tuple_element tuple_size tuple_size_v",
     "type_traits": "bool_constant conditional_t decay_t enable_if_t invoke_result_t "
+                   "integral_constant is_class_v is_constant_evaluated is_convertible_v "
                    "is_aggregate_v is_base_of_v is_constructible_v is_pointer_v is_union_v "
                    "is_default_constructible_v is_empty_v is_enum_v is_lvalue_reference_v "
                    "is_nothrow_move_constructible_v is_same_v is_trivially_copyable_v is_void_v "
-                   "remove_const_t remove_cvref_t remove_pointer_t underlying_type_t",
+                   "is_scalar_v remove_const_t remove_cvref_t remove_pointer_t underlying_type_t",
     "unordered_map": "erase_if unordered_map",
     "unordered_set": "erase_if unordered_set",
-    "utility": "as_const declval exchange forward index_sequence index_sequence_for "
+    "utility": "as_const cmp_greater declval exchange forward index_sequence index_sequence_for "
                "make_index_sequence move pair swap",
     "variant": "get get_if holds_alternative monostate variant variant_alternative "
                "variant_size variant_size_v visit",
