@@ -15,6 +15,8 @@ constexpr std::size_t eager_lanes = 2;
 constexpr std::size_t worthwhile_batch = 60;
 // Its record and the fence of its shard.
 constexpr std::size_t guards_of_entity = 2;
+// After a conflict with a purge or a cancellation. Effect results are only in memory meanwhile.
+constexpr Duration conflict_retry_delay = std::chrono::milliseconds(10);
 
 }  // namespace
 
@@ -208,6 +210,10 @@ void Host::on_deleted(const Lane& lane, const Ctx& context) {
     auto waiting = std::exchange(entity->queue, {});
     for (auto& work : waiting) {
       if (auto* mail = std::get_if<Delivery>(&work)) entity->consumed.push_back(mail->place);
+    }
+    if (lane.refusal->code != Code::no_space) {
+      for (const std::string& place : std::exchange(entity->consumed, {}))
+        session_.inbox.defer(place, setup_.options.clock->wall() + conflict_retry_delay);
     }
     const std::string key = entity->activation.key();
     drop(*entity, *lane.refusal);

@@ -189,6 +189,11 @@ TEST(BankLoadTest, ASlowServiceGetsAboutOneCallForEachEffect) {
   std::printf("at most %zu calls for %lu effects\n", most, LoadedBank::payouts);
 }
 
+// In this seed the entity's shard moves 650 ms after the conflict.
+TEST(BankLoadTest, ASuccessWhoseCommitConflictsWithACancellationIsCommittedPromptly) {
+  EXPECT_EQ(LoadedBank(441).run(), "");
+}
+
 TEST(BankLoadTest, NoticesMutants) {
   const auto violation_of = [](Mutant mutant, std::uint64_t seed) {
     mutant_in_force<Mutant> = mutant;
