@@ -25,8 +25,9 @@ endif()
 set(base assert checksum error error_text prng)
 list(TRANSFORM base PREPEND ${PROJECT_SOURCE_DIR}/node/base/)
 list(TRANSFORM base APPEND .cc)
+# gcc -Og cannot honor the forced inlining of xxhash.
 set_source_files_properties(${base} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
-                            COMPILE_DEFINITIONS XXH_INLINE_ALL)
+                            COMPILE_DEFINITIONS "XXH_INLINE_ALL;XXH_NO_INLINE_HINTS=1")
 add_library(aspen_actor_library STATIC ${sources} ${base})
 add_library(aspen::actor ALIAS aspen_actor_library)
 set_target_properties(aspen_actor_library PROPERTIES OUTPUT_NAME aspen-actor EXPORT_NAME actor
