@@ -146,8 +146,7 @@ class FakeBackend final : public pipeline::Backend {
         [done](Result<pipeline::Reply<kv::RangeResponse>>&& read) {
           if (!read) return done(refusal<pipeline::EncodedRangeResponse>(read.error()));
           pipeline::EncodedRangeResponse response{{}, std::move(read->body)};
-          const std::vector<kv::KeyValue> pairs = std::exchange(response.rest.kvs, {});
-          if (!pairs.empty()) response.kvs.push_back(wire::encode_range_pairs(pairs));
+          response.kvs = wire::encode_range_pairs(std::exchange(response.rest.kvs, {}));
           done(pipeline::Reply<pipeline::EncodedRangeResponse>{read->header, std::move(response)});
         };
     pass(on_range, encode, whole.range, context);

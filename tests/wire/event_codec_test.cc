@@ -49,5 +49,25 @@ TEST(EventCodec, ADeletionHasItsKeyAndItsRevisionAlone) {
   EXPECT_EQ(parsed.kv().version(), 0);
 }
 
+TEST(EventCodec, RangePairsAreThoseOfProtobufAndLargeValuesAreNotCopied) {
+  etcdserverpb::RangeResponse expected;
+  std::vector<kv::KeyValue> pairs;
+  for (const std::size_t size : {2000U, 0U, 1023U, 1024U, 1025U, 5U, 70'000U}) {
+    const auto lease = static_cast<std::int64_t>(size % 2);
+    pairs.push_back({"k", 0, 0, 0, std::string(size, static_cast<char>(size)), lease});
+    mvccpb::KeyValue& pair = *expected.add_kvs();
+    pair.set_key("k");
+    pair.set_value(pairs.back().value);
+    pair.set_lease(lease);
+    std::vector<kv::KeyValue> copy = pairs;
+    const void* const first_value = copy.front().value.data();
+    const std::vector<Bytes> pieces = encode_range_pairs(std::move(copy));
+    std::string joined;
+    for (const Bytes& piece : pieces) joined += piece.view();
+    EXPECT_EQ(joined, expected.SerializeAsString());
+    EXPECT_EQ(pieces.at(1).data(), first_value);
+  }
+}
+
 }  // namespace
 }  // namespace aspen::wire

@@ -32,18 +32,30 @@ JsonWriter::JsonWriter(const google::protobuf::Descriptor& type, std::string_vie
     : input_(message), levels_{Level{&type}} {}
 
 JsonWriter::JsonWriter(const google::protobuf::Descriptor& type, std::span<const Bytes> parts)
-    : input_(std::string_view()), parts_(parts), levels_{Level{&type}} {}
+    : input_(std::string_view()), parts_(parts), levels_{Level{&type}} {
+  for (const Bytes& part : parts) parts_bytes_ += part.size();
+}
+
+Reader& JsonWriter::input() noexcept {
+  for (; input_.done() && !parts_.empty(); parts_ = parts_.subspan(1)) {
+    input_ = Reader(parts_.front().view());
+    parts_bytes_ -= input_.left();
+  }
+  return input_;
+}
+
+std::string_view JsonWriter::read_bytes() noexcept {
+  const std::size_t size_bytes = input().varint();
+  return input().raw(size_bytes);
+}
 
 bool JsonWriter::write(std::string& output, std::size_t bytes_max) {
   if (!std::exchange(begun_, true)) output.push_back('{');
   while (!levels_.empty() && output.size() < bytes_max) {
     if (!bytes_.empty()) {
       write_bytes(output, bytes_max - output.size());
-    } else if (input_.left() > levels_.back().left_at_end) {
+    } else if (left() > levels_.back().left_at_end) {
       write_field(output);
-    } else if (levels_.size() == 1 && !parts_.empty()) {
-      input_ = Reader(parts_.front().view());
-      parts_ = parts_.subspan(1);
     } else {
       close_message(output);
     }
@@ -61,14 +73,14 @@ void JsonWriter::write_bytes(std::string& output, std::size_t bytes_max) {
 }
 
 void JsonWriter::close_message(std::string& output) {
-  ASPEN_ASSERT(input_.left() == levels_.back().left_at_end);
+  ASPEN_ASSERT(left() == levels_.back().left_at_end);
   if (levels_.back().list != nullptr) output.push_back(']');
   output.push_back('}');
   levels_.pop_back();
 }
 
 void JsonWriter::write_field(std::string& output) {
-  const std::uint64_t tag = input_.varint();
+  const std::uint64_t tag = input().varint();
   Level& level = levels_.back();
   const Field* field = level.type->FindFieldByNumber(static_cast<int>(tag >> kind_bits));
   ASPEN_ASSERT(field != nullptr);
@@ -88,11 +100,11 @@ void JsonWriter::write_field(std::string& output) {
 }
 
 void JsonWriter::write_packed(const Field& field, std::string& output) {
-  const std::size_t size_bytes = input_.varint();
-  ASPEN_ASSERT(size_bytes > 0 && size_bytes <= input_.left());
-  const std::size_t left_at_end = input_.left() - size_bytes;
+  const std::size_t size_bytes = input().varint();
+  ASPEN_ASSERT(size_bytes > 0 && size_bytes <= left());
+  const std::size_t left_at_end = left() - size_bytes;
   write_value(field, output);
-  while (input_.left() > left_at_end) {
+  while (left() > left_at_end) {
     output.push_back(',');
     write_value(field, output);
   }
@@ -101,38 +113,38 @@ void JsonWriter::write_packed(const Field& field, std::string& output) {
 void JsonWriter::write_value(const Field& field, std::string& output) {
   switch (field.cpp_type()) {
     case Field::CPPTYPE_MESSAGE: {
-      const std::size_t size_bytes = input_.varint();
-      ASPEN_ASSERT(size_bytes <= input_.left());
-      levels_.push_back({field.message_type(), input_.left() - size_bytes});
+      const std::size_t size_bytes = input().varint();
+      ASPEN_ASSERT(size_bytes <= left());
+      levels_.push_back({field.message_type(), left() - size_bytes});
       output.push_back('{');
       return;
     }
     case Field::CPPTYPE_STRING:
       if (field.type() == Field::TYPE_STRING) {
-        output.append(platform::quote_json(input_.bytes()));
+        output.append(platform::quote_json(read_bytes()));
         return;
       }
       output.push_back('"');
-      bytes_ = input_.bytes();
+      bytes_ = read_bytes();
       if (bytes_.empty()) output.push_back('"');
       return;
     case Field::CPPTYPE_BOOL:
-      output.append(input_.varint() != 0 ? "true" : "false");
+      output.append(input().varint() != 0 ? "true" : "false");
       return;
     case Field::CPPTYPE_ENUM:
-      return append_enumerator(field, static_cast<int>(input_.varint()), output);
+      return append_enumerator(field, static_cast<int>(input().varint()), output);
     case Field::CPPTYPE_INT32:
-      output.append(std::to_string(static_cast<std::int32_t>(input_.varint())));
+      output.append(std::to_string(static_cast<std::int32_t>(input().varint())));
       return;
     case Field::CPPTYPE_UINT32:
-      output.append(std::to_string(static_cast<std::uint32_t>(input_.varint())));
+      output.append(std::to_string(static_cast<std::uint32_t>(input().varint())));
       return;
     case Field::CPPTYPE_INT64:
-      output.append("\"").append(std::to_string(static_cast<std::int64_t>(input_.varint())));
+      output.append("\"").append(std::to_string(static_cast<std::int64_t>(input().varint())));
       output.push_back('"');
       return;
     case Field::CPPTYPE_UINT64:
-      output.append("\"").append(std::to_string(input_.varint())).append("\"");
+      output.append("\"").append(std::to_string(input().varint())).append("\"");
       return;
     case Field::CPPTYPE_FLOAT:
     case Field::CPPTYPE_DOUBLE:

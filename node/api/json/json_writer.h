@@ -21,7 +21,7 @@ class JsonWriter {
   // `message` outlives this. Preconditions: it is well-formed, and the entries of a list follow
   // each other, as protobuf writes them; no field is a floating-point number.
   JsonWriter(const google::protobuf::Descriptor& type, std::string_view message);
-  // Likewise, for a message in parts that each consist of whole fields.
+  // Likewise, for a message in parts that each end after a field or after a field's length.
   JsonWriter(const google::protobuf::Descriptor& type, std::span<const Bytes> parts);
 
   // Appends until `output` has `bytes_max`, or one field more. False: that was all.
@@ -37,6 +37,10 @@ class JsonWriter {
     bool empty = true;
   };
 
+  [[nodiscard]] std::size_t left() const noexcept { return input_.left() + parts_bytes_; }
+  // Goes on to the next part at the end of one.
+  [[nodiscard]] Reader& input() noexcept;
+  [[nodiscard]] std::string_view read_bytes() noexcept;
   void write_field(std::string& output);
   void write_packed(const Field& field, std::string& output);
   void write_value(const Field& field, std::string& output);
@@ -45,7 +49,8 @@ class JsonWriter {
 
   Reader input_;
   std::span<const Bytes> parts_;  // behind `input_`
-  std::string_view bytes_;        // the rest of a long field
+  std::size_t parts_bytes_ = 0;
+  std::string_view bytes_;  // the rest of a long field
   std::vector<Level> levels_;
   bool begun_ = false;
 };

@@ -63,8 +63,8 @@ void WholeRange::follow(const kv::RangeRequest& asked, Reply<kv::RangeResponse>&
   std::optional<kv::RangeRequest> rest = rest_of(asked, part);
   if (const auto added = add(part, !whole_ && !rest); !added) return fail_step(added.error());
   const bool encodes = pairs_ == Pairs::encoded && !part.body.kvs.empty();
-  Bytes* const slot = encodes ? &encoded_.emplace_back() : nullptr;
-  // Before the encoding, which takes as long as the read: another reader can have the next part.
+  std::vector<Bytes>* const slot = encodes ? &encoded_.emplace_back() : nullptr;
+  // Before the encoding: another reader can have the next part.
   if (rest) {
     steps_.fetch_add(1, std::memory_order_relaxed);
     read_(*rest, [self = shared_from_this(), rest = *rest](auto&& next) {
@@ -72,7 +72,7 @@ void WholeRange::follow(const kv::RangeRequest& asked, Reply<kv::RangeResponse>&
       self->follow(rest, std::move(*next));
     });
   }
-  if (slot != nullptr) *slot = wire::encode_range_pairs(part.body.kvs);
+  if (slot != nullptr) *slot = wire::encode_range_pairs(std::move(part.body.kvs));
   end_step();
 }
 
@@ -84,7 +84,8 @@ void WholeRange::fail_step(const Error& error) {
 void WholeRange::end_step() {
   if (steps_.fetch_sub(1, std::memory_order_acq_rel) > 1) return;
   if (error_) return done_(tl::unexpected<Error>(*error_));
-  std::ranges::move(encoded_, std::back_inserter(whole_->body.kvs));
+  for (std::vector<Bytes>& part : encoded_)
+    std::ranges::move(part, std::back_inserter(whole_->body.kvs));
   room_.give_back(std::exchange(held_bytes_, 0));  // the call counts it from here on
   done_(std::move(*whole_));
 }

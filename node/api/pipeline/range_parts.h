@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "node/api/pipeline/requests.h"
 #include "node/port/memory_budget.h"
@@ -56,7 +57,7 @@ class WholeRange final : public std::enable_shared_from_this<WholeRange> {
   const Read read_;
   const Done<EncodedRangeResponse> done_;
   std::optional<Reply<EncodedRangeResponse>> whole_;
-  std::deque<Bytes> encoded_;  // its elements stay in place while others are added
+  std::deque<std::vector<Bytes>> encoded_;  // its elements stay in place while others are added
   std::optional<Error> error_;
   std::atomic<std::size_t> steps_{1};  // parts that are being read or encoded
   std::size_t held_bytes_ = 0;

@@ -40,7 +40,7 @@ namespace aspen::rpc {
 struct Route;
 
 // An encoded message in parts, so that an event for many watchers is encoded once and shared.
-// Each part consists of whole fields.
+// Each part ends after a field, or after a field's length.
 using Message = std::vector<Bytes>;
 using MessageView = std::span<const Bytes>;
 

@@ -3,12 +3,13 @@
 #include "etcd/rpc.pb.h"
 #include "node/api/pipeline/range_parts.h"
 #include "node/base/assert.h"
-#include "node/wire/etcd_codec.h"
+#include "node/wire/event_codec.h"
 
 namespace aspen::services {
 
 void RangeStream::on_closed(const Error&) {
   const std::lock_guard lock(mutex_);
+  closed_ = true;
   next_.reset();
 }
 
@@ -40,26 +41,30 @@ void RangeStream::on_part(const kv::RangeRequest& asked,
                           pipeline::Reply<kv::RangeResponse>&& part) {
   std::optional<kv::RangeRequest> rest = pipeline::rest_of(asked, part);
   const bool last = !rest;
-  etcdserverpb::RangeStreamResponse message;
-  etcdserverpb::RangeResponse& response = *message.mutable_range_response();
-  wire::encode(std::move(part.body), response);
+  etcdserverpb::RangeResponse summary;
+  rpc::Message message = wire::encode_range_pairs(std::move(part.body.kvs));
   {
     const std::lock_guard lock(mutex_);
     if (!header_) header_ = part.header;
-    count_ += response.count();
+    count_ += part.body.count;
     if (last) {
-      set_header(*header_, *response.mutable_header());
-      response.set_count(count_);
-    } else {
-      response.clear_header();
-      response.clear_more();
-      response.clear_count();
+      set_header(*header_, *summary.mutable_header());
+      summary.set_more(part.body.more);
+      summary.set_count(count_);
     }
-    next_ = std::move(rest);
     ++untaken_;
   }
-  call_->send({to_bytes(message)});
+  if (last) message.push_back(to_bytes(summary));
+  constexpr std::uint8_t range_response_tag = 0x0a;  // field 1, length-delimited
+  message.emplace(message.begin(),
+                  Writer().u8(range_response_tag).varint(rpc::size_bytes(message)).view());
+  call_->send(std::move(message));
   if (last) return call_->end({Code::ok});
+  {
+    // Only after the send, or on_sent() could let the next part overtake this one.
+    const std::lock_guard lock(mutex_);
+    if (!closed_) next_ = std::move(rest);
+  }
   read_next();
 }
 

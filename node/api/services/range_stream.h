@@ -39,6 +39,7 @@ class RangeStream final : public rpc::StreamHandler,
   std::optional<pipeline::Header> header_;  // of the first part
   std::int64_t count_ = 0;                  // of the keys that were read
   std::size_t untaken_ = 0;                 // parts
+  bool closed_ = false;
 };
 
 }  // namespace aspen::services

@@ -75,11 +75,13 @@ Result<void> permit_leases(const ScanRead& scan, const kv::Snapshot& state,
   });
 }
 
-// Whether a range has stopped for its size, before its limit.
-bool is_cut_short(const ReadOperation& operation, const ReadResult& result) {
+// Whether a range has stopped before its limit, with so many pairs that encoding them takes long.
+bool overlaps_next_part(const ReadOperation& operation, const ReadResult& result) {
+  constexpr std::size_t many_pairs = 2048;
   const auto* asked = std::get_if<kv::RangeRequest>(&operation);
   const auto* part = std::get_if<kv::RangeResponse>(&result);
-  return asked != nullptr && part != nullptr && part->more && std::ssize(part->kvs) != asked->limit;
+  return asked != nullptr && part != nullptr && part->more && part->kvs.size() >= many_pairs &&
+         std::ssize(part->kvs) != asked->limit;
 }
 
 }  // namespace
@@ -129,8 +131,8 @@ void Reader::on(ScanRead&& message, Context& context) noexcept {
   }
   if (parts_.clock.now() - start > slow_read) slow_reads_.add(1);
   // The reply may bring the next page at once, which this reader's cache serves best. The next part
-  // of one response is for another reader: this thread still has to encode the present one.
-  if (!result || !is_cut_short(message.read.operation, *result)) message.token.reset();
+  // of small pairs is for another reader, while this thread encodes the present one.
+  if (!result || !overlaps_next_part(message.read.operation, *result)) message.token.reset();
   if (!result) report_if_damage(parts_.state, result.error());
   if (!result) return message.read.responder.fail(result.error());
   message.read.responder.reply(ReadReply{message.header, std::move(*result)});

@@ -4,7 +4,9 @@
 
 #include <atomic>
 #include <memory>
+#include <mutex>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "etcd/rpc.grpc.pb.h"
@@ -79,6 +81,29 @@ TEST_F(RangeStreams, ALimitLeavesTheCountOfTheWholeRange) {
   EXPECT_FALSE(parts[0].more());
   EXPECT_TRUE(parts[1].more());
   EXPECT_EQ(parts[1].count(), 5);
+}
+
+// A small part is ready sooner than the large one before it is encoded.
+TEST_F(RangeStreams, PartsFromDifferentThreadsStayInOrder) {
+  constexpr int count = 300;
+  std::mutex mutex;
+  std::vector<std::jthread> readers;
+  service.on_range_part = [&](const auto&, const auto&, auto done) {
+    const std::lock_guard lock(mutex);
+    readers.emplace_back([at = ++reads, done] {
+      kv::KeyValue pair;
+      pair.key = std::to_string(1'000 + at);
+      pair.value.resize(at % 3 == 0 ? 0 : 2'000'000);
+      done(reply(kv::RangeResponse{42, {std::move(pair)}, at < count, 1}));
+    });
+  };
+  const auto stream = kv->RangeStream(&context, request);
+  int seen = 0;
+  for (RangeStreamResponse part; stream->Read(&part);)
+    EXPECT_EQ(part.range_response().kvs(0).key(), std::to_string(1'000 + ++seen));
+  EXPECT_TRUE(stream->Finish().ok());
+  const std::lock_guard lock(mutex);
+  EXPECT_EQ(seen, count);
 }
 
 TEST_F(RangeStreams, ACountIsOneMessage) {

@@ -38,7 +38,7 @@ class JsonOverHttp1 : public testing::Test {
       ++asked;
       token = caller.token;
       kv::RangeResponse body;
-      body.kvs.push_back({request.key, 1, 1, 1, std::string(value_bytes, 'v'), 0});
+      body.kvs.push_back({request.key, 1, 1, 1, std::string(value_bytes, 'v'), lease_id});
       body.count = 1;
       done(reply(std::move(body)));
     };
@@ -94,6 +94,7 @@ class JsonOverHttp1 : public testing::Test {
   ServerState state{served.router(), executor};
   Instant now = clock.now();
   std::size_t value_bytes = 1;
+  kv::LeaseId lease_id = 0;
   int asked = 0;
   std::optional<std::string> token;
   std::optional<Http1Session> session;
@@ -116,6 +117,17 @@ TEST_F(JsonOverHttp1, ARequestIsAnsweredWhereverItsBytesAreCut) {
   const std::string at_once = ask(empty);
   EXPECT_TRUE(at_once.starts_with("HTTP/1.1 ")) << at_once;
   for (std::size_t step = 1; step < 7; ++step) EXPECT_EQ(ask(empty, step), at_once) << step;
+}
+
+// A list's large values are parts of their own, in the middle of a KeyValue.
+TEST_F(JsonOverHttp1, AListOfOneKeyEqualsItsGet) {
+  for (const std::size_t size : {0U, 1023U, 1024U, 5000U}) {
+    for (const kv::LeaseId id : {0, 7}) {
+      value_bytes = size;
+      lease_id = id;
+      EXPECT_EQ(ask(post("/v3/kv/range", R"({"key":"YQ==","range_end":"Yg=="})")), ask(range_post));
+    }
+  }
 }
 
 TEST_F(JsonOverHttp1, TheRestOfARequestIsExpectedUntilItIsWhole) {
