@@ -109,7 +109,7 @@ class Reading::Selection {
     if (!waits) return accept(std::move(one));
     waiting_bytes_ += one.cost_bytes();
     waiting_.push_back(std::move(one));
-    const bool full = waiting_.size() == limits::read_batch_keys_max ||
+    const bool full = waiting_.size() >= batch_keys() ||
                       waiting_bytes_ >= limits::read_batch_bytes_max ||
                       (in_parts() && used_bytes_ + waiting_bytes_ >= part_bytes_);
     return full ? read_waiting() : Result<void>();
@@ -130,6 +130,15 @@ class Reading::Selection {
 
  private:
   static constexpr std::size_t no_limit = SIZE_MAX;
+
+  // By the sizes so far, so that the store reads few values that do not fit into the part.
+  [[nodiscard]] std::size_t batch_keys() const noexcept {
+    constexpr std::size_t first_batch_keys = 64;
+    if (!in_parts()) return limits::read_batch_keys_max;
+    if (found_.empty()) return first_batch_keys;
+    const std::size_t left_bytes = part_bytes_ - std::min(part_bytes_, used_bytes_);
+    return std::min(left_bytes * found_.size() / used_bytes_ + 1, limits::read_batch_keys_max);
+  }
 
   // Reads the values of those that wait, and lets them compete.
   [[nodiscard]] Result<void> read_waiting() {

@@ -1,5 +1,8 @@
 #include "node/storage/rocksdb/blob_file.h"
 
+#include <lz4.h>
+
+#include <algorithm>
 #include <bit>
 #include <memory>
 
@@ -8,7 +11,7 @@
 #include "node/base/bytes.h"
 #include "node/storage/rocksdb/crc32c.h"
 
-// The format is that of RocksDB's db/blob/blob_log_format.h.
+// See RocksDB's db/blob/blob_log_format.h, db/blob/blob_index.h and util/compression.h.
 namespace aspen::storage::rocksdb {
 namespace {
 
@@ -16,8 +19,8 @@ using ::rocksdb::Status;
 
 constexpr std::uint32_t blob_magic = 2'395'959;
 constexpr std::size_t checksum_bytes = 4;
-constexpr std::size_t record_header_bytes = 32;  // key size, value size, expiry, two checksums
-constexpr std::size_t blob_footer_bytes = 32;    // magic, records, two expiries, checksum
+constexpr std::uint8_t index_of_blob = 1;
+constexpr std::size_t blob_footer_bytes = 32;  // magic, records, two expiries, checksum
 
 // It has no checksum, and is the same in all files of a state store.
 std::string blob_header() {
@@ -28,6 +31,22 @@ std::string blob_header() {
   out.u32(blob_magic).u32(version).u32(column_family).u8(flags).u8(::rocksdb::kLZ4Compression);
   return out.u64(0).u64(0).take();  // no expiry
 }
+
+struct BlobRecordHeader {
+  explicit BlobRecordHeader(std::string_view text) {
+    Reader in(text);
+    const std::string_view covered = in.raw(blob_record_header_bytes - 2 * checksum_bytes);
+    sound = in.u32() == masked_crc32c(covered);
+    checksum = in.u32();
+    Reader sizes(covered);
+    key_bytes = sizes.u64();
+    blob_bytes = sizes.u64();
+  }
+  bool sound;
+  std::uint32_t checksum;  // of the key and the blob
+  std::uint64_t key_bytes;
+  std::uint64_t blob_bytes;
+};
 
 class BlobReader {
  public:
@@ -47,13 +66,9 @@ class BlobReader {
 
  private:
   void verify_record() {
-    Reader header(read(record_header_bytes));
-    const std::string_view sizes = header.raw(record_header_bytes - 2 * checksum_bytes);
-    require(header.u32() == masked_crc32c(sizes));
-    const std::uint32_t checksum = header.u32();
-    Reader in(sizes);
-    const std::uint64_t key_bytes = in.u64();
-    require(masked_crc32c(read(key_bytes + in.u64())) == checksum);
+    const BlobRecordHeader header(read(blob_record_header_bytes));
+    require(header.sound);
+    require(masked_crc32c(read(header.key_bytes + header.blob_bytes)) == header.checksum);
   }
   // Valid until the next call; empty after a failure.
   std::string_view read(std::uint64_t size_bytes) {
@@ -80,6 +95,42 @@ class BlobReader {
 
 std::uint32_t masked_crc32c(std::string_view bytes) noexcept {
   return std::rotr(extend_crc32c(0, bytes), 15) + 0xa282ead8U;
+}
+
+BlobPlace decode_blob_index(std::size_t row, std::string_view index) {
+  Reader in(index);
+  const std::uint8_t kind = in.u8();
+  const BlobPlace place{row, in.varint(), in.varint(), in.varint()};
+  const bool known = kind == index_of_blob && in.u8() == ::rocksdb::kLZ4Compression && in.done();
+  return known ? place : BlobPlace{row};
+}
+
+std::unique_ptr<::rocksdb::RandomAccessFile> open_blob_file(::rocksdb::DB& db,
+                                                            std::uint64_t number) {
+  constexpr std::size_t digits_min = 6;
+  static const ::rocksdb::EnvOptions options;
+  const std::string digits = std::to_string(number);
+  const std::string zeros(digits_min - std::min(digits.size(), digits_min), '0');
+  const std::string path = db.GetName() + "/" + zeros + digits + ".blob";
+  std::unique_ptr<::rocksdb::RandomAccessFile> file;
+  return db.GetEnv()->NewRandomAccessFile(path, &file, options).ok() ? std::move(file) : nullptr;
+}
+
+std::optional<std::string> decode_blob_record(std::string_view record, std::string_view key,
+                                              std::size_t bytes_max) {
+  Reader in(record);
+  const BlobRecordHeader header(in.raw(blob_record_header_bytes));
+  if (!header.sound || header.checksum != masked_crc32c(in.rest()) ||
+      in.raw(header.key_bytes) != key || in.left() != header.blob_bytes) {
+    return std::nullopt;
+  }
+  const std::uint64_t size = in.varint();
+  if (!in.ok() || size > std::min<std::size_t>(bytes_max, LZ4_MAX_INPUT_SIZE)) return std::nullopt;
+  std::string value(size, '\0');
+  const int got = ::LZ4_decompress_safe(in.rest().data(), value.data(), static_cast<int>(in.left()),
+                                        static_cast<int>(size));
+  if (got != static_cast<int>(size)) return std::nullopt;
+  return value;
 }
 
 Status verify_blob_file(::rocksdb::Env& env, const std::string& path) {

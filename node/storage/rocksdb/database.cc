@@ -8,8 +8,8 @@
 #include <rocksdb/metadata.h>
 
 #include "node/base/assert.h"
-#include "node/storage/rocksdb/blob_cache.h"
 #include "node/storage/rocksdb/blob_file.h"
+#include "node/storage/rocksdb/bulk_read.h"
 #include "node/storage/rocksdb/failed_loads.h"
 #include "node/storage/rocksdb/format_file.h"
 #include "node/storage/rocksdb/live_directory.h"
@@ -51,10 +51,7 @@ class Iterator final : public StateIterator {
  public:
   Iterator(std::shared_ptr<Database> database, ::rocksdb::ReadOptions options,
            std::string_view lower, std::string_view upper)
-      : database_(std::move(database)),
-        lower_(lower),
-        upper_(upper),
-        bypasses_cache_(!options.fill_cache) {
+      : database_(std::move(database)), lower_(lower), upper_(upper) {
     options.fill_cache = options.fill_cache || iterators_drop_errors;
     if (!lower_.empty()) options.iterate_lower_bound = &lower_slice_;
     if (!upper_.empty()) options.iterate_upper_bound = &upper_slice_;
@@ -90,7 +87,6 @@ class Iterator final : public StateIterator {
   template <class Call>
   void move(const Call& call) {
     if (failure_) return;
-    const BlobCacheBypass bypass(bypasses_cache_);
     const std::uint64_t before = failed_loads_of_thread();
     call();
     if (failed_loads_of_thread() == before && (rows_->Valid() || rows_->status().ok())) return;
@@ -103,7 +99,6 @@ class Iterator final : public StateIterator {
   // RocksDB keeps pointers to the slices.
   const std::string lower_;
   const std::string upper_;
-  const bool bypasses_cache_;
   const ::rocksdb::Slice lower_slice_{lower_};
   const ::rocksdb::Slice upper_slice_{upper_};
   std::unique_ptr<::rocksdb::Iterator> rows_;
@@ -231,31 +226,43 @@ Result<std::vector<std::optional<std::string>>> DatabaseView::multi_get(
   ASPEN_ASSERT(!keys.empty());
   ::rocksdb::DB* const db = database_->db();
   if (keys.size() == 1 || db == nullptr) return StateView::multi_get(keys.first(1), bytes_max);
+  auto values = options_.snapshot != nullptr ? bulk_read(*db, *options_.snapshot, keys, bytes_max)
+                                             : std::vector<std::optional<std::string>>(keys.size());
+  std::size_t bytes = 0;
+  for (std::size_t i = 0, looked_up = 0; i < keys.size(); ++i) {
+    if (!values[i] && i >= looked_up) {
+      const auto count = look_up_missing(keys.subspan(i), std::span(values).subspan(i));
+      if (!count) return tl::unexpected(count.error());
+      looked_up = i + *count;
+    }
+    bytes += values[i] ? values[i]->size() : 0;
+    if (bytes <= bytes_max || i == 0) continue;
+    values.resize(i);
+    break;
+  }
+  return values;
+}
+
+Result<std::size_t> DatabaseView::look_up_missing(
+    std::span<const std::string> keys, std::span<std::optional<std::string>> values) const {
   // Few at a time: the library's own size limit does not hold back the blobs of a batch.
   constexpr std::size_t keys_at_once = 16;
-  std::vector<std::optional<std::string>> result;
-  std::size_t bytes = 0;
-  for (std::size_t first = 0; first < keys.size(); first += keys_at_once) {
-    const auto some = keys.subspan(first, std::min(keys_at_once, keys.size() - first));
-    std::array<::rocksdb::Slice, keys_at_once> slices;
-    std::array<::rocksdb::PinnableSlice, keys_at_once> values;
-    std::array<::rocksdb::Status, keys_at_once> statuses;
-    std::ranges::copy(some, slices.begin());
-    db->MultiGet(options_, db->DefaultColumnFamily(), some.size(), slices.data(), values.data(),
-                 statuses.data());
-    // Before RocksDB 9.2, one failed key leaves the blobs of the others unread, with status OK.
-    for (const ::rocksdb::Status& status : statuses) {
-      if (status.ok() || status.IsNotFound()) continue;
-      return tl::unexpected(database_->read_failed(status));
-    }
-    for (std::size_t i = 0; i < some.size(); ++i) {
-      bytes += values[i].size();
-      if (bytes > bytes_max && !result.empty()) return result;
-      result.emplace_back();
-      if (statuses[i].ok()) result.back().emplace(values[i].data(), values[i].size());
-    }
+  std::array<::rocksdb::Slice, keys_at_once> slices;
+  std::array<::rocksdb::PinnableSlice, keys_at_once> found;
+  std::array<::rocksdb::Status, keys_at_once> statuses;
+  std::size_t count = 0;
+  for (; count < std::min(keys_at_once, keys.size()) && !values[count]; ++count)
+    slices[count] = keys[count];
+  ::rocksdb::DB& db = *database_->db();
+  db.MultiGet(options_, db.DefaultColumnFamily(), count, slices.data(), found.data(),
+              statuses.data());
+  // Before RocksDB 9.2, one failed key leaves the blobs of the others unread, with status OK.
+  for (std::size_t i = 0; i < count; ++i) {
+    if (statuses[i].IsNotFound()) continue;
+    if (!statuses[i].ok()) return tl::unexpected(database_->read_failed(statuses[i]));
+    values[i].emplace(found[i].data(), found[i].size());
   }
-  return result;
+  return count;
 }
 
 std::unique_ptr<StateIterator> DatabaseView::iterator(std::string_view lower,

@@ -98,6 +98,10 @@ class DatabaseView final : public StateView {
   [[nodiscard]] std::optional<std::string> damage() const override { return database_->damage(); }
 
  private:
+  // Reads some of the values that are missing at the front. Returns the number of their keys.
+  [[nodiscard]] Result<std::size_t> look_up_missing(
+      std::span<const std::string> keys, std::span<std::optional<std::string>> values) const;
+
   const std::shared_ptr<Database> database_;
   ::rocksdb::ReadOptions options_;
 };

@@ -58,6 +58,11 @@ Result<void> written(Database& database, const ::rocksdb::Status& status) {
   return tl::unexpected(damaged ? database.read_failed(status) : error_of(status));
 }
 
+void resize_cache(const RocksdbSettings& settings, ::rocksdb::DB& db) {
+  settings.cache->SetCapacity(
+      cache_bytes_for(settings, property(db, ::rocksdb::DB::Properties::kLiveSstFilesSize)));
+}
+
 }  // namespace
 
 RocksdbStateStore::RocksdbStateStore(std::string directory,
@@ -123,6 +128,7 @@ Result<std::shared_ptr<Database>> RocksdbStateStore::open_database(const std::st
   ASPEN_ASSERT(opened != nullptr);
   auto database =
       std::make_shared<Database>(std::unique_ptr<::rocksdb::DB>(opened), path, *settings_);
+  resize_cache(*settings_, *opened);
   database->check_blob_sizes();
   database->start_writing(stalls, *settings_);
   if (is_unverified_copy(*options.env, path)) database->set_unverified_copy(++copies_);
@@ -221,6 +227,7 @@ Result<std::optional<std::string>> RocksdbStateStore::get_durable(std::string_vi
 Result<void> RocksdbStateStore::flush() {
   const std::shared_ptr<Database> database = live();
   if (database->db() == nullptr) return tl::unexpected(error_damaged);
+  resize_cache(*settings_, *database->db());
   ::rocksdb::FlushOptions options;
   options.wait = false;
   options.allow_write_stall = true;

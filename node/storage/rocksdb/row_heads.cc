@@ -11,39 +11,15 @@
 #include <rocksdb/utilities/debug.h>
 
 #include "node/base/bytes.h"
+#include "node/storage/rocksdb/blob_file.h"
 #include "node/storage/rocksdb/database.h"
 
-// The formats are those of RocksDB's db/dbformat.h, db/blob/blob_index.h and util/compression.h.
 namespace aspen::storage::rocksdb {
 namespace {
 
 constexpr std::size_t heads_per_read = 4096;
 constexpr std::size_t read_bytes_max = std::size_t{2} * 1024 * 1024;
 constexpr std::size_t entries_per_step_max = 32;
-constexpr int type_value = 0x1;
-constexpr int type_blob_index = 0x11;
-constexpr std::uint8_t index_of_blob = 1;
-
-struct BlobPlace {
-  std::size_t row = 0;
-  std::uint64_t file = 0;  // 0: an index of another kind
-  std::uint64_t offset = 0;
-  std::uint64_t stored_bytes = 0;
-};
-
-BlobPlace place_of(std::size_t row, std::string_view index) {
-  Reader in(index);
-  const std::uint8_t kind = in.u8();
-  const BlobPlace place{row, in.varint(), in.varint(), in.varint()};
-  const bool known = kind == index_of_blob && in.u8() == ::rocksdb::kLZ4Compression && in.done();
-  return known ? place : BlobPlace{row};
-}
-
-std::string blob_file_name(std::uint64_t number) {
-  constexpr std::size_t digits_min = 6;
-  const std::string digits = std::to_string(number);
-  return std::string(digits_min - std::min(digits.size(), digits_min), '0') + digits + ".blob";
-}
 
 // A blob is its size before compression and an LZ4 block. The block may begin with a run of
 // literals, whose length takes one byte for every 255.
@@ -70,8 +46,7 @@ Result<void> fill_heads(Database& database, const StateView& view, std::vector<B
   std::uint64_t opened = 0;
   for (const BlobPlace& place : places) {
     if (std::exchange(opened, place.file) != place.file) {
-      const std::string path = database.db()->GetName() + "/" + blob_file_name(place.file);
-      if (!database.db()->GetEnv()->NewRandomAccessFile(path, &file, {}).ok()) file.reset();
+      file = open_blob_file(*database.db(), place.file);
     }
     RowHead& row = rows[place.row];
     if (file != nullptr && read_head(*file, place, row)) continue;
@@ -122,8 +97,9 @@ Result<std::vector<RowHead>> read_row_heads(const std::shared_ptr<Database>& dat
     for (std::size_t i = 0; i < entries.size(); ++i) {
       const ::rocksdb::KeyVersion& entry = entries[i];
       if (i > 0 && entries[i - 1].user_key == entry.user_key) continue;
-      if (entry.type == type_blob_index) places.push_back(place_of(rows.size(), entry.value));
-      if (entry.type == type_blob_index || entry.type == type_value)
+      if (entry.type == entry_type_blob_index)
+        places.push_back(decode_blob_index(rows.size(), entry.value));
+      if (entry.type == entry_type_blob_index || entry.type == entry_type_value)
         rows.emplace_back(entry.user_key, entry.value);
     }
     if (const auto filled = fill_heads(*database, view, std::move(places), rows); !filled) {

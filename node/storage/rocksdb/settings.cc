@@ -15,7 +15,6 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
-#include "node/storage/rocksdb/blob_cache.h"
 #include "node/storage/rocksdb/compactor.h"
 #include "node/storage/rocksdb/failed_loads.h"
 #include "node/storage/rocksdb/portable_manifest.h"
@@ -27,7 +26,6 @@ namespace {
 
 constexpr std::size_t mib = 1024 * 1024;
 constexpr double index_share = 0.3;  // of the cache, kept for indexes and filters
-constexpr double block_share = 0.5;  // kept for the tables' other blocks, against large values
 constexpr double bloom_bits = 10;
 constexpr double memtable_bloom_share = 0.02;
 constexpr std::size_t protection_bytes = 8;
@@ -71,7 +69,7 @@ void set_memory(RocksdbSettings& out, const RocksdbOptions& wanted) {
   ::rocksdb::LRUCacheOptions cache;
   cache.capacity = memory_bytes;
   cache.high_pri_pool_ratio = index_share;
-  cache.low_pri_pool_ratio = block_share;
+  out.cache_bytes_max = memory_bytes;
   out.cache = ::rocksdb::NewLRUCache(cache);
 
   const std::size_t buffer = write_buffer_bytes(wanted);
@@ -108,15 +106,12 @@ void set_tables(::rocksdb::Options& options, const std::shared_ptr<::rocksdb::Ca
 
 // Key-value separation: a large value is written once, by the flush, and compactions move only a
 // reference to it. Every RocksDB from 7.8 on reads blob files whatever its options say, so this is
-// no new format.
-void set_blobs(::rocksdb::Options& o, const std::shared_ptr<::rocksdb::Cache>& cache) {
+// no new format. There is no blob cache: the kernel caches the files, and kv::RecentKeys hot
+// values.
+void set_blobs(::rocksdb::Options& o) {
   o.enable_blob_files = true;
   o.min_blob_size = blob_bytes_min;
   o.blob_file_size = 128 * mib;
-  // Values get what tables leave of the cache.
-  o.blob_cache = blob_cache_in(cache);
-  o.prepopulate_blob_cache = ::rocksdb::PrepopulateBlobCache::kFlushOnly;
-  o.listeners.push_back(cache_busy_flushes());
   // Each file is in key order, so a list reads all of them front to back: the kernel may read
   // ahead.
   o.advise_random_on_open = false;
@@ -186,7 +181,7 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
   o.max_open_files = static_cast<int>(options.open_files_max);
   set_memory(out, options);
   set_tables(o, out.cache);
-  set_blobs(o, out.cache);
+  set_blobs(o);
   set_compaction(o, options);
 
   // The library's own log and manifest stay small.
@@ -202,9 +197,14 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
   return out;
 }
 
+std::uint64_t cache_bytes_for(const RocksdbSettings& settings, std::uint64_t table_bytes) {
+  constexpr std::uint64_t blocks_bytes_min = 96 * mib;
+  const std::uint64_t buffers = settings.options.write_buffer_manager->buffer_size();
+  return std::min(settings.cache_bytes_max, buffers + blocks_bytes_min + table_bytes / 2);
+}
+
 ::rocksdb::Options options_for_checkpoint(const RocksdbSettings& settings) {
   ::rocksdb::Options options = settings.options;
-  options.blob_cache = nullptr;
   constexpr int one_shard = 0;
   set_tables(options, ::rocksdb::NewLRUCache(checkpoint_cache_bytes, one_shard));
   return options;

@@ -111,7 +111,7 @@ TEST(RocksdbStateStore, AScanReadsColdFilesWholeAndLeavesTheirValuesOutOfTheCach
     return store->sizes().memory_bytes - before;
   };
   EXPECT_LT(cached_by(*store->scan_snapshot()), rows * value_bytes / 10);
-  EXPECT_GT(cached_by(*store->snapshot()), rows * value_bytes / 2);
+  EXPECT_LT(cached_by(*store->snapshot()), rows * value_bytes / 10);
 }
 
 class StalledDisk final : public ::rocksdb::FileSystemWrapper {
@@ -544,7 +544,7 @@ TEST_P(FullDisk, RefusesWritesThatWaitForRoomToMergeTables) {
 }
 
 // The write buffer has 4 MiB.
-TEST(RocksdbStateStore, OnlyTheFlushOfAFullWriteBufferFillsTheCache) {
+TEST(RocksdbStateStore, AFlushDoesNotFillTheCache) {
   const auto cached_after = [](std::size_t values_between_flushes) {
     const support::TemporaryFolder folder;
     const auto store = must_open(options_for(folder.path() + "/state"));
@@ -560,7 +560,23 @@ TEST(RocksdbStateStore, OnlyTheFlushOfAFullWriteBufferFillsTheCache) {
     return store->sizes().memory_bytes;
   };
   EXPECT_LT(cached_after(128), 12 * mib);
-  EXPECT_GT(cached_after(1536), 16 * mib);
+  EXPECT_LT(cached_after(1536), 12 * mib);
+}
+
+TEST(RocksdbStateStore, AScanOfSmallValuesDoesNotGrowTheCacheToTheMemoryLimit) {
+  const support::TemporaryFolder folder;
+  RocksdbOptions options = options_for(folder.path());
+  options.memory_bytes = 4096 * mib;
+  options.reserve_bytes = 24 * mib;  // for small write buffers
+  const auto store = must_open(options);
+  constexpr std::size_t rows = 200'000;
+  for (std::size_t i = 0; i < rows; ++i)
+    ASSERT_TRUE(store->write(one_row(std::to_string(rows + i), std::string(1000, 'x'))));
+  const auto at = store->iterator("", "");
+  std::size_t found = 0;
+  for (at->seek(""); at->valid(); at->next()) ++found;
+  EXPECT_EQ(found, rows);
+  EXPECT_LT(store->sizes().memory_bytes, 128 * mib);
 }
 
 TEST(RocksdbStateStore, RowHeadsAgreeWithAnIterator) {

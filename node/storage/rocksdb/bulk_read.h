@@ -1,0 +1,28 @@
+// Reads many neighboring rows, such as the values of a list, faster than RocksDB's MultiGet. One
+// walk over the tables finds their entries. The blobs are then read in file order, several with one
+// system call, and decompressed into the result.
+//
+// It returns only what it has verified. Absent keys, damage and files that a compaction has removed
+// are left to MultiGet, which also reports the errors.
+//
+// Any thread. Bound: `bytes_max`, one step of the walk and one read.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <rocksdb/db.h>
+
+namespace aspen::storage::rocksdb {
+
+// One element for each key: its value in `snapshot`, or nothing if it was not read. It reads
+// nothing unless the keys ascend, and stops where they lie far apart.
+[[nodiscard]] std::vector<std::optional<std::string>> bulk_read(::rocksdb::DB& db,
+                                                                const ::rocksdb::Snapshot& snapshot,
+                                                                std::span<const std::string> keys,
+                                                                std::size_t bytes_max);
+
+}  // namespace aspen::storage::rocksdb
