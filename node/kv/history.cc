@@ -155,7 +155,7 @@ Result<History> read_history(const StateView& view, const HistoryRange& range,
   ASPEN_ASSERT(range.from > 0 && range.from <= range.last);
   const auto page = read_changes(view, range, bytes_max);
   if (!page) return tl::unexpected(page.error());
-  History history{range.from, page->last, {}, page->next_change, {}, true};
+  History history{range.from, page->last, {}, page->next_change, {}};
   for (std::size_t i = 0; i < page->ids.size(); ++i) {
     const layout::ChangeId id = page->ids[i];
     // A revision is whole, however large.
@@ -198,11 +198,10 @@ const Replaced* replaced_by(const History& history, const Event& event) noexcept
   return is_it ? &*found : nullptr;
 }
 
-Result<std::optional<Replaced>> pair_before(const StateView& view, const Event& event,
-                                            Reread reread) {
+Result<std::optional<Replaced>> pair_before(const StateView& view, const Event& event) {
   if (event.previous == 0) return std::optional<Replaced>();
   const std::string name = layout::version_row(event.key, event.previous);
-  auto row = reread == Reread::likely ? view.get(name) : view.get_once(name);
+  auto row = view.get(name);
   if (!row) return tl::unexpected(row.error());
   if (!*row) return std::optional<Replaced>();
   const Bytes text = Bytes::adopt(std::move(**row));

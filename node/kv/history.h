@@ -32,7 +32,6 @@ struct History {
   std::uint32_t next_change = 0;
   // Versions that these changes replaced, by key: those that the writer had in memory anyway.
   std::vector<Replaced> replaced{};
-  bool from_disk = false;
 
   [[nodiscard]] bool empty() const noexcept { return last < first; }
   [[nodiscard]] std::size_t size_bytes() const noexcept;
@@ -60,10 +59,9 @@ struct Event {
 // Null if it is not among `history.replaced`; then pair_before() reads it.
 [[nodiscard]] const Replaced* replaced_by(const History& history, const Event& event) noexcept;
 
-enum class Reread : std::uint8_t { likely, unlikely };
 // The pair as it was before `event`; none if there was none, or a compaction has removed it.
 // Possible errors: io_error, corrupt.
-[[nodiscard]] Result<std::optional<Replaced>> pair_before(const StateView& view, const Event& event,
-                                                          Reread reread = Reread::likely);
+[[nodiscard]] Result<std::optional<Replaced>> pair_before(const StateView& view,
+                                                          const Event& event);
 
 }  // namespace aspen::kv

@@ -96,13 +96,14 @@ Result<std::string> Reading::value(std::string_view key, const Found& found) con
     return std::string(under_way_.batch->tail(*found.operation).view());
   }
   if (const Bytes* text = known_value(key, found.meta)) return std::string(text->view());
-  const auto row = view_.get(layout::version_row(key, found.meta.mod));
+  auto row = view_.get(layout::version_row(key, found.meta.mod));
   if (!row) return tl::unexpected(row.error());
   if (!*row) return tl::unexpected(missing_version());
   const auto version = layout::decode_version(found.meta.mod, **row);
   if (!version) return tl::unexpected(version.error());
   if (version->tombstone) return tl::unexpected(missing_version());
-  return std::string(version->value);
+  (*row)->erase(0, (*row)->size() - version->value.size());
+  return std::move(**row);
 }
 
 Result<std::optional<KeyValue>> Reading::get(std::string_view key, ByteBudget& budget) const {

@@ -12,6 +12,8 @@ namespace {
 
 // Beside the text itself, in the heap.
 constexpr std::size_t text_overhead_bytes = 16;
+// The number of slots is bound enough for smaller values.
+constexpr std::size_t large_value_bytes = 512;
 
 std::size_t heap_bytes(const std::string& text) noexcept {
   const bool inside = text.capacity() < sizeof(std::string) / 2;
@@ -85,6 +87,7 @@ bool RecentKeys::touch(std::string_view key) noexcept {
   if (slot == nullptr || !slot->has_value) return false;
   ASPEN_ASSERT(slot->live);
   slot->used = true;
+  slot->unread = false;
   return true;
 }
 
@@ -107,12 +110,40 @@ void RecentKeys::set_live(std::string_view key, const layout::Meta& meta, Bytes 
   drop_value(*slot);
   slot->value = std::move(value);
   slot->has_value = slot->used = true;
+  slot->unread = false;
   ++values_;
   bytes_ += heap_bytes(slot->value);
   drop_some_values();
 }
 
+void RecentKeys::set_written(std::string_view key, const layout::Meta& meta, Bytes value) {
+  const std::size_t bytes = heap_bytes(value);
+  set_live(key, meta, std::move(value));
+  Slot* slot = bytes >= large_value_bytes ? slot_of(key) : nullptr;
+  if (slot == nullptr || !slot->has_value || bytes_max_ <= written_bytes_max) return;
+  slot->unread = true;
+  writes_.push_back({slot, meta.mod, bytes});
+  for (written_bytes_ += bytes; written_bytes_ > written_bytes_max; writes_.pop_front()) {
+    const Write& oldest = writes_.front();
+    ASPEN_ASSERT(oldest.bytes <= written_bytes_);
+    written_bytes_ -= oldest.bytes;
+    if (oldest.slot->unread && oldest.slot->meta.mod == oldest.revision) drop_value(*oldest.slot);
+  }
+}
+
+void RecentKeys::set_read(std::string_view key, const layout::Meta& meta, std::string_view value) {
+  ASPEN_ASSERT(meta.mod > 0);
+  Slot* slot = place_for(key);
+  if (slot == nullptr) return;
+  if (value.size() < large_value_bytes || (slot->missed && value.size() <= value_bytes_max))
+    return set_live(key, meta, Bytes(value));
+  drop_value(*slot);
+  slot->live = slot->missed = true;
+  slot->meta = meta;
+}
+
 void RecentKeys::drop_value(Slot& slot) noexcept {
+  slot.missed = false;
   if (!std::exchange(slot.has_value, false)) return;
   ASPEN_ASSERT(values_ > 0);
   --values_;
@@ -144,6 +175,8 @@ void RecentKeys::drop_some_values() noexcept {
 
 void RecentKeys::clear() noexcept {
   for (std::unique_ptr<Group>& group : groups_) group.reset();
+  writes_.clear();
+  written_bytes_ = 0;
   bytes_ = 0;
   values_ = 0;
 }

@@ -171,7 +171,7 @@ void Store::remember(const Overlay& overlay, History& history) {
       continue;
     }
     ASPEN_ASSERT(rows[pending.operation].key.starts_with('v'));
-    known_.set_live(key, pending.meta, rows.tail(pending.operation));
+    known_.set_written(key, pending.meta, rows.tail(pending.operation));
   }
 }
 
@@ -324,8 +324,8 @@ Result<RangeResponse> Store::read_one(const RangeRequest& request) {
   // It may be asked for again.
   const KeyValue& pair = response->kvs.front();
   if (request.keys_only || known_.touch(pair.key)) return response;
-  known_.set_live(pair.key, {pair.create_revision, pair.mod_revision, pair.version, pair.lease},
-                  Bytes(pair.value));
+  known_.set_read(pair.key, {pair.create_revision, pair.mod_revision, pair.version, pair.lease},
+                  pair.value);
   return response;
 }
 

@@ -108,5 +108,31 @@ TEST(RecentKeys, NothingIsLeftOfWhatIsCleared) {
   EXPECT_EQ(recent.bytes(), 0U);
 }
 
+TEST(RecentKeys, LaterWritesDisplaceOnlyValuesThatNobodyRead) {
+  RecentKeys recent(8 * RecentKeys::written_bytes_max);
+  const Bytes value(std::string(RecentKeys::value_bytes_max, 'v'));
+  recent.set_written("read", {1, 1, 1, 0}, value);
+  recent.set_written("unread", {2, 2, 1, 0}, value);
+  ASSERT_TRUE(recent.touch("read"));
+  for (int i = 3; i < 3000; ++i) {
+    recent.set_written("rewritten", {3, i, i - 2, 0}, value);
+    recent.set_written(std::to_string(i), {i, i, 1, 0}, value);
+  }
+  EXPECT_LT(recent.bytes(), RecentKeys::written_bytes_max);
+  EXPECT_TRUE(recent.touch("read"));
+  EXPECT_TRUE(recent.touch("rewritten"));
+  EXPECT_FALSE(recent.touch("unread"));
+}
+
+TEST(RecentKeys, ALargeValueIsAdmittedAtItsSecondRead) {
+  RecentKeys recent(RecentKeys::bytes_default);
+  const std::string value(4096, 'v');
+  recent.set_read("a", {1, 1, 1, 0}, value);
+  EXPECT_FALSE(recent.touch("a"));
+  recent.set_read("a", {1, 1, 1, 0}, value);
+  ASSERT_TRUE(recent.touch("a"));
+  EXPECT_EQ(recent.find("a")->value.view(), value);
+}
+
 }  // namespace
 }  // namespace aspen::kv

@@ -394,10 +394,8 @@ Result<void> Watches::offer(Watch& watch, const kv::Event& event, Encoded& encod
   std::optional<Bytes>& bytes = with_previous ? encoded.with_previous : encoded.plain;
   if (!bytes) {
     const kv::Replaced* before = with_previous ? kv::replaced_by(encoded.history, event) : nullptr;
-    // Several watches that catch up may want the same old versions; of a live change, none.
-    const kv::Reread reread = encoded.history.from_disk ? kv::Reread::likely : kv::Reread::unlikely;
-    Result<Bytes> made = before != nullptr ? wire::encode_event(event, before)
-                                           : encode_stored(event, with_previous, reread);
+    Result<Bytes> made =
+        before != nullptr ? wire::encode_event(event, before) : encode_stored(event, with_previous);
     if (!made) return tl::unexpected(made.error());
     bytes = std::move(*made);
   }
@@ -408,10 +406,9 @@ Result<void> Watches::offer(Watch& watch, const kv::Event& event, Encoded& encod
   return {};
 }
 
-Result<Bytes> Watches::encode_stored(const kv::Event& event, bool previous,
-                                     kv::Reread reread) const {
+Result<Bytes> Watches::encode_stored(const kv::Event& event, bool previous) const {
   if (!previous) return wire::encode_event(event, nullptr);
-  const auto before = kv::pair_before(state_, event, reread);
+  const auto before = kv::pair_before(state_, event);
   if (!before) return tl::unexpected(before.error());
   return wire::encode_event(event, *before ? &**before : nullptr);
 }

@@ -160,8 +160,7 @@ class Watches {
   // Gives up beyond `bytes_max`.
   [[nodiscard]] Result<EncodedPart> encode_part(std::span<const kv::Event> events, bool previous,
                                                 std::size_t bytes_max) const;
-  [[nodiscard]] Result<Bytes> encode_stored(const kv::Event& event, bool previous,
-                                            kv::Reread reread = kv::Reread::likely) const;
+  [[nodiscard]] Result<Bytes> encode_stored(const kv::Event& event, bool previous) const;
   // This watch waits for the rest no more.
   void leave_large_delete(Watch& watch);
 
