@@ -14,6 +14,8 @@ constexpr std::int64_t audit_rest_factor = 100;
 constexpr Duration audit_rest_min = std::chrono::milliseconds(1);
 // Also between two passes. A step that was slow because the machine is busy delays no more.
 constexpr Duration audit_rest_max = std::chrono::seconds(5);
+// Between the starts of two passes, once the member has run that long.
+constexpr Duration steady_audit_interval = std::chrono::minutes(1);
 constexpr Duration audit_metrics_interval = std::chrono::seconds(2);
 constexpr Duration first_audit_delay = std::chrono::seconds(1);
 
@@ -28,7 +30,7 @@ Duration rest_after(Duration step, std::size_t newer_bytes) {
 }  // namespace
 
 Auditor::Auditor(const Parts& parts)
-    : parts_(parts), metrics_(parts.telemetry), completed_(parts.clock.now()) {}
+    : parts_(parts), metrics_(parts.telemetry), started_(parts.clock.now()), completed_(started_) {}
 
 Result<void> Auditor::pre_start(Context& context) noexcept {
   begin_pass(first_audit_delay, context);
@@ -65,6 +67,8 @@ void Auditor::on(AuditStep&&, Context& context) noexcept {
   if (done == true) {
     metrics_.audit_seconds.set(std::chrono::duration<double>(end - begun_).count());
     completed_ = end;
+    if (end - started_ >= steady_audit_interval)
+      return begin_pass(std::max(audit_rest_max, begun_ + steady_audit_interval - end), context);
   }
   if (done != false) return begin_pass(audit_rest_max, context);
   const Duration rest = hurries_ ? audit_rest_min : rest_after(end - start, audit_.newer_bytes());

@@ -1,7 +1,7 @@
 // Checks this member's own state again and again, in small steps: the checksums of its files and
 // every row (kv::Audit). It finds damage that no read meets, and needs no other member.
 //
-// Owner: the RaftActor, on a worker that the disk may block. It takes about 1 % of that worker.
+// Owner: the RaftActor, on a worker that the disk may block. It takes up to 1 % of that worker.
 #pragma once
 
 #include <string>
@@ -40,6 +40,7 @@ class Auditor final : public actor::Actor<Auditor, AuditorProtocol> {
   const Parts parts_;
   const ScrubMetrics metrics_;
   kv::Audit audit_;
+  const Instant started_;
   Instant begun_;
   Instant completed_;
   actor::TimerHandle tick_;

@@ -15,6 +15,7 @@ constexpr Duration answer_time_max = std::chrono::seconds(5);
 // The size of a part sets the pace. Only a part that took a large share of a second delays the next
 // one, and by answer_time_max at most: its time includes waiting for a busy machine.
 constexpr std::int64_t slow_part_factor = 4;
+constexpr Duration steady_pass_interval = std::chrono::minutes(1);
 constexpr std::uint32_t part_repeats_max = 3;
 constexpr std::uint32_t part_halvings_max = 6;
 
@@ -83,6 +84,10 @@ void Scrubber::look(Instant now, const ReplicaView& view) {
   ASPEN_ASSERT(view.standing != nullptr);
   const raft::SoftState& soft = view.raft.soft;
   const Term leads_in = soft.role == raft::RoleState::leader ? soft.term : Term();
+  if (leads_in != term_ || !all_verified(view)) {
+    verified_since_ = now;
+    pass_due_ = std::min(pass_due_, now);
+  }
   if (leads_in != term_) {
     term_ = leads_in;
     pass_.term = std::max(pass_.term, term_);
@@ -95,11 +100,19 @@ void Scrubber::look(Instant now, const ReplicaView& view) {
     end_alarms_of_removed(view);
     if (part_ && (complete(*part_) || now >= part_->asked + answer_time_max)) judge(now, view);
     raise_alarms(view);
-    if (!part_ && recent > 0 && now >= next_) ask(now, view, recent);
+    if (!part_ && recent > 0 && now >= std::max(next_, pass_due_)) ask(now, view, recent);
   }
   ASPEN_ASSERT(*begun_ <= now);
   pass_.pass_s = static_cast<std::uint32_t>((now - *begun_) / std::chrono::seconds(1));
   parts_.metrics.pass_age.set(pass_.pass_s);
+}
+
+bool Scrubber::all_verified(const ReplicaView& view) const {
+  return std::ranges::none_of(view.standing->alarms, ends_by_itself) &&
+         std::ranges::all_of(view.config.members, [this](const Member& member) {
+           const auto found = pass_.verified.find(member.peer.id);
+           return found != pass_.verified.end() && found->second == wire::independent_state;
+         });
 }
 
 void Scrubber::follow(Instant now, wire::ScrubProgress progress) {
@@ -236,7 +249,10 @@ void Scrubber::go_on(const States& confirmed, const std::string& next) {
 
 void Scrubber::end_pass(Instant now, const ReplicaView& view) {
   ASPEN_ASSERT(pass_.from.empty());
-  parts_.metrics.pass_seconds.set(std::chrono::duration<double>(now - *begun_).count());
+  const Instant start = std::max(*begun_, pass_due_);
+  ASPEN_ASSERT(start <= now);
+  parts_.metrics.pass_seconds.set(std::chrono::duration<double>(now - start).count());
+  if (now - verified_since_ >= steady_pass_interval) pass_due_ = start + steady_pass_interval;
   begun_ = now;
   pass_.revision = 0;
   pass_.verified = std::exchange(pass_.confirmed, {});

@@ -18,6 +18,8 @@
 // A pass stays at one revision until that is compacted, so new keys do not prolong it. Followers
 // keep the leader's progress, and the next leader resumes from it.
 //
+// When all members have agreed for a minute, a pass starts at most once a minute.
+//
 // Owner: the ScrubActor. Bounds: one part at a time, of limits::digest_keys_max keys; members_max.
 #pragma once
 
@@ -73,6 +75,7 @@ class Scrubber {
     bool declined = false;                           // a member could not say: it may only lag
   };
 
+  [[nodiscard]] bool all_verified(const ReplicaView& view) const;
   void ask(Instant now, const ReplicaView& view, kv::Revision recent);
   void judge(Instant now, const ReplicaView& view);
   [[nodiscard]] bool complete(const Part& part) const;
@@ -91,11 +94,13 @@ class Scrubber {
   std::uint64_t number_ = 0;
   std::optional<Part> part_;
   wire::ScrubProgress pass_;
-  std::optional<Instant> begun_;   // of the pass
-  std::set<NodeId> silent_;        // since the last part was asked
-  std::uint32_t repeats_ = 0;      // of this part
-  std::uint32_t halvings_ = 0;     // of the size of a part, while parts time out
-  Instant next_;                   // not before that, so that the load stays small
+  std::optional<Instant> begun_;  // of the pass
+  std::set<NodeId> silent_;       // since the last part was asked
+  std::uint32_t repeats_ = 0;     // of this part
+  std::uint32_t halvings_ = 0;    // of the size of a part, while parts time out
+  Instant next_;                  // not before that, so that the load stays small
+  Instant verified_since_;        // all_verified() has held since then, in this term
+  Instant pass_due_;
   std::map<NodeId, bool> guilty_;  // whose alarm is not raised yet, and whether it was outvoted
   std::vector<NodeId> outvoted_;
   std::vector<Question> questions_;

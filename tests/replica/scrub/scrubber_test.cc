@@ -121,6 +121,28 @@ TEST_F(ScrubberTest, WhoDiffersFromTheMajorityTwiceGetsTheAlarm) {
   EXPECT_EQ(log_.warnings.size(), 1U) << "it is said once";
 }
 
+TEST_F(ScrubberTest, MembersThatKeepAgreeingAreComparedOnceAMinuteUntilOneDiffers) {
+  const auto passes_in = [this](int count) {
+    int passes = 0;
+    for (int i = 0; i < count; ++i) {
+      look();
+      passes += asked_.empty() ? 0 : 1;
+    }
+    return passes;
+  };
+  looks(70);
+  EXPECT_EQ(passes_in(180), 3);
+  lead(2);
+  EXPECT_EQ(passes_in(10), 10);
+  looks(60);
+  sums_[NodeId(3)] = other_sum;
+  looks(63);
+  EXPECT_EQ(alarmed(), std::vector{NodeId(3)});
+  sums_.clear();
+  looks(3);
+  EXPECT_TRUE(alarmed().empty());
+}
+
 TEST_F(ScrubberTest, ADifferenceThatPassesIsNone) {
   sums_[NodeId(3)] = other_sum;
   looks(2);
@@ -237,11 +259,11 @@ TEST_F(ScrubberTest, ASlowAnswerDelaysTheNextPartByFiveSecondsAtMost) {
   spent_us_ = 4'000'000;
   looks(2);
   int questions = 0;
-  for (int i = 0; i < 100; ++i) {
+  for (int i = 0; i < 50; ++i) {
     look();
     questions += asked_.empty() ? 0 : 1;
   }
-  EXPECT_EQ(questions, 20);
+  EXPECT_EQ(questions, 10);
 }
 
 TEST_F(ScrubberTest, ACopyOrAnOlderReleaseIsNoSecondVote) {
