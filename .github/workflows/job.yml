@@ -50,7 +50,7 @@ jobs:
       - uses: sigstore/cosign-installer@v3
         if: inputs.job == 'images'
       - name: Build the earlier releases
-        if: contains(fromJSON('["test", "released", "extended", "lifecycle"]'), inputs.job)
+        if: contains(fromJSON('["test", "released", "extended", "lifecycle", "regression"]'), inputs.job)
         run: tests/released/build "$ASPEN_RELEASED"
       - run: '"$SCRIPT" "$JOB"'
       - uses: actions/upload-artifact@v4

@@ -11,7 +11,7 @@ jobs:
       fail-fast: false
       matrix:
         job: [clients, images, mutations, sim, lifecycle, robustness, tsan, clang, kube-long,
-              bookworm, trixie]
+              regression, bookworm, trixie]
     uses: ./.github/workflows/job.yml
     with:
       script: .ci/nightly

@@ -168,6 +168,19 @@ void add_kubernetes_flags(CLI::App& app, Arguments& arguments) {
   app.add_option("--members", arguments.comparison.members, "size of each cluster")
       ->check(CLI::Range(1, 7))
       ->capture_default_str();
+  app.add_flag("--prev-kv", load.previous_values,
+               "watch with previous values, as Kubernetes before 1.38 does");
+  app.add_flag("--random", load.incompressible, "incompressible values, like encrypted objects");
+  app.add_option("--baseline", arguments.comparison.baseline_binary,
+                 "another aspen-node to compare with; exit 1 on a clear regression")
+      ->check(CLI::ExistingFile);
+  for (const std::string name : {"kine", "t4"}) {
+    const auto add = [&arguments, name](const std::string& program) {
+      arguments.comparison.single_stores[name] = program;
+    };
+    app.add_option_function<std::string>("--" + name, add, "also run this program of " + name)
+        ->check(CLI::ExistingFile);
+  }
   app.add_option("--phases", load.phases, "phases to run after create (default: all)")
       ->delimiter(',')
       ->check(CLI::IsMember(bench::kubernetes_phases()));
@@ -274,6 +287,10 @@ int run_compare(Arguments& arguments) {
 }
 
 int run_kubernetes(Arguments& arguments) {
+  if (!arguments.comparison.single_stores.empty() && arguments.comparison.members != 1) {
+    std::fputs("aspen-bench: --kine and --t4 need --members 1\n", stderr);
+    return exit_usage;
+  }
   arguments.kubernetes.duration = duration_of(arguments.seconds);
   return exit_status(bench::compare_kubernetes(arguments.comparison, arguments.kubernetes));
 }

@@ -16,6 +16,7 @@
 #include "tests/bench/fsync_baseline.h"
 #include "tests/bench/process_use.h"
 #include "tests/support/cluster.h"
+#include "tests/support/eventually.h"
 
 namespace aspen::bench {
 namespace {
@@ -24,7 +25,38 @@ struct System {
   std::string name;
   std::unique_ptr<support::Cluster> cluster;
   std::string syncs_metric;  // counts the fsyncs of its log
+  bool has_leader = true;
 };
+
+// One process of kine, on SQLite, or of T4, without object storage. Neither elects a leader.
+class SingleStore final : public support::Cluster {
+ public:
+  SingleStore(support::ClusterOptions options, std::string name)
+      : Cluster(std::move(options)), name_(std::move(name)) {}
+
+ private:
+  [[nodiscard]] std::vector<std::string> command(std::size_t index) const override {
+    const support::NodeProcess& own = node(index);
+    if (name_ == "t4") {
+      return {options().binary, "run", "--data-dir=" + own.directory,
+              "--listen=" + own.client_address(),
+              fmt::format("--metrics-addr=127.0.0.1:{}", own.http_port)};
+    }
+    // Its default database, with its default options, is below the working directory.
+    std::filesystem::create_directories(own.directory);
+    return {"env", "--chdir=" + own.directory, std::filesystem::absolute(options().binary),
+            "--listen-address=" + own.client_address(), "--metrics-bind-address=0"};
+  }
+
+  std::string name_;
+};
+
+tl::expected<void, std::string> start_system(const System& system) {
+  if (system.has_leader) return system.cluster->bootstrap();
+  system.cluster->start_all();
+  if (support::eventually([&] { return system.cluster->status(0).has_value(); })) return {};
+  return tl::unexpected(system.name + " does not start");
+}
 
 struct Cell {
   std::vector<double> per_second;
@@ -189,7 +221,7 @@ tl::expected<void, std::string> measure_all(const Comparison& comparison,
   return {};
 }
 
-// Aspen, then etcd if there is one. Starts nothing.
+// Aspen, then those that are given of etcd, kine, T4 and the baseline. Starts nothing.
 std::vector<System> systems_of(const Comparison& comparison, const std::string& directory) {
   std::vector<System> systems;
   const support::ClusterOptions aspen{.binary = comparison.aspen_binary,
@@ -206,6 +238,16 @@ std::vector<System> systems_of(const Comparison& comparison, const std::string& 
                                        .flags = {"--quota-backend-bytes=8589934592"}};
     systems.push_back({"etcd", std::make_unique<support::EtcdCluster>(etcd),
                        "etcd_disk_wal_fsync_duration_seconds_count"});
+  }
+  for (const auto& [name, binary] : comparison.single_stores) {
+    const support::ClusterOptions options{binary, fmt::format("{}/{}", directory, name), 1};
+    systems.push_back({name, std::make_unique<SingleStore>(options, name), "", false});
+  }
+  if (!comparison.baseline_binary.empty()) {
+    support::ClusterOptions baseline = aspen;
+    baseline.binary = comparison.baseline_binary;
+    baseline.directory = directory + "/baseline";
+    systems.push_back({"baseline", std::make_unique<support::Cluster>(baseline), ""});
   }
   return systems;
 }
@@ -246,13 +288,13 @@ tl::expected<void, std::string> run_phases(const Comparison& comparison, Kuberne
                                            const std::vector<System>& systems) {
   std::vector<KubernetesResults> results(systems.size());
   // The first run sets the offered rates of all runs, so etcd starts if there are any.
-  const std::size_t first = load.offered_percents.empty() ? 0 : systems.size() - 1;
+  const std::size_t first = load.offered_percents.empty() || comparison.etcd_binary.empty() ? 0 : 1;
   for (std::size_t round = 0; round < comparison.rounds; ++round) {
     for (std::size_t i = 0; i < systems.size(); ++i) {
       const std::size_t index = (first + i + round) % systems.size();
       const System& system = systems[index];
       fmt::print(stderr, "round {} of {}: {}\n", round + 1, comparison.rounds, system.name);
-      if (auto formed = system.cluster->bootstrap(); !formed) return formed;
+      if (auto formed = start_system(system); !formed) return formed;
       results[index].system = system.name;
       const auto done = run_kubernetes(load, *system.cluster, results[index].phases);
       if (!done) return tl::unexpected(fmt::format("{}: {}", system.name, done.error()));
@@ -267,10 +309,14 @@ tl::expected<void, std::string> run_phases(const Comparison& comparison, Kuberne
              comparison.members, load.objects, load.object_bytes,
              std::chrono::duration<double>(load.duration).count(), comparison.rounds);
   fmt::print("{}\n", kubernetes_table(results));
-  if (load.offered_percents.empty()) return {};
-  fmt::print(
-      "updates in an open loop; 100 % is {:.0f}/s, the rate of {} in its first round\n\n{}\n",
-      load.full_rate, systems[first].name, latency_table(results));
+  if (!load.offered_percents.empty()) {
+    fmt::print(
+        "updates in an open loop; 100 % is {:.0f}/s, the rate of {} in its first round\n\n{}\n",
+        load.full_rate, systems[first].name, latency_table(results));
+  }
+  if (comparison.baseline_binary.empty()) return {};
+  const std::string worse = regressions(results.front(), results.back());
+  if (!worse.empty()) return tl::unexpected("regressions:\n" + worse);
   return {};
 }
 

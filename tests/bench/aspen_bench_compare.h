@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <string>
 #include <tl/expected.hpp>
 #include <vector>
@@ -21,6 +22,10 @@ struct Comparison {
   std::size_t rounds = 3;
   std::size_t members = 3;
   std::vector<std::string> aspen_flags;  // added to the command line of each aspen-node
+
+  // Only for compare_kubernetes(); each may be empty.
+  std::string baseline_binary;                       // an earlier aspen-node
+  std::map<std::string, std::string> single_stores;  // the programs of "kine" and "t4"
 
   // Only for compare().
   std::vector<Operation> operations{Operation::put, Operation::get};

@@ -36,8 +36,9 @@ class Caller {
   virtual bool on_message(std::string_view) { return true; }
 };
 
-// A stream sends one request and stays open; each response goes to Caller::on_message().
-enum class CallKind { unary, stream };
+// Each sends one request; only `stream` keeps its side open. The responses of both kinds of stream
+// go to Caller::on_message().
+enum class CallKind { unary, server_stream, stream };
 
 class LoadConnection {
   struct Session;

@@ -54,6 +54,14 @@ void set_prefix(Request& request, std::string prefix) {
   request.set_range_end(std::move(prefix));
 }
 
+std::string values_text(const KubernetesLoad& load) {
+  std::string text = object_text();
+  Prng random(1);
+  if (load.incompressible)
+    std::ranges::generate(text, [&random] { return static_cast<char>(random.next()); });
+  return text;
+}
+
 class KubernetesRun {
  public:
   KubernetesRun(const KubernetesLoad& load, const support::Cluster& cluster,
@@ -102,6 +110,8 @@ class KubernetesRun {
             {"list-namespace", 8, Until::half_duration, &Self::list_namespace},
             {"list-500", 1, Until::duration, &Self::list<page_keys>},
             {"list-10000", 1, Until::duration, &Self::list<10'000>},
+            // Not the first list, for which etcd takes far longer.
+            {"list-stream", 1, Until::duration, &Self::list_stream},
             {"list-keys", 1, Until::half_duration, &Self::list<0>},
             {"watch-history", 1, Until::half_duration, &Self::watch_history},
             {"list-in-updates", api_servers, Until::one_attempt, &Self::list<page_keys>},
@@ -122,7 +132,9 @@ class KubernetesRun {
     Client(KubernetesRun& owner, Group* its_group, std::size_t its_number)
         : run(owner), group(its_group), number(its_number) {}
     void on_answer(const CallEnd& end) override { run.on_answer(*this, end); }
-    bool on_message(std::string_view message) override { return run.on_events(*this, message); }
+    bool on_message(std::string_view message) override {
+      return on_part ? on_part(message) : run.on_events(*this, message);
+    }
 
     KubernetesRun& run;
     Group* group;  // null for a watcher that lasts through all phases
@@ -133,6 +145,7 @@ class KubernetesRun {
     steady_clock::time_point began;
     // Checks a response. Returns false if it has sent another call of the same request.
     std::function<bool(std::string_view)> on_response;
+    std::function<bool(std::string_view)> on_part;  // of a streamed list
     std::int64_t events = 0;
     std::int64_t event_revision = 0;  // of the last event
   };
@@ -327,20 +340,21 @@ class KubernetesRun {
     pool_.of(client.number).call(path, serialized_, client, kind);
   }
 
-  // The API server's write: put if the mod revision is the known one, else get.
+  // The API server's write: put if the mod revision is the known one, else get. A create
+  // has no get.
   void write(Client& client, const std::string& key, std::size_t value_bytes, std::int64_t& known) {
     client.writes = true;
     if (txn_.compare().empty()) {
       txn_.add_compare()->set_target(pb::Compare::MOD);
       txn_.add_success();
-      txn_.add_failure();
     }
     txn_.mutable_compare(0)->set_key(key);
     txn_.mutable_compare(0)->set_mod_revision(known);
     pb::PutRequest& put = *txn_.mutable_success(0)->mutable_request_put();
     put.set_key(key);
     put.mutable_value()->assign(text_, random_.below(text_.size() - value_bytes), value_bytes);
-    txn_.mutable_failure(0)->mutable_request_range()->set_key(key);
+    txn_.clear_failure();
+    if (known != 0 || !writes_certain_) txn_.add_failure()->mutable_request_range()->set_key(key);
     client.on_response = [this, &known,
                           bytes = key.size() + value_bytes](std::string_view message) {
       pb::TxnResponse response;
@@ -458,6 +472,26 @@ class KubernetesRun {
     });
   }
 
+  // All pods in one RangeStream, as an API server fills its cache.
+  void list_stream(Client& client) {
+    client.events = 0;
+    client.on_part = [this, &client, previous = std::string()](std::string_view message) mutable {
+      parse(message, part_);
+      for (const auto& kv : part_.range_response().kvs()) {
+        expect(kv.key() > previous, "the keys are not in ascending order");
+        expect(kv.value().size() == load_.object_bytes, "a value has the wrong size");
+        previous = kv.key();
+      }
+      client.events += part_.range_response().kvs_size();
+      return true;
+    };
+    client.on_response = [this, &client](std::string_view) {
+      expect_equal("the number of keys", client.events, std::ssize(pod_revisions_));
+      return true;
+    };
+    send(client, "/etcdserverpb.KV/RangeStream", range_of(pods_prefix, 0), CallKind::server_stream);
+  }
+
   void read_revision(Client& client) {
     pb::RangeRequest request;
     request.set_key("x");
@@ -474,11 +508,11 @@ class KubernetesRun {
     send(client, "/etcdserverpb.KV/Compact", request);
   }
 
-  // Watches all changes since the end of create, with previous values.
+  // Watches all changes since the end of create.
   void watch(Client& client, const char* prefix) {
     pb::WatchRequest request;
     set_prefix(*request.mutable_create_request(), prefix);
-    request.mutable_create_request()->set_prev_kv(true);
+    request.mutable_create_request()->set_prev_kv(load_.previous_values);
     request.mutable_create_request()->set_start_revision(created_revision_ + 1);
     client.events = 0;
     client.event_revision = created_revision_;
@@ -510,10 +544,12 @@ class KubernetesRun {
     for (const auto& event : events_.events()) {
       expect(event.kv().mod_revision() > client.event_revision,
              "a watch event is repeated or out of order");
-      expect_equal("the previous version", event.prev_kv().version(), event.kv().version() - 1);
-      expect(
-          event.kv().version() == 1 || event.prev_kv().value().size() == event.kv().value().size(),
-          "a watch event lacks its previous value");
+      if (load_.previous_values) {
+        expect_equal("the previous version", event.prev_kv().version(), event.kv().version() - 1);
+        expect(event.kv().version() == 1 ||
+                   event.prev_kv().value().size() == event.kv().value().size(),
+               "a watch event lacks its previous value");
+      }
       client.event_revision = event.kv().mod_revision();
       ++client.events;
       if (client.group != nullptr && client.events == std::min(updates_, history_events)) {
@@ -528,7 +564,7 @@ class KubernetesRun {
   std::vector<PhaseResult>& results_;
   ConnectionPool pool_;
   Prng random_{2};
-  const std::string text_ = object_text();
+  const std::string text_ = values_text(load_);
   std::deque<Group> groups_;
   std::deque<Client> clients_;
   std::deque<Client> watchers_;  // for each API server: pods, then node leases
@@ -554,6 +590,7 @@ class KubernetesRun {
   std::string serialized_;
   pb::TxnRequest txn_;
   pb::RangeResponse range_;
+  pb::RangeStreamResponse part_;
   pb::WatchResponse events_;
 };
 

@@ -25,6 +25,8 @@ struct KubernetesLoad {
 
   std::size_t objects = 100'000;  // at least `clients`
   std::size_t object_bytes = 4096;
+  bool previous_values = false;  // in watches, as API servers before 1.38 ask
+  bool incompressible = false;   // as encrypted objects are
   Duration duration = std::chrono::seconds(5);
   std::vector<std::string> phases;  // empty: all. A phase also runs if a selected one needs it
   // After those phases, updates run in an open loop at each of these percentages of `full_rate`.
@@ -63,9 +65,14 @@ struct KubernetesResults {
                                                              const support::Cluster& cluster,
                                                              std::vector<PhaseResult>& results);
 
-// A Markdown table of the medians over the rounds, with the lead of the first system over the
-// second, if there is one.
+// A Markdown table of the medians over the rounds, with the lead of the first system: over the
+// second in its own rows, and over each further system in that one's rows.
 [[nodiscard]] std::string kubernetes_table(const std::vector<KubernetesResults>& systems);
+
+// One line for each figure in which the best round of `build` is clearly worse than the median
+// round of `baseline`: speed, CPU time or peak memory.
+[[nodiscard]] std::string regressions(const KubernetesResults& build,
+                                      const KubernetesResults& baseline);
 
 // A Markdown table of the open loops: the medians over the rounds for each offered rate.
 [[nodiscard]] std::string latency_table(const std::vector<KubernetesResults>& systems);

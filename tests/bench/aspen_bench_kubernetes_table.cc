@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -92,17 +93,17 @@ std::string cell_of(double value, const char* unit = "") {
 }
 
 // `rival` is empty in a row that shows no lead.
-std::string cells_of(const Medians& own, const Medians& rival) {
+std::string cells_of(const Medians& own, const Medians& first, const Medians& rival) {
   if (!own.problem.empty()) return own.problem + " | | | | | | | |";
-  const double lead = own.shows_time ? quotient(rival.p50_ms, own.p50_ms)
-                                     : quotient(own.per_second, rival.per_second);
+  const double lead = own.shows_time ? quotient(rival.p50_ms, first.p50_ms)
+                                     : quotient(first.per_second, rival.per_second);
   const std::string thread =
       own.thread.empty() ? "-" : fmt::format("{} {:.0f} %", own.thread, own.thread_share * 100);
   return fmt::format("{} | {} | {} | {} | {} | {} | {} | {} | {}",
                      own.shows_time ? cell_of(own.p50_ms, " ms") : cell_of(own.per_second, "/s"),
                      cell_of(own.p99_ms), cell_of(own.cpu_us), cell_of(own.peak_mib),
                      cell_of(own.write_amplification), cell_of(own.device_amplification), thread,
-                     cell_of(lead, " ×"), cell_of(quotient(rival.cpu_us, own.cpu_us), " ×"));
+                     cell_of(lead, " ×"), cell_of(quotient(rival.cpu_us, first.cpu_us), " ×"));
 }
 
 }  // namespace
@@ -121,12 +122,39 @@ std::string kubernetes_table(const std::vector<KubernetesResults>& systems) {
       "|---|---|--:|--:|--:|--:|--:|--:|---|--:|--:|\n";
   for (const std::string& phase : phases) {
     for (std::size_t i = 0; i < systems.size(); ++i) {
-      const Medians rival = i + 1 < systems.size() ? medians_of(systems[i + 1], phase) : Medians{};
-      table += fmt::format("| {} | {} | {} |\n", phase, systems[i].system,
-                           cells_of(medians_of(systems[i], phase), rival));
+      const bool has_lead = i != 1 && systems.size() > 1;
+      const Medians rival = has_lead ? medians_of(systems[i == 0 ? 1 : i], phase) : Medians{};
+      table += fmt::format(
+          "| {} | {} | {} |\n", phase, systems[i].system,
+          cells_of(medians_of(systems[i], phase), medians_of(systems[0], phase), rival));
     }
   }
   return table;
+}
+
+std::string regressions(const KubernetesResults& build, const KubernetesResults& baseline) {
+  constexpr double tolerated = 1.15;
+  std::map<std::string, double> best;  // cost relative to the baseline
+  for (const PhaseResult& round : build.phases) {
+    const Medians own = medians_of({{}, {round}}, round.name, round.offered_rate);
+    const Medians old = medians_of(baseline, round.name, round.offered_rate);
+    const auto note = [&](const char* figure, double ratio) {
+      double& least = best.try_emplace(round.name + ": " + figure, ratio).first->second;
+      least = std::min(least, ratio);
+    };
+    if (!own.problem.empty() && old.problem.empty()) return round.name + ": " + own.problem + "\n";
+    if (round.offered_rate > 0) continue;
+    note("time", own.shows_time ? quotient(own.p50_ms, old.p50_ms)
+                                : quotient(old.per_second, own.per_second));
+    note("CPU time", quotient(own.cpu_us, old.cpu_us));
+    note("peak memory", quotient(own.peak_mib, old.peak_mib));
+  }
+  std::string lines;
+  for (const auto& [figure, ratio] : best) {
+    if (ratio > tolerated)
+      lines += fmt::format("{} is {:.2f} times the baseline's\n", figure, ratio);
+  }
+  return lines;
 }
 
 std::string latency_table(const std::vector<KubernetesResults>& systems) {

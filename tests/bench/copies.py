@@ -40,7 +40,7 @@ def measure(folder: pathlib.Path, options: argparse.Namespace) -> tuple[int, flo
     command = [f"{binaries}/aspen-bench", "kubernetes", f"--dir={folder}", f"--aspen={node}",
                "--etcd", "", "--rounds=1", "--phases=update", f"--value-bytes={VALUE_BYTES}",
                f"--objects={options.objects}", f"--seconds={options.seconds}",
-               "--node-flag=--segment-bytes=16MiB"]
+               "--prev-kv", "--node-flag=--segment-bytes=16MiB"]
     printed, ends = "", {}
     with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
                           text=True) as bench:

@@ -107,9 +107,10 @@ def print_table(header: list[str], rows: Rows) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--objects", type=int, default=2000)
-    parser.add_argument("--settle", type=float, default=5, help="seconds of writes not counted")
+    parser.add_argument("--settle", type=float, default=70,
+                        help="seconds of writes not counted; a new cluster runs more checks")
     parser.add_argument("--seconds", type=float, default=60, help="of writes")
-    parser.add_argument("--idle", type=float, default=10, help="seconds after the writes")
+    parser.add_argument("--idle", type=float, default=60, help="seconds after the writes")
     parser.add_argument("--etcd", default=os.environ.get("ASPEN_ETCD", "etcd"),
                         help="default: $ASPEN_ETCD, or etcd on PATH; empty: Aspen alone")
     parser.add_argument("--by-thread", action="store_true", help="also print each thread name")

@@ -21,9 +21,9 @@ from cluster import Cluster, wait_until  # noqa: E402
 
 BIN = pathlib.Path(os.environ["ASPEN_BIN"])
 ETCD = shutil.which(os.environ.get("ASPEN_ETCD", "etcd"))
-PHASES = ["create", "update", "node-leases", "get", "count", "first-page", "list-namespace",
-          "list-500", "list-10000", "list-keys", "watch-history", "list-in-updates",
-          "update-in-lists", "update-compacting", "all phases"]
+PHASES = ["create", "update", "node-leases", "get", "count", "first-page",
+          "list-namespace", "list-500", "list-10000", "list-stream", "list-keys", "watch-history",
+          "list-in-updates", "update-in-lists", "update-compacting", "all phases"]
 
 
 class KubernetesBench(unittest.TestCase):
@@ -102,6 +102,25 @@ class KubernetesBench(unittest.TestCase):
         self.assertGreater(int(row["unanswered"]), 0)
         self.assertLess(float(row["achieved, /s"]), float(row["offered, /s"]) / 2)
         self.assertGreater(float(row["p50, ms"]), 1000)
+
+    def test_a_build_that_is_slower_than_its_baseline_fails(self):
+        node = self.folder / "node"
+        node.write_text('#!/bin/sh\n'
+                        '(while kill -STOP $$; do sleep 0.1; kill -CONT $$; sleep 0.005; done) &\n'
+                        f'exec {shlex.quote(str(BIN / "aspen-node"))} "$@"\n')
+        node.chmod(0o755)
+
+        def compare(build, baseline):
+            command = self.command("--etcd", "", "--aspen", build, "--baseline", baseline,
+                                   "--members=1", "--rounds=1", "--phases=create", "--random",
+                                   objects="3000")
+            return subprocess.run(command, capture_output=True, text=True, timeout=100)
+        worse = compare(node, BIN / "aspen-node")
+        self.assertEqual(worse.returncode, 1)
+        self.assertIn("create: time is", worse.stderr)
+        better = compare(BIN / "aspen-node", node)
+        self.assertIn("| create | baseline |", better.stdout)
+        self.assertNotIn("create: time is", better.stderr)
 
     def test_a_refused_phase_is_reported(self):
         # Far more than fits, so that the node notices the quota before create ends.
