@@ -62,7 +62,7 @@ Core::State::State(BootState boot)
       applied_durable(boot.durable.value_or(boot.applied)) {
   ASPEN_ASSERT(self.id.value != 0);
   ASPEN_ASSERT(tuning.validate().has_value());
-  // State beyond the log would be state that nobody can prove (D6).
+  // State beyond the log would be state that nobody can prove.
   ASPEN_ASSERT(boot.applied <= boot.last);
   ASPEN_ASSERT(applied_durable <= boot.applied);
   ASPEN_ASSERT(boot.purged.index <= applied_durable);
@@ -288,7 +288,7 @@ void Core::State::flush_commit(Effects& effects) {
   delivered = through;
 }
 
-// What is certain by now is said; the rest is unknown (F6).
+// What is certain by now is said; the rest is unknown.
 void Core::State::flush_lost() {
   for (; !lost.empty(); lost.pop_front()) {
     const Proposal& proposal = lost.front();

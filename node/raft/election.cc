@@ -11,7 +11,7 @@ namespace aspen::raft {
 
 // Within T of the last word of a leader nobody else gets a vote: a node that was cut off must not
 // depose a leader that the others hear (thesis 4.2.3). A leader that lost its quorum has stepped
-// down by then, so this cannot block an election that is needed (A6).
+// down by then, so this cannot block an election that is needed.
 bool Core::State::hears_leader() const noexcept {
   if (role == RoleState::leader) return true;
   return leader.value != 0 && election_elapsed < tuning.election_ticks_min;
@@ -23,14 +23,14 @@ bool Core::State::removed_by_newest() const noexcept {
   return Quorum(configs[configs.size() - 2].config).contains(self.id);
 }
 
-// Whoever is asked: it may be a voter without knowing so yet (C3).
+// Whoever is asked: it may be a voter without knowing so yet.
 bool Core::State::may_vote() const noexcept {
   if (quorum.contains(self.id)) return true;
   if (mutant_active(Mutant::outgoing_never_votes)) return !removed_by_newest();
   return !mutant_active(Mutant::learner_refuses_votes);
 }
 
-// A voter of either half of the newest configuration, committed or not (C2, C3). And who was one
+// A voter of either half of the newest configuration, committed or not. And who was one
 // until that configuration, as long as it is not known to be committed: it may be the only one
 // whose log is good enough for those who decide now, and then nobody else can lead (thesis 4.2.2).
 // It does not count itself, and goes when the configuration is committed.
@@ -129,7 +129,7 @@ void Core::State::ask_for_votes() {
   }
 }
 
-// Only the first answer of a voter counts (A4).
+// Only the first answer of a voter counts.
 void Core::State::count_ballot(NodeId voter, bool granted) {
   ASPEN_ASSERT(role == RoleState::pre_candidate || role == RoleState::candidate);
   for (const Ballot& ballot : ballots) {
@@ -276,7 +276,7 @@ void Core::State::on_message(const PeerId& from, const PreVoteReply& m) {
   }
   if (!m.granted) {
     // A refusal with a higher term: the next question must be about a term above it, or a node with
-    // the best log could stay behind for ever (A6). Other refusals mean "not yet".
+    // the best log could stay behind for ever. Other refusals mean "not yet".
     if (m.term > term()) become_follower(m.term, NodeId());
     return;
   }

@@ -13,7 +13,7 @@ namespace aspen::raft {
 void Core::State::follow(const PeerId& from, Term its_term) {
   ASPEN_ASSERT(its_term >= term());
   if (its_term > term()) become_follower(its_term, from.id);
-  // Two leaders in one term are the end of all guarantees (A12).
+  // Two leaders in one term are the end of all guarantees.
   ASPEN_ASSERT(role != RoleState::leader);
   ASPEN_ASSERT(term_leader.id.value == 0 || term_leader == from);
   if (role != RoleState::follower || leader != from.id) become_follower(term(), from.id);
@@ -81,7 +81,7 @@ bool Core::State::plausible(const Append& m) const noexcept {
   return true;
 }
 
-// P6: only a proven conflict of terms drops entries; a shorter or repeated append does not (B3).
+// P6: only a proven conflict of terms drops entries; a shorter or repeated append does not.
 void Core::State::take_entries(std::vector<Entry>& entries) {
   for (Entry& entry : entries) {
     const Index index = entry.id.index;

@@ -114,7 +114,7 @@ bool Core::State::caught_up(const Progress& peer) const noexcept {
 Refusal Core::State::refusal_of(const ChangeConfig& asked) noexcept {
   ASPEN_ASSERT(role == RoleState::leader);
   ASPEN_ASSERT(!configs.empty());
-  // C1: without an entry of its own term a leader may change what a predecessor is changing.
+  // Without an entry of its own term a leader may change what a predecessor is changing.
   if (commit < blank && !mutant_active(Mutant::change_before_own_term)) {
     return Refusal::leader_is_new;
   }
@@ -171,7 +171,7 @@ void Core::State::advance_membership() {
   if (!config().joint()) return;
   const bool early = mutant_active(Mutant::joint_left_before_commit);
   if ((!config_committed() || commit < blank) && !early) return;
-  // C5: a predecessor may have committed it and died.
+  // A predecessor may have committed it and died.
   if (!change && mutant_active(Mutant::joint_left_by_its_author_only)) return;
   append_config(final_of(config()));
   if (change) change->last = configs.back().id;

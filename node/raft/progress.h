@@ -82,7 +82,7 @@ struct Progress {
   void restart(Index at, Epoch stream) noexcept;
   // Discards all acknowledgements of the peer. The caller must start a new stream next.
   void roll_back() noexcept;
-  // A heartbeat leaves: what got lost is noticed and sent again (B8).
+  // A heartbeat leaves: what got lost is noticed and sent again.
   void heartbeat() noexcept;
 
   void invariants(Index last_index) const noexcept;

@@ -39,7 +39,7 @@ void Core::State::open_round() {
   last_round = ReadId(last_round.value + 1);
   ReadId round = last_round;
   if (mutant_active(Mutant::read_joins_older_round) && !rounds.empty()) round = rounds.back().id;
-  // F1: the commit index of a new leader may lag behind what its predecessor committed.
+  // The commit index of a new leader may lag behind what its predecessor committed.
   const bool early = mutant_active(Mutant::read_index_before_own_term);
   const Index index = early ? commit : std::max(commit, blank);
   for (std::size_t i = leader_reads.size(); i > 0 && !leader_reads[i - 1].round; --i) {
@@ -130,7 +130,7 @@ void Core::State::end_follower_reads(Code reason) {
 }
 
 // The leader or the link to it changed: all reads are asked anew, under a context that no earlier
-// answer carries (F2).
+// answer carries.
 void Core::State::ask_again() {
   for (std::size_t i = 0; i < follower_reads.size(); ++i) follower_reads[i].context = 0;
   ASPEN_ASSERT(role != RoleState::leader || follower_reads.empty());

@@ -82,7 +82,7 @@ void Core::State::maybe_leave_snapshot(Progress& peer) noexcept {
 void Core::State::on(const SnapshotSent& sent) {
   ASPEN_ASSERT(sent.to.id != self.id);
   Progress* peer = role == RoleState::leader ? find_peer(sent.to.id) : nullptr;
-  // E5: of an earlier stream, or of an earlier leadership.
+  // Of an earlier stream, or of an earlier leadership.
   if (peer == nullptr || peer->state != ProgressState::snapshot) return;
   if (peer->epoch != sent.epoch && !mutant_active(Mutant::old_transfer_counts)) return;
   const Index last = log.last().index;
@@ -101,7 +101,7 @@ void Core::State::on(const SnapshotSent& sent) {
 
 // The state is that of the snapshot: the log has to go on from there. If it holds the snapshot's
 // entry, it does. Else all of it goes, since entries behind a position at which it conflicts were
-// never committed (E2), and nothing of it was acknowledged that is not in the snapshot. What was
+// never committed, and nothing of it was acknowledged that is not in the snapshot. What was
 // known to be committed beyond it and not durable here comes once more.
 void Core::State::on(const SnapshotInstalled& done) {
   const SnapshotMeta& meta = done.meta;

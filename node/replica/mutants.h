@@ -11,27 +11,27 @@ namespace aspen::replica {
 enum class Mutant : std::uint8_t {
   none,
   // Disk.
-  answers_not_parked,      // A1, D1: votes and acknowledgements leave before they are durable
-  lost_end_accepted,       // D6: a log that ends before the state is taken as it is
-  state_reported_durable,  // D6: the log goes before the state is on disk (P9)
+  answers_not_parked,      // votes and acknowledgements leave before they are durable
+  lost_end_accepted,       // a log that ends before the state is taken as it is
+  state_reported_durable,  // the log goes before the state is on disk (P9)
   // Disk space.
   space_not_reported,              // the leader admits puts that full followers cannot store
   log_outranks_puts,               // the log kept for a lagging member fills the disk
   full_follower_gets_no_snapshot,  // so it never applies the delete that would free it
   compaction_not_secured,  // a crash makes the leader forget what would free a full follower
   // Snapshots.
-  snapshot_forgets_joint,     // E1, C4: the receiver drops who votes in the old half
-  older_snapshot_installed,   // E3: although the state is further
-  log_not_reset_at_start,     // E4: a crash between the switch of the state and the reset
-  taken_over_before_reset,    // E4: the sender is told before the log begins anew (P8)
-  chunks_not_checked,         // E4: what a crash left of a chunk is taken for the chunk
-  checkpoint_gone_in_use,     // E4: its files are removed while they are sent
-  snapshot_renumbers_config,  // E6: its configuration gets the snapshot's own id
+  snapshot_forgets_joint,     // the receiver drops who votes in the old half
+  older_snapshot_installed,   // although the state is further
+  log_not_reset_at_start,     // a crash between the switch of the state and the reset
+  taken_over_before_reset,    // the sender is told before the log begins anew (P8)
+  chunks_not_checked,         // what a crash left of a chunk is taken for the chunk
+  checkpoint_gone_in_use,     // its files are removed while they are sent
+  snapshot_renumbers_config,  // its configuration gets the snapshot's own id
   // Reads.
   stale_state_answers,  // from a state that has not caught up since the start
   // Proposals.
-  unknown_proposed_again,  // F6: although the first attempt may still be committed
-  forward_of_other_term,   // F6: a leader takes what was meant for an earlier one
+  unknown_proposed_again,  // although the first attempt may still be committed
+  forward_of_other_term,   // a leader takes what was meant for an earlier one
   // Watches.
   change_of_slow_dropped,      // a client without room loses a change for ever
   slow_goes_on_behind_change,  // or the change at which its room ended

@@ -41,7 +41,7 @@ TEST(Proposal, RefusedBeforeItEntersTheLog) {
   EXPECT_EQ(leader.completion(4), nullptr);
 }
 
-// B10: one always fits, and what was added is what is subtracted.
+// One always fits, and what was added is what is subtracted.
 TEST(Proposal, TheCapOnUncommittedBytesLetsOneThrough) {
   BootState boot = boot_state(3);
   boot.tuning.uncommitted_bytes = 100;
@@ -62,7 +62,7 @@ TEST(Proposal, TheCapOnUncommittedBytesLetsOneThrough) {
   EXPECT_EQ(s.completion(3), nullptr);
 }
 
-// F6: after a step-down nobody here can tell, and nothing is said to be refused.
+// After a step-down nobody here can tell, and nothing is said to be refused.
 TEST(Proposal, UnknownWhenTheLeadershipEnds) {
   Solo s(3);
   s.lead({2});
@@ -160,7 +160,6 @@ TEST(Boot, EntriesFromBeforeTheBootAreAppliedByTheDriversReading) {
   EXPECT_EQ(s.out.commit.entries[0].id.index, Index(4));
 }
 
-// D6.
 TEST(BootDeathTest, StateBeyondTheLogEndsTheProcess) {
   BootState boot = boot_state(3, {1, 1, 1});
   boot.applied = Index(4);

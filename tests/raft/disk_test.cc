@@ -21,7 +21,7 @@ TEST(Disk, CompletionIsCumulative) {
   EXPECT_EQ(disk.durable(), third);
 }
 
-// D2: a write that was issued before a truncation proves nothing of what was truncated, although
+// A write that was issued before a truncation proves nothing of what was truncated, although
 // the new log is as long as the old one was.
 TEST(Disk, AWriteFromBeforeATruncationProvesOnlyWhatIsLeft) {
   Disk disk(Index(3));

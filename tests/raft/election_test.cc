@@ -100,7 +100,7 @@ TEST(Election, OneVotePerTerm) {
   EXPECT_TRUE(s.sent<VoteReply>(3)->granted);
 }
 
-// Thesis 3.6.1: the log that ends in the later term is more up to date, then the longer one (A3).
+// Thesis 3.6.1: the log that ends in the later term is more up to date, then the longer one.
 TEST(Election, FreshnessComparesTheTermFirst) {
   const struct {
     LogId candidate;
@@ -136,7 +136,7 @@ TEST(Election, NoVoteWithinTOfALeadersWord) {
   EXPECT_TRUE(s.sent<VoteReply>(3)->granted);
 }
 
-// A6: a node with the best log but a low term learns the higher term from the refusal.
+// A node with the best log but a low term learns the higher term from the refusal.
 TEST(Election, ARefusedPreVoteTeachesTheHigherTerm) {
   Solo s(3);
   s.turn({Campaign{}});
@@ -148,7 +148,7 @@ TEST(Election, ARefusedPreVoteTeachesTheHigherTerm) {
   EXPECT_EQ(s.sent<PreVote>(2)->term, Term(9));
 }
 
-// A6: a leader of a lower term, met by a node with a higher one, gives way.
+// A leader of a lower term, met by a node with a higher one, gives way.
 TEST(Election, AHeartbeatOfALowerTermIsAnsweredWithTheHigher) {
   Solo s(3, {1, 6});
   s.from(2, Heartbeat{Term(4), Index(), ReadId(), Epoch(1)});
@@ -161,7 +161,7 @@ TEST(Election, AHeartbeatOfALowerTermIsAnsweredWithTheHigher) {
   EXPECT_EQ(leader.term(), 6U);
 }
 
-// A4: answers from before, twice, or of nobody who votes.
+// Answers from before, twice, or of nobody who votes.
 TEST(Election, OnlyTheFirstAnswerOfAVoterInThisRoundCounts) {
   Solo s(5);
   s.turn({Campaign{}});
@@ -215,7 +215,7 @@ TEST(Election, ALeaderThatHearsNoQuorumForTStepsDown) {
   }
   s.ticks(9);
   EXPECT_EQ(s.role(), RoleState::leader);
-  // One follower is not enough; what it asks for does not prove that it hears this leader (A8).
+  // One follower is not enough; what it asks for does not prove that it hears this leader.
   s.from(2, HeartbeatReply{Term(2), Epoch(9), ReadId(), Index()});
   s.from(3, PreVote{Term(3), log_id(1, 1)});
   s.ticks(1);
@@ -238,7 +238,7 @@ TEST(Election, NobodyCampaignsWithoutBeingAVoter) {
   unknown.turn({Campaign{}});
   EXPECT_EQ(unknown.role(), RoleState::follower);
   EXPECT_EQ(unknown.term(), 0U);
-  // It votes all the same: it may be a voter without knowing (C3).
+  // It votes all the same: it may be a voter without knowing.
   unknown.from(2, Vote{Term(3), log_id(1, 1)});
   EXPECT_TRUE(unknown.sent<VoteReply>(2)->granted);
 }

@@ -64,7 +64,7 @@ TEST(Follower, ATurnAcknowledgesOnce) {
   EXPECT_EQ(s.out.sends.size(), 1U);
 }
 
-// P5: the commit index follows what this append verified, not what the log happens to hold (B2).
+// P5: the commit index follows what this append verified, not what the log happens to hold.
 TEST(Follower, P5CommitsOnlyWhatTheMessageVerified) {
   Solo s(3, {1, 1, 1, 1});
   s.from(2, append_of(2, log_id(1, 2), {}, 4));
@@ -85,7 +85,7 @@ TEST(Follower, AppliesUpToItsStableIndex) {
   EXPECT_EQ(s.out.commit.entries[0], command(1, 2));
 }
 
-// P6, B3: a repeated or shorter append is no conflict.
+// P6: a repeated or shorter append is no conflict.
 TEST(Follower, P6ARepeatedShorterAppendDropsNothing) {
   Solo s(3);
   s.from(2, append_of(1, log_id(1, 1), {command(1, 2), command(1, 3), command(1, 4)}));
@@ -192,7 +192,7 @@ TEST(Follower, P6AConflictTruncatesInTheSameWrite) {
   EXPECT_EQ(s.stable(), Index(3));
 }
 
-// D2: the completion of an older write must not acknowledge what replaced its entries.
+// The completion of an older write must not acknowledge what replaced its entries.
 TEST(Follower, AnOldCompletionDoesNotAcknowledgeNewEntries) {
   Solo s(3);
   s.from(2, append_of(1, log_id(1, 1), {command(1, 2), command(1, 3)}));

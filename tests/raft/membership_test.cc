@@ -90,7 +90,7 @@ TEST(Membership, WhatKeepsTheVotersIsOneEntry) {
   EXPECT_EQ(s.completion(7)->id, log_id(2, 3));
 }
 
-// C5, and the order of the two entries: C_new is appended when C_old,new is committed.
+// The order of the two entries: C_new is appended when C_old,new is committed.
 TEST(Membership, AChangeOfVotersIsJointAndLeftByItself) {
   Leader s(members({1, 2, 3}, {4, 5}));
   const Config to = members({1, 4, 5}, {2});
@@ -130,7 +130,7 @@ TEST(Membership, ALaterLeaderLeavesTheJointConfigurationItFinds) {
   EXPECT_EQ(s.core.config(), to);
 }
 
-// A5: neither half alone elects.
+// Neither half alone elects.
 TEST(Membership, AJointElectionNeedsBothHalves) {
   const Config from = members({1, 2, 3});
   const Config to = members({1, 4, 5});
@@ -195,7 +195,7 @@ TEST(Membership, RefusalsAreTypedAndLeaveTheLogAlone) {
   EXPECT_EQ(follower.completion(7)->reason, Code::no_leader);
 }
 
-// C1: one change at a time, and none before the leader has committed an entry of its own term.
+// One change at a time, and none before the leader has committed an entry of its own term.
 TEST(Membership, OneChangeAtATimeAndNoneByANewLeader) {
   Solo fresh(3);
   fresh.lead({2});
@@ -215,7 +215,6 @@ TEST(Membership, OneChangeAtATimeAndNoneByANewLeader) {
   EXPECT_EQ(s.core.config(), members({1, 2}));
 }
 
-// C8.
 TEST(Membership, ATruncatedConfigurationIsNoMoreInForce) {
   Solo s(3);
   const Config to = members({1, 2, 3}, {4});
@@ -227,7 +226,6 @@ TEST(Membership, ATruncatedConfigurationIsNoMoreInForce) {
   EXPECT_EQ(s.out.config->id, log_id(1, 1));
 }
 
-// C3.
 TEST(Membership, ALearnerVotesAndNeverCampaigns) {
   BootState boot = boot_state(1);
   boot.configs = {{log_id(1, 1), members({2, 3, 4}, {1})}};
@@ -308,7 +306,7 @@ TEST(Membership, OnlyALearnerThatKeepsPaceIsPromoted) {
   EXPECT_TRUE(s.core.config().joint());
 }
 
-// C6: it leads until C_new is committed, does not count itself, names an heir and goes.
+// It leads until C_new is committed, does not count itself, names an heir and goes.
 TEST(Membership, ARemovedLeaderGoesWhenThatIsCommitted) {
   Leader s(members({1, 2, 3}));
   s.change(7, members({2, 3}));
@@ -330,7 +328,7 @@ TEST(Membership, ARemovedLeaderGoesWhenThatIsCommitted) {
   EXPECT_EQ(s.role(), RoleState::follower);
 }
 
-// A10: who was removed is told for T ticks, so that it stops; then its stream ends.
+// Who was removed is told for T ticks, so that it stops; then its stream ends.
 TEST(Membership, ARemovedMemberLearnsOfItsEnd) {
   Leader s(members({1, 2, 3}));
   s.change(7, members({1, 2}));

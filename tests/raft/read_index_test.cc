@@ -38,7 +38,7 @@ TEST(ReadIndex, OneRoundPerFlushIsSentAtOnceAndGrantedAtAQuorum) {
   for (std::uint64_t request : {1U, 2U, 3U}) ASSERT_NE(grant(s, request), nullptr);
 }
 
-// F1: a new leader may not know what its predecessor committed; its blank entry bounds it.
+// A new leader may not know what its predecessor committed; its blank entry bounds it.
 TEST(ReadIndex, NeverBelowTheOwnBlankEntry) {
   Solo s(3, {1, 1, 1});
   s.lead({2});
@@ -48,7 +48,7 @@ TEST(ReadIndex, NeverBelowTheOwnBlankEntry) {
   EXPECT_EQ(grant(s, 1)->index, Index(4));
 }
 
-// F2: an answer to an earlier round proves nothing about a later read; rounds overlap.
+// An answer to an earlier round proves nothing about a later read; rounds overlap.
 TEST(ReadIndex, AnEarlierRoundDoesNotAnswerALaterRead) {
   Solo s(3);
   s.lead({2});

@@ -122,7 +122,7 @@ TEST(Replication, BatchesAreCutAtAppendBytes) {
   EXPECT_EQ(appends_to(s, 2), 3U);  // 50 bytes each
 }
 
-// B6: an acknowledgement of a stream that is over proves nothing about the new one.
+// An acknowledgement of a stream that is over proves nothing about the new one.
 TEST(Replication, AnotherEpochsAcknowledgementIsDropped) {
   Solo s = settled_leader();
   s.propose(7);
@@ -135,7 +135,7 @@ TEST(Replication, AnotherEpochsAcknowledgementIsDropped) {
   EXPECT_EQ(s.core.metrics().peers[0].match, Index(2));
 }
 
-// B8: a lost probe is sent again at the heartbeat.
+// A lost probe is sent again at the heartbeat.
 TEST(Replication, ALostProbeIsRetriedAtTheHeartbeat) {
   Solo s(3);
   s.lead({2});
@@ -146,7 +146,7 @@ TEST(Replication, ALostProbeIsRetriedAtTheHeartbeat) {
   EXPECT_EQ(s.sent<Append>(3)->entries.size(), 2U);
 }
 
-// B8: a lost append in an idle group is noticed by an empty one, refused, and sent again.
+// A lost append in an idle group is noticed by an empty one, refused, and sent again.
 TEST(Replication, ALostAppendIsNoticedWithoutANewEntry) {
   Solo s = settled_leader();
   s.propose(7);  // lost on its way to node 2
@@ -356,7 +356,6 @@ TEST(Replication, HeartbeatsLeaveEveryHeartbeatInterval) {
   EXPECT_EQ(s.sent<Heartbeat>(2)->commit, Index(2));
 }
 
-// A12.
 TEST(ReplicationDeathTest, TwoLeadersInOneTermEndTheProcess) {
   Solo s = settled_leader();
   EXPECT_DEATH(s.from(3, append_of(2, log_id(1, 1), {})), "assertion failed");

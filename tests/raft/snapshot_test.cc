@@ -1,4 +1,4 @@
-// Purging and snapshots: rules P7 to P9, mistakes of rows B4 and E.
+// Purging and snapshots: rules P7 to P9.
 #include <gtest/gtest.h>
 
 #include "tests/raft/solo.h"
@@ -69,7 +69,7 @@ TEST(Snapshot, APeerThatNeedsWhatIsPurgedWaitsForASnapshot) {
   const Epoch epoch = epoch_of(s, 1);
   s.turn(
       {SnapshotSent{peer_id(3), Epoch(epoch.value - 1), log_id(2, 6), SnapshotResult::installed}});
-  EXPECT_EQ(s.core.metrics().peers[1].state, ProgressState::snapshot);  // E5
+  EXPECT_EQ(s.core.metrics().peers[1].state, ProgressState::snapshot);
   s.turn({SnapshotSent{peer_id(3), epoch, log_id(2, 6), SnapshotResult::installed}});
   ASSERT_NE(s.sent<Append>(3), nullptr);
   EXPECT_EQ(s.sent<Append>(3)->prev, log_id(2, 6));
@@ -182,7 +182,7 @@ TEST(Snapshot, ALogOfALaterTermThanTheHardStateRaisesIt) {
   EXPECT_EQ(s.out.io->hard_state, (HardState{Term(4), std::nullopt}));
 }
 
-// E2: a tail behind a position that conflicts was never committed.
+// A tail behind a position that conflicts was never committed.
 TEST(Snapshot, ALongerLogThatConflictsIsDropped) {
   Solo s(3, {1, 1, 2, 2, 2});
   s.turn({SnapshotInstalled{meta(3, 4)}});
@@ -200,7 +200,6 @@ TEST(Snapshot, ALogThatHoldsItIsKept) {
   EXPECT_EQ(s.core.metrics().applied, log_id(2, 4));
 }
 
-// E3.
 TEST(Snapshot, WhatIsOlderThanThePurgePointChangesNothing) {
   BootState boot = boot_state(3);
   boot.purged = log_id(4, 5);

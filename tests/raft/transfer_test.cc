@@ -1,4 +1,4 @@
-// Handing the leadership over: thesis 3.10; mistakes of row F7.
+// Handing the leadership over: thesis 3.10.
 #include <gtest/gtest.h>
 
 #include "tests/raft/solo.h"
@@ -35,7 +35,7 @@ TEST(Transfer, ProposalsAreRefusedMeanwhileAndReadsGoOn) {
   EXPECT_EQ(s.out.reads.size(), 1U);
 }
 
-// F7: the leader is not mute for ever.
+// The leader is not mute for ever.
 TEST(Transfer, ATargetThatDoesNotComeIsGivenUpAfterT) {
   Solo s = settled_leader();
   s.turn({Transfer{RequestId(7), NodeId(2)}});

@@ -31,7 +31,7 @@ void Replica::step(raft::Input input) {
   if (ticks && transfers_) check_tick();
 }
 
-// E5: the end of an earlier stream's snapshot says nothing of the one that is on its way; and what
+// The end of an earlier stream's snapshot says nothing of the one that is on its way; and what
 // a peer holds is known from the peer alone.
 void Replica::step_transfer_result(raft::SnapshotSent sent) {
   const auto before = peer_in(*core_, sent.to.id);
@@ -47,7 +47,7 @@ void Replica::step_transfer_result(raft::SnapshotSent sent) {
   }
   const bool waits = before->state == raft::ProgressState::snapshot;
   if (waits && before->epoch != epoch && after->epoch != before->epoch) {
-    world_.oracle().violate("the end of an earlier snapshot changes nothing (E5)",
+    world_.oracle().violate("the end of an earlier snapshot changes nothing",
                             fmt::format("n{} begins anew with n{}", node_, place_of(to)));
   }
 }
@@ -61,7 +61,7 @@ void Replica::check_tick() {
                           fmt::format("n{} is still at it after {} ticks", node_, transfer_ticks_));
 }
 
-// C1: a leader begins a change when an entry of its own term is committed, and none while the
+// A leader begins a change when an entry of its own term is committed, and none while the
 // configuration in force is not.
 void Replica::check_change(const std::vector<Entry>& append) {
   if (soft_.role != raft::RoleState::leader) return;

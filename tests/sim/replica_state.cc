@@ -93,7 +93,7 @@ void Replica::install(std::size_t place, const raft::SnapshotMeta& meta, const M
   }
   if (meta.config != state.config) {
     return world_.oracle().violate(
-        "a snapshot carries the configuration at its entry (E1)",
+        "a snapshot carries the configuration at its entry",
         fmt::format("n{} gets the one of {} with a state at {}, whose is of {}", node_,
                     meta.config.id.index.value, state.applied.value, state.config.id.index.value));
   }

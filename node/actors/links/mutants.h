@@ -10,7 +10,7 @@ namespace aspen::cluster {
 
 enum class Mutant : std::uint8_t {
   none,
-  other_cluster_admitted,  // C9: the handshake takes any cluster id
+  other_cluster_admitted,  // the handshake takes any cluster id
 };
 
 }  // namespace aspen::cluster

@@ -12,11 +12,11 @@ namespace aspen::sim::node {
 
 enum class Slip : std::uint8_t {
   none,
-  sync_that_lies,      // D1: what was acknowledged as durable is not
-  sync_error_ignored,  // D5: a sync that failed is taken for one that has not
-  local_linearizable,  // F3: linearizable reads are answered from what the node has applied
-  unknown_repeated,    // F6: a write of unknown outcome is sent again as it is
-  refusal_invented,    // F6: an unknown outcome is told as a certain refusal
+  sync_that_lies,      // what was acknowledged as durable is not
+  sync_error_ignored,  // a sync that failed is taken for one that has not
+  local_linearizable,  // linearizable reads are answered from what the node has applied
+  unknown_repeated,    // a write of unknown outcome is sent again as it is
+  refusal_invented,    // an unknown outcome is told as a certain refusal
 };
 
 }  // namespace aspen::sim::node
