@@ -1,5 +1,5 @@
-// The only home of maxima. Every queue, table, buffer, retry and message names its bound here, and
-// relations between bounds are asserted beside the reason.
+// The limits that several modules share, with assertions of the relations between them. A limit
+// that concerns one module is defined there.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@ inline constexpr std::size_t members_max = 64;  // voters and learners of one co
 inline constexpr std::size_t voters_max = 7;    // Init accepts one to seven
 inline constexpr std::size_t member_addresses_max = 16;
 
-// ---- requests (etcd's defaults: reference etcd-api 1.5)
+// ---- requests (etcd's defaults)
 inline constexpr std::size_t request_bytes_max = 1536 * 1024;
 inline constexpr std::size_t txn_operations_max = 128;
 // How far --max-request-bytes and --max-txn-ops may raise them. Only the member that takes a
@@ -122,7 +122,7 @@ inline constexpr std::size_t txn_depth_max = txn_operations_max + 2;
 // A batch of applied entries is closed when it has grown to this; one more command always fits.
 inline constexpr std::size_t apply_batch_bytes_max = 16 * 1024 * 1024;
 inline constexpr std::size_t apply_batch_responses_bytes_max = 8 * 1024 * 1024;
-// What one command's writes take in memory, all copies counted: some 75,000 deleted keys. Every
+// What one command's writes take in memory, all copies counted: some 80,000 deleted keys. Every
 // member must refuse the same commands, so neither this nor the next depends on a node's own limit.
 inline constexpr std::size_t change_bytes_max = 64 * 1024 * 1024;
 inline constexpr std::size_t command_response_bytes_max = 32 * 1024 * 1024;  // its answer
