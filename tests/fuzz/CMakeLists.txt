@@ -6,7 +6,7 @@ set(tests
     command 20000 applied_command 4000 replication_batch 4000 client_call 1000
     snapshot_manifest 20000 snapshot_container 1000 changes_file 20000 age_file 2000
     etcd_backup 2000 etcd_wal 4000 login 4000 durable_value 20000
-    identity 2000 log_record 20000
+    identity 2000 log_record 20000 blob_record 20000
     log_recovery 1000 state_row 20000 http2_session 10000 http1_session 10000
     json_request 20000 probe_request 10000
     cluster_resource 10000 kube_object 10000 operator_pass 100 kubeconfig 2000
@@ -25,7 +25,7 @@ set(modules
     aspen_log_contract aspen_memory_kube aspen_node_health aspen_node_peers aspen_operator_kube
     aspen_quic aspen_ractor aspen_remote aspen_s3 aspen_services aspen_sim_transport
     aspen_security aspen_state_contract aspen_tls aspen_etcd_files aspen_durable
-    aspen_store_client aspen_diagnosis)
+    aspen_store_client aspen_diagnosis aspen_rocksdb)
 
 if(ASPEN_FUZZ)
   # After each input libFuzzer goes through the counters of all the code in its program, which takes
