@@ -12,10 +12,9 @@ from workloads import IMAGES
 from world import World, Writers, wait
 
 NAME = "c"
-# The version that a release reports, the next one, and one that skips it. This build reports the
-# version of the last release, so only its operator is replaced.
+# The version that a release reports, the next one, and one that skips it.
 RELEASES = {"794bb6d": ("0.1.0", "0.3.0", "0.4.0"), "a351925": ("0.1.0", "0.3.0", "0.4.0"),
-            "09a013e": ("0.3.0", "0.4.0", "0.5.0"), "135ce28": ("0.4.0", None, None)}
+            "09a013e": ("0.3.0", "0.4.0", "0.5.0"), "135ce28": ("0.4.0", "0.5.0", "0.6.0")}
 PROGRAMS = ("aspen-node", "aspenctl", "aspen-operator")
 
 
@@ -40,6 +39,7 @@ def install(world, release):
 def upgrade(world, release):
     released, following, too_new = RELEASES[release]
     install(world, "09a013e")
+    install(world, "135ce28")
     world.operator.start(install(world, release))
     world.make(NAME, 3, version=released)
     world.wait_ready(NAME, 3)
@@ -49,16 +49,14 @@ def upgrade(world, release):
     world.operator.start()
     wait("the operator serves", world.operator.serves)
     wait("it has reconciled", lambda: world.operator.metric("aspen_operator_reconcile_total") >= 2)
-    if too_new:
-        world.patch(NAME, version=too_new)
-        wait(f"skipping {following} is refused",
-             lambda: f"{following[:-1]}x" in world.condition(NAME, "Degraded")["message"])
-        world.patch(NAME, version=released)
+    world.patch(NAME, version=too_new)
+    wait(f"skipping {following} is refused",
+         lambda: f"{following[:-1]}x" in world.condition(NAME, "Degraded")["message"])
+    world.patch(NAME, version=released)
     world.wait_ready(NAME, 3)
     check(world.uids() == before, f"{release}: today's operator restarted pods")
-    if following:
-        roll(world, following)
-    if release == "09a013e":  # the other rolls involve no node of this build
+    roll(world, following)
+    if release == "135ce28":  # the other rolls involve no node of this build
         roll(world, released)
     writers.end_without_loss(release)
 
