@@ -1,4 +1,4 @@
-// The requests that Kubernetes API servers send to their store, in phases that README.md lists.
+// The requests that Kubernetes API servers send to their store; see docs/internals/benchmarks.md.
 // Each member gets one connection, as from an API server beside it. Every response is checked.
 //
 // Thread: the caller's, which blocks. Bound: `clients` requests outstanding, and six watches.
