@@ -105,17 +105,6 @@ BlobPlace decode_blob_index(std::size_t row, std::string_view index) {
   return known ? place : BlobPlace{row};
 }
 
-std::unique_ptr<::rocksdb::RandomAccessFile> open_blob_file(::rocksdb::DB& db,
-                                                            std::uint64_t number) {
-  constexpr std::size_t digits_min = 6;
-  static const ::rocksdb::EnvOptions options;
-  const std::string digits = std::to_string(number);
-  const std::string zeros(digits_min - std::min(digits.size(), digits_min), '0');
-  const std::string path = db.GetName() + "/" + zeros + digits + ".blob";
-  std::unique_ptr<::rocksdb::RandomAccessFile> file;
-  return db.GetEnv()->NewRandomAccessFile(path, &file, options).ok() ? std::move(file) : nullptr;
-}
-
 std::optional<std::string> decode_blob_record(std::string_view record, std::string_view key,
                                               std::size_t bytes_max) {
   Reader in(record);

@@ -4,12 +4,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
-#include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/status.h>
 
@@ -28,10 +26,6 @@ struct BlobPlace {
   std::uint64_t stored_bytes = 0;
 };
 [[nodiscard]] BlobPlace decode_blob_index(std::size_t row, std::string_view index);
-
-// Null if it cannot be opened, as after a compaction.
-[[nodiscard]] std::unique_ptr<::rocksdb::RandomAccessFile> open_blob_file(::rocksdb::DB& db,
-                                                                          std::uint64_t number);
 
 // The value; nothing if the record is damaged, has another key, or has more than `bytes_max`.
 [[nodiscard]] std::optional<std::string> decode_blob_record(std::string_view record,

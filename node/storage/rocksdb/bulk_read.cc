@@ -11,6 +11,7 @@
 
 #include "node/storage/rocksdb/blob_file.h"
 #include "node/storage/rocksdb/failed_loads.h"
+#include "node/storage/rocksdb/open_blob_files.h"
 
 namespace aspen::storage::rocksdb {
 namespace {
@@ -58,7 +59,7 @@ class BulkRead {
   std::vector<std::optional<std::string>> read_blobs() && {
     std::ranges::sort(blobs_, {},
                       [](const BlobPlace& each) { return std::tie(each.file, each.offset); });
-    std::unique_ptr<::rocksdb::RandomAccessFile> file;
+    std::shared_ptr<const ::rocksdb::FSRandomAccessFile> file;
     std::uint64_t opened = 0;
     for (std::span<const BlobPlace> rest = blobs_; !rest.empty() && left_bytes_ > 0;) {
       const std::span<const BlobPlace> run = first_run(rest);
@@ -100,12 +101,13 @@ class BulkRead {
     return blobs.first(count);
   }
 
-  void read_run(const ::rocksdb::RandomAccessFile& file, std::span<const BlobPlace> run) {
+  void read_run(const ::rocksdb::FSRandomAccessFile& file, std::span<const BlobPlace> run) {
     const std::uint64_t begin = begin_of(run.front());
     const std::size_t size = end_of(run.back()) - begin;
     if (buffer_.size() < size) buffer_.resize(size);
     ::rocksdb::Slice got;
-    if (!file.Read(begin, size, &got, buffer_.data()).ok() || got.size() != size) return;
+    if (!file.Read(begin, size, {}, &got, buffer_.data(), nullptr).ok() || got.size() != size)
+      return;
     for (const BlobPlace& place : run) {
       const std::string_view record =
           got.ToStringView().substr(begin_of(place) - begin, end_of(place) - begin_of(place));

@@ -13,6 +13,7 @@
 #include "node/base/bytes.h"
 #include "node/storage/rocksdb/blob_file.h"
 #include "node/storage/rocksdb/database.h"
+#include "node/storage/rocksdb/open_blob_files.h"
 
 namespace aspen::storage::rocksdb {
 namespace {
@@ -23,11 +24,11 @@ constexpr std::size_t entries_per_step_max = 32;
 
 // A blob is its size before compression and an LZ4 block. The block may begin with a run of
 // literals, whose length takes one byte for every 255.
-bool read_head(const ::rocksdb::RandomAccessFile& file, const BlobPlace& place, RowHead& row) {
+bool read_head(const ::rocksdb::FSRandomAccessFile& file, const BlobPlace& place, RowHead& row) {
   std::string space(
       std::min(place.stored_bytes, 3 * RowHead::head_bytes + place.stored_bytes / 255), '\0');
   ::rocksdb::Slice got;
-  if (!file.Read(place.offset, space.size(), &got, space.data()).ok()) return false;
+  if (!file.Read(place.offset, space.size(), {}, &got, space.data(), nullptr).ok()) return false;
   Reader in(got.ToStringView());
   row.value_bytes = in.varint();
   row.head.resize(RowHead::head_bytes);
@@ -42,7 +43,7 @@ Result<void> fill_heads(Database& database, const StateView& view, std::vector<B
                         std::vector<RowHead>& rows) {
   std::ranges::sort(places, {},
                     [](const BlobPlace& each) { return std::tie(each.file, each.offset); });
-  std::unique_ptr<::rocksdb::RandomAccessFile> file;
+  std::shared_ptr<const ::rocksdb::FSRandomAccessFile> file;
   std::uint64_t opened = 0;
   for (const BlobPlace& place : places) {
     if (std::exchange(opened, place.file) != place.file) {

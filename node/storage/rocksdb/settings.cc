@@ -17,6 +17,7 @@
 #include "node/base/limits.h"
 #include "node/storage/rocksdb/compactor.h"
 #include "node/storage/rocksdb/failed_loads.h"
+#include "node/storage/rocksdb/open_blob_files.h"
 #include "node/storage/rocksdb/portable_manifest.h"
 #include "node/storage/rocksdb/quota_file_system.h"
 #include "node/storage/rocksdb/synced_manifest.h"
@@ -155,8 +156,8 @@ RocksdbSettings make_settings(const RocksdbOptions& options) {
   out.budget = options.budget;
   ::rocksdb::Options& o = out.options;
   const ::rocksdb::Env& base = options.env != nullptr ? *options.env : *::rocksdb::Env::Default();
-  out.env = ::rocksdb::NewCompositeEnv(Compactor::file_system(
-      std::make_shared<WrappedManifests>(with_quotas(base.GetFileSystem()))));
+  out.env = ::rocksdb::NewCompositeEnv(with_shared_blob_files(Compactor::file_system(
+      std::make_shared<WrappedManifests>(with_quotas(base.GetFileSystem())))));
   o.env = out.env.get();
   o.avoid_flush_during_shutdown = options.on_close == RocksdbOptions::OnClose::abandon;
 

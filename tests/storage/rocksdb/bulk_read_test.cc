@@ -8,6 +8,8 @@
 
 #include "node/base/prng.h"
 #include "node/storage/rocksdb/database.h"
+#include "node/storage/rocksdb/open_blob_files.h"
+#include "tests/support/eventually.h"
 #include "tests/support/first_seed.h"
 #include "tests/support/temporary_folder.h"
 
@@ -76,6 +78,21 @@ TEST_F(BulkReadTest, ReadsBlobsTablesAndTheMemtableWithoutLookups) {
   ASSERT_TRUE(db->Flush({}).ok());
   put(keys[5], 5000);
   EXPECT_EQ(count_read(), 200);
+}
+
+TEST_F(BulkReadTest, SharesAnOpenBlobFileUntilItIsDeleted) {
+  put_all_and_flush(2000);
+  const std::uint64_t number = std::stoull(blob_file().stem());
+  std::string value;
+  ASSERT_TRUE(db->Get({}, keys[0], &value).ok());
+  const std::weak_ptr file = open_blob_file(*db, number);
+  EXPECT_FALSE(file.expired());
+  EXPECT_EQ(open_blob_file(*db, number), file.lock());
+  EXPECT_EQ(count_read(), 200);
+  put_all_and_flush(2000);
+  ASSERT_TRUE(db->CompactRange({}, nullptr, nullptr).ok());
+  EXPECT_TRUE(support::eventually([&] { return open_blob_file(*db, number) == nullptr; }));
+  EXPECT_TRUE(support::eventually([&] { return file.expired(); }));
 }
 
 TEST_F(BulkReadTest, ItsLimitCountsDecompressedBytes) {
