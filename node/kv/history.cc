@@ -4,6 +4,7 @@
 #include <limits>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -94,6 +95,45 @@ void add_version(StateBatch& rows, const std::string& row, std::string&& version
   rows.put(row, text.view().substr(0, head), text.slice(head, size));
 }
 
+// Reads the versions of a page's puts in their order, several with one lookup.
+class PutVersions {
+ public:
+  PutVersions(const StateView& view, const Page& page) : view_(view) {
+    for (std::size_t i = 0; i < page.ids.size() && !page.of_large_delete(); ++i) {
+      const auto change = layout::decode_change(page.changes[i]);
+      if (change && !change->tombstone) rows_.push_back(row_of_put(page.ids[i], *change));
+    }
+  }
+
+  // Adds the next one, if it is stored. Reads ahead about as many as fit into `bytes_max`.
+  Result<bool> add_next(StateBatch& out, std::size_t bytes_max) {
+    ASPEN_ASSERT(next_ < rows_.size());
+    if (read_.empty()) {
+      const std::size_t left_bytes = bytes_max - std::min(bytes_max, out.size_bytes());
+      const std::size_t fitting = next_ == 0 ? 1 : left_bytes / largest_bytes_ + 1;
+      const auto rows = std::span(rows_).subspan(next_, std::min(fitting, rows_.size() - next_));
+      auto versions = view_.multi_get(rows, bytes_max);
+      if (!versions) return tl::unexpected(versions.error());
+      read_ = std::move(*versions);
+      std::ranges::reverse(read_);
+    }
+    std::optional<std::string> version = std::move(read_.back());
+    read_.pop_back();
+    const std::string& row = rows_[next_++];
+    if (!version) return false;
+    largest_bytes_ = std::max(largest_bytes_, version->size() + 2 * row.size());
+    add_version(out, row, std::move(*version));
+    return true;
+  }
+
+ private:
+  const StateView& view_;
+  std::vector<std::string> rows_;
+  std::size_t next_ = 0;
+  std::vector<std::optional<std::string>> read_;  // the last one is that of `next_`
+  std::size_t largest_bytes_ = 1;
+};
+
 // `before` is the row in front of the change. Returns no event for a superseded put whose value was
 // not stored, as by an older release.
 Result<std::optional<Event>> event_of(const layout::ChangeId& id, const layout::Change& change,
@@ -156,6 +196,7 @@ Result<History> read_history(const StateView& view, const HistoryRange& range,
   const auto page = read_changes(view, range, bytes_max);
   if (!page) return tl::unexpected(page.error());
   History history{range.from, page->last, {}, page->next_change, {}};
+  PutVersions versions(view, *page);
   for (std::size_t i = 0; i < page->ids.size(); ++i) {
     const layout::ChangeId id = page->ids[i];
     // A revision is whole, however large.
@@ -171,13 +212,11 @@ Result<History> read_history(const StateView& view, const HistoryRange& range,
     const auto change = layout::decode_change(page->changes[i]);
     if (!change) return tl::unexpected(change.error());
     if (!change->tombstone) {
-      const std::string row = row_of_put(id, *change);
-      auto version = view.get(row);
-      if (!version) return tl::unexpected(version.error());
-      if (!*version && !change->superseded) {
+      const auto stored = versions.add_next(history.rows, bytes_max);
+      if (!stored) return tl::unexpected(stored.error());
+      if (!*stored && !change->superseded) {
         return fail(Code::corrupt, "state store: a version is missing");
       }
-      if (*version) add_version(history.rows, row, std::move(**version));
     }
     history.rows.put(layout::change_row(id), page->changes[i]);
   }

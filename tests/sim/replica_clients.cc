@@ -143,7 +143,9 @@ void Replica::on_page() {
   if (paused_) return;
   ASPEN_ASSERT(watches_.has_value());
   if (page_) {
-    const Result<void> told = watches_->read(read_history(*std::exchange(page_, std::nullopt)));
+    Result<kv::History> history = read_history(*page_);
+    page_ = history ? watches_->read_ahead(*history) : std::nullopt;
+    const Result<void> told = watches_->read(std::move(history));
     ASPEN_ASSERT(told.has_value());
   } else {
     const auto page = watches_->catch_up();

@@ -165,6 +165,8 @@ void WatchActor::read(Watches::Page page, Context& context) noexcept {
   const Result<void> asked = context.ask(
       parts_.history, ReadHistory{page}, read_timeout,
       [](WatchActor& self, Result<HistoryPage>&& answer, Context& own) noexcept {
+        if (const auto next = answer ? self.watches_.read_ahead(answer->history) : std::nullopt)
+          self.read(*next, own);
         self.check(self.watches_.read(answer ? Result<kv::History>(std::move(answer->history))
                                              : tl::unexpected<Error>(answer.error())),
                    own);

@@ -75,9 +75,24 @@ Result<std::optional<Watches::Page>> Watches::catch_up() {
   return std::optional<Page>();
 }
 
+std::optional<Watches::Page> Watches::read_ahead(const kv::History& page) {
+  ASPEN_ASSERT(reading_.has_value() && !ahead_);
+  if (large_ || page.next_change > 0 || page.last >= reading_->last || ready_.empty() ||
+      page.rows.size_bytes() > page_held_bytes_max || held(page.last + 1) || !waiting_.empty()) {
+    return std::nullopt;
+  }
+  // A watch at another place gets the next turn.
+  const bool serves_all = std::ranges::all_of(ready_, [&page](const auto& each) {
+    const Revision next = each.first.first;
+    return page.first <= next && next <= page.last && !each.second->streamed;
+  });
+  if (serves_all) ahead_ = Page{page.last + 1, reading_->last};
+  return ahead_;
+}
+
 Result<void> Watches::read(Result<kv::History>&& page) {
   ASPEN_ASSERT(reading_.has_value());
-  const bool rest = std::exchange(reading_, std::nullopt)->change > 0;
+  const bool rest = std::exchange(reading_, std::exchange(ahead_, std::nullopt))->change > 0;
   if (const auto position = std::exchange(reading_for_, std::nullopt); position && page) {
     const auto at = ready_.find(*position);
     return at == ready_.end() ? Result<void>() : tell_fragment(*at->second, *page);
@@ -86,7 +101,7 @@ Result<void> Watches::read(Result<kv::History>&& page) {
     if (rest && !large_) return {};  // nobody waits for it any more
     if (rest || page->next_change > 0) return tell_part(*page);
     const auto kept = std::make_shared<const kv::History>(std::move(*page));
-    keep_read(kept);
+    if (lagging_ > 0) keep_read(kept);
     return tell_page(*kept);
   }
   if (page.error().code != Code::compacted) return tl::unexpected(page.error());

@@ -80,6 +80,8 @@ class Watches {
   [[nodiscard]] bool behind() const noexcept {
     return !reading_ && (large_ || !ready_.empty() || wait_is_over());
   }
+  // Optional, right before read() of `page`: the page to read while that one is sent.
+  [[nodiscard]] std::optional<Page> read_ahead(const kv::History& page);
   // The page that was asked for. An error `compacted` has the floor as its detail.
   [[nodiscard]] Result<void> read(Result<kv::History>&& page);
 
@@ -221,6 +223,7 @@ class Watches {
   std::map<Position, Watch*> ready_;  // lag, and have room
   Revision turn_ = 0;                 // the next page begins at or behind it
   std::optional<Page> reading_;
+  std::optional<Page> ahead_;            // from read_ahead() until read()
   std::optional<Position> reading_for_;  // the page is for a fragment of this watch
   std::map<std::pair<std::size_t, std::uint64_t>, Watch*> waiting_;  // by the memory that they need
   std::optional<LargeDelete> large_;  // nothing else is read meanwhile

@@ -73,9 +73,11 @@ class WatchLimits : public testing::TestWithParam<std::uint64_t> {
   // A page arrives one step after it was asked for.
   void step() {
     if (page) {
-      ASSERT_TRUE(watches.read(kv::read_history(state, *page, 1000)));
+      auto history = kv::read_history(state, *page, 1000);
+      page = watches.read_ahead(history.value());
+      ASSERT_TRUE(watches.read(std::move(history)));
     }
-    page = watches.behind() ? watches.catch_up().value() : std::nullopt;
+    if (watches.behind()) page = watches.catch_up().value();
     std::set<const char*> pieces;
     std::size_t bytes = 0;
     for (const auto& client : clients) {

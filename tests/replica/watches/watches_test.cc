@@ -97,6 +97,28 @@ class WatchesTest : public testing::Test {
   int pages_read_ = 0;
 };
 
+TEST_F(WatchesTest, ReadsAheadUnlessAnotherWatchWaitsForItsTurn) {
+  for (const char* key : {"a", "b", "c", "d"}) write(put(key, "1"), false);
+  write(put("e", "1"));
+  watch(all(3));
+  client_->take();
+  auto page = kv::read_history(state_, watches_.catch_up().value().value(), page_bytes_);
+  const auto ahead = watches_.read_ahead(*page);
+  ASSERT_TRUE(ahead.has_value());
+  ASSERT_TRUE(watches_.read(std::move(page)));
+  EXPECT_EQ(client_->take(), Lines{"0@3 b1"});
+  EXPECT_FALSE(watches_.behind());
+
+  watch(all(2));
+  client_->take();
+  page = kv::read_history(state_, *ahead, page_bytes_);
+  EXPECT_FALSE(watches_.read_ahead(*page).has_value());
+  ASSERT_TRUE(watches_.read(std::move(page)));
+  EXPECT_EQ(client_->take(), Lines{"0@4 c1"});
+  catch_up();
+  EXPECT_EQ(watches_.counts().lagging, 0U);
+}
+
 // A large delete, whose changes come from the disk in parts.
 class LargeDeletes : public WatchesTest {
  protected:
