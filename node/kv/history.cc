@@ -110,10 +110,12 @@ class PutVersions {
     ASPEN_ASSERT(next_ < rows_.size());
     if (read_.empty()) {
       const std::size_t left_bytes = bytes_max - std::min(bytes_max, out.size_bytes());
-      const std::size_t fitting = next_ == 0 ? 1 : left_bytes / largest_bytes_ + 1;
+      // The batches grow slowly, because a few small values say little about the next ones.
+      const std::size_t fitting = std::min(left_bytes / largest_bytes_, next_ / 2) + 1;
       const auto rows = std::span(rows_).subspan(next_, std::min(fitting, rows_.size() - next_));
       auto versions = view_.multi_get(rows, bytes_max);
       if (!versions) return tl::unexpected(versions.error());
+      ASPEN_ASSERT(!versions->empty());
       read_ = std::move(*versions);
       std::ranges::reverse(read_);
     }

@@ -53,6 +53,40 @@ std::vector<Told> read_all(const Snapshot& snapshot, const StateView& view, Revi
   return all;
 }
 
+struct LookupCounter final : StateView {
+  explicit LookupCounter(const StateView& counted) : view(counted) {}
+  Result<std::optional<std::string>> get(std::string_view key) const override {
+    return view.get(key);
+  }
+  Result<std::vector<std::optional<std::string>>> multi_get(std::span<const std::string> keys,
+                                                            std::size_t bytes_max) const override {
+    rows += keys.size();
+    return view.multi_get(keys, bytes_max);
+  }
+  std::unique_ptr<StateIterator> iterator(std::string_view lower,
+                                          std::string_view upper) const override {
+    return view.iterator(lower, upper);
+  }
+  const StateView& view;
+  mutable std::size_t rows = 0;
+};
+
+TEST(History, SmallValuesBetweenLargeOnesCauseLittleReadAhead) {
+  constexpr std::size_t page_bytes = 20'000;
+  for (const std::size_t period : {2U, 5U, 20U}) {
+    MemoryStateStore state;
+    Machine machine(state);
+    for (std::size_t i = 1; i <= 100; ++i) {
+      machine.append(put("key", std::string(i % period == 0 ? page_bytes : 1, 'v')));
+      ASSERT_TRUE(machine.apply_some(1).has_value());
+    }
+    const LookupCounter counter(state);
+    EXPECT_EQ(read_all(Snapshot::open(state.snapshot()).value(), counter, 2, page_bytes).size(),
+              100U);
+    EXPECT_LE(counter.rows, 200U) << period;
+  }
+}
+
 TEST(History, TheStoreTellsWhatTheBatchesToldInPagesOfAnySize) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     MemoryStateStore state;
