@@ -37,6 +37,9 @@ find_library(CAF_CORE caf_core)
 find_library(CAF_IO caf_io)
 if(CAF_INCLUDE AND CAF_CORE AND CAF_IO)
   aspen_program(caf_bench SOURCES caf_bench.cc DEPS aspen_test_support ${CAF_IO} ${CAF_CORE})
+  # CAF 0.17 dereferences a null pointer to an empty tuple.
+  target_compile_options(caf_bench PRIVATE -U_GLIBCXX_ASSERTIONS)
+  set_source_files_properties(caf_bench.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 endif()
 # clang mangles a function of Debian's libfmt differently from gcc, which built it.
 target_compile_definitions(aspen-bench PRIVATE $<$<CXX_COMPILER_ID:Clang>:FMT_HEADER_ONLY>)
