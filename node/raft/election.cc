@@ -23,7 +23,7 @@ bool Core::State::removed_by_newest() const noexcept {
   return Quorum(configs[configs.size() - 2].config).contains(self.id);
 }
 
-// Whoever is asked: it may be a voter without knowing so yet.
+// Learners vote too: a node may not know yet that it was promoted.
 bool Core::State::may_vote() const noexcept {
   if (quorum.contains(self.id)) return true;
   if (mutant_active(Mutant::outgoing_never_votes)) return !removed_by_newest();

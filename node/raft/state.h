@@ -189,7 +189,7 @@ struct Core::State {
   [[nodiscard]] bool may_campaign() const noexcept;
   // Whether this node was a voter until the newest configuration.
   [[nodiscard]] bool removed_by_newest() const noexcept;
-  // Whoever is asked: it may be a voter without knowing so yet.
+  // Learners vote too: a node may not know yet that it was promoted.
   [[nodiscard]] bool may_vote() const noexcept;
   // Whether the candidate's log is at least as good as this one (thesis 3.6.1).
   [[nodiscard]] bool up_to_date(const LogId& candidate) const noexcept;

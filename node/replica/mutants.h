@@ -23,7 +23,7 @@ enum class Mutant : std::uint8_t {
   snapshot_forgets_joint,     // the receiver drops who votes in the old half
   older_snapshot_installed,   // although the state is further
   log_not_reset_at_start,     // a crash between the switch of the state and the reset
-  taken_over_before_reset,    // the sender is told before the log begins anew (P8)
+  taken_over_before_reset,    // acknowledged to the sender before the log is reset (P8)
   chunks_not_checked,         // what a crash left of a chunk is taken for the chunk
   checkpoint_gone_in_use,     // its files are removed while they are sent
   snapshot_renumbers_config,  // its configuration gets the snapshot's own id

@@ -215,7 +215,7 @@ void World::check_leases_and_watches() {
     return oracle_.violate("each lease ends after all healed", "one is left");
   }
   if (!recovers(now_ + 10 * second, [this] { return watchers_->all_told(); })) {
-    oracle_.violate("whoever watches is told all after all healed", watchers_->standing());
+    oracle_.violate("watchers catch up after recovery", watchers_->standing());
   }
 }
 

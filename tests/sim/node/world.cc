@@ -330,7 +330,7 @@ void World::check_watchers() {
     if (run_until(now() + equal_limit, told)) return watchers_->stop();
     if (violated()) return;
   }
-  violate("liveness: whoever watches is told all", watchers_->describe());
+  violate("liveness: watchers catch up", watchers_->describe());
 }
 
 void World::describe_nodes() {
