@@ -64,14 +64,10 @@ Http1Parser& Http1Parser::operator=(Http1Parser&&) noexcept = default;
 
 Http1Parser::State Http1Parser::read(std::string& bytes) {
   ASPEN_ASSERT(!parser_->is_done());
-  // The rest of a head, or the line before a chunk with what must follow it. Beast aborts when it
-  // is asked again about a last chunk of which it has seen less.
-  constexpr std::size_t awaited_bytes_min = 5;
-  if (awaits_more_ && bytes.size() < awaited_bytes_min) return state();
-  // An HTTP/1.0 request may have no fields. Beast misses its empty line if that comes separately.
-  const bool may_lack_fields =
-      bytes.ends_with(" HTTP/1.0\r\n") || bytes.ends_with(" HTTP/1.0\r\n\r");
-  if (parser_->version == 0 && may_lack_fields && bytes.size() < headers_bytes_max) return state();
+  // A chunk's size line with what must follow it. Beast aborts when it is asked again about a last
+  // chunk of which it has seen less.
+  constexpr std::size_t chunk_bytes_min = 5;
+  if (awaits_more_ && state() == State::in_body && bytes.size() < chunk_bytes_min) return state();
   error_code error;
   std::size_t used = 1;
   std::size_t read = 0;
