@@ -310,7 +310,9 @@ StepResult<> grow_claims(ClusterApi& api, ClusterEvents& events, plan::Facts& fa
   return end;
 }
 
-void grow_full_volumes(ClusterApi& api, ClusterEvents& events, plan::Facts& facts) {
+void grow_full_volumes(ClusterApi& api, ClusterEvents& events, plan::Facts& facts,
+                       std::map<int, std::string>& capacities) {
+  const std::map<int, std::string> before = std::exchange(capacities, {});
   const std::string& limit = facts.cluster.spec.storage.grow_limit;
   if (limit.empty()) return;
   for (const auto& [ordinal, claim] : facts.claims) {
@@ -319,6 +321,9 @@ void grow_full_volumes(ClusterApi& api, ClusterEvents& events, plan::Facts& fact
     if (size.empty() || report == facts.reports.end()) continue;
     const Object object = api.seen(resources::claims, claim.name);
     const std::string given = text_field(*object, {"status", "capacity", "storage"});
+    capacities[ordinal] = given;
+    // The report may be older than an expansion that this reconcile is the first to see.
+    if (before.contains(ordinal) && is_larger(given, before.at(ordinal))) continue;
     if (!is_filling(report->second, api::parse_quantity(given).value_or(0))) continue;
     if (is_larger(size, given)) continue;  // it is growing
     const std::uint64_t bytes = api::parse_quantity(size).value_or(0);

@@ -2,6 +2,7 @@
 // with, where they were used and how large they are to be is written here.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 
@@ -53,7 +54,8 @@ void mark_outgrown(const ClusterApi& api, const plan::Facts& facts, plan::Claim&
 
 // Where the specification lets volumes grow by themselves: makes those half as large again that are
 // four fifths full. Of what does not grow `facts.volumes` says why. Precondition: the nodes were
-// asked.
-void grow_full_volumes(ClusterApi& api, ClusterEvents& events, plan::Facts& facts);
+// asked. `capacities` carries each ordinal's volume capacity from one call to the next.
+void grow_full_volumes(ClusterApi& api, ClusterEvents& events, plan::Facts& facts,
+                       std::map<int, std::string>& capacities);
 
 }  // namespace aspen::control

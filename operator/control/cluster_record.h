@@ -4,6 +4,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string>
 
 #include "operator/control/ca_issuer.h"
 #include "operator/control/child_writer.h"
@@ -23,6 +25,7 @@ struct ClusterRecord {
   IssuanceRecord issuance;
   DesignRecord pods;
   ReportRound reports;
+  std::map<int, std::string> capacities;  // of the data volumes, by ordinal
   bool at_rest =
       false;  // the last pass had nothing to do, so the next likely asks the same members
   std::uint64_t auth_version = 0;  // as the leader reported it last

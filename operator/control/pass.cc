@@ -76,7 +76,9 @@ ReconcileResult Pass::run() {
     return ReconcileResult::suspend();
   follow_auth_version();
   observer.observe_refusals();
-  if (!facts_.cluster.spec.paused) grow_full_volumes(api_, events_, facts_);
+  if (!facts_.cluster.spec.paused) {
+    grow_full_volumes(api_, events_, facts_, context_.record.capacities);
+  }
   facts_.failing = context_.record.step.lasting(facts_.now);
   const plan::Plan plan = plan::plan(facts_);
   context_.metrics.saw(key_, facts_, plan.status);

@@ -92,10 +92,20 @@ TEST_F(FullVolumes, GrowByHalfUpToTheirLimitAndThenSaySo) {
   EXPECT_EQ(size_after_pass(), "1536Mi");
   EXPECT_EQ(size_after_pass(), "1536Mi") << "it has not grown yet";
   give("1536Mi");
+  static_cast<void>(world_.pass());
   EXPECT_EQ(size_after_pass(), "2Gi");
   give("2Gi");
+  static_cast<void>(world_.pass());
   EXPECT_EQ(size_after_pass(), "2Gi");
   EXPECT_TRUE(has(world_.condition("Degraded").message, "storage.autoGrow.limit"));
+}
+
+TEST_F(FullVolumes, DoNotGrowAgainOnAReportFromBeforeTheExpansion) {
+  EXPECT_EQ(size_after_pass(), "1536Mi");
+  give("1536Mi");
+  EXPECT_EQ(size_after_pass(), "1536Mi");
+  set_free(600, 1500);
+  EXPECT_EQ(size_after_pass(), "1536Mi");
 }
 
 TEST_F(FullVolumes, StayWhileThereIsRoomOrTheDiskIsNotTheirs) {
