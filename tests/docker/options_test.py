@@ -46,9 +46,10 @@ class Options(unittest.TestCase):
             self.assertFalse(absent in rules, absent)
 
     def run_on_a_warning(self, script, *arguments, **variables):
-        for folder in ("node", "docker", "tests"):
+        for folder in ("node", "cmake", "docker", "tests"):
             (self.home / folder).mkdir(exist_ok=True)
-        for file in (script, "CMakePresets.json", "tests/select.awk", "tests/summary"):
+        for file in (script, "CMakePresets.json", "cmake/build-programs", "tests/select.awk",
+                     "tests/summary"):
             shutil.copy(SOURCE / file, self.home / file)
         shutil.copy("/bin/true", self.home / "docker/install-packages")
         (self.home / "CMakeLists.txt").write_text(WARNING_PROJECT)
