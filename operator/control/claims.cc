@@ -310,11 +310,12 @@ StepResult<> grow_claims(ClusterApi& api, ClusterEvents& events, plan::Facts& fa
   return end;
 }
 
-void grow_full_volumes(ClusterApi& api, ClusterEvents& events, plan::Facts& facts,
+bool grow_full_volumes(ClusterApi& api, ClusterEvents& events, plan::Facts& facts,
                        std::map<int, std::string>& capacities) {
   const std::map<int, std::string> before = std::exchange(capacities, {});
   const std::string& limit = facts.cluster.spec.storage.grow_limit;
-  if (limit.empty()) return;
+  if (limit.empty()) return false;
+  bool needs_report = false;
   for (const auto& [ordinal, claim] : facts.claims) {
     const auto report = facts.reports.find(ordinal);
     const std::string size = size_in_use(api, facts, ordinal);
@@ -322,10 +323,13 @@ void grow_full_volumes(ClusterApi& api, ClusterEvents& events, plan::Facts& fact
     const Object object = api.seen(resources::claims, claim.name);
     const std::string given = text_field(*object, {"status", "capacity", "storage"});
     capacities[ordinal] = given;
-    // The report may be older than an expansion that this reconcile is the first to see.
-    if (before.contains(ordinal) && is_larger(given, before.at(ordinal))) continue;
     if (!is_filling(report->second, api::parse_quantity(given).value_or(0))) continue;
     if (is_larger(size, given)) continue;  // it is growing
+    // The report may be older than a capacity that this reconcile is the first to see.
+    if (!before.contains(ordinal) || before.at(ordinal) != given) {
+      needs_report = true;
+      continue;
+    }
     const std::uint64_t bytes = api::parse_quantity(size).value_or(0);
     std::string next = std::to_string((bytes + bytes / 2) / mebibyte) + "Mi";
     if (is_larger(next, limit)) next = limit;
@@ -343,6 +347,7 @@ void grow_full_volumes(ClusterApi& api, ClusterEvents& events, plan::Facts& fact
                       " that storage.autoGrow.limit allows: raise the limit, or delete keys";
     }
   }
+  return needs_report;
 }
 
 }  // namespace aspen::control

@@ -55,7 +55,8 @@ void mark_outgrown(const ClusterApi& api, const plan::Facts& facts, plan::Claim&
 // Where the specification lets volumes grow by themselves: makes those half as large again that are
 // four fifths full. Of what does not grow `facts.volumes` says why. Precondition: the nodes were
 // asked. `capacities` carries each ordinal's volume capacity from one call to the next.
-void grow_full_volumes(ClusterApi& api, ClusterEvents& events, plan::Facts& facts,
-                       std::map<int, std::string>& capacities);
+// Returns whether a volume seems full and needs a newer report.
+[[nodiscard]] bool grow_full_volumes(ClusterApi& api, ClusterEvents& events, plan::Facts& facts,
+                                     std::map<int, std::string>& capacities);
 
 }  // namespace aspen::control

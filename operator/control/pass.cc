@@ -76,11 +76,11 @@ ReconcileResult Pass::run() {
     return ReconcileResult::suspend();
   follow_auth_version();
   observer.observe_refusals();
-  if (!facts_.cluster.spec.paused) {
-    grow_full_volumes(api_, events_, facts_, context_.record.capacities);
-  }
+  const bool needs_report = !facts_.cluster.spec.paused &&
+                            grow_full_volumes(api_, events_, facts_, context_.record.capacities);
   facts_.failing = context_.record.step.lasting(facts_.now);
-  const plan::Plan plan = plan::plan(facts_);
+  plan::Plan plan = plan::plan(facts_);
+  if (needs_report) plan.again_seconds = 1;
   context_.metrics.saw(key_, facts_, plan.status);
   if (const auto written = write_status(plan.status); !written) return outcome_of(written.error());
   context_.metrics.concluded(facts_, plan.status);

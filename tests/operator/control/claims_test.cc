@@ -66,6 +66,7 @@ class FullVolumes : public testing::Test {
     world_.kube.put(resources::stateful_sets, set);
     world_.control();
     give("1Gi");
+    static_cast<void>(world_.pass());
     set_free(100);
   }
   void give(const std::string& size) {
@@ -105,6 +106,13 @@ TEST_F(FullVolumes, DoNotGrowAgainOnAReportFromBeforeTheExpansion) {
   give("1536Mi");
   EXPECT_EQ(size_after_pass(), "1536Mi");
   set_free(600, 1500);
+  EXPECT_EQ(size_after_pass(), "1536Mi");
+}
+
+TEST_F(FullVolumes, GrowOnAPromptSecondReportAfterAnOperatorRestart) {
+  world_.begin_anew();
+  EXPECT_EQ(world_.pass().again, std::chrono::seconds(1));
+  EXPECT_EQ(size_of_claim(world_.kube.get(resources::claims, name_)), "1Gi");
   EXPECT_EQ(size_after_pass(), "1536Mi");
 }
 
