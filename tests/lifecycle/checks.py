@@ -6,7 +6,8 @@ import pathlib
 import re
 import time
 
-from client import COMPACTED, DENIALS, Client, Failed, event_of, eventually, pair_of, revision_of
+from client import (COMPACTED, DENIALS, Client, Failed, WatchCompacted, event_of, eventually,
+                    pair_of, revision_of)
 from gateway_client import coded
 from model import Login, Violation, require
 from nodes import MEMORY_LIMIT, MIB, SEGMENT
@@ -38,6 +39,9 @@ def watch(model, client, ledger, start):
             ledger.check_events(start, events, model.revisions.compacting)
             start = events[-1].pair.mod + 1
             yield start - 1
+    except WatchCompacted as error:
+        model.revisions.check_canceled(start, error.applied)
+        raise
     except Failed as error:
         if error.says(COMPACTED):
             model.revisions.check_compacted(start)

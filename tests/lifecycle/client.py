@@ -27,6 +27,12 @@ class Failed(Exception):
         return any(text in str(self) for text in texts)
 
 
+class WatchCompacted(Failed):
+    def __init__(self, applied):
+        super().__init__(COMPACTED)
+        self.applied = applied  # the member's revision
+
+
 def eventually(attempt, what):
     """The first true result of attempt(), which may raise Failed."""
     deadline, delay, last = time.monotonic() + DEADLINE_S, 0.05, ""
@@ -70,7 +76,7 @@ class Client(User):
                 line = json.loads(stream.readline())
                 result = line.get("result")
                 if result and "compact_revision" in result and not result.get("created"):
-                    raise Failed(COMPACTED)
+                    raise WatchCompacted(revision_of(result))
                 if not result or result.get("canceled"):
                     raise Failed(f"{self.address}: {line}")
                 if "events" in result:

@@ -179,7 +179,8 @@ class Load:
                                keys_only=dice.random() < 0.3, count_only=dice.random() < 0.2)
 
     def watch(self, dice, ledger):
-        start = max(1, ledger.last() + 1 - dice.choice((0, 0, 10, 50)))
+        # Resumes after an event: a watch from a revision that a jump skipped is canceled.
+        start = ledger.last(back=dice.choice((0, 0, 20, 100))) + 1
         with self.asking(dice.choice(SLOTS)) as client:
             responses = checks.watch(self.model, client, ledger, start)
             for _ in itertools.islice(responses, dice.randint(1, 100)):

@@ -17,6 +17,8 @@ Delete = collections.namedtuple("Delete", "key end")
 Account = collections.namedtuple("Account", "password permission")
 Login = collections.namedtuple("Login", "name password epoch token")
 ANONYMOUS = Login(None, None, None, None)
+BUMP_MIN = 10**13  # the lowest revision after a default bump
+FUTURE_REVISIONS_MAX = 100_000
 
 
 class Violation(Exception):
@@ -56,9 +58,10 @@ class Ledger:
         self.attempts = 0  # of the pending write, that may have taken effect
         self.complete = 0  # the history is known up to this revision
 
-    def last(self):
+    def last(self, back=0):
+        """The revision of the last event, or of the one `back` events before it."""
         with self.lock:
-            return self.events[-1].pair.mod if self.events else 0
+            return self.events[-1 - back].pair.mod if back < len(self.events) else 0
 
     def begin(self, stamp, changes):
         with self.lock:
@@ -155,6 +158,12 @@ class Revisions:
     def check_compacted(self, revision):
         require(revision < self.compacting, "uncompacted history is lost",
                 f"{revision}, compacted up to {self.compacting}")
+
+    def check_canceled(self, start, applied):
+        """A member at revision `applied` canceled a watch as compacted. After a revision bump, so
+        does a member that has yet to apply the jump of a prefix move or restore."""
+        if self.compacting < BUMP_MIN or start <= applied + FUTURE_REVISIONS_MAX:
+            self.check_compacted(start)
 
 
 @dataclasses.dataclass

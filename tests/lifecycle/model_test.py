@@ -83,6 +83,19 @@ class ModelTest(unittest.TestCase):
         self.model.revisions.check_compacted(103)
         self.rejects("history is lost", self.model.revisions.check_compacted, 104)
 
+    def test_watch_resumes_only_after_revisions_that_exist(self):
+        self.ledger.observe(HEAD_5)
+        self.assertEqual([self.ledger.last(back) for back in range(5)], [5, 5, 2, 2, 0])
+
+    def test_future_watch_is_canceled_only_far_ahead_and_after_a_bump(self):
+        canceled, bump = self.model.revisions.check_canceled, 10**13
+        self.rejects("history is lost", canceled, 200_000, 2)
+        self.model.rewind(2, bump, RIGHTS)
+        canceled(bump - 1, bump)
+        canceled(bump + 100_001, bump)
+        self.rejects("history is lost", canceled, bump + 100_000, bump)
+        self.rejects("history is lost", canceled, bump + 100_001, bump + 200_000)
+
     def test_lease_ends_after_its_ttl_and_for_good(self):
         lease = Lease(1, 5, safe_until=10, attached=3)
         self.rejects("ended early", lease.check, False, 4, 9.9)
