@@ -46,7 +46,8 @@ def put_many(user, name, count, value="v"):
 
 
 def leases(user):
-    return {each["ID"]: user.must("lease/timetolive", ID=each["ID"])["grantedTTL"]
+    """The granted TTL by ID; None for a lease that ends between the two requests."""
+    return {each["ID"]: user.must("lease/timetolive", ID=each["ID"]).get("grantedTTL")
             for each in user.must("lease/leases").get("leases", [])}
 
 
