@@ -166,7 +166,8 @@ class CutOff : public testing::TestWithParam<Cut> {
     network.heal();
     const auto begin = std::chrono::steady_clock::now();
     EXPECT_TRUE(eventually([&] {
-      return view(healed).leader == before.leader && cluster.all_ready() && cluster.hashes_equal();
+      return view(healed).leader == view(leader).leader && cluster.all_ready() &&
+             cluster.hashes_equal();
     })) << cluster.log(healed);
     fmt::print("  healed: it follows after {} ms\n", since(begin).count());
     const bool changed = eventually(
