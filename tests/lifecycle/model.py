@@ -162,7 +162,7 @@ class Revisions:
     def check_canceled(self, start, applied):
         """A member at revision `applied` canceled a watch as compacted. After a revision bump, so
         does a member that has yet to apply the jump of a prefix move or restore."""
-        if self.compacting < BUMP_MIN or start <= applied + FUTURE_REVISIONS_MAX:
+        if min(self.compacting, applied) < BUMP_MIN or start <= applied + FUTURE_REVISIONS_MAX:
             self.check_compacted(start)
 
 

@@ -93,6 +93,7 @@ class ModelTest(unittest.TestCase):
         self.model.rewind(2, bump, RIGHTS)
         canceled(bump - 1, bump)
         canceled(bump + 100_001, bump)
+        self.rejects("history is lost", canceled, bump, 0)
         self.rejects("history is lost", canceled, bump + 100_000, bump)
         self.rejects("history is lost", canceled, bump + 100_001, bump + 200_000)
 
