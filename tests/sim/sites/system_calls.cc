@@ -12,8 +12,9 @@
 
 #include "tests/sim/sites/world.h"
 
-#define WRAP(symbol, ...)            \
-  __VA_ARGS__ asm("__wrap_" symbol); \
+// Aligned, because a pointer to a member function at an odd address denotes a virtual function.
+#define WRAP(symbol, ...)                                \
+  [[gnu::aligned(2)]] __VA_ARGS__ asm("__wrap_" symbol); \
   __VA_ARGS__
 
 extern "C" int real_clock_gettime(clockid_t id, timespec* at) asm("__real_clock_gettime");
