@@ -8,7 +8,7 @@
 #include <condition_variable>
 #include <cstring>
 #include <memory>
-#include <thread>
+#include <utility>
 
 #include "tests/sim/sites/world.h"
 
@@ -76,11 +76,17 @@ WRAP("nanosleep", int sleep_for(const timespec* duration, timespec*)) {
   return 0;
 }
 
+// The ABI of std::thread::_State, which is private in gcc 14's library.
+struct ThreadState {
+  virtual ~ThreadState() = default;
+  virtual void run() = 0;
+};
+
 // A std::thread is its pthread_t, and 0 is none.
 WRAP("_ZNSt6thread15_M_start_threadESt10unique_ptrINS_6_StateESt14default_deleteIS1_EEPFvvE",
-     void start_thread(pthread_t* thread, std::thread::_State_ptr state, void (*)())) {
-  *thread = 1 + world().threads.start_thread(
-                    [body = std::shared_ptr(std::move(state))] { body->_M_run(); });
+     void start_thread(pthread_t* thread, std::unique_ptr<ThreadState> state, void (*)())) {
+  *thread =
+      1 + world().threads.start_thread([body = std::shared_ptr(std::move(state))] { body->run(); });
 }
 
 WRAP("_ZNSt6thread4joinEv", void join(pthread_t* thread)) {
