@@ -33,6 +33,13 @@ CHAINS = ["leaf", "leaf issuing", "leaf issuing middle ca", "cousin sibling ca",
           "signed", "signed signer", "signed signer ca"]
 
 
+def validity(days):
+    """OpenSSL 3.4 and later reject negative days, and accept dates."""
+    if days < 0 and b"not_after" in openssl("list", "-options", "x509"):
+        return ["-not_before", "20200101000000Z", "-not_after", "20200102000000Z"]
+    return ["-days", str(days)]
+
+
 def bundle(names):
     path = pathlib.Path(names.replace(" ", "-") + ".pem").absolute()
     if not path.exists():  # a server may be reading it
@@ -58,7 +65,7 @@ class Trust(MembersTest):
                               "-nodes", "-subj", f"/CN={name}", "-keyout", f"{name}.key")
             sign = ["x509", "-req", "-CA", f"{issuer}.crt", "-CAkey", f"{issuer}.key",
                     "-extfile", "extensions"]
-            openssl(*sign, "-days", str(days), "-out", f"{name}.crt", data=request)
+            openssl(*sign, *validity(days), "-out", f"{name}.crt", data=request)
             if name == "lapsed":
                 openssl(*sign, "-days", "9", "-out", "renewed.crt", data=request)
 
