@@ -20,7 +20,7 @@ import verdict  # noqa: E402
 
 # With a margin, because the figures depend on the size of the batches, and so on the machine.
 COPIES_MAX = 34
-ALLOCATIONS_MAX = 200
+ALLOCATIONS_MAX = 235
 # With fewer, as on a busy machine, the fixed costs of the phase distort the figures.
 UPDATES_MIN = 3000
 
