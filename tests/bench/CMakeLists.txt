@@ -16,7 +16,8 @@ aspen_program(aspen-bench
                    CLI11::CLI11 fmt::fmt)
 aspen_python_test(kubernetes_bench_test LABEL interop EXTENDED NEEDS aspen-bench aspen-node)
 add_library(aspen_copy_counter SHARED copy_counter.cc)
-target_compile_options(aspen_copy_counter PRIVATE ${ASPEN_WARNINGS})
+# The default TLS model may call malloc, which the library replaces.
+target_compile_options(aspen_copy_counter PRIVATE ${ASPEN_WARNINGS} -ftls-model=initial-exec)
 target_link_libraries(aspen_copy_counter PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(aspen_copy_counter PROPERTIES
                       LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

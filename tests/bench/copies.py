@@ -4,6 +4,9 @@
 Three members run under libaspen_copy_counter.so while `aspen-bench kubernetes` updates objects of
 4 KiB, with a prev_kv watch on each member. The figures are sums over the members. Exit 1 if one is
 above its limit. Needs $ASPEN_BIN, the folder of the built programs.
+
+Allocations in RocksDB's background threads are not counted, because their number depends on how
+many memtable flushes fall into the run. Copies in those threads are counted.
 """
 import argparse
 import os
@@ -20,7 +23,7 @@ import verdict  # noqa: E402
 
 # With a margin, because the figures depend on the size of the batches, and so on the machine.
 COPIES_MAX = 34
-ALLOCATIONS_MAX = 235
+ALLOCATIONS_MAX = 200
 # With fewer, as on a busy machine, the fixed costs of the phase distort the figures.
 UPDATES_MIN = 3000
 

@@ -5,12 +5,15 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
+#include <string_view>
 
 namespace {
 
@@ -42,9 +45,18 @@ auto call_next(const char* name, Arguments... arguments) {
   return reinterpret_cast<decltype(replacement)>(next.load())(arguments...);
 }
 
+// A thread is named after it has started, so the name is read again at intervals.
+bool in_rocksdb_thread() {
+  constexpr unsigned calls_per_read = 256;
+  static constinit thread_local unsigned calls = 0;
+  static constinit thread_local std::array<char, 16> name{};
+  if (calls++ % calls_per_read == 0) ::prctl(PR_GET_NAME, name.data());
+  return std::string_view(name.data()).starts_with("rocksdb:");
+}
+
 template <auto replacement, class... Arguments>
 auto allocate(const char* name, Arguments... arguments) {
-  ++counts->allocations;
+  if (!in_rocksdb_thread()) ++counts->allocations;
   return call_next<replacement>(name, arguments...);
 }
 
