@@ -143,7 +143,9 @@ void NodeServer::take_members(Config config) {
 void NodeServer::name_metrics(const Config& members) {
   for (const Member& member : members.members) {
     const NodeId id = member.peer.id;
-    if (id == deps_.memory.identity.self.id || metrics_.count(id) > 0) continue;
+    if (id == deps_.memory.identity.self.id) continue;
+    // The label can change: a member that is added through etcd's API has no name until it starts.
+    const auto previous = metrics_.extract(id);
     const std::vector<std::pair<std::string, std::string>> peer{{"peer", member.name}};
     metrics_.emplace(
         id,
@@ -157,7 +159,8 @@ void NodeServer::name_metrics(const Config& members) {
                                      peer}),
             deps_.telemetry.counter({"aspen_peer_sent_bytes_total", "Bytes sent to a peer.", peer}),
             deps_.telemetry.counter(
-                {"aspen_peer_received_bytes_total", "Bytes received from a peer.", peer})});
+                {"aspen_peer_received_bytes_total", "Bytes received from a peer.", peer}),
+            previous ? previous.mapped().bytes_out : 0, previous ? previous.mapped().bytes_in : 0});
   }
 }
 

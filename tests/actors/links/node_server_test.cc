@@ -320,6 +320,22 @@ TEST(NodeServer, RoundTripsAndFailuresAreCountedForEachPeer) {
   EXPECT_EQ(telemetry.value("aspen_peer_sent_failures_total peer=n3"), 0);
 }
 
+TEST(NodeServer, MetricsFollowAPeersName) {
+  SimCluster cluster(1);
+  SimNode& node = cluster.node(1);
+  node.memory.members.members.at(1).name.clear();
+  cluster.start();
+  cluster.world.run_for(seconds(60));
+  ASSERT_TRUE(node.server.tell(SetMembers{cluster.config}));
+  cluster.world.run_for(seconds(2));
+  EXPECT_GE(node.telemetry.value("aspen_peer_round_trip_seconds peer=n2"), 5);
+  for (const std::string series :
+       {"aspen_peer_sent_bytes_total peer=", "aspen_peer_received_bytes_total peer="}) {
+    EXPECT_GT(node.telemetry.value(series + "n2"), 0);
+    EXPECT_LT(node.telemetry.value(series + "n2"), node.telemetry.value(series)) << "counted twice";
+  }
+}
+
 TEST(NodeServer, EmptiedNodeIsRefusedAndBothSidesSayWhatToDo) {
   SimCluster cluster(20);
   SimNode& emptied = cluster.node(2);
