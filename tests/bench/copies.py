@@ -5,8 +5,8 @@ Three members run under libaspen_copy_counter.so while `aspen-bench kubernetes` 
 4 KiB, with a prev_kv watch on each member. The figures are sums over the members. Exit 1 if one is
 above its limit. Needs $ASPEN_BIN, the folder of the built programs.
 
-Allocations in RocksDB's background threads are not counted, because their number depends on how
-many memtable flushes fall into the run. Copies in those threads are counted.
+Allocations in background threads named rocksdb:* are not counted, because their number depends
+on how many memtable flushes fall into the run. Copies in those threads are counted.
 """
 import argparse
 import os
