@@ -97,9 +97,10 @@ Acquaintances::Heard Acquaintances::hear(const Acquaintance& node, Instant now) 
     return Heard::news;
   }
   Known& known = found->second;
-  if (!later(node, known.node)) {
-    return later(known.node, node) ? Heard::outdated : Heard::known;
-  }
+  if (later(known.node, node)) return Heard::outdated;
+  // welcome() learns no address, and after a restart its pulse can equal the node's own.
+  const bool adds_address = known.node.address.empty() && !node.address.empty();
+  if (!later(node, known.node) && !adds_address) return Heard::known;
   if (node.incarnation != known.node.incarnation) {
     // Who is linked has proved who it is. It will answer this itself.
     if (known.linked) return Heard::news;

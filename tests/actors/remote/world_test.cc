@@ -353,5 +353,9 @@ TEST(RemoteWorld, ARestartedNodeReturnsAfterLateGossipAboutItsPredecessor) {
   World(595937244).run();
 }
 
+TEST(RemoteWorld, ANodeThatRestartsBeforeAnnouncingItsAddressIsGossiped) {
+  World(536709872).run();
+}
+
 }  // namespace
 }  // namespace aspen::remote
