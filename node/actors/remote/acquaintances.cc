@@ -98,9 +98,10 @@ Acquaintances::Heard Acquaintances::hear(const Acquaintance& node, Instant now) 
   }
   Known& known = found->second;
   if (later(known.node, node)) return Heard::outdated;
-  // welcome() learns no address, and after a restart its pulse can equal the node's own.
-  const bool adds_address = known.node.address.empty() && !node.address.empty();
-  if (!later(node, known.node) && !adds_address) return Heard::known;
+  // The address that the node advertises replaces an alias from find_at().
+  const bool advertised =
+      known.node.address != node.address && node_id_of(node.address).value == node.id;
+  if (!later(node, known.node) && !advertised) return Heard::known;
   if (node.incarnation != known.node.incarnation) {
     // Who is linked has proved who it is. It will answer this itself.
     if (known.linked) return Heard::news;
@@ -160,7 +161,9 @@ void Acquaintances::welcome(const PeerId& peer, const std::string& name, Instant
   Known& known = found->second;
   if (known.node.incarnation != peer.incarnation) {
     start_anew(known, peer.incarnation);
-    ++known.node.pulse;  // what others say of the former one is old
+    // Outranks gossip about the former incarnation. Pulse 0 stays: the record lacks the advertised
+    // address, so any announcement must outrank it.
+    if (known.node.pulse > 0) ++known.node.pulse;
   }
   known.node.name = name;
   known.seen = now;
