@@ -76,6 +76,7 @@ void Host::start() {
   replicas_started_ = 0;
   actor_killed_ = false;
   stood_still_until_ = 0;
+  worker_hung_until_ = 0;
   ending_ = false;
   view_ = {};
   world_.trace(number_, fmt::format("starts, life {}", boots_));
@@ -258,8 +259,8 @@ void Host::fail(std::string_view component, const Error& error) noexcept {
 // What was told to stop overruns its deadline while its machine stands still, and supervision ends
 // the process, as it is to.
 bool Host::stood_still_lately() const {
-  const auto deadline = static_cast<Time>(actor::ChildOptions{}.stop_deadline.count());
-  return stood_still_until_ != 0 && world_.now() < stood_still_until_ + deadline;
+  const Duration deadline = to_duration(stood_still_until_) + actor::ChildOptions{}.stop_deadline;
+  return stood_still_until_ != 0 && to_duration(world_.now()) < deadline;
 }
 
 // What the log met while there was no room is told to others when its turn ends, and with a slow
@@ -273,6 +274,8 @@ void Host::end_itself(const Error& error) {
   if (std::exchange(ending_, true)) return;
   // A new node that cannot keep its identity.
   const bool full = error.code == Code::no_space && was_full_lately();
+  // The replica restarts, and a child that waits for the disk misses its stop deadline.
+  const bool hung = error.code == Code::unavailable && world_.now() < worker_hung_until_;
   if (full) {
     world_.coverage().hit(Site::ended_by_full_disk);
   } else if (io_fault_struck()) {
@@ -281,7 +284,7 @@ void Host::end_itself(const Error& error) {
     world_.coverage().hit(Site::ended_without_sound_member);
   } else if (end_lost_) {
     world_.coverage().hit(Site::end_of_log_lost);
-  } else if (!disk_->files.crashed() && !actor_killed_ && !stood_still_lately()) {
+  } else if (!disk_->files.crashed() && !actor_killed_ && !stood_still_lately() && !hung) {
     world_.violate(
         "a node ends by itself only for a fault",
         fmt::format("{}: {}: {} ({})", name_, to_string(error.code), error.what, error.detail));
@@ -525,6 +528,8 @@ Duration Host::turn_delay(std::size_t worker) {
   if (stalled_until_ > world_.now()) delay += stalled_until_ - world_.now();
   const bool waits = worker == snapshot_worker && snapshots_stalled_until_ > world_.now();
   if (waits) delay += snapshots_stalled_until_ - world_.now();
+  if (to_duration(delay) >= actor::ChildOptions{}.stop_deadline)
+    worker_hung_until_ = std::max(worker_hung_until_, world_.now() + delay);
   return to_duration(delay);
 }
 

@@ -200,7 +200,8 @@ class Host final : private Fatal, private LogSink {
   replica::ReplicaView view_;
   bool actor_killed_ = false;  // in this life
   Time stood_still_until_ = 0;
-  bool ending_ = false;  // the process is over, its end is an event of this instant
+  Time worker_hung_until_ = 0;  // in one disk delay that exceeds the stop deadline
+  bool ending_ = false;         // the process is over, its end is an event of this instant
   bool retired_ = false;
   bool healed_ = false;
   Dark dark_ = Dark::no;  // without power: nothing goes to it or comes from it

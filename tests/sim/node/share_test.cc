@@ -36,6 +36,7 @@ TEST(NodeSimulator, SeedsThatFoundSomethingAreClean) {
            120'013'158UL,  // a removed node's word on the members shut a voter out
            1'023UL,        // a watch met damage while it read a previous value
            274UL,          // the end of a handshake arrived after its sender's disk was replaced
+           493'269'537UL,  // a hung disk outlasted the stop deadline after a repair
        }) {
     const Report report = run_seed(seed, {});
     EXPECT_FALSE(report.violation) << report.violation->check << ": " << report.violation->text;
