@@ -66,13 +66,18 @@ Result World::run() {
 }
 
 void World::arrive() {
+  // Changing it is a write, but no step of a plan. The status follows one pass later.
+  const auto workload_class = [this] {
+    return kube_.workload() ? kube_.workload()->storage_class : std::string();
+  };
   bool done = false;
   const int passes_max = enlarges_ ? exchanges_passes_max : calm_passes_max;
   for (int i = 0; i < passes_max && raft_.violation().empty(); ++i) {
+    const std::string class_before = workload_class();
     pass(Weather::calm);
     heed();
     choose_survivor();
-    done = converged() && !acted_;
+    done = converged() && !acted_ && workload_class() == class_before;
     if (done) break;
     tick(acted_ ? 1 : static_cast<std::int64_t>(dice_.between(1, 5)));
   }

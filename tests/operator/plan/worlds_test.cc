@@ -48,10 +48,10 @@ TEST(Worlds, TakeEveryKindOfStepAndDrawEveryField) {
     EXPECT_TRUE(sum.fields.contains(each.path)) << each.path;
 }
 
-// Campaigns found these: a Node that answers again in the second in which its member goes, and a
-// learner that knows a configuration from before its time.
+// Campaigns found these: a Node that answers again in the second in which its member goes, a
+// learner that knows a configuration from before its time, and a class change during hibernation.
 TEST(Worlds, ThatOnceFailedAreClean) {
-  for (const std::uint64_t seed : {36'026U, 493'805U}) {
+  for (const std::uint64_t seed : {36'026U, 493'805U, 493'269'464U}) {
     EXPECT_EQ(World(seed).run().violation, "") << "operator-worlds --seed " << seed;
   }
 }
