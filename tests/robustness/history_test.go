@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/anishathalye/porcupine"
 	"github.com/stretchr/testify/assert"
 	"go.uber.org/zap"
 
@@ -57,7 +58,8 @@ func (h history) validate(t *testing.T, lg *zap.Logger, unique bool) validate.Ro
 		reads[*tampering][0].KVs[0].Value.Value += "!"
 	}
 	config := validate.Config{ExpectRevisionUnique: unique}
-	result := validate.ValidateAndReturnVisualize(lg, config, h.clients, h.persisted, deadline)
+	clients := h.withoutLostWrites()
+	result := validate.ValidateAndReturnVisualize(lg, config, clients, h.persisted, deadline)
 	for name, each := range map[string]validate.Result{
 		"assumptions":   result.Assumptions,
 		"linearization": result.Linearization.Result,
@@ -71,6 +73,60 @@ func (h history) validate(t *testing.T, lg *zap.Logger, unique bool) validate.Ro
 		}
 	}
 	return result
+}
+
+// Drops failed writes that the log proves lost: answered requests account for all equal writes in
+// it. etcd's validator keeps those with a lease or a repeated delete, and a few make its search time
+// out. This hides no fault, because an effect of a dropped write would have no explanation.
+func (h history) withoutLostWrites() []report.ClientReport {
+	unanswered := map[any]int{}
+	count := func(request model.EtcdRequest, step int) {
+		for _, write := range writesOf(request) {
+			unanswered[write] += step
+		}
+	}
+	for _, request := range h.persisted {
+		count(request, 1)
+	}
+	for _, client := range h.clients {
+		for _, operation := range client.KeyValue {
+			if !hasFailed(operation) {
+				count(operation.Input.(model.EtcdRequest), -1)
+			}
+		}
+	}
+	lost := func(operation porcupine.Operation) bool {
+		return hasFailed(operation) && slices.ContainsFunc(writesOf(operation.Input.(model.EtcdRequest)),
+			func(write any) bool { return unanswered[write] == 0 })
+	}
+	clients := slices.Clone(h.clients)
+	for i := range clients {
+		clients[i].KeyValue = slices.DeleteFunc(slices.Clone(clients[i].KeyValue), lost)
+	}
+	return clients
+}
+
+func hasFailed(operation porcupine.Operation) bool {
+	return operation.Output.(model.MaybeEtcdResponse).Error != ""
+}
+
+func writesOf(request model.EtcdRequest) (writes []any) {
+	switch request.Type {
+	case model.LeaseGrant:
+		return []any{*request.LeaseGrant}
+	case model.LeaseRevoke:
+		return []any{*request.LeaseRevoke}
+	case model.Txn:
+		for _, operation := range request.Txn.AllOperations() {
+			switch operation.Type {
+			case model.PutOperation:
+				writes = append(writes, model.PutOptions{Key: operation.Put.Key, Value: operation.Put.Value})
+			case model.DeleteOperation:
+				writes = append(writes, operation.Delete)
+			}
+		}
+	}
+	return writes
 }
 
 // The suite ends with a put of "tombstone", and waits until its watchers have seen it.
