@@ -76,7 +76,7 @@ void Host::start() {
   replicas_started_ = 0;
   actor_killed_ = false;
   stood_still_until_ = 0;
-  worker_hung_until_ = 0;
+  hangs_.clear();
   ending_ = false;
   view_ = {};
   world_.trace(number_, fmt::format("starts, life {}", boots_));
@@ -162,6 +162,7 @@ void Host::spawn() {
   options.on_failure = [](const actor::FailureNote&) {};  // injected faults cause many
   options.on_give_up = [this](const Error& error) {
     world_.coverage().hit(Site::ended_by_supervision);
+    if (disk_hangs_beyond_stop_deadline()) actor_killed_ = true;
     end_itself(error);
   };
   p.system = std::make_unique<actor::SimSystem>(
@@ -263,6 +264,14 @@ bool Host::stood_still_lately() const {
   return stood_still_until_ != 0 && to_duration(world_.now()) < deadline;
 }
 
+// Supervision kills a child that waits for the disk beyond its stop deadline.
+bool Host::disk_hangs_beyond_stop_deadline() const {
+  return std::ranges::any_of(hangs_, [now = world_.now()](const auto& hang) {
+    return now < hang.second &&
+           to_duration(now - hang.first) >= actor::ChildOptions{}.stop_deadline;
+  });
+}
+
 // What the log met while there was no room is told to others when its turn ends, and with a slow
 // disk that takes seconds.
 bool Host::was_full_lately() const {
@@ -274,8 +283,6 @@ void Host::end_itself(const Error& error) {
   if (std::exchange(ending_, true)) return;
   // A new node that cannot keep its identity.
   const bool full = error.code == Code::no_space && was_full_lately();
-  // The replica restarts, and a child that waits for the disk misses its stop deadline.
-  const bool hung = error.code == Code::unavailable && world_.now() < worker_hung_until_;
   if (full) {
     world_.coverage().hit(Site::ended_by_full_disk);
   } else if (io_fault_struck()) {
@@ -284,7 +291,7 @@ void Host::end_itself(const Error& error) {
     world_.coverage().hit(Site::ended_without_sound_member);
   } else if (end_lost_) {
     world_.coverage().hit(Site::end_of_log_lost);
-  } else if (!disk_->files.crashed() && !actor_killed_ && !stood_still_lately() && !hung) {
+  } else if (!disk_->files.crashed() && !actor_killed_ && !stood_still_lately()) {
     world_.violate(
         "a node ends by itself only for a fault",
         fmt::format("{}: {}: {} ({})", name_, to_string(error.code), error.what, error.detail));
@@ -529,7 +536,7 @@ Duration Host::turn_delay(std::size_t worker) {
   const bool waits = worker == snapshot_worker && snapshots_stalled_until_ > world_.now();
   if (waits) delay += snapshots_stalled_until_ - world_.now();
   if (to_duration(delay) >= actor::ChildOptions{}.stop_deadline)
-    worker_hung_until_ = std::max(worker_hung_until_, world_.now() + delay);
+    hangs_.emplace_back(world_.now(), world_.now() + delay);
   return to_duration(delay);
 }
 

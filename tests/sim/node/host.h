@@ -7,6 +7,8 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "node/actors/links/node_server.h"
 #include "node/actors/runtime/sim_system.h"
@@ -175,6 +177,7 @@ class Host final : private Fatal, private LogSink {
   void await_stop(Time down, Time deadline);
   void flush_sometimes();
   [[nodiscard]] bool stood_still_lately() const;
+  [[nodiscard]] bool disk_hangs_beyond_stop_deadline() const;
   [[nodiscard]] bool was_full_lately() const;
   [[nodiscard]] bool io_fault_struck() const;
 
@@ -200,8 +203,8 @@ class Host final : private Fatal, private LogSink {
   replica::ReplicaView view_;
   bool actor_killed_ = false;  // in this life
   Time stood_still_until_ = 0;
-  Time worker_hung_until_ = 0;  // in one disk delay that exceeds the stop deadline
-  bool ending_ = false;         // the process is over, its end is an event of this instant
+  std::vector<std::pair<Time, Time>> hangs_;  // start and end of long disk delays in this life
+  bool ending_ = false;  // the process is over, its end is an event of this instant
   bool retired_ = false;
   bool healed_ = false;
   Dark dark_ = Dark::no;  // without power: nothing goes to it or comes from it
