@@ -2,7 +2,7 @@
 #   aspen_module(NAME [ROOMS folder...] [DEPS target...] [SYSTEM_DEPS target...] [MUTANTS]
 #                [WAITS | COMPACT])
 #       the static library aspen_NAME from the *.cc files of the current folder and of its ROOMS;
-#       MUTANTS: those that know mistakes (mutants.h) are compiled apart from the rest and named in
+#       MUTANTS: those with mutants.h or failpoint.h are compiled apart from the rest and named in
 #       its property ASPEN_MUTANTS, as a program has others in their place (tests/sim/node);
 #       WAITS: its programs wait for a network most of their time, so it is made small, not fast,
 #       which takes a fifth less to compile; COMPACT: likewise, but it stays optimised under the
@@ -129,7 +129,7 @@ function(aspen_module name)
   endif()
   if(ARG_MUTANTS)
     foreach(source ${sources})
-      file(STRINGS ${source} mutants REGEX "^#include .*mutants\\.h" LIMIT_COUNT 1)
+      file(STRINGS ${source} mutants REGEX "^#include .*(mutants|failpoint)\\.h" LIMIT_COUNT 1)
       if(mutants)
         set_source_files_properties(${source} PROPERTIES UNITY_GROUP mutants)
         set_property(TARGET aspen_${name} APPEND PROPERTY ASPEN_MUTANTS ${source})

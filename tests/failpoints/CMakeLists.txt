@@ -1,5 +1,5 @@
 # The objects with failpoints come before the libraries without. They replace whole unity builds:
-# all of the log, and the replica's sources that are compiled apart for their mutants.
+# all of the log, and the replica's sources that are compiled apart (MUTANTS in aspen_module).
 get_target_property(wal_sources aspen_wal SOURCES)
 get_target_property(replica_sources aspen_replica ASPEN_MUTANTS)
 get_target_property(libraries aspen-etcd LINK_LIBRARIES)
