@@ -2,6 +2,7 @@
 # aspen-operator, and libaspen-actor-dev. Of what is not built there is no package.
 
 set(CPACK_GENERATOR DEB)
+set(CPACK_VERBATIM_VARIABLES ON)
 set(CPACK_PACKAGE_NAME aspen)
 set(CPACK_PACKAGE_CONTACT Aspen)
 if(NOT "$ENV{ASPEN_MAINTAINER}" STREQUAL "")
