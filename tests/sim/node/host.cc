@@ -162,7 +162,7 @@ void Host::spawn() {
   options.on_failure = [](const actor::FailureNote&) {};  // injected faults cause many
   options.on_give_up = [this](const Error& error) {
     world_.coverage().hit(Site::ended_by_supervision);
-    if (disk_hangs_beyond_stop_deadline()) actor_killed_ = true;
+    if (error.code == Code::unavailable && disk_hangs_beyond_stop_deadline()) actor_killed_ = true;
     end_itself(error);
   };
   p.system = std::make_unique<actor::SimSystem>(
