@@ -18,13 +18,14 @@ void QuorumSpace::report(NodeId self, const wire::SpaceReport& own) {
   const Config& config = consensus_.core->config();
   self_ = self;
   own_level_ = own.level;
-  state_peak_bytes_ = std::max(state_peak_bytes_, own.state_bytes);
+  memory_.state_peak_bytes = std::max(memory_.state_peak_bytes, own.state_bytes);
   const std::optional<wire::SpaceReport> before = report_of(self);
   const bool news = !before || before->level != own.level || before->stored != own.stored ||
                     before->durable != own.durable;
-  std::erase_if(reports_, [&](const auto& each) { return config.find(each.first) == nullptr; });
+  std::erase_if(memory_.reports,
+                [&](const auto& each) { return config.find(each.first) == nullptr; });
   std::erase_if(linked_, [&](NodeId each) { return config.find(each) == nullptr; });
-  reports_[self] = {own, now};
+  memory_.reports[self] = {own, now};
   if ((news || now >= next_report_at_) && !mutant_active(Mutant::space_not_reported)) {
     next_report_at_ = now + report_interval;
     const Bytes payload = wire::encode(own);
@@ -42,12 +43,12 @@ void QuorumSpace::report(NodeId self, const wire::SpaceReport& own) {
 
 void QuorumSpace::reported(NodeId member, const wire::SpaceReport& report) {
   if (consensus_.core->config().find(member) == nullptr) return;
-  reports_[member] = {report, consensus_.now()};
+  memory_.reports[member] = {report, consensus_.now()};
   judge();
 }
 
 void QuorumSpace::linked(NodeId member) {
-  reports_.erase(member);
+  memory_.reports.erase(member);
   linked_.insert(member);
   next_report_at_ = Instant();
 }
@@ -58,8 +59,8 @@ void QuorumSpace::writing(const raft::LogIo& io) noexcept {
 }
 
 std::optional<wire::SpaceReport> QuorumSpace::report_of(NodeId member) const {
-  const auto found = reports_.find(member);
-  if (found == reports_.end() || consensus_.now() - found->second.at > report_age_max) {
+  const auto found = memory_.reports.find(member);
+  if (found == memory_.reports.end() || consensus_.now() - found->second.at > report_age_max) {
     return std::nullopt;
   }
   return found->second.report;
@@ -100,7 +101,7 @@ void QuorumSpace::judge() {
   // Only the leader knows which members answer. The others go by the age of the reports.
   const std::vector<raft::PeerMetrics> peers = consensus_.core->metrics().peers;
   const auto is_silent = [&](NodeId voter) {
-    if (peers.empty()) return reports_.contains(voter) && !report_of(voter);
+    if (peers.empty()) return memory_.reports.contains(voter) && !report_of(voter);
     return std::ranges::any_of(
         peers, [voter](const auto& peer) { return peer.peer.id == voter && !peer.active; });
   };
@@ -119,8 +120,9 @@ void QuorumSpace::judge() {
     return report ? limit_of(*report) : UINT64_MAX;
   };
   // A new leader takes every member for active. A full voter must not stand in for a dead one.
-  const bool any_full = std::ranges::any_of(
-      reports_, [](const auto& each) { return each.second.report.level != SpaceLevel::available; });
+  const bool any_full = std::ranges::any_of(memory_.reports, [](const auto& each) {
+    return each.second.report.level != SpaceLevel::available;
+  });
   const auto counted = [&](NodeId voter) {
     const bool unproven = any_full && std::ranges::any_of(peers, [voter](const auto& peer) {
                             return peer.peer.id == voter && peer.match == Index();
@@ -153,15 +155,15 @@ Index QuorumSpace::secured_through() const {
   for (const Member& member : config.members) {
     const NodeId id = member.peer.id;
     if (!quorum.contains(id)) continue;
-    const auto found = reports_.find(id);
-    if (found == reports_.end()) {
+    const auto found = memory_.reports.find(id);
+    if (found == memory_.reports.end()) {
       if (!linked_.contains(id)) applied_by_tight = Index();
       continue;
     }
     // An old report counts: a member that is down comes back with the space that it had.
     const wire::SpaceReport& last = found->second.report;
     const bool tight = last.level != SpaceLevel::available ||
-                       (!report_of(id) && last.writable_bytes / 2 < state_peak_bytes_);
+                       (!report_of(id) && last.writable_bytes / 2 < memory_.state_peak_bytes);
     if (tight && id != self_) applied_by_tight = std::min(applied_by_tight, last.applied);
     if (report_of(id) && last.level != SpaceLevel::stalled && last.applied != Index()) {
       flushed = std::min(flushed, last.durable);

@@ -33,7 +33,18 @@ class QuorumSpace {
     refuse,  // too many voters are full
   };
 
-  explicit QuorumSpace(Consensus& consensus) : consensus_(consensus) {}
+  struct Received {
+    wire::SpaceReport report;
+    Instant at;
+  };
+  // Outlives a restart of the replica, which a full disk can cause: without the reports, a full
+  // member refuses puts that a quorum can store.
+  struct Memory {
+    std::map<NodeId, Received> reports;  // this member's too
+    std::uint64_t state_peak_bytes = 0;
+  };
+
+  QuorumSpace(Consensus& consensus, Memory& memory) : consensus_(consensus), memory_(memory) {}
 
   // ---- inputs. Precondition of all: there is a core.
   // Sends this member's report to the others if that is due, and judges all reports again.
@@ -76,10 +87,6 @@ class QuorumSpace {
   [[nodiscard]] std::optional<wire::SpaceReport> report_of(NodeId member) const;
 
  private:
-  struct Received {
-    wire::SpaceReport report;
-    Instant at;
-  };
   // The value of written_bytes_ when the log ended at `last`.
   struct Position {
     Index last;
@@ -94,9 +101,8 @@ class QuorumSpace {
 
   Consensus& consensus_;
   NodeId self_;
-  std::map<NodeId, Received> reports_;  // this member's too
-  std::set<NodeId> linked_;             // at some time since the replica started
-  std::uint64_t state_peak_bytes_ = 0;
+  Memory& memory_;
+  std::set<NodeId> linked_;  // at some time since the replica started
   Instant next_report_at_;
   std::deque<Position> positions_;
   std::uint64_t written_bytes_ = 0;  // to the log, since the replica started

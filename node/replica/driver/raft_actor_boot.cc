@@ -57,7 +57,7 @@ RaftActor::RaftActor(const ReplicaPorts& ports, const ReplicaOptions& options)
       gauges_(std::make_unique<Gauges>(ports.telemetry)),
       consensus_{ports.clock},
       disk_(ports.disk),
-      space_(consensus_),
+      space_(consensus_, ports_.memory->space),
       feed_(options.apply_backlog_bytes_max),
       quota_(options.quota_bytes),
       auto_compaction_(options.history),

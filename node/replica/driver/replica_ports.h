@@ -24,6 +24,7 @@
 #include "node/port/state_store.h"
 #include "node/port/telemetry.h"
 #include "node/replica/disk/disk_budget.h"
+#include "node/replica/disk/quorum_space.h"
 #include "node/replica/members/peer_formats.h"
 #include "node/replica/peers.h"
 #include "node/replica/state/auto_compaction.h"
@@ -38,6 +39,7 @@ struct ReplicaMemory {
   bool draining = false;  // it leads no more, if it can help it, and goes on serving its clients
   Freshness::Memory freshness;
   PeerFormats peer_formats;
+  QuorumSpace::Memory space;
   std::optional<Instant> repaired_at;  // see Repair
 };
 

@@ -26,7 +26,8 @@ class QuorumSpaceTest : public testing::Test {
   }
 
   Pieces pieces;
-  QuorumSpace space{pieces.consensus};
+  QuorumSpace::Memory space_memory;
+  QuorumSpace space{pieces.consensus, space_memory};
 };
 
 TEST_F(QuorumSpaceTest, RefusesPutsOnlyWithoutAQuorumThatHasSpace) {
@@ -61,6 +62,27 @@ TEST_F(QuorumSpaceTest, AMemberThatDoesNotReportNeitherBlocksNorTakesOver) {
   EXPECT_FALSE(space.leader_should_change());
   says(3, Level::available);
   EXPECT_TRUE(space.leader_should_change());
+}
+
+TEST_F(QuorumSpaceTest, KeepsRecentReportsAcrossARestartOfTheReplica) {
+  says(2, Level::available);
+  says(3, Level::available);
+  QuorumSpace restarted{pieces.consensus, space_memory};
+  restarted.report(NodeId(1), {Level::full, 0, Index(), Index(), 0});
+  EXPECT_TRUE(restarted.quorum_has_space());
+  pieces.clock.advance(std::chrono::seconds(3));
+  restarted.judge();
+  EXPECT_FALSE(restarted.quorum_has_space()) << "the reports are too old";
+}
+
+TEST_F(QuorumSpaceTest, ComparesAnOldReportWithThePeakBeforeARestartOfTheReplica) {
+  says(3, Level::available, 300);
+  space.report(NodeId(1), {Level::available, 1000, Index(), Index(40), 500});
+  pieces.clock.advance(std::chrono::seconds(3));
+  says(2, Level::available);
+  QuorumSpace restarted{pieces.consensus, space_memory};
+  restarted.report(NodeId(1), {Level::available, 1000, Index(), Index(90), 20});
+  EXPECT_EQ(restarted.secured_through(), Index(30));
 }
 
 TEST_F(QuorumSpaceTest, ForgetsTheReportOfAMemberThatMayHaveBeenDowngraded) {

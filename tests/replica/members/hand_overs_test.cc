@@ -14,7 +14,8 @@ struct HandOversTest : testing::Test {
   int published = 0;
   RecordedLog log;
   NullTelemetry telemetry;
-  QuorumSpace space{pieces.consensus};
+  QuorumSpace::Memory space_memory;
+  QuorumSpace space{pieces.consensus, space_memory};
   HandOvers hand_overs{{pieces.consensus, pieces.place, space, draining, [this] { ++published; },
                         log, telemetry.gauge({"lag", "", {}}),
                         telemetry.counter({"slow", "", {}})}};

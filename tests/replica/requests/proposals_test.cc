@@ -39,7 +39,8 @@ class ProposalsTest : public testing::Test {
   Pieces pieces_;
   CommitFeed feed_;
   DiskBudget disk_{{}, std::nullopt, 0};
-  QuorumSpace space_{pieces_.consensus};
+  QuorumSpace::Memory space_memory_;
+  QuorumSpace space_{pieces_.consensus, space_memory_};
   NullLog log_;
   NullTelemetry telemetry_;
   Bytes request_{encoded_put()};
