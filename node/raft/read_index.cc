@@ -74,7 +74,8 @@ void Core::State::grant_reads() {
     return peer->lost_data() ? 0 : peer->read.value;
   }));
   if (mutant_active(Mutant::read_without_quorum)) proven = last_round;
-  while (!rounds.empty() && rounds.front().id <= proven) {
+  // An uncommitted blank entry may be lost, and the log of an idle cluster never reaches its index.
+  while (!rounds.empty() && rounds.front().id <= proven && rounds.front().index <= commit) {
     const ReadRound round = rounds.front();
     for (Progress& peer : peers) {
       if (peer.read >= round.id) peer.quick = round.id;

@@ -120,6 +120,7 @@ void Cluster::perform(Node& node, Effects effects) {
       release(node, std::move(send));
     }
   }
+  highest_commit = std::max(highest_commit, node.metrics().commit.index);
   apply(node, effects.commit);
   for (const Completion& done : effects.completions) node.completions.push_back(done);
   for (const ReadGrant& grant : effects.reads) node.grants.push_back(grant);

@@ -92,6 +92,7 @@ class Cluster {
   Prng dice;
   // What was committed anywhere, by index.
   std::map<std::uint64_t, Entry> committed;
+  Index highest_commit;  // ahead of `committed` while the leader's own disk lags
   std::map<std::uint64_t, NodeId> leader_of_term;
   std::size_t rollbacks = 0;  // reported by any leader
 

@@ -189,6 +189,7 @@ class Run {
     ASSERT_NE(read, reads_.end());
     ASSERT_EQ(read->node, n);
     ASSERT_GE(grant.index, read->floor) << "a stale read";
+    ASSERT_LE(grant.index, cluster_.highest_commit) << "an uncommitted read index";
     ASSERT_FALSE(answers_.contains(grant.request.value));
     answers_.emplace(grant.request.value, Completion{});
   }

@@ -24,9 +24,16 @@ const ReadGrant* grant(const Solo& s, std::uint64_t request) {
   return nullptr;
 }
 
+void acknowledge_log(Solo& s, std::uint64_t n) {
+  s.from(n, AppendReply{Term(s.term()), epoch_of(s, n - 2), true, s.last(), Term()});
+}
+
 TEST(ReadIndex, OneRoundPerFlushIsSentAtOnceAndGrantedAtAQuorum) {
   Solo s(5);
   s.lead({2, 3});
+  s.durable();
+  acknowledge_log(s, 2);
+  acknowledge_log(s, 3);
   s.turn({read(1), read(2), read(3)});
   ASSERT_NE(s.sent<Heartbeat>(2), nullptr);
   const HeartbeatReply two = echo(s, 2);
@@ -39,19 +46,23 @@ TEST(ReadIndex, OneRoundPerFlushIsSentAtOnceAndGrantedAtAQuorum) {
 }
 
 // A new leader may not know what its predecessor committed; its blank entry bounds it.
-TEST(ReadIndex, NeverBelowTheOwnBlankEntry) {
+TEST(ReadIndex, WaitsUntilTheOwnBlankEntryIsCommitted) {
   Solo s(3, {1, 1, 1});
   s.lead({2});
-  s.turn({read(1)});
+  s.durable();
+  s.turn({read(1), Received{peer_id(3), ReadIndex{Term(2), 77}}});
   s.from(2, echo(s, 2));
+  EXPECT_EQ(grant(s, 1), nullptr);
+  EXPECT_EQ(s.sent<ReadIndexReply>(3), nullptr);
+  acknowledge_log(s, 2);
+  EXPECT_NE(s.sent<ReadIndexReply>(3), nullptr);
   ASSERT_NE(grant(s, 1), nullptr);
   EXPECT_EQ(grant(s, 1)->index, Index(4));
 }
 
 // An answer to an earlier round proves nothing about a later read; rounds overlap.
 TEST(ReadIndex, AnEarlierRoundDoesNotAnswerALaterRead) {
-  Solo s(3);
-  s.lead({2});
+  Solo s = settled_leader();
   s.turn({read(1)});
   const HeartbeatReply first = echo(s, 2);
   s.turn({read(2)});
@@ -66,8 +77,7 @@ TEST(ReadIndex, AnEarlierRoundDoesNotAnswerALaterRead) {
 
 // Goal: many reads make few rounds. Method: reads that arrive while a round is in flight.
 TEST(ReadIndex, ReadsThatArriveDuringARoundShareTheNext) {
-  Solo s(3);
-  s.lead({2});
+  Solo s = settled_leader();
   s.turn({read(1)});
   const HeartbeatReply first = echo(s, 2);
   s.turn({read(2)});
@@ -92,8 +102,7 @@ TEST(ReadIndex, ALostRoundIsRepeatedByTheHeartbeat) {
 
 // Goal: a read costs no more turns than its proof needs, and one slow follower delays one round.
 TEST(ReadIndex, OnlyAMajorityIsAskedUntilATickHasPassed) {
-  Solo s(3);
-  s.lead({2});
+  Solo s = settled_leader();
   s.turn({read(1)});
   ASSERT_NE(s.sent<Heartbeat>(2), nullptr);
   EXPECT_EQ(s.sent<Heartbeat>(3), nullptr);
@@ -143,8 +152,7 @@ TEST(ReadIndex, WithoutALeaderAReadIsRefused) {
 }
 
 TEST(ReadIndex, TheLeaderAnswersAFollowerAfterItsRound) {
-  Solo s(3);
-  s.lead({2});
+  Solo s = settled_leader();
   s.from(3, ReadIndex{Term(2), 77});
   EXPECT_EQ(s.sent<ReadIndexReply>(3), nullptr);
   s.from(2, echo(s, 2));

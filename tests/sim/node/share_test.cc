@@ -23,7 +23,7 @@ TEST(NodeSimulator, SeedsWithSmallDisksAreClean) {
 
 // In most, a member that had no space for a snapshot counted as one that could store puts.
 TEST(NodeSimulator, SeedsWithSmallDisksThatFoundSomethingAreClean) {
-  for (const std::uint64_t seed : {154UL, 191UL, 634UL, 727UL, 1289UL}) {
+  for (const std::uint64_t seed : {154UL, 191UL, 634UL, 727UL, 1289UL, 375'891'946UL}) {
     const Report report = run_seed(seed, {Profile::disk});
     EXPECT_FALSE(report.violation) << report.violation->check << ": " << report.violation->text;
   }
@@ -37,6 +37,7 @@ TEST(NodeSimulator, SeedsThatFoundSomethingAreClean) {
            1'023UL,        // a watch met damage while it read a previous value
            274UL,          // the end of a handshake arrived after its sender's disk was replaced
            493'269'537UL,  // a hung disk outlasted the stop deadline after a repair
+           375'892'420UL,  // a follower waited for a read index that was never committed
        }) {
     const Report report = run_seed(seed, {});
     EXPECT_FALSE(report.violation) << report.violation->check << ": " << report.violation->text;
