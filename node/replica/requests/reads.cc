@@ -83,8 +83,10 @@ void Reads::route_waiting() noexcept {
 
 void Reads::ask_how_fresh(Instant now) noexcept {
   ASPEN_ASSERT(consensus_.core.has_value());
-  if (consensus_.core->soft().leader.value == 0 || !freshness_.due(now)) return;
-  consensus_.core->step(raft::Read{request_id(RequestKind::freshness, freshness_.ask(now))});
+  const raft::SoftState soft = consensus_.core->soft();
+  if (soft.leader.value == 0 || !freshness_.due(now, soft.term)) return;
+  const std::uint64_t question = freshness_.ask(now, soft.term);
+  consensus_.core->step(raft::Read{request_id(RequestKind::freshness, question)});
 }
 
 void Reads::complete(std::uint64_t number) noexcept {

@@ -10,19 +10,22 @@ constexpr Duration ask_interval = std::chrono::seconds(1);
 
 void Freshness::start(Index applied) noexcept {
   open_.reset();
+  replaced_.reset();
   as_of_.reset();
   first_answer_.reset();
   if (applied < memory_.applied) memory_ = Memory{};
   memory_.applied = applied;
 }
 
-bool Freshness::due(Instant now) const noexcept {
-  return !open_ && (!as_of_ || now - *as_of_ >= ask_interval);
+bool Freshness::due(Instant now, Term term) const noexcept {
+  if (open_) return open_->committed && open_->term < term;
+  return !as_of_ || now - *as_of_ >= ask_interval;
 }
 
-std::uint64_t Freshness::ask(Instant now) noexcept {
-  ASPEN_ASSERT(due(now));
-  open_ = Question{++asked_, now, std::nullopt};
+std::uint64_t Freshness::ask(Instant now, Term term) noexcept {
+  ASPEN_ASSERT(due(now, term));
+  if (open_ && (!replaced_ || open_->committed <= replaced_->committed)) replaced_ = open_;
+  open_ = Question{++asked_, now, term, std::nullopt};
   return asked_;
 }
 
@@ -46,9 +49,15 @@ void Freshness::applied(Index index) noexcept {
   ASPEN_ASSERT(memory_.applied <= index);
   memory_.applied = index;
   if (first_answer_ && *first_answer_ <= index) memory_.caught_up = true;
-  if (!open_ || !open_->committed || index < *open_->committed) return;
-  as_of_ = open_->asked;
-  open_.reset();
+  finish_if_applied(replaced_);
+  finish_if_applied(open_);
+}
+
+void Freshness::finish_if_applied(std::optional<Question>& question) noexcept {
+  if (!question || !question->committed || memory_.applied < *question->committed) return;
+  as_of_ = question->asked;
+  question.reset();
+  replaced_.reset();  // it is older, and as_of_ must not go back
   memory_.caught_up = true;
 }
 

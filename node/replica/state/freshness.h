@@ -28,10 +28,12 @@ class Freshness {
   // The state as it was found at a start of the actor. If it went back, all begins anew.
   void start(Index applied) noexcept;
 
-  // A question is due: none is open, and what the last one said is a second old.
-  [[nodiscard]] bool due(Instant now) const noexcept;
-  // Gives the number of the question. Precondition: it is due.
-  [[nodiscard]] std::uint64_t ask(Instant now) noexcept;
+  // A question is due if none is open and the last answer is a second old, or if the open one was
+  // granted and is from an earlier term. Leaders of 0.4.0 and older grant an index before it is
+  // committed, and after an election the log of an idle cluster may never reach that index.
+  [[nodiscard]] bool due(Instant now, Term term) const noexcept;
+  // Gives the number of the question, which replaces an open one. Precondition: it is due.
+  [[nodiscard]] std::uint64_t ask(Instant now, Term term) noexcept;
   // Ends of questions; those of former ones change nothing.
   void refused(std::uint64_t question) noexcept;
   void granted(std::uint64_t question, Index committed) noexcept;
@@ -52,12 +54,18 @@ class Freshness {
   struct Question {
     std::uint64_t number = 0;
     Instant asked;
+    Term term;
     std::optional<Index> committed;
   };
+
+  void finish_if_applied(std::optional<Question>& question) noexcept;
 
   Memory& memory_;
   std::uint64_t asked_ = 0;
   std::optional<Question> open_;
+  // The replaced question with the lowest index. Applying that index still counts, or frequent
+  // elections would starve a slow member.
+  std::optional<Question> replaced_;
   std::optional<Instant> as_of_;
   std::optional<Index> first_answer_;  // the lowest index given to answers_at()
 };

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
+#include <variant>
+
 #include "node/replica/errors.h"
 #include "tests/replica/pieces.h"
 
@@ -64,6 +67,32 @@ TEST_F(ReadsTest, ItEndsAtItsDeadline) {
   EXPECT_TRUE(answer.waits());
   reads_.expire(pieces_.in(seconds(1)));
   EXPECT_EQ(answer.error(), error_no_leader.what);
+}
+
+// Leaders of 0.4.0 and older grant the index of their blank entry before it is committed.
+TEST(Reads, AFollowerAsksTheNextLeaderIfAGrantedIndexIsLost) {
+  Pieces pieces;
+  Freshness::Memory memory;
+  NullTelemetry telemetry;
+  Reads reads(pieces.consensus, pieces.place, memory, telemetry.counter({"slow", "", {}}));
+  reads.freshness().start(Index(1));
+  const auto leader_grants = [&](std::uint64_t leader, Term term, Index index) {
+    pieces.follow(leader, term.value);
+    reads.ask_how_fresh(pieces.clock.now());
+    for (const raft::Send& send : pieces.turn().sends) {
+      const auto* request = std::get_if<raft::ReadIndex>(&std::get<raft::Message>(send.what));
+      if (request == nullptr) continue;
+      const raft::ReadIndexReply reply{term, request->context, true, index};
+      EXPECT_TRUE(reads.take_granted(pieces.from(leader, reply).reads).reads.empty());
+    }
+  };
+  leader_grants(2, Term(2), Index(5));
+  EXPECT_EQ(reads.freshness().awaited(), Index(5));
+  leader_grants(3, Term(3), Index(2));
+  EXPECT_TRUE(reads.distrusted().has_value());
+  reads.freshness().applied(Index(2));
+  EXPECT_FALSE(reads.distrusted().has_value());
+  EXPECT_EQ(reads.freshness().as_of(), pieces.clock.now());
 }
 
 }  // namespace
