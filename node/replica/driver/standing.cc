@@ -27,10 +27,11 @@ std::string lag_of(const StandingFacts& facts) {
   const bool old = replica.age.has_value() && *replica.age > ready_age_max;
   if (replica.age.has_value() && !old && entries <= ready_lag_entries_max) return {};
   if (facts.snapshot) return progress_text(*facts.snapshot);
-  std::string text = "the state has not caught up with the cluster";
+  std::string text = "the leader has not confirmed its commit index";
   if (entries > 0) {
-    text += ": " + std::to_string(replica.applied.value) + " of " +
-            std::to_string(replica.committed.value) + " entries are applied";
+    text =
+        "the state has not caught up with the cluster: " + std::to_string(replica.applied.value) +
+        " of " + std::to_string(replica.committed.value) + " entries are applied";
   } else if (old) {
     text += " for " + std::to_string(*replica.age / std::chrono::seconds(1)) + " s";
   }

@@ -24,7 +24,7 @@ TEST(Standing, AFollowerWithAFreshStateIsReady) {
 TEST(Standing, AMemberWithoutItsDataIsNotReadyAndSaysWhatItLacks) {
   StandingFacts facts = follower();
   facts.replica->age.reset();
-  EXPECT_EQ(standing_of(facts).reason, "the state has not caught up with the cluster");
+  EXPECT_EQ(standing_of(facts).reason, "the leader has not confirmed its commit index");
   facts.replica->committed = Index(4000);
   EXPECT_EQ(standing_of(facts).reason,
             "the state has not caught up with the cluster: 100 of 4000 entries are applied");
@@ -54,7 +54,7 @@ TEST(Standing, AMemberThatReceivesASnapshotShowsItsProgress) {
 TEST(Standing, AStateThatIsOldOrFarBehindIsNotReady) {
   StandingFacts facts = follower();
   facts.replica->age = seconds(11);
-  EXPECT_EQ(standing_of(facts).reason, "the state has not caught up with the cluster for 11 s");
+  EXPECT_EQ(standing_of(facts).reason, "the leader has not confirmed its commit index for 11 s");
   facts.replica->age = seconds(1);
   facts.replica->committed = Index(5'101);
   EXPECT_FALSE(standing_of(facts).ready);
