@@ -269,6 +269,14 @@ std::size_t listed_timeline(const Timelines& timelines, const StoredBackup& back
   return early ? 0 : at.timeline;
 }
 
+// A prefix move or restore skips revisions, which another primary may have issued after a failover.
+std::string skipped_warning(const data_directory::Restored& restored, const RestorePoint& point) {
+  if (restored.source_revision >= point.revision) return "";
+  return "these backups have no write at revision " + std::to_string(point.revision) +
+         ", so this restore ends at revision " + std::to_string(restored.source_revision) +
+         ": if another cluster issued that revision after a failover, restore from its backups";
+}
+
 std::string gap_warning(const data_directory::Restored& restored, const RestorePoint& point) {
   if (restored.lacks_fences) {
     return "change logs from before 0.5.0 may have missed changes of leases and users, and a "
@@ -403,7 +411,8 @@ Outcome<RestoredBackup> restore_backup_by(const Restorer& restore, const std::st
           point.until && !stored.changes.empty() && backup_time(each->name) == *point.until;
       const std::string late =
           same_second ? "this backup began in the target's second, and may have later changes" : "";
-      for (const std::string& more : {late, planner.warning(), gap_warning(restored->state, point)})
+      for (const std::string& more : {late, skipped_warning(restored->state, point),
+                                      planner.warning(), gap_warning(restored->state, point)})
         warning += (warning.empty() || more.empty() ? "" : "; ") + more;
       return RestoredBackup{*restored, request.file, std::move(damaged), warning};
     }

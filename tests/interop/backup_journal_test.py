@@ -106,6 +106,22 @@ def so_it_has_in_a_gap_of_the_journal():
     a_point_during_a_move_has_a_closed_prefix(restarts=True)
 
 
+def a_revision_that_a_move_skipped_warns():
+    with Cluster.formed(1) as one, Cluster.formed(1) as two:
+        fill(User(one.client[0]), "/a/", 1)
+        with archiving(two) as place:
+            before = mark(User(two.client[0])) + 1
+            ask(one.endpoints(), "prefix", "move", "/a/", "--to", two.endpoints())
+            after = mark(User(two.client[0]))
+        warning = f"no write at revision {before + 1}, so this restore ends at revision {before}"
+        for revision in (before, before + 1, after):
+            with restored(place, revision) as copy:
+                if revision == before + 1:
+                    assert warning in copy.warning, copy.warning
+                else:
+                    expect(copy.warning, "", revision)
+
+
 def a_login_that_only_reads_archives_leases_but_no_users():
     with Cluster.formed(1) as one:
         root = enable_auth(one)
@@ -293,7 +309,7 @@ def main():
                an_archived_demotion_completes_a_timeline,
                the_backups_of_a_standby_know_their_timelines,
                short_lived_leases_and_roles_are_restored, a_point_during_a_move_has_a_closed_prefix,
-               so_it_has_in_a_gap_of_the_journal,
+               so_it_has_in_a_gap_of_the_journal, a_revision_that_a_move_skipped_warns,
                a_quiet_change_outlives_restarts_retention_and_damage,
                a_login_that_only_reads_archives_leases_but_no_users))
 

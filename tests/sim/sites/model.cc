@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -71,6 +72,11 @@ const Version& Model::version_at(const Timelines& timelines, kv::Revision revisi
 const Version* Model::version_of(kv::Revision revision) {
   const auto found = versions(0).find(revision);
   return found != versions(0).end() ? &found->second : jumps_[revision];
+}
+
+bool Model::skips(const Version& from, kv::Revision revision) const {
+  return std::any_of(jumps_.upper_bound(revision), jumps_.end(),
+                     [&from](const auto& jump) { return jump.second == &from; });
 }
 
 void Model::observe(std::size_t site, ClusterId cluster, const StateView& view) {

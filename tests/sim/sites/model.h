@@ -67,6 +67,8 @@ class Model {
   [[nodiscard]] const Version& version_at(const Timelines& timelines, kv::Revision revision) const;
   // The keys at a revision that a primary of the first site's history had; null if none had it.
   [[nodiscard]] const Version* version_of(kv::Revision revision);
+  // Whether a primary jumped from the version to above the revision.
+  [[nodiscard]] bool skips(const Version& from, kv::Revision revision) const;
   // Of all timelines that began where the site's did.
   [[nodiscard]] const std::map<kv::Revision, Version>& versions(std::size_t site) {
     return families_[of(site).source.timelines.front().cluster];

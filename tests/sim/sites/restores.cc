@@ -74,7 +74,12 @@ const Version* check_restore(World& world, const backup::RestorePoint& point) {
   if (!restored) return nullptr;
   const data_directory::Restored& state = restored->snapshot.state;
   const Version* version = world.model.version_of(state.source_revision);
-  if (version == nullptr || (point.revision > 0 && point.revision != state.source_revision)) {
+  // The archiving cluster may have skipped a revision that another primary issued.
+  const bool skipped = version != nullptr && state.source_revision < point.revision &&
+                       world.model.skips(*version, point.revision) &&
+                       restored->warning.find("no write at revision") != std::string::npos;
+  const bool exact = point.revision == 0 || point.revision == state.source_revision;
+  if (version == nullptr || !(exact || skipped)) {
     world.violate(equals_model, "it ends at another revision");
     return nullptr;
   }
@@ -83,6 +88,7 @@ const Version* check_restore(World& world, const backup::RestorePoint& point) {
   const auto store = data_directory::open_state(request.data_directory).value();
   world.model.check_keys(equals_model, *store, *version);
   world.count(state.in_journal_gap ? Event::restore_in_journal_gap : Event::restore);
+  if (skipped) return version;
 
   const std::string name = restored->file.substr(where.size() + 1);
   // Warnings about leases and users come last, and excuse no missing key.
