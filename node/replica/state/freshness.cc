@@ -13,7 +13,7 @@ void Freshness::start(Index applied) noexcept {
   replaced_.reset();
   as_of_.reset();
   first_answer_.reset();
-  if (applied < memory_.applied) memory_ = Memory{};
+  if (applied < memory_.applied || applied < memory_.answered_max) memory_ = Memory{};
   memory_.applied = applied;
 }
 

@@ -20,13 +20,17 @@ class Freshness {
   // What a restart of the actor must not forget: the state lives on in the process.
   struct Memory {
     bool caught_up = false;
-    Index applied;  // the highest ever
+    Index applied;       // the highest ever
+    Index answered_max;  // see replacing_state()
   };
   // `memory` outlives it.
   explicit Freshness(Memory& memory) noexcept : memory_(memory) {}
 
   // The state as it was found at a start of the actor. If it went back, all begins anew.
   void start(Index applied) noexcept;
+  // A repair is about to install a snapshot. The damaged state reports no progress, but it may have
+  // answered writes up to `committed`: a start below that index has gone back.
+  void replacing_state(Index committed) noexcept { memory_.answered_max = committed; }
 
   // A question is due if none is open and the last answer is a second old, or if the open one was
   // granted and is from an earlier term. Leaders of 0.4.0 and older grant an index before it is
@@ -47,7 +51,7 @@ class Freshness {
   [[nodiscard]] bool caught_up() const noexcept { return memory_.caught_up; }
   // All that was committed then is in the state; absent: not known since the actor started.
   [[nodiscard]] std::optional<Instant> as_of() const noexcept { return as_of_; }
-  // What the leader named and is not applied yet; 0: nothing.
+  // The index granted for the open question, if it is not applied yet; 0: none.
   [[nodiscard]] Index awaited() const noexcept;
 
  private:

@@ -97,5 +97,16 @@ TEST_F(FreshnessTest, AStateThatDidNotGoBackGoesOnAnswering) {
   EXPECT_FALSE(next.caught_up());
 }
 
+TEST_F(FreshnessTest, ARepairedStateMustCatchUpIfTheDamagedOneMayHaveBeenAhead) {
+  state.granted(state.ask(now, term), Index(5));
+  state.replacing_state(Index(7));
+  state.start(Index(7));
+  EXPECT_TRUE(state.caught_up());
+  state.replacing_state(Index(9));
+  EXPECT_TRUE(state.caught_up()) << "the damaged member still answers status requests";
+  state.start(Index(8));
+  EXPECT_FALSE(state.caught_up());
+}
+
 }  // namespace
 }  // namespace aspen::replica

@@ -38,6 +38,7 @@ TEST(NodeSimulator, SeedsThatFoundSomethingAreClean) {
            274UL,          // the end of a handshake arrived after its sender's disk was replaced
            493'269'537UL,  // a hung disk outlasted the stop deadline after a repair
            375'892'420UL,  // a follower waited for a read index that was never committed
+           38'049'866UL,   // a repair's snapshot was older than a write that the member answered
        }) {
     const Report report = run_seed(seed, {});
     EXPECT_FALSE(report.violation) << report.violation->check << ": " << report.violation->text;
