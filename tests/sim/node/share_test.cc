@@ -39,6 +39,7 @@ TEST(NodeSimulator, SeedsThatFoundSomethingAreClean) {
            493'269'537UL,  // a hung disk outlasted the stop deadline after a repair
            375'892'420UL,  // a follower waited for a read index that was never committed
            38'049'866UL,   // a repair's snapshot was older than a write that the member answered
+           38'050'895UL,   // a snapshot came from a sender whose earlier transfer had failed
        }) {
     const Report report = run_seed(seed, {});
     EXPECT_FALSE(report.violation) << report.violation->check << ": " << report.violation->text;

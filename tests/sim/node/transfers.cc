@@ -41,7 +41,9 @@ void Transfers::said(std::size_t from, NodeId to, const snapshot::Message& messa
   if (const auto* offer = std::get_if<snapshot::Offer>(&message)) {
     if (ways_[*other].from == from) ways_[*other].digest = offer->digest;
   } else if (const auto* want = std::get_if<snapshot::Want>(&message)) {
-    if (ways_[from].from == *other && want->part == snapshot::Part::content) asked(from, *want);
+    if (want->part != snapshot::Part::content) return;
+    requested_content_[from] = true;  // also from a sender that retries, which logs no new transfer
+    if (ways_[from].from == *other) asked(from, *want);
   } else if (const auto* piece = std::get_if<snapshot::Piece>(&message)) {
     Way& way = ways_[*other];
     if (way.from != from || piece->part != snapshot::Part::content) return;
@@ -76,7 +78,7 @@ void Transfers::asked(std::size_t at, const snapshot::Want& want) {
 }
 
 void Transfers::received(std::size_t at, std::uint64_t bytes, std::uint64_t missing) {
-  if (missing < bytes && !asked_[at]) {
+  if (missing < bytes && !requested_content_[at]) {
     return world_.violate("a receiver goes on with what it has", "nothing has arrived before");
   }
   Way& way = ways_[at];

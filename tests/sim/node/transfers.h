@@ -86,6 +86,7 @@ class Transfers {
   std::array<std::optional<Fault>, nodes_max> at_install_{};  // a crash a little later
   std::array<Way, nodes_max> ways_{};                         // by receiver
   std::array<std::optional<Asked>, nodes_max> asked_{};
+  std::array<bool, nodes_max> requested_content_{};
 };
 
 }  // namespace aspen::sim::node
