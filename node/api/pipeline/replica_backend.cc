@@ -368,8 +368,8 @@ void ReplicaBackend::dispatch(GetStatus, const RequestContext& context, Done<Nod
   parts_.node.ask_from_outside(replica::GetNode{}, std::move(finish));
 }
 
-// The view lags behind the applier's answers to clients, so the applier is asked. A member under
-// repair has none that reads, and repeats the highest revision.
+// The view lags behind the applier's answers to clients, so the applier is asked. If that fails,
+// the highest revision that was reported is repeated.
 void ReplicaBackend::raise_revision(Reply<NodeView>&& status, const RequestContext& context,
                                     Done<NodeView> done) {
   auto finish = [this, status = std::move(status),

@@ -73,7 +73,8 @@ void spawn(Children& children, RaftActor::Context& context, const ChildrenParts&
       with_long_work(child("applier", options.state_worker), options.long_work_max),
       Applier::Parts{parts.log, ports.state, context.self(), parts.boot, children.readers,
                      children.watches, ports.clock, ports.fatal, ports.telemetry, parts.disk,
-                     identity.cluster, identity.self.id, options.recent_keys_bytes, ports.policy});
+                     identity.cluster, identity.self.id, options.recent_keys_bytes, ports.policy,
+                     ports.memory->position});
   children.scrub = context.spawn<ScrubActor>(
       child_alone("scrub", options.read_worker),
       ScrubActor::Parts{context.self(), ports.state, ports.peers, ports.clock, ports.log,

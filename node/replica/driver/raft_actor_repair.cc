@@ -1,4 +1,5 @@
 // The RaftActor's part in the repair of a damaged state, its own or that of another member.
+#include <algorithm>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -109,11 +110,12 @@ void RaftActor::serve_repair(const PeerId& to, Index at_least) noexcept {
 bool RaftActor::answer_without_state(const ReadOperation& operation,
                                      ReadResponder& responder) noexcept {
   if (!repair_.active()) return false;
-  const ReplyHeader header = place_.header(consensus_.soft.term);
+  ReplyHeader header = place_.header(consensus_.soft.term);
+  header.revision = std::max(feed_.revision(), ports_.memory->position->revision.load());
   if (std::holds_alternative<MembersRead>(operation)) {
     responder.reply(ReadReply{header, consensus_.core->config()});
   } else if (std::holds_alternative<AlarmsRead>(operation)) {
-    responder.reply(ReadReply{header, kv::AlarmsResponse{feed_.revision(), place_.alarms}});
+    responder.reply(ReadReply{header, kv::AlarmsResponse{header.revision, place_.alarms}});
   } else {
     responder.fail(place_.unusable_state().value_or(error_corrupt));
   }

@@ -115,7 +115,6 @@ void RaftActor::on(SnapshotArrived&& message, Context&) noexcept {
   // The log has brought this replica there meanwhile.
   const bool older = repair_.active() ? id.index < repair_.at_least() : id.index <= feed_.through();
   if (older && !mutant_active(Mutant::older_snapshot_installed)) return settle_installation({});
-  if (repair_.active()) reads_.freshness().replacing_state(feed_.through());
   const Result<void> told = children_.applier.tell(InstallState{std::move(message.directory), id});
   if (!told) settle_installation(told);
 }

@@ -27,6 +27,7 @@
 #include "node/replica/disk/quorum_space.h"
 #include "node/replica/members/peer_formats.h"
 #include "node/replica/peers.h"
+#include "node/replica/state/applied_position.h"
 #include "node/replica/state/auto_compaction.h"
 #include "node/replica/state/freshness.h"
 #include "node/replica/watches/watch_tuning.h"
@@ -38,6 +39,7 @@ namespace aspen::replica {
 struct ReplicaMemory {
   bool draining = false;  // it leads no more, if it can help it, and goes on serving its clients
   Freshness::Memory freshness;
+  std::shared_ptr<AppliedPosition> position = std::make_shared<AppliedPosition>();
   PeerFormats peer_formats;
   QuorumSpace::Memory space;
   std::optional<Instant> repaired_at;  // see Repair

@@ -202,6 +202,7 @@ bool Applier::apply_once(Context& context) noexcept {
   // A base copy begins with a new policy, and needs the space of the data that it has deleted.
   if (store_->state().role() == ClusterRole::copying && published_ != store_->auth().policy)
     parts_.state.reclaim();
+  publish_position();
   // First, so that whoever is answered and then begins to watch is not told his own change.
   tell_watches(std::move(applied->history));
   publish_policy();
@@ -227,6 +228,11 @@ void Applier::tell_watches(kv::History&& history) noexcept {
                                        now.fencing})) {
     told_ = now;
   }
+}
+
+void Applier::publish_position() noexcept {
+  parts_.position->index = store_->applied().index;
+  parts_.position->revision = store_->revision();
 }
 
 void Applier::publish_policy() noexcept {

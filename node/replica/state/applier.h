@@ -27,6 +27,7 @@
 #include "node/replica/disk/disk_budget.h"
 #include "node/replica/errors.h"
 #include "node/replica/protocols.h"
+#include "node/replica/state/applied_position.h"
 #include "node/replica/state/compactions.h"
 #include "node/replica/state/defragmenter.h"
 #include "node/replica/state/flush_pace.h"
@@ -56,6 +57,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
     NodeId self;
     std::size_t recent_keys_bytes = kv::RecentKeys::bytes_default;
     std::shared_ptr<auth::PolicyBoard> policy = std::make_shared<auth::PolicyBoard>();
+    std::shared_ptr<AppliedPosition> position = std::make_shared<AppliedPosition>();
   };
   explicit Applier(Parts parts);
 
@@ -97,6 +99,7 @@ class Applier final : public actor::Actor<Applier, ApplierProtocol> {
   [[nodiscard]] bool apply_once(Context& context) noexcept;
   void tell_watches(kv::History&& history) noexcept;
   void publish_policy() noexcept;
+  void publish_position() noexcept;
   void answer(std::vector<kv::CommandResult>& results) noexcept;
   void answer_one(Waiting&& waiting, kv::CommandResult& result) noexcept;
   void answer_compactions() noexcept;

@@ -65,6 +65,7 @@ bool Applier::install(const InstallState& message, StateInstalled& done) noexcep
     return false;
   }
   store_.emplace(std::move(*store));
+  publish_position();
   tell_watches({});
   publish_policy();
   ++lease_commands_;  // those within the snapshot

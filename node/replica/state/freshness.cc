@@ -8,12 +8,12 @@ namespace {
 constexpr Duration ask_interval = std::chrono::seconds(1);
 }  // namespace
 
-void Freshness::start(Index applied) noexcept {
+void Freshness::start(Index applied, Index applied_before) noexcept {
   open_.reset();
   replaced_.reset();
   as_of_.reset();
   first_answer_.reset();
-  if (applied < memory_.applied || applied < memory_.answered_max) memory_ = Memory{};
+  if (applied < memory_.applied || applied < applied_before) memory_ = Memory{};
   memory_.applied = applied;
 }
 

@@ -20,17 +20,14 @@ class Freshness {
   // What a restart of the actor must not forget: the state lives on in the process.
   struct Memory {
     bool caught_up = false;
-    Index applied;       // the highest ever
-    Index answered_max;  // see replacing_state()
+    Index applied;  // the highest ever
   };
   // `memory` outlives it.
   explicit Freshness(Memory& memory) noexcept : memory_(memory) {}
 
   // The state as it was found at a start of the actor. If it went back, all begins anew.
-  void start(Index applied) noexcept;
-  // A repair is about to install a snapshot. The damaged state reports no progress, but it may have
-  // answered writes up to `committed`: a start below that index has gone back.
-  void replacing_state(Index committed) noexcept { memory_.answered_max = committed; }
+  // `applied_before`: how far the previous applier got, which a repair's snapshot may not reach.
+  void start(Index applied, Index applied_before = Index()) noexcept;
 
   // A question is due if none is open and the last answer is a second old, or if the open one was
   // granted and is from an earlier term. Leaders of 0.4.0 and older grant an index before it is

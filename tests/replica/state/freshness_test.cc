@@ -97,14 +97,11 @@ TEST_F(FreshnessTest, AStateThatDidNotGoBackGoesOnAnswering) {
   EXPECT_FALSE(next.caught_up());
 }
 
-TEST_F(FreshnessTest, ARepairedStateMustCatchUpIfTheDamagedOneMayHaveBeenAhead) {
+TEST_F(FreshnessTest, ARepairedStateMustCatchUpIfTheDamagedOneWasAhead) {
   state.granted(state.ask(now, term), Index(5));
-  state.replacing_state(Index(7));
-  state.start(Index(7));
+  state.start(Index(7), Index(7));
   EXPECT_TRUE(state.caught_up());
-  state.replacing_state(Index(9));
-  EXPECT_TRUE(state.caught_up()) << "the damaged member still answers status requests";
-  state.start(Index(8));
+  state.start(Index(8), Index(9));
   EXPECT_FALSE(state.caught_up());
 }
 

@@ -1,7 +1,9 @@
 // Single scripted faults in an otherwise calm cluster of whole nodes with default timeouts: when
-// the leader is replaced, and when not. Each run also passes all the checks of a random run.
+// the leader is replaced, and what a damaged member reports. Each run also passes all the checks of
+// a random run.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -9,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "node/api/pipeline/operations.h"
 #include "node/api/pipeline/pipeline.h"
 #include "tests/sim/dice.h"
 #include "tests/sim/node/world.h"
@@ -66,8 +69,8 @@ class Scenario {
   Term term;
 };
 
-void for_each_scenario(const std::function<void(Scenario&)>& script) {
-  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+void for_each_scenario(const std::function<void(Scenario&)>& script, std::uint64_t first_seed = 1) {
+  for (std::uint64_t seed = first_seed; seed < first_seed + 8; ++seed) {
     SCOPED_TRACE(seed);
     Plan plan = draw_plan(seed, Profile::calm, second);
     plan.nodes = seed % 2 == 0 ? 3 : 5;
@@ -161,6 +164,41 @@ TEST(NodeFailover, SlowLeaderBeginsNoTerm) {
     }
     s.expect_same_term();
   });
+}
+
+// The damaged state has answered writes that its last progress report does not cover.
+TEST(NodeRepair, StatusOfADamagedMemberCoversTheWritesThatItAnswered) {
+  std::size_t statuses = 0;
+  const auto script = [&statuses](Scenario& s) {
+    Host& host = s.follower(0);
+    const auto answered = std::make_shared<kv::Revision>(0);
+    const auto context = [&s] {
+      return pipeline::RequestContext{Instant{} + to_duration(s.world.now() + second)};
+    };
+    host.stall_snapshots(3 * second);
+    for (int i = 0; i < 500 && !host.pipeline().health().member.corrupt; ++i) {
+      if (Dice dice(s.world.stream("damage")); i == 25) host.damage_state(dice);
+      kv::PutRequest request;
+      request.key = "last";
+      request.value = foreign_value;
+      host.pipeline().submit(std::move(request), context(), [answered](auto&& reply) {
+        if (reply) *answered = std::max(*answered, reply->header.revision);
+      });
+      s.run_for(2 * millisecond);
+    }
+    s.run_for(50 * millisecond);
+    if (!host.pipeline().health().member.corrupt) return;
+    pipeline::RequestContext status = context();
+    status.operation = pipeline::find_operation("etcdserverpb.Maintenance", "Status");
+    host.pipeline().submit(pipeline::GetStatus{}, status,
+                           [&statuses, floor = *answered](auto&& reply) {
+                             ++statuses;
+                             EXPECT_GE(reply.value().header.revision, floor);
+                           });
+    s.run_for(4 * second);
+  };
+  for_each_scenario(script, 13);  // in seeds 13 and 19, the last answered write is not reported
+  EXPECT_GT(statuses, 0U);
 }
 
 }  // namespace
