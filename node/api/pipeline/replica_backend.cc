@@ -368,8 +368,7 @@ void ReplicaBackend::dispatch(GetStatus, const RequestContext& context, Done<Nod
   parts_.node.ask_from_outside(replica::GetNode{}, std::move(finish));
 }
 
-// The view lags behind the applier's answers to clients, so the applier is asked. If that fails,
-// the highest revision that was reported is repeated.
+// The highest of the view's revision, the applier's, and those that were reported before.
 void ReplicaBackend::raise_revision(Reply<NodeView>&& status, const RequestContext& context,
                                     Done<NodeView> done) {
   auto finish = [this, status = std::move(status),

@@ -510,6 +510,10 @@ void RaftActor::publish_health() noexcept {
   ports_.health.publish(Health{true, now.ready, std::move(now.reason), member}, consensus_.now());
 }
 
+kv::Revision RaftActor::newest_revision() const noexcept {
+  return std::max(feed_.revision(), ports_.memory->position->revision.load());
+}
+
 // Precondition: the log is open.
 ReplicaView RaftActor::view() const noexcept {
   ReplicaView view{true,
@@ -517,7 +521,7 @@ ReplicaView RaftActor::view() const noexcept {
                    consensus_.core->metrics(),
                    consensus_.core->config(),
                    feed_.applied(),
-                   feed_.revision(),
+                   newest_revision(),
                    feed_.sizes(),
                    options_.quota_bytes,
                    std::make_shared<const PeerFormats>(ports_.memory->peer_formats)};

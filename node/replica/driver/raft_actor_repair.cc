@@ -1,5 +1,4 @@
 // The RaftActor's part in the repair of a damaged state, its own or that of another member.
-#include <algorithm>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -111,7 +110,7 @@ bool RaftActor::answer_without_state(const ReadOperation& operation,
                                      ReadResponder& responder) noexcept {
   if (!repair_.active()) return false;
   ReplyHeader header = place_.header(consensus_.soft.term);
-  header.revision = std::max(feed_.revision(), ports_.memory->position->revision.load());
+  header.revision = newest_revision();
   if (std::holds_alternative<MembersRead>(operation)) {
     responder.reply(ReadReply{header, consensus_.core->config()});
   } else if (std::holds_alternative<AlarmsRead>(operation)) {

@@ -168,37 +168,37 @@ TEST(NodeFailover, SlowLeaderBeginsNoTerm) {
 
 // The damaged state has answered writes that its last progress report does not cover.
 TEST(NodeRepair, StatusOfADamagedMemberCoversTheWritesThatItAnswered) {
-  std::size_t statuses = 0;
-  const auto script = [&statuses](Scenario& s) {
+  std::size_t steps_under_repair = 0;
+  const auto script = [&steps_under_repair](Scenario& s) {
     Host& host = s.follower(0);
     const auto answered = std::make_shared<kv::Revision>(0);
+    const auto failed = std::make_shared<bool>(false);
     const auto context = [&s] {
       return pipeline::RequestContext{Instant{} + to_duration(s.world.now() + second)};
     };
-    host.stall_snapshots(3 * second);
-    for (int i = 0; i < 500 && !host.pipeline().health().member.corrupt; ++i) {
+    for (int i = 0; i < 300; ++i) {
       if (Dice dice(s.world.stream("damage")); i == 25) host.damage_state(dice);
       kv::PutRequest request;
       request.key = "last";
       request.value = foreign_value;
-      host.pipeline().submit(std::move(request), context(), [answered](auto&& reply) {
+      host.pipeline().submit(std::move(request), context(), [answered, failed](auto&& reply) {
+        if (!reply) *failed = true;
         if (reply) *answered = std::max(*answered, reply->header.revision);
       });
       s.run_for(2 * millisecond);
+      if (!*failed) continue;  // an earlier Status would be remembered, and hide the lag
+      pipeline::RequestContext status = context();
+      status.operation = pipeline::find_operation("etcdserverpb.Maintenance", "Status");
+      host.pipeline().submit(pipeline::GetStatus{}, status, [floor = *answered](auto&& reply) {
+        if (!reply) return;
+        EXPECT_GE(reply->header.revision, floor);
+      });
+      if (host.pipeline().health().member.corrupt) ++steps_under_repair;
     }
-    s.run_for(50 * millisecond);
-    if (!host.pipeline().health().member.corrupt) return;
-    pipeline::RequestContext status = context();
-    status.operation = pipeline::find_operation("etcdserverpb.Maintenance", "Status");
-    host.pipeline().submit(pipeline::GetStatus{}, status,
-                           [&statuses, floor = *answered](auto&& reply) {
-                             ++statuses;
-                             EXPECT_GE(reply.value().header.revision, floor);
-                           });
     s.run_for(4 * second);
   };
-  for_each_scenario(script, 13);  // in seeds 13 and 19, the last answered write is not reported
-  EXPECT_GT(statuses, 0U);
+  for_each_scenario(script, 13);  // some of these seeds leave an answered write unreported
+  EXPECT_GT(steps_under_repair, 0U);
 }
 
 }  // namespace
