@@ -350,8 +350,7 @@ void ReplicaBackend::dispatch(const Pull& request, const RequestContext& context
 // describe a member that has not caught up.
 void ReplicaBackend::dispatch(GetStatus, const RequestContext& context, Done<NodeView> done) {
   const bool monotonic = context.operation != nullptr && context.operation->method == "Status";
-  auto finish = [this, monotonic, context,
-                 done = std::move(done)](Result<replica::NodeState>&& state) {
+  auto finish = [this, monotonic, done = std::move(done)](Result<replica::NodeState>&& state) {
     if (!state) return done(tl::unexpected<Error>(state.error()));
     const Header header{state->identity.cluster, state->identity.self.id, state->replica.revision,
                         state->replica.raft.soft.term};
@@ -361,28 +360,22 @@ void ReplicaBackend::dispatch(GetStatus, const RequestContext& context, Done<Nod
     const bool leaderless = state->replica.running && !state->replica.raft.soft.leader;
     Reply<NodeView> status{header, view_of(std::move(*state))};
     if (!monotonic || awaits_init) return done(std::move(status));
-    if (caught_up) return raise_revision(std::move(status), context, done);
-    done(tl::unexpected<Error>(leaderless ? replica::error_stale_without_leader
-                                          : replica::error_stale));
+    if (!caught_up) {
+      return done(tl::unexpected<Error>(leaderless ? replica::error_stale_without_leader
+                                                   : replica::error_stale));
+    }
+    status.header.revision = raise_status_revision(status.header.revision);
+    done(std::move(status));
   };
   parts_.node.ask_from_outside(replica::GetNode{}, std::move(finish));
 }
 
-// The highest of the view's revision, the applier's, and those that were reported before.
-void ReplicaBackend::raise_revision(Reply<NodeView>&& status, const RequestContext& context,
-                                    Done<NodeView> done) {
-  auto finish = [this, status = std::move(status),
-                 done = std::move(done)](Result<Reply<Config>>&& applied) mutable {
-    const kv::Revision revision =
-        std::max(status.header.revision, applied ? applied->header.revision : 0);
-    kv::Revision highest = status_revision_.load();
-    while (highest < revision && !status_revision_.compare_exchange_weak(highest, revision)) {
-    }
-    status.header.revision = std::max(highest, revision);
-    done(std::move(status));
-  };
-  read<Config>(replica::MembersRead{}, Consistency::serializable, context,
-               Done<Config>(std::move(finish)));
+// Returns the higher of `revision` and every revision that Status has reported.
+kv::Revision ReplicaBackend::raise_status_revision(kv::Revision revision) {
+  kv::Revision highest = status_revision_.load();
+  while (highest < revision && !status_revision_.compare_exchange_weak(highest, revision)) {
+  }
+  return std::max(highest, revision);
 }
 
 // etcd publishes its client URLs before it serves. This node serves sooner, so it lists those that

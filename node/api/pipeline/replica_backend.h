@@ -92,7 +92,7 @@ class ReplicaBackend final : public Backend {
                     Done<kv::Response> done);
   void disarm_no_space(const kv::AlarmRequest& request, const RequestContext& context,
                        Done<kv::Response> done);
-  void raise_revision(Reply<NodeView>&& status, const RequestContext& context, Done<NodeView> done);
+  [[nodiscard]] kv::Revision raise_status_revision(kv::Revision revision);
   void read_whole(const kv::RangeRequest& request, WholeRange::Pairs pairs,
                   const RequestContext& context, Done<EncodedRangeResponse> done);
   // The replica answers with a T, which `done` takes as its Body.

@@ -510,10 +510,6 @@ void RaftActor::publish_health() noexcept {
   ports_.health.publish(Health{true, now.ready, std::move(now.reason), member}, consensus_.now());
 }
 
-kv::Revision RaftActor::newest_revision() const noexcept {
-  return std::max(feed_.revision(), ports_.memory->position->revision.load());
-}
-
 // Precondition: the log is open.
 ReplicaView RaftActor::view() const noexcept {
   ReplicaView view{true,
@@ -521,7 +517,7 @@ ReplicaView RaftActor::view() const noexcept {
                    consensus_.core->metrics(),
                    consensus_.core->config(),
                    feed_.applied(),
-                   newest_revision(),
+                   std::max(feed_.revision(), ports_.memory->position->revision.load()),
                    feed_.sizes(),
                    options_.quota_bytes,
                    std::make_shared<const PeerFormats>(ports_.memory->peer_formats)};

@@ -180,8 +180,6 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   void announce_users() noexcept;
   [[nodiscard]] Standing standing() const noexcept;
   [[nodiscard]] ReplicaView view() const noexcept;
-  // No client of this member has seen a later one.
-  [[nodiscard]] kv::Revision newest_revision() const noexcept;
   // The cluster removed this member.
   void seal() noexcept;
 

@@ -109,12 +109,11 @@ void RaftActor::serve_repair(const PeerId& to, Index at_least) noexcept {
 bool RaftActor::answer_without_state(const ReadOperation& operation,
                                      ReadResponder& responder) noexcept {
   if (!repair_.active()) return false;
-  ReplyHeader header = place_.header(consensus_.soft.term);
-  header.revision = newest_revision();
+  const ReplyHeader header = place_.header(consensus_.soft.term);
   if (std::holds_alternative<MembersRead>(operation)) {
     responder.reply(ReadReply{header, consensus_.core->config()});
   } else if (std::holds_alternative<AlarmsRead>(operation)) {
-    responder.reply(ReadReply{header, kv::AlarmsResponse{header.revision, place_.alarms}});
+    responder.reply(ReadReply{header, kv::AlarmsResponse{feed_.revision(), place_.alarms}});
   } else {
     responder.fail(place_.unusable_state().value_or(error_corrupt));
   }

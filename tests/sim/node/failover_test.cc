@@ -201,5 +201,31 @@ TEST(NodeRepair, StatusOfADamagedMemberCoversTheWritesThatItAnswered) {
   EXPECT_GT(steps_under_repair, 0U);
 }
 
+// A damaged member answers these linearizable requests by itself, and its revision is stale.
+TEST(NodeRepair, MemberListAndAlarmsCarryNoStaleRevision) {
+  const auto without_revision = std::make_shared<std::size_t>(0);
+  for_each_scenario([without_revision](Scenario& s) {
+    Host& host = s.follower(0);
+    Dice dice(s.world.stream("damage"));
+    host.damage_state(dice);
+    for (int i = 0; i < 300; ++i) {
+      s.put(s.world.host(s.leader));
+      s.run_for(2 * millisecond);
+      if (!host.pipeline().health().member.corrupt) continue;
+      const kv::Revision committed = s.world.host(s.leader).view().revision;
+      const auto check = [without_revision, committed](auto&& reply) {
+        if (!reply) return;
+        if (reply->header.revision == 0) return void(++*without_revision);
+        EXPECT_GE(reply->header.revision, committed);
+      };
+      const pipeline::RequestContext context{Instant{} + to_duration(s.world.now() + second)};
+      host.pipeline().submit(pipeline::ListMembers{}, context, check);
+      host.pipeline().submit(pipeline::ListAlarms{}, context, check);
+    }
+    s.run_for(4 * second);
+  });
+  EXPECT_GT(*without_revision, 0U);
+}
+
 }  // namespace
 }  // namespace aspen::sim::node
