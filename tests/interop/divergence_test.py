@@ -52,12 +52,23 @@ def await_metric(cluster, i, line):
                f"{cluster.name(i)} reports {line}")
 
 
-def outvoted_state_is_readable(cluster):
+def repair_corrects_the_value_and_the_revision(cluster):
     cluster.terminate(2, 60)
     falsify(cluster, 2)
+    # Only the diverged member takes the success branch, so its revision gets ahead.
+    compare = [{"key": coded("account"), "target": "VALUE", "value": coded(WRONG)}]
+    success = [{"request_put": {"key": coded("paid")}}]
+    answer = wait_until(lambda: GatewayClient(cluster.client[0]).call(
+        "kv/txn", compare=compare, success=success), "the transaction")
+    assert not answer.get("succeeded"), answer
     cluster.start(2)
+    wait_until(lambda: cluster.raft_status(2), "Status is answered")
     await_metric(cluster, 2, "aspen_state_outvoted_kept 1")
     await_value(cluster, 2, RIGHT)
+    assert cluster.raft_status(2)["header"]["revision"] == answer["header"]["revision"]
+
+
+def outvoted_state_is_readable(cluster):
     cluster_id = int(cluster.raft_status(0)["header"]["cluster_id"])
     source = state(cluster, 2).parent
     with clusters.Cluster(3) as kept:
@@ -109,6 +120,7 @@ def main():
             "kv/put", key=coded("account"), value=coded(RIGHT)), "the put")
         for i in range(3):
             await_value(cluster, i, RIGHT)
+        repair_corrects_the_value_and_the_revision(cluster)
         outvoted_state_is_readable(cluster)
         copy_does_not_outvote(cluster)
 

@@ -359,23 +359,13 @@ void ReplicaBackend::dispatch(GetStatus, const RequestContext& context, Done<Nod
     const bool caught_up = state->replica.caught_up;
     const bool leaderless = state->replica.running && !state->replica.raft.soft.leader;
     Reply<NodeView> status{header, view_of(std::move(*state))};
-    if (!monotonic || awaits_init) return done(std::move(status));
-    if (!caught_up) {
+    if (monotonic && !awaits_init && !caught_up) {
       return done(tl::unexpected<Error>(leaderless ? replica::error_stale_without_leader
                                                    : replica::error_stale));
     }
-    status.header.revision = raise_status_revision(status.header.revision);
     done(std::move(status));
   };
   parts_.node.ask_from_outside(replica::GetNode{}, std::move(finish));
-}
-
-// Returns the higher of `revision` and every revision that Status has reported.
-kv::Revision ReplicaBackend::raise_status_revision(kv::Revision revision) {
-  kv::Revision highest = status_revision_.load();
-  while (highest < revision && !status_revision_.compare_exchange_weak(highest, revision)) {
-  }
-  return std::max(highest, revision);
 }
 
 // etcd publishes its client URLs before it serves. This node serves sooner, so it lists those that

@@ -92,7 +92,6 @@ class ReplicaBackend final : public Backend {
                     Done<kv::Response> done);
   void disarm_no_space(const kv::AlarmRequest& request, const RequestContext& context,
                        Done<kv::Response> done);
-  [[nodiscard]] kv::Revision raise_status_revision(kv::Revision revision);
   void read_whole(const kv::RangeRequest& request, WholeRange::Pairs pairs,
                   const RequestContext& context, Done<EncodedRangeResponse> done);
   // The replica answers with a T, which `done` takes as its Body.
@@ -108,7 +107,6 @@ class ReplicaBackend final : public Backend {
   // The NOSPACE alarm of a full member is not stored. As in etcd, a client can disarm it, and the
   // next write that is refused raises it again.
   std::atomic<bool> own_alarm_disarmed_{false};
-  std::atomic<kv::Revision> status_revision_{0};  // the highest that was reported
 };
 
 }  // namespace aspen::pipeline

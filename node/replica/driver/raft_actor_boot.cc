@@ -233,7 +233,9 @@ void RaftActor::start(Context& context) noexcept {
   consensus_.core.emplace(std::move(booted->core));
   measure_disk();
   consensus_.soft = consensus_.core->soft();
-  reads_.freshness().start(applied, ports_.memory->position->index);
+  // A repair may lower both: the snapshot can be older, and a diverged revision can be too high.
+  reads_.freshness().start(applied, ports_.memory->position->index.exchange(applied));
+  ports_.memory->position->revision = booted->revision;
   search_.follow(consensus_.soft.leader, consensus_.now());
   spawn(children_, context, {ports_, options_, place_.identity, log_, consensus_.boot, disk_});
   on_config(consensus_.core->config());

@@ -1,8 +1,8 @@
-// The last entry that the Applier has applied, published before any client can see its effect.
+// The last entry that the Applier has applied, published before its replies and watch events.
 // AppliedUpTo lags behind that, and is ignored once the state is damaged.
 //
-// Owner: the process, so it outlives restarts of the replica. Threads: the Applier writes, the
-// RaftActor reads.
+// Owner: the process, so it outlives restarts of the replica. Threads: the Applier writes; the
+// RaftActor reads, and resets it before it spawns an Applier.
 #pragma once
 
 #include <atomic>

@@ -15,17 +15,17 @@ class CorruptMember : public ::testing::Test {
  protected:
   CorruptMember() {
     cluster.init();
-    for (const auto& node : cluster.nodes) {
-      for (const auto& other : cluster.nodes) {
-        if (node == other) continue;
-        told(node->raft.tell(
-            PeerLinkChanged{other->identity.identity->self, true, announced_format}));
-      }
-    }
+    for (const auto& node : cluster.nodes) link(*node);
     leader = cluster.leader().value();
     for (const char* key : {"a", "b", "c"}) EXPECT_TRUE(put(leader, key));
   }
 
+  void link(SimNode& node) {
+    for (const auto& other : cluster.nodes) {
+      if (other.get() == &node) continue;
+      told(node.raft.tell(PeerLinkChanged{other->identity.identity->self, true, announced_format}));
+    }
+  }
   bool put(std::size_t at, const std::string& key) {
     const SimNode::Answer answer = cluster.at(at).put(key, "value of " + key, seconds(5));
     EXPECT_TRUE(cluster.run_until([&] { return answer->has_value(); }));
@@ -113,6 +113,29 @@ TEST_F(CorruptMember, AMemberThatAMajorityOutvotesRepairsItself) {
     EXPECT_NE(first_version(*kept.value()).value, sound.value);
     ASSERT_TRUE(cluster.run_until([&] { return cluster.at(bad).state.unverified_copy() == 0; }));
   }
+}
+
+TEST_F(CorruptMember, ARepairCorrectsARevisionThatWasAhead) {
+  SimNode& bad = cluster.at((leader + 1) % 3);
+  const Row sound = first_version(bad.state);
+  const kv::Revision revision = cluster.at(leader).view().revision;
+  damage(bad.index);
+  told(bad.state.flush());
+  bad.crash(0);  // empties the applier's cache, which has the right value
+  bad.start();
+  link(bad);
+  kv::TxnRequest txn;  // writes only on the diverged member
+  txn.compare.push_back(
+      {kv::CompareResult::equal, kv::CompareTarget::value, "a", "", 0, "value of a"});
+  kv::PutRequest write;
+  write.key = "d";
+  txn.failure.emplace_back().request = write;
+  const SimNode::Answer answer = cluster.at(leader).ask_to(txn, seconds(5));
+  ASSERT_TRUE(cluster.run_until([&] { return answer->has_value(); }));
+  ASSERT_TRUE(cluster.run_until([&] { return bad.view().revision == revision + 1; }));
+  ASSERT_TRUE(cluster.run_until([&] { return first_version(bad.state).value == sound.value; }));
+  ASSERT_TRUE(cluster.run_until([&] { return bad.view().caught_up; }));
+  EXPECT_EQ(bad.view().revision, revision);
 }
 
 TEST_F(CorruptMember, AnOutvotedStateDoesNotGiveWayOnAFullDisk) {
