@@ -168,11 +168,10 @@ TEST(NodeFailover, SlowLeaderBeginsNoTerm) {
 
 // The damaged state has answered writes that its last progress report does not cover.
 TEST(NodeRepair, StatusOfADamagedMemberCoversTheWritesThatItAnswered) {
-  std::size_t steps_under_repair = 0;
-  const auto script = [&steps_under_repair](Scenario& s) {
+  const auto answers_under_repair = std::make_shared<std::size_t>(0);
+  const auto script = [answers_under_repair](Scenario& s) {
     Host& host = s.follower(0);
     const auto answered = std::make_shared<kv::Revision>(0);
-    const auto failed = std::make_shared<bool>(false);
     const auto context = [&s] {
       return pipeline::RequestContext{Instant{} + to_duration(s.world.now() + second)};
     };
@@ -181,24 +180,24 @@ TEST(NodeRepair, StatusOfADamagedMemberCoversTheWritesThatItAnswered) {
       kv::PutRequest request;
       request.key = "last";
       request.value = foreign_value;
-      host.pipeline().submit(std::move(request), context(), [answered, failed](auto&& reply) {
-        if (!reply) *failed = true;
+      host.pipeline().submit(std::move(request), context(), [answered](auto&& reply) {
         if (reply) *answered = std::max(*answered, reply->header.revision);
       });
       s.run_for(2 * millisecond);
-      if (!*failed) continue;  // an earlier Status would be remembered, and hide the lag
       pipeline::RequestContext status = context();
       status.operation = pipeline::find_operation("etcdserverpb.Maintenance", "Status");
-      host.pipeline().submit(pipeline::GetStatus{}, status, [floor = *answered](auto&& reply) {
+      const bool under_repair = host.pipeline().health().member.corrupt;
+      const auto check = [answers_under_repair, under_repair, floor = *answered](auto&& reply) {
         if (!reply) return;
         EXPECT_GE(reply->header.revision, floor);
-      });
-      if (host.pipeline().health().member.corrupt) ++steps_under_repair;
+        if (under_repair) ++*answers_under_repair;
+      };
+      host.pipeline().submit(pipeline::GetStatus{}, status, check);
     }
     s.run_for(4 * second);
   };
   for_each_scenario(script, 13);  // some of these seeds leave an answered write unreported
-  EXPECT_GT(steps_under_repair, 0U);
+  EXPECT_GT(*answers_under_repair, 0U);
 }
 
 // A damaged member answers these linearizable requests by itself, and its revision is stale.
