@@ -27,11 +27,11 @@ struct PutDigestMessage {
     out.varint(m.part.keys_max).varint(m.part.bytes_max).bytes(m.part.from);
   }
   void operator()(const DigestAnswer& m) const {
-    const bool known = m.provenance != unknown_provenance;
+    const bool known = m.digest ? m.provenance != unknown_provenance : m.reached > 0;
     out.u8(known ? kind_provenance_answer : kind_answer);
     out.u64(m.number).varint(m.spent_us).u8(m.digest ? 1 : 0);
     if (m.digest) out.u64(m.digest->sum).varint(m.digest->keys).bytes(m.digest->next);
-    if (known) out.u64(m.provenance);
+    if (known) out.u64(m.digest ? m.provenance : static_cast<std::uint64_t>(m.reached));
   }
   void operator()(const StateOutvoted& m) const {
     out.u8(m.by_independent_states ? kind_independently_outvoted : kind_outvoted);
@@ -83,7 +83,13 @@ DigestAnswer get_answer(Reader& in, std::uint8_t kind) {
     digest.next = get_key(in);
     m.digest = std::move(digest);
   }
-  if (kind == kind_provenance_answer) m.provenance = in.u64();
+  if (kind != kind_provenance_answer) return m;
+  if (m.digest) {
+    m.provenance = in.u64();
+  } else {
+    m.reached = static_cast<kv::Revision>(in.u64());
+    if (m.reached <= 0) in.fail();
+  }
   return m;
 }
 

@@ -40,6 +40,9 @@ struct DigestAnswer {
   std::uint64_t spent_us = 0;
   std::optional<kv::Digest> digest;            // none: this member cannot say
   Provenance provenance = unknown_provenance;  // provenance_format
+  // Without a digest: the member has applied all committed entries, and has only reached this
+  // revision, so it or the leader has diverged. 0: unknown. provenance_format; 0.4.0 ignores it.
+  kv::Revision reached = 0;
   friend bool operator==(const DigestAnswer&, const DigestAnswer&) = default;
 };
 // Release 0.2.0 drops the three that follow as malformed.

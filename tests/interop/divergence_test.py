@@ -81,6 +81,7 @@ def outvoted_state_is_readable(cluster):
         kept.start(2)
         await_value(kept, 2, WRONG)
     wait_until(lambda: list(state(cluster, 2).glob("db*/VERIFIED")), "the copy is verified")
+    assert cluster.metric(2, "aspen_state_repairs_total") == 1
 
 
 def copy_does_not_outvote(cluster):

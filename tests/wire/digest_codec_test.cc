@@ -15,6 +15,7 @@ TEST(DigestCodec, WhatWasSaidComesBack) {
       question,
       answer,
       DigestAnswer{8, 0, std::nullopt},
+      DigestAnswer{.number = 8, .digest = std::nullopt, .reached = 41},
       StateOutvoted{},
       StateOutvoted{true},
       DigestQuestion{7, question.part, true},

@@ -4,6 +4,7 @@
 
 #include "node/base/assert.h"
 #include "node/kv/command.h"
+#include "node/kv/errors.h"
 #include "node/replica/repair/outvoted_state.h"
 
 namespace aspen::replica {
@@ -12,6 +13,8 @@ namespace {
 
 constexpr Duration look_interval = std::chrono::seconds(1);
 constexpr Duration own_answer_time_max = std::chrono::seconds(5);
+// A member that lags by more must not hold up the comparison of the others.
+constexpr Duration catch_up_time_max = std::chrono::milliseconds(500);
 
 std::uint64_t whole_us(Duration duration) {
   return static_cast<std::uint64_t>(duration / std::chrono::microseconds(1));
@@ -118,7 +121,9 @@ void ScrubActor::read(NodeId asker, const wire::DigestQuestion& question,
   const Instant begun = parts_.clock.now();
   const auto done = [asker, begun, copy, number = question.number,
                      revision = question.part.revision, tells = question.asks_provenance](
-                        ScrubActor& self, Result<ReadReply>&& reply, Context&) noexcept {
+                        ScrubActor& self, Result<ReadReply>&& reply, Context& own) noexcept {
+    if (!reply && reply.error() == kv::errors::future_revision && tells)
+      return self.decline(asker, number, revision, own);
     const Duration spent = self.parts_.clock.now() - begun;
     wire::DigestAnswer answer{number, whole_us(spent), std::nullopt};
     if (reply && self.parts_.state.unverified_copy() == copy) {
@@ -131,6 +136,21 @@ void ScrubActor::read(NodeId asker, const wire::DigestQuestion& question,
       context.ask(parts_.raft, LocalRead{DigestRead{question.part}, begun + own_answer_time_max},
                   2 * own_answer_time_max, done);
   if (!asked) answer(asker, {question.number, 0, std::nullopt});
+}
+
+// A member that lacks the revision either lags or has diverged. A linearizable read tells which,
+// since the asker had applied that revision before it asked.
+void ScrubActor::decline(NodeId asker, std::uint64_t number, kv::Revision asked,
+                         Context& context) noexcept {
+  const auto done = [asker, number, asked](ScrubActor& self, Result<ReadReply>&& reply,
+                                           Context&) noexcept {
+    wire::DigestAnswer answer{number, 0, std::nullopt};
+    if (reply && reply->header.revision < asked) answer.reached = reply->header.revision;
+    self.answer(asker, std::move(answer));
+  };
+  const Read barrier{AlarmsRead{}, parts_.clock.now() + catch_up_time_max};
+  if (!context.ask(parts_.raft, barrier, own_answer_time_max, done))
+    answer(asker, {number, 0, std::nullopt});
 }
 
 void ScrubActor::answer(NodeId asker, wire::DigestAnswer&& answer) noexcept {

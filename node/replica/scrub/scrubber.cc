@@ -21,8 +21,9 @@ constexpr std::uint32_t part_halvings_max = 6;
 
 using DigestAnswers = std::map<NodeId, wire::DigestAnswer>;
 
-// The digest with more than half of the votes, and at least two; null if there is none.
-const kv::Digest* majority_of(const DigestAnswers& answers) {
+// The digest with more than half of the votes, and at least two; null if there is none. Each of the
+// `behind` members that lack the revision votes against all digests.
+const kv::Digest* majority_of(const DigestAnswers& answers, std::ptrdiff_t behind) {
   const kv::Digest* best = nullptr;
   std::ptrdiff_t best_votes = 1;
   std::ptrdiff_t total = 0;
@@ -41,7 +42,7 @@ const kv::Digest* majority_of(const DigestAnswers& answers) {
     best_votes = votes;
   }
   ASPEN_ASSERT(total <= std::ssize(answers));
-  return 2 * best_votes > total ? best : nullptr;
+  return 2 * best_votes > total + behind ? best : nullptr;
 }
 
 // Without a majority. A leader under an alarm defers to a member that still serves clients, or all
@@ -147,6 +148,7 @@ void Scrubber::answered(NodeId member, wire::DigestAnswer answer) {
   if (!part_ || part_->number != answer.number || part_->awaited.erase(member) == 0) return;
   part_->spent_us = std::max(part_->spent_us, answer.spent_us);
   part_->declined = part_->declined || !answer.digest;
+  if (answer.reached > 0) part_->behind.emplace(member, answer.reached);
   if (answer.digest) part_->answers.emplace(member, std::move(answer));
 }
 
@@ -160,15 +162,21 @@ void Scrubber::judge(Instant now, const ReplicaView& view) {
   silent_ = part.awaited;
   const bool own = part.answers.contains(parts_.self);
   if (!own) pass_.revision = 0;  // compacted, or behind too many newer versions
+  const kv::Digest* const common = majority_of(part.answers, std::ssize(part.behind));
+  // The leader may be the diverged one. Only data decides that, at a revision that all have.
+  if (own && common == nullptr && !part.behind.empty()) {
+    for (const auto& each : part.behind) pass_.revision = std::min(pass_.revision, each.second);
+    return;
+  }
   if (!own || part.answers.size() < 2) {
     if (now >= part.asked + answer_time_max) halvings_ = std::min(halvings_ + 1, part_halvings_max);
     return;
   }
   if (halvings_ > 0 && slow_part_factor * spent < answer_time_max) --halvings_;
-  const kv::Digest* const common = majority_of(part.answers);
   const kv::Digest& right =
       common != nullptr ? *common : reference_of(part.answers, parts_.self, view);
   std::set<NodeId> odd;
+  for (const auto& each : part.behind) odd.insert(each.first);
   States agreeing;
   for (const auto& [member, answer] : part.answers) {
     if (answer.digest == right) {
@@ -256,6 +264,8 @@ void Scrubber::end_pass(Instant now, const ReplicaView& view) {
   begun_ = now;
   pass_.revision = 0;
   pass_.verified = std::exchange(pass_.confirmed, {});
+  // A member may repair itself before its alarm is raised.
+  std::erase_if(guilty_, [this](const auto& each) { return pass_.verified.contains(each.first); });
   for (const kv::Alarm& alarm : view.standing->alarms) {
     if (!ends_by_itself(alarm) || !pass_.verified.contains(alarm.member)) continue;
     if (view.config.find(alarm.member) == nullptr) continue;  // it has ended with its membership
@@ -282,6 +292,8 @@ void Scrubber::raise_alarms(const ReplicaView& view) {
       alarms_.push_back({true, corrupt(member)});
     } else if (outvoted) {
       outvoted_.push_back(member);
+      // The outvoted state may still answer one question, which must not condemn the repaired one.
+      pass_.suspected.erase(member);
     }
   }
 }

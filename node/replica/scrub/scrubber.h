@@ -4,6 +4,9 @@
 // difference there. A member that cannot say it (it lags, joins, is silent, or has compacted the
 // revision) is left out of the part.
 //
+// A member that lacks the revision although it is up to date differs from a majority that has it.
+// Without such a majority, the part is compared again at that member's revision.
+//
 //   part ──equal──> next part ──...──> the pass ends: alarms of sound members end
 //     └──differs──> looked at again, at a newer revision ──differs again──> alarm CORRUPT
 //
@@ -71,6 +74,7 @@ class Scrubber {
     Instant asked;
     std::set<NodeId> awaited{};
     std::map<NodeId, wire::DigestAnswer> answers{};  // those with a digest
+    std::map<NodeId, kv::Revision> behind{};         // see DigestAnswer::reached
     std::uint64_t spent_us = 0;                      // by the slowest
     bool declined = false;                           // a member could not say: it may only lag
   };

@@ -64,6 +64,8 @@ bool Applier::install(const InstallState& message, StateInstalled& done) noexcep
     parts_.fatal.fail("state", store.error());
     return false;
   }
+  // Only a diverged state is ahead of a newer snapshot. Its watches need a restart of the replica.
+  done.replaced_damaged = store->revision() < store_->revision();
   store_.emplace(std::move(*store));
   publish_position();
   tell_watches({});

@@ -2,6 +2,8 @@
 // leads no more; the others go on. It repairs itself if a majority has outvoted it.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "node/kv/command.h"
 #include "node/replica/errors.h"
 #include "tests/replica/sim_cluster.h"
@@ -14,6 +16,11 @@ using std::chrono::seconds;
 class CorruptMember : public ::testing::Test {
  protected:
   CorruptMember() {
+    for (const auto& node : cluster.nodes) {
+      node->system.reset();
+      node->log_bytes_max = 64 * 1024;
+      node->start();
+    }
     cluster.init();
     for (const auto& node : cluster.nodes) link(*node);
     leader = cluster.leader().value();
@@ -60,6 +67,11 @@ class CorruptMember : public ::testing::Test {
       if (each.member == cluster.at(member).id()) return true;
     }
     return false;
+  }
+  static std::ptrdiff_t repairs(const SimNode& node) {
+    return std::ranges::count_if(node.log_sink.warnings, [](const std::string& line) {
+      return line.starts_with("replaced the damaged state");
+    });
   }
   std::string error_of_get(std::size_t at) {
     const SimNode::ReadAnswer answer = cluster.at(at).get("b", seconds(5));
@@ -115,27 +127,15 @@ TEST_F(CorruptMember, AMemberThatAMajorityOutvotesRepairsItself) {
   }
 }
 
-TEST_F(CorruptMember, ARepairCorrectsARevisionThatWasAhead) {
+TEST_F(CorruptMember, AnOutvotedMemberIsRepairedOnceAndKeepsTheOutvotedState) {
   SimNode& bad = cluster.at((leader + 1) % 3);
   const Row sound = first_version(bad.state);
-  const kv::Revision revision = cluster.at(leader).view().revision;
   damage(bad.index);
-  told(bad.state.flush());
-  bad.crash(0);  // empties the applier's cache, which has the right value
-  bad.start();
-  link(bad);
-  kv::TxnRequest txn;  // writes only on the diverged member
-  txn.compare.push_back(
-      {kv::CompareResult::equal, kv::CompareTarget::value, "a", "", 0, "value of a"});
-  kv::PutRequest write;
-  write.key = "d";
-  txn.failure.emplace_back().request = write;
-  const SimNode::Answer answer = cluster.at(leader).ask_to(txn, seconds(5));
-  ASSERT_TRUE(cluster.run_until([&] { return answer->has_value(); }));
-  ASSERT_TRUE(cluster.run_until([&] { return bad.view().revision == revision + 1; }));
-  ASSERT_TRUE(cluster.run_until([&] { return first_version(bad.state).value == sound.value; }));
-  ASSERT_TRUE(cluster.run_until([&] { return bad.view().caught_up; }));
-  EXPECT_EQ(bad.view().revision, revision);
+  cluster.run_for(seconds(60));
+  EXPECT_EQ(repairs(bad), 1);
+  EXPECT_EQ(cluster.at(leader).log_sink.warnings.size(), 1U);
+  const auto kept = bad.state.view_checkpoint("snapshots/outvoted");
+  EXPECT_NE(first_version(*kept.value()).value, sound.value);
 }
 
 TEST_F(CorruptMember, AnOutvotedStateDoesNotGiveWayOnAFullDisk) {
@@ -169,6 +169,82 @@ TEST_F(CorruptMember, SoundMembersNeverGetTheAlarm) {
     if (i % 20 == 0) cluster.run_for(seconds(2));
   }
   for (std::size_t i = 0; i < 3; ++i) EXPECT_TRUE(cluster.at(i).view().standing->alarms.empty());
+}
+
+// A wrong value makes one member take the other branch of a transaction. Then the cluster is idle.
+class DivergedRevision : public CorruptMember {
+ protected:
+  DivergedRevision() {
+    damage(bad.index);
+    told(bad.state.flush());
+    bad.crash(0);  // empties the applier's cache, which has the right value
+    bad.start();
+    link(bad);
+  }
+
+  void transfer_leadership() {
+    const membership::TransferRequest transfer{bad.id()};
+    ASSERT_TRUE(cluster.succeeds(cluster.at(leader).control(transfer, seconds(5))));
+  }
+  void put_if_value_is(kv::CompareResult result, const std::string& value = "") {
+    kv::TxnRequest txn;
+    txn.compare.push_back({result, kv::CompareTarget::value, "a", "", 0, "value of a"});
+    kv::PutRequest write;
+    write.key = "d";
+    write.value = value;
+    txn.success.emplace_back().request = write;
+    ASSERT_TRUE(cluster.succeeds(cluster.at(leader).ask_to(txn, seconds(5))));
+  }
+  void diverge_by(kv::Revision offset) {
+    put_if_value_is(offset > 0 ? kv::CompareResult::not_equal : kv::CompareResult::equal);
+    ASSERT_TRUE(cluster.run_until(
+        [&] { return bad.view().revision == cluster.at(leader).view().revision + offset; }));
+  }
+  void expect_repair() {
+    ASSERT_TRUE(cluster.run_until([&] { return repairs(bad) > 0; }));
+    ASSERT_TRUE(cluster.run_until([&] { return bad.view().caught_up; }));
+    EXPECT_EQ(bad.view().revision, cluster.at(leader).view().revision);
+    cluster.run_for(seconds(30));
+    for (const auto& node : cluster.nodes) EXPECT_EQ(repairs(*node), node.get() == &bad ? 1 : 0);
+    EXPECT_TRUE(bad.view().standing->alarms.empty());
+  }
+
+  SimNode& bad = cluster.at((leader + 1) % 3);
+};
+
+TEST_F(DivergedRevision, AFollowerThatIsAheadIsRepaired) {
+  diverge_by(1);
+  expect_repair();
+}
+
+TEST_F(DivergedRevision, AFollowerThatIsBehindIsRepaired) {
+  diverge_by(-1);
+  expect_repair();
+}
+
+TEST_F(DivergedRevision, ALeaderThatIsAheadIsRepaired) {
+  transfer_leadership();
+  diverge_by(1);
+  expect_repair();
+}
+
+TEST_F(DivergedRevision, ALeaderThatIsBehindIsRepaired) {
+  transfer_leadership();
+  diverge_by(-1);
+  expect_repair();
+}
+
+// Without a restart of the replica, its watches would ignore the revisions that come again.
+TEST_F(DivergedRevision, ACatchUpSnapshotThatLowersTheRevisionIsARepair) {
+  cluster.lose = [](const OutgoingCast& cast) { return cast.type == wire::cast_digest; };
+  diverge_by(1);
+  cluster.isolate(bad.index);
+  for (int i = 0; i < 100; ++i)
+    put_if_value_is(kv::CompareResult::not_equal, std::string(4096, 'v'));
+  ASSERT_TRUE(cluster.run_until(
+      [&] { return cluster.at(leader).view().raft.purged.index > bad.view().applied; }));
+  cluster.heal();
+  expect_repair();
 }
 
 }  // namespace

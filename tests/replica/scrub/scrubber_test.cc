@@ -49,7 +49,10 @@ class ScrubberTest : public testing::Test {
   void answer(const Scrubber::Question& question) {
     if (silent_.contains(question.to)) return;
     wire::DigestAnswer said{question.what.number, spent_us_, std::nullopt};
-    if (!mute_.contains(question.to)) {
+    const auto behind = behind_.find(question.to);
+    if (behind != behind_.end() && behind->second < question.what.part.revision) {
+      said.reached = behind->second;
+    } else if (!mute_.contains(question.to)) {
       said.digest = question.what.part.from.empty() ? first_ : sound;
       const auto sum = sums_.find(question.to);
       if (sum != sums_.end()) said.digest->sum = sum->second;
@@ -77,7 +80,8 @@ class ScrubberTest : public testing::Test {
   std::vector<Scrubber::Question> asked_;  // by the last look
   std::map<NodeId, std::uint64_t> sums_;   // of members whose data is another
   std::set<NodeId> silent_;
-  std::set<NodeId> mute_;  // they answer that they cannot say
+  std::set<NodeId> mute_;                  // they answer that they cannot say
+  std::map<NodeId, kv::Revision> behind_;  // they are up to date, but only at that revision
   kv::Digest first_ = sound;
   std::uint64_t spent_us_ = 0;
   std::map<NodeId, wire::Provenance> copies_;
@@ -177,6 +181,51 @@ TEST_F(ScrubberTest, WhoCannotSayIsLeftOut) {
   mute_.clear();
   looks(4);
   EXPECT_EQ(alarmed(), std::vector{NodeId(3)});
+}
+
+TEST_F(ScrubberTest, AMajorityOutvotesAMemberThatLacksItsRevision) {
+  behind_[NodeId(3)] = 90;
+  looks(5);
+  EXPECT_EQ(scrubber_.take_outvoted(), std::vector{NodeId(3)});
+}
+
+TEST_F(ScrubberTest, ALeaderThatIsAheadIsOutvotedAtTheFollowersRevision) {
+  behind_ = {{NodeId(2), 90}, {NodeId(3), 90}};
+  sums_[NodeId(1)] = other_sum;
+  looks(6);
+  EXPECT_EQ(scrubber_.take_outvoted(), std::vector{NodeId(1)});
+  EXPECT_TRUE(alarmed().empty());
+}
+
+TEST_F(ScrubberTest, FollowersThatOnlyLackTheSameRevisionAreNoMajority) {
+  behind_ = {{NodeId(2), 90}, {NodeId(3), 80}};
+  sums_ = {{NodeId(2), other_sum}, {NodeId(3), other_sum + 1}};
+  looks(20);
+  EXPECT_EQ(alarmed(), (std::vector{NodeId(2), NodeId(3)}));
+  EXPECT_TRUE(scrubber_.take_outvoted().empty());
+}
+
+TEST_F(ScrubberTest, AFormerLeadersRevisionThatAllLackIsDropped) {
+  scrubber_.follow(clock_.now(), {.term = Term(1), .from = "t", .revision = 500});
+  behind_ = {{NodeId(1), 200}, {NodeId(2), 200}, {NodeId(3), 200}};
+  looks(2);
+  ASSERT_EQ(asked_.at(0).what.part.revision, 500);
+  look();
+  EXPECT_EQ(asked_.at(0).what.part.from, "t");
+  EXPECT_LT(asked_.at(0).what.part.revision, view_.revision);
+}
+
+TEST_F(ScrubberTest, AMemberThatIsVerifiedBeforeItsAlarmIsRaisedIsNotOutvoted) {
+  sums_[NodeId(3)] = other_sum;
+  looks(3);
+  sums_.clear();  // it has found the damage itself
+  for (int i = 0; i < 3; ++i) {
+    alarms_.clear();  // and disarms the alarm after its repair
+    look();
+  }
+  looks(5);
+  EXPECT_EQ(log_.warnings.size(), 1U);
+  EXPECT_TRUE(scrubber_.take_outvoted().empty());
 }
 
 TEST_F(ScrubberTest, AMemberOfAnOldReleaseIsNotAsked) {
