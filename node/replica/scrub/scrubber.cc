@@ -21,6 +21,10 @@ constexpr std::uint32_t part_halvings_max = 6;
 
 using DigestAnswers = std::map<NodeId, wire::DigestAnswer>;
 
+bool alarmed(const ReplicaView& view, NodeId member) {
+  return raised(view.standing->alarms, member, kv::AlarmKind::corrupt);
+}
+
 // The digest with more than half of the votes, and at least two; null if there is none. Each of the
 // `behind` members that lack the revision votes against all digests.
 const kv::Digest* majority_of(const DigestAnswers& answers, std::ptrdiff_t behind) {
@@ -49,9 +53,7 @@ const kv::Digest* majority_of(const DigestAnswers& answers, std::ptrdiff_t behin
 // members would end up with one.
 const kv::Digest& reference_of(const DigestAnswers& answers, NodeId self, const ReplicaView& view) {
   ASPEN_ASSERT(answers.contains(self));
-  const auto serves = [&view](const auto& each) {
-    return !raised(view.standing->alarms, each.first, kv::AlarmKind::corrupt);
-  };
+  const auto serves = [&view](const auto& each) { return !alarmed(view, each.first); };
   const auto own = answers.find(self);
   const auto other = std::ranges::find_if(answers, serves);
   return *(serves(*own) || other == answers.end() ? own : other)->second.digest;
@@ -66,7 +68,7 @@ void discount_without_majority(wire::ScrubProgress::States& agreeing, const Repl
   bool served = false;
   for (auto& [member, provenance] : agreeing) {
     provenance = wire::unknown_provenance;
-    served = served || !raised(view.standing->alarms, member, kv::AlarmKind::corrupt);
+    served = served || !alarmed(view, member);
   }
   if (!served) agreeing.clear();
 }
@@ -94,6 +96,7 @@ void Scrubber::look(Instant now, const ReplicaView& view) {
     pass_.term = std::max(pass_.term, term_);
     part_.reset();
     guilty_.clear();
+    minority_.clear();
   }
   if (!begun_ || view.config.members.size() < 2) begun_ = now;
   const kv::Revision recent = std::exchange(revision_, view.revision);
@@ -164,10 +167,9 @@ void Scrubber::judge(Instant now, const ReplicaView& view) {
   if (!own) pass_.revision = 0;  // compacted, or behind too many newer versions
   const kv::Digest* const common = majority_of(part.answers, std::ssize(part.behind));
   // The leader may be the diverged one. Only data decides that, at a revision that all have.
-  if (own && common == nullptr && !part.behind.empty()) {
-    for (const auto& each : part.behind) pass_.revision = std::min(pass_.revision, each.second);
-    return;
-  }
+  if (own && common == nullptr && !part.behind.empty()) return lower_revision(part, view);
+  if (const auto minority = std::exchange(minority_, {}); !own)
+    raise_for(minority, Evidence::revision, part, view);
   if (!own || part.answers.size() < 2) {
     if (now >= part.asked + answer_time_max) halvings_ = std::min(halvings_ + 1, part_halvings_max);
     return;
@@ -194,7 +196,8 @@ void Scrubber::judge(Instant now, const ReplicaView& view) {
     return;
   }
   if (odd.empty() && waits_for_member(part)) return;
-  condemn(twice, common != nullptr, part, view);
+  raise_for(twice, common != nullptr ? Evidence::majority : Evidence::leader, part, view);
+  if (common != nullptr) outvote(twice, right, part, view);
   if (common == nullptr) discount_without_majority(agreeing, view);
   go_on(agreeing, right.next);
   if (right.next.empty()) end_pass(now, view);
@@ -218,26 +221,53 @@ bool Scrubber::waits_for_member(const Part& part) {
   return missing && ++repeats_ <= part_repeats_max;
 }
 
-void Scrubber::condemn(const std::set<NodeId>& odd, bool majority, const Part& part,
-                       const ReplicaView& view) {
+void Scrubber::lower_revision(const Part& part, const ReplicaView& view) {
+  ASPEN_ASSERT(!part.behind.empty());
+  for (const auto& each : part.behind) pass_.revision = std::min(pass_.revision, each.second);
+  minority_.clear();
+  if (part.behind.size() > part.answers.size() || alarmed(view, parts_.self)) {
+    for (const auto& each : part.answers) minority_.insert(each.first);
+  } else {
+    for (const auto& each : part.behind) minority_.insert(each.first);
+  }
+}
+
+void Scrubber::raise_for(const std::set<NodeId>& odd, Evidence evidence, const Part& part,
+                         const ReplicaView& view) {
   for (const NodeId member : odd) {
     parts_.metrics.differences.add(1);
-    const bool alarmed = raised(view.standing->alarms, member, kv::AlarmKind::corrupt);
-    // This leader does not wait for its own alarm, with which it stops leading.
-    if (majority && member == parts_.self) {
-      outvoted_.push_back(member);
-    } else if (!guilty_.insert_or_assign(member, majority).second || alarmed) {
-      continue;
+    if (alarmed(view, member) || !guilty_.insert(member).second) continue;
+    const char* text = "a member's data differs from the majority's: raising its CORRUPT alarm";
+    if (evidence == Evidence::leader) {
+      text =
+          "a member's data differs from the leader's, and there is no majority to decide which is "
+          "correct: raising the member's CORRUPT alarm (docs/data-protection/corruption.md)";
+    } else if (evidence == Evidence::revision) {
+      text =
+          "a member's revision has diverged, and no common revision can be compared: raising its "
+          "CORRUPT alarm (docs/data-protection/corruption.md)";
     }
-    const char* const text =
-        majority ? "a member's data differs from the majority's: raising its CORRUPT alarm"
-                 : "a member's data differs from the leader's, and there is no majority to decide "
-                   "which is correct: raising the member's CORRUPT alarm "
-                   "(docs/data-protection/corruption.md)";
     parts_.log.error("scrub", text,
                      {{"member", member},
                       {"revision", static_cast<std::uint64_t>(part.revision)},
                       {"compared", part.answers.size()}});
+  }
+}
+
+// Members that took the same wrong branch of a transaction agree on most parts. So only those vote
+// that have agreed on every part since the last pass found the difference.
+void Scrubber::outvote(const std::set<NodeId>& odd, const kv::Digest& right, const Part& part,
+                       const ReplicaView& view) {
+  DigestAnswers votes = part.answers;
+  for (auto& [member, answer] : votes) {
+    const bool steady =
+        pass_.verified.contains(member) && (pass_.from.empty() || pass_.confirmed.contains(member));
+    if (!steady && answer.digest == right) answer.provenance = wire::unknown_provenance;
+  }
+  const kv::Digest* const common = majority_of(votes, std::ssize(part.behind));
+  if (common == nullptr || *common != right) return;
+  for (const NodeId member : odd) {
+    if (alarmed(view, member) && !pass_.verified.contains(member)) outvoted_.push_back(member);
   }
 }
 
@@ -265,7 +295,7 @@ void Scrubber::end_pass(Instant now, const ReplicaView& view) {
   pass_.revision = 0;
   pass_.verified = std::exchange(pass_.confirmed, {});
   // A member may repair itself before its alarm is raised.
-  std::erase_if(guilty_, [this](const auto& each) { return pass_.verified.contains(each.first); });
+  std::erase_if(guilty_, [this](NodeId member) { return pass_.verified.contains(member); });
   for (const kv::Alarm& alarm : view.standing->alarms) {
     if (!ends_by_itself(alarm) || !pass_.verified.contains(alarm.member)) continue;
     if (view.config.find(alarm.member) == nullptr) continue;  // it has ended with its membership
@@ -282,20 +312,12 @@ void Scrubber::end_alarms_of_removed(const ReplicaView& view) {
   }
 }
 
-// Again with each look until it is there: a proposal may get lost. The member hears of it only
-// then, or it could repair itself and disarm the alarm between two looks.
+// Again with each look until it is there: a proposal may get lost.
 void Scrubber::raise_alarms(const ReplicaView& view) {
-  for (const auto& [member, outvoted] : std::exchange(guilty_, {})) {
-    if (view.config.find(member) == nullptr) continue;
-    if (!raised(view.standing->alarms, member, kv::AlarmKind::corrupt)) {
-      guilty_.emplace(member, outvoted);
-      alarms_.push_back({true, corrupt(member)});
-    } else if (outvoted) {
-      outvoted_.push_back(member);
-      // The outvoted state may still answer one question, which must not condemn the repaired one.
-      pass_.suspected.erase(member);
-    }
-  }
+  std::erase_if(guilty_, [&view](NodeId member) {
+    return view.config.find(member) == nullptr || alarmed(view, member);
+  });
+  for (const NodeId member : guilty_) alarms_.push_back({true, corrupt(member)});
 }
 
 }  // namespace aspen::replica

@@ -4,9 +4,6 @@
 // difference there. A member that cannot say it (it lags, joins, is silent, or has compacted the
 // revision) is left out of the part.
 //
-// A member that lacks the revision although it is up to date differs from a majority that has it.
-// Without such a majority, the part is compared again at that member's revision.
-//
 //   part ──equal──> next part ──...──> the pass ends: alarms of sound members end
 //     └──differs──> looked at again, at a newer revision ──differs again──> alarm CORRUPT
 //
@@ -15,8 +12,12 @@
 // majority of the votes, or all members if all agree. A copy that every part of a pass confirms is
 // independent from then on.
 //
-// Who differs from the majority gets the alarm and is told to repair its state, the leader too.
+// Who differs from the majority gets the alarm, the leader too. It is told to repair its state if
+// it still differs in the next pass, and the majority has agreed on every part in between.
 // Without a majority, whoever differs from the leader gets the alarm and keeps its state.
+//
+// A member that lacks the revision although it is up to date differs from a majority that has it.
+// Without such a majority, the part is compared again at that member's revision.
 //
 // A pass stays at one revision until that is compacted, so new keys do not prolong it. Followers
 // keep the leader's progress, and the next leader resumes from it.
@@ -68,6 +69,8 @@ class Scrubber {
 
  private:
   using States = wire::ScrubProgress::States;
+  // What a member differs from: a majority's data, the leader's data, or the others' revision.
+  enum class Evidence : std::uint8_t { majority, leader, revision };
   struct Part {
     std::uint64_t number = 0;
     kv::Revision revision = 0;
@@ -85,7 +88,10 @@ class Scrubber {
   [[nodiscard]] bool complete(const Part& part) const;
   // Whether to ask again for a member that would otherwise miss this whole pass.
   [[nodiscard]] bool waits_for_member(const Part& part);
-  void condemn(const std::set<NodeId>& odd, bool majority, const Part& part,
+  void lower_revision(const Part& part, const ReplicaView& view);
+  void raise_for(const std::set<NodeId>& odd, Evidence evidence, const Part& part,
+                 const ReplicaView& view);
+  void outvote(const std::set<NodeId>& odd, const kv::Digest& right, const Part& part,
                const ReplicaView& view);
   void go_on(const States& confirmed, const std::string& next);
   void end_pass(Instant now, const ReplicaView& view);
@@ -105,7 +111,8 @@ class Scrubber {
   Instant next_;                  // not before that, so that the load stays small
   Instant verified_since_;        // all_verified() has held since then, in this term
   Instant pass_due_;
-  std::map<NodeId, bool> guilty_;  // whose alarm is not raised yet, and whether it was outvoted
+  std::set<NodeId> guilty_;    // whose alarm is not raised yet
+  std::set<NodeId> minority_;  // who gets the alarm if the lowered revision is compacted
   std::vector<NodeId> outvoted_;
   std::vector<Question> questions_;
   std::vector<kv::AlarmRequest> alarms_;

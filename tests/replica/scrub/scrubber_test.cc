@@ -49,13 +49,16 @@ class ScrubberTest : public testing::Test {
   void answer(const Scrubber::Question& question) {
     if (silent_.contains(question.to)) return;
     wire::DigestAnswer said{question.what.number, spent_us_, std::nullopt};
+    const bool compacted =
+        question.to == NodeId(1) && question.what.part.revision < leader_compacted_;
     const auto behind = behind_.find(question.to);
     if (behind != behind_.end() && behind->second < question.what.part.revision) {
       said.reached = behind->second;
-    } else if (!mute_.contains(question.to)) {
+    } else if (!mute_.contains(question.to) && !compacted) {
       said.digest = question.what.part.from.empty() ? first_ : sound;
       const auto sum = sums_.find(question.to);
       if (sum != sums_.end()) said.digest->sum = sum->second;
+      if (!question.what.part.from.empty()) said.digest->sum += later_sums_[question.to];
     }
     if (question.what.asks_provenance) said.provenance = copies_[question.to];
     scrubber_.answered(question.to, said);
@@ -77,11 +80,13 @@ class ScrubberTest : public testing::Test {
   NullTelemetry telemetry_;
   ReplicaView view_;
   std::vector<kv::Alarm> alarms_;
-  std::vector<Scrubber::Question> asked_;  // by the last look
-  std::map<NodeId, std::uint64_t> sums_;   // of members whose data is another
+  std::vector<Scrubber::Question> asked_;       // by the last look
+  std::map<NodeId, std::uint64_t> sums_;        // of members whose data is another
+  std::map<NodeId, std::uint64_t> later_sums_;  // added in all parts but the first
   std::set<NodeId> silent_;
   std::set<NodeId> mute_;                  // they answer that they cannot say
   std::map<NodeId, kv::Revision> behind_;  // they are up to date, but only at that revision
+  kv::Revision leader_compacted_ = 0;
   kv::Digest first_ = sound;
   std::uint64_t spent_us_ = 0;
   std::map<NodeId, wire::Provenance> copies_;
@@ -158,7 +163,40 @@ TEST_F(ScrubberTest, ADifferenceThatPassesIsNone) {
 TEST_F(ScrubberTest, TheLeaderItselfMayBeTheOddOne) {
   sums_[NodeId(1)] = other_sum;
   looks(4);
+  EXPECT_EQ(alarmed(), std::vector{NodeId(1)});
+  looks(2);
   EXPECT_EQ(scrubber_.take_outvoted(), std::vector{NodeId(1)});
+}
+
+TEST_F(ScrubberTest, AMemberIsOutvotedOnceTheMajorityHasAgreedOnEveryPart) {
+  first_.next = "m";
+  looks(3);
+  sums_[NodeId(3)] = other_sum;
+  looks(5);  // the pass ends, and both parts of the next one are compared twice
+  ASSERT_EQ(alarmed(), std::vector{NodeId(3)});
+  EXPECT_TRUE(scrubber_.take_outvoted().empty());
+  looks(2);
+  EXPECT_EQ(scrubber_.take_outvoted(), std::vector{NodeId(3)});
+}
+
+TEST_F(ScrubberTest, MembersThatAgreeOnlyOnSomePartsOutvoteNobody) {
+  first_.next = "m";
+  looks(10);
+  sums_ = {{NodeId(2), other_sum}, {NodeId(3), other_sum}};
+  later_sums_[NodeId(3)] = 1;
+  looks(60);
+  EXPECT_FALSE(alarmed().empty());
+  EXPECT_TRUE(scrubber_.take_outvoted().empty());
+}
+
+TEST_F(ScrubberTest, MembersThatAgreeOnlyOnSomePartsDoNotOutvoteOneThatIsBehind) {
+  first_.next = "m";
+  looks(10);
+  behind_[NodeId(3)] = 90;
+  later_sums_ = {{NodeId(1), 1}, {NodeId(2), 2}};
+  looks(60);
+  EXPECT_FALSE(alarmed().empty());
+  EXPECT_TRUE(scrubber_.take_outvoted().empty());
 }
 
 TEST_F(ScrubberTest, WithoutAMajorityTheLeaderIsRightAndTheLogSaysThatNobodyKnows) {
@@ -185,16 +223,31 @@ TEST_F(ScrubberTest, WhoCannotSayIsLeftOut) {
 
 TEST_F(ScrubberTest, AMajorityOutvotesAMemberThatLacksItsRevision) {
   behind_[NodeId(3)] = 90;
-  looks(5);
+  looks(6);
   EXPECT_EQ(scrubber_.take_outvoted(), std::vector{NodeId(3)});
 }
 
-TEST_F(ScrubberTest, ALeaderThatIsAheadIsOutvotedAtTheFollowersRevision) {
+TEST_F(ScrubberTest, ALeaderThatIsAheadIsComparedAtTheFollowersRevision) {
   behind_ = {{NodeId(2), 90}, {NodeId(3), 90}};
   sums_[NodeId(1)] = other_sum;
   looks(6);
-  EXPECT_EQ(scrubber_.take_outvoted(), std::vector{NodeId(1)});
-  EXPECT_TRUE(alarmed().empty());
+  EXPECT_EQ(alarmed(), std::vector{NodeId(1)});
+}
+
+TEST_F(ScrubberTest, WithoutACommonRevisionTheMinorityGetsTheAlarmAndKeepsItsState) {
+  behind_ = {{NodeId(2), 90}, {NodeId(3), 90}};
+  leader_compacted_ = 100;
+  looks(20);
+  EXPECT_EQ(alarmed(), std::vector{NodeId(1)});
+  EXPECT_TRUE(scrubber_.take_outvoted().empty());
+}
+
+TEST_F(ScrubberTest, WithoutACommonRevisionOrAMajorityTheLeaderIsRight) {
+  silent_.insert(NodeId(2));
+  behind_[NodeId(3)] = 90;
+  leader_compacted_ = 100;
+  looks(40);
+  EXPECT_EQ(alarmed(), std::vector{NodeId(3)});
 }
 
 TEST_F(ScrubberTest, FollowersThatOnlyLackTheSameRevisionAreNoMajority) {
@@ -215,7 +268,7 @@ TEST_F(ScrubberTest, AFormerLeadersRevisionThatAllLackIsDropped) {
   EXPECT_LT(asked_.at(0).what.part.revision, view_.revision);
 }
 
-TEST_F(ScrubberTest, AMemberThatIsVerifiedBeforeItsAlarmIsRaisedIsNotOutvoted) {
+TEST_F(ScrubberTest, AMemberThatIsVerifiedBeforeItsAlarmIsRaisedGetsNone) {
   sums_[NodeId(3)] = other_sum;
   looks(3);
   sums_.clear();  // it has found the damage itself
@@ -223,9 +276,8 @@ TEST_F(ScrubberTest, AMemberThatIsVerifiedBeforeItsAlarmIsRaisedIsNotOutvoted) {
     alarms_.clear();  // and disarms the alarm after its repair
     look();
   }
-  looks(5);
   EXPECT_EQ(log_.warnings.size(), 1U);
-  EXPECT_TRUE(scrubber_.take_outvoted().empty());
+  EXPECT_TRUE(alarmed().empty());
 }
 
 TEST_F(ScrubberTest, AMemberOfAnOldReleaseIsNotAsked) {
