@@ -97,6 +97,7 @@ void Scrubber::look(Instant now, const ReplicaView& view) {
     part_.reset();
     guilty_.clear();
     minority_.clear();
+    disputes_.clear();
   }
   if (!begun_ || view.config.members.size() < 2) begun_ = now;
   const kv::Revision recent = std::exchange(revision_, view.revision);
@@ -168,8 +169,9 @@ void Scrubber::judge(Instant now, const ReplicaView& view) {
   const kv::Digest* const common = majority_of(part.answers, std::ssize(part.behind));
   // The leader may be the diverged one. Only data decides that, at a revision that all have.
   if (own && common == nullptr && !part.behind.empty()) return lower_revision(part, view);
-  if (const auto minority = std::exchange(minority_, {}); !own)
-    raise_for(minority, Evidence::revision, part, view);
+  if (const auto minority = std::exchange(minority_, {}); !own) {
+    for (const NodeId member : minority) raise_for(member, Evidence::revision, part, view);
+  }
   if (!own || part.answers.size() < 2) {
     if (now >= part.asked + answer_time_max) halvings_ = std::min(halvings_ + 1, part_halvings_max);
     return;
@@ -196,8 +198,11 @@ void Scrubber::judge(Instant now, const ReplicaView& view) {
     return;
   }
   if (odd.empty() && waits_for_member(part)) return;
-  raise_for(twice, common != nullptr ? Evidence::majority : Evidence::leader, part, view);
-  if (common != nullptr) outvote(twice, right, part, view);
+  if (common != nullptr) {
+    outvote(twice, right, part, view);
+  } else {
+    for (const NodeId member : twice) raise_for(member, Evidence::leader, part, view);
+  }
   if (common == nullptr) discount_without_majority(agreeing, view);
   go_on(agreeing, right.next);
   if (right.next.empty()) end_pass(now, view);
@@ -232,42 +237,49 @@ void Scrubber::lower_revision(const Part& part, const ReplicaView& view) {
   }
 }
 
-void Scrubber::raise_for(const std::set<NodeId>& odd, Evidence evidence, const Part& part,
+void Scrubber::raise_for(NodeId member, Evidence evidence, const Part& part,
                          const ReplicaView& view) {
-  for (const NodeId member : odd) {
-    parts_.metrics.differences.add(1);
-    if (alarmed(view, member) || !guilty_.insert(member).second) continue;
-    const char* text = "a member's data differs from the majority's: raising its CORRUPT alarm";
-    if (evidence == Evidence::leader) {
-      text =
-          "a member's data differs from the leader's, and there is no majority to decide which is "
-          "correct: raising the member's CORRUPT alarm (docs/data-protection/corruption.md)";
-    } else if (evidence == Evidence::revision) {
-      text =
-          "a member's revision has diverged, and no common revision can be compared: raising its "
-          "CORRUPT alarm (docs/data-protection/corruption.md)";
-    }
-    parts_.log.error("scrub", text,
-                     {{"member", member},
-                      {"revision", static_cast<std::uint64_t>(part.revision)},
-                      {"compared", part.answers.size()}});
+  parts_.metrics.differences.add(1);
+  if (alarmed(view, member) || !guilty_.insert(member).second) return;
+  const char* text = "a member's data differs from the majority's: raising its CORRUPT alarm";
+  if (evidence == Evidence::leader) {
+    text =
+        "a member's data differs from the leader's, and there is no majority to decide which is "
+        "correct: raising the member's CORRUPT alarm (docs/data-protection/corruption.md)";
+  } else if (evidence == Evidence::revision) {
+    text =
+        "a member's revision has diverged, and no common revision can be compared: raising its "
+        "CORRUPT alarm (docs/data-protection/corruption.md)";
   }
+  parts_.log.error("scrub", text,
+                   {{"member", member},
+                    {"revision", static_cast<std::uint64_t>(part.revision)},
+                    {"compared", part.answers.size()}});
 }
 
-// Members that took the same wrong branch of a transaction agree on most parts. So only those vote
-// that have agreed on every part since the last pass found the difference.
+// Members that took the same wrong branch of a transaction agree on most parts. So a majority must
+// agree on all keys before it replaces a state, or stops the last member that serves.
 void Scrubber::outvote(const std::set<NodeId>& odd, const kv::Digest& right, const Part& part,
                        const ReplicaView& view) {
   DigestAnswers votes = part.answers;
+  bool served = false;
   for (auto& [member, answer] : votes) {
+    if (answer.digest != right) continue;
+    served = served || !alarmed(view, member);
     const bool steady =
         pass_.verified.contains(member) && (pass_.from.empty() || pass_.confirmed.contains(member));
-    if (!steady && answer.digest == right) answer.provenance = wire::unknown_provenance;
+    if (!steady) answer.provenance = wire::unknown_provenance;
   }
-  const kv::Digest* const common = majority_of(votes, std::ssize(part.behind));
-  if (common == nullptr || *common != right) return;
+  const kv::Digest* const steady_majority = majority_of(votes, std::ssize(part.behind));
   for (const NodeId member : odd) {
-    if (alarmed(view, member) && !pass_.verified.contains(member)) outvoted_.push_back(member);
+    const Dispute& dispute = disputes_.try_emplace(member, Dispute{pass_.from}).first->second;
+    const bool at_start_again = right.next.empty() || right.next > dispute.from;
+    const bool proven = steady_majority != nullptr && *steady_majority == right &&
+                        dispute.passes >= (at_start_again ? 1U : 2U);
+    if (served || proven) raise_for(member, Evidence::majority, part, view);
+    if (!proven || !alarmed(view, member)) continue;
+    outvoted_.push_back(member);
+    disputes_.erase(member);
   }
 }
 
@@ -294,6 +306,10 @@ void Scrubber::end_pass(Instant now, const ReplicaView& view) {
   begun_ = now;
   pass_.revision = 0;
   pass_.verified = std::exchange(pass_.confirmed, {});
+  std::erase_if(disputes_, [this, &view](const auto& each) {
+    return pass_.verified.contains(each.first) || view.config.find(each.first) == nullptr;
+  });
+  for (auto& each : disputes_) ++each.second.passes;
   // A member may repair itself before its alarm is raised.
   std::erase_if(guilty_, [this](NodeId member) { return pass_.verified.contains(member); });
   for (const kv::Alarm& alarm : view.standing->alarms) {

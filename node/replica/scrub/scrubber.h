@@ -13,7 +13,7 @@
 // independent from then on.
 //
 // Who differs from the majority gets the alarm, the leader too. It is told to repair its state if
-// it still differs in the next pass, and the majority has agreed on every part in between.
+// it still differs after the majority has agreed on every part since, under one leader.
 // Without a majority, whoever differs from the leader gets the alarm and keeps its state.
 //
 // A member that lacks the revision although it is up to date differs from a majority that has it.
@@ -71,6 +71,11 @@ class Scrubber {
   using States = wire::ScrubProgress::States;
   // What a member differs from: a majority's data, the leader's data, or the others' revision.
   enum class Evidence : std::uint8_t { majority, leader, revision };
+  // Of a member that has differed from a majority.
+  struct Dispute {
+    std::string from;          // the part in which it first did
+    std::uint64_t passes = 0;  // that have ended since
+  };
   struct Part {
     std::uint64_t number = 0;
     kv::Revision revision = 0;
@@ -89,8 +94,7 @@ class Scrubber {
   // Whether to ask again for a member that would otherwise miss this whole pass.
   [[nodiscard]] bool waits_for_member(const Part& part);
   void lower_revision(const Part& part, const ReplicaView& view);
-  void raise_for(const std::set<NodeId>& odd, Evidence evidence, const Part& part,
-                 const ReplicaView& view);
+  void raise_for(NodeId member, Evidence evidence, const Part& part, const ReplicaView& view);
   void outvote(const std::set<NodeId>& odd, const kv::Digest& right, const Part& part,
                const ReplicaView& view);
   void go_on(const States& confirmed, const std::string& next);
@@ -113,6 +117,7 @@ class Scrubber {
   Instant pass_due_;
   std::set<NodeId> guilty_;    // whose alarm is not raised yet
   std::set<NodeId> minority_;  // who gets the alarm if the lowered revision is compacted
+  std::map<NodeId, Dispute> disputes_;
   std::vector<NodeId> outvoted_;
   std::vector<Question> questions_;
   std::vector<kv::AlarmRequest> alarms_;

@@ -189,6 +189,48 @@ TEST_F(ScrubberTest, MembersThatAgreeOnlyOnSomePartsOutvoteNobody) {
   EXPECT_TRUE(scrubber_.take_outvoted().empty());
 }
 
+TEST_F(ScrubberTest, ADifferenceInTheMiddleOfAPassWaitsForThePartsBeforeIt) {
+  first_.next = "m";
+  looks(3);
+  ASSERT_EQ(asked_.at(0).what.part.from, "m");
+  later_sums_[NodeId(3)] = 1;
+  looks(3);  // the first part agrees, and the second is asked twice
+  sums_[NodeId(3)] = other_sum;
+  looks(3);
+  ASSERT_EQ(alarmed(), std::vector{NodeId(3)});
+  ASSERT_EQ(scrubber_.progress().from, "m");
+  EXPECT_TRUE(scrubber_.take_outvoted().empty());
+  looks(2);
+  EXPECT_EQ(scrubber_.take_outvoted(), std::vector{NodeId(3)});
+}
+
+TEST_F(ScrubberTest, MissingAPassIsNoDifference) {
+  first_.next = "m";
+  silent_.insert(NodeId(3));
+  looks(30);
+  for (int i = 0; i < 10 && scrubber_.progress().from.empty(); ++i) look();
+  ASSERT_EQ(scrubber_.progress().from, "m");
+  silent_.clear();
+  alarms_ = {{NodeId(3), kv::AlarmKind::corrupt, true}};
+  sums_[NodeId(3)] = other_sum;
+  later_sums_[NodeId(2)] = 1;
+  looks(60);
+  EXPECT_TRUE(scrubber_.take_outvoted().empty());
+}
+
+TEST_F(ScrubberTest, MembersUnderAnAlarmStopTheLastOneOnlyIfTheyAgreeOnAllKeys) {
+  first_.next = "m";
+  alarms_ = {{NodeId(2), kv::AlarmKind::corrupt, false},
+             {NodeId(3), kv::AlarmKind::corrupt, false}};
+  sums_ = {{NodeId(2), other_sum}, {NodeId(3), other_sum}};
+  later_sums_[NodeId(3)] = 1;
+  looks(60);
+  EXPECT_EQ(alarmed(), (std::vector{NodeId(2), NodeId(3)}));
+  later_sums_.clear();
+  looks(20);
+  EXPECT_EQ(alarmed(), (std::vector{NodeId(2), NodeId(3), NodeId(1)}));
+}
+
 TEST_F(ScrubberTest, MembersThatAgreeOnlyOnSomePartsDoNotOutvoteOneThatIsBehind) {
   first_.next = "m";
   looks(10);
