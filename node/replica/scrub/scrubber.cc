@@ -174,6 +174,11 @@ void Scrubber::judge(Instant now, const ReplicaView& view) {
   }
   if (!own || part.answers.size() < 2) {
     if (now >= part.asked + answer_time_max) halvings_ = std::min(halvings_ + 1, part_halvings_max);
+    // The others may have compacted a revision that a diverged leader still has.
+    if (part.declined && ++repeats_ > part_repeats_max) {
+      repeats_ = 0;
+      pass_.revision = 0;
+    }
     return;
   }
   if (halvings_ > 0 && slow_part_factor * spent < answer_time_max) --halvings_;
@@ -228,13 +233,16 @@ bool Scrubber::waits_for_member(const Part& part) {
 
 void Scrubber::lower_revision(const Part& part, const ReplicaView& view) {
   ASPEN_ASSERT(!part.behind.empty());
-  for (const auto& each : part.behind) pass_.revision = std::min(pass_.revision, each.second);
+  std::set<NodeId> larger;
   minority_.clear();
-  if (part.behind.size() > part.answers.size() || alarmed(view, parts_.self)) {
-    for (const auto& each : part.answers) minority_.insert(each.first);
-  } else {
-    for (const auto& each : part.behind) minority_.insert(each.first);
+  for (const auto& each : part.answers) larger.insert(each.first);
+  for (const auto& [member, reached] : part.behind) {
+    minority_.insert(member);
+    pass_.revision = std::min(pass_.revision, reached);
   }
+  if (minority_.size() > larger.size()) std::swap(minority_, larger);
+  const auto stopped = [&view](NodeId member) { return alarmed(view, member); };
+  if (std::ranges::all_of(larger, stopped)) minority_.clear();  // or no member would serve
 }
 
 void Scrubber::raise_for(NodeId member, Evidence evidence, const Part& part,

@@ -284,6 +284,24 @@ TEST_F(ScrubberTest, WithoutACommonRevisionTheMinorityGetsTheAlarmAndKeepsItsSta
   EXPECT_TRUE(scrubber_.take_outvoted().empty());
 }
 
+TEST_F(ScrubberTest, WithoutACommonRevisionTheLastMemberThatServesGetsNoAlarm) {
+  alarms_ = {{NodeId(2), kv::AlarmKind::corrupt, true}, {NodeId(3), kv::AlarmKind::corrupt, true}};
+  behind_ = {{NodeId(2), 90}, {NodeId(3), 90}};
+  leader_compacted_ = 100;
+  looks(20);
+  EXPECT_EQ(alarmed(), (std::vector{NodeId(2), NodeId(3)}));
+}
+
+TEST_F(ScrubberTest, APassLeavesARevisionThatOnlyTheLeaderCanRead) {
+  mute_ = {NodeId(2), NodeId(3)};
+  looks(2);
+  const kv::Revision first = asked_.at(0).what.part.revision;
+  look();
+  EXPECT_EQ(asked_.at(0).what.part.revision, first) << "they may only lag";
+  looks(3);
+  EXPECT_GT(asked_.at(0).what.part.revision, first);
+}
+
 TEST_F(ScrubberTest, WithoutACommonRevisionOrAMajorityTheLeaderIsRight) {
   silent_.insert(NodeId(2));
   behind_[NodeId(3)] = 90;
