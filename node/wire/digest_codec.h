@@ -40,8 +40,8 @@ struct DigestAnswer {
   std::uint64_t spent_us = 0;
   std::optional<kv::Digest> digest;            // none: this member cannot say
   Provenance provenance = unknown_provenance;  // provenance_format
-  // Without a digest: the member has applied all committed entries, and has only reached this
-  // revision, so it or the leader has diverged. 0: unknown. provenance_format; 0.4.0 ignores it.
+  // Without a digest: the member's revision with all committed entries applied. If that is below
+  // the part's, some member has diverged. 0: unknown. provenance_format; 0.4.0 ignores it.
   kv::Revision reached = 0;
   friend bool operator==(const DigestAnswer&, const DigestAnswer&) = default;
 };

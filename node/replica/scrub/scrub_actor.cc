@@ -122,8 +122,9 @@ void ScrubActor::read(NodeId asker, const wire::DigestQuestion& question,
   const auto done = [asker, begun, copy, number = question.number,
                      revision = question.part.revision, tells = question.asks_provenance](
                         ScrubActor& self, Result<ReadReply>&& reply, Context& own) noexcept {
-    if (!reply && reply.error() == kv::errors::future_revision && tells)
-      return self.decline(asker, number, revision, own);
+    const bool lacks_revision = !reply && (reply.error() == kv::errors::future_revision ||
+                                           reply.error() == kv::errors::compacted);
+    if (lacks_revision && tells) return self.decline(asker, number, own);
     const Duration spent = self.parts_.clock.now() - begun;
     wire::DigestAnswer answer{number, whole_us(spent), std::nullopt};
     if (reply && self.parts_.state.unverified_copy() == copy) {
@@ -139,13 +140,12 @@ void ScrubActor::read(NodeId asker, const wire::DigestQuestion& question,
 }
 
 // A member that lacks the revision either lags or has diverged. A linearizable read tells which,
-// since the asker had applied that revision before it asked.
-void ScrubActor::decline(NodeId asker, std::uint64_t number, kv::Revision asked,
-                         Context& context) noexcept {
-  const auto done = [asker, number, asked](ScrubActor& self, Result<ReadReply>&& reply,
-                                           Context&) noexcept {
+// since a member had applied that revision before the question was asked.
+void ScrubActor::decline(NodeId asker, std::uint64_t number, Context& context) noexcept {
+  const auto done = [asker, number](ScrubActor& self, Result<ReadReply>&& reply,
+                                    Context&) noexcept {
     wire::DigestAnswer answer{number, 0, std::nullopt};
-    if (reply && reply->header.revision < asked) answer.reached = reply->header.revision;
+    if (reply) answer.reached = reply->header.revision;
     self.answer(asker, std::move(answer));
   };
   const Read barrier{AlarmsRead{}, parts_.clock.now() + catch_up_time_max};

@@ -37,7 +37,7 @@ class ScrubActor final : public actor::Actor<ScrubActor, ScrubProtocol> {
   void look(const ReplicaView& view, Context& context) noexcept;
   // Asks this node itself, for its own Scrubber or that of another.
   void read(NodeId asker, const wire::DigestQuestion& question, Context& context) noexcept;
-  void decline(NodeId asker, std::uint64_t number, kv::Revision asked, Context& context) noexcept;
+  void decline(NodeId asker, std::uint64_t number, Context& context) noexcept;
   // Of a digest at revision `asked`, read from copy `copy` when that was at revision `newest`.
   [[nodiscard]] wire::Provenance provenance(std::uint64_t copy, kv::Revision asked,
                                             kv::Revision newest) noexcept;

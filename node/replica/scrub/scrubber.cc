@@ -152,7 +152,10 @@ void Scrubber::answered(NodeId member, wire::DigestAnswer answer) {
   if (!part_ || part_->number != answer.number || part_->awaited.erase(member) == 0) return;
   part_->spent_us = std::max(part_->spent_us, answer.spent_us);
   part_->declined = part_->declined || !answer.digest;
-  if (answer.reached > 0) part_->behind.emplace(member, answer.reached);
+  if (answer.reached > part_->revision)
+    part_->newer = std::min(part_->newer.value_or(answer.reached), answer.reached);
+  if (answer.reached > 0 && answer.reached < part_->revision)
+    part_->behind.emplace(member, answer.reached);
   if (answer.digest) part_->answers.emplace(member, std::move(answer));
 }
 
@@ -164,9 +167,10 @@ void Scrubber::judge(Instant now, const ReplicaView& view) {
       part.spent_us, static_cast<std::uint64_t>(answer_time_max / std::chrono::microseconds(1))));
   next_ = part.asked + std::min(slow_part_factor * spent, answer_time_max);
   silent_ = part.awaited;
-  const bool own = part.answers.contains(parts_.self);
-  if (!own) pass_.revision = 0;  // compacted, or behind too many newer versions
   const kv::Digest* const common = majority_of(part.answers, std::ssize(part.behind));
+  const bool own = part.answers.contains(parts_.self) ||
+                   (common != nullptr && part.behind.contains(parts_.self));
+  if (!own) pass_.revision = 0;  // compacted, or behind too many newer versions
   // The leader may be the diverged one. Only data decides that, at a revision that all have.
   if (own && common == nullptr && !part.behind.empty()) return lower_revision(part, view);
   if (const auto minority = std::exchange(minority_, {}); !own) {
@@ -174,11 +178,8 @@ void Scrubber::judge(Instant now, const ReplicaView& view) {
   }
   if (!own || part.answers.size() < 2) {
     if (now >= part.asked + answer_time_max) halvings_ = std::min(halvings_ + 1, part_halvings_max);
-    // The others may have compacted a revision that a diverged leader still has.
-    if (part.declined && ++repeats_ > part_repeats_max) {
-      repeats_ = 0;
-      pass_.revision = 0;
-    }
+    // The others have compacted the revision. A leader that has diverged will lack theirs.
+    if (own && part.newer) pass_.revision = *part.newer;
     return;
   }
   if (halvings_ > 0 && slow_part_factor * spent < answer_time_max) --halvings_;

@@ -82,7 +82,8 @@ class Scrubber {
     Instant asked;
     std::set<NodeId> awaited{};
     std::map<NodeId, wire::DigestAnswer> answers{};  // those with a digest
-    std::map<NodeId, kv::Revision> behind{};         // see DigestAnswer::reached
+    std::map<NodeId, kv::Revision> behind{};         // up to date, and only at that revision
+    std::optional<kv::Revision> newer{};             // the lowest of the others without a digest
     std::uint64_t spent_us = 0;                      // by the slowest
     bool declined = false;                           // a member could not say: it may only lag
   };

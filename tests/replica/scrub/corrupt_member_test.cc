@@ -234,6 +234,14 @@ TEST_F(DivergedRevision, ALeaderThatIsBehindIsRepaired) {
   expect_repair();
 }
 
+TEST_F(DivergedRevision, ALeaderThatIsBehindTheOthersCompactionIsRepaired) {
+  transfer_leadership();
+  diverge_by(-1);
+  const kv::Revision revision = cluster.at(leader).view().revision;
+  ASSERT_TRUE(cluster.succeeds(cluster.at(leader).compact(revision, seconds(5))));
+  expect_repair();
+}
+
 // Without a restart of the replica, its watches would ignore the revisions that come again.
 TEST_F(DivergedRevision, ACatchUpSnapshotThatLowersTheRevisionIsARepair) {
   cluster.lose = [](const OutgoingCast& cast) { return cast.type == wire::cast_digest; };

@@ -52,7 +52,8 @@ class ScrubberTest : public testing::Test {
     const bool compacted =
         question.to == NodeId(1) && question.what.part.revision < leader_compacted_;
     const auto behind = behind_.find(question.to);
-    if (behind != behind_.end() && behind->second < question.what.part.revision) {
+    if (behind != behind_.end() &&
+        (behind->second < question.what.part.revision || mute_.contains(question.to))) {
       said.reached = behind->second;
     } else if (!mute_.contains(question.to) && !compacted) {
       said.digest = question.what.part.from.empty() ? first_ : sound;
@@ -292,14 +293,13 @@ TEST_F(ScrubberTest, WithoutACommonRevisionTheLastMemberThatServesGetsNoAlarm) {
   EXPECT_EQ(alarmed(), (std::vector{NodeId(2), NodeId(3)}));
 }
 
-TEST_F(ScrubberTest, APassLeavesARevisionThatOnlyTheLeaderCanRead) {
+TEST_F(ScrubberTest, APassMovesToTheOthersRevisionIfOnlyTheLeaderCanReadItsOwn) {
   mute_ = {NodeId(2), NodeId(3)};
-  looks(2);
-  const kv::Revision first = asked_.at(0).what.part.revision;
-  look();
-  EXPECT_EQ(asked_.at(0).what.part.revision, first) << "they may only lag";
+  behind_ = {{NodeId(2), 500}, {NodeId(3), 400}};
   looks(3);
-  EXPECT_GT(asked_.at(0).what.part.revision, first);
+  EXPECT_EQ(asked_.at(0).what.part.revision, 400);
+  looks(20);
+  EXPECT_TRUE(alarmed().empty());
 }
 
 TEST_F(ScrubberTest, WithoutACommonRevisionOrAMajorityTheLeaderIsRight) {
