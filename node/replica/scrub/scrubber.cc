@@ -168,18 +168,17 @@ void Scrubber::judge(Instant now, const ReplicaView& view) {
   next_ = part.asked + std::min(slow_part_factor * spent, answer_time_max);
   silent_ = part.awaited;
   const kv::Digest* const common = majority_of(part.answers, std::ssize(part.behind));
-  const bool own = part.answers.contains(parts_.self) ||
-                   (common != nullptr && part.behind.contains(parts_.self));
+  const bool behind = part.behind.contains(parts_.self);
+  const bool own = behind ? !part.answers.empty() : part.answers.contains(parts_.self);
   if (!own) pass_.revision = 0;  // compacted, or behind too many newer versions
-  // The leader may be the diverged one. Only data decides that, at a revision that all have.
+  // Only data decides which side has diverged, at a revision that all have.
   if (own && common == nullptr && !part.behind.empty()) return lower_revision(part, view);
-  if (const auto minority = std::exchange(minority_, {}); !own) {
+  if (const auto minority = std::exchange(minority_, {}); !own || part.newer) {
     for (const NodeId member : minority) raise_for(member, Evidence::revision, part, view);
   }
   if (!own || part.answers.size() < 2) {
     if (now >= part.asked + answer_time_max) halvings_ = std::min(halvings_ + 1, part_halvings_max);
-    // The others have compacted the revision. A leader that has diverged will lack theirs.
-    if (own && part.newer) pass_.revision = *part.newer;
+    if (own && part.declined) leave_revision(part);
     return;
   }
   if (halvings_ > 0 && slow_part_factor * spent < answer_time_max) --halvings_;
@@ -203,7 +202,10 @@ void Scrubber::judge(Instant now, const ReplicaView& view) {
     pass_.revision = 0;
     return;
   }
-  if (odd.empty() && waits_for_member(part)) return;
+  if (odd.empty() && waits_for_member(part)) {
+    pass_.revision = part.newer.value_or(pass_.revision);
+    return;
+  }
   if (common != nullptr) {
     outvote(twice, right, part, view);
   } else {
@@ -232,6 +234,14 @@ bool Scrubber::waits_for_member(const Part& part) {
   return missing && ++repeats_ <= part_repeats_max;
 }
 
+// Only the leader can read the revision. If the others have compacted it, a leader that has
+// diverged will lack theirs. Members of 0.4.0 do not say why they decline.
+void Scrubber::leave_revision(const Part& part) {
+  if (!part.newer && ++repeats_ <= part_repeats_max) return;
+  repeats_ = 0;
+  pass_.revision = part.newer.value_or(0);
+}
+
 void Scrubber::lower_revision(const Part& part, const ReplicaView& view) {
   ASPEN_ASSERT(!part.behind.empty());
   std::set<NodeId> larger;
@@ -241,7 +251,9 @@ void Scrubber::lower_revision(const Part& part, const ReplicaView& view) {
     minority_.insert(member);
     pass_.revision = std::min(pass_.revision, reached);
   }
-  if (minority_.size() > larger.size()) std::swap(minority_, larger);
+  const bool tie = minority_.size() == larger.size();
+  if (tie ? minority_.contains(parts_.self) : minority_.size() > larger.size())
+    std::swap(minority_, larger);
   const auto stopped = [&view](NodeId member) { return alarmed(view, member); };
   if (std::ranges::all_of(larger, stopped)) minority_.clear();  // or no member would serve
 }

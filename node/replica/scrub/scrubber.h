@@ -17,7 +17,8 @@
 // Without a majority, whoever differs from the leader gets the alarm and keeps its state.
 //
 // A member that lacks the revision although it is up to date differs from a majority that has it.
-// Without such a majority, the part is compared again at that member's revision.
+// Without such a majority, the part is compared again at that member's revision. A member that has
+// compacted the revision may be ahead, so the part is compared again at its revision too.
 //
 // A pass stays at one revision until that is compacted, so new keys do not prolong it. Followers
 // keep the leader's progress, and the next leader resumes from it.
@@ -94,6 +95,7 @@ class Scrubber {
   [[nodiscard]] bool complete(const Part& part) const;
   // Whether to ask again for a member that would otherwise miss this whole pass.
   [[nodiscard]] bool waits_for_member(const Part& part);
+  void leave_revision(const Part& part);
   void lower_revision(const Part& part, const ReplicaView& view);
   void raise_for(NodeId member, Evidence evidence, const Part& part, const ReplicaView& view);
   void outvote(const std::set<NodeId>& odd, const kv::Digest& right, const Part& part,

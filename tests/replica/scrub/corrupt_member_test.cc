@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <tuple>
 
 #include "node/kv/command.h"
 #include "node/replica/errors.h"
@@ -234,13 +235,33 @@ TEST_F(DivergedRevision, ALeaderThatIsBehindIsRepaired) {
   expect_repair();
 }
 
-TEST_F(DivergedRevision, ALeaderThatIsBehindTheOthersCompactionIsRepaired) {
-  transfer_leadership();
-  diverge_by(-1);
-  const kv::Revision revision = cluster.at(leader).view().revision;
-  ASSERT_TRUE(cluster.succeeds(cluster.at(leader).compact(revision, seconds(5))));
+// Whether the member leads, the offset of its revision, and whether the compaction is at the higher
+// of the two revisions, which only some members accept.
+class DivergedAndCompacted : public DivergedRevision,
+                             public testing::WithParamInterface<std::tuple<bool, int, bool>> {};
+
+TEST_P(DivergedAndCompacted, OnlyThatMemberGetsTheAlarmAndWritesLeadToItsRepair) {
+  const auto [leads, offset, at_higher] = GetParam();
+  if (leads) transfer_leadership();
+  diverge_by(offset);
+  const auto [lower, higher] =
+      std::minmax({bad.view().revision, cluster.at(leader).view().revision});
+  const SimNode::Answer answer = cluster.at(leader).compact(at_higher ? higher : lower, seconds(5));
+  ASSERT_TRUE(cluster.run_until([&] { return answer->has_value(); }));
+  ASSERT_TRUE(
+      cluster.run_until([&] { return !cluster.at(leader).view().standing->alarms.empty(); }));
+  for (int i = 0; i < 20; ++i) {
+    const ReplicaView view = cluster.at(leader).view();
+    for (const kv::Alarm& alarm : view.standing->alarms) EXPECT_EQ(alarm.member, bad.id());
+    cluster.run_for(seconds(1));
+  }
+  ASSERT_TRUE(put(leader, "e"));
   expect_repair();
 }
+
+INSTANTIATE_TEST_SUITE_P(All, DivergedAndCompacted,
+                         testing::Combine(testing::Bool(), testing::Values(-1, 1),
+                                          testing::Bool()));
 
 // Without a restart of the replica, its watches would ignore the revisions that come again.
 TEST_F(DivergedRevision, ACatchUpSnapshotThatLowersTheRevisionIsARepair) {

@@ -298,8 +298,16 @@ TEST_F(ScrubberTest, APassMovesToTheOthersRevisionIfOnlyTheLeaderCanReadItsOwn) 
   behind_ = {{NodeId(2), 500}, {NodeId(3), 400}};
   looks(3);
   EXPECT_EQ(asked_.at(0).what.part.revision, 400);
-  looks(20);
-  EXPECT_TRUE(alarmed().empty());
+}
+
+TEST_F(ScrubberTest, APassLeavesARevisionThatOlderMembersKeepDeclining) {
+  mute_ = {NodeId(2), NodeId(3)};
+  looks(2);
+  const kv::Revision first = asked_.at(0).what.part.revision;
+  look();
+  EXPECT_EQ(asked_.at(0).what.part.revision, first) << "they may only lag";
+  looks(3);
+  EXPECT_GT(asked_.at(0).what.part.revision, first);
 }
 
 TEST_F(ScrubberTest, WithoutACommonRevisionOrAMajorityTheLeaderIsRight) {
