@@ -254,6 +254,11 @@ void Scrubber::lower_revision(const Part& part, const ReplicaView& view) {
   const bool tie = minority_.size() == larger.size();
   if (tie ? minority_.contains(parts_.self) : minority_.size() > larger.size())
     std::swap(minority_, larger);
+  // Members with different digests are no group: a write may have come between the answers.
+  const auto differ = [](const auto& a, const auto& b) {
+    return a.second.digest != b.second.digest;
+  };
+  if (std::ranges::adjacent_find(part.answers, differ) != part.answers.end()) minority_.clear();
   const auto stopped = [&view](NodeId member) { return alarmed(view, member); };
   if (std::ranges::all_of(larger, stopped)) minority_.clear();  // or no member would serve
 }

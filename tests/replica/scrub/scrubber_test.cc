@@ -310,6 +310,18 @@ TEST_F(ScrubberTest, APassLeavesARevisionThatOlderMembersKeepDeclining) {
   EXPECT_GT(asked_.at(0).what.part.revision, first);
 }
 
+// A write takes the cluster to the revision of a diverged leader between the followers' answers.
+TEST_F(ScrubberTest, MembersWithDifferentDigestsAreNoGroupAgainstOneThatIsBehind) {
+  sums_[NodeId(1)] = other_sum;
+  behind_[NodeId(3)] = 90;
+  leader_compacted_ = 100;
+  looks(2);
+  behind_.clear();
+  looks(10);
+  EXPECT_EQ(alarmed(), std::vector{NodeId(1)});
+  EXPECT_EQ(log_.warnings.size(), 1U);
+}
+
 TEST_F(ScrubberTest, WithoutACommonRevisionOrAMajorityTheLeaderIsRight) {
   silent_.insert(NodeId(2));
   behind_[NodeId(3)] = 90;
