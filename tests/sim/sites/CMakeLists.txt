@@ -21,9 +21,9 @@ file(STRINGS system_calls.cc wrapped REGEX "^WRAP")
 list(TRANSFORM wrapped REPLACE "^WRAP..([^\"]+).*" "LINKER:--wrap=\\1")
 target_link_options(aspen-sim-sites PRIVATE ${wrapped})
 
+set(seeds "--first \"\${ASPEN_SIM_FIRST:-1}\" --seeds \"\${ASPEN_SIM_SEEDS:-200}\"")
 aspen_script_test(sim_sites_test LABEL sim TIMEOUT 1800 NEEDS aspen-sim-sites
-                  COMMAND sh -c "\"$0\" run --seeds \"\${ASPEN_SIM_SEEDS:-200}\""
-                          $<TARGET_FILE:aspen-sim-sites>)
+                  COMMAND sh -c "\"$0\" run ${seeds}" $<TARGET_FILE:aspen-sim-sites>)
 # A base copy under continuous backup, a failover as a base copy ends, a watch inside a jump, a
 # restore to a time between a failover and the next write, a restore to a skipped revision.
 foreach(seed 585 607 1779 1718 1219)
