@@ -139,8 +139,8 @@ void ScrubActor::read(NodeId asker, const wire::DigestQuestion& question,
   if (!asked) answer(asker, {question.number, 0, std::nullopt});
 }
 
-// A member that lacks the revision either lags or has diverged. A linearizable read tells which,
-// since a member had applied that revision before the question was asked.
+// A member had applied the revision before the question was asked. So if this one still lacks it
+// after a linearizable read, it does not lag: one of the two has diverged.
 void ScrubActor::decline(NodeId asker, std::uint64_t number, Context& context) noexcept {
   const auto done = [asker, number](ScrubActor& self, Result<ReadReply>&& reply,
                                     Context&) noexcept {

@@ -153,13 +153,13 @@ void Scrubber::answered(NodeId member, wire::DigestAnswer answer) {
   part_->spent_us = std::max(part_->spent_us, answer.spent_us);
   part_->declined = part_->declined || !answer.digest;
   if (answer.reached > part_->revision)
-    part_->newer = std::min(part_->newer.value_or(answer.reached), answer.reached);
+    part_->ahead = std::min(part_->ahead.value_or(answer.reached), answer.reached);
   if (answer.reached > 0 && answer.reached < part_->revision)
     part_->behind.emplace(member, answer.reached);
   if (answer.digest) part_->answers.emplace(member, std::move(answer));
 }
 
-// Every early return leads to the same part again.
+// Every early return, here and in compare(), leads to the same part again.
 void Scrubber::judge(Instant now, const ReplicaView& view) {
   ASPEN_ASSERT(part_.has_value());
   const Part part = std::move(*std::exchange(part_, std::nullopt));
@@ -173,7 +173,8 @@ void Scrubber::judge(Instant now, const ReplicaView& view) {
   if (!own) pass_.revision = 0;  // compacted, or behind too many newer versions
   // Only data decides which side has diverged, at a revision that all have.
   if (own && common == nullptr && !part.behind.empty()) return lower_revision(part, view);
-  if (const auto minority = std::exchange(minority_, {}); !own || part.newer) {
+  if (const auto minority = std::exchange(minority_, {}); !own || part.ahead) {
+    parts_.metrics.differences.add(static_cast<double>(minority.size()));
     for (const NodeId member : minority) raise_for(member, Evidence::revision, part, view);
   }
   if (!own || part.answers.size() < 2) {
@@ -182,6 +183,13 @@ void Scrubber::judge(Instant now, const ReplicaView& view) {
     return;
   }
   if (halvings_ > 0 && slow_part_factor * spent < answer_time_max) --halvings_;
+  compare(now, part, common, view);
+}
+
+// `common` is the majority's digest, or null.
+void Scrubber::compare(Instant now, const Part& part, const kv::Digest* common,
+                       const ReplicaView& view) {
+  ASPEN_ASSERT(part.answers.size() >= 2);
   const kv::Digest& right =
       common != nullptr ? *common : reference_of(part.answers, parts_.self, view);
   std::set<NodeId> odd;
@@ -203,15 +211,16 @@ void Scrubber::judge(Instant now, const ReplicaView& view) {
     return;
   }
   if (odd.empty() && waits_for_member(part)) {
-    pass_.revision = part.newer.value_or(pass_.revision);
+    pass_.revision = part.ahead.value_or(pass_.revision);
     return;
   }
+  parts_.metrics.differences.add(static_cast<double>(twice.size()));
   if (common != nullptr) {
     outvote(twice, right, part, view);
   } else {
     for (const NodeId member : twice) raise_for(member, Evidence::leader, part, view);
+    discount_without_majority(agreeing, view);
   }
-  if (common == nullptr) discount_without_majority(agreeing, view);
   go_on(agreeing, right.next);
   if (right.next.empty()) end_pass(now, view);
 }
@@ -237,9 +246,9 @@ bool Scrubber::waits_for_member(const Part& part) {
 // Only the leader can read the revision. If the others have compacted it, a leader that has
 // diverged will lack theirs. Members of 0.4.0 do not say why they decline.
 void Scrubber::leave_revision(const Part& part) {
-  if (!part.newer && ++repeats_ <= part_repeats_max) return;
+  if (!part.ahead && ++repeats_ <= part_repeats_max) return;
   repeats_ = 0;
-  pass_.revision = part.newer.value_or(0);
+  pass_.revision = part.ahead.value_or(0);
 }
 
 void Scrubber::lower_revision(const Part& part, const ReplicaView& view) {
@@ -265,7 +274,6 @@ void Scrubber::lower_revision(const Part& part, const ReplicaView& view) {
 
 void Scrubber::raise_for(NodeId member, Evidence evidence, const Part& part,
                          const ReplicaView& view) {
-  parts_.metrics.differences.add(1);
   if (alarmed(view, member) || !guilty_.insert(member).second) return;
   const char* text = "a member's data differs from the majority's: raising its CORRUPT alarm";
   if (evidence == Evidence::leader) {
@@ -299,9 +307,10 @@ void Scrubber::outvote(const std::set<NodeId>& odd, const kv::Digest& right, con
   const kv::Digest* const steady_majority = majority_of(votes, std::ssize(part.behind));
   for (const NodeId member : odd) {
     const Dispute& dispute = disputes_.try_emplace(member, Dispute{pass_.from}).first->second;
-    const bool at_start_again = right.next.empty() || right.next > dispute.from;
+    // Until the next pass reaches the first disputed part, some keys have not been compared.
+    const bool wrapped = right.next.empty() || right.next > dispute.from;
     const bool proven = steady_majority != nullptr && *steady_majority == right &&
-                        dispute.passes >= (at_start_again ? 1U : 2U);
+                        dispute.passes >= (wrapped ? 1U : 2U);
     if (served || proven) raise_for(member, Evidence::majority, part, view);
     if (!proven || !alarmed(view, member)) continue;
     outvoted_.push_back(member);

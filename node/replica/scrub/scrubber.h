@@ -84,7 +84,7 @@ class Scrubber {
     std::set<NodeId> awaited{};
     std::map<NodeId, wire::DigestAnswer> answers{};  // those with a digest
     std::map<NodeId, kv::Revision> behind{};         // up to date, and only at that revision
-    std::optional<kv::Revision> newer{};             // the lowest of the others without a digest
+    std::optional<kv::Revision> ahead{};             // lowest revision of those that compacted it
     std::uint64_t spent_us = 0;                      // by the slowest
     bool declined = false;                           // a member could not say: it may only lag
   };
@@ -92,6 +92,7 @@ class Scrubber {
   [[nodiscard]] bool all_verified(const ReplicaView& view) const;
   void ask(Instant now, const ReplicaView& view, kv::Revision recent);
   void judge(Instant now, const ReplicaView& view);
+  void compare(Instant now, const Part& part, const kv::Digest* common, const ReplicaView& view);
   [[nodiscard]] bool complete(const Part& part) const;
   // Whether to ask again for a member that would otherwise miss this whole pass.
   [[nodiscard]] bool waits_for_member(const Part& part);
@@ -113,13 +114,15 @@ class Scrubber {
   wire::ScrubProgress pass_;
   std::optional<Instant> begun_;  // of the pass
   std::set<NodeId> silent_;       // since the last part was asked
-  std::uint32_t repeats_ = 0;     // of this part
+  std::uint32_t repeats_ = 0;     // of this part, because members gave no digest
   std::uint32_t halvings_ = 0;    // of the size of a part, while parts time out
   Instant next_;                  // not before that, so that the load stays small
   Instant verified_since_;        // all_verified() has held since then, in this term
   Instant pass_due_;
-  std::set<NodeId> guilty_;    // whose alarm is not raised yet
-  std::set<NodeId> minority_;  // who gets the alarm if the lowered revision is compacted
+  std::set<NodeId> guilty_;  // whose alarm is not raised yet
+  // The smaller of two groups at different revisions. It gets the alarm if the next comparison, at
+  // the lower revision, fails because the group that is ahead has compacted that revision.
+  std::set<NodeId> minority_;
   std::map<NodeId, Dispute> disputes_;
   std::vector<NodeId> outvoted_;
   std::vector<Question> questions_;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/contract/counting_telemetry.h"
 #include "tests/replica/pieces.h"
 #include "tests/replica/sim_cluster.h"
 
@@ -78,7 +79,7 @@ class ScrubberTest : public testing::Test {
 
   ManualClock clock_;
   RecordedLog log_;
-  NullTelemetry telemetry_;
+  CountingTelemetry telemetry_;
   ReplicaView view_;
   std::vector<kv::Alarm> alarms_;
   std::vector<Scrubber::Question> asked_;       // by the last look
@@ -230,6 +231,15 @@ TEST_F(ScrubberTest, MembersUnderAnAlarmStopTheLastOneOnlyIfTheyAgreeOnAllKeys) 
   later_sums_.clear();
   looks(20);
   EXPECT_EQ(alarmed(), (std::vector{NodeId(2), NodeId(3), NodeId(1)}));
+}
+
+TEST_F(ScrubberTest, ADifferenceIsCountedBeforeItRaisesAnAlarm) {
+  alarms_ = {{NodeId(2), kv::AlarmKind::corrupt, false},
+             {NodeId(3), kv::AlarmKind::corrupt, false}};
+  sums_ = {{NodeId(2), other_sum}, {NodeId(3), other_sum}};
+  looks(4);
+  EXPECT_EQ(alarmed(), (std::vector{NodeId(2), NodeId(3)}));
+  EXPECT_EQ(telemetry_.value("aspen_scrub_differences_total"), 1);
 }
 
 TEST_F(ScrubberTest, MembersThatAgreeOnlyOnSomePartsDoNotOutvoteOneThatIsBehind) {
