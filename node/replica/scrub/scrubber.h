@@ -84,7 +84,7 @@ class Scrubber {
     std::set<NodeId> awaited{};
     std::map<NodeId, wire::DigestAnswer> answers{};  // those with a digest
     std::map<NodeId, kv::Revision> behind{};         // up to date, and only at that revision
-    std::optional<kv::Revision> ahead{};             // lowest revision of those that compacted it
+    std::optional<kv::Revision> ahead{};             // lowest of those past it without a digest
     std::uint64_t spent_us = 0;                      // by the slowest
     bool declined = false;                           // a member could not say: it may only lag
   };
@@ -121,7 +121,7 @@ class Scrubber {
   Instant pass_due_;
   std::set<NodeId> guilty_;  // whose alarm is not raised yet
   // The smaller of two groups at different revisions. It gets the alarm if the next comparison, at
-  // the lower revision, fails because the group that is ahead has compacted that revision.
+  // the lower revision, fails too: the leader or a member that is ahead cannot read that revision.
   std::set<NodeId> minority_;
   std::map<NodeId, Dispute> disputes_;
   std::vector<NodeId> outvoted_;
