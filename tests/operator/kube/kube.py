@@ -100,8 +100,12 @@ def delete_namespaces(*names):
 
 def remove_definitions():
     """What stays when a release is uninstalled, and would belong to that one."""
-    for kind, *names in (("crd", "aspenclusters.aspen.io", "aspenbackups.aspen.io",
-                          "aspenclients.aspen.io"),
+    plurals = ("aspenclusters", "aspenbackups", "aspenclients")
+    # Kubernetes' CRD finalizer fails while the resource's watch cache is not initialized, and its
+    # retry can take over a minute. A list initializes the cache.
+    for plural in plurals:
+        run(["kubectl", "get", "--raw", f"/apis/aspen.io/v1beta1/{plural}"], check=False)
+    for kind, *names in (("crd", *(f"{plural}.aspen.io" for plural in plurals)),
                          ("validatingadmissionpolicybinding", "deletion-protection.aspen.io"),
                          ("validatingadmissionpolicy", "deletion-protection.aspen.io")):
         run(["kubectl", "delete", kind, *names, "--ignore-not-found", "--timeout=60s"], check=False)
