@@ -83,7 +83,7 @@ void ScrubActor::on(DigestReceived&& message, Context& context) noexcept {
     scrubber_.follow(parts_.clock.now(), std::move(*progress));
     return take_verdict();
   }
-  scrubber_.answered(message.from.id, std::get<wire::DigestAnswer>(std::move(message.message)));
+  answered(message.from.id, std::get<wire::DigestAnswer>(std::move(message.message)), context);
 }
 
 void ScrubActor::share_progress(const ReplicaView& view) noexcept {
@@ -117,45 +117,55 @@ void ScrubActor::read(NodeId asker, const wire::DigestQuestion& question,
   const std::uint64_t copy = parts_.state.unverified_copy();
   // An older leader would count the copy as a vote.
   if (copy != 0 && !question.asks_provenance)
-    return answer(asker, {question.number, 0, std::nullopt});
+    return answer(asker, {question.number, 0, std::nullopt}, context);
   const Instant begun = parts_.clock.now();
-  const auto done = [asker, begun, copy, number = question.number,
-                     revision = question.part.revision, tells = question.asks_provenance](
-                        ScrubActor& self, Result<ReadReply>&& reply, Context& own) noexcept {
-    const bool lacks_revision = !reply && (reply.error() == kv::errors::future_revision ||
-                                           reply.error() == kv::errors::compacted);
-    if (lacks_revision && tells) return self.decline(asker, number, own);
+  const auto done = [asker, begun, copy, question](ScrubActor& self, Result<ReadReply>&& reply,
+                                                   Context& own) noexcept {
+    const bool lags = !reply && reply.error() == kv::errors::future_revision;
+    const bool compacted = !reply && reply.error() == kv::errors::compacted;
+    if ((lags || compacted) && question.asks_provenance)
+      return self.catch_up(asker, question, lags, own);
     const Duration spent = self.parts_.clock.now() - begun;
-    wire::DigestAnswer answer{number, whole_us(spent), std::nullopt};
+    wire::DigestAnswer answer{question.number, whole_us(spent), std::nullopt};
     if (reply && self.parts_.state.unverified_copy() == copy) {
       answer.digest = std::get<kv::Digest>(std::move(reply->result));
-      if (tells) answer.provenance = self.provenance(copy, revision, reply->header.revision);
+      if (question.asks_provenance)
+        answer.provenance = self.provenance(copy, question.part.revision, reply->header.revision);
     }
-    self.answer(asker, std::move(answer));
+    self.answer(asker, std::move(answer), own);
   };
   const Result<void> asked =
       context.ask(parts_.raft, LocalRead{DigestRead{question.part}, begun + own_answer_time_max},
                   2 * own_answer_time_max, done);
-  if (!asked) answer(asker, {question.number, 0, std::nullopt});
+  if (!asked) answer(asker, {question.number, 0, std::nullopt}, context);
 }
 
 // A member had applied the revision before the question was asked. So if this one still lacks it
 // after a linearizable read, it does not lag: one of the two has diverged.
-void ScrubActor::decline(NodeId asker, std::uint64_t number, Context& context) noexcept {
-  const auto done = [asker, number](ScrubActor& self, Result<ReadReply>&& reply,
-                                    Context&) noexcept {
-    wire::DigestAnswer answer{number, 0, std::nullopt};
+void ScrubActor::catch_up(NodeId asker, const wire::DigestQuestion& question, bool lags,
+                          Context& context) noexcept {
+  const auto done = [asker, question, lags](ScrubActor& self, Result<ReadReply>&& reply,
+                                            Context& own) noexcept {
+    wire::DigestAnswer answer{question.number, 0, std::nullopt};
     if (reply) answer.reached = reply->header.revision;
-    self.answer(asker, std::move(answer));
+    if (reply && lags && answer.reached >= question.part.revision)
+      return self.read(asker, question, own);
+    self.answer(asker, std::move(answer), own);
   };
   const Read barrier{AlarmsRead{}, parts_.clock.now() + catch_up_time_max};
   if (!context.ask(parts_.raft, barrier, own_answer_time_max, done))
-    answer(asker, {number, 0, std::nullopt});
+    answer(asker, {question.number, 0, std::nullopt}, context);
 }
 
-void ScrubActor::answer(NodeId asker, wire::DigestAnswer&& answer) noexcept {
-  if (asker == parts_.self) return scrubber_.answered(asker, std::move(answer));
+void ScrubActor::answer(NodeId asker, wire::DigestAnswer&& answer, Context& context) noexcept {
+  if (asker == parts_.self) return answered(asker, std::move(answer), context);
   parts_.peers.transfer({asker, wire::cast_digest, wire::encode(std::move(answer))});
+}
+
+void ScrubActor::answered(NodeId member, wire::DigestAnswer&& answer, Context& context) noexcept {
+  scrubber_.answered(member, std::move(answer));
+  if (const auto delay = scrubber_.take_retry(parts_.clock.now()))
+    retry_ = context.after(*delay, ScrubTick{});
 }
 
 }  // namespace aspen::replica

@@ -37,13 +37,15 @@ class ScrubActor final : public actor::Actor<ScrubActor, ScrubProtocol> {
   void look(const ReplicaView& view, Context& context) noexcept;
   // Asks this node itself, for its own Scrubber or that of another.
   void read(NodeId asker, const wire::DigestQuestion& question, Context& context) noexcept;
-  void decline(NodeId asker, std::uint64_t number, Context& context) noexcept;
+  void catch_up(NodeId asker, const wire::DigestQuestion& question, bool lags,
+                Context& context) noexcept;
   // Of a digest at revision `asked`, read from copy `copy` when that was at revision `newest`.
   [[nodiscard]] wire::Provenance provenance(std::uint64_t copy, kv::Revision asked,
                                             kv::Revision newest) noexcept;
   void share_progress(const ReplicaView& view) noexcept;
   void take_verdict() noexcept;
-  void answer(NodeId asker, wire::DigestAnswer&& answer) noexcept;
+  void answer(NodeId asker, wire::DigestAnswer&& answer, Context& context) noexcept;
+  void answered(NodeId member, wire::DigestAnswer&& answer, Context& context) noexcept;
 
   const Parts parts_;
   const ScrubMetrics metrics_;
@@ -51,6 +53,7 @@ class ScrubActor final : public actor::Actor<ScrubActor, ScrubProtocol> {
   std::uint64_t copy_ = 0;           // StateStore::unverified_copy() at the last digest
   kv::Revision copied_through_ = 0;  // its snapshot had no later revision
   actor::TimerHandle tick_;
+  actor::TimerHandle retry_;
 };
 
 }  // namespace aspen::replica

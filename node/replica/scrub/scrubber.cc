@@ -17,9 +17,15 @@ constexpr Duration answer_time_max = std::chrono::seconds(5);
 constexpr std::int64_t slow_part_factor = 4;
 constexpr Duration steady_pass_interval = std::chrono::minutes(1);
 constexpr std::uint32_t part_repeats_max = 3;
+constexpr std::uint32_t retries_max = 3;
 constexpr std::uint32_t part_halvings_max = 6;
 
 using DigestAnswers = std::map<NodeId, wire::DigestAnswer>;
+
+Duration time_spent(std::uint64_t spent_us) {
+  return std::chrono::microseconds(std::min<std::uint64_t>(
+      spent_us, static_cast<std::uint64_t>(answer_time_max / std::chrono::microseconds(1))));
+}
 
 bool alarmed(const ReplicaView& view, NodeId member) {
   return raised(view.standing->alarms, member, kv::AlarmKind::corrupt);
@@ -150,7 +156,8 @@ void Scrubber::ask(Instant now, const ReplicaView& view, kv::Revision recent) {
 void Scrubber::answered(NodeId member, wire::DigestAnswer answer) {
   silent_.erase(member);
   if (!part_ || part_->number != answer.number || part_->awaited.erase(member) == 0) return;
-  part_->spent_us = std::max(part_->spent_us, answer.spent_us);
+  part_->spent = std::max(part_->spent, time_spent(answer.spent_us));
+  next_ = part_->asked + std::min(slow_part_factor * part_->spent, answer_time_max);
   part_->declined = part_->declined || !answer.digest;
   if (answer.reached > part_->revision)
     part_->ahead = std::min(part_->ahead.value_or(answer.reached), answer.reached);
@@ -159,13 +166,20 @@ void Scrubber::answered(NodeId member, wire::DigestAnswer answer) {
   if (answer.digest) part_->answers.emplace(member, std::move(answer));
 }
 
+std::optional<Duration> Scrubber::take_retry(Instant now) {
+  if (!part_ || part_->retried || retries_ >= retries_max || !complete(*part_)) return std::nullopt;
+  const bool undecided =
+      !part_->behind.empty() && majority_of(part_->answers, std::ssize(part_->behind)) == nullptr;
+  if (!part_->ahead && !undecided) return std::nullopt;
+  part_->retried = true;
+  return std::max(next_, now) - now;
+}
+
 // Every early return, here and in compare(), leads to the same part again.
 void Scrubber::judge(Instant now, const ReplicaView& view) {
   ASPEN_ASSERT(part_.has_value());
   const Part part = std::move(*std::exchange(part_, std::nullopt));
-  const Duration spent = std::chrono::microseconds(std::min<std::uint64_t>(
-      part.spent_us, static_cast<std::uint64_t>(answer_time_max / std::chrono::microseconds(1))));
-  next_ = part.asked + std::min(slow_part_factor * spent, answer_time_max);
+  retries_ = part.retried ? retries_ + 1 : 0;
   silent_ = part.awaited;
   const kv::Digest* const common = majority_of(part.answers, std::ssize(part.behind));
   const bool behind = part.behind.contains(parts_.self);
@@ -182,7 +196,7 @@ void Scrubber::judge(Instant now, const ReplicaView& view) {
     if (own && part.declined) leave_revision(part);
     return;
   }
-  if (halvings_ > 0 && slow_part_factor * spent < answer_time_max) --halvings_;
+  if (halvings_ > 0 && slow_part_factor * part.spent < answer_time_max) --halvings_;
   compare(now, part, common, view);
 }
 
@@ -228,10 +242,14 @@ void Scrubber::compare(Instant now, const Part& part, const kv::Digest* common,
 // A member that is down must not cost every part its timeout.
 bool Scrubber::complete(const Part& part) const {
   if (part.awaited.empty()) return true;
-  if (pass_.from.empty() || !pass_.suspected.empty() || part.answers.size() < 2) return false;
-  return std::ranges::all_of(part.awaited, [this](NodeId member) {
-    return member != parts_.self && silent_.contains(member) && !pass_.confirmed.contains(member);
-  });
+  const auto down = [this](NodeId member) {
+    return member != parts_.self && silent_.contains(member);
+  };
+  if (!std::ranges::all_of(part.awaited, down)) return false;
+  if (part.answers.size() < 2) return part.ahead && part.behind.empty();  // compacted
+  const auto confirmed = [this](NodeId member) { return pass_.confirmed.contains(member); };
+  return !pass_.from.empty() && pass_.suspected.empty() &&
+         std::ranges::none_of(part.awaited, confirmed);
 }
 
 bool Scrubber::waits_for_member(const Part& part) {

@@ -18,7 +18,8 @@
 //
 // A member that lacks the revision although it is up to date differs from a majority that has it.
 // Without such a majority, the part is compared again at that member's revision. A member that has
-// compacted the revision may be ahead, so the part is compared again at its revision too.
+// compacted the revision may be ahead, so the part is compared again at its revision too. Such
+// retries do not wait for the next second, by when that revision may be compacted as well.
 //
 // A pass stays at one revision until that is compacted, so new keys do not prolong it. Followers
 // keep the leader's progress, and the next leader resumes from it.
@@ -58,6 +59,8 @@ class Scrubber {
   // How this node is; about once a second.
   void look(Instant now, const ReplicaView& view);
   void answered(NodeId member, wire::DigestAnswer answer);
+  // The delay until an additional look, if the answers call for another revision. Once per part.
+  [[nodiscard]] std::optional<Duration> take_retry(Instant now);
   // What a leader tells the others after each look, and what they do with it.
   [[nodiscard]] bool leads() const noexcept { return term_ != Term(); }
   [[nodiscard]] const wire::ScrubProgress& progress() const noexcept { return pass_; }
@@ -85,8 +88,9 @@ class Scrubber {
     std::map<NodeId, wire::DigestAnswer> answers{};  // those with a digest
     std::map<NodeId, kv::Revision> behind{};         // up to date, and only at that revision
     std::optional<kv::Revision> ahead{};             // lowest of those past it without a digest
-    std::uint64_t spent_us = 0;                      // by the slowest
+    Duration spent{};                                // by the slowest
     bool declined = false;                           // a member could not say: it may only lag
+    bool retried = false;                            // see take_retry()
   };
 
   [[nodiscard]] bool all_verified(const ReplicaView& view) const;
@@ -115,6 +119,7 @@ class Scrubber {
   std::optional<Instant> begun_;  // of the pass
   std::set<NodeId> silent_;       // since the last part was asked
   std::uint32_t repeats_ = 0;     // of this part, because members gave no digest
+  std::uint32_t retries_ = 0;     // additional looks in a row
   std::uint32_t halvings_ = 0;    // of the size of a part, while parts time out
   Instant next_;                  // not before that, so that the load stays small
   Instant verified_since_;        // all_verified() has held since then, in this term

@@ -263,6 +263,49 @@ INSTANTIATE_TEST_SUITE_P(All, DivergedAndCompacted,
                          testing::Combine(testing::Bool(), testing::Values(-1, 1),
                                           testing::Bool()));
 
+// A client compacts to the current revision after each write, five times a second.
+class FrequentCompaction : public DivergedRevision {
+ protected:
+  template <class Condition>
+  bool compact_until(SimNode& node, Condition done) {
+    for (int i = 0; i < 300 && !done(); ++i) {
+      put(node.index, "e");
+      const SimNode::Answer answer = node.compact(node.view().revision, seconds(5));
+      EXPECT_TRUE(cluster.run_until([&] { return answer->has_value(); }));
+      cluster.run_for(std::chrono::milliseconds(200));
+    }
+    return done();
+  }
+};
+
+TEST_F(FrequentCompaction, TheComparisonGoesOnWhileAMemberIsDown) {
+  cluster.isolate((leader + 2) % 3);
+  EXPECT_TRUE(compact_until(cluster.at(leader), [&] { return alarmed(leader, bad.index); }));
+}
+
+// Whether the member leads, the offset of its revision, and whether the client is connected to it.
+class DivergedUnderFrequentCompaction
+    : public FrequentCompaction,
+      public testing::WithParamInterface<std::tuple<bool, int, bool>> {};
+
+TEST_P(DivergedUnderFrequentCompaction, OnlyThatMemberGetsTheAlarmAndIsRepaired) {
+  const auto [leads, offset, serves_client] = GetParam();
+  const std::size_t other = (leader + 2) % 3;
+  if (leads) transfer_leadership();
+  if (offset != 0) diverge_by(offset);
+  ASSERT_TRUE(compact_until(serves_client ? bad : cluster.at(other),
+                            [&] { return alarmed(other, bad.index); }));
+  ASSERT_TRUE(compact_until(cluster.at(other), [&] {
+    EXPECT_FALSE(alarmed(other, other) || alarmed(other, leader));
+    return repairs(bad) > 0 && !alarmed(other, bad.index);
+  }));
+  expect_repair();
+}
+
+INSTANTIATE_TEST_SUITE_P(All, DivergedUnderFrequentCompaction,
+                         testing::Combine(testing::Bool(), testing::Values(-1, 0, 1),
+                                          testing::Bool()));
+
 // Without a restart of the replica, its watches would ignore the revisions that come again.
 TEST_F(DivergedRevision, ACatchUpSnapshotThatLowersTheRevisionIsARepair) {
   cluster.lose = [](const OutgoingCast& cast) { return cast.type == wire::cast_digest; };

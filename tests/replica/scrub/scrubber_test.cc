@@ -446,6 +446,20 @@ TEST_F(ScrubberTest, APassKeepsItsRevisionUntilThatIsCompacted) {
   EXPECT_GT(asked_.at(0).what.part.revision, first);
 }
 
+TEST_F(ScrubberTest, ACompactedRevisionIsRetriedAtThePaceOfTheAnswersAndThreeTimesInARow) {
+  spent_us_ = 10'000;
+  looks(2);
+  EXPECT_EQ(scrubber_.take_retry(clock_.now()), std::nullopt);
+  mute_ = {NodeId(1), NodeId(2), NodeId(3)};
+  behind_ = {{NodeId(1), 500}};
+  for (int i = 0; i < 8; ++i) {
+    look();
+    const std::optional<Duration> delay = scrubber_.take_retry(clock_.now());
+    EXPECT_EQ(delay == std::chrono::milliseconds(40), i % 4 < 3) << i;
+    EXPECT_EQ(scrubber_.take_retry(clock_.now()), std::nullopt);
+  }
+}
+
 TEST_F(ScrubberTest, ASlowAnswerDelaysTheNextPartByFiveSecondsAtMost) {
   spent_us_ = 4'000'000;
   looks(2);
