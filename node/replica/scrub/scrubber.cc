@@ -17,7 +17,7 @@ constexpr Duration answer_time_max = std::chrono::seconds(5);
 constexpr std::int64_t slow_part_factor = 4;
 constexpr Duration steady_pass_interval = std::chrono::minutes(1);
 constexpr std::uint32_t part_repeats_max = 3;
-constexpr std::uint32_t retries_max = 3;
+constexpr std::uint32_t retries_max = 4;
 constexpr std::uint32_t part_halvings_max = 6;
 
 using DigestAnswers = std::map<NodeId, wire::DigestAnswer>;
@@ -170,7 +170,7 @@ std::optional<Duration> Scrubber::take_retry(Instant now) {
   if (!part_ || part_->retried || retries_ >= retries_max || !complete(*part_)) return std::nullopt;
   const bool undecided =
       !part_->behind.empty() && majority_of(part_->answers, std::ssize(part_->behind)) == nullptr;
-  if (!part_->ahead && !undecided) return std::nullopt;
+  if (!part_->ahead && !undecided && !may_have_raced(*part_)) return std::nullopt;
   part_->retried = true;
   return std::max(next_, now) - now;
 }
@@ -178,13 +178,16 @@ std::optional<Duration> Scrubber::take_retry(Instant now) {
 // Every early return, here and in compare(), leads to the same part again.
 void Scrubber::judge(Instant now, const ReplicaView& view) {
   ASPEN_ASSERT(part_.has_value());
-  const Part part = std::move(*std::exchange(part_, std::nullopt));
+  const bool raced = may_have_raced(*part_);
+  previous_ = std::move(*std::exchange(part_, std::nullopt));
+  const Part& part = previous_;
   retries_ = part.retried ? retries_ + 1 : 0;
   silent_ = part.awaited;
   const kv::Digest* const common = majority_of(part.answers, std::ssize(part.behind));
   const bool behind = part.behind.contains(parts_.self);
   const bool own = behind ? !part.answers.empty() : part.answers.contains(parts_.self);
   if (!own) pass_.revision = 0;  // compacted, or behind too many newer versions
+  if (own && raced) return;
   // Only data decides which side has diverged, at a revision that all have.
   if (own && common == nullptr && !part.behind.empty()) return lower_revision(part, view);
   if (const auto minority = std::exchange(minority_, {}); !own || part.ahead) {
@@ -246,10 +249,19 @@ bool Scrubber::complete(const Part& part) const {
     return member != parts_.self && silent_.contains(member);
   };
   if (!std::ranges::all_of(part.awaited, down)) return false;
+  if (may_have_raced(part)) return true;
   if (part.answers.size() < 2) return part.ahead && part.behind.empty();  // compacted
   const auto confirmed = [this](NodeId member) { return pass_.confirmed.contains(member); };
   return !pass_.from.empty() && pass_.suspected.empty() &&
          std::ranges::none_of(part.awaited, confirmed);
+}
+
+// A member that gave a digest of the revision in the previous part had it before this question.
+bool Scrubber::may_have_raced(const Part& part) const {
+  const auto had_it = [this, &part](const auto& each) {
+    return previous_.revision == part.revision && previous_.answers.contains(each.first);
+  };
+  return !part.behind.empty() && !std::ranges::all_of(part.answers, had_it);
 }
 
 bool Scrubber::waits_for_member(const Part& part) {

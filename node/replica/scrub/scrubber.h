@@ -16,10 +16,11 @@
 // it still differs after the majority has agreed on every part since, under one leader.
 // Without a majority, whoever differs from the leader gets the alarm and keeps its state.
 //
-// A member that lacks the revision although it is up to date differs from a majority that has it.
-// Without such a majority, the part is compared again at that member's revision. A member that has
-// compacted the revision may be ahead, so the part is compared again at its revision too. Such
-// retries do not wait for the next second, by when that revision may be compacted as well.
+// A member that lacks the revision although it is up to date differs from a majority that had it
+// before the question. Without such a majority, the part is compared again at that member's
+// revision. A member that has compacted the revision may be ahead, so the part is compared again at
+// its revision too. Such retries do not wait for the next second, by when that revision may be
+// compacted as well.
 //
 // A pass stays at one revision until that is compacted, so new keys do not prolong it. Followers
 // keep the leader's progress, and the next leader resumes from it.
@@ -98,6 +99,8 @@ class Scrubber {
   void judge(Instant now, const ReplicaView& view);
   void compare(Instant now, const Part& part, const kv::Digest* common, const ReplicaView& view);
   [[nodiscard]] bool complete(const Part& part) const;
+  // Whether a write between the answers could explain that only some members lack the revision.
+  [[nodiscard]] bool may_have_raced(const Part& part) const;
   // Whether to ask again for a member that would otherwise miss this whole pass.
   [[nodiscard]] bool waits_for_member(const Part& part);
   void leave_revision(const Part& part);
@@ -115,6 +118,7 @@ class Scrubber {
   kv::Revision revision_ = 0;  // at the last look: by now all others should have it too
   std::uint64_t number_ = 0;
   std::optional<Part> part_;
+  Part previous_;  // the last one judged
   wire::ScrubProgress pass_;
   std::optional<Instant> begun_;  // of the pass
   std::set<NodeId> silent_;       // since the last part was asked

@@ -283,6 +283,12 @@ TEST_F(FrequentCompaction, TheComparisonGoesOnWhileAMemberIsDown) {
   EXPECT_TRUE(compact_until(cluster.at(leader), [&] { return alarmed(leader, bad.index); }));
 }
 
+TEST_F(FrequentCompaction, AFollowerThatIsBehindIsFoundWhileAMemberIsDown) {
+  diverge_by(-1);
+  cluster.isolate((leader + 2) % 3);
+  EXPECT_TRUE(compact_until(cluster.at(leader), [&] { return alarmed(leader, bad.index); }));
+}
+
 // Whether the member leads, the offset of its revision, and whether the client is connected to it.
 class DivergedUnderFrequentCompaction
     : public FrequentCompaction,

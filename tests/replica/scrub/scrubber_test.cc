@@ -276,14 +276,14 @@ TEST_F(ScrubberTest, WhoCannotSayIsLeftOut) {
 
 TEST_F(ScrubberTest, AMajorityOutvotesAMemberThatLacksItsRevision) {
   behind_[NodeId(3)] = 90;
-  looks(6);
+  looks(10);
   EXPECT_EQ(scrubber_.take_outvoted(), std::vector{NodeId(3)});
 }
 
 TEST_F(ScrubberTest, ALeaderThatIsAheadIsComparedAtTheFollowersRevision) {
   behind_ = {{NodeId(2), 90}, {NodeId(3), 90}};
   sums_[NodeId(1)] = other_sum;
-  looks(6);
+  looks(8);
   EXPECT_EQ(alarmed(), std::vector{NodeId(1)});
 }
 
@@ -330,6 +330,29 @@ TEST_F(ScrubberTest, MembersWithDifferentDigestsAreNoGroupAgainstOneThatIsBehind
   looks(10);
   EXPECT_EQ(alarmed(), std::vector{NodeId(1)});
   EXPECT_EQ(log_.warnings.size(), 1U);
+}
+
+// The leader is ahead. Writes take some followers to its revision before they answer, and the
+// others just after. The part has none of the keys that differ.
+TEST_F(ScrubberTest, AMemberThatAnswersBeforeAWriteIsNotBehindOneThatAnswersAfterIt) {
+  for (int i = 0; i < 20; ++i) {
+    behind_[NodeId(2)] = asked_.empty() ? 90 : asked_[0].what.part.revision;
+    look();
+  }
+  EXPECT_TRUE(log_.warnings.empty());
+}
+
+TEST_F(ScrubberTest, AMemberThatAnswersAfterAWriteIsNoMinorityWithALeaderThatIsAhead) {
+  set_members({{node_member(1), node_member(2), node_member(3), node_member(4), node_member(5)}});
+  for (const std::uint64_t n : {4U, 5U}) formats_->linked(NodeId(n), announced_format);
+  looks(2);
+  for (int i = 0; i < 20; ++i) {
+    const kv::Revision reached = asked_.at(0).what.part.revision;
+    behind_ = {{NodeId(2), reached}, {NodeId(4), reached}, {NodeId(5), reached}};
+    leader_compacted_ = view_.revision - 1;
+    look();
+  }
+  EXPECT_TRUE(log_.warnings.empty());
 }
 
 TEST_F(ScrubberTest, WithoutACommonRevisionOrAMajorityTheLeaderIsRight) {
@@ -446,16 +469,16 @@ TEST_F(ScrubberTest, APassKeepsItsRevisionUntilThatIsCompacted) {
   EXPECT_GT(asked_.at(0).what.part.revision, first);
 }
 
-TEST_F(ScrubberTest, ACompactedRevisionIsRetriedAtThePaceOfTheAnswersAndThreeTimesInARow) {
+TEST_F(ScrubberTest, ACompactedRevisionIsRetriedAtThePaceOfTheAnswersAndFourTimesInARow) {
   spent_us_ = 10'000;
   looks(2);
   EXPECT_EQ(scrubber_.take_retry(clock_.now()), std::nullopt);
   mute_ = {NodeId(1), NodeId(2), NodeId(3)};
   behind_ = {{NodeId(1), 500}};
-  for (int i = 0; i < 8; ++i) {
+  for (int i = 0; i < 10; ++i) {
     look();
     const std::optional<Duration> delay = scrubber_.take_retry(clock_.now());
-    EXPECT_EQ(delay == std::chrono::milliseconds(40), i % 4 < 3) << i;
+    EXPECT_EQ(delay == std::chrono::milliseconds(40), i % 5 < 4) << i;
     EXPECT_EQ(scrubber_.take_retry(clock_.now()), std::nullopt);
   }
 }
