@@ -135,7 +135,8 @@ void Scrubber::follow(Instant now, wire::ScrubProgress progress) {
 void Scrubber::ask(Instant now, const ReplicaView& view, kv::Revision recent) {
   ASPEN_ASSERT(!part_.has_value());
   ASPEN_ASSERT(halvings_ <= part_halvings_max);
-  Part part{++number_, pass_.revision > 0 ? pass_.revision : recent, now};
+  const kv::Revision fresh = previous_.retried ? view.revision : recent;
+  Part part{++number_, pass_.revision > 0 ? pass_.revision : fresh, now};
   for (const Member& member : view.config.members) {
     const NodeId id = member.peer.id;
     const bool comparable = view.formats->understands(id, wire::digest_question_format);
@@ -298,6 +299,7 @@ void Scrubber::lower_revision(const Part& part, const ReplicaView& view) {
     return a.second.digest != b.second.digest;
   };
   if (std::ranges::adjacent_find(part.answers, differ) != part.answers.end()) minority_.clear();
+  if (part.ahead) minority_.clear();  // that member could belong to either group
   const auto stopped = [&view](NodeId member) { return alarmed(view, member); };
   if (std::ranges::all_of(larger, stopped)) minority_.clear();  // or no member would serve
 }

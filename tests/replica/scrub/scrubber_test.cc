@@ -355,6 +355,18 @@ TEST_F(ScrubberTest, AMemberThatAnswersAfterAWriteIsNoMinorityWithALeaderThatIsA
   EXPECT_TRUE(log_.warnings.empty());
 }
 
+// Writes take the third member past the leader's revision, and a compaction follows.
+TEST_F(ScrubberTest, AMemberThatHasCompactedTheRevisionLeavesNoTieForTheLeaderToWin) {
+  mute_.insert(NodeId(3));
+  behind_ = {{NodeId(2), 90}, {NodeId(3), 500}};
+  leader_compacted_ = 100;
+  looks(20);
+  EXPECT_TRUE(alarmed().empty());
+  behind_[NodeId(3)] = 90;
+  looks(6);
+  EXPECT_EQ(alarmed(), std::vector{NodeId(1)});
+}
+
 TEST_F(ScrubberTest, WithoutACommonRevisionOrAMajorityTheLeaderIsRight) {
   silent_.insert(NodeId(2));
   behind_[NodeId(3)] = 90;
@@ -477,6 +489,7 @@ TEST_F(ScrubberTest, ACompactedRevisionIsRetriedAtThePaceOfTheAnswersAndFourTime
   behind_ = {{NodeId(1), 500}};
   for (int i = 0; i < 10; ++i) {
     look();
+    EXPECT_EQ(asked_.at(0).what.part.revision == view_.revision, i % 5 > 0) << i;
     const std::optional<Duration> delay = scrubber_.take_retry(clock_.now());
     EXPECT_EQ(delay == std::chrono::milliseconds(40), i % 5 < 4) << i;
     EXPECT_EQ(scrubber_.take_retry(clock_.now()), std::nullopt);
