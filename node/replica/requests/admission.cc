@@ -39,6 +39,7 @@ bool Admission::too_large_for_a_member(const kv::CommandTraits& traits) const no
 
 bool Admission::awaits_format(const kv::CommandTraits& traits) const noexcept {
   if (traits.format <= format_in_use() || traits.format == kv::command_format_large) return false;
+  if (traits.changes_alarms) return false;
   return parts_.formats.support(parts_.consensus.core->config(), parts_.place.identity.self.id,
                                 traits.format) != PeerFormats::Support::all;
 }
@@ -80,8 +81,10 @@ std::optional<Code> Admission::leader_refusal(const kv::CommandTraits& traits) c
   }
   const PeerFormats::Support support = parts_.formats.support(
       parts_.consensus.core->config(), parts_.place.identity.self.id, traits.format);
-  if (support == PeerFormats::Support::all) return std::nullopt;
-  return support == PeerFormats::Support::unknown ? Code::unavailable : Code::unsupported;
+  if (support == PeerFormats::Support::missing) return Code::unsupported;
+  // Nor must alarms: a diverged member serves clients until it has one.
+  if (support == PeerFormats::Support::all || traits.changes_alarms) return std::nullopt;
+  return Code::unavailable;
 }
 
 }  // namespace aspen::replica

@@ -315,6 +315,14 @@ TEST_F(AdmissionTest, ALargeCommandIsRefusedOnlyForAMemberKnownToBeOlder) {
   EXPECT_EQ(remote(), Code::unsupported);
 }
 
+TEST_F(AdmissionTest, AnAlarmIsRefusedOnlyForAMemberKnownToBeOlder) {
+  use(kv::AlarmRequest{true, {NodeId(2), kv::AlarmKind::corrupt, true}});
+  expect_both(Code::ok);
+  formats_.linked(NodeId(3), kv::command_format_first);
+  EXPECT_EQ(put().error(), kv::errors::not_capable.what);
+  EXPECT_EQ(remote(), Code::unsupported);
+}
+
 TEST_F(ProposalsTest, ALargeCommandIsNotSentToAnOlderLeader) {
   traits_ = kv::CommandTraits{.format = kv::command_format_large};
   pieces_.follow(2, 5);

@@ -312,6 +312,24 @@ INSTANTIATE_TEST_SUITE_P(All, DivergedUnderFrequentCompaction,
                          testing::Combine(testing::Bool(), testing::Values(-1, 0, 1),
                                           testing::Bool()));
 
+TEST_F(CorruptMember, ALeaderThatHasNeverReachedOneMemberRaisesAndClearsAlarms) {
+  const std::size_t bad = (leader + 1) % 3;
+  cluster.isolate((leader + 2) % 3);
+  for (const std::size_t i : {leader, bad}) {
+    cluster.at(i).crash();
+    cluster.at(i).start();
+  }
+  for (const auto& [at, peer] : {std::pair(leader, bad), std::pair(bad, leader)}) {
+    const PeerId id = cluster.at(peer).identity.identity->self;
+    told(cluster.at(at).raft.tell(PeerLinkChanged{id, true, announced_format}));
+  }
+  ASSERT_TRUE(put(leader, "d"));
+  damage(bad);
+  ASSERT_TRUE(cluster.run_until([&] { return alarmed(bad, bad) || alarmed(bad, leader); }));
+  damage(bad);  // restores the value
+  EXPECT_TRUE(cluster.run_until([&] { return !alarmed(bad, bad) && !alarmed(bad, leader); }));
+}
+
 // Without a restart of the replica, its watches would ignore the revisions that come again.
 TEST_F(DivergedRevision, ACatchUpSnapshotThatLowersTheRevisionIsARepair) {
   cluster.lose = [](const OutgoingCast& cast) { return cast.type == wire::cast_digest; };
