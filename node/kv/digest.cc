@@ -1,19 +1,27 @@
+#include <algorithm>
+
 #include "node/base/assert.h"
 #include "node/base/bytes.h"
 #include "node/base/checksum.h"
 #include "node/kv/cursor.h"
 #include "node/kv/errors.h"
+#include "node/kv/pull.h"
 #include "node/kv/snapshot.h"
 
 // Members of different releases compare these sums: what is summed up, and where a part ends, may
 // never change for the request that there is.
 namespace aspen::kv {
 
+// A base copy replaces a standby's history below the floor.
+Revision oldest_digest_revision(const State& state) noexcept {
+  const bool primary = state.role() == ClusterRole::primary;
+  return std::max<Revision>(primary ? history_after(state) + 1 : state.compact_revision, 1);
+}
+
 Result<Digest> Snapshot::digest(const DigestRequest& request) const {
   if (request.revision > state_.revision) return tl::unexpected(errors::future_revision);
-  const bool gone = request.revision < state_.compact_revision || request.revision <= 0;
-  if (gone) return tl::unexpected(errors::compacted);
-  ASPEN_ASSERT(state_.compact_revision <= request.revision);
+  if (request.revision < oldest_digest_revision(state_)) return tl::unexpected(errors::compacted);
+  ASPEN_ASSERT(state_.cleaned_revision <= request.revision);
   Digest digest;
   std::uint64_t bytes = 0;
   std::string last;

@@ -51,6 +51,9 @@ struct State {
   friend bool operator==(const State&, const State&) = default;
 };
 
+// A digest can read a compacted revision until its versions are deleted.
+[[nodiscard]] Revision oldest_digest_revision(const State& state) noexcept;
+
 enum class HashScope : std::uint8_t {
   keys,     // the keys that exist at the revision; no compaction changes this hash
   history,  // all versions up to the revision that a compaction at the floor keeps
@@ -109,8 +112,8 @@ class Snapshot {
   // applied index. Possible errors: io_error, corrupt.
   [[nodiscard]] Result<HashResponse> hash(HashProgress* progress = nullptr) const;
   // A checksum of a part of the keys, for members that compare it: equal between them whatever each
-  // has applied, compacted and deleted since. Possible errors: compacted, future_revision,
-  // io_error, corrupt.
+  // has applied, compacted and deleted since. Possible errors: compacted (see
+  // oldest_digest_revision), future_revision, io_error, corrupt.
   [[nodiscard]] Result<Digest> digest(const DigestRequest& request) const;
   // See kv::pull().
   [[nodiscard]] Result<PullResponse> pull(const PullRequest& request) const;

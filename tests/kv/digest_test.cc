@@ -1,6 +1,8 @@
 // Digests of parts of the keys: equal data gives equal ones, whatever else a member has done.
 #include <gtest/gtest.h>
 
+#include <map>
+
 #include "node/base/assert.h"
 #include "node/base/limits.h"
 #include "node/kv/errors.h"
@@ -32,6 +34,34 @@ std::vector<Digest> parts_of(Machine& machine, DigestRequest request) {
     request.from = parts.back().next;
   } while (!request.from.empty());
   return parts;
+}
+
+TEST(Digest, ACompactedRevisionStaysTheSameUntilItsVersionsAreDeleted) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    MemoryStateStore state;
+    Machine machine(state);
+    Prng prng(seed);
+    RandomRequests requests{prng.split("requests")};
+    std::map<Revision, Digest> digests;
+    int compacted_reads = 0;
+    for (int i = 0; i < 200; ++i) {
+      machine.append(requests.any());
+      ASPEN_MAYBE(machine.apply_all().size());
+      Store& store = machine.store();
+      requests.around(store.compact_revision(), store.revision());
+      digests.emplace(store.revision(), digest_of(machine, all_at(store.revision())));
+      if (prng.chance(1, 4)) {
+        ASSERT_TRUE(store.clean(prng.between(1, 8)).has_value());
+      }
+      digests.erase(digests.begin(), digests.lower_bound(oldest_digest_revision(store.state())));
+      for (const auto& [revision, digest] : digests) {
+        ASSERT_EQ(digest_of(machine, all_at(revision)), digest) << revision;
+        compacted_reads += revision < store.compact_revision() ? 1 : 0;
+      }
+    }
+    EXPECT_GT(compacted_reads, 0);
+  }
 }
 
 TEST(Digest, LaterWritesCompactionsAndDeletionMakeNoDifference) {
@@ -102,6 +132,7 @@ TEST(Digest, ARevisionThatIsNotThereIsRefused) {
   Machine machine(state);
   for (int i = 0; i < 4; ++i) ASSERT_TRUE(machine.run(put("a", "1")).has_value());
   ASSERT_TRUE(machine.run(compact(3)).has_value());
+  machine.clean_all();
   EXPECT_EQ(machine.snapshot().digest(all_at(6)).error(), errors::future_revision);
   EXPECT_EQ(machine.snapshot().digest(all_at(2)).error(), errors::compacted);
   EXPECT_EQ(digest_of(machine, all_at(3)).keys, 1U);

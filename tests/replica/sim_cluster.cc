@@ -105,8 +105,8 @@ void SimNode::cast(std::vector<OutgoingCast> casts) {
       continue;
     }
     const PeerId from = identity.identity->self;
-    cluster.world.schedule(cluster.world.now() + std::chrono::milliseconds(1), [to, from,
-                                                                                cast = each] {
+    const Duration latency = std::chrono::milliseconds(1) + network_latency + to->network_latency;
+    cluster.world.schedule(cluster.world.now() + latency, [to, from, cast = each] {
       if (to->system == nullptr || to->members.find(from.id) == nullptr) return;
       if (cast.type == wire::cast_control) {
         told(to->raft.tell(ControlReceived{from, wire::decode_control(cast.payload).value()}));

@@ -13,8 +13,8 @@ namespace {
 
 constexpr Duration look_interval = std::chrono::seconds(1);
 constexpr Duration own_answer_time_max = std::chrono::seconds(5);
-// A member that lags by more must not hold up the comparison of the others.
-constexpr Duration catch_up_time_max = std::chrono::milliseconds(500);
+// Several round trips between regions. A member that lags by more must not hold up the others.
+constexpr Duration catch_up_time_max = std::chrono::seconds(2);
 
 std::uint64_t whole_us(Duration duration) {
   return static_cast<std::uint64_t>(duration / std::chrono::microseconds(1));
@@ -44,13 +44,7 @@ void ScrubActor::look(const ReplicaView& view, Context& context) noexcept {
   scrubber_.look(parts_.clock.now(), view);
   share_progress(view);
   take_verdict();
-  for (Scrubber::Question& question : scrubber_.take_questions()) {
-    if (question.to == parts_.self) {
-      read(parts_.self, question.what, context);
-    } else {
-      parts_.peers.transfer({question.to, wire::cast_digest, wire::encode(question.what)});
-    }
-  }
+  send_questions(context);
   for (const NodeId member : scrubber_.take_outvoted()) {
     if (member == parts_.self) {
       parts_.state.mark_damaged(outvoted_damage);
@@ -67,6 +61,16 @@ void ScrubActor::look(const ReplicaView& view, Context& context) noexcept {
                     .ask(parts_.raft, Propose{Bytes(kv::encode_request(alarm)), deadline},
                          2 * own_answer_time_max, done)
                     .has_value());
+  }
+}
+
+void ScrubActor::send_questions(Context& context) noexcept {
+  for (const Scrubber::Question& question : scrubber_.take_questions()) {
+    if (question.to == parts_.self) {
+      read(parts_.self, question.what, context);
+    } else {
+      parts_.peers.transfer({question.to, wire::cast_digest, wire::encode(question.what)});
+    }
   }
 }
 
@@ -164,6 +168,7 @@ void ScrubActor::answer(NodeId asker, wire::DigestAnswer&& answer, Context& cont
 
 void ScrubActor::answered(NodeId member, wire::DigestAnswer&& answer, Context& context) noexcept {
   scrubber_.answered(member, std::move(answer));
+  send_questions(context);
   if (const auto delay = scrubber_.take_retry(parts_.clock.now()))
     retry_ = context.after(*delay, ScrubTick{});
 }

@@ -35,6 +35,7 @@ class ScrubActor final : public actor::Actor<ScrubActor, ScrubProtocol> {
 
  private:
   void look(const ReplicaView& view, Context& context) noexcept;
+  void send_questions(Context& context) noexcept;
   // Asks this node itself, for its own Scrubber or that of another.
   void read(NodeId asker, const wire::DigestQuestion& question, Context& context) noexcept;
   void catch_up(NodeId asker, const wire::DigestQuestion& question, bool lags,

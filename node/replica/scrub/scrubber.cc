@@ -135,21 +135,22 @@ void Scrubber::follow(Instant now, wire::ScrubProgress progress) {
 void Scrubber::ask(Instant now, const ReplicaView& view, kv::Revision recent) {
   ASPEN_ASSERT(!part_.has_value());
   ASPEN_ASSERT(halvings_ <= part_halvings_max);
-  const kv::Revision fresh = previous_.retried ? view.revision : recent;
-  Part part{++number_, pass_.revision > 0 ? pass_.revision : fresh, now};
+  const kv::Revision fresh = retries_ > 0 ? view.revision : recent;
+  Part part{++number_,
+            {pass_.from, pass_.revision > 0 ? pass_.revision : fresh,
+             limits::digest_keys_max >> halvings_, limits::digest_bytes_max >> halvings_},
+            now};
   for (const Member& member : view.config.members) {
     const NodeId id = member.peer.id;
     const bool comparable = view.formats->understands(id, wire::digest_question_format);
     if (id == parts_.self || comparable) part.awaited.insert(id);
   }
   if (part.awaited.size() < 2) return;
-  pass_.revision = part.revision;
-  const kv::DigestRequest request{pass_.from, part.revision, limits::digest_keys_max >> halvings_,
-                                  limits::digest_bytes_max >> halvings_};
+  pass_.revision = part.request.revision;
   for (const NodeId member : part.awaited) {
     const bool tells =
         member == parts_.self || view.formats->understands(member, wire::provenance_format);
-    questions_.push_back({member, {number_, request, tells}});
+    questions_.push_back({member, {number_, part.request, tells}});
   }
   part_ = std::move(part);
 }
@@ -160,18 +161,25 @@ void Scrubber::answered(NodeId member, wire::DigestAnswer answer) {
   part_->spent = std::max(part_->spent, time_spent(answer.spent_us));
   next_ = part_->asked + std::min(slow_part_factor * part_->spent, answer_time_max);
   part_->declined = part_->declined || !answer.digest;
-  if (answer.reached > part_->revision)
+  if (answer.reached > part_->request.revision)
     part_->ahead = std::min(part_->ahead.value_or(answer.reached), answer.reached);
-  if (answer.reached > 0 && answer.reached < part_->revision)
+  if (answer.reached > 0 && answer.reached < part_->request.revision)
     part_->behind.emplace(member, answer.reached);
   if (answer.digest) part_->answers.emplace(member, std::move(answer));
+  if (!awaits_only_silent(*part_) || !may_have_raced(*part_)) return;
+  // The others' answers stay valid, even if they have compacted the revision since.
+  part_->digests_before_repeat = part_->answers.size();
+  for (const auto& each : std::exchange(part_->behind, {})) {
+    part_->awaited.insert(each.first);
+    questions_.push_back({each.first, {part_->number, part_->request, true}});
+  }
 }
 
 std::optional<Duration> Scrubber::take_retry(Instant now) {
   if (!part_ || part_->retried || retries_ >= retries_max || !complete(*part_)) return std::nullopt;
   const bool undecided =
       !part_->behind.empty() && majority_of(part_->answers, std::ssize(part_->behind)) == nullptr;
-  if (!part_->ahead && !undecided && !may_have_raced(*part_)) return std::nullopt;
+  if (!part_->ahead && !undecided) return std::nullopt;
   part_->retried = true;
   return std::max(next_, now) - now;
 }
@@ -179,16 +187,14 @@ std::optional<Duration> Scrubber::take_retry(Instant now) {
 // Every early return, here and in compare(), leads to the same part again.
 void Scrubber::judge(Instant now, const ReplicaView& view) {
   ASPEN_ASSERT(part_.has_value());
-  const bool raced = may_have_raced(*part_);
-  previous_ = std::move(*std::exchange(part_, std::nullopt));
-  const Part& part = previous_;
+  const Part part = std::move(*std::exchange(part_, std::nullopt));
   retries_ = part.retried ? retries_ + 1 : 0;
   silent_ = part.awaited;
   const kv::Digest* const common = majority_of(part.answers, std::ssize(part.behind));
   const bool behind = part.behind.contains(parts_.self);
   const bool own = behind ? !part.answers.empty() : part.answers.contains(parts_.self);
   if (!own) pass_.revision = 0;  // compacted, or behind too many newer versions
-  if (own && raced) return;
+  if (own && may_have_raced(part)) return;
   // Only data decides which side has diverged, at a revision that all have.
   if (own && common == nullptr && !part.behind.empty()) return lower_revision(part, view);
   if (const auto minority = std::exchange(minority_, {}); !own || part.ahead) {
@@ -221,6 +227,10 @@ void Scrubber::compare(Instant now, const Part& part, const kv::Digest* common,
     }
   }
   ASPEN_ASSERT(!agreeing.empty());
+  if (common == nullptr && !odd.empty() && part.ahead) {  // that member can break the tie
+    pass_.revision = 0;
+    return;
+  }
   const std::set<NodeId> before = std::exchange(pass_.suspected, odd);
   std::set<NodeId> twice;
   std::ranges::set_intersection(odd, before, std::inserter(twice, twice.end()));
@@ -246,23 +256,21 @@ void Scrubber::compare(Instant now, const Part& part, const kv::Digest* common,
 // A member that is down must not cost every part its timeout.
 bool Scrubber::complete(const Part& part) const {
   if (part.awaited.empty()) return true;
-  const auto down = [this](NodeId member) {
-    return member != parts_.self && silent_.contains(member);
-  };
-  if (!std::ranges::all_of(part.awaited, down)) return false;
-  if (may_have_raced(part)) return true;
+  if (!awaits_only_silent(part)) return false;
   if (part.answers.size() < 2) return part.ahead && part.behind.empty();  // compacted
   const auto confirmed = [this](NodeId member) { return pass_.confirmed.contains(member); };
   return !pass_.from.empty() && pass_.suspected.empty() &&
          std::ranges::none_of(part.awaited, confirmed);
 }
 
-// A member that gave a digest of the revision in the previous part had it before this question.
-bool Scrubber::may_have_raced(const Part& part) const {
-  const auto had_it = [this, &part](const auto& each) {
-    return previous_.revision == part.revision && previous_.answers.contains(each.first);
-  };
-  return !part.behind.empty() && !std::ranges::all_of(part.answers, had_it);
+bool Scrubber::awaits_only_silent(const Part& part) const {
+  return std::ranges::all_of(part.awaited, [this](NodeId member) {
+    return member != parts_.self && silent_.contains(member);
+  });
+}
+
+bool Scrubber::may_have_raced(const Part& part) {
+  return !part.behind.empty() && part.answers.size() > part.digests_before_repeat;
 }
 
 bool Scrubber::waits_for_member(const Part& part) {
@@ -319,7 +327,7 @@ void Scrubber::raise_for(NodeId member, Evidence evidence, const Part& part,
   }
   parts_.log.error("scrub", text,
                    {{"member", member},
-                    {"revision", static_cast<std::uint64_t>(part.revision)},
+                    {"revision", static_cast<std::uint64_t>(part.request.revision)},
                     {"compared", part.answers.size()}});
 }
 

@@ -16,11 +16,12 @@
 // it still differs after the majority has agreed on every part since, under one leader.
 // Without a majority, whoever differs from the leader gets the alarm and keeps its state.
 //
-// A member that lacks the revision although it is up to date differs from a majority that had it
-// before the question. Without such a majority, the part is compared again at that member's
-// revision. A member that has compacted the revision may be ahead, so the part is compared again at
-// its revision too. Such retries do not wait for the next second, by when that revision may be
-// compacted as well.
+// A member that lacks the revision although it is up to date differs from a majority that has it.
+// Without such a majority, the part is compared again at that member's revision. A member that has
+// compacted the revision may be ahead, so the part is compared again at its revision too. Such
+// retries do not wait for the next second, by when that revision may be compacted as well.
+// A write between two answers can make a member seem to lack the revision, so it is asked again
+// after the others have answered.
 //
 // A pass stays at one revision until that is compacted, so new keys do not prolong it. Followers
 // keep the leader's progress, and the next leader resumes from it.
@@ -83,7 +84,7 @@ class Scrubber {
   };
   struct Part {
     std::uint64_t number = 0;
-    kv::Revision revision = 0;
+    kv::DigestRequest request;
     Instant asked;
     std::set<NodeId> awaited{};
     std::map<NodeId, wire::DigestAnswer> answers{};  // those with a digest
@@ -92,6 +93,7 @@ class Scrubber {
     Duration spent{};                                // by the slowest
     bool declined = false;                           // a member could not say: it may only lag
     bool retried = false;                            // see take_retry()
+    std::size_t digests_before_repeat = 0;           // when `behind` were last asked again
   };
 
   [[nodiscard]] bool all_verified(const ReplicaView& view) const;
@@ -99,8 +101,9 @@ class Scrubber {
   void judge(Instant now, const ReplicaView& view);
   void compare(Instant now, const Part& part, const kv::Digest* common, const ReplicaView& view);
   [[nodiscard]] bool complete(const Part& part) const;
+  [[nodiscard]] bool awaits_only_silent(const Part& part) const;
   // Whether a write between the answers could explain that only some members lack the revision.
-  [[nodiscard]] bool may_have_raced(const Part& part) const;
+  [[nodiscard]] static bool may_have_raced(const Part& part);
   // Whether to ask again for a member that would otherwise miss this whole pass.
   [[nodiscard]] bool waits_for_member(const Part& part);
   void leave_revision(const Part& part);
@@ -118,7 +121,6 @@ class Scrubber {
   kv::Revision revision_ = 0;  // at the last look: by now all others should have it too
   std::uint64_t number_ = 0;
   std::optional<Part> part_;
-  Part previous_;  // the last one judged
   wire::ScrubProgress pass_;
   std::optional<Instant> begun_;  // of the pass
   std::set<NodeId> silent_;       // since the last part was asked

@@ -109,6 +109,8 @@ void Applier::serve_one(PendingRead&& read, const ExecuteReads& asked) noexcept 
     }
     history_hold_.pulled(*pull, parts_.clock.now());
   }
+  if (const auto* digest = std::get_if<DigestRead>(&read.operation))
+    history_hold_.compared(digest->part, store_->state(), parts_.clock.now());
   if (std::holds_alternative<ReplicationRead>(read.operation)) {
     return read.responder.reply(ReadReply{
         header(asked.term),

@@ -7,6 +7,7 @@
 #include "node/base/assert.h"
 #include "node/base/failpoint.h"
 #include "node/replica/errors.h"
+#include "node/replica/state/alarms.h"
 #include "node/replica/state/applier.h"
 
 namespace aspen::replica {
@@ -59,7 +60,8 @@ void Applier::defragment(Context& context) noexcept {
 void Applier::schedule_clean(Context& context) noexcept {
   if (ended_ || stalled_ || clean_scheduled_) return;
   const bool awaited = compactions_.awaits_deletion() || !defragmenter_.idle() ||
-                       !store_->state().alarms.empty() || parts_.disk->full();
+                       any_raised(store_->state().alarms, kv::AlarmKind::no_space) ||
+                       parts_.disk->full();
   const auto space = awaited ? HistoryHold::Space::awaited : HistoryHold::Space::unhurried;
   if (history_hold_.holds(store_->state(), space, context.now()) || !store_->clean_pending())
     return;

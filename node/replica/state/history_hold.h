@@ -1,5 +1,6 @@
 // Delays the physical deletion of compacted history that a standby has yet to read from this
 // member. Without it, a compaction at the newest revision would cost every standby a base copy.
+// Likewise if compactions keep deleting the revision that the member comparison reads.
 // It is a hint in memory: the primary's space comes first.
 //
 // Owner: the Applier. Bound: followers_max.
@@ -22,11 +23,15 @@ class HistoryHold {
   static constexpr Duration silence_max = std::chrono::seconds(10);  // of a follower
   static constexpr Duration hold_max = std::chrono::minutes(10);
   static constexpr Duration awaited_hold_max = std::chrono::seconds(2);
+  static constexpr Duration comparison_hold = std::chrono::seconds(10);
+  // A single miss costs the comparison one retry. A second one within this time starts its hold.
+  static constexpr Duration miss_interval_max = std::chrono::seconds(30);
 
   // A client waits for the space, or the cluster is short of it.
   enum class Space : std::uint8_t { unhurried, awaited };
 
   void pulled(const kv::PullRequest& request, Instant now);
+  void compared(const kv::DigestRequest& request, const kv::State& state, Instant now);
   [[nodiscard]] bool holds(const kv::State& state, Space space, Instant now);
 
  private:
@@ -36,6 +41,8 @@ class HistoryHold {
   };
   std::map<std::uint64_t, Position> followers_;
   std::optional<Instant> pending_since_;  // of the deletion
+  std::optional<Instant> missed_at_;      // the comparison last asked for a deleted revision
+  Instant comparison_holds_until_;
 };
 
 }  // namespace aspen::replica

@@ -312,6 +312,53 @@ INSTANTIATE_TEST_SUITE_P(All, DivergedUnderFrequentCompaction,
                          testing::Combine(testing::Bool(), testing::Values(-1, 0, 1),
                                           testing::Bool()));
 
+// Clients write and compact to the current revision without waiting for a response, so a round trip
+// can take longer than a revision is kept. The parameter is the seed.
+class DivergedOverSlowLinks : public DivergedRevision,
+                              public testing::WithParamInterface<std::uint64_t> {
+ protected:
+  unsigned one_of(const std::vector<unsigned>& values) {
+    return values.at(prng.below(values.size()));
+  }
+
+  Prng prng{GetParam()};
+};
+
+TEST_P(DivergedOverSlowLinks, OnlyThatMemberGetsTheAlarmAndIsRepaired) {
+  using std::chrono::milliseconds;
+  cluster.lose = [](const OutgoingCast& cast) { return cast.type == wire::cast_digest; };
+  if (prng.chance(1, 2)) transfer_leadership();
+  const kv::Revision sign = prng.chance(1, 2) ? 1 : -1;
+  const kv::Revision distance = one_of({0, 1, 3, 20});
+  for (kv::Revision offset = 1; offset <= distance; ++offset) diverge_by(sign * offset);
+  for (const auto& node : cluster.nodes)
+    node->network_latency = milliseconds(one_of({0, 15, 40, 75}));
+  const milliseconds step(one_of({30, 100, 250}));
+  const unsigned put_percent = one_of({10, 50, 100});
+  const unsigned compact_percent = one_of({10, 50, 100});
+  const bool physical = prng.chance(1, 4);
+  std::size_t client = prng.below(3);
+
+  for (Duration passed{}; passed < seconds(120) && repairs(bad) == 0; passed += step) {
+    if (passed >= seconds(2)) cluster.lose = nullptr;
+    if (alarmed(client, client)) client = leader;
+    SimNode& node = cluster.at(client);
+    if (prng.chance(put_percent, 100)) node.put("e", "value", seconds(5));
+    if (prng.chance(compact_percent, 100)) {
+      const kv::CompactRequest request{node.view().revision, physical};
+      node.propose(
+          {Bytes(kv::encode_request(request)), cluster.world.now() + seconds(5), physical});
+    }
+    cluster.run_for(step);
+    ASSERT_FALSE(alarmed(leader, leader) || alarmed(leader, (leader + 2) % 3));
+  }
+  ASSERT_EQ(repairs(bad), 1);
+  cluster.run_for(seconds(10));
+  expect_repair();
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, DivergedOverSlowLinks, testing::Range<std::uint64_t>(0, 50));
+
 TEST_F(CorruptMember, ALeaderThatHasNeverReachedOneMemberRaisesAndClearsAlarms) {
   const std::size_t bad = (leader + 1) % 3;
   cluster.isolate((leader + 2) % 3);

@@ -35,7 +35,9 @@ class ScrubberTest : public testing::Test {
     ++view_.revision;
     tell();
     asked_ = scrubber_.take_questions();
-    for (const Scrubber::Question& question : asked_) answer(question);
+    for (auto round = asked_; !round.empty(); round = scrubber_.take_questions()) {
+      for (const Scrubber::Question& question : round) answer(question);
+    }
     for (const kv::AlarmRequest& request : scrubber_.take_alarms()) apply(request);
   }
   void tell() {
@@ -53,8 +55,11 @@ class ScrubberTest : public testing::Test {
     const bool compacted =
         question.to == NodeId(1) && question.what.part.revision < leader_compacted_;
     const auto behind = behind_.find(question.to);
-    if (behind != behind_.end() &&
-        (behind->second < question.what.part.revision || mute_.contains(question.to))) {
+    const int round = ++rounds_[{question.to, question.what.number}];
+    if (round <= early_rounds_[question.to]) {
+      said.reached = question.what.part.revision - 1;
+    } else if (behind != behind_.end() &&
+               (behind->second < question.what.part.revision || mute_.contains(question.to))) {
       said.reached = behind->second;
     } else if (!mute_.contains(question.to) && !compacted) {
       said.digest = question.what.part.from.empty() ? first_ : sound;
@@ -88,6 +93,8 @@ class ScrubberTest : public testing::Test {
   std::set<NodeId> silent_;
   std::set<NodeId> mute_;                  // they answer that they cannot say
   std::map<NodeId, kv::Revision> behind_;  // they are up to date, but only at that revision
+  std::map<NodeId, int> early_rounds_;     // answers that precede the write of the revision
+  std::map<std::pair<NodeId, std::uint64_t>, int> rounds_;  // answers so far, by part
   kv::Revision leader_compacted_ = 0;
   kv::Digest first_ = sound;
   std::uint64_t spent_us_ = 0;
@@ -276,14 +283,14 @@ TEST_F(ScrubberTest, WhoCannotSayIsLeftOut) {
 
 TEST_F(ScrubberTest, AMajorityOutvotesAMemberThatLacksItsRevision) {
   behind_[NodeId(3)] = 90;
-  looks(10);
+  looks(6);
   EXPECT_EQ(scrubber_.take_outvoted(), std::vector{NodeId(3)});
 }
 
 TEST_F(ScrubberTest, ALeaderThatIsAheadIsComparedAtTheFollowersRevision) {
   behind_ = {{NodeId(2), 90}, {NodeId(3), 90}};
   sums_[NodeId(1)] = other_sum;
-  looks(8);
+  looks(6);
   EXPECT_EQ(alarmed(), std::vector{NodeId(1)});
 }
 
@@ -335,24 +342,28 @@ TEST_F(ScrubberTest, MembersWithDifferentDigestsAreNoGroupAgainstOneThatIsBehind
 // The leader is ahead. Writes take some followers to its revision before they answer, and the
 // others just after. The part has none of the keys that differ.
 TEST_F(ScrubberTest, AMemberThatAnswersBeforeAWriteIsNotBehindOneThatAnswersAfterIt) {
-  for (int i = 0; i < 20; ++i) {
-    behind_[NodeId(2)] = asked_.empty() ? 90 : asked_[0].what.part.revision;
-    look();
-  }
+  early_rounds_[NodeId(2)] = 1;
+  looks(20);
   EXPECT_TRUE(log_.warnings.empty());
 }
 
 TEST_F(ScrubberTest, AMemberThatAnswersAfterAWriteIsNoMinorityWithALeaderThatIsAhead) {
   set_members({{node_member(1), node_member(2), node_member(3), node_member(4), node_member(5)}});
   for (const std::uint64_t n : {4U, 5U}) formats_->linked(NodeId(n), announced_format);
-  looks(2);
-  for (int i = 0; i < 20; ++i) {
-    const kv::Revision reached = asked_.at(0).what.part.revision;
-    behind_ = {{NodeId(2), reached}, {NodeId(4), reached}, {NodeId(5), reached}};
-    leader_compacted_ = view_.revision - 1;
-    look();
-  }
+  early_rounds_ = {{NodeId(2), 1}, {NodeId(4), 2}, {NodeId(5), 3}};
+  looks(20);
   EXPECT_TRUE(log_.warnings.empty());
+}
+
+TEST_F(ScrubberTest, AMemberThatHasCompactedTheRevisionIsAwaitedToBreakATie) {
+  sums_[NodeId(1)] = other_sum;
+  mute_.insert(NodeId(3));
+  behind_[NodeId(3)] = 500;
+  looks(20);
+  EXPECT_TRUE(alarmed().empty());
+  mute_.clear();
+  looks(4);
+  EXPECT_EQ(alarmed(), std::vector{NodeId(1)});
 }
 
 // Writes take the third member past the leader's revision, and a compaction follows.

@@ -27,5 +27,25 @@ TEST(HistoryHoldTest, WaitsALimitedTimeAndOnlyForAFollowerThatItCanHelp) {
   EXPECT_EQ(held_for(8, unhurried, always), Duration()) << "its history is gone already";
 }
 
+TEST(HistoryHoldTest, WaitsForAComparisonThatHasMissedItsRevisionTwice) {
+  using enum HistoryHold::Space;
+  kv::State state;
+  state.revision = state.compact_revision = 50;
+  state.cleaned_revision = state.clean_next_revision = 10;
+  HistoryHold hold;
+  const auto holds_after_comparing = [&](kv::Revision revision, int second) {
+    const Instant now = Instant{1} + std::chrono::seconds(second);
+    hold.compared({"", revision, 1, 1}, state, now);
+    return hold.holds(state, unhurried, now);
+  };
+  EXPECT_FALSE(holds_after_comparing(9, 0));
+  EXPECT_FALSE(holds_after_comparing(10, 1)) << "no miss";
+  EXPECT_FALSE(holds_after_comparing(9, 31)) << "compactions are rare";
+  EXPECT_TRUE(holds_after_comparing(9, 32));
+  EXPECT_TRUE(holds_after_comparing(9, 41));
+  EXPECT_FALSE(hold.holds(state, awaited, Instant{1} + std::chrono::seconds(41)));
+  EXPECT_FALSE(holds_after_comparing(10, 42)) << "a miss does not prolong a hold";
+}
+
 }  // namespace
 }  // namespace aspen::replica
