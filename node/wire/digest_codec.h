@@ -23,6 +23,8 @@ namespace aspen::wire {
 // From this format on (see understood_format), a node tells copies from independent states. Older
 // nodes drop what is marked with it below as malformed.
 inline constexpr std::uint8_t provenance_format = 6;
+// From this format on, a node sets DigestAnswer::reached.
+inline constexpr std::uint8_t reached_format = 9;
 
 // Where a member's state comes from: one of these, or the number of an unverified copy.
 using Provenance = std::uint64_t;

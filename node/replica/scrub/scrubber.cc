@@ -144,6 +144,8 @@ void Scrubber::ask(Instant now, const ReplicaView& view, kv::Revision recent) {
     const NodeId id = member.peer.id;
     const bool comparable = view.formats->understands(id, wire::digest_question_format);
     if (id == parts_.self || comparable) part.awaited.insert(id);
+    if (id != parts_.self && !view.formats->understands(id, wire::reached_format))
+      part.older.insert(id);
   }
   if (part.awaited.size() < 2) return;
   pass_.revision = part.request.revision;
@@ -161,8 +163,9 @@ void Scrubber::answered(NodeId member, wire::DigestAnswer answer) {
   part_->spent = std::max(part_->spent, time_spent(answer.spent_us));
   next_ = part_->asked + std::min(slow_part_factor * part_->spent, answer_time_max);
   part_->declined = part_->declined || !answer.digest;
-  if (answer.reached > part_->request.revision)
-    part_->ahead = std::min(part_->ahead.value_or(answer.reached), answer.reached);
+  const bool ahead = answer.reached > part_->request.revision;
+  if (ahead) part_->ahead = std::min(part_->ahead.value_or(answer.reached), answer.reached);
+  if (ahead || (!answer.digest && part_->older.contains(member))) ++part_->open_votes;
   if (answer.reached > 0 && answer.reached < part_->request.revision)
     part_->behind.emplace(member, answer.reached);
   if (answer.digest) part_->answers.emplace(member, std::move(answer));
@@ -227,7 +230,8 @@ void Scrubber::compare(Instant now, const Part& part, const kv::Digest* common,
     }
   }
   ASPEN_ASSERT(!agreeing.empty());
-  if (common == nullptr && !odd.empty() && part.ahead) {  // that member can break the tie
+  const bool decided = common != nullptr && agreeing.size() > odd.size() + part.open_votes;
+  if (!odd.empty() && part.open_votes > 0 && !decided) {  // a newer revision gets their votes
     pass_.revision = 0;
     return;
   }
@@ -307,7 +311,7 @@ void Scrubber::lower_revision(const Part& part, const ReplicaView& view) {
     return a.second.digest != b.second.digest;
   };
   if (std::ranges::adjacent_find(part.answers, differ) != part.answers.end()) minority_.clear();
-  if (part.ahead) minority_.clear();  // that member could belong to either group
+  if (part.open_votes > 0) minority_.clear();  // those members could belong to either group
   const auto stopped = [&view](NodeId member) { return alarmed(view, member); };
   if (std::ranges::all_of(larger, stopped)) minority_.clear();  // or no member would serve
 }

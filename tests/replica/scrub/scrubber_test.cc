@@ -366,6 +366,36 @@ TEST_F(ScrubberTest, AMemberThatHasCompactedTheRevisionIsAwaitedToBreakATie) {
   EXPECT_EQ(alarmed(), std::vector{NodeId(1)});
 }
 
+TEST_F(ScrubberTest, AMemberOfAnOlderReleaseThatDeclinesIsAwaitedToBreakATie) {
+  formats_->linked(NodeId(3), wire::provenance_format);
+  sums_[NodeId(1)] = other_sum;
+  mute_.insert(NodeId(3));
+  looks(20);
+  EXPECT_TRUE(alarmed().empty()) << "the data differs";
+  behind_[NodeId(2)] = 90;
+  leader_compacted_ = 100;
+  looks(20);
+  EXPECT_TRUE(alarmed().empty()) << "the revisions differ";
+  behind_.clear();
+  mute_.clear();
+  looks(4);
+  EXPECT_EQ(alarmed(), std::vector{NodeId(1)});
+}
+
+TEST_F(ScrubberTest, MembersThatHaveCompactedTheRevisionAreAwaitedIfTheyCanTurnTheVote) {
+  set_members({{node_member(1), node_member(2), node_member(3), node_member(4), node_member(5)}});
+  for (const std::uint64_t n : {4U, 5U}) formats_->linked(NodeId(n), announced_format);
+  sums_ = {{NodeId(1), other_sum}, {NodeId(2), other_sum}};
+  mute_ = {NodeId(4), NodeId(5)};
+  behind_ = {{NodeId(4), 500}, {NodeId(5), 500}};
+  looks(20);
+  EXPECT_TRUE(alarmed().empty());
+  sums_.erase(NodeId(1));
+  mute_.erase(NodeId(4));
+  looks(4);
+  EXPECT_EQ(alarmed(), std::vector{NodeId(2)}) << "the fifth cannot turn three against one";
+}
+
 // Writes take the third member past the leader's revision, and a compaction follows.
 TEST_F(ScrubberTest, AMemberThatHasCompactedTheRevisionLeavesNoTieForTheLeaderToWin) {
   mute_.insert(NodeId(3));
