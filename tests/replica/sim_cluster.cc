@@ -56,6 +56,7 @@ void SimNode::start() {
       std::make_shared<DiskBudget>(Volume{[this] { return free_bytes; }}, std::nullopt, 1000);
   ReplicaOptions replica;
   replica.log_bytes_max = log_bytes_max;
+  replica.quota_bytes = quota_bytes;
   raft = system
              ->spawn<RaftActor>(
                  actor::ChildOptions{},

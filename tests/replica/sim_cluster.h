@@ -121,6 +121,7 @@ class SimNode final : public Peers {
   Config members;
   std::uint64_t free_bytes = UINT64_MAX;
   std::uint64_t log_bytes_max = 0;           // 0: no snapshots are needed
+  std::uint64_t quota_bytes = 0;             // 0: none
   Duration disk_latency{};                   // of each turn of the log writer
   Duration network_latency{};                // added to each cast that it sends or receives
   std::unique_ptr<actor::SimSystem> system;  // null: crashed

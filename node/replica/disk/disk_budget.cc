@@ -56,7 +56,7 @@ DiskDecision DiskBudget::measure(const Sizes& sizes, Instant now) {
   usage_.log_refused = sizes.log_refused || log_stalled_;
   const bool was_exhausted = decision_.exhausted;
   decision_ = decide(usage_, reserve_bytes_, {decision_.full, now - freed_at_});
-  full_ = decision_.full;
+  headroom_bytes_ = std::min(decision_.headroom_bytes, sizes.quota_headroom_bytes);
   promised_bytes_ = usage_.promised_bytes;
   replaced_bytes_ = usage_.state_bytes + reclaimable_log_bytes(usage_);
   appendable_left_bytes_ = decision_.appendable_bytes;

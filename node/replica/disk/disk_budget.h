@@ -39,6 +39,7 @@ class DiskBudget {
     bool log_refused = false;
     std::uint64_t preallocated_bytes = 0;  // of entries that the log takes without free space
     bool log_is_written = false;           // no entry is on its way: preallocated_bytes is exact
+    std::uint64_t quota_headroom_bytes = UINT64_MAX;
   };
 
   // `log`: absent if the log is on the volume of the data directory.
@@ -63,7 +64,8 @@ class DiskBudget {
   void log_stalled() noexcept { log_stalled_ = true; }
 
   // ---- the state store; any thread
-  [[nodiscard]] bool full() const noexcept { return full_; }
+  // Until the disk is full or the quota is exceeded.
+  [[nodiscard]] std::uint64_t headroom_bytes() const noexcept { return headroom_bytes_; }
   void set_unflushed_bytes(std::uint64_t bytes) noexcept { unflushed_bytes_ = bytes; }
   void set_state_refused(bool refused) noexcept { state_refused_ = refused; }
   [[nodiscard]] CompactionSpace compaction_space(std::uint64_t free_bytes) const noexcept;
@@ -93,7 +95,7 @@ class DiskBudget {
   const std::optional<Volume> log_;
   const std::uint64_t reserve_bytes_;
 
-  std::atomic<bool> full_ = false;
+  std::atomic<std::uint64_t> headroom_bytes_ = UINT64_MAX;
   std::atomic<bool> state_refused_ = false;
   std::atomic<bool> flush_wanted_ = false;
   std::atomic<std::uint64_t> secured_ = UINT64_MAX;

@@ -37,7 +37,8 @@ void RaftActor::measure_disk() noexcept {
                   .unapplied_bytes = space_.bytes_between(feed_.applied(), metrics.commit.index),
                   .log_refused = log_->lacks_room(),
                   .preallocated_bytes = log_->room_bytes(),
-                  .log_is_written = metrics.stable == metrics.last.index},
+                  .log_is_written = metrics.stable == metrics.last.index,
+                  .quota_headroom_bytes = quota_.headroom_bytes()},
                  consensus_.now());
   if (disk_->decision().full && !was_full) ports_.log.error("raft", disk_->describe());
   if (was_full && !disk_->decision().full) ports_.log.info("raft", "the disk has free space again");

@@ -59,9 +59,11 @@ void Applier::defragment(Context& context) noexcept {
 
 void Applier::schedule_clean(Context& context) noexcept {
   if (ended_ || stalled_ || clean_scheduled_) return;
+  const std::uint64_t headroom_bytes = parts_.disk->headroom_bytes();
+  history_hold_.measured(headroom_bytes);
   const bool awaited = compactions_.awaits_deletion() || !defragmenter_.idle() ||
                        any_raised(store_->state().alarms, kv::AlarmKind::no_space) ||
-                       parts_.disk->full();
+                       headroom_bytes == 0;
   const auto space = awaited ? HistoryHold::Space::awaited : HistoryHold::Space::unhurried;
   if (history_hold_.holds(store_->state(), space, context.now()) || !store_->clean_pending())
     return;

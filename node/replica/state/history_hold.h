@@ -32,6 +32,8 @@ class HistoryHold {
 
   void pulled(const kv::PullRequest& request, Instant now);
   void compared(const kv::DigestRequest& request, const kv::State& state, Instant now);
+  // The space left until writes are refused. The comparison may take half of it.
+  void measured(std::uint64_t headroom_bytes);
   [[nodiscard]] bool holds(const kv::State& state, Space space, Instant now);
 
  private:
@@ -43,6 +45,8 @@ class HistoryHold {
   std::optional<Instant> pending_since_;  // of the deletion
   std::optional<Instant> missed_at_;      // the comparison last asked for a deleted revision
   Instant comparison_holds_until_;
+  std::uint64_t headroom_bytes_ = UINT64_MAX;
+  std::optional<std::uint64_t> headroom_floor_;  // of the comparison's hold, until it is reached
 };
 
 }  // namespace aspen::replica

@@ -13,6 +13,11 @@ bool Quota::measured(std::uint64_t used_bytes) noexcept {
   return exceeded_ != was;
 }
 
+std::uint64_t Quota::headroom_bytes() const noexcept {
+  if (size_bytes_ == 0) return UINT64_MAX;
+  return exceeded_ ? 0 : size_bytes_ - used_bytes_;
+}
+
 std::string Quota::words() const {
   if (!exceeded_) return {};
   return "the quota is exceeded: the state holds " + size_text(used_bytes_) + " of " +

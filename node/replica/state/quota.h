@@ -17,6 +17,7 @@ class Quota {
   // True if it is exceeded from now on, or no longer.
   bool measured(std::uint64_t used_bytes) noexcept;
   [[nodiscard]] bool exceeded() const noexcept { return exceeded_; }
+  [[nodiscard]] std::uint64_t headroom_bytes() const noexcept;
   // For people; empty if it is not exceeded.
   [[nodiscard]] std::string words() const;
 

@@ -359,6 +359,23 @@ TEST_P(DivergedOverSlowLinks, OnlyThatMemberGetsTheAlarmAndIsRepaired) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, DivergedOverSlowLinks, testing::Range<std::uint64_t>(0, 50));
 
+TEST_F(CorruptMember, HistoryThatIsHeldForTheComparisonDoesNotExceedTheQuota) {
+  for (const auto& node : cluster.nodes) {
+    node->crash();
+    node->quota_bytes = 1'000'000;
+    node->start();
+    link(*node);
+  }
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.leader().has_value(); }));
+  SimNode& node = cluster.at(cluster.leader().value());
+  for (int i = 0; i < 300; ++i) {
+    const SimNode::Answer answer = node.put("e", std::string(20'000, 'v'), seconds(5));
+    cluster.run_for(std::chrono::milliseconds(100));
+    ASSERT_TRUE(done(answer)) << i;
+    node.compact(node.view().revision, seconds(5));
+  }
+}
+
 TEST_F(CorruptMember, ALeaderThatHasNeverReachedOneMemberRaisesAndClearsAlarms) {
   const std::size_t bad = (leader + 1) % 3;
   cluster.isolate((leader + 2) % 3);
