@@ -49,6 +49,7 @@ def as_json(cluster, *words):
 
 def diagnose(cluster, *words):
     done = cluster.aspenctl("-o", "json", "diagnose", "--interval", "1", *words, limit_s=120)
+    assert done.stdout, done
     found = json.loads(done.stdout)["findings"]
     expected = 0 if not found else 5 if found[0]["severity"] == "critical" else 4
     assert done.returncode == expected, done

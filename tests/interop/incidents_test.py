@@ -123,8 +123,9 @@ def quorum_loss_prevents_the_login():
         for i in (1, 2):
             cluster.kill(i)
         wait_until(lambda: "no leader" in (root.get("k") or ""), "reads fail")
+        # A login can wait for an election for as long as the default timeout.
         names_first(cluster, "requests_fail", "--data-dir",
-                    flags=("--user=root", f"--password-file={password}"))
+                    flags=("--timeout=30", "--user=root", f"--password-file={password}"))
         names_first(cluster, "no_leader", flags=("--data-dir", cluster.data_dir(0)))
 
 
