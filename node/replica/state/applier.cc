@@ -196,6 +196,7 @@ bool Applier::apply_once(Context& context) noexcept {
   }
   for (std::size_t i = 0; i < applied->entries; ++i) {
     flush_pace_.applied(entries_.front().size_bytes());
+    history_hold_.applied(entries_.front().size_bytes());
     entries_.pop_front();
   }
   parts_.disk->set_unflushed_bytes(flush_pace_.unflushed_bytes());

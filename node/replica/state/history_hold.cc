@@ -21,12 +21,16 @@ void HistoryHold::compared(const kv::DigestRequest& request, const kv::State& st
   const bool recurs = previous && now - *previous <= miss_interval_max;
   if (!recurs || now < comparison_holds_until_ || state.role() != ClusterRole::primary) return;
   comparison_holds_until_ = now + comparison_hold;
-  headroom_floor_ = headroom_bytes_ / 2;
+  headroom_floor_bytes_ = comparison_budget_bytes_ = headroom_bytes_ / 2;
 }
 
 void HistoryHold::measured(std::uint64_t headroom_bytes) {
   headroom_bytes_ = headroom_bytes;
-  if (headroom_floor_ && headroom_bytes <= *headroom_floor_) headroom_floor_.reset();
+  if (headroom_bytes <= headroom_floor_bytes_) comparison_budget_bytes_ = 0;
+}
+
+void HistoryHold::applied(std::uint64_t bytes) {
+  comparison_budget_bytes_ -= std::min(bytes, comparison_budget_bytes_);
 }
 
 bool HistoryHold::holds(const kv::State& state, Space space, Instant now) {
@@ -39,7 +43,7 @@ bool HistoryHold::holds(const kv::State& state, Space space, Instant now) {
   pending_since_ = pending_since_.value_or(now);
   if (now - *pending_since_ >= (space == Space::awaited ? awaited_hold_max : hold_max))
     return false;
-  if (headroom_floor_ && now < comparison_holds_until_) return true;
+  if (comparison_budget_bytes_ > 0 && now < comparison_holds_until_) return true;
   return std::ranges::any_of(followers_, [&state](const auto& each) {
     const kv::Revision after = each.second.after;
     return after >= kv::history_after(state) && after + 1 < state.compact_revision;

@@ -34,6 +34,8 @@ class HistoryHold {
   void compared(const kv::DigestRequest& request, const kv::State& state, Instant now);
   // The space left until writes are refused. The comparison may take half of it.
   void measured(std::uint64_t headroom_bytes);
+  // Counts against that half at once: writes can use it up between two measurements.
+  void applied(std::uint64_t bytes);
   [[nodiscard]] bool holds(const kv::State& state, Space space, Instant now);
 
  private:
@@ -46,7 +48,8 @@ class HistoryHold {
   std::optional<Instant> missed_at_;      // the comparison last asked for a deleted revision
   Instant comparison_holds_until_;
   std::uint64_t headroom_bytes_ = UINT64_MAX;
-  std::optional<std::uint64_t> headroom_floor_;  // of the comparison's hold, until it is reached
+  std::uint64_t headroom_floor_bytes_ = 0;
+  std::uint64_t comparison_budget_bytes_ = 0;
 };
 
 }  // namespace aspen::replica

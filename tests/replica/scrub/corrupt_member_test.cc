@@ -359,7 +359,10 @@ TEST_P(DivergedOverSlowLinks, OnlyThatMemberGetsTheAlarmAndIsRepaired) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, DivergedOverSlowLinks, testing::Range<std::uint64_t>(0, 50));
 
-TEST_F(CorruptMember, HistoryThatIsHeldForTheComparisonDoesNotExceedTheQuota) {
+// The parameter is the size of a value. The larger ones fill the quota in about a second.
+class HeldHistory : public CorruptMember, public testing::WithParamInterface<std::size_t> {};
+
+TEST_P(HeldHistory, DoesNotExceedTheQuota) {
   for (const auto& node : cluster.nodes) {
     node->crash();
     node->quota_bytes = 1'000'000;
@@ -369,12 +372,14 @@ TEST_F(CorruptMember, HistoryThatIsHeldForTheComparisonDoesNotExceedTheQuota) {
   ASSERT_TRUE(cluster.run_until([&] { return cluster.leader().has_value(); }));
   SimNode& node = cluster.at(cluster.leader().value());
   for (int i = 0; i < 300; ++i) {
-    const SimNode::Answer answer = node.put("e", std::string(20'000, 'v'), seconds(5));
+    const SimNode::Answer answer = node.put("e", std::string(GetParam(), 'v'), seconds(5));
     cluster.run_for(std::chrono::milliseconds(100));
     ASSERT_TRUE(done(answer)) << i;
     node.compact(node.view().revision, seconds(5));
   }
 }
+
+INSTANTIATE_TEST_SUITE_P(Sizes, HeldHistory, testing::Values(20'000, 60'000, 80'000, 100'000));
 
 TEST_F(CorruptMember, ALeaderThatHasNeverReachedOneMemberRaisesAndClearsAlarms) {
   const std::size_t bad = (leader + 1) % 3;
