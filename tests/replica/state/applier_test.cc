@@ -5,6 +5,7 @@
 
 #include "node/actors/runtime/sim_system.h"
 #include "node/kv/command.h"
+#include "node/kv/read_state.h"
 #include "node/replica/state/reader.h"
 #include "tests/contract/memory_log_store.h"
 #include "tests/contract/memory_state_store.h"
@@ -23,22 +24,20 @@ struct ApplierLaw : testing::Test {
     actor::ChildOptions options;
     options.mailbox_capacity = limits::replica_mailbox_max;
     reader = system.spawn<Reader>(options, Reader::Parts{state, world, telemetry}).value();
-    applier =
-        system
-            .spawn<Applier>(options,
-                            Applier::Parts{log,
-                                           state,
-                                           raft,
-                                           boot,
-                                           {reader},
-                                           {},
-                                           world,
-                                           fatal,
-                                           telemetry,
-                                           std::make_shared<DiskBudget>(Volume{}, std::nullopt, 0),
-                                           ClusterId(1),
-                                           NodeId(1)})
-            .value();
+    applier = system
+                  .spawn<Applier>(options, Applier::Parts{log,
+                                                          state,
+                                                          raft,
+                                                          boot,
+                                                          {reader},
+                                                          {},
+                                                          world,
+                                                          fatal,
+                                                          telemetry,
+                                                          disk,
+                                                          ClusterId(1),
+                                                          NodeId(1)})
+                  .value();
     world.run_until_idle();
   }
 
@@ -85,6 +84,7 @@ struct ApplierLaw : testing::Test {
   actor::SimSystem system{{.seed = 5}, world};
   std::shared_ptr<contract::MemoryLogStore> log = std::make_shared<contract::MemoryLogStore>();
   contract::MemoryStateStore state;
+  std::shared_ptr<DiskBudget> disk = std::make_shared<DiskBudget>(Volume{}, std::nullopt, 0);
   RecordedFatal fatal;
   NullTelemetry telemetry;
   Told noted;
@@ -180,6 +180,51 @@ TEST_F(ApplierLaw, ALongRangeIsAppliedInManyTurns) {
   ASSERT_FALSE(noted.applied.empty());
   EXPECT_EQ(noted.applied.back().applied, Index(20 * 1024));
   EXPECT_EQ(noted.applied.back().boot, boot);
+}
+
+// A standby that has read revision 2 of 4, all of which get compacted.
+struct ApplierWithStandby : ApplierLaw {
+  ApplierWithStandby() {
+    commit(3);
+    execute(Index(3), list(PendingRead{kv::PullRequest{.after = 2, .follower = 1},
+                                       ReadResponder::calling([](Result<ReadReply>&&) {}),
+                                       world.now() + seconds(1)}));
+    world.run_until_idle();
+    apply(kv::CompactRequest{4});
+  }
+  void apply(const kv::Request& request) {
+    const Index before = last;
+    last = last + 1;
+    LogBatch batch;
+    batch.entries.push_back(
+        {LogId{Term(1), last}, EntryKind::command,
+         kv::encode_command({{boot, last.value}, 0}, Bytes(kv::encode_request(request)).view())});
+    told(log->append(batch));
+    told(applier.tell(ApplyCommitted{{before, last, {}}, {}, Term(1)}));
+    world.run_until_idle();
+  }
+  bool deletes_history_in_five_seconds() {
+    world.run_for(seconds(5));
+    return kv::read_state(state).value().cleaned_revision == 4;
+  }
+
+  Index last{3};
+};
+
+TEST_F(ApplierWithStandby, AnExceededQuotaShortensTheHold) {
+  disk->measure({.quota_headroom_bytes = 0}, world.now());
+  EXPECT_TRUE(deletes_history_in_five_seconds());
+}
+
+TEST_F(ApplierWithStandby, ANoSpaceAlarmShortensTheHold) {
+  apply(kv::AlarmRequest{true, {NodeId(2), kv::AlarmKind::no_space, false}});
+  EXPECT_TRUE(deletes_history_in_five_seconds());
+}
+
+TEST_F(ApplierWithStandby, ACorruptAlarmDoesNotShortenTheHold) {
+  disk->measure({.quota_headroom_bytes = 1}, world.now());
+  apply(kv::AlarmRequest{true, {NodeId(2), kv::AlarmKind::corrupt, true}});
+  EXPECT_FALSE(deletes_history_in_five_seconds());
 }
 
 }  // namespace
