@@ -145,7 +145,7 @@ void Scrubber::ask(Instant now, const ReplicaView& view, kv::Revision recent) {
     const bool comparable = view.formats->understands(id, wire::digest_question_format);
     if (id == parts_.self || comparable) part.awaited.insert(id);
     if (id != parts_.self && !view.formats->understands(id, wire::reached_format))
-      part.older.insert(id);
+      part.without_reached_format.insert(id);
   }
   if (part.awaited.size() < 2) return;
   pass_.revision = part.request.revision;
@@ -165,7 +165,8 @@ void Scrubber::answered(NodeId member, wire::DigestAnswer answer) {
   part_->declined = part_->declined || !answer.digest;
   const bool ahead = answer.reached > part_->request.revision;
   if (ahead) part_->ahead = std::min(part_->ahead.value_or(answer.reached), answer.reached);
-  if (ahead || (!answer.digest && part_->older.contains(member))) ++part_->open_votes;
+  if (ahead || (!answer.digest && part_->without_reached_format.contains(member)))
+    ++part_->possibly_ahead_count;
   if (answer.reached > 0 && answer.reached < part_->request.revision)
     part_->behind.emplace(member, answer.reached);
   if (answer.digest) part_->answers.emplace(member, std::move(answer));
@@ -230,9 +231,10 @@ void Scrubber::compare(Instant now, const Part& part, const kv::Digest* common,
     }
   }
   ASPEN_ASSERT(!agreeing.empty());
-  const bool decided = common != nullptr && agreeing.size() > odd.size() + part.open_votes;
-  if (!odd.empty() && part.open_votes > 0 && !decided) {  // a newer revision gets their votes
-    pass_.revision = 0;
+  const bool decided =
+      common != nullptr && agreeing.size() > odd.size() + part.possibly_ahead_count;
+  if (!odd.empty() && part.possibly_ahead_count > 0 && !decided) {
+    pass_.revision = 0;  // a newer revision gets their votes
     return;
   }
   const std::set<NodeId> before = std::exchange(pass_.suspected, odd);
@@ -311,7 +313,7 @@ void Scrubber::lower_revision(const Part& part, const ReplicaView& view) {
     return a.second.digest != b.second.digest;
   };
   if (std::ranges::adjacent_find(part.answers, differ) != part.answers.end()) minority_.clear();
-  if (part.open_votes > 0) minority_.clear();  // those members could belong to either group
+  if (part.possibly_ahead_count > 0) minority_.clear();  // they could belong to either group
   const auto stopped = [&view](NodeId member) { return alarmed(view, member); };
   if (std::ranges::all_of(larger, stopped)) minority_.clear();  // or no member would serve
 }

@@ -90,12 +90,12 @@ class Scrubber {
     std::map<NodeId, wire::DigestAnswer> answers{};  // those with a digest
     std::map<NodeId, kv::Revision> behind{};         // up to date, and only at that revision
     std::optional<kv::Revision> ahead{};             // lowest of those past it without a digest
-    std::set<NodeId> older{};                        // they decline without their revision
-    std::size_t open_votes = 0;                      // members that are or may be `ahead`
-    Duration spent{};                                // by the slowest
-    bool declined = false;                           // a member could not say: it may only lag
-    bool retried = false;                            // see take_retry()
-    std::size_t digests_before_repeat = 0;           // when `behind` were last asked again
+    std::set<NodeId> without_reached_format{};
+    std::size_t possibly_ahead_count = 0;
+    Duration spent{};                       // by the slowest
+    bool declined = false;                  // a member could not say: it may only lag
+    bool retried = false;                   // see take_retry()
+    std::size_t digests_before_repeat = 0;  // when `behind` were last asked again
   };
 
   [[nodiscard]] bool all_verified(const ReplicaView& view) const;
