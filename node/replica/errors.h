@@ -39,6 +39,9 @@ inline constexpr Error error_stale_without_leader{
     Code::no_leader,
     "etcdserver: no leader: this member restarted and serves no reads until a majority of the "
     "voters answers"};
+// Ends a stream with the code after which clients reconnect and resume.
+inline constexpr Error error_fallen_behind{
+    Code::shutting_down, "etcdserver: this member has fallen behind the cluster: ask another one"};
 // An alarm names this member.
 inline constexpr Error error_corrupt{Code::corrupt, "etcdserver: corrupt cluster"};
 inline constexpr Error error_no_majority{Code::no_leader,

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <csignal>
 #include <filesystem>
 #include <map>
 #include <mutex>
@@ -148,6 +149,30 @@ TEST_F(FullDisk, OfAFollowerHoldsNobodyUpAndItCatchesUp) {
   EXPECT_TRUE(eventually([&] { return cluster.hashes_equal(); })) << cluster.log(follower);
   EXPECT_EQ(cluster.get(follower, "during/79"), value);
   EXPECT_FALSE(cluster.logged(follower, "gave up")) << cluster.log(follower);
+}
+
+TEST_F(FullDisk, OfAFollowerMovesItsWatchersToAnotherMember) {
+  const std::size_t leader = cluster.await_leader();
+  const std::size_t follower = (leader + 1) % TestCluster::node_count;
+  const std::string output = cluster.node(leader).directory + "/watch.out";
+  const std::string endpoints =
+      cluster.node(follower).client_address() + "," + cluster.node(leader).client_address();
+  const pid_t watcher =
+      support::start({{program("aspenctl"), "--endpoints", endpoints, "watch", "watched"}, output});
+  EXPECT_TRUE(eventually([&] {
+    return cluster.http(follower, "/metrics").body.find("\naspen_watches 1\n") != std::string::npos;
+  }));
+  fill(follower);
+  EXPECT_TRUE(eventually([&] { return says_full(follower); }));
+  const std::string value(500'000, 'v');
+  for (int i = 0; i < 80; ++i) EXPECT_TRUE(cluster.put(leader, "during", value).ok());
+  EXPECT_TRUE(cluster.put(leader, "watched", "missed by the follower").ok());
+  EXPECT_TRUE(eventually([&] {
+    return read_text(output).find("missed by the follower") != std::string::npos;
+  })) << read_text(output);
+  EXPECT_EQ(cluster.get(follower, "watched", Consistency::serializable), std::nullopt);
+  ::kill(watcher, SIGKILL);
+  support::wait_for_end(watcher);
 }
 
 TEST_F(FullDisk, OfTheLeaderMovesTheLeadership) {

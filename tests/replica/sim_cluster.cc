@@ -100,7 +100,7 @@ void SimNode::cast(std::vector<OutgoingCast> casts) {
       continue;
     }
     SimNode* to = cluster.find(each.to);
-    if (to == nullptr || cluster.isolated.count(index) > 0 ||
+    if (to == nullptr || muted || cluster.isolated.count(index) > 0 ||
         cluster.isolated.count(to->index) > 0 || (cluster.lose && cluster.lose(each)) ||
         members.find(each.to) == nullptr) {
       continue;

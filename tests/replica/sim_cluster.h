@@ -124,6 +124,7 @@ class SimNode final : public Peers {
   std::uint64_t quota_bytes = 0;             // 0: none
   Duration disk_latency{};                   // of each turn of the log writer
   Duration network_latency{};                // added to each cast that it sends or receives
+  bool muted = false;                        // the casts that it sends are lost
   std::unique_ptr<actor::SimSystem> system;  // null: crashed
   actor::Ref<RaftProtocol> raft;
   actor::Ref<NodeProtocol> node;

@@ -83,8 +83,8 @@ struct Hash {
 // ---- watches
 
 // Opens a session on what this member has applied. With LeaderNeeded::yes it ends when the member
-// loses its leader. Possible errors: uninitialised, unavailable (the member has not caught up),
-// no_leader, overloaded, shutting_down.
+// loses its leader or falls behind. Possible errors: uninitialised, unavailable (the member has not
+// caught up), no_leader, overloaded, shutting_down.
 struct OpenWatchSession {
   using Response = std::shared_ptr<WatchSession>;
   std::shared_ptr<WatchSink> sink;

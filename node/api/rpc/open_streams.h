@@ -1,6 +1,6 @@
 // The open streams and long polls. They are ended before the server stops, so that their clients
 // reconnect elsewhere at once. Those with etcd's `hasleader` are ended when the node loses its
-// leader.
+// leader or falls behind.
 //
 // Owner: the Router. Thread: any. Bound: `streams_max`.
 #pragma once

@@ -146,6 +146,8 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   [[nodiscard]] std::optional<Error> refusal(Instant deadline) const noexcept;
   // The members that this node knows do not know it.
   [[nodiscard]] bool estranged() const noexcept;
+  // It knows a leader but does not keep up, so its watches may be missing events.
+  [[nodiscard]] bool fallen_behind() const noexcept;
   void complete(const raft::Completion& completion) noexcept;
   void deliver(ControlService::Answer&& answer) noexcept;
   void route_waiting() noexcept;

@@ -23,6 +23,13 @@ bool RaftActor::estranged() const noexcept {
   return search_.failure(consensus_.now()) == error_estranged;
 }
 
+// After an election or a pause, the state gets one election timeout to catch up. The clients of a
+// single member have nowhere else to go.
+bool RaftActor::fallen_behind() const noexcept {
+  return consensus_.soft.leader && consensus_.core->config().members.size() > 1 &&
+         reads_.freshness().outdated_for(consensus_.now()) > options_.election_timeout;
+}
+
 void RaftActor::on(Propose&& message, CommandResponder&& responder, Context&) noexcept {
   const std::optional<Error> refused = refusal(message.deadline);
   if (refused) return proposals_.refuse(std::move(responder), *refused);
@@ -66,6 +73,7 @@ void RaftActor::on(OpenWatches&& message, actor::Responder<WatchesOpened>&& resp
     refused = search_.failure(consensus_.now());
   const bool leaderless = consensus_.soft.leader.value == 0;
   if (!refused && message.needs_leader && leaderless) refused = error_no_leader;
+  if (!refused && message.needs_leader && fallen_behind()) refused = error_fallen_behind;
   if (refused) return responder.fail(*refused);
   message.term = consensus_.soft.term;
   if (!children_.applier.tell(TellWatches{})) return responder.fail(error_overloaded);
@@ -209,6 +217,9 @@ void RaftActor::expire_requests() noexcept {
     const EndStreams end{estranged() ? WhichStreams::all : WhichStreams::those_that_need_a_leader,
                          *why};
     if (children_.watches) ASPEN_MAYBE(children_.watches.tell(end).has_value());
+  } else if (children_.watches && fallen_behind()) {
+    const EndStreams end{WhichStreams::those_that_need_a_leader, error_fallen_behind};
+    ASPEN_MAYBE(children_.watches.tell(end).has_value());
   }
   if (consensus_.soft.leader.value != 0) route_waiting();
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/base/assert.h"
+#include "node/replica/state/freshness.h"
 
 namespace aspen::replica {
 
@@ -11,7 +12,6 @@ namespace {
 
 // A replica that is further behind than this is not ready.
 constexpr std::uint64_t ready_lag_entries_max = 5'000;
-constexpr Duration ready_age_max = std::chrono::seconds(10);
 constexpr const char* no_leader = "no leader is known";
 
 Standing not_ready(NodePhase phase, std::string reason) {
@@ -24,7 +24,7 @@ std::string lag_of(const StandingFacts& facts) {
   const StandingFacts::Replica& replica = *facts.replica;
   const std::uint64_t entries =
       distance(replica.applied, std::max(replica.applied, replica.committed));
-  const bool old = replica.age.has_value() && *replica.age > ready_age_max;
+  const bool old = replica.age.has_value() && *replica.age > Freshness::age_max;
   if (replica.age.has_value() && !old && entries <= ready_lag_entries_max) return {};
   if (facts.snapshot) return progress_text(*facts.snapshot);
   std::string text = "the leader has not confirmed its commit index";

@@ -84,7 +84,9 @@ void Reads::route_waiting() noexcept {
 void Reads::ask_how_fresh(Instant now) noexcept {
   ASPEN_ASSERT(consensus_.core.has_value());
   const raft::SoftState soft = consensus_.core->soft();
-  if (soft.leader.value == 0 || !freshness_.due(now, soft.term)) return;
+  if (soft.leader.value == 0) return;
+  freshness_.check_age(now);
+  if (!freshness_.due(now, soft.term)) return;
   const std::uint64_t question = freshness_.ask(now, soft.term);
   consensus_.core->step(raft::Read{request_id(RequestKind::freshness, question)});
 }

@@ -17,6 +17,9 @@ namespace aspen::replica {
 
 class Freshness {
  public:
+  // A state that is older is outdated, and its member is not ready.
+  static constexpr Duration age_max = std::chrono::seconds(10);
+
   // What a restart of the actor must not forget: the state lives on in the process.
   struct Memory {
     bool caught_up = false;
@@ -43,11 +46,15 @@ class Freshness {
   // committed before the process began lies at or below it.
   void answers_at(Index index) noexcept;
   void applied(Index index) noexcept;
+  // Call regularly while a leader is known.
+  void check_age(Instant now) noexcept;
 
   // The state holds what was committed when this process began.
   [[nodiscard]] bool caught_up() const noexcept { return memory_.caught_up; }
   // All that was committed then is in the state; absent: not known since the actor started.
   [[nodiscard]] std::optional<Instant> as_of() const noexcept { return as_of_; }
+  // The time since check_age() first found the state outdated; zero: it is not.
+  [[nodiscard]] Duration outdated_for(Instant now) const noexcept;
   // The index granted for the open question, if it is not applied yet; 0: none.
   [[nodiscard]] Index awaited() const noexcept;
 
@@ -59,6 +66,7 @@ class Freshness {
     std::optional<Index> committed;
   };
 
+  [[nodiscard]] bool outdated(Instant now) const noexcept;
   void finish_if_applied(std::optional<Question>& question) noexcept;
 
   Memory& memory_;
@@ -68,6 +76,7 @@ class Freshness {
   // elections would starve a slow member.
   std::optional<Question> replaced_;
   std::optional<Instant> as_of_;
+  std::optional<Instant> outdated_since_;
   std::optional<Index> first_answer_;  // the lowest index given to answers_at()
 };
 

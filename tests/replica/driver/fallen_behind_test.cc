@@ -1,0 +1,132 @@
+// A member that knows a leader but does not keep up ends the watches that require a leader, so that
+// their clients resume on another member.
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <optional>
+
+#include "node/replica/errors.h"
+#include "tests/replica/sim_cluster.h"
+
+namespace aspen::replica {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+struct Watcher final : WatchSink {
+  void deliver(std::vector<WatchMessage>&&) noexcept override {}
+  void end(const Error& why) noexcept override { error = why; }
+
+  std::optional<Error> error;  // that refused or ended the stream
+  std::shared_ptr<WatchStream> stream;
+};
+
+class FallenBehind : public testing::Test {
+ protected:
+  FallenBehind() {
+    cluster.init();
+    leader = cluster.leader().value();
+    EXPECT_TRUE(cluster.run_until([this] { return follower().health.last.ready; }));
+  }
+  SimNode& follower() { return cluster.at((leader + 1) % 3); }
+
+  std::shared_ptr<Watcher> watch(bool needs_leader) {
+    auto watcher = std::make_shared<Watcher>();
+    follower().raft.ask_from_outside(OpenWatches{watcher, needs_leader},
+                                     [watcher](Result<WatchesOpened>&& opened) {
+                                       if (!opened) return watcher->end(opened.error());
+                                       watcher->stream = std::move(opened->stream);
+                                     });
+    EXPECT_TRUE(cluster.run_until([&] { return watcher->stream || watcher->error; }));
+    watchers.push_back(watcher);
+    return watcher;
+  }
+  // A stream and its sink own each other.
+  void TearDown() override {
+    for (const auto& watcher : watchers) watcher->stream.reset();
+  }
+  void fill_disk(SimNode& node) {
+    node.free_bytes = 0;
+    cluster.run_for(seconds(1));
+  }
+  void put() { EXPECT_TRUE(cluster.succeeds(cluster.at(leader).put("key", "value", seconds(5)))); }
+  void await_ready() {
+    EXPECT_TRUE(cluster.run_until([this] { return follower().health.last.ready; }));
+  }
+
+  SimCluster cluster{3};
+  std::size_t leader = 0;
+  std::vector<std::shared_ptr<Watcher>> watchers;
+};
+
+TEST_F(FallenBehind, AFullFollowerEndsAndRefusesWatchesUntilItCatchesUp) {
+  const auto strict = watch(true);
+  const auto tolerant = watch(false);
+  fill_disk(follower());
+  put();
+  const Instant missed = cluster.world.now();
+  ASSERT_TRUE(cluster.run_until([&] { return strict->error.has_value(); }));
+  EXPECT_EQ(strict->error, error_fallen_behind);
+  EXPECT_LT(cluster.world.now() - missed, seconds(12));
+  EXPECT_EQ(watch(true)->error, error_fallen_behind);
+  EXPECT_EQ(watch(false)->error, std::nullopt);
+  EXPECT_EQ(tolerant->error, std::nullopt);
+
+  follower().free_bytes = UINT64_MAX;
+  await_ready();
+  const auto later = watch(true);
+  cluster.run_for(seconds(30));
+  EXPECT_EQ(later->error, std::nullopt);
+}
+
+TEST_F(FallenBehind, AFollowerThatTheLeaderDoesNotHearEndsWatches) {
+  const auto watcher = watch(true);
+  follower().muted = true;
+  ASSERT_TRUE(cluster.run_until([&] { return watcher->error.has_value(); }));
+  EXPECT_EQ(watcher->error, error_fallen_behind);
+}
+
+TEST_F(FallenBehind, ARestartedReplicaThatDoesNotCatchUpRefusesWatches) {
+  follower().log_faults.full = true;
+  put();
+  ASSERT_TRUE(
+      cluster.run_until([this] { return follower().system->snapshot().at(0).restarts > 0; }));
+  follower().muted = true;
+  follower().log_faults.full = false;
+  cluster.run_for(seconds(5));
+  EXPECT_EQ(watch(true)->error, error_fallen_behind);
+}
+
+TEST_F(FallenBehind, AShortLagEndsNoWatch) {
+  const auto watcher = watch(true);
+  for (int round = 0; round < 4; ++round) {
+    fill_disk(follower());
+    put();
+    cluster.run_for(seconds(6));
+    follower().free_bytes = UINT64_MAX;
+    cluster.run_for(seconds(4));
+  }
+  EXPECT_EQ(watcher->error, std::nullopt);
+}
+
+TEST_F(FallenBehind, FullMembersThatMissNothingKeepTheirWatches) {
+  const auto watcher = watch(true);
+  for (const auto& node : cluster.nodes) fill_disk(*node);
+  cluster.run_for(seconds(60));
+  EXPECT_EQ(watcher->error, std::nullopt);
+}
+
+TEST_F(FallenBehind, TheTimeWithoutALeaderDoesNotCount) {
+  cluster.isolate(follower().index);
+  cluster.run_for(seconds(30));
+  cluster.heal();
+  follower().network_latency = milliseconds(100);
+  ASSERT_TRUE(cluster.run_until([this] { return follower().view().raft.soft.leader.value != 0; }));
+  const auto watcher = watch(true);
+  await_ready();
+  EXPECT_EQ(watcher->error, std::nullopt);
+}
+
+}  // namespace
+}  // namespace aspen::replica
