@@ -186,10 +186,13 @@ TEST_F(ApplierLaw, ALongRangeIsAppliedInManyTurns) {
 struct ApplierWithStandby : ApplierLaw {
   ApplierWithStandby() {
     commit(3);
+    bool pulled = false;
+    auto responder =
+        ReadResponder::calling([&](Result<ReadReply>&& reply) { pulled = reply.has_value(); });
     execute(Index(3), list(PendingRead{kv::PullRequest{.after = 2, .follower = 1},
-                                       ReadResponder::calling([](Result<ReadReply>&&) {}),
-                                       world.now() + seconds(1)}));
+                                       std::move(responder), world.now() + seconds(1)}));
     world.run_until_idle();
+    EXPECT_TRUE(pulled);
     apply(kv::CompactRequest{4});
   }
   void apply(const kv::Request& request) {
