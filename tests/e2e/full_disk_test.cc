@@ -151,7 +151,7 @@ TEST_F(FullDisk, OfAFollowerHoldsNobodyUpAndItCatchesUp) {
   EXPECT_FALSE(cluster.logged(follower, "gave up")) << cluster.log(follower);
 }
 
-TEST_F(FullDisk, OfAFollowerMovesItsWatchersToAnotherMember) {
+TEST_F(FullDisk, OfAFollowerMovesItsClientsToAnotherMember) {
   const std::size_t leader = cluster.await_leader();
   const std::size_t follower = (leader + 1) % TestCluster::node_count;
   const std::string output = cluster.node(leader).directory + "/watch.out";
@@ -171,6 +171,8 @@ TEST_F(FullDisk, OfAFollowerMovesItsWatchersToAnotherMember) {
     return read_text(output).find("missed by the follower") != std::string::npos;
   })) << read_text(output);
   EXPECT_EQ(cluster.get(follower, "watched", Consistency::serializable), std::nullopt);
+  const Ended read = run_to_end({program("aspenctl"), "--endpoints", endpoints, "get", "watched"});
+  EXPECT_NE(read.output.find("missed by the follower"), std::string::npos) << read.output;
   ::kill(watcher, SIGKILL);
   support::wait_for_end(watcher);
 }

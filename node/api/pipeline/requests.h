@@ -82,9 +82,9 @@ struct Hash {
 
 // ---- watches
 
-// Opens a session on what this member has applied. With LeaderNeeded::yes it ends when the member
-// loses its leader or falls behind. Possible errors: uninitialised, unavailable (the member has not
-// caught up), no_leader, overloaded, shutting_down.
+// Opens a session on what this member has applied. It ends when the member falls behind, and with
+// LeaderNeeded::yes when the member loses its leader. Possible errors: uninitialised, unavailable
+// (the member has not caught up), no_leader, overloaded, shutting_down.
 struct OpenWatchSession {
   using Response = std::shared_ptr<WatchSession>;
   std::shared_ptr<WatchSink> sink;

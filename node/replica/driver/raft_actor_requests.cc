@@ -24,9 +24,10 @@ bool RaftActor::estranged() const noexcept {
 }
 
 // After an election or a pause, the state gets one election timeout to catch up. The clients of a
-// single member have nowhere else to go.
+// single member have nowhere else to go, and those of a corrupt one get etcd's error for that.
 bool RaftActor::fallen_behind() const noexcept {
   return consensus_.soft.leader && consensus_.core->config().members.size() > 1 &&
+         !place_.corrupt() &&
          reads_.freshness().outdated_for(consensus_.now()) > options_.election_timeout;
 }
 
@@ -44,6 +45,7 @@ void RaftActor::on(RenewLease&& message, Renewals::Responder&& responder, Contex
 void RaftActor::on(Read&& message, ReadResponder&& responder, Context&) noexcept {
   if (answer_without_state(message.operation, responder)) return;
   if (const auto refused = refusal(message.deadline)) return responder.fail(*refused);
+  if (fallen_behind()) return responder.fail(error_fallen_behind);
   if (auto* lease = std::get_if<LeaseRead>(&message.operation)) {
     lease_clock_.look(consensus_.now(), consensus_.soft.leader.value != 0);
     lease->now_ms = lease_clock_.ms();
@@ -68,12 +70,12 @@ void RaftActor::on(LocalRead&& message, ReadResponder&& responder, Context&) noe
 void RaftActor::on(OpenWatches&& message, actor::Responder<WatchesOpened>&& responder,
                    Context&) noexcept {
   std::optional<Error> refused = place_.refusal(Instant::never(), consensus_.now());
+  if (!refused && fallen_behind()) refused = error_fallen_behind;
   if (!refused) refused = reads_.distrusted();
   if (!refused && (message.needs_leader || estranged()))
     refused = search_.failure(consensus_.now());
   const bool leaderless = consensus_.soft.leader.value == 0;
   if (!refused && message.needs_leader && leaderless) refused = error_no_leader;
-  if (!refused && message.needs_leader && fallen_behind()) refused = error_fallen_behind;
   if (refused) return responder.fail(*refused);
   message.term = consensus_.soft.term;
   if (!children_.applier.tell(TellWatches{})) return responder.fail(error_overloaded);
@@ -218,7 +220,7 @@ void RaftActor::expire_requests() noexcept {
                          *why};
     if (children_.watches) ASPEN_MAYBE(children_.watches.tell(end).has_value());
   } else if (children_.watches && fallen_behind()) {
-    const EndStreams end{WhichStreams::those_that_need_a_leader, error_fallen_behind};
+    const EndStreams end{WhichStreams::all, error_fallen_behind};
     ASPEN_MAYBE(children_.watches.tell(end).has_value());
   }
   if (consensus_.soft.leader.value != 0) route_waiting();

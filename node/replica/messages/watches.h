@@ -13,8 +13,8 @@
 namespace aspen::replica {
 
 // A stream of watches for a client of this node. Possible errors: uninitialised, unavailable (this
-// member has not caught up), overloaded; with `needs_leader` also no_leader, and shutting_down
-// (this member has fallen behind).
+// member has not caught up), shutting_down (it has fallen behind), no_leader (if it is needed),
+// overloaded.
 struct WatchesOpened {
   ReplyHeader header;
   std::shared_ptr<WatchStream> stream;

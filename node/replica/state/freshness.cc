@@ -12,6 +12,7 @@ void Freshness::start(Index applied, Index applied_before) noexcept {
   open_.reset();
   replaced_.reset();
   as_of_.reset();
+  first_check_.reset();
   outdated_since_.reset();
   first_answer_.reset();
   if (applied < memory_.applied || applied < applied_before) memory_ = Memory{};
@@ -57,22 +58,19 @@ void Freshness::applied(Index index) noexcept {
 void Freshness::finish_if_applied(std::optional<Question>& question) noexcept {
   if (!question || !question->committed || memory_.applied < *question->committed) return;
   as_of_ = question->asked;
+  outdated_since_.reset();
   question.reset();
   replaced_.reset();  // it is older, and as_of_ must not go back
   memory_.caught_up = true;
 }
 
-bool Freshness::outdated(Instant now) const noexcept {
-  return !as_of_ || now - *as_of_ > age_max;
-}
-
 void Freshness::check_age(Instant now) noexcept {
-  if (!outdated(now)) return outdated_since_.reset();
-  if (!outdated_since_) outdated_since_ = now;
+  if (!first_check_) first_check_ = now;
+  if (!outdated_since_ && now - as_of_.value_or(*first_check_) > age_max) outdated_since_ = now;
 }
 
 Duration Freshness::outdated_for(Instant now) const noexcept {
-  return outdated(now) ? now - outdated_since_.value_or(now) : Duration::zero();
+  return now - outdated_since_.value_or(now);
 }
 
 Index Freshness::awaited() const noexcept {

@@ -53,7 +53,7 @@ class Freshness {
   [[nodiscard]] bool caught_up() const noexcept { return memory_.caught_up; }
   // All that was committed then is in the state; absent: not known since the actor started.
   [[nodiscard]] std::optional<Instant> as_of() const noexcept { return as_of_; }
-  // The time since check_age() first found the state outdated; zero: it is not.
+  // The time since check_age() found the state outdated; zero: it has not, or as_of() has advanced.
   [[nodiscard]] Duration outdated_for(Instant now) const noexcept;
   // The index granted for the open question, if it is not applied yet; 0: none.
   [[nodiscard]] Index awaited() const noexcept;
@@ -66,7 +66,6 @@ class Freshness {
     std::optional<Index> committed;
   };
 
-  [[nodiscard]] bool outdated(Instant now) const noexcept;
   void finish_if_applied(std::optional<Question>& question) noexcept;
 
   Memory& memory_;
@@ -76,6 +75,7 @@ class Freshness {
   // elections would starve a slow member.
   std::optional<Question> replaced_;
   std::optional<Instant> as_of_;
+  std::optional<Instant> first_check_;  // the age counts from here while as_of_ is absent
   std::optional<Instant> outdated_since_;
   std::optional<Index> first_answer_;  // the lowest index given to answers_at()
 };

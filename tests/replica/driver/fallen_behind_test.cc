@@ -1,5 +1,5 @@
-// A member that knows a leader but does not keep up ends the watches that require a leader, so that
-// their clients resume on another member.
+// A member that knows a leader but does not keep up ends its watches and refuses linearizable
+// reads, so that its clients move to another member.
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -70,14 +70,30 @@ TEST_F(FallenBehind, AFullFollowerEndsAndRefusesWatchesUntilItCatchesUp) {
   EXPECT_EQ(strict->error, error_fallen_behind);
   EXPECT_LT(cluster.world.now() - missed, seconds(12));
   EXPECT_EQ(watch(true)->error, error_fallen_behind);
-  EXPECT_EQ(watch(false)->error, std::nullopt);
-  EXPECT_EQ(tolerant->error, std::nullopt);
+  EXPECT_EQ(watch(false)->error, error_fallen_behind);
+  EXPECT_EQ(tolerant->error, error_fallen_behind);
 
   follower().free_bytes = UINT64_MAX;
   await_ready();
   const auto later = watch(true);
   cluster.run_for(seconds(30));
   EXPECT_EQ(later->error, std::nullopt);
+}
+
+TEST_F(FallenBehind, LinearizableReadsAreRefusedAtOnceUntilAWriteSucceeds) {
+  fill_disk(follower());
+  put();
+  cluster.run_for(seconds(30));
+  const auto refused = follower().get("key", seconds(5));
+  cluster.run_for(milliseconds(1));
+  ASSERT_TRUE(refused->has_value());
+  EXPECT_EQ((*refused)->error(), error_fallen_behind);
+  EXPECT_TRUE(follower().get_local("key").has_value());
+
+  follower().free_bytes = UINT64_MAX;
+  ASSERT_TRUE(cluster.run_until([this] { return !follower().view().disk_full; }));
+  ASSERT_TRUE(cluster.succeeds(follower().put("key", "new", seconds(5))));
+  EXPECT_TRUE(cluster.succeeds(follower().get("key", seconds(5))));
 }
 
 TEST_F(FallenBehind, AFollowerThatTheLeaderDoesNotHearEndsWatches) {
@@ -95,7 +111,10 @@ TEST_F(FallenBehind, ARestartedReplicaThatDoesNotCatchUpRefusesWatches) {
   follower().muted = true;
   follower().log_faults.full = false;
   cluster.run_for(seconds(5));
-  EXPECT_EQ(watch(true)->error, error_fallen_behind);
+  const auto watcher = watch(true);
+  EXPECT_EQ(watcher->error, std::nullopt);
+  cluster.run_for(seconds(10));
+  EXPECT_EQ(watcher->error, error_fallen_behind);
 }
 
 TEST_F(FallenBehind, AShortLagEndsNoWatch) {
