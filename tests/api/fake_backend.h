@@ -65,6 +65,7 @@ class FakeBackend final : public pipeline::Backend {
   kv::HashResponse hash_result;
   pipeline::NodeView node_view;
   Health node_health;
+  Error login_error = auth::errors::not_enabled;
 
   // Key-value requests are not validated, so that tests of the transport can send empty ones.
   pipeline::Pipeline pipeline{
@@ -155,7 +156,7 @@ class FakeBackend final : public pipeline::Backend {
     pass(on_hash_kv, std::move(done), hash.revision, context);
   }
   void run(const pipeline::LogIn&, const Context&, const Done<pipeline::Token>& done) {
-    done(refusal<pipeline::Token>(auth::errors::not_enabled));
+    done(refusal<pipeline::Token>(login_error));
   }
   void run(const pipeline::ReadAuth&, const Context&, const Done<pipeline::AuthView>& done) {
     done(reply(pipeline::AuthView{std::make_shared<auth::Policy>()}));

@@ -290,7 +290,10 @@ void Call::end(const Error& error, const StatusOf& status_of) {
   end_ = error;
   if (error.code != Code::ok) {
     std::optional<Status> elsewhere;
-    if (metadata_.go_client) elsewhere = elsewhere_status(error);
+    // A login keeps the other reasons, because it fails before any read could show them.
+    const bool writes = route_.operation.effect == Effect::any_member_write;
+    if (metadata_.go_client && (writes || error.code == Code::shutting_down))
+      elsewhere = elsewhere_status(error);
     status_ = elsewhere ? *elsewhere : (status_of ? status_of : route_.status_of)(error);
     if (reason_of(error) == Reason::not_primary) status_.text += pipeline_.name_primary(error);
     while (messages_.size() > 1) drop_message(std::prev(messages_.end()));

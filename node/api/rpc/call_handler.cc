@@ -68,8 +68,10 @@ void CallHandler::start_call(std::string_view request) {
     call.timeout = std::max(deadline_ - connection_.now, Duration::zero());
   }
   call.requires_leader = metadata("hasleader") == "true";
-  call.go_client = route_->operation.effect == pipeline::Effect::any_member_write &&
-                   metadata("user-agent").value_or("").find("grpc-go/") != std::string_view::npos;
+  const pipeline::Operation& called = route_->operation;
+  call.go_client =
+      (called.effect == pipeline::Effect::any_member_write || called.method == "Authenticate") &&
+      metadata("user-agent").value_or("").find("grpc-go/") != std::string_view::npos;
   if (const auto* observer = route_->shared.observer; observer != nullptr && observer->traces()) {
     call.trace_parent = observability::parse_traceparent(headers_.find("traceparent").value_or(""));
   }

@@ -284,6 +284,21 @@ TEST_F(EtcdServices, AWriteThatThisMemberCannotTakeIsSentElsewhere) {
   EXPECT_NE(told("grpc-go/1.26.0"), elsewhere);
 }
 
+TEST_F(EtcdServices, ALoginIsSentElsewhereOnlyIfTheConnectionCloses) {
+  ::grpc::ChannelArguments arguments;
+  arguments.SetUserAgentPrefix("grpc-go/1.26.0");
+  const auto auth = etcdserverpb::Auth::NewStub(
+      ::grpc::CreateCustomChannel(address(), ::grpc::InsecureChannelCredentials(), arguments));
+  const auto told = [&](const Error& error) {
+    service.login_error = error;
+    etcdserverpb::AuthenticateResponse token;
+    ::grpc::ClientContext context;
+    return auth->Authenticate(&context, {}, &token).error_message();
+  };
+  EXPECT_EQ(told({Code::no_leader}), "etcdserver: no leader");
+  EXPECT_EQ(told({Code::shutting_down}), "there is no connection available");
+}
+
 TEST_F(EtcdServices, TheMemberListHasNoRevision) {
   service.on_members = [](pipeline::Consistency consistency, const pipeline::RequestContext&,
                           auto done) {
