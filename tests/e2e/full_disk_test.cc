@@ -173,6 +173,8 @@ TEST_F(FullDisk, OfAFollowerMovesItsClientsToAnotherMember) {
   EXPECT_EQ(cluster.get(follower, "watched", Consistency::serializable), std::nullopt);
   const Ended read = run_to_end({program("aspenctl"), "--endpoints", endpoints, "get", "watched"});
   EXPECT_NE(read.output.find("missed by the follower"), std::string::npos) << read.output;
+  const Ended write = run_to_end({program("aspenctl"), "--endpoints", endpoints, "put", "k", "v"});
+  EXPECT_EQ(write.status, 0) << write.output;
   ::kill(watcher, SIGKILL);
   support::wait_for_end(watcher);
 }

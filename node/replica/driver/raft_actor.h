@@ -146,7 +146,8 @@ class RaftActor final : public actor::Actor<RaftActor, RaftProtocol> {
   [[nodiscard]] std::optional<Error> refusal(Instant deadline) const noexcept;
   // The members that this node knows do not know it.
   [[nodiscard]] bool estranged() const noexcept;
-  // It knows a leader but does not keep up, so its watches would be silent and its reads time out.
+  // It knows a leader but does not keep up, so its watches would be silent and its requests time
+  // out.
   [[nodiscard]] bool fallen_behind() const noexcept;
   void complete(const raft::Completion& completion) noexcept;
   void deliver(ControlService::Answer&& answer) noexcept;

@@ -1,10 +1,11 @@
-// A member that knows a leader but does not keep up ends its watches and refuses linearizable
-// reads, so that its clients move to another member.
+// A member that knows a leader but does not keep up ends its watches and refuses requests, so that
+// its clients move to another member.
 #include <gtest/gtest.h>
 
 #include <memory>
 #include <optional>
 
+#include "node/kv/command.h"
 #include "node/replica/errors.h"
 #include "tests/replica/sim_cluster.h"
 
@@ -94,6 +95,27 @@ TEST_F(FallenBehind, LinearizableReadsAreRefusedAtOnceUntilAWriteSucceeds) {
   ASSERT_TRUE(cluster.run_until([this] { return !follower().view().disk_full; }));
   ASSERT_TRUE(cluster.succeeds(follower().put("key", "new", seconds(5))));
   EXPECT_TRUE(cluster.succeeds(follower().get("key", seconds(5))));
+}
+
+TEST_F(FallenBehind, WritesOfClientsAreSentElsewhereUnlessTheClusterIsFull) {
+  const auto write = [this](const kv::Request& request, bool from_client) {
+    const auto answer = follower().propose({.request = Bytes(kv::encode_request(request)),
+                                            .deadline = cluster.world.now() + seconds(5),
+                                            .from_client = from_client});
+    EXPECT_FALSE(cluster.succeeds(answer));
+    return answer->value().error();
+  };
+  fill_disk(follower());
+  put();
+  cluster.run_for(seconds(12));
+  EXPECT_EQ(write(kv::PutRequest{"key", "new"}, true), error_fallen_behind);
+  EXPECT_EQ(write(kv::DeleteRangeRequest{"key", ""}, true), error_fallen_behind);
+  EXPECT_EQ(cluster.at(leader).get_local("key")->header.revision, 2);
+  EXPECT_NE(write(kv::DeleteRangeRequest{"key", ""}, false), error_fallen_behind);
+
+  fill_disk(cluster.at((leader + 2) % 3));
+  cluster.run_for(seconds(2));
+  EXPECT_EQ(write(kv::PutRequest{"key", "new"}, true), error_no_space);
 }
 
 TEST_F(FallenBehind, AFollowerThatTheLeaderDoesNotHearEndsWatches) {
