@@ -25,6 +25,27 @@ const ChangeLog& log_with_users(const RestorePoint& point, const LogChain& chain
   return point.revision > 0 && next != chain.files.end() ? *next : chain.files.back();
 }
 
+// Empty if the change log cannot be read: a restore that needs the file reports that.
+std::vector<kv::JournalEntry> journal_of(BackupStore& store, const ChangeLog& log) {
+  return snapshot::ChangesFile::read(store.files(), store.path_of(log.name))
+      .and_then([](const auto& file) { return kv::decode_journal(file.head().journal.entries); })
+      .value_or(std::vector<kv::JournalEntry>());
+}
+
+// The last revision that certainly belongs to the timeline, if the journal shows that its writer
+// left it; otherwise `open_end`. The revisions up to `known` belong to it.
+std::int64_t end_by_journal(BackupStore& store, const LogChain& chain, std::size_t timeline,
+                            std::int64_t known) {
+  for (const ChangeLog& log : chain.files) {
+    if (log.last < known) continue;
+    for (const kv::JournalEntry& each : journal_of(store, log)) {
+      if (each.timeline > timeline || each.completes(timeline))
+        return std::max(known, each.is_whole() ? each.gap_from : each.revision);
+    }
+  }
+  return history::open_end;
+}
+
 }  // namespace
 
 Outcome<Timelines> timelines_in(BackupStore& store, const std::string& file,
@@ -64,7 +85,8 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
   const bool ends_early = point.timeline > 0 && !point.until && path.end != history::open_end &&
                           !path.ends_in_failover && !after_demotion &&
                           !is_complete(path, point.timeline);
-  if (ends_early) extend_by_successor(path, point.timeline);
+  if (ends_early && timelines_[point.timeline].nonce != 0)
+    extend_by_successor(path, point.timeline);
   const LogChain& chain = path.chain;
   request.successors = {path.successor};
   for (const Leg& leg : path.legs) request.successors.push_back(leg.timeline.cluster);
@@ -136,13 +158,9 @@ bool RestorePlanner::is_complete(const Path& path, std::size_t timeline) {
   const ChangeLog& log = newest(path.chain.files);
   const Leg& leg = path.legs.back();
   if (is_written_by(leg.timeline.cluster, log) && log.until > leg.until_ms / 1000) return true;
-  const auto entries = snapshot::ChangesFile::read(store_.files(), store_.path_of(log.name))
-                           .and_then([](const auto& file) {
-                             return kv::decode_journal(file.head().journal.entries);
-                           });
-  return entries && std::ranges::any_of(*entries, [timeline](const kv::JournalEntry& each) {
-           return each.completes(timeline);
-         });
+  return std::ranges::any_of(journal_of(store_, log), [timeline](const kv::JournalEntry& each) {
+    return each.completes(timeline);
+  });
 }
 
 // The next primary's continuous backup begins where that of its predecessor ended.
@@ -290,6 +308,18 @@ RestorePlanner::Path RestorePlanner::path_from(const StoredBackup& backup,
   if (path.legs.empty()) return path;
   drop_lost_writes(path, logs);
   LogChain& chain = path.chain = chain_from(origin.revision, logs);
+  // The writes that a failover lost may include a switchover, which `timelines_` does not record.
+  if (start > 0 && point.timeline > 0 && point.timeline < timelines_.size() &&
+      path.end == history::open_end) {
+    const std::int64_t fork = history::last_revision(timelines_, point.timeline);
+    const std::int64_t end =
+        end_by_journal(store_, chain, point.timeline, std::max(fork, origin.revision));
+    if (end < chain.reaches) {
+      path.end = end;
+      std::erase_if(logs, [end](const ChangeLog& log) { return log.after > end; });
+      chain = chain_from(origin.revision, logs);
+    }
+  }
   chain.reaches = std::min(chain.reaches, path.end);
   // Release 0.3.0 put no id into the names of a copy's change logs.
   if (shared_ && path.legs.size() == 1 && chain.next && is_foreign(*chain.next, origin.cluster))
@@ -416,7 +446,8 @@ Outcome<void> RestorePlanner::aim_at(UnixSeconds time, const Path& along,
                                   ": use --revision, a time after the new primary's first backup, "
                                   "or --timeline for the old primary's history"));
   }
-  request.last_revision = std::max(std::min(found->revision, file->last), leg->timeline.after);
+  request.last_revision =
+      std::max(std::min({found->revision, file->last, along.end}), leg->timeline.after);
   // A change log begins with the last sample of the one before, which may be of an earlier
   // revision.
   const bool beyond = file->after > request.last_revision;

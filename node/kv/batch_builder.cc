@@ -51,12 +51,18 @@ Result<Response> BatchBuilder::execute(const Command& command) {
                              std::holds_alternative<ReplayRequest>(request);
   const ClusterRole role = state_.role();
   const Revision revision = state_.revision;
+  const std::size_t former_timeline = timeline();
   Result<Response> response = own_revisions ? apply_request(*this, request) : execute_one(request);
   if (state_.role() != role && state_.role() == ClusterRole::demoted)
     add_to_journal({JournalEntry::Kind::demotion}, revision);
-  if (is_standby(state_.role()) && !is_standby(role)) add_to_journal({}, revision);
+  if (is_standby(state_.role()) && (!is_standby(role) || timeline() > former_timeline))
+    add_to_journal({}, revision);
   add_to_journal();
   return response;
+}
+
+std::size_t BatchBuilder::timeline() const noexcept {
+  return replay_.record() != nullptr ? replay_.record()->timelines.size() : 1;
 }
 
 void BatchBuilder::add_to_journal() {
@@ -67,7 +73,7 @@ void BatchBuilder::add_to_journal(JournalEntry entry, Revision revision) {
   entry.on_standby = is_standby(state_.role());
   if (entry.on_standby) entry.kind = JournalEntry::Kind::replicated;
   entry.revision = revision;
-  entry.timeline = replay_.record() != nullptr ? replay_.record()->timelines.size() : 1;
+  entry.timeline = timeline();
   entry.index = state_.applied.index.value + 1;
   journal_.push_back(std::move(entry));
 }

@@ -60,6 +60,7 @@ class BatchBuilder : private BatchPart {
  private:
   // Takes a revision if it changes something.
   [[nodiscard]] Result<Response> execute_one(const Request& request);
+  [[nodiscard]] std::size_t timeline() const noexcept;
   void add_to_journal();
   void add_to_journal(JournalEntry entry, Revision revision);
 

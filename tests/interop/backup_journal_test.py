@@ -10,7 +10,7 @@ from aspenctl import Running, ask, expect, follow_into
 from aspenctl_prefix_test import fences, fill
 from auth_client import User, enable_auth
 from cluster import Cluster, coded, wait_until
-from sites import ALL, demote, follow, leases, promote, wait_caught_up
+from sites import ALL, demote, follow, leases, promote, status, wait_caught_up
 from standby_location_test import wait_archived, wait_backups
 from switchover_test import archived_moment, switch_over
 from verdict import run_cases, run_main, told
@@ -34,6 +34,11 @@ def login(cluster, name):
     with open(file, "w") as out:
         out.write(f"{name}-secret")
     return "--user", name, "--password-file", file
+
+
+def replicate(standby, primary, *flags):
+    with follow(standby, primary, *flags) as follower:
+        wait_caught_up(follower, standby, primary)
 
 
 @contextlib.contextmanager
@@ -291,15 +296,47 @@ def the_backups_of_a_standby_know_their_timelines():
             if primary is two:
                 switch_over(one, two)
             User(primary.client[0]).put(str(timeline))
-            with follow(third, primary) as follower:
-                wait_caught_up(follower, third, primary)
+            replicate(third, primary)
             ask(third.endpoints(), "backup", "create", place)
         for timeline in "12":
             with restored(place, timeline, "--timeline") as copy:
                 expect(User(copy.client[0]).must("kv/range", **ALL)["count"], timeline, "the keys")
 
 
+def a_timeline_excludes_a_successor_that_a_failover_discarded(archived_by):
+    with (Cluster.formed(1) as one, Cluster.formed(1) as two, Cluster.formed(1) as stale,
+          Cluster.formed(1) as standby):
+        writer = standby if archived_by == "a standby" else one
+        User(one.client[0]).put("kept")
+        replicate(stale, one)
+        replicate(standby, one)
+        with archiving(writer) as place:
+            User(one.client[0]).put("lost")
+            replicate(standby, one)
+        switch_over(one, two)
+        User(two.client[0]).put("successor")
+        replicate(writer, two)
+        if archived_by == "a restarted primary":
+            one.terminate(0, 60)
+            one.start_ready(0)
+        with follow_into(writer.endpoints(), place) as archiver:
+            wait_archived(archiver, writer)
+        last = status(writer)["revision"]
+        ask(stale.endpoints(), "standby", "promote", "--force")
+        if writer is standby:
+            replicate(standby, stale, "--replace-revision", str(last))
+        with follow_into((standby if writer is standby else stale).endpoints(), place) as archiver:
+            wait_backups(archiver, place, 2)
+        with restored(place, 1, "--timeline") as copy:
+            expect(User(copy.client[0]).must("kv/range", **ALL)["count"], "2", "the keys")
+            expect("may lack" in copy.warning, archived_by != "the primary", copy.warning)
+        with restored(place, last) as copy:
+            expect(User(copy.client[0]).must("kv/range", **ALL)["count"], "3", "by revision")
+
+
 def main():
+    for writer in ("the primary", "a restarted primary", "a standby"):
+        run_cases((a_timeline_excludes_a_successor_that_a_failover_discarded,), writer)
     for writes in ("", "ab"):
         run_cases((the_successor_completes_a_timeline,), writes)
     run_cases((a_time_in_an_outage_warns_of_undated_changes, revisions_that_a_standby_archived_warn,

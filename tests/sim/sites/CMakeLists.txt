@@ -25,8 +25,9 @@ set(seeds "--first \"\${ASPEN_SIM_FIRST:-1}\" --seeds \"\${ASPEN_SIM_SEEDS:-200}
 aspen_script_test(sim_sites_test LABEL sim TIMEOUT 1800 NEEDS aspen-sim-sites
                   COMMAND sh -c "\"$0\" run ${seeds}" $<TARGET_FILE:aspen-sim-sites>)
 # A base copy under continuous backup, a failover as a base copy ends, a watch inside a jump, a
-# restore to a time between a failover and the next write, a restore to a skipped revision.
-foreach(seed 585 607 1779 1718 1219)
+# restore to a time between a failover and the next write, a restore to a skipped revision, a
+# switchover and a failover from the same timeline.
+foreach(seed 585 607 1779 1718 1219 673712941)
   aspen_script_test(sim_sites_seed_${seed}_test LABEL sim NEEDS aspen-sim-sites
                     COMMAND $<TARGET_FILE:aspen-sim-sites> run --seed ${seed})
 endforeach()
