@@ -39,7 +39,7 @@ inline constexpr Error error_stale_without_leader{
     Code::no_leader,
     "etcdserver: no leader: this member restarted and serves no reads until a majority of the "
     "voters answers"};
-// It has the code after which clients reconnect and resume their streams.
+// Code::shutting_down also sends GOAWAY, so clients reconnect and resume their streams.
 inline constexpr Error error_fallen_behind{
     Code::shutting_down, "etcdserver: this member has fallen behind the cluster: ask another one"};
 // An alarm names this member.

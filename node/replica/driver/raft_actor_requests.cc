@@ -34,9 +34,12 @@ bool RaftActor::fallen_behind() const noexcept {
 void RaftActor::on(Propose&& message, CommandResponder&& responder, Context&) noexcept {
   const std::optional<Error> refused = refusal(message.deadline);
   if (refused) return proposals_.refuse(std::move(responder), *refused);
-  // In a full cluster, a put is told of that instead: no other member would take it.
-  if (message.from_client && fallen_behind() && space_.quorum_has_space())
-    return proposals_.refuse(std::move(responder), error_fallen_behind);
+  if (message.from_client && fallen_behind()) {
+    // In a full cluster, no other member would accept a write that needs space: admission says so.
+    const Result<kv::CommandTraits> traits = kv::decode_traits(message.request);
+    if (space_.quorum_has_space() || (traits && traits->frees_space))
+      return proposals_.refuse(std::move(responder), error_fallen_behind);
+  }
   proposals_.add(std::move(message), std::move(responder));
 }
 

@@ -97,7 +97,7 @@ TEST_F(FallenBehind, LinearizableReadsAreRefusedAtOnceUntilAWriteSucceeds) {
   EXPECT_TRUE(cluster.succeeds(follower().get("key", seconds(5))));
 }
 
-TEST_F(FallenBehind, WritesOfClientsAreSentElsewhereUnlessTheClusterIsFull) {
+TEST_F(FallenBehind, WritesOfClientsAreSentElsewhereUnlessNoMemberHasSpaceForThem) {
   const auto write = [this](const kv::Request& request, bool from_client) {
     const auto answer = follower().propose({.request = Bytes(kv::encode_request(request)),
                                             .deadline = cluster.world.now() + seconds(5),
@@ -116,6 +116,8 @@ TEST_F(FallenBehind, WritesOfClientsAreSentElsewhereUnlessTheClusterIsFull) {
   fill_disk(cluster.at((leader + 2) % 3));
   cluster.run_for(seconds(2));
   EXPECT_EQ(write(kv::PutRequest{"key", "new"}, true), error_no_space);
+  EXPECT_EQ(write(kv::DeleteRangeRequest{"key", ""}, true), error_fallen_behind);
+  EXPECT_EQ(write(kv::CompactRequest{2}, true), error_fallen_behind);
 }
 
 TEST_F(FallenBehind, AFollowerThatTheLeaderDoesNotHearEndsWatches) {
