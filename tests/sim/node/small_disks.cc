@@ -208,7 +208,9 @@ bool SmallDisks::put_some(std::uint64_t bytes,
     puts.emplace_back(member, submit(member, put_of(key_for(size), size)));
     sent += size;
   }
-  world_.run_until(world_.now() + 2 * request_timeout, [&puts] {
+  bool outrun = false;
+  world_.run_until(world_.now() + 2 * request_timeout, [&] {
+    outrun = outrun || snapshot_does_not_fit();
     return std::ranges::all_of(puts, [](const auto& each) { return each.second->has_value(); });
   });
   for (std::size_t i = 0; i < members_.size(); ++i) {
@@ -219,7 +221,7 @@ bool SmallDisks::put_some(std::uint64_t bytes,
     const bool refused = *outcome == Code::no_space;
     stored = stored || *outcome == Code::ok;
     if (refused || *outcome == Code::ok) answered_at_ = world_.now();
-    if (!refused || !has_space(member) || !majority_has_space()) continue;
+    if (!refused || outrun || !has_space(member) || !majority_has_space()) continue;
     world_.violate("availability: puts succeed while a majority has space",
                    fmt::format("n{} refuses one; {}", member + 1, describe()));
   }
@@ -351,10 +353,10 @@ void SmallDisks::pause(Time duration) {
 
 // ---- the oracle
 
-bool SmallDisks::has_space(std::size_t member) const {
+bool SmallDisks::has_space(std::size_t member, std::uint64_t states) const {
   const Member& own = members_[member];
   return own.absence == Absence::none &&
-         own.other_files_bytes + state_peak_bytes_ + overhead_segments * segment_bytes_ <=
+         own.other_files_bytes + states * state_peak_bytes_ + overhead_segments * segment_bytes_ <=
              own.disk_bytes;
 }
 
@@ -362,6 +364,18 @@ bool SmallDisks::majority_has_space() const {
   std::size_t count = 0;
   for (std::size_t i = 0; i < members_.size(); ++i) count += has_space(i) ? 1U : 0U;
   return 2 * count > members_.size();
+}
+
+bool SmallDisks::snapshot_does_not_fit() const {
+  Index purged;
+  for (std::size_t i = 0; i < members_.size(); ++i) {
+    if (world_.host(i).leads()) purged = std::max(purged, world_.host(i).view().raft.purged.index);
+  }
+  for (std::size_t i = 0; i < members_.size(); ++i) {
+    if (world_.host(i).view().raft.last.index < purged && has_space(i) && !has_space(i, 2))
+      return true;
+  }
+  return false;
 }
 
 std::size_t SmallDisks::any_present() {

@@ -66,7 +66,9 @@ class SmallDisks {
   void expect_success(const char* what, const Request& request);
   void pause(Time duration);
 
-  [[nodiscard]] bool has_space(std::size_t member) const;
+  [[nodiscard]] bool has_space(std::size_t member, std::uint64_t states = 1) const;
+  // A burst has outrun the leader's log, and a member with space for one state needs a second.
+  [[nodiscard]] bool snapshot_does_not_fit() const;
   [[nodiscard]] bool majority_has_space() const;
   [[nodiscard]] std::size_t any_present();
   [[nodiscard]] std::string describe() const;
