@@ -32,18 +32,16 @@ std::vector<kv::JournalEntry> journal_of(BackupStore& store, const ChangeLog& lo
       .value_or(std::vector<kv::JournalEntry>());
 }
 
-// The last revision that certainly belongs to the timeline, if the journal shows that its writer
-// left it; otherwise `open_end`. The revisions up to `known` belong to it.
-std::int64_t end_by_journal(BackupStore& store, const LogChain& chain, std::size_t timeline,
-                            std::int64_t known) {
+// The first journal entry, from revision `from` on, which shows that its writer left the timeline.
+std::optional<kv::JournalEntry> find_timeline_end(BackupStore& store, const LogChain& chain,
+                                                  std::size_t timeline, std::int64_t from) {
   for (const ChangeLog& log : chain.files) {
-    if (log.last < known) continue;
-    for (const kv::JournalEntry& each : journal_of(store, log)) {
-      if (each.timeline > timeline || each.completes(timeline))
-        return std::max(known, each.is_whole() ? each.gap_from : each.revision);
+    if (log.last < from) continue;
+    for (kv::JournalEntry& each : journal_of(store, log)) {
+      if (each.timeline > timeline || each.completes(timeline)) return std::move(each);
     }
   }
-  return history::open_end;
+  return std::nullopt;
 }
 
 }  // namespace
@@ -85,15 +83,16 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
   const bool ends_early = point.timeline > 0 && !point.until && path.end != history::open_end &&
                           !path.ends_in_failover && !after_demotion &&
                           !is_complete(path, point.timeline);
-  if (ends_early && timelines_[point.timeline].nonce != 0)
-    extend_by_successor(path, point.timeline);
+  const bool has_successor = ends_early && timelines_[point.timeline].nonce != 0;
+  if (has_successor) extend_by_successor(path, point.timeline);
   const LogChain& chain = path.chain;
   request.successors = {path.successor};
   for (const Leg& leg : path.legs) request.successors.push_back(leg.timeline.cluster);
   request.last_revision = path.end;
   request.lost_after = path.lost_after;
   request.last_timeline = point.timeline < timelines_.size() ? point.timeline : 0;
-  request.demoted_ms = request.last_timeline > 0 ? last.until_ms : history::open_end;
+  request.demoted_ms =
+      request.last_timeline > 0 ? std::min(last.until_ms, path.end_ms) : history::open_end;
   if (point.until) {
     if (const auto aimed = aim_at(*point.until, path, request); !aimed)
       return tl::unexpected(aimed.error());
@@ -110,9 +109,11 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
                ", and no successor has backups here: this restore lacks any later writes";
   }
   if (ends_early && request.last_revision == chain.reaches && !is_complete(path, point.timeline)) {
-    warning_ =
-        "this timeline's backups may lack its last changes before the switchover at revision " +
-        std::to_string(path.end);
+    warning_ = "this timeline's backups may lack its last changes";
+    warning_ += has_successor
+                    ? " before the switchover at revision "
+                    : ". Without --timeline, --revision can restore writes after revision ";
+    warning_ += std::to_string(path.end);
   }
   if (request.last_revision < manifest->revision) return false;
   if (point.revision > chain.reaches) {
@@ -250,7 +251,7 @@ RestorePlanner::Path RestorePlanner::legs_from(const BackupOrigin& origin, std::
 const ChangeLog* RestorePlanner::bump_of(const Timeline& failover) {
   const auto found = std::ranges::find_if(stored_.changes, [&](const ChangeLog& log) {
     return log.after == failover.after && log.last > log.after &&
-           is_written_by(failover.cluster, log);
+           writer_of(log) == failover.cluster;
   });
   return found == stored_.changes.end() ? nullptr : &*found;
 }
@@ -311,12 +312,12 @@ RestorePlanner::Path RestorePlanner::path_from(const StoredBackup& backup,
   // The writes that a failover lost may include a switchover, which `timelines_` does not record.
   if (start > 0 && point.timeline > 0 && point.timeline < timelines_.size() &&
       path.end == history::open_end) {
-    const std::int64_t fork = history::last_revision(timelines_, point.timeline);
-    const std::int64_t end =
-        end_by_journal(store_, chain, point.timeline, std::max(fork, origin.revision));
-    if (end < chain.reaches) {
-      path.end = end;
-      std::erase_if(logs, [end](const ChangeLog& log) { return log.after > end; });
+    const std::int64_t known =
+        std::max(history::last_revision(timelines_, point.timeline), origin.revision);
+    if (const auto end = find_timeline_end(store_, chain, point.timeline, known)) {
+      path.end = std::max(known, end->is_whole() ? end->gap_from : end->revision);
+      path.end_ms = end->earliest_ms;
+      std::erase_if(logs, [&path](const ChangeLog& log) { return log.after > path.end; });
       chain = chain_from(origin.revision, logs);
     }
   }
@@ -340,14 +341,25 @@ bool RestorePlanner::is_foreign(const ChangeLog& log, ClusterId cluster) {
 }
 
 // Only a location's first cluster leaves its id out of the names.
+ClusterId RestorePlanner::writer_of(const ChangeLog& log) {
+  if (log.cluster) return log.cluster;
+  if (unnamed_writer_) return *unnamed_writer_;
+  // Without the secret key, no file is readable.
+  constexpr int attempts_max = 8;
+  ClusterId& writer = unnamed_writer_.emplace();
+  int attempts = 0;
+  for (auto each = stored_.changes.rbegin(); each != stored_.changes.rend() && !writer; ++each) {
+    if (each->cluster) continue;
+    if (++attempts > attempts_max) break;
+    if (const auto file = snapshot::ChangesFile::read(store_.files(), store_.path_of(each->name)))
+      writer = file->head().cluster;
+  }
+  return writer;
+}
+
 bool RestorePlanner::is_written_by(ClusterId cluster, const ChangeLog& log) {
-  if (log.cluster) return log.cluster == cluster;
-  const auto [at, first] = writes_unnamed_.try_emplace(cluster);
-  if (first)
-    at->second = !is_foreign(*std::ranges::find(stored_.changes.rbegin(), stored_.changes.rend(),
-                                                ClusterId(), &ChangeLog::cluster),
-                             cluster);
-  return at->second;
+  const ClusterId writer = writer_of(log);
+  return !writer || writer == cluster;
 }
 
 std::int64_t RestorePlanner::demotion_ms_of(ClusterId cluster) {

@@ -64,8 +64,9 @@ class RestorePlanner {
   struct Path {
     std::vector<Leg> legs{};  // empty: the backup is not in the chosen history
     LogChain chain{};
-    std::int64_t end = history::open_end;  // the chosen history has no later revision of it
-    bool ends_in_failover = false;         // which no change log spans
+    std::int64_t end = history::open_end;     // the chosen history has no later revision of it
+    std::int64_t end_ms = history::open_end;  // if only the journal has `end`: its earliest time
+    bool ends_in_failover = false;            // which no change log spans
     std::map<std::string, std::int64_t> lost_after{};  // as in RestoreRequest
     ClusterId successor{};  // promoted at `end`, if its change logs are needed to get there
   };
@@ -89,6 +90,9 @@ class RestorePlanner {
   [[nodiscard]] std::vector<ChangeLog> own_logs(const StoredBackup& backup,
                                                 const BackupOrigin& origin);
   [[nodiscard]] bool is_foreign(const ChangeLog& log, ClusterId cluster);
+  // 0: unknown, because the name has no id and such change logs cannot be read.
+  [[nodiscard]] ClusterId writer_of(const ChangeLog& log);
+  // Also true if the writer is unknown.
   [[nodiscard]] bool is_written_by(ClusterId cluster, const ChangeLog& log);
   // By the cluster's state file, for a demotion that no successor has recorded.
   [[nodiscard]] std::int64_t demotion_ms_of(ClusterId cluster);
@@ -103,7 +107,7 @@ class RestorePlanner {
   const bool shared_;
   const Timelines timelines_;
   std::string warning_;
-  std::map<ClusterId, bool> writes_unnamed_;
+  std::optional<ClusterId> unnamed_writer_;
   std::map<ClusterId, std::int64_t> demotions_ms_;
   // The revision of each cluster's oldest backup so far that is past the chosen timeline.
   std::map<ClusterId, std::int64_t> later_backups_;

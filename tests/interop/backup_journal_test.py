@@ -303,7 +303,7 @@ def the_backups_of_a_standby_know_their_timelines():
                 expect(User(copy.client[0]).must("kv/range", **ALL)["count"], timeline, "the keys")
 
 
-def a_timeline_excludes_a_successor_that_a_failover_discarded(archived_by):
+def a_timeline_excludes_a_successor_that_a_failover_discarded(archived_by, writes):
     with (Cluster.formed(1) as one, Cluster.formed(1) as two, Cluster.formed(1) as stale,
           Cluster.formed(1) as standby):
         writer = standby if archived_by == "a standby" else one
@@ -311,16 +311,20 @@ def a_timeline_excludes_a_successor_that_a_failover_discarded(archived_by):
         replicate(stale, one)
         replicate(standby, one)
         with archiving(writer) as place:
+            User(one.client[0]).must("auth/role/add", name="old")
             User(one.client[0]).put("lost")
             replicate(standby, one)
         switch_over(one, two)
-        User(two.client[0]).put("successor")
+        User(two.client[0]).must("auth/role/add", name="new")
+        for key in writes:
+            User(two.client[0]).put(key)
         replicate(writer, two)
         if archived_by == "a restarted primary":
             one.terminate(0, 60)
             one.start_ready(0)
         with follow_into(writer.endpoints(), place) as archiver:
             wait_archived(archiver, writer)
+            archiver.end()
         last = status(writer)["revision"]
         ask(stale.endpoints(), "standby", "promote", "--force")
         if writer is standby:
@@ -329,21 +333,47 @@ def a_timeline_excludes_a_successor_that_a_failover_discarded(archived_by):
             wait_backups(archiver, place, 2)
         with restored(place, 1, "--timeline") as copy:
             expect(User(copy.client[0]).must("kv/range", **ALL)["count"], "2", "the keys")
+            expect(User(copy.client[0]).must("auth/role/list")["roles"], ["old"], "the roles")
             expect("may lack" in copy.warning, archived_by != "the primary", copy.warning)
         with restored(place, last) as copy:
-            expect(User(copy.client[0]).must("kv/range", **ALL)["count"], "3", "by revision")
+            count = int(User(copy.client[0]).must("kv/range", **ALL)["count"])
+            expect(count, 2 + len(writes), "the keys by revision")
+
+
+def a_damaged_log_hides_no_earlier_lost_write():
+    with Cluster.formed(1) as one, Cluster.formed(1) as two, Cluster(1) as copy:
+        user = User(one.client[0])
+        with archiving(one) as place:
+            user.put("kept")
+            replicate(two, one)
+        for key in ("lost", "damaged"):
+            with follow_into(one.endpoints(), place) as archiver:
+                user.put(key)
+                wait_archived(archiver, one)
+        intact = status(one)["revision"] - 1
+        for log in change_logs(place):
+            if int(log.name.split("-")[2]) > intact:
+                log.write_bytes(log.read_bytes()[:-1])
+        ask(two.endpoints(), "standby", "promote", "--force")
+        ask(two.endpoints(), "backup", "create", place)
+        restore = ("backup", "restore", place, *copy.restore_flags(0), "--timeline", "1")
+        told(copy.aspenctl(*restore), 1, f"--revision {intact}")
+        ask(copy.endpoints(), *restore, "--revision", str(intact))
+        copy.start_ready(0)
+        expect(User(copy.client[0]).must("kv/range", **ALL)["count"], "2", "the keys")
 
 
 def main():
     for writer in ("the primary", "a restarted primary", "a standby"):
-        run_cases((a_timeline_excludes_a_successor_that_a_failover_discarded,), writer)
+        for writes in ("", "a"):
+            run_cases((a_timeline_excludes_a_successor_that_a_failover_discarded,), writer, writes)
     for writes in ("", "ab"):
         run_cases((the_successor_completes_a_timeline,), writes)
     run_cases((a_time_in_an_outage_warns_of_undated_changes, revisions_that_a_standby_archived_warn,
                a_time_just_before_a_write_has_the_changes_since_the_last_one,
                a_backup_in_the_second_of_the_target_adds_no_later_change,
                the_successor_fills_a_gap_after_a_switch_back,
-               an_archived_demotion_completes_a_timeline,
+               an_archived_demotion_completes_a_timeline, a_damaged_log_hides_no_earlier_lost_write,
                the_backups_of_a_standby_know_their_timelines,
                short_lived_leases_and_roles_are_restored, a_point_during_a_move_has_a_closed_prefix,
                so_it_has_in_a_gap_of_the_journal, a_revision_that_a_move_skipped_warns,
