@@ -25,23 +25,12 @@ const ChangeLog& log_with_users(const RestorePoint& point, const LogChain& chain
   return point.revision > 0 && next != chain.files.end() ? *next : chain.files.back();
 }
 
-// Empty if the change log cannot be read: a restore that needs the file reports that.
-std::vector<kv::JournalEntry> journal_of(BackupStore& store, const ChangeLog& log) {
-  return snapshot::ChangesFile::read(store.files(), store.path_of(log.name))
-      .and_then([](const auto& file) { return kv::decode_journal(file.head().journal.entries); })
-      .value_or(std::vector<kv::JournalEntry>());
-}
-
-// The first journal entry, from revision `from` on, which shows that its writer left the timeline.
-std::optional<kv::JournalEntry> find_timeline_end(BackupStore& store, const LogChain& chain,
-                                                  std::size_t timeline, std::int64_t from) {
-  for (const ChangeLog& log : chain.files) {
-    if (log.last < from) continue;
-    for (kv::JournalEntry& each : journal_of(store, log)) {
-      if (each.timeline > timeline || each.completes(timeline)) return std::move(each);
-    }
-  }
-  return std::nullopt;
+// Nothing if the change log cannot be read, or has no journal.
+std::optional<std::vector<kv::JournalEntry>> journal_of(BackupStore& store, const ChangeLog& log) {
+  const auto file = snapshot::ChangesFile::read(store.files(), store.path_of(log.name));
+  if (!file || !file->head().journal.complete) return std::nullopt;
+  auto entries = kv::decode_journal(file->head().journal.entries);
+  return entries ? std::optional(std::move(*entries)) : std::nullopt;
 }
 
 }  // namespace
@@ -81,10 +70,9 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
                               origin.revision == path.end &&
                               backup_time(backup.name) > last.until_ms / 1000;
   const bool ends_early = point.timeline > 0 && !point.until && path.end != history::open_end &&
-                          !path.ends_in_failover && !after_demotion &&
-                          !is_complete(path, point.timeline);
-  const bool has_successor = ends_early && timelines_[point.timeline].nonce != 0;
-  if (has_successor) extend_by_successor(path, point.timeline);
+                          !path.ends_in_failover && timelines_[point.timeline].nonce != 0 &&
+                          !after_demotion && !is_complete(path, point.timeline);
+  if (ends_early) extend_by_successor(path, point.timeline);
   const LogChain& chain = path.chain;
   request.successors = {path.successor};
   for (const Leg& leg : path.legs) request.successors.push_back(leg.timeline.cluster);
@@ -109,11 +97,15 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
                ", and no successor has backups here: this restore lacks any later writes";
   }
   if (ends_early && request.last_revision == chain.reaches && !is_complete(path, point.timeline)) {
-    warning_ = "this timeline's backups may lack its last changes";
-    warning_ += has_successor
-                    ? " before the switchover at revision "
-                    : ". Without --timeline, --revision can restore writes after revision ";
-    warning_ += std::to_string(path.end);
+    warning_ =
+        "this timeline's backups may lack its last changes before the switchover at revision " +
+        std::to_string(path.end);
+  }
+  if (path.uncertain_from && request.last_revision >= *path.uncertain_from) {
+    warning_ += std::string(warning_.empty() ? "" : "; ") + "the change logs from revision " +
+                std::to_string(*path.uncertain_from) +
+                " on do not show where this timeline ended, so this restore may lack its last "
+                "changes or have those of a later primary: check its keys and users";
   }
   if (request.last_revision < manifest->revision) return false;
   if (point.revision > chain.reaches) {
@@ -159,9 +151,32 @@ bool RestorePlanner::is_complete(const Path& path, std::size_t timeline) {
   const ChangeLog& log = newest(path.chain.files);
   const Leg& leg = path.legs.back();
   if (is_written_by(leg.timeline.cluster, log) && log.until > leg.until_ms / 1000) return true;
-  return std::ranges::any_of(journal_of(store_, log), [timeline](const kv::JournalEntry& each) {
-    return each.completes(timeline);
-  });
+  const auto entries = journal_of(store_, log);
+  return entries && std::ranges::any_of(*entries, [timeline](const kv::JournalEntry& each) {
+           return each.completes(timeline);
+         });
+}
+
+// The writes that a failover lost may include a switchover, which `timelines_` does not record.
+void RestorePlanner::find_end_in_journal(Path& path, std::size_t timeline, std::int64_t known) {
+  const auto leaves = [timeline](const kv::JournalEntry& each) {
+    return each.timeline > timeline || each.completes(timeline);
+  };
+  for (const ChangeLog& log : path.chain.files) {
+    if (log.last < known) continue;
+    const auto entries = journal_of(store_, log);
+    if (!entries) {
+      if (!path.uncertain_from) path.uncertain_from = std::max(known, log.after);
+      continue;
+    }
+    const auto end = std::ranges::find_if(*entries, leaves);
+    if (end == entries->end()) continue;
+    path.end = std::max(known, end->is_whole() ? end->gap_from : end->revision);
+    path.end_ms = end->earliest_ms;
+    if (!path.uncertain_from && !end->completes(timeline) && path.end < path.chain.reaches)
+      path.uncertain_from = path.end;
+    return;
+  }
 }
 
 // The next primary's continuous backup begins where that of its predecessor ended.
@@ -309,17 +324,12 @@ RestorePlanner::Path RestorePlanner::path_from(const StoredBackup& backup,
   if (path.legs.empty()) return path;
   drop_lost_writes(path, logs);
   LogChain& chain = path.chain = chain_from(origin.revision, logs);
-  // The writes that a failover lost may include a switchover, which `timelines_` does not record.
   if (start > 0 && point.timeline > 0 && point.timeline < timelines_.size() &&
       path.end == history::open_end) {
-    const std::int64_t known =
-        std::max(history::last_revision(timelines_, point.timeline), origin.revision);
-    if (const auto end = find_timeline_end(store_, chain, point.timeline, known)) {
-      path.end = std::max(known, end->is_whole() ? end->gap_from : end->revision);
-      path.end_ms = end->earliest_ms;
-      std::erase_if(logs, [&path](const ChangeLog& log) { return log.after > path.end; });
-      chain = chain_from(origin.revision, logs);
-    }
+    const std::int64_t fork = history::last_revision(timelines_, point.timeline);
+    find_end_in_journal(path, point.timeline, std::max(fork, origin.revision));
+    std::erase_if(logs, [&path](const ChangeLog& log) { return log.after > path.end; });
+    chain = chain_from(origin.revision, logs);
   }
   chain.reaches = std::min(chain.reaches, path.end);
   // Release 0.3.0 put no id into the names of a copy's change logs.

@@ -67,6 +67,7 @@ class RestorePlanner {
     std::int64_t end = history::open_end;     // the chosen history has no later revision of it
     std::int64_t end_ms = history::open_end;  // if only the journal has `end`: its earliest time
     bool ends_in_failover = false;            // which no change log spans
+    std::optional<std::int64_t> uncertain_from{};      // the timeline may end at any later revision
     std::map<std::string, std::int64_t> lost_after{};  // as in RestoreRequest
     ClusterId successor{};  // promoted at `end`, if its change logs are needed to get there
   };
@@ -84,6 +85,8 @@ class RestorePlanner {
                                std::size_t start, const RestorePoint& point);
   // Whether the path has all changes of its last timeline, which a switchover ended.
   [[nodiscard]] bool is_complete(const Path& path, std::size_t timeline);
+  // For a timeline that a failover ended. The revisions up to `known` belong to it.
+  void find_end_in_journal(Path& path, std::size_t timeline, std::int64_t known);
   void extend_by_successor(Path& path, std::size_t timeline);
   void list_logs(const Path& path, const BackupOrigin& origin, const RestorePoint& point,
                  data_directory::RestoreRequest& request);

@@ -334,7 +334,8 @@ def a_timeline_excludes_a_successor_that_a_failover_discarded(archived_by, write
         with restored(place, 1, "--timeline") as copy:
             expect(User(copy.client[0]).must("kv/range", **ALL)["count"], "2", "the keys")
             expect(User(copy.client[0]).must("auth/role/list")["roles"], ["old"], "the roles")
-            expect("may lack" in copy.warning, archived_by != "the primary", copy.warning)
+            uncertain = archived_by != "the primary" and bool(writes)
+            expect("may lack" in copy.warning, uncertain, copy.warning)
         with restored(place, last) as copy:
             count = int(User(copy.client[0]).must("kv/range", **ALL)["count"])
             expect(count, 2 + len(writes), "the keys by revision")
@@ -358,7 +359,8 @@ def a_damaged_log_hides_no_earlier_lost_write():
         ask(two.endpoints(), "backup", "create", place)
         restore = ("backup", "restore", place, *copy.restore_flags(0), "--timeline", "1")
         told(copy.aspenctl(*restore), 1, f"--revision {intact}")
-        ask(copy.endpoints(), *restore, "--revision", str(intact))
+        made = ask(copy.endpoints(), *restore, "--revision", str(intact))
+        assert f"from revision {intact} on do not show" in made["warning"], made
         copy.start_ready(0)
         expect(User(copy.client[0]).must("kv/range", **ALL)["count"], "2", "the keys")
 
