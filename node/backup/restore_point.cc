@@ -80,7 +80,7 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
   request.lost_after = path.lost_after;
   request.last_timeline = point.timeline < timelines_.size() ? point.timeline : 0;
   request.demoted_ms =
-      request.last_timeline > 0 ? std::min(last.until_ms, path.end_ms) : history::open_end;
+      request.last_timeline > 0 ? std::min(last.until_ms, path.earliest_end_ms) : history::open_end;
   if (point.until) {
     if (const auto aimed = aim_at(*point.until, path, request); !aimed)
       return tl::unexpected(aimed.error());
@@ -101,12 +101,8 @@ Outcome<bool> RestorePlanner::plan(const StoredBackup& backup, const RestorePoin
         "this timeline's backups may lack its last changes before the switchover at revision " +
         std::to_string(path.end);
   }
-  if (path.uncertain_from && request.last_revision >= *path.uncertain_from) {
-    warning_ += std::string(warning_.empty() ? "" : "; ") + "the change logs from revision " +
-                std::to_string(*path.uncertain_from) +
-                " on do not show where this timeline ended, so this restore may lack its last "
-                "changes or have those of a later primary: check its keys and users";
-  }
+  if (const auto checked = check_end(path, point, request.last_revision); !checked)
+    return tl::unexpected(checked.error());
   if (request.last_revision < manifest->revision) return false;
   if (point.revision > chain.reaches) {
     return tl::unexpected(missing("revision " + std::to_string(point.revision), path));
@@ -158,25 +154,45 @@ bool RestorePlanner::is_complete(const Path& path, std::size_t timeline) {
 }
 
 // The writes that a failover lost may include a switchover, which `timelines_` does not record.
-void RestorePlanner::find_end_in_journal(Path& path, std::size_t timeline, std::int64_t known) {
+void RestorePlanner::find_end_in_journal(Path& path, std::size_t timeline,
+                                         std::int64_t earliest_end) {
   const auto leaves = [timeline](const kv::JournalEntry& each) {
     return each.timeline > timeline || each.completes(timeline);
   };
   for (const ChangeLog& log : path.chain.files) {
-    if (log.last < known) continue;
+    if (log.last < earliest_end) continue;
     const auto entries = journal_of(store_, log);
     if (!entries) {
-      if (!path.uncertain_from) path.uncertain_from = std::max(known, log.after);
+      if (!path.no_journal_from) path.no_journal_from = std::max(earliest_end, log.after);
       continue;
     }
     const auto end = std::ranges::find_if(*entries, leaves);
     if (end == entries->end()) continue;
-    path.end = std::max(known, end->is_whole() ? end->gap_from : end->revision);
-    path.end_ms = end->earliest_ms;
-    if (!path.uncertain_from && !end->completes(timeline) && path.end < path.chain.reaches)
-      path.uncertain_from = path.end;
+    path.end = std::max(earliest_end, end->is_whole() ? end->gap_from : end->revision);
+    path.earliest_end_ms = end->earliest_ms;
+    path.may_end_later = !end->completes(timeline) && path.end < path.chain.reaches;
     return;
   }
+}
+
+Outcome<void> RestorePlanner::check_end(const Path& path, const RestorePoint& point,
+                                        std::int64_t last_revision) {
+  const std::int64_t from = path.no_journal_from.value_or(path.end);
+  const bool unproven = path.no_journal_from && last_revision >= from;
+  if (!unproven && !(path.may_end_later && last_revision >= path.end)) return {};
+  std::string text =
+      "the change logs from revision " + std::to_string(from) +
+      " on do not show where this timeline ended, so this restore may lack its last changes";
+  if (unproven) text += " or have those of a later primary";
+  if (unproven && point.revision == 0) {
+    text += ". They are damaged, or from release 0.4.0 or older. Give --revision " +
+            std::to_string(from) + ", the last that is known to be on this timeline";
+    if (last_revision > from) text += ", or one up to the target, " + std::to_string(last_revision);
+    return tl::unexpected(
+        refusal(store_.path_of("") + ": " + text + ". Then check the keys and users"));
+  }
+  warning_ += (warning_.empty() ? "" : "; ") + text + ": check its keys and users";
+  return {};
 }
 
 // The next primary's continuous backup begins where that of its predecessor ended.
@@ -324,8 +340,8 @@ RestorePlanner::Path RestorePlanner::path_from(const StoredBackup& backup,
   if (path.legs.empty()) return path;
   drop_lost_writes(path, logs);
   LogChain& chain = path.chain = chain_from(origin.revision, logs);
-  if (start > 0 && point.timeline > 0 && point.timeline < timelines_.size() &&
-      path.end == history::open_end) {
+  const bool is_earlier = point.timeline > 0 && point.timeline < timelines_.size();
+  if (is_earlier && start > 0 && path.end == history::open_end) {
     const std::int64_t fork = history::last_revision(timelines_, point.timeline);
     find_end_in_journal(path, point.timeline, std::max(fork, origin.revision));
     std::erase_if(logs, [&path](const ChangeLog& log) { return log.after > path.end; });

@@ -64,10 +64,12 @@ class RestorePlanner {
   struct Path {
     std::vector<Leg> legs{};  // empty: the backup is not in the chosen history
     LogChain chain{};
-    std::int64_t end = history::open_end;     // the chosen history has no later revision of it
-    std::int64_t end_ms = history::open_end;  // if only the journal has `end`: its earliest time
-    bool ends_in_failover = false;            // which no change log spans
-    std::optional<std::int64_t> uncertain_from{};      // the timeline may end at any later revision
+    std::int64_t end = history::open_end;  // the chosen history has no later revision of it
+    bool ends_in_failover = false;         // which no change log spans
+    // Of a timeline that a failover ended.
+    std::int64_t earliest_end_ms = history::open_end;
+    bool may_end_later = false;
+    std::optional<std::int64_t> no_journal_from{};     // later revisions may be of another primary
     std::map<std::string, std::int64_t> lost_after{};  // as in RestoreRequest
     ClusterId successor{};  // promoted at `end`, if its change logs are needed to get there
   };
@@ -85,8 +87,11 @@ class RestorePlanner {
                                std::size_t start, const RestorePoint& point);
   // Whether the path has all changes of its last timeline, which a switchover ended.
   [[nodiscard]] bool is_complete(const Path& path, std::size_t timeline);
-  // For a timeline that a failover ended. The revisions up to `known` belong to it.
-  void find_end_in_journal(Path& path, std::size_t timeline, std::int64_t known);
+  // For a timeline that a failover ended.
+  void find_end_in_journal(Path& path, std::size_t timeline, std::int64_t earliest_end);
+  // Refuses a target that may be past the end of its timeline, unless it is a revision.
+  [[nodiscard]] Outcome<void> check_end(const Path& path, const RestorePoint& point,
+                                        std::int64_t last_revision);
   void extend_by_successor(Path& path, std::size_t timeline);
   void list_logs(const Path& path, const BackupOrigin& origin, const RestorePoint& point,
                  data_directory::RestoreRequest& request);

@@ -55,6 +55,7 @@ Result<Response> BatchBuilder::execute(const Command& command) {
   Result<Response> response = own_revisions ? apply_request(*this, request) : execute_one(request);
   if (state_.role() != role && state_.role() == ClusterRole::demoted)
     add_to_journal({JournalEntry::Kind::demotion}, revision);
+  // An empty entry shows a restore where the previous timeline ends in a standby's change logs.
   if (is_standby(state_.role()) && (!is_standby(role) || timeline() > former_timeline))
     add_to_journal({}, revision);
   add_to_journal();

@@ -55,10 +55,10 @@ def archiving(cluster, *flags, ends_cleanly=False):
 
 
 @contextlib.contextmanager
-def restored(place, target, flag="--revision"):
+def restored(place, target, *flags):
     with Cluster(1) as copy:
         copy.warning = ask(copy.endpoints(), "backup", "restore", place, *copy.restore_flags(0),
-                           flag, str(target)).get("warning") or ""
+                           *(flags or ["--revision"]), str(target)).get("warning") or ""
         copy.start_ready(0)
         yield copy
 
@@ -358,7 +358,7 @@ def a_damaged_log_hides_no_earlier_lost_write():
         ask(two.endpoints(), "standby", "promote", "--force")
         ask(two.endpoints(), "backup", "create", place)
         restore = ("backup", "restore", place, *copy.restore_flags(0), "--timeline", "1")
-        told(copy.aspenctl(*restore), 1, f"--revision {intact}")
+        told(copy.aspenctl(*restore), 1, "do not show", f"--revision {intact}")
         made = ask(copy.endpoints(), *restore, "--revision", str(intact))
         assert f"from revision {intact} on do not show" in made["warning"], made
         copy.start_ready(0)

@@ -13,12 +13,12 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "interop
 from aspenctl import Running, ask, expect, follow_into  # noqa: E402
 from aspenctl_prefix_test import fences, fill, pairs  # noqa: E402
 from auth_client import User  # noqa: E402
-from backup_journal_test import archiving, restored  # noqa: E402
+from backup_journal_test import archiving, replicate, restored  # noqa: E402
 from cluster import Cluster, coded, wait_until  # noqa: E402
 import releases  # noqa: E402
-from sites import demote, expect_equal, follow, promote, wait_caught_up  # noqa: E402
+from sites import ALL, demote, expect_equal, follow, promote, status, wait_caught_up  # noqa: E402
 from standby_location_test import restored_keys, wait_archived, wait_backups  # noqa: E402
-from switchover_test import archived_moment  # noqa: E402
+from switchover_test import archived_moment, switch_over  # noqa: E402
 from verdict import run_cases, run_main, skip_without, told  # noqa: E402
 
 RELEASE = "135ce28"
@@ -171,8 +171,31 @@ def sampled_roles_end_with_their_timeline():
             expect(User(copy.client[0]).must("auth/role/list").get("roles", []), [], "the roles")
 
 
+def a_timeline_of_unknown_end_needs_a_revision():
+    with Cluster.formed(1) as one, Cluster.formed(1) as two, Cluster.formed(1) as stale:
+        place = os.path.join(one.dir, "backups")
+        User(one.client[0]).put("kept")
+        replicate(stale, one)
+        with released(one, "-o", "json", "backup", "follow", place, "--interval", "1") as archiver:
+            wait_backups(archiver, place, 1)
+            User(one.client[0]).put("lost")
+            last = status(one)["revision"]
+            switch_over(one, two)
+            User(two.client[0]).put("of the successor")
+            replicate(one, two)
+            wait_archived(archiver, one)
+        ask(stale.endpoints(), "standby", "promote", "--force")
+        ask(stale.endpoints(), "backup", "create", place)
+        with Cluster(1) as copy:
+            restore = ("backup", "restore", place, *copy.restore_flags(0), "--timeline", "1")
+            told(copy.aspenctl(*restore), 1, "do not show", "Give --revision")
+        with restored(place, last, "--timeline", "1", "--revision") as copy:
+            expect(User(copy.client[0]).must("kv/range", **ALL)["count"], "2", "the keys")
+            assert "later primary" in copy.warning, copy.warning
+
+
 def main():
-    run_cases((sampled_roles_end_with_their_timeline,
+    run_cases((a_timeline_of_unknown_end_needs_a_revision, sampled_roles_end_with_their_timeline,
                a_move_that_the_base_backup_caught_needs_force,
                a_prefix_that_may_be_incomplete_replaces_no_keys,
                the_released_follower_reads_change_logs_with_a_journal,
