@@ -208,9 +208,9 @@ bool SmallDisks::put_some(std::uint64_t bytes,
     puts.emplace_back(member, submit(member, put_of(key_for(size), size)));
     sent += size;
   }
-  bool outrun = false;
+  for (Member& member : members_) member.needed_snapshot = false;
   world_.run_until(world_.now() + 2 * request_timeout, [&] {
-    outrun = outrun || snapshot_does_not_fit();
+    note_who_needs_a_snapshot();
     return std::ranges::all_of(puts, [](const auto& each) { return each.second->has_value(); });
   });
   for (std::size_t i = 0; i < members_.size(); ++i) {
@@ -221,7 +221,7 @@ bool SmallDisks::put_some(std::uint64_t bytes,
     const bool refused = *outcome == Code::no_space;
     stored = stored || *outcome == Code::ok;
     if (refused || *outcome == Code::ok) answered_at_ = world_.now();
-    if (!refused || outrun || !has_space(member) || !majority_has_space()) continue;
+    if (!refused || !has_space(member) || !majority_has_space()) continue;
     world_.violate("availability: puts succeed while a majority has space",
                    fmt::format("n{} refuses one; {}", member + 1, describe()));
   }
@@ -353,8 +353,9 @@ void SmallDisks::pause(Time duration) {
 
 // ---- the oracle
 
-bool SmallDisks::has_space(std::size_t member, std::uint64_t states) const {
+bool SmallDisks::has_space(std::size_t member) const {
   const Member& own = members_[member];
+  const std::uint64_t states = own.needed_snapshot ? 2 : 1;
   return own.absence == Absence::none &&
          own.other_files_bytes + states * state_peak_bytes_ + overhead_segments * segment_bytes_ <=
              own.disk_bytes;
@@ -366,16 +367,14 @@ bool SmallDisks::majority_has_space() const {
   return 2 * count > members_.size();
 }
 
-bool SmallDisks::snapshot_does_not_fit() const {
+void SmallDisks::note_who_needs_a_snapshot() {
   Index purged;
   for (std::size_t i = 0; i < members_.size(); ++i) {
     if (world_.host(i).leads()) purged = std::max(purged, world_.host(i).view().raft.purged.index);
   }
   for (std::size_t i = 0; i < members_.size(); ++i) {
-    if (world_.host(i).view().raft.last.index < purged && has_space(i) && !has_space(i, 2))
-      return true;
+    if (world_.host(i).view().raft.last.index < purged) members_[i].needed_snapshot = true;
   }
-  return false;
 }
 
 std::size_t SmallDisks::any_present() {

@@ -38,7 +38,8 @@ class SmallDisks {
     std::uint64_t disk_bytes = 0;
     std::uint64_t other_files_bytes = 0;
     Absence absence = Absence::none;
-    std::uint32_t boots = 0;  // that this profile has caused
+    std::uint32_t boots = 0;       // that this profile has caused
+    bool needed_snapshot = false;  // during the last puts
   };
   using Outcome = std::shared_ptr<std::optional<Code>>;  // empty until the answer
 
@@ -66,9 +67,10 @@ class SmallDisks {
   void expect_success(const char* what, const Request& request);
   void pause(Time duration);
 
-  [[nodiscard]] bool has_space(std::size_t member, std::uint64_t states = 1) const;
-  // A burst has outrun the leader's log, and a member with space for one state needs a second.
-  [[nodiscard]] bool snapshot_does_not_fit() const;
+  // A burst can outrun a short log.
+  void note_who_needs_a_snapshot();
+  // For the state, and for a second one if it needed a snapshot.
+  [[nodiscard]] bool has_space(std::size_t member) const;
   [[nodiscard]] bool majority_has_space() const;
   [[nodiscard]] std::size_t any_present();
   [[nodiscard]] std::string describe() const;
