@@ -65,7 +65,6 @@ class FakeBackend final : public pipeline::Backend {
   kv::HashResponse hash_result;
   pipeline::NodeView node_view;
   Health node_health;
-  Error login_error = auth::errors::not_enabled;
 
   // Key-value requests are not validated, so that tests of the transport can send empty ones.
   pipeline::Pipeline pipeline{
@@ -96,6 +95,15 @@ class FakeBackend final : public pipeline::Backend {
   void change_view(Change change) {
     const std::lock_guard lock(mutex_);
     change(node_view);
+  }
+  // For logins, and for handlers whose error changes while the server runs.
+  void set_error(const Error& error) {
+    const std::lock_guard lock(mutex_);
+    error_ = error;
+  }
+  [[nodiscard]] Error error() const {
+    const std::lock_guard lock(mutex_);
+    return error_;
   }
   // Of the last request. Precondition: there was one.
   [[nodiscard]] Context last_context() const {
@@ -156,7 +164,7 @@ class FakeBackend final : public pipeline::Backend {
     pass(on_hash_kv, std::move(done), hash.revision, context);
   }
   void run(const pipeline::LogIn&, const Context&, const Done<pipeline::Token>& done) {
-    done(refusal<pipeline::Token>(login_error));
+    done(refusal<pipeline::Token>(error()));
   }
   void run(const pipeline::ReadAuth&, const Context&, const Done<pipeline::AuthView>& done) {
     done(reply(pipeline::AuthView{std::make_shared<auth::Policy>()}));
@@ -232,6 +240,7 @@ class FakeBackend final : public pipeline::Backend {
 
   const Clock& clock_;
   mutable std::mutex mutex_;
+  Error error_ = auth::errors::not_enabled;
   std::optional<Context> last_context_;
 };
 

@@ -260,9 +260,9 @@ TEST_F(EtcdServices, ANodeWithoutAClusterIsNotItsOwnLeader) {
 // Goal: of several endpoints etcd's client for Go tries the next one with a write, too. Method: the
 // name that its library gives itself; others hear the reason.
 TEST_F(EtcdServices, AWriteThatThisMemberCannotTakeIsSentElsewhere) {
-  Error error{Code::uninitialised, "no cluster yet"};
-  service.on_put = [&error](const kv::PutRequest&, const pipeline::RequestContext&, auto done) {
-    done(refusal<kv::PutResponse>(error));
+  service.set_error({Code::uninitialised, "no cluster yet"});
+  service.on_put = [this](const kv::PutRequest&, const pipeline::RequestContext&, auto done) {
+    done(refusal<kv::PutResponse>(service.error()));
   };
   const auto told = [this](const char* agent) {
     ::grpc::ChannelArguments arguments;
@@ -277,10 +277,10 @@ TEST_F(EtcdServices, AWriteThatThisMemberCannotTakeIsSentElsewhere) {
   const std::string elsewhere = "there is no connection available";
   EXPECT_EQ(told("grpc-go/1.26.0"), elsewhere);
   EXPECT_NE(told("other/1"), elsewhere);
-  error = {Code::shutting_down, "etcdserver: server stopped"};
+  service.set_error({Code::shutting_down, "etcdserver: server stopped"});
   EXPECT_EQ(told("grpc-go/1.26.0"), elsewhere);
   // It may have taken effect.
-  error = {Code::leader_lost, ""};
+  service.set_error({Code::leader_lost, ""});
   EXPECT_NE(told("grpc-go/1.26.0"), elsewhere);
 }
 
@@ -290,7 +290,7 @@ TEST_F(EtcdServices, ALoginIsSentElsewhereOnlyIfTheConnectionCloses) {
   const auto auth = etcdserverpb::Auth::NewStub(
       ::grpc::CreateCustomChannel(address(), ::grpc::InsecureChannelCredentials(), arguments));
   const auto told = [&](const Error& error) {
-    service.login_error = error;
+    service.set_error(error);
     etcdserverpb::AuthenticateResponse token;
     ::grpc::ClientContext context;
     return auth->Authenticate(&context, {}, &token).error_message();
