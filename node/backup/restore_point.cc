@@ -25,6 +25,14 @@ const ChangeLog& log_with_users(const RestorePoint& point, const LogChain& chain
   return point.revision > 0 && next != chain.files.end() ? *next : chain.files.back();
 }
 
+// The last other one that ends at the revision, and so has its earlier changes of users and roles.
+const ChangeLog* spare_for(const ChangeLog& log, std::int64_t revision, const LogChain& chain) {
+  const auto found = std::find_if(chain.files.rbegin(), chain.files.rend(), [&](const auto& each) {
+    return each.last == revision && &each != &log;
+  });
+  return found == chain.files.rend() ? nullptr : &*found;
+}
+
 // Nothing if the change log cannot be read, or has no journal.
 std::optional<std::vector<kv::JournalEntry>> journal_of(BackupStore& store, const ChangeLog& log) {
   const auto file = snapshot::ChangesFile::read(store.files(), store.path_of(log.name));
@@ -122,10 +130,11 @@ void RestorePlanner::list_logs(const Path& path, const BackupOrigin& origin,
         hands_over || (file.last > origin.revision && file.after < request.last_revision);
     if (wanted) request.changes.push_back(store_.path_of(file.name));
   }
-  if (!chain.files.empty() && !point.until)
-    request.last_log = store_.path_of(log_with_users(point, chain).name);
-  for (const ChangeLog& file : chain.files) {
-    if (file.last == point.revision) request.spare_log = store_.path_of(file.name);
+  if (!chain.files.empty() && !point.until) {
+    const ChangeLog& last = log_with_users(point, chain);
+    request.last_log = store_.path_of(last.name);
+    if (const ChangeLog* spare = spare_for(last, request.last_revision, chain))
+      request.spare_log = store_.path_of(spare->name);
   }
   const auto state =
       read_state_file(store_, path.legs.back().timeline.cluster).value_or(std::nullopt);
@@ -144,13 +153,17 @@ void RestorePlanner::list_logs(const Path& path, const BackupOrigin& origin,
 
 bool RestorePlanner::is_complete(const Path& path, std::size_t timeline) {
   if (path.chain.reaches < path.end || path.chain.files.empty()) return false;
-  const ChangeLog& log = newest(path.chain.files);
+  const ChangeLog* log = &path.chain.files.back();
+  auto entries = journal_of(store_, *log);
+  if (!entries) {
+    log = spare_for(*log, path.end, path.chain);
+    if (log != nullptr) entries = journal_of(store_, *log);
+  }
+  if (!entries) return false;
   const Leg& leg = path.legs.back();
-  if (is_written_by(leg.timeline.cluster, log) && log.until > leg.until_ms / 1000) return true;
-  const auto entries = journal_of(store_, log);
-  return entries && std::ranges::any_of(*entries, [timeline](const kv::JournalEntry& each) {
-           return each.completes(timeline);
-         });
+  if (is_written_by(leg.timeline.cluster, *log) && log->until > leg.until_ms / 1000) return true;
+  return std::ranges::any_of(
+      *entries, [timeline](const kv::JournalEntry& each) { return each.completes(timeline); });
 }
 
 // The writes that a failover lost may include a switchover, which `timelines_` does not record.
@@ -159,11 +172,12 @@ void RestorePlanner::find_end_in_journal(Path& path, std::size_t timeline,
   const auto leaves = [timeline](const kv::JournalEntry& each) {
     return each.timeline > timeline || each.completes(timeline);
   };
-  for (const ChangeLog& log : path.chain.files) {
-    if (log.last < earliest_end) continue;
-    const auto entries = journal_of(store_, log);
+  std::vector<ChangeLog>& logs = path.chain.files;
+  for (auto log = logs.begin(); log != logs.end(); ++log) {
+    if (log->last < earliest_end) continue;
+    const auto entries = journal_of(store_, *log);
     if (!entries) {
-      if (!path.no_journal_from) path.no_journal_from = std::max(earliest_end, log.after);
+      if (!path.no_journal_from) path.no_journal_from = std::max(earliest_end, log->after);
       continue;
     }
     const auto end = std::ranges::find_if(*entries, leaves);
@@ -171,6 +185,9 @@ void RestorePlanner::find_end_in_journal(Path& path, std::size_t timeline,
     path.end = std::max(earliest_end, end->is_whole() ? end->gap_from : end->revision);
     path.earliest_end_ms = end->earliest_ms;
     path.may_end_later = !end->completes(timeline) && path.end < path.chain.reaches;
+    logs.erase(log + 1, logs.end());
+    std::erase_if(logs, [&path](const ChangeLog& each) { return each.after > path.end; });
+    path.chain.next.reset();
     return;
   }
 }
@@ -344,8 +361,6 @@ RestorePlanner::Path RestorePlanner::path_from(const StoredBackup& backup,
   if (is_earlier && start > 0 && path.end == history::open_end) {
     const std::int64_t fork = history::last_revision(timelines_, point.timeline);
     find_end_in_journal(path, point.timeline, std::max(fork, origin.revision));
-    std::erase_if(logs, [&path](const ChangeLog& log) { return log.after > path.end; });
-    chain = chain_from(origin.revision, logs);
   }
   chain.reaches = std::min(chain.reaches, path.end);
   // Release 0.3.0 put no id into the names of a copy's change logs.

@@ -341,6 +341,35 @@ def a_timeline_excludes_a_successor_that_a_failover_discarded(archived_by, write
             expect(count, 2 + len(writes), "the keys by revision")
 
 
+def a_timeline_keeps_its_last_users_without_the_next_journal(failover, archive_next=None):
+    with Cluster.formed(1) as one, Cluster.formed(1) as two, Cluster.formed(1) as stale:
+        user = User(one.client[0])
+        user.must("auth/role/add", name="deleted")
+        replicate(stale, one)
+        with archiving(one, ends_cleanly=True) as place:
+            user.put("last")
+        last = status(one)["revision"]
+        with follow_into(one.endpoints(), place) as archiver:
+            archived_moment(one, place)
+            user.must("auth/role/delete", role="deleted")
+            switch_over(one, two)
+            archiver.end()
+        User(two.client[0]).put("of the successor")
+        replicate(one, two)
+        with (archive_next or follow_into)(one.endpoints(), place) as archiver:
+            wait_archived(archiver, one)
+        for log in change_logs(place):
+            if int(log.name.split("-")[2]) > last and not archive_next:
+                log.write_bytes(log.read_bytes()[:-1])
+        if failover:
+            ask(stale.endpoints(), "standby", "promote", "--force")
+        ask((stale if failover else two).endpoints(), "backup", "create", place)
+        for revision in ((), ("--revision", str(last))):
+            with restored(place, 1, *revision, "--timeline") as copy:
+                expect(User(copy.client[0]).must("auth/role/list").get("roles"), None, "the roles")
+                assert "may lack" not in copy.warning, copy.warning
+
+
 def a_damaged_log_hides_no_earlier_lost_write():
     with Cluster.formed(1) as one, Cluster.formed(1) as two, Cluster(1) as copy:
         user = User(one.client[0])
@@ -369,6 +398,8 @@ def main():
     for writer in ("the primary", "a restarted primary", "a standby"):
         for writes in ("", "a"):
             run_cases((a_timeline_excludes_a_successor_that_a_failover_discarded,), writer, writes)
+    for failover in (False, True):
+        run_cases((a_timeline_keeps_its_last_users_without_the_next_journal,), failover)
     for writes in ("", "ab"):
         run_cases((the_successor_completes_a_timeline,), writes)
     run_cases((a_time_in_an_outage_warns_of_undated_changes, revisions_that_a_standby_archived_warn,

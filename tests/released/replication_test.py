@@ -13,7 +13,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "interop
 from aspenctl import Running, ask, expect, follow_into  # noqa: E402
 from aspenctl_prefix_test import fences, fill, pairs  # noqa: E402
 from auth_client import User  # noqa: E402
-from backup_journal_test import archiving, replicate, restored  # noqa: E402
+from backup_journal_test import (  # noqa: E402
+    a_timeline_keeps_its_last_users_without_the_next_journal, archiving, replicate, restored)
 from cluster import Cluster, coded, wait_until  # noqa: E402
 import releases  # noqa: E402
 from sites import ALL, demote, expect_equal, follow, promote, status, wait_caught_up  # noqa: E402
@@ -37,6 +38,11 @@ def released(site, *command):
     return Running(site.endpoints(), *command, binary=os.path.join(PROGRAMS.name, "aspenctl"))
 
 
+def released_archiver(endpoints, place):
+    return Running(endpoints, "-o", "json", "backup", "follow", place, "--interval", "1",
+                   binary=os.path.join(PROGRAMS.name, "aspenctl"))
+
+
 def upgrade(site):
     site.programs[0] = None
     site.restart(0)
@@ -46,7 +52,7 @@ def upgrade(site):
 def a_standby_and_a_location_continue(upgraded):
     with released_site() as one, released_site() as two:
         place = os.path.join(one.dir, "backups")
-        with released(one, "-o", "json", "backup", "follow", place, "--interval", "1") as archiver:
+        with released_archiver(one.endpoints(), place) as archiver:
             wait_backups(archiver, place, 1)
             with released(two, "standby", "follow", "--from", one.endpoints()) as follower:
                 wait_caught_up(follower, two, one)
@@ -156,7 +162,7 @@ def sampled_roles_end_with_their_timeline():
     with Cluster.formed(1) as one, Cluster.formed(1) as two:
         place = os.path.join(one.dir, "backups")
         User(one.client[0]).put("old")
-        with released(one, "-o", "json", "backup", "follow", place, "--interval", "1") as archiver:
+        with released_archiver(one.endpoints(), place) as archiver:
             wait_backups(archiver, place, 1)
             with follow(two, one) as follower:
                 wait_caught_up(follower, two, one)
@@ -169,6 +175,7 @@ def sampled_roles_end_with_their_timeline():
                     wait_archived(archiver, one)
         with restored(place, 1, "--timeline") as copy:
             expect(User(copy.client[0]).must("auth/role/list").get("roles", []), [], "the roles")
+            assert "may lack its last changes" in copy.warning, copy.warning
 
 
 def a_timeline_of_unknown_end_needs_a_revision():
@@ -176,7 +183,7 @@ def a_timeline_of_unknown_end_needs_a_revision():
         place = os.path.join(one.dir, "backups")
         User(one.client[0]).put("kept")
         replicate(stale, one)
-        with released(one, "-o", "json", "backup", "follow", place, "--interval", "1") as archiver:
+        with released_archiver(one.endpoints(), place) as archiver:
             wait_backups(archiver, place, 1)
             User(one.client[0]).put("lost")
             last = status(one)["revision"]
@@ -200,6 +207,9 @@ def main():
                a_prefix_that_may_be_incomplete_replaces_no_keys,
                the_released_follower_reads_change_logs_with_a_journal,
                a_deleted_role_stays_deleted_when_continuous_backup_is_upgraded))
+    for failover in (False, True):
+        run_cases((a_timeline_keeps_its_last_users_without_the_next_journal,), failover,
+                  released_archiver)
     for upgraded in (0, 1):
         run_cases((a_standby_and_a_location_continue, a_killed_move_continues), upgraded)
 

@@ -243,7 +243,7 @@ Result<void> restore_policy(FileSystem& files, const RestoreRequest& request, St
       return tl::unexpected(taken.error());
     }
     source.report.logs_skipped = !taken;
-    if (!taken && !request.spare_log.empty()) {
+    if ((!taken || source.lacks_journal) && !request.spare_log.empty()) {
       if (const auto spare = snapshot::ChangesFile::read(files, request.spare_log);
           spare && continues(spare->head(), request, source)) {
         if (auto kept = take_head(spare->head(), target_in(request.spare_log, request), source);

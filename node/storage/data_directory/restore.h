@@ -67,7 +67,7 @@ struct RestoreRequest {
   std::vector<ClusterId> successors{};  // promoted standbys, whose change logs follow
   // By the path of a change log: the revision after which a failover has discarded its changes.
   std::map<std::string, std::int64_t> lost_after{};
-  std::string spare_log{};     // the one before `last_log`, in case that is damaged
+  std::string spare_log{};     // the one before `last_log`, if that is damaged or has no journal
   std::string later_fences{};  // an auth::Fences from after the target, for logs without a journal
   // Two timelines share the revision of their switchover, but not its users. 0: any.
   std::size_t last_timeline = 0;
