@@ -131,7 +131,9 @@ void RestorePlanner::list_logs(const Path& path, const BackupOrigin& origin,
     if (wanted) request.changes.push_back(store_.path_of(file.name));
   }
   if (!chain.files.empty() && !point.until) {
-    const ChangeLog& last = log_with_users(point, chain);
+    // The end of a timeline comes from the change log that is_complete() has checked.
+    const bool at_end = request.last_timeline > 0 && request.last_revision == path.end;
+    const ChangeLog& last = at_end ? chain.files.back() : log_with_users(point, chain);
     request.last_log = store_.path_of(last.name);
     if (const ChangeLog* spare = spare_for(last, request.last_revision, chain))
       request.spare_log = store_.path_of(spare->name);

@@ -370,6 +370,29 @@ def a_timeline_keeps_its_last_users_without_the_next_journal(failover, archive_n
                 assert "may lack" not in copy.warning, copy.warning
 
 
+def the_last_revision_of_a_timeline_has_its_last_users():
+    with Cluster.formed(1) as one, Cluster.formed(1) as two:
+        user = User(one.client[0])
+        user.must("auth/role/add", name="deleted")
+        replicate(two, one)
+        with archiving(one, ends_cleanly=True) as place:
+            user.put("last")
+        last, intact = status(one)["revision"], set(change_logs(place))
+        user.must("auth/role/delete", role="deleted")
+        switch_over(one, two)
+        User(two.client[0]).put("archived by both")
+        replicate(one, two)
+        User(two.client[0]).put("archived by the successor")
+        for site in (one, two):
+            with follow_into(site.endpoints(), place) as archiver:
+                wait_archived(archiver, site)
+        for log in set(change_logs(place)) - intact:
+            if int(log.name.split("-")[2]) <= last + 1:
+                log.write_bytes(log.read_bytes()[:-1])
+        with restored(place, last, "--timeline", "1", "--revision") as copy:
+            expect(User(copy.client[0]).must("auth/role/list").get("roles"), None, "the roles")
+
+
 def a_damaged_log_hides_no_earlier_lost_write():
     with Cluster.formed(1) as one, Cluster.formed(1) as two, Cluster(1) as copy:
         user = User(one.client[0])
@@ -407,6 +430,7 @@ def main():
                a_backup_in_the_second_of_the_target_adds_no_later_change,
                the_successor_fills_a_gap_after_a_switch_back,
                an_archived_demotion_completes_a_timeline, a_damaged_log_hides_no_earlier_lost_write,
+               the_last_revision_of_a_timeline_has_its_last_users,
                the_backups_of_a_standby_know_their_timelines,
                short_lived_leases_and_roles_are_restored, a_point_during_a_move_has_a_closed_prefix,
                so_it_has_in_a_gap_of_the_journal, a_revision_that_a_move_skipped_warns,
