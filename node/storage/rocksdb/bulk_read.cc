@@ -29,8 +29,12 @@ constexpr std::uint64_t run_bytes_max = std::uint64_t{128} * 1024;
 
 class BulkRead {
  public:
-  BulkRead(::rocksdb::DB& db, std::span<const std::string> keys, std::size_t bytes_max)
-      : db_(db), keys_(keys), left_bytes_(bytes_max), values_(keys.size()) {}
+  BulkRead(const BulkSource& source, std::span<const std::string> keys, std::size_t bytes_max)
+      : db_(source.db),
+        cache_(source.cache),
+        keys_(keys),
+        left_bytes_(bytes_max),
+        values_(keys.size()) {}
 
   // The walk has each key's entries from the newest to the oldest, without those under a range
   // deletion. A deletion that hides the snapshot's entry hides all older ones too.
@@ -76,6 +80,9 @@ class BulkRead {
     if (entry.type == entry_type_value) return keep(row, std::move(entry.value));
     if (entry.type != entry_type_blob_index) return;
     const BlobPlace place = decode_blob_index(row, entry.value);
+    if (cache_ != nullptr) {
+      if (auto value = cache_->find(place, left_bytes_)) return keep(row, std::move(*value));
+    }
     stored_bytes_ += place.stored_bytes;
     if (place.file != 0 && place.stored_bytes <= run_bytes_max && begin_of(place) < place.offset)
       blobs_.push_back(place);
@@ -116,11 +123,13 @@ class BulkRead {
         left_bytes_ = 0;
         return;
       }
+      if (cache_ != nullptr) cache_->record_miss(place, *value);
       keep(place.row, std::move(*value));
     }
   }
 
   ::rocksdb::DB& db_;
+  BlobCache* const cache_;
   const std::span<const std::string> keys_;
   std::size_t left_bytes_;
   std::vector<std::optional<std::string>> values_;
@@ -131,14 +140,13 @@ class BulkRead {
 
 }  // namespace
 
-std::vector<std::optional<std::string>> bulk_read(::rocksdb::DB& db,
-                                                  const ::rocksdb::Snapshot& snapshot,
+std::vector<std::optional<std::string>> bulk_read(const BulkSource& source,
                                                   std::span<const std::string> keys,
                                                   std::size_t bytes_max) {
-  BulkRead read(db, keys, bytes_max);
+  BulkRead read(source, keys, bytes_max);
   if (keys.size() >= bulk_keys_min &&
       std::ranges::adjacent_find(keys, std::greater_equal()) == keys.end()) {
-    read.find_entries(snapshot.GetSequenceNumber());
+    read.find_entries(source.snapshot.GetSequenceNumber());
   }
   return std::move(read).read_blobs();
 }

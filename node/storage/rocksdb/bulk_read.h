@@ -16,12 +16,19 @@
 
 #include <rocksdb/db.h>
 
+#include "node/storage/rocksdb/blob_cache.h"
+
 namespace aspen::storage::rocksdb {
 
-// One element for each key: its value in `snapshot`, or nothing if it was not read. It reads
+struct BulkSource {
+  ::rocksdb::DB& db;
+  const ::rocksdb::Snapshot& snapshot;
+  BlobCache* cache = nullptr;  // that of `db`; null: every blob is read from its file
+};
+
+// One element for each key: its value in the snapshot, or nothing if it was not read. It reads
 // nothing unless the keys ascend, and stops where they lie far apart.
-[[nodiscard]] std::vector<std::optional<std::string>> bulk_read(::rocksdb::DB& db,
-                                                                const ::rocksdb::Snapshot& snapshot,
+[[nodiscard]] std::vector<std::optional<std::string>> bulk_read(const BulkSource& source,
                                                                 std::span<const std::string> keys,
                                                                 std::size_t bytes_max);
 

@@ -112,6 +112,7 @@ Database::Database(std::unique_ptr<::rocksdb::DB> opened, std::string path,
     : env_(settings.env),
       uncached_(settings.uncached),
       path_(std::move(path)),
+      blob_cache_(settings.blob_cache_bytes),
       db_(std::move(opened)) {}
 
 Database::~Database() {
@@ -226,8 +227,10 @@ Result<std::vector<std::optional<std::string>>> DatabaseView::multi_get(
   ASPEN_ASSERT(!keys.empty());
   ::rocksdb::DB* const db = database_->db();
   if (keys.size() == 1 || db == nullptr) return StateView::multi_get(keys.first(1), bytes_max);
-  auto values = options_.snapshot != nullptr ? bulk_read(*db, *options_.snapshot, keys, bytes_max)
-                                             : std::vector<std::optional<std::string>>(keys.size());
+  BlobCache* const cache = options_.fill_cache ? &database_->blob_cache() : nullptr;
+  auto values = options_.snapshot != nullptr
+                    ? bulk_read({*db, *options_.snapshot, cache}, keys, bytes_max)
+                    : std::vector<std::optional<std::string>>(keys.size());
   std::size_t bytes = 0;
   for (std::size_t i = 0, looked_up = 0; i < keys.size(); ++i) {
     if (!values[i] && i >= looked_up) {

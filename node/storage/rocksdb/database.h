@@ -19,6 +19,7 @@
 
 #include "node/base/error.h"
 #include "node/port/state_store.h"
+#include "node/storage/rocksdb/blob_cache.h"
 #include "node/storage/rocksdb/reclaimer.h"
 #include "node/storage/rocksdb/settings.h"
 #include "node/storage/rocksdb/stalled_writes.h"
@@ -38,6 +39,7 @@ class Database {
   [[nodiscard]] ::rocksdb::DB* db() const noexcept { return db_.get(); }
   // Empty if it is not open.
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
+  [[nodiscard]] BlobCache& blob_cache() noexcept { return blob_cache_; }
   // `stalls`: a listener that it was opened with.
   void start_writing(std::shared_ptr<StalledWrites> stalls, const RocksdbSettings& settings);
   // Precondition: start_writing() was called.
@@ -69,6 +71,7 @@ class Database {
   const std::shared_ptr<::rocksdb::Env> env_;
   const ::rocksdb::Options uncached_;
   const std::string path_;
+  BlobCache blob_cache_;
   std::unique_ptr<::rocksdb::DB> db_;
   std::unique_ptr<Reclaimer> reclaimer_;   // null: it is only read
   std::shared_ptr<StalledWrites> stalls_;  // likewise

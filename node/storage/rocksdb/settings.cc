@@ -70,7 +70,8 @@ void set_memory(RocksdbSettings& out, const RocksdbOptions& wanted) {
   ::rocksdb::LRUCacheOptions cache;
   cache.capacity = memory_bytes;
   cache.high_pri_pool_ratio = index_share;
-  out.cache_bytes_max = memory_bytes;
+  out.blob_cache_bytes = std::min<std::size_t>(memory_bytes / 16, 8 * mib);
+  out.cache_bytes_max = memory_bytes - out.blob_cache_bytes;
   out.cache = ::rocksdb::NewLRUCache(cache);
 
   const std::size_t buffer = write_buffer_bytes(wanted);
@@ -107,8 +108,8 @@ void set_tables(::rocksdb::Options& options, const std::shared_ptr<::rocksdb::Ca
 
 // Key-value separation: a large value is written once, by the flush, and compactions move only a
 // reference to it. Every RocksDB from 7.8 on reads blob files whatever its options say, so this is
-// no new format. There is no blob cache: the kernel caches the files, and kv::RecentKeys hot
-// values.
+// no new format. RocksDB's blob cache is off: the kernel caches the files, kv::RecentKeys hot
+// values, and BlobCache those of repeated lists.
 void set_blobs(::rocksdb::Options& o) {
   o.enable_blob_files = true;
   o.min_blob_size = blob_bytes_min;

@@ -19,6 +19,7 @@ struct RocksdbSettings {
   ::rocksdb::Options uncached;  // to verify a table by what the disk has
   std::shared_ptr<::rocksdb::Cache> cache;
   std::uint64_t cache_bytes_max = 0;
+  std::size_t blob_cache_bytes = 0;
   std::shared_ptr<InsertHints> hints;  // those of `options`
   std::uint64_t quota_bytes = 0;       // see RocksdbOptions
   CompactionBudget budget;             // likewise

@@ -1,7 +1,7 @@
 aspen_test(rocksdb_state_store_test LABEL contract
            SOURCES rocksdb_state_store_test.cc install_crash_test.cc damage_test.cc
                    portable_manifest_test.cc blob_garbage_test.cc reclaimer_test.cc crc32c_test.cc
-                   quota_file_system_test.cc bulk_read_test.cc
+                   quota_file_system_test.cc bulk_read_test.cc blob_cache_test.cc
                    ${CMAKE_SOURCE_DIR}/tests/contract/state_store_contract.cc
            DEPS aspen_rocksdb)
 target_compile_definitions(rocksdb_state_store_test PRIVATE

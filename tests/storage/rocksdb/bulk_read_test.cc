@@ -53,7 +53,7 @@ class BulkReadTest : public ::testing::Test {
   }
   std::ptrdiff_t count_read(std::size_t bytes_max = SIZE_MAX) const {
     ::rocksdb::ManagedSnapshot now(db);
-    return std::ranges::count_if(bulk_read(*db, *now.snapshot(), keys, bytes_max),
+    return std::ranges::count_if(bulk_read({*db, *now.snapshot()}, keys, bytes_max),
                                  [](const auto& value) { return value.has_value(); });
   }
   std::filesystem::path blob_file() const {
@@ -132,6 +132,21 @@ TEST_F(BulkReadTest, EveryFlippedByteOfARecordFailsTheRead) {
     EXPECT_EQ(values.error().code, Code::corrupt);
     flip(offset);
   }
+}
+
+TEST_F(BulkReadTest, ARepeatedListIsCachedButAScanReadsTheFiles) {
+  put_all_and_flush(2000);
+  keys.resize(10);
+  const DatabaseView view(database, DatabaseView::Of::snapshot);
+  const auto values = view.multi_get(keys, SIZE_MAX).value();
+  ASSERT_EQ(view.multi_get(keys, SIZE_MAX).value(), values);
+  EXPECT_EQ(view.multi_get(keys, 7000).value().size(), 3U);
+  std::filesystem::resize_file(blob_file(), 50);
+  const auto cached = view.multi_get(keys, SIZE_MAX);
+  ASSERT_TRUE(cached.has_value());
+  EXPECT_EQ(*cached, values);
+  const DatabaseView scan(database, DatabaseView::Of::snapshot, DatabaseView::Cache::bypass);
+  EXPECT_FALSE(scan.multi_get(keys, SIZE_MAX).has_value());
 }
 
 TEST_F(BulkReadTest, ATruncatedOrMissingBlobFileFailsTheRead) {
