@@ -16,14 +16,24 @@ std::optional<std::string> BlobCache::find(const BlobPlace& place,
   return found->second;
 }
 
+std::size_t BlobCache::size_bytes() const {
+  const std::lock_guard lock(mutex_);
+  return bytes_;
+}
+
 void BlobCache::record_miss(const BlobPlace& place, const std::string& value) {
   const Key key{place.file, place.offset};
   const std::uint64_t hash = boost::hash<Key>()(key) * fibonacci_multiplier;
   const std::lock_guard lock(mutex_);
   misses_.resize(std::size_t{1} << miss_slot_bits);
   missed_bytes_ += value.size();
-  const Miss last = std::exchange(misses_[hash >> (64 - miss_slot_bits)], {hash, missed_bytes_});
-  if (last.hash != hash || missed_bytes_ - last.missed_bytes > bytes_max_) return;
+  Miss& slot = misses_[hash >> (64 - miss_slot_bits)];
+  if (slot.missed_bytes == 0 || missed_bytes_ - slot.missed_bytes > bytes_max_) {
+    slot = {hash, missed_bytes_};
+    return;
+  }
+  if (slot.hash != hash) return;
+  slot = {};
   if (!values_.try_emplace(key, value).second) return;
   order_.push_back(key);
   bytes_ += value.size();

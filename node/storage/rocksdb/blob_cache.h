@@ -1,6 +1,6 @@
 // The decompressed blobs of lists that clients repeat, such as the first page of a collection. A
-// blob is admitted when it is read again before `bytes_max` of other blobs, so a scan that does not
-// fit admits and evicts nothing. Eviction is first in, first out.
+// blob is admitted when it is read again before `bytes_max` of other blobs, so a single scan that
+// does not fit admits and evicts nothing. Eviction is first in, first out.
 //
 // Entries cannot be stale: blobs are immutable, and an open database never reuses a file number.
 //
@@ -32,12 +32,13 @@ class BlobCache {
                                                 std::size_t value_bytes_max) const;
   // `value` was read from the file and verified.
   void record_miss(const BlobPlace& place, const std::string& value);
+  [[nodiscard]] std::size_t size_bytes() const;
 
  private:
   using Key = std::pair<std::uint64_t, std::uint64_t>;  // file number and offset
   struct Miss {
     std::uint64_t hash = 0;
-    std::uint64_t missed_bytes = 0;  // `missed_bytes_` after it
+    std::uint64_t missed_bytes = 0;  // `missed_bytes_` after it; 0: the slot is free
   };
 
   const std::size_t bytes_max_;
@@ -45,7 +46,7 @@ class BlobCache {
   std::unordered_map<Key, std::string, boost::hash<Key>> values_;
   std::deque<Key> order_;  // of `values_`, the oldest first
   std::size_t bytes_ = 0;
-  std::vector<Miss> misses_;  // by hash; a collision overwrites
+  std::vector<Miss> misses_;  // by hash; a colliding blob waits for a later read
   std::uint64_t missed_bytes_ = 0;
 };
 

@@ -252,7 +252,7 @@ StateSizes RocksdbStateStore::sizes() const {
   sizes.in_use_bytes = bytes_in_use(db);
   sizes.garbage_bytes = std::min({garbage_before, garbage(), sizes.in_use_bytes});
   // The cache's usage counts the write buffers.
-  sizes.memory_bytes = settings_->cache->GetUsage() +
+  sizes.memory_bytes = settings_->cache->GetUsage() + database->blob_cache().size_bytes() +
                        property(db, ::rocksdb::DB::Properties::kEstimateTableReadersMem);
   return sizes;
 }

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "node/base/prng.h"
+#include "tests/support/first_seed.h"
+
 namespace aspen::storage::rocksdb {
 namespace {
 
@@ -52,6 +55,21 @@ TEST_F(BlobCacheTest, ANewListEvictsTheOldestBlobs) {
   for (int i = 0; i < 2; ++i) list(2, 4);
   EXPECT_EQ(list(2, 4), 4U);
   EXPECT_EQ(list(1, capacity), capacity - 4);
+  EXPECT_EQ(cache.size_bytes(), capacity * value_bytes);
+}
+
+TEST_F(BlobCacheTest, BlobsWhoseHashesCollideAreAdmittedInTurn) {
+  constexpr std::size_t count = 5000;
+  BlobCache large(count * value_bytes);
+  Prng random(support::first_seed());
+  std::vector<BlobPlace> places(count);
+  for (BlobPlace& each : places) each = {0, 1, random.next(), value_bytes};
+  for (int round = 0; round < 32; ++round) {
+    for (const BlobPlace& each : places) {
+      if (!large.find(each, SIZE_MAX)) large.record_miss(each, value_at(1, 0));
+    }
+  }
+  EXPECT_EQ(large.size_bytes(), count * value_bytes);
 }
 
 }  // namespace
