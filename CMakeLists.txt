@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(aspen VERSION 0.5.0 LANGUAGES C CXX)
+project(aspen VERSION 0.6.0 LANGUAGES C CXX)
 
 # For other projects that take this one in, and machines without the other libraries.
 if(PROJECT_IS_TOP_LEVEL)

@@ -1,7 +1,7 @@
 # Three members for development, without TLS or authentication. Only the image differs from a
 # compose file for etcd. Clients connect to 127.0.0.1:2379, 127.0.0.1:22379 and 127.0.0.1:32379.
 x-member: &member
-  image: aspen/etcd:${ASPEN_VERSION:-0.5.0}
+  image: aspen/etcd:${ASPEN_VERSION:-0.6.0}
   restart: unless-stopped
   environment:
     ETCD_DATA_DIR: /var/lib/etcd

@@ -204,7 +204,7 @@ spec:
                   type: string
                   minLength: 5
                   maxLength: 64
-                  default: 0.5.0
+                  default: 0.6.0
                   description: >-
                     The Aspen version that the members run, used as the image tag. Changing it starts a
                     rolling upgrade, with the leader last. The default is the version of the installed CRD.

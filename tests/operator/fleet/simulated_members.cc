@@ -66,7 +66,7 @@ class ClusterService final : public v1::Cluster::Service {
     out->mutable_leader()->set_node_id(1);
     out->set_term(1);
     out->set_raft_state(to.role());
-    out->set_version("0.5.0");
+    out->set_version("0.6.0");
     out->mutable_config_id()->set_term(1);
     out->mutable_config_id()->set_index(1);
     for (std::uint64_t i = 0; i < members; ++i) {
