@@ -1,5 +1,7 @@
 #include "node/storage/rocksdb/rocksdb_state_store.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <cstdarg>
 #include <utility>
@@ -63,6 +65,15 @@ void resize_cache(const RocksdbSettings& settings, ::rocksdb::DB& db) {
       cache_bytes_for(settings, property(db, ::rocksdb::DB::Properties::kLiveSstFilesSize)));
 }
 
+// RocksDB makes its folders and files readable by everyone, and the data directory may be open too.
+// Only the owner can change the mode: on a volume that Kubernetes shares by group, it stays.
+void make_private(const std::string& directory) {
+  struct stat found = {};
+  if (::mkdir(directory.c_str(), S_IRWXU) == 0 || ::stat(directory.c_str(), &found) != 0) return;
+  constexpr mode_t shared = S_IRWXG | S_IRWXO;
+  if ((found.st_mode & shared) != 0) ::chmod(directory.c_str(), found.st_mode & ~shared);
+}
+
 }  // namespace
 
 RocksdbStateStore::RocksdbStateStore(std::string directory,
@@ -76,6 +87,7 @@ Result<std::unique_ptr<RocksdbStateStore>> RocksdbStateStore::open(const Rocksdb
     return fail(Code::invalid_argument, "state store: the memory budget must be at least 32 MiB",
                 options.memory_bytes);
   }
+  if (options.env == nullptr) make_private(options.directory);
   std::unique_ptr<RocksdbStateStore> store(new RocksdbStateStore(
       options.directory, std::make_unique<RocksdbSettings>(make_settings(options))));
   std::string finding;

@@ -91,6 +91,18 @@ TEST(RocksdbStateStore, ACleanStopLosesNothing) {
   EXPECT_EQ(**must_open(options)->get("a"), "1");
 }
 
+TEST(RocksdbStateStore, OtherUsersCannotEnterItsDirectory) {
+  using std::filesystem::perms;
+  const support::TemporaryFolder folder;
+  const std::string directory = folder.path() + "/state";
+  must_open(options_for(directory)).reset();
+  EXPECT_EQ(std::filesystem::status(directory).permissions(), perms::owner_all);
+  // Of an earlier release, on a volume that Kubernetes shares by group.
+  std::filesystem::permissions(directory, perms::all | perms::set_gid);
+  must_open(options_for(directory)).reset();
+  EXPECT_EQ(std::filesystem::status(directory).permissions(), perms::owner_all | perms::set_gid);
+}
+
 TEST(RocksdbStateStore, AScanReadsColdFilesWholeAndLeavesTheirValuesOutOfTheCache) {
   constexpr std::uint64_t rows = 1'000;
   constexpr std::size_t value_bytes = 8'000;
