@@ -42,6 +42,7 @@ def make_host(root):
     # With modules that the tarball does not have.
     (root / "etc/nsswitch.conf").write_text("hosts: myhostname files mymachines dns\n")
     (root / "tmp/secret").write_text("s" * 32 + "\n")
+    (root / "tmp/secret").chmod(0o600)
     (root / "bin/aspen-node").symlink_to(f"/{TREE}/bin/aspen-node")
     (root / "bin/aspenctl").symlink_to(f"../{TREE}/bin/aspenctl")
 

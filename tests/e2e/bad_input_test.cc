@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <fstream>
 #include <random>
 
@@ -231,6 +232,7 @@ TEST_F(BadDisk, AWrongSecretIsRefusedByTheOthersAndNamed) {
   cluster.kill(1);
   const std::string file = cluster.options().directory + "/wrong-secret";
   std::ofstream(file) << "another secret that is long enough\n";
+  std::filesystem::permissions(file, std::filesystem::perms::owner_read);
   cluster.set_flags(1, {"--peer-secret-file=" + file});
   cluster.start(1);
   const char* text = "give all nodes the same --peer-secret-file";

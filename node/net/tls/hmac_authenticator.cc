@@ -2,8 +2,10 @@
 
 #include <openssl/crypto.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "node/base/assert.h"
@@ -32,6 +34,21 @@ bool looks_ambiguous(std::string_view secret) {
   const auto beyond = [](char c) { return static_cast<unsigned char>(c) >= 0x80; };
   const auto control = [](char c) { return static_cast<unsigned char>(c) < 0x20; };
   return std::ranges::any_of(secret, beyond) && std::ranges::none_of(secret, control);
+}
+
+// Whether any user of the machine can open the file. Containers get their secrets on read-only
+// mounts, with a mode that says nothing about the host and often cannot be chosen.
+bool is_exposed_secret(const std::string& path, const struct stat& status) {
+  if (!S_ISREG(status.st_mode) || (status.st_mode & (S_IROTH | S_IWOTH)) == 0) return false;
+  struct statvfs mount = {};
+  if (::statvfs(path.c_str(), &mount) != 0 || (mount.f_flag & ST_RDONLY) != 0) return false;
+  std::error_code error;
+  for (auto at = std::filesystem::canonical(path, error); at.has_relative_path();) {
+    at = at.parent_path();
+    struct stat folder = {};
+    if (::stat(at.c_str(), &folder) != 0 || (folder.st_mode & S_IXOTH) == 0) return false;
+  }
+  return !error;
 }
 
 }  // namespace
@@ -68,6 +85,10 @@ Result<HmacAuthenticator::Loaded> HmacAuthenticator::load(const std::string& pat
   loaded.authenticator = std::make_unique<HmacAuthenticator>(std::move(secret), std::move(former));
   struct stat status = {};
   const int stated = ::stat(path.c_str(), &status);
+  if (stated == 0 && is_exposed_secret(path, status)) {
+    return fail(Code::permission_denied,
+                "every user of this machine has access to the secret: chmod it to 0600 or 0640");
+  }
   if (stated == 0 && (status.st_mode & (S_IRWXG | S_IRWXO) & ~mode_t{S_IRGRP}) != 0) {
     loaded.warnings.push_back("the peer secret " + path +
                               " is accessible to other users: chmod it to 0600 or 0640");

@@ -92,6 +92,9 @@ std::optional<std::string> read_auth_settings(const Settings& settings, AuthSett
   if (out.audit_level != "admin" && out.audit_level != "writes" && out.audit_level != "reads") {
     return settings.refuse("audit-level", "expected admin, writes or reads");
   }
+  if (out.audit_level != "admin" && out.audit_log.empty()) {
+    return settings.refuse("audit-level", "it needs --audit-log");
+  }
   return read_oidc(settings, out.oidc);
 }
 

@@ -354,6 +354,7 @@ CommandLine parse_command_line(const std::vector<std::string>& arguments,
   const auto told = settings.read_command_line(arguments);
   if (!told) return usage_error(told.error());
   if (!told->empty()) return CommandLine{std::nullopt, *told, {}, 0};
+  if (auto wrong = mistyped_safeguard(environment)) return usage_error(*wrong);
   std::vector<std::string> warnings = settings.read_environment(environment);
   if (!settings["config"].empty()) {
     auto warned = read_config_file(settings["config"], settings);
@@ -364,7 +365,9 @@ CommandLine parse_command_line(const std::vector<std::string>& arguments,
   const std::vector<std::string> ignored = etcd_variable_warnings(environment);
   // Somebody who configures it like etcd does not want a node with the defaults.
   if (ignored.empty()) config.initial_cluster.implied = offer_standalone(settings);
-  if (auto wrong = check(settings, config)) {
+  Wrong wrong = ignored_protection(environment, settings);
+  if (!wrong) wrong = check(settings, config);
+  if (wrong) {
     // A user who has set ETCD_NAME needs to learn why the name is missing.
     for (const std::string& warning : ignored) wrong->append("\n").append(warning);
     return usage_error(*wrong);

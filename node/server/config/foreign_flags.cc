@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <chrono>
 
+#include "node/base/nearest.h"
 #include "node/base/quantity.h"
 #include "node/base/text.h"
+#include "node/server/config/config_flags.h"
 #include "node/server/config/etcd_flags.h"
 
 namespace aspen::config {
@@ -82,9 +84,34 @@ bool is_no_setting(std::string_view name) {
 constexpr std::string_view etcd_prefix = "ETCD_";
 
 std::string flag_of_variable(std::string_view name) {
-  std::string key = lower_case(name.substr(etcd_prefix.size()));
+  std::string key = lower_case(name.substr(name.find('_') + 1));
   std::ranges::replace(key, '_', '-');
   return key;
+}
+
+// etcd's flags, and the setting of aspen-node that gives the same protection, if there is one.
+constexpr std::pair<std::string_view, std::string_view> protections[] = {
+    {"cert-file", "client-tls-cert"},        {"auto-tls", "client-tls-cert"},
+    {"trusted-ca-file", "client-tls-ca"},    {"client-cert-auth", "client-tls-ca"},
+    {"client-crl-file", "client-tls-crl"},   {"client-cert-allowed-hostname", ""},
+    {"peer-cert-file", "peer-tls-cert"},     {"peer-auto-tls", "peer-tls-cert"},
+    {"peer-trusted-ca-file", "peer-tls-ca"}, {"peer-client-cert-auth", "peer-tls-ca"},
+    {"peer-crl-file", "peer-tls-crl"},       {"peer-cert-allowed-cn", ""},
+    {"peer-cert-allowed-hostname", ""}};
+
+// Any variable with such a beginning is meant for a node: ASPEN_PEER_SECRET, ASPEN_AUDIT_FILE.
+bool is_security_key(std::string_view key) {
+  constexpr std::string_view families[] = {"client-tls", "peer-tls", "peer-secret", "oidc-",
+                                           "audit-"};
+  return std::ranges::any_of(families, [key](auto family) { return key.starts_with(family); });
+}
+
+// Not --name: other programs' variables, such as ASPEN_NODE, are as near to it as a typo.
+bool is_safeguard(std::string_view key) {
+  constexpr std::string_view others[] = {"config",         "root-common-name", "client-certificate",
+                                         "auth-token-ttl", "peer-transport",   "log-keys"};
+  return is_security_key(key) || std::ranges::count(others, key) > 0 || key.ends_with("-dir") ||
+         key.starts_with("listen-") || key.starts_with("initial-cluster");
 }
 
 }  // namespace
@@ -114,6 +141,45 @@ std::vector<std::string> etcd_variable_warnings(const std::vector<std::string>& 
         .append(advice.empty() ? "only ASPEN_* variables are read (see --help)" : advice);
   }
   return warnings;
+}
+
+bool is_protection(std::string_view etcd_flag) {
+  return std::ranges::any_of(protections,
+                             [etcd_flag](auto& row) { return row.first == etcd_flag; });
+}
+
+std::optional<std::string> ignored_protection(const std::vector<std::string>& environment,
+                                              const platform::Settings& settings) {
+  for (const std::string& variable : environment) {
+    const std::string name = variable.substr(0, variable.find('='));
+    if (!name.starts_with(etcd_prefix) || variable.size() <= name.size() + 1) continue;
+    const std::string value = lower_case(variable.substr(name.size() + 1));
+    if (value == "false" || value == "f" || value == "0") continue;
+    for (const auto& [flag, own] : protections) {
+      if (flag != flag_of_variable(name) || (!own.empty() && !settings[own].empty())) continue;
+      return "the node would run without the protection of " + name +
+             ": replace or unset the variable, or run aspen-etcd";
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> mistyped_safeguard(const std::vector<std::string>& environment) {
+  constexpr std::size_t typo_distance_max = 2;
+  for (const std::string& variable : environment) {
+    const std::string name = variable.substr(0, variable.find('='));
+    if (!name.starts_with(node_program.variable_prefix) || is_no_setting(name)) continue;
+    if (variable.size() <= name.size() + 1) continue;
+    const std::string key = flag_of_variable(name);
+    const auto distance = [&key](const auto& flag) { return edit_distance(key, flag.name); };
+    const platform::Flag& near = *std::ranges::min_element(node_program.flags, {}, distance);
+    std::string meant = node_program.variable_prefix + upper_case(near.name);
+    std::ranges::replace(meant, '-', '_');
+    const bool typo = distance(near) <= typo_distance_max && is_safeguard(near.name);
+    if (meant == name || (!typo && !is_security_key(key))) continue;
+    return ("unknown environment variable " + name).append("; did you mean " + meant + "?");
+  }
+  return std::nullopt;
 }
 
 }  // namespace aspen::config

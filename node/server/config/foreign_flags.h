@@ -1,6 +1,8 @@
-// Translates etcd's flags and ETCD_* variables into hints. A hint keeps the meaning of the value.
+// Settings that a node does not know: etcd's flags and ETCD_* variables become hints that keep the
+// meaning of the value. A variable that was meant to protect the node is refused.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +18,18 @@ using platform::GivenValues;
 
 // Returns a warning for each ETCD_* variable. `environment` holds NAME=value, as environ does.
 [[nodiscard]] std::vector<std::string> etcd_variable_warnings(
+    const std::vector<std::string>& environment);
+
+// Whether this flag of etcd encrypts a port or restricts who may connect.
+[[nodiscard]] bool is_protection(std::string_view etcd_flag);
+
+// The refusal of an ETCD_* variable for such a flag, unless `settings` protect the node likewise.
+[[nodiscard]] std::optional<std::string> ignored_protection(
+    const std::vector<std::string>& environment, const platform::Settings& settings);
+
+// The refusal of an unknown ASPEN_* variable that resembles a setting whose default could open the
+// node or start it on other data.
+[[nodiscard]] std::optional<std::string> mistyped_safeguard(
     const std::vector<std::string>& environment);
 
 }  // namespace aspen::config

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 
 namespace aspen::net::tls {
@@ -87,8 +88,23 @@ TEST(HmacAuthenticator, RandomBytesAreTakenAsTheyAre) {
   EXPECT_EQ(loaded->authenticator->mac("m"), HmacAuthenticator(secret).mac("m"));
 }
 
-TEST(HmacAuthenticator, FileThatOthersMayReadIsWarnedAbout) {
-  const auto loaded = HmacAuthenticator::load(file_with("0123456789abcdef", 0644));
+TEST(HmacAuthenticator, FileThatOthersCanOpenIsRefused) {
+  std::string folder = "/tmp/aspen-secret-XXXXXX";  // others may be unable to enter $TMPDIR
+  ASSERT_NE(::mkdtemp(folder.data()), nullptr);
+  const std::string path = folder + "/secret";
+  std::ofstream(path) << "0123456789abcdef";
+  const auto load_with = [&](mode_t of_folder, mode_t of_file) {
+    ::chmod(folder.c_str(), of_folder);
+    ::chmod(path.c_str(), of_file);
+    return HmacAuthenticator::load(path);
+  };
+  for (const mode_t mode : {0644U, 0602U}) {
+    const auto open = load_with(0711, mode);
+    EXPECT_EQ(open ? Code::ok : open.error().code, Code::permission_denied) << mode;
+  }
+  EXPECT_TRUE(load_with(0755, 0640));
+  const auto loaded = load_with(0700, 0644);
+  std::filesystem::remove_all(folder);
   ASSERT_TRUE(loaded);
   ASSERT_EQ(loaded->warnings.size(), 1U);
   EXPECT_NE(loaded->warnings[0].find("chmod"), std::string::npos);

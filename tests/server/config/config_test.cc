@@ -242,6 +242,11 @@ TEST(Config, AVariableThatLooksMistypedIsWarnedOf) {
   EXPECT_NE(line.warnings[0].find("ASPEN_ELECTION_TIMEOUT?"), std::string::npos);
 }
 
+TEST(Config, AnAuditLevelNeedsAnAuditLog) {
+  EXPECT_NE(parse({"--audit-level=writes"}).text.find("needs --audit-log"), std::string::npos);
+  EXPECT_TRUE(parse({"--audit-level=writes", "--audit-log=-"}).config.has_value());
+}
+
 TEST(Config, HelpAndVersionAreNoErrors) {
   const CommandLine help = parse_command_line({"--help"}, {});
   EXPECT_EQ(help.exit_status, 0);

@@ -45,15 +45,51 @@ TEST(ForeignFlags, AHintKeepsTheMeaningOfTheValue) {
 
 TEST(ForeignFlags, ANodeStartsWithEtcdVariablesAndWarnsOfEach) {
   const CommandLine line = parse_command_line(
-      {"--name=n1", "--data-dir=d"},
+      {"--name=n1", "--data-dir=d", "--client-tls-cert=c", "--client-tls-key=k"},
       {"ETCD_CERT_FILE=tls.crt", "ETCD_AUTO_COMPACTION_RETENTION=2", "ETCD_ROOT_PASSWORD=hunter2"});
   ASSERT_TRUE(line.config) << line.text;
-  EXPECT_FALSE(line.config->client_tls.on());
+  EXPECT_EQ(line.config->client_tls.cert, "c");
   ASSERT_EQ(line.warnings.size(), 3U);
   EXPECT_TRUE(mentions(line.warnings[0], "ETCD_CERT_FILE: use --client-tls-cert"));
   EXPECT_TRUE(mentions(line.warnings[1], "--auto-compaction 2h"));
   EXPECT_TRUE(mentions(line.warnings[2], "ETCD_ROOT_PASSWORD"));
   EXPECT_FALSE(mentions(line.warnings[2], "hunter2"));
+}
+
+CommandLine start_with_variable(const std::string& variable) {
+  return parse_command_line({"--name=n1", "--data-dir=d"}, {variable});
+}
+
+TEST(ForeignFlags, ANodeDoesNotStartWithoutTheProtectionOfAnEtcdVariable) {
+  for (const std::string name : {"ETCD_CERT_FILE", "ETCD_CLIENT_CERT_AUTH", "ETCD_CLIENT_CRL_FILE",
+                                 "ETCD_PEER_AUTO_TLS", "ETCD_PEER_CERT_ALLOWED_CN"}) {
+    const CommandLine line = start_with_variable(name + "=true");
+    EXPECT_EQ(line.exit_status, 2) << name;
+    EXPECT_TRUE(mentions(line.text, "without the protection of " + name)) << line.text;
+    EXPECT_TRUE(start_with_variable(name + "=").config) << name;
+  }
+  EXPECT_TRUE(start_with_variable("ETCD_CLIENT_CERT_AUTH=False").config);
+}
+
+TEST(ForeignFlags, AMistypedVariableThatShouldProtectTheNodeIsRefused) {
+  const std::pair<std::string, std::string> typos[] = {
+      {"ASPEN_PEER_SECRET", "ASPEN_PEER_SECRET_FILE"},
+      {"ASPEN_CLIENT_TLS_CA_FILE", "ASPEN_CLIENT_TLS_CA"},
+      {"ASPEN_CLINET_TLS_CRL", "ASPEN_CLIENT_TLS_CRL"},
+      {"ASPEN_AUDITLOG", "ASPEN_AUDIT_LOG"},
+      {"ASPEN_audit_log", "ASPEN_AUDIT_LOG"},
+      {"ASPEN_INITIAL_CLUSTER_STAT", "ASPEN_INITIAL_CLUSTER_STATE"},
+      {"ASPEN_DATADIR", "ASPEN_DATA_DIR"}};
+  for (const auto& [typo, meant] : typos) {
+    const CommandLine line = start_with_variable(typo + "=hunter2");
+    EXPECT_EQ(line.exit_status, 2) << typo;
+    EXPECT_TRUE(mentions(line.text, typo) && mentions(line.text, meant + "?")) << line.text;
+    EXPECT_FALSE(mentions(line.text, "hunter2"));
+  }
+  for (const char* foreign : {"ASPEN_NODE=/bin/aspen-node", "ASPEN_AUDIT_SERVICE_HOST=h",
+                              "ASPEN_OIDC_PORT_443_TCP=tcp://h:443", "ASPEN_PEER_SECRET="}) {
+    EXPECT_TRUE(start_with_variable(foreign).config) << foreign;
+  }
 }
 
 TEST(ForeignFlags, ARefusalNamesTheEtcdVariables) {
