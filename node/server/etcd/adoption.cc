@@ -25,6 +25,7 @@ namespace aspen::etcd {
 namespace {
 
 constexpr const char* origin_file = "/origin";  // "TERM INDEX"
+constexpr const char* forced_file = "/forced";  // the last start had --force-new-cluster
 
 bool crosses_volumes(const Result<void>& renamed) {
   return !renamed && (renamed.error().detail == EXDEV || renamed.error().detail == EBUSY);
@@ -62,7 +63,8 @@ std::unique_ptr<StartFailure> Adoption::open() {
                      {"term", etcd.last.term},
                      {"index", etcd.last.index}});
     return failure_of(
-        data_directory::write_small_file(ports_.files, found_.root + note_file, note_of(etcd)));
+        data_directory::write_small_file(ports_.files, found_.root + note_file, note_of(etcd))
+            .and_then([this] { return record_force(); }));
   }
   if (!found_.used) return nullptr;
   std::istringstream stored(
@@ -71,7 +73,18 @@ std::unique_ptr<StartFailure> Adoption::open() {
   if (found_.removed) {
     ports_.log.warn("node", "the member has been permanently removed from the cluster");
   }
-  return settings_.force_new_cluster && !found_.live_copy ? force_new_cluster() : nullptr;
+  if (settings_.force_new_cluster && !found_.live_copy) {
+    if (auto failed = force_new_cluster()) return failed;
+  }
+  return failure_of(record_force());
+}
+
+Result<void> Adoption::record_force() {
+  const std::string path = found_.root + forced_file;
+  if (settings_.force_new_cluster == path_exists(path)) return {};
+  if (settings_.force_new_cluster) return data_directory::write_small_file(ports_.files, path, "");
+  return ports_.files.remove(path).and_then(
+      [this] { return ports_.files.sync_directory(found_.root); });
 }
 
 std::unique_ptr<StartFailure> Adoption::arrange() {
@@ -316,6 +329,14 @@ std::unique_ptr<StartFailure> Adoption::force_new_cluster() {
   }
   const bool interrupted = path_exists(config_.data_dir + "/" + data_directory::recovering_file);
   if (remains->members.members.size() == 1 && !interrupted) return nullptr;
+  // Safety: a flag that was left in the configuration must not split the cluster at a restart.
+  if (!interrupted && path_exists(found_.root + forced_file)) {
+    return std::make_unique<StartFailure>(StartFailure{
+        exit_usage,
+        "--force-new-cluster was also set at the last start, and members were added since: remove "
+        "the flag. To give up those members, delete " +
+            found_.root + forced_file + " and start again"});
+  }
   return recover(config_.data_dir, remains->cluster);
 }
 

@@ -14,6 +14,7 @@
 #include "node/base/text.h"
 #include "node/platform/posix/written_file.h"
 #include "node/server/config/etcd_flags.h"
+#include "node/server/config/foreign_flags.h"
 #include "node/version.h"
 #include "node/wire/etcd_names.h"
 
@@ -283,6 +284,15 @@ std::string config_file_of(const Flags& flags, const std::vector<std::string>& e
   return {};
 }
 
+// The file replaces flags and variables, but must not silently open what they protect.
+Problem dropped_protection(const Flags& replaced, const Flags& file) {
+  for (const auto& [name, setting] : replaced.given) {
+    if (!config::is_protection(name) || !replaced.is_set(name) || file.is_set(name)) continue;
+    return setting.source + " has no effect beside --config-file: move it into the file";
+  }
+  return std::nullopt;
+}
+
 Problem apply_treatments(Flags& flags) {
   for (const auto& [name, setting] : flags.given) {
     const Flag& flag = *config::find_flag(name);
@@ -317,6 +327,11 @@ config::Setting Flags::setting(std::string_view name) const {
   return {std::string(flag->fallback), "--" + std::string(name)};
 }
 
+bool Flags::is_set(std::string_view name) const {
+  const std::string value = (*this)[name];
+  return !value.empty() && value != config::find_flag(name)->fallback;
+}
+
 std::int64_t Flags::number(std::string_view name) const {
   return integer_of((*this)[name]).value_or(0);
 }
@@ -335,11 +350,15 @@ tl::expected<Flags, std::string> read_flags(const std::vector<std::string>& argu
   if (path.empty()) {
     if (Problem wrong = read_variables(environment, flags)) return tl::unexpected(*wrong);
   } else {
-    flags = {};
+    Flags replaced = std::exchange(flags, {});
+    for (const std::string& entry : environment) {
+      static_cast<void>(read_variables({entry}, replaced));  // an invalid one has no effect either
+    }
     flags.notes.push_back("loading " + path + "; other flags and ETCD_* variables are ignored");
     if (Problem wrong = read_yaml(path, flags)) {
       return tl::unexpected("--config-file " + path + ": " + *wrong);
     }
+    if (Problem wrong = dropped_protection(replaced, flags)) return tl::unexpected(*wrong);
   }
   if (Problem wrong = apply_treatments(flags)) return tl::unexpected(*wrong);
   return flags;

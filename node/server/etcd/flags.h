@@ -26,6 +26,8 @@ class Flags {
   [[nodiscard]] config::Setting setting(std::string_view name) const;
   [[nodiscard]] std::string operator[](std::string_view name) const { return setting(name).value; }
   [[nodiscard]] bool on(std::string_view name) const { return (*this)[name] == "true"; }
+  // Neither empty nor the default.
+  [[nodiscard]] bool is_set(std::string_view name) const;
   [[nodiscard]] std::int64_t number(std::string_view name) const;
   // "SOURCE 'VALUE': why".
   [[nodiscard]] std::string refuse(std::string_view name, const std::string& why) const;

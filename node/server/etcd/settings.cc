@@ -12,6 +12,7 @@
 #include "node/base/written_address.h"
 #include "node/net/tls/policy.h"
 #include "node/server/config/etcd_flags.h"
+#include "node/server/config/foreign_flags.h"
 #include "node/server/etcd/urls.h"
 
 namespace aspen::etcd {
@@ -48,6 +49,26 @@ std::string system_ca_file(const std::vector<std::string>& environment) {
   return debian;
 }
 
+bool is_local_url(const Url& url) {
+  if (url.unix_socket()) return true;
+  const Result<WrittenAddress> address = parse_written_address(url.place);
+  if (!address) return false;
+  const std::string ip = canonical_ip_address(address->host);
+  return ip.starts_with("127.") || ip == "::1" || lower_case(address->host) == "localhost";
+}
+
+// etcd's flags and URLs decide about TLS, also where they are empty.
+Refusal refuse_tls_variables(const std::vector<std::string>& environment) {
+  config::Settings given(config::node_program);
+  static_cast<void>(given.read_environment(environment));
+  for (const char* key : {"client-tls-cert", "client-tls-key", "client-tls-ca", "client-tls-crl",
+                          "peer-tls-cert", "peer-tls-key", "peer-tls-ca", "peer-tls-crl"}) {
+    if (!given[key].empty())
+      return given.refuse(key, "configure TLS with etcd's flags (see --help)");
+  }
+  return std::nullopt;
+}
+
 class Translation {
  public:
   explicit Translation(const Flags& flags) : flags_(flags) { out_.notes = flags.notes; }
@@ -67,6 +88,8 @@ class Translation {
     for (std::string& warning : settings_.read_environment(environment)) {
       out_.notes.push_back(std::move(warning));
     }
+    if (Refusal wrong = config::mistyped_safeguard(environment)) return tl::unexpected(*wrong);
+    if (Refusal wrong = refuse_tls_variables(environment)) return tl::unexpected(*wrong);
     auto checked = config::config_of(settings_);
     if (!checked) return tl::unexpected(checked.error());
     out_.node = std::move(*checked);
@@ -86,6 +109,20 @@ class Translation {
 
   void note(const char* flag, const std::string& text) {
     out_.notes.push_back(flags_.refuse(flag, text));
+  }
+
+  // etcd only logs that these flags have no effect. That is harmless on a port of this machine.
+  Refusal refuse_without_effect(std::initializer_list<const char*> flags, const Urls& port,
+                                const std::string& why) {
+    for (const char* flag : flags) {
+      if (!flags_.is_set(flag)) continue;
+      if (!std::ranges::all_of(port, is_local_url)) {
+        return flags_.refuse(flag, why + ", or remove this setting");
+      }
+      note(flag, why);
+      break;
+    }
+    return std::nullopt;
   }
 
   // A negative value stays, to be refused as by etcd.
@@ -207,14 +244,12 @@ class Translation {
 
   Refusal offer_client_tls() {
     const bool has_files = !flags_["cert-file"].empty() || !flags_["key-file"].empty();
-    const bool wants_ca = flags_.on("client-cert-auth") || !flags_["client-crl-file"].empty() ||
-                          !flags_["client-cert-allowed-hostname"].empty();
     if (!any_tls(client_) && !any_tls(metrics_)) {
-      if (has_files || wants_ca) {
-        out_.notes.emplace_back(
-            "no client URL is https, so clients connect without TLS and without certificates");
-      }
-      return std::nullopt;
+      return refuse_without_effect(
+          {"client-cert-auth", "trusted-ca-file", "client-crl-file", "client-cert-allowed-hostname",
+           "cert-file", "key-file", "auto-tls"},
+          client_,
+          "clients connect without TLS and certificates: use https in --listen-client-urls");
     }
     if (!has_files && flags_.on("auto-tls")) {
       offer_self_signed("client", client_);
@@ -224,10 +259,10 @@ class Translation {
     offer("client-tls-cert", "cert-file");
     offer("client-tls-key", "key-file");
     if (flags_["trusted-ca-file"].empty() && !(has_files && flags_.on("client-cert-auth"))) {
-      if (wants_ca)
-        note("trusted-ca-file", "without a CA, clients need no certificate, as in etcd");
       offer("client-tls-ca", "trusted-ca-file");
-      return std::nullopt;
+      return refuse_without_effect(
+          {"client-cert-auth", "client-crl-file", "client-cert-allowed-hostname"}, client_,
+          "without a CA, clients need no certificate: set --trusted-ca-file");
     }
     offer_ca("client-tls-ca", "trusted-ca-file");
     offer("client-tls-crl", "client-crl-file");
@@ -236,21 +271,19 @@ class Translation {
 
   Refusal offer_peer_tls() {
     const bool has_files = !flags_["peer-cert-file"].empty() || !flags_["peer-key-file"].empty();
-    const bool checks = flags_.on("peer-client-cert-auth") || !flags_["peer-crl-file"].empty() ||
-                        !flags_["peer-cert-allowed-cn"].empty() ||
-                        !flags_["peer-cert-allowed-hostname"].empty();
     if (!peer_tls_) {
-      if (has_files || checks) {
-        out_.notes.emplace_back(
-            "no peer URL is https, so peers connect without TLS and without certificates");
-      }
-      return std::nullopt;
+      return refuse_without_effect(
+          {"peer-client-cert-auth", "peer-trusted-ca-file", "peer-crl-file", "peer-cert-allowed-cn",
+           "peer-cert-allowed-hostname", "peer-cert-file", "peer-key-file", "peer-auto-tls"},
+          peer_, "peers connect without TLS and certificates: use https peer URLs");
     }
     if (!has_files && flags_.on("peer-auto-tls")) {
-      if (checks) note("peer-auto-tls", "peer certificates are not checked, as in etcd");
       unverified_peers_ = true;
       offer("peer-tls-ca", "peer-auto-tls", offer_self_signed("peer", peer_));
-      return std::nullopt;
+      return refuse_without_effect(
+          {"peer-client-cert-auth", "peer-trusted-ca-file", "peer-crl-file", "peer-cert-allowed-cn",
+           "peer-cert-allowed-hostname"},
+          peer_, "--peer-auto-tls admits any peer: set --peer-cert-file and --peer-key-file");
     }
     if (flags_["peer-cert-file"].empty() || flags_["peer-key-file"].empty()) {
       return "an https peer URL needs --peer-cert-file and --peer-key-file, or --peer-auto-tls";

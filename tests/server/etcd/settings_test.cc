@@ -127,6 +127,52 @@ TEST(EtcdSettings, ABadValueIsRefusedWithItsFlag) {
   }
 }
 
+TEST(EtcdSettings, ATlsFlagWithoutEffectIsRefusedBeyondLoopback) {
+  struct Case {
+    std::string listen;
+    std::string flag;
+    std::string beside = "--name=default";
+  };
+  const Case cases[] = {
+      {"--listen-client-urls=http", "--client-cert-auth"},
+      {"--listen-client-urls=http", "--trusted-ca-file=ca"},
+      {"--listen-client-urls=http", "--cert-file=c"},
+      {"--listen-client-urls=https", "--client-cert-auth", "--auto-tls"},
+      {"--listen-client-urls=https", "--client-crl-file=r", "--auto-tls"},
+      {"--listen-client-urls=https", "--client-cert-allowed-hostname=a", "--auto-tls"},
+      {"--listen-peer-urls=http", "--peer-client-cert-auth"},
+      {"--listen-peer-urls=http", "--peer-auto-tls"},
+      {"--listen-peer-urls=https", "--peer-trusted-ca-file=ca", "--peer-auto-tls"},
+      {"--listen-peer-urls=https", "--peer-cert-allowed-cn=a", "--peer-auto-tls"}};
+  for (const auto& [listen, flag, beside] : cases) {
+    const std::string name = flag.substr(0, flag.find('='));
+    const std::string open = listen + "://0.0.0.0:1";
+    EXPECT_TRUE(error_of({open, beside, flag}).starts_with(name)) << open << " " << flag;
+    EXPECT_EQ(error_of({open, beside, name + (name == flag ? "=false" : "=")}), "accepted");
+    const auto local = read({listen + "://localhost:1", beside, flag});
+    ASSERT_TRUE(local) << local.error();
+    EXPECT_TRUE(local->notes.at(0).starts_with(name)) << local->notes.at(0);
+  }
+}
+
+TEST(EtcdSettings, TheFileDropsNoProtectionOfAFlagOrVariable) {
+  const support::TemporaryFolder folder;
+  const std::string path = folder.path() + "/etcd.yml";
+  std::ofstream(path) << "client-transport-security: {client-cert-auth: true}\n";
+  const std::string file = "--config-file=" + path;
+  EXPECT_TRUE(error_of({file, "--peer-client-cert-auth"}).starts_with("--peer-client-cert-auth"));
+  EXPECT_TRUE(error_of({file}, {"ETCD_MAX_TXN_OPS=x", "ETCD_TRUSTED_CA_FILE=ca"})
+                  .starts_with("ETCD_TRUSTED_CA_FILE"));
+  EXPECT_EQ(error_of({file, "--client-cert-auth"}, {"ETCD_AUTO_TLS=false"}), "accepted");
+}
+
+TEST(EtcdSettings, ASecurityVariableOfAspenHasItsEffectOrIsRefused) {
+  const Words tls{"--listen-client-urls=https://localhost:1", "--auto-tls"};
+  EXPECT_TRUE(error_of(tls, {"ASPEN_CLIENT_TLS_CA=ca"}).starts_with("ASPEN_CLIENT_TLS_CA"));
+  EXPECT_TRUE(error_of({}, {"ASPEN_PEER_SECRET=s"}).ends_with("ASPEN_PEER_SECRET_FILE?"));
+  EXPECT_EQ(read({}, {"ASPEN_PEER_SECRET_FILE=s"}).value().node.peer_secret_file, "s");
+}
+
 TEST(EtcdSettings, EachFlagThatIsNotHonouredIsLoggedOrRefused) {
   for (const config::Flag& flag : config::all_flags()) {
     if (flag.treatment == config::Treatment::honoured) continue;

@@ -134,6 +134,24 @@ class Cluster(MembersTest):
             self.assertGreater(a.put("other", "v"), revision)
             self.assertEqual(a.stop(), 0)
 
+    def test_a_forgotten_force_new_cluster_splits_no_cluster(self):
+        a, b = members = self.new_members("a", "b")
+        a.start_ready()
+        a.kill()
+        a.start_ready("--force-new-cluster")
+        self.add(a, members)
+        a.put("k", "v")
+        a.kill()
+        a.start("--force-new-cluster")
+        self.assertEqual(a.wait_exit(), 2)
+        self.assertIn("remove the flag", a.log())
+        a.start_ready()
+        self.assertEqual(sorted(a.members()), ["a", "b"])
+        a.kill()
+        b.kill()
+        a.start_ready("--force-new-cluster")
+        self.assertEqual((list(a.members()), a.get("k")), (["a"], "v"))
+
 
 class OneMember(MembersTest):
     def setUp(self):
