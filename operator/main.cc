@@ -82,9 +82,6 @@ int main(int argc, char** argv) {
     std::fputs("aspen-operator: cannot write to standard output\n", stderr);
     return aspen::exit_usage;
   }
-  for (const std::string& warning : command.warnings) {
-    std::fprintf(stderr, "aspen-operator: %s\n", warning.c_str());
-  }
   namespace kube = aspen::adapter::kube;
   const std::string& file = command.options->kubeconfig;
   const kube::AccessResult access = file.empty()

@@ -213,7 +213,7 @@ Wrong check(const Settings& settings, const Surroundings& surroundings, Operator
 }
 
 OperatorCommand refused(const std::string& text) {
-  return {std::nullopt, "aspen-operator: " + text + "\n", {}, exit_usage};
+  return {std::nullopt, "aspen-operator: " + text + "\n", exit_usage};
 }
 
 }  // namespace
@@ -233,12 +233,14 @@ OperatorCommand parse_operator_command(const std::vector<std::string>& arguments
   Settings settings(operator_program);
   const auto told = settings.read_command_line(arguments);
   if (!told) return refused(told.error());
-  if (!told->empty()) return {std::nullopt, *told, {}, 0};
-  const std::vector<std::string> warnings = settings.read_environment(surroundings.environment);
+  if (!told->empty()) return {std::nullopt, *told, 0};
+  // With a typo in ASPEN_OPERATOR_WATCH_NAMESPACES, it would take over the clusters of all.
+  const std::vector<std::string> typos = settings.read_environment(surroundings.environment);
+  if (!typos.empty()) return refused(typos.front());
   OperatorOptions options;
   if (settings.has_command()) options.verb = OperatorVerb::selfcheck;
   if (auto wrong = check(settings, surroundings, options)) return refused(*wrong);
-  return {options, "", warnings, 0};
+  return {options, "", 0};
 }
 
 }  // namespace aspen

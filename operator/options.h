@@ -49,7 +49,6 @@ struct Surroundings {
 struct OperatorCommand {
   std::optional<OperatorOptions> options;  // absent: print `text` and end with `exit_status`
   std::string text;                        // help, version, or what is wrong and what is accepted
-  std::vector<std::string> warnings;       // beside options: what is probably not meant
   int exit_status = 0;
 };
 

@@ -145,15 +145,13 @@ TEST(OperatorOptions, WrongValuesAreRefusedWithWhatIsAccepted) {
   EXPECT_NE(refusal({"--namespace=Not Ok"}).find("the name of a namespace"), std::string::npos);
 }
 
-TEST(OperatorOptions, MistypedVariablesAreWarnedOfAndServiceLinksAreNot) {
+TEST(OperatorOptions, MistypedVariablesAreRefusedAndServiceLinksAreNot) {
   Surroundings around = pod;
-  around.environment.emplace_back("ASPEN_OPERATOR_LOG_LEVLE=debug");
   around.environment.emplace_back("ASPEN_OPERATOR_SERVICE_HOST=10.0.0.1");
   around.environment.emplace_back("ASPEN_OPERATOR_PORT_8080_TCP=tcp://10.0.0.1:8080");
-  const OperatorCommand command = parse({}, around);
-  ASSERT_TRUE(command.options);
-  ASSERT_EQ(command.warnings.size(), 1U);
-  EXPECT_NE(command.warnings[0].find("ASPEN_OPERATOR_LOG_LEVEL"), std::string::npos);
+  EXPECT_TRUE(parse({}, around).options);
+  around.environment.emplace_back("ASPEN_OPERATOR_WATCH_NAMESPACE=shop");
+  EXPECT_NE(refusal({}, around).find("ASPEN_OPERATOR_WATCH_NAMESPACES?"), std::string::npos);
 }
 
 TEST(OperatorOptions, AnImageIsARepositoryAndATag) {
