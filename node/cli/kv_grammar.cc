@@ -102,6 +102,24 @@ void add_put_command(CLI::App& app, Parsed& parsed) {
   });
 }
 
+void add_del_command(CLI::App& app, Parsed& parsed) {
+  auto* command = app.add_subcommand("del", "delete a key, or all keys with a prefix");
+  auto* key = command->add_option("key", parsed.key, "key to delete");
+  auto* prefix = command->add_flag("--prefix", parsed.prefix, "delete all keys with this prefix");
+  auto* all = command->add_flag("--all")->description("delete every key")->excludes(key, prefix);
+  command->callback([&parsed, all] {
+    if (all->as<bool>()) {
+      parsed.prefix = true;
+    } else if (parsed.key.empty()) {
+      // An unset shell variable must not delete every key.
+      parsed.read_input = [] { return "key is required: to delete every key, use `del --all`"; };
+    }
+    parsed.command = with_client(parsed, [&parsed](client::Client& client) {
+      return del(client, parsed.key, extent_of(parsed));
+    });
+  });
+}
+
 void add_txn_command(CLI::App& app, Parsed& parsed) {
   app.add_subcommand("txn", "run a transaction from stdin, in etcdctl's syntax")
       ->callback([&parsed] {
@@ -120,14 +138,7 @@ void add_txn_command(CLI::App& app, Parsed& parsed) {
 void add_kv_commands(CLI::App& app, Parsed& parsed) {
   add_get_command(app, parsed);
   add_put_command(app, parsed);
-  auto* del_command = app.add_subcommand("del", "delete a key, or all keys with a prefix");
-  del_command->add_option("key", parsed.key, "key to delete")->required();
-  del_command->add_flag("--prefix", parsed.prefix, "delete all keys with this prefix");
-  del_command->callback([&parsed] {
-    parsed.command = with_client(parsed, [&parsed](client::Client& client) {
-      return del(client, parsed.key, extent_of(parsed));
-    });
-  });
+  add_del_command(app, parsed);
   add_txn_command(app, parsed);
   auto* compaction = app.add_subcommand("compact", "discard the history before a revision");
   compaction->alias("compaction");  // etcdctl's name

@@ -57,11 +57,20 @@ std::vector<std::string> split_endpoints(std::string_view list) {
 }
 
 tl::expected<std::vector<std::string>, std::string> read_endpoints(std::string_view list) {
-  std::vector<std::string> endpoints;
+  std::vector<Endpoint> parsed;
   for (const std::string& part : split_endpoints(list)) {
-    const auto endpoint = parse_endpoint(part);
+    auto endpoint = parse_endpoint(part);
     if (!endpoint) return tl::unexpected(endpoint.error());
-    std::string text = endpoint->text();
+    parsed.push_back(std::move(*endpoint));
+  }
+  // Beside an https:// endpoint, plaintext needs an explicit http://.
+  const bool tls = std::ranges::count(parsed, Scheme::https, &Endpoint::scheme) > 0;
+  std::vector<std::string> endpoints;
+  for (Endpoint& endpoint : parsed) {
+    if (tls && endpoint.scheme == Scheme::none && !is_grpc_name(endpoint.name)) {
+      endpoint.scheme = Scheme::https;
+    }
+    std::string text = endpoint.text();
     if (std::ranges::find(endpoints, text) == endpoints.end()) endpoints.push_back(std::move(text));
   }
   if (endpoints.empty()) return tl::unexpected<std::string>("expected at least one endpoint");

@@ -174,7 +174,9 @@ TEST(CommandLine, AnEmptyValueNeverSelectsWhatIsDeleted) {
     EXPECT_TRUE(ran.err.starts_with("aspenctl: " + option + " is empty")) << ran.err;
   }
   EXPECT_EQ(run_with({"del"}).status, 2);
-  EXPECT_EQ(run_with({"del", "", "--prefix"}).err, nobody_there);
+  EXPECT_EQ(run_with({"del", "", "--prefix"}).status, 2);
+  EXPECT_EQ(run_with({"del", "k", "--all"}).status, 2);
+  EXPECT_EQ(run_with({"del", "--all"}).err, nobody_there);
   EXPECT_EQ(run_with({"del", "--", "--prefix="}).err, nobody_there);
   EXPECT_EQ(run_with({"get", "", "--prefix"}).err, nobody_there);
 }

@@ -51,6 +51,11 @@ TEST(Endpoints, AreReadOnceEach) {
   EXPECT_FALSE(read_endpoints("a:1,b"));
 }
 
+TEST(Endpoints, WithoutASchemeUseTlsBesideHttps) {
+  EXPECT_EQ(read_endpoints("a:1,https://b:2,http://c:3,unix:/s,b:2").value(),
+            (std::vector<std::string>{"https://a:1", "https://b:2", "http://c:3", "unix:/s"}));
+}
+
 TEST(SplitEndpoints, DropsEmptyParts) {
   EXPECT_EQ(split_endpoints(" a:1, ,b:2,"), (std::vector<std::string>{"a:1", "b:2"}));
   EXPECT_TRUE(split_endpoints(" , ").empty());

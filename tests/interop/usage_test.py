@@ -116,7 +116,7 @@ def a_large_delete_leaves_history(cluster, model):
                          f"--operations={keys}", "--value-bytes=400"],
                         capture_output=True, text=True))
     assert usage(cluster)["keys"] == len(model.live) + keys
-    must(cluster.aspenctl("del", "", "--prefix"))
+    must(cluster.aspenctl("del", "--all"))
     found = usage(cluster)
     assert found["keys"] == 0 and found["history_versions"] >= keys, found
     model.live.clear()

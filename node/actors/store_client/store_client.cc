@@ -1,5 +1,6 @@
 #include "node/actors/store_client/store_client.h"
 
+#include <algorithm>
 #include <memory>
 #include <mutex>
 #include <thread>
@@ -103,10 +104,14 @@ Result<store::StoreRef> connect_store(actor::System& system, StoreClientOptions 
   if (const auto sound = check_client_options(options); !sound)
     return tl::unexpected(sound.error());
   const bool has_certificates = !options.ca.empty() || !options.cert.empty();
+  const bool has_https = std::ranges::any_of(
+      options.endpoints, [](const std::string& text) { return text.starts_with("https://"); });
   std::vector<StoreEndpoint> endpoints;
   for (const std::string& text : options.endpoints) {
     Result<StoreEndpoint> endpoint = parse_endpoint(text, has_certificates);
     if (!endpoint) return tl::unexpected(endpoint.error());
+    // Beside an https:// endpoint, plaintext needs an explicit http://.
+    if (has_https && !text.starts_with("http://")) endpoint->tls = true;
     endpoints.push_back(std::move(*endpoint));
   }
   if (has_certificates) {

@@ -1,7 +1,10 @@
 // The contract of a store, against the embedded one or, if ASPEN_STORE names endpoints, against a
 // cluster (processes_test.py). Then what is special to each.
 #include <gtest/gtest.h>
+#include <poll.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <cstdlib>
@@ -14,6 +17,8 @@
 #include "node/actors/store_client/store_client.h"
 #include "node/base/prng.h"
 #include "tests/support/code_of.h"
+#include "tests/support/loopback.h"
+#include "tests/support/ports.h"
 #include "tests/support/temporary_folder.h"
 
 namespace aspen::store {
@@ -175,6 +180,26 @@ TEST(StoreClientTest, RefusesBadOptions) {
   EXPECT_EQ(code({.endpoints = one, .password = "x"}), Code::invalid_argument);
   EXPECT_EQ(code({.endpoints = one, .ca = "/no/such/file"}), Code::not_found);
   EXPECT_EQ(code({.endpoints = one, .token_file = "/no/such/file"}), Code::not_found);
+}
+
+TEST(StoreClientTest, AnEndpointWithoutASchemeUsesTlsBesideHttps) {
+  const std::uint16_t port = support::free_port();
+  const sockaddr_in address = support::on_loopback(port);
+  pollfd server{::socket(AF_INET, SOCK_STREAM, 0), POLLIN, 0};
+  ASSERT_EQ(::bind(server.fd, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
+  ASSERT_EQ(::listen(server.fd, 1), 0);
+  actor::ThreadSystem system;
+  const std::string bare = "127.0.0.1:" + std::to_string(port);
+  const StoreRef store =
+      net::connect_store(system, {.endpoints = {bare, "https://" + bare}, .timeout = 30s}).value();
+  EXPECT_FALSE(system.ask(store, Get{"k"}, 100ms));  // nobody answers, and the call goes on
+  ASSERT_EQ(::poll(&server, 1, 60'000), 1);
+  const int connection = ::accept(server.fd, nullptr, nullptr);
+  char first = 0;
+  EXPECT_EQ(::read(connection, &first, 1), 1);
+  EXPECT_EQ(first, '\x16') << "a TLS handshake record";
+  ::close(connection);
+  ::close(server.fd);
 }
 
 TEST(StoreClientTest, ARandomReplyIsAnErrorOrHasTheRangesThatWereAskedFor) {
