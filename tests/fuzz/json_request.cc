@@ -59,8 +59,7 @@ std::vector<std::string> seeds() {
                     R"({"request_txn":{"failure":[{"request_range":{"key":"AA","limit":5}}]}}]})"),
       input_of({1}, R"({"create_request":{"key":"YQ==","filters":["NOPUT",1],"watch_id":7}})"),
       input_of({2}, R"({"peerURLs":["http://a:1","\u00e4\"\\"],"isLearner":false})"),
-      input_of({3},
-               R"( {"nobody":{"knows":[1.5,null]},"sort_order":"DESCEND","limit":3e2}{"more")"),
+      input_of({3}, R"( {"nobody":{"knows":[1.5,null]},"sort_order":"DESCEND","limit":3e2})"),
   };
 }
 

@@ -36,7 +36,6 @@ REQUESTS = [
     ("kv/range", "[]"),
     ("kv/range", '{"key":"%%%"}'),
     ("kv/range", '{"key":"YQ==","limit":"x"}'),
-    ("kv/range", '{"key":"YQ=="}{"what":'),
     ("kv/nothing", {}),
     ("nothing", {}),
     ("kv/txn", {"compare": [{"target": "VALUE", "key": A, "value": B},

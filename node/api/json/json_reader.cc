@@ -283,12 +283,12 @@ constexpr bool is_space(char c) noexcept {
 tl::expected<std::string, std::string> read_json(std::string_view text, const Descriptor& type) {
   while (!text.empty() && is_space(text.front())) text.remove_prefix(1);
   if (text.empty()) return std::string();
-  MessageWriter writer(type);
-  constexpr bool more_may_follow = false;  // the parser's `strict`
-  if (!nlohmann::json::sax_parse(text, &writer, nlohmann::json::input_format_t::json,
-                                 more_may_follow)) {
-    return tl::unexpected(writer.refusal());
+  // The parser would take a zero byte for the end of the text.
+  if (text.find('\0') != std::string_view::npos) {
+    return tl::unexpected<std::string>("the text contains a zero byte");
   }
+  MessageWriter writer(type);
+  if (!nlohmann::json::sax_parse(text, &writer)) return tl::unexpected(writer.refusal());
   return writer.take();
 }
 

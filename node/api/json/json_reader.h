@@ -12,7 +12,7 @@
 
 namespace aspen::api::json {
 
-// The bytes on the wire of the message that the first value of `text` says; an empty text says
+// The bytes on the wire of the message that `text`, one JSON value, says; an empty text says
 // nothing. Names may be as in the schema or in camel case, and unknown ones are skipped; integers
 // may be strings, enumerators their names or numbers. Otherwise why it says no such message, for
 // people.

@@ -74,14 +74,18 @@ bool MessageReader::unpack(std::string_view packed) {
   stream.avail_in = static_cast<uInt>(packed.size());
   int result = Z_OK;
   unpacked_.clear();
-  while (result == Z_OK && unpacked_.size() <= bytes_max_) {
-    const std::size_t before = unpacked_.size();
-    unpacked_.resize(std::max(first_bytes, 2 * before));
-    stream.next_out = reinterpret_cast<Bytef*>(unpacked_.data() + before);
-    stream.avail_out = static_cast<uInt>(unpacked_.size() - before);
+  while (result == Z_OK && unpacked_.size() - stream.avail_out <= bytes_max_) {
+    if (stream.avail_out == 0) {
+      const std::size_t before = unpacked_.size();
+      unpacked_.resize(std::max(first_bytes, 2 * before));
+      stream.next_out = reinterpret_cast<Bytef*>(unpacked_.data() + before);
+      stream.avail_out = static_cast<uInt>(unpacked_.size() - before);
+    }
     result = ::inflate(&stream, Z_NO_FLUSH);
-    unpacked_.erase(unpacked_.size() - stream.avail_out);
+    // A gzip stream is a series of members (RFC 1952), and the message is all of them.
+    if (result == Z_STREAM_END && stream.avail_in > 0) result = ::inflateReset(&stream);
   }
+  unpacked_.erase(unpacked_.size() - stream.avail_out);
   ::inflateEnd(&stream);
   if (unpacked_.size() > bytes_max_) {
     damaged_ = too_large(unpacked_.size(), bytes_max_);

@@ -39,12 +39,16 @@ using SslPtr = std::unique_ptr<SSL, FreedBy<&::SSL_free>>;
 
 using Chain = std::vector<CertificatePtr>;
 
-// Null if `der` is malformed.
+// Null unless `der` is one whole object.
 template <class Pointer, auto decode>
 Pointer decode_der(std::string_view der) {
   const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
+  const auto* const begin = bytes;
   Pointer object(decode(nullptr, &bytes, static_cast<long>(der.size())));
   ::ERR_clear_error();
+  // An editor may have added a line break. Anything else behind the object would be dropped.
+  const auto consumed = static_cast<std::size_t>(bytes - begin);
+  if (der.find_first_not_of("\r\n", consumed) != std::string_view::npos) object.reset();
   return object;
 }
 

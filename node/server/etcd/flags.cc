@@ -269,7 +269,13 @@ Problem read_yaml(const std::string& path, Flags& flags) {
   const Result<std::string> text = platform::posix::read_written_text(path, yaml_bytes_max);
   if (!text) return text.error().what;
   try {
-    return read_yaml_mapping("", YAML::Load(*text), flags);
+    std::vector<YAML::Node> documents = YAML::LoadAll(*text);
+    if (documents.empty()) documents.emplace_back();
+    const auto has_content = [](const YAML::Node& document) { return !document.IsNull(); };
+    if (std::any_of(documents.begin() + 1, documents.end(), has_content)) {
+      return "it has several YAML documents: remove the line `---` between them";
+    }
+    return read_yaml_mapping("", documents.front(), flags);
   } catch (const YAML::Exception& error) {
     return error.what();
   }

@@ -116,13 +116,22 @@ TEST(JsonWriterTest, EveryAnswerHasKnownKindsOfFieldsAlone) {
   EXPECT_GT(seen.size(), 40U);
 }
 
+TEST(JsonReaderTest, RefusesTextBehindTheValue) {
+  const auto& put = *etcdserverpb::PutRequest::descriptor();
+  const std::string first = R"({"key":"YQ=="})";
+  EXPECT_TRUE(read_json(first + " \r\n", put));
+  EXPECT_FALSE(read_json(first + R"({"value":"Yg=="})", put));
+  EXPECT_FALSE(read_json(first + R"(,"value":"Yg=="})", put));
+  EXPECT_FALSE(read_json(first + '\0' + R"({"value":"Yg=="})", put));
+}
+
 TEST(JsonReaderTest, TakesEverySpellingThatEtcdTakes) {
   using Range = etcdserverpb::RangeRequest;
   for (const char* text : {R"({"key":"+/8=","range_end":"AA==","limit":"5"})",
                            R"({"key":"+/\r\n8=\n","range_end":"AA=\n=","limit":"5"})",
                            R"( {"key":"-_8","rangeEnd":"AA","limit":5} )",
                            R"({"unknown":{"a":[1,{"b":null}]},"key":"+/8","range_end":"AA==",)"
-                           R"("revision":null,"limit":5.0}{"more":)"}) {
+                           R"("revision":null,"limit":5.0})"}) {
     EXPECT_EQ(read_as<Range>(text), R"(key: "\373\377" range_end: "\000" limit: 5)") << text;
   }
   EXPECT_EQ(read_as<Range>(R"({"sort_order":"DESCEND","sort_target":3,"keys_only":true})"),

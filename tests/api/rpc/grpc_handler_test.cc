@@ -144,6 +144,25 @@ TEST_F(SessionTest, MessagesMayBePackedByGzipAlone) {
   EXPECT_EQ(answer(damaged).status(), "13");
 }
 
+TEST_F(SessionTest, AGzipMessageIsAllOfItsMembers) {
+  const std::string key(10'000, 'k');
+  const std::string plain = range_request(key).substr(rpc::message_prefix_bytes);
+  const auto send = [this](const std::string& packed) {
+    return client->ask(range_path, framed(packed, true), true, {{"grpc-encoding", "gzip"}});
+  };
+  const std::string rest = gzip(plain.substr(4096));
+  const std::int32_t split = send(gzip("") + gzip(plain.substr(0, 4096)) + rest + gzip(""));
+  const std::int32_t junk = send(gzip(plain) + "junk");
+  const std::int32_t cut = send(gzip(plain) + rest.substr(0, rest.size() - 1));
+  const std::string half = gzip(std::string(limits::grpc_message_bytes_max / 2 + 1, '\0'));
+  const std::int32_t large = send(half + half);
+  exchange();
+  EXPECT_EQ(key_in(answer(split)), key);
+  EXPECT_EQ(answer(junk).status(), "13");
+  EXPECT_EQ(answer(cut).status(), "13");
+  EXPECT_EQ(answer(large).status(), "8");
+}
+
 TEST_F(SessionTest, AMessageBeyondTheLimitIsRefusedBeforeItIsThere) {
   std::string length = framed(std::string(limits::grpc_message_bytes_max + 1, 'x'));
   const std::int32_t large = client->ask(range_path, length.substr(0, 9), false);

@@ -108,6 +108,8 @@ TEST_F(Pem, ACertificateInDerIsTaken) {
   const std::string der =
       written([&chain](BIO* bio) { return ::i2d_X509_bio(bio, chain[0].get()); });
   EXPECT_EQ(pem_of(parse_chain(der)), one.certificate);
+  EXPECT_EQ(pem_of(parse_chain(der + "\r\n")), one.certificate);
+  EXPECT_TRUE(parse_pem(der + der).certificates.empty()) << "the second would be dropped";
   EXPECT_NE(parse_pem(der).no_keys.find("contains a certificate"), std::string::npos);
 }
 

@@ -81,6 +81,17 @@ TEST(EtcdSettings, TheFileReplacesFlagsAndVariables) {
   }
 }
 
+TEST(EtcdSettings, ASecondYamlDocumentIsRefused) {
+  const support::TemporaryFolder folder;
+  const std::string path = folder.path() + "/etcd.yml";
+  std::ofstream(path) << "---\nname: a\n---\n# nothing\n";
+  EXPECT_TRUE(read({"--config-file", path}));
+  std::ofstream(path) << "name: a\n---\nclient-transport-security: {client-cert-auth: true}\n";
+  const auto settings = read({"--config-file", path});
+  ASSERT_FALSE(settings);
+  EXPECT_NE(settings.error().find("several YAML documents"), std::string::npos);
+}
+
 TEST(EtcdSettings, NumbersHaveTheSpellingsOfGoAndYaml) {
   const support::TemporaryFolder folder;
   const std::string path = folder.path() + "/etcd.yml";
