@@ -69,16 +69,19 @@ std::vector<std::string> limit_files(const std::string& root, const Controller& 
 
 std::uint64_t memory_limit_bytes(const std::string& root) {
   const std::uint64_t physical = physical_bytes();
-  std::uint64_t smallest = physical;
-  // Above memory.high the kernel throttles the process, which is as bad for a member as its end.
-  for (const char* name : {"memory.max", "memory.high"}) {
+  const auto smallest = [&](const char* name) {
+    std::uint64_t least = physical;
     for (const std::string& file : limit_files(root, {"memory", "memory.limit_in_bytes", name})) {
       const std::optional<std::uint64_t> limit = read_number(file);
       // Version 1 says "no limit" by an absurd number.
-      if (limit && *limit > 0) smallest = std::min(smallest, *limit);
+      if (limit && *limit > 0) least = std::min(least, *limit);
     }
-  }
-  return smallest < physical ? smallest : physical / 2;
+    return least;
+  };
+  const std::uint64_t hard = smallest("memory.max");
+  // Above memory.high the kernel throttles the process, which is as bad for a member as its end.
+  // It grants nothing, though: a kubelet may set it to most of the Node's memory.
+  return std::min(hard < physical ? hard : physical / 2, smallest("memory.high"));
 }
 
 CpuThrottling cpu_throttling(const std::string& root) {

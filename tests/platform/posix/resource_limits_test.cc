@@ -34,6 +34,14 @@ TEST_F(MemoryLimit, TheThrottlingLimitCountsIfItIsLower) {
   EXPECT_EQ(memory_limit_bytes(root_), 512U << 20U);
 }
 
+TEST_F(MemoryLimit, TheThrottlingLimitNeverRaisesTheDefault) {
+  const std::uint64_t half = memory_limit_bytes(root_);
+  put("sys/fs/cgroup/memory.high", std::to_string(half / 10 * 18) + "\n");
+  EXPECT_EQ(memory_limit_bytes(root_), half);
+  put("sys/fs/cgroup/memory.high", "402653184\n");
+  EXPECT_EQ(memory_limit_bytes(root_), 384U << 20U);
+}
+
 TEST_F(MemoryLimit, TheOlderCgroupVersionCountsToo) {
   put("sys/fs/cgroup/memory/memory.limit_in_bytes", "268435456\n");
   EXPECT_EQ(memory_limit_bytes(root_), 256U << 20U);
