@@ -34,6 +34,8 @@ COPY LICENSE NOTICE /usr/share/doc/aspen/
 COPY --from=build /out/aspen-node /out/aspenctl /usr/local/bin/
 LABEL org.opencontainers.image.title="Aspen node"
 USER 65532:65532
+# Not ASPEN_LISTEN_CLIENT and its like, which would override the addresses of a --config file.
+ENV ASPEN_LISTEN_HOST=*
 EXPOSE 2379 2380 2381
 ENTRYPOINT ["/usr/local/bin/aspen-node"]
 

@@ -7,6 +7,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/limits.h"
+#include "node/base/text.h"
 
 namespace aspen {
 
@@ -104,6 +105,16 @@ Result<WrittenAddress> parse_written_address(std::string_view text) {
   address.host = host;
   ASPEN_ASSERT(!address.port.empty());
   return address;
+}
+
+bool WrittenAddress::loopback() const {
+  const std::string ip = canonical_ip_address(host);
+  return lower_case(host) == "localhost" || ip.starts_with("127.") || ip == "::1";
+}
+
+bool is_beyond_loopback(std::string_view address) {
+  const Result<WrittenAddress> parsed = parse_written_address(address);
+  return parsed && !parsed->loopback();
 }
 
 Result<std::string> parse_port_address(std::string_view text, const PortSpeech& speech) {

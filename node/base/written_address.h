@@ -22,12 +22,17 @@ struct WrittenAddress {
   [[nodiscard]] bool everywhere() const {
     return host.empty() || host == "0.0.0.0" || host == "::";
   }
+  // Only this machine can reach it. Names other than localhost are not resolved, and do not count.
+  [[nodiscard]] bool loopback() const;
 };
 
 // Also :port, http://host:port/, [ipv6]:port, and ipv6:port where no address without a port reads
 // the same. Possible errors: invalid_argument, with words that go behind the value: no port, a
 // path, several addresses, a unix socket, an IPv6 address that needs brackets, anything else.
 [[nodiscard]] Result<WrittenAddress> parse_written_address(std::string_view text);
+
+// Whether other machines may reach a host:port. False for anything else, such as a unix socket.
+[[nodiscard]] bool is_beyond_loopback(std::string_view address);
 
 // 2001:DB8::0:1 is 2001:db8::1. Empty if `host` is no IP address.
 [[nodiscard]] std::string canonical_ip_address(const std::string& host);

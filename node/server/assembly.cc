@@ -536,10 +536,11 @@ void Assembly::migrate_permissions() {
 
 std::unique_ptr<StartFailure> Assembly::start() {
   Parts& parts = *parts_;
-  for (const auto step : {&Parts::share_files, &Parts::load_certificates, &Parts::open_directory,
-                          &Parts::load_identity, &Parts::plan_bootstrap, &Parts::load_secret,
-                          &Parts::open_transport, &Parts::open_state, &Parts::start_security,
-                          &Parts::spawn_actors, &Parts::serve, &Parts::start_bootstrap}) {
+  for (const auto step :
+       {&Parts::share_files, &Parts::load_certificates, &Parts::open_directory,
+        &Parts::load_identity, &Parts::check_listed_addresses, &Parts::plan_bootstrap,
+        &Parts::load_secret, &Parts::open_transport, &Parts::open_state, &Parts::start_security,
+        &Parts::spawn_actors, &Parts::serve, &Parts::start_bootstrap}) {
     if (auto failed = (parts.*step)()) return failed;
   }
   return nullptr;

@@ -6,6 +6,7 @@
 #include "node/base/written_address.h"
 #include "node/net/http/listen_address.h"
 #include "node/server/assembly_parts.h"
+#include "node/server/config/exposure.h"
 
 namespace aspen {
 
@@ -67,11 +68,23 @@ std::unique_ptr<StartFailure> Assembly::Parts::load_certificates() {
   return nullptr;
 }
 
+std::unique_ptr<StartFailure> Assembly::Parts::check_listed_addresses() {
+  const Identity& identity = directory.identity();
+  const Member* own = identity.bootstrap.find(identity.self.id);
+  if (own == nullptr) return nullptr;
+  const auto wrong = config::check_reachable(config, own->peer_address, own->client_addresses);
+  return wrong ? std::make_unique<StartFailure>(StartFailure{exit_usage, *wrong}) : nullptr;
+}
+
 std::unique_ptr<StartFailure> Assembly::Parts::load_secret() {
   if (config.peer_secret_file.empty()) {
     authenticator = std::make_unique<net::tls::HmacAuthenticator>("");
     if (peer_certificates != nullptr) return nullptr;  // they are the proof
-    log.warn("node", "no --peer-secret-file: any process that can reach the peer port can join");
+    if (std::ranges::none_of(listeners.peer, is_beyond_loopback)) return nullptr;
+    log.warn("node", std::string("any process that can reach the peer port can join: set ") +
+                         (config.listeners ? "--peer-cert-file, --peer-key-file and "
+                                             "--peer-trusted-ca-file"
+                                           : "--peer-secret-file, or the --peer-tls flags"));
     return nullptr;
   }
   Result<net::tls::HmacAuthenticator::Loaded> loaded =

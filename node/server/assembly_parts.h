@@ -63,6 +63,7 @@ struct Assembly::Parts {
     return directory.load_identity(config.name);
   }
   [[nodiscard]] std::unique_ptr<StartFailure> load_certificates();
+  [[nodiscard]] std::unique_ptr<StartFailure> check_listed_addresses();
   [[nodiscard]] std::unique_ptr<StartFailure> load_secret();
   [[nodiscard]] std::unique_ptr<StartFailure> open_state();
   [[nodiscard]] std::unique_ptr<StartFailure> start_security();

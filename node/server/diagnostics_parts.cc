@@ -12,13 +12,6 @@
 namespace aspen {
 namespace {
 
-bool is_beyond_loopback(const std::string& place) {
-  const Result<WrittenAddress> address = parse_written_address(place);
-  if (!address) return false;  // a unix socket
-  const std::string ip = canonical_ip_address(address->host);
-  return address->host != "localhost" && !ip.starts_with("127.") && ip != "::1";
-}
-
 v1::DescribeResponse description_of(const config::NodeConfig& config,
                                     const config::Listeners& listeners) {
   v1::DescribeResponse out;

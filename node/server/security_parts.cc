@@ -64,12 +64,12 @@ void SecurityParts::warn_if_open() const {
   for (const std::string& written : config_.listeners ? config_.listeners->client : one) {
     const net::http::ListenAddress listener = net::http::listen_address_of(written);
     if (listener.unix_socket || (!listener.plaintext && !config_.client_tls.ca.empty())) continue;
-    const Result<WrittenAddress> address = parse_written_address(listener.place);
-    const std::string host = address ? address->host : std::string();
-    if (host.starts_with("127.") || host == "localhost" || host == "::1") continue;
+    if (!is_beyond_loopback(listener.place)) continue;
     ports_.log.warn("auth",
-                    "any client that can reach the client port can read and change everything: "
-                    "enable authentication, or set --client-tls-ca (docs/security/overview.md)",
+                    std::string("any client that can reach the client port can read and change "
+                                "everything: enable authentication, or set ") +
+                        (config_.listeners ? "--trusted-ca-file" : "--client-tls-ca") +
+                        " (docs/security/overview.md)",
                     {{"client", written}});
   }
 }

@@ -10,6 +10,7 @@
 #include "node/base/quantity.h"
 #include "operator/api/quantity.h"
 #include "operator/plan/access.h"
+#include "operator/plan/release.h"
 
 namespace aspen::plan {
 
@@ -101,13 +102,25 @@ Json probe(const char* path, int period, int threshold) {
           {"failureThreshold", threshold}};
 }
 
+// Members before 0.6.0 listen on all addresses unasked, and their pods must not restart for it.
+// These are variables, which a `spec.image` of such a release ignores.
+void open_ports(const api::Spec& spec, Json& variables) {
+  if (is_before(spec.version, "0.6.0")) return;
+  variables.push_back({{"name", "ASPEN_LISTEN_HOST"}, {"value", "*"}});
+  if (spec.tls == api::TlsMode::disabled) {
+    variables.push_back({{"name", "ASPEN_INSECURE_PEERS"}, {"value", "true"}});
+  }
+}
+
 Json environment(const api::Cluster& cluster) {
   const std::string host = "$(ASPEN_NAME)." + cluster.name + "-peer." + cluster.space + ".svc";
-  return Json::array({
+  Json variables = Json::array({
       {{"name", "ASPEN_NAME"}, {"valueFrom", {{"fieldRef", {{"fieldPath", "metadata.name"}}}}}},
       {{"name", "ASPEN_ADVERTISE_PEER"}, {"value", host + ":" + std::to_string(peer_port)}},
       {{"name", "ASPEN_ADVERTISE_CLIENT"}, {"value", host + ":" + std::to_string(client_port)}},
   });
+  open_ports(cluster.spec, variables);
+  return variables;
 }
 
 Json ports(const api::Spec& spec) {

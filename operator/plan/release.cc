@@ -4,6 +4,8 @@
 #include <charconv>
 #include <cstdint>
 #include <cstdlib>
+#include <optional>
+#include <utility>
 
 namespace aspen::plan {
 
@@ -28,6 +30,13 @@ std::optional<Release> release_of(const std::string& version) {
 }
 
 }  // namespace
+
+bool is_before(const std::string& version, const std::string& release) {
+  const auto first = release_of(version);
+  const auto last = release_of(release);
+  return first && last &&
+         std::pair(first->major, first->minor) < std::pair(last->major, last->minor);
+}
 
 std::string release_between(const std::string& from, const std::string& to) {
   const auto first = release_of(from);

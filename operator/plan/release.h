@@ -11,4 +11,7 @@ namespace aspen::plan {
 // that are none, such as that of a build of one's own.
 [[nodiscard]] std::string release_between(const std::string& from, const std::string& to);
 
+// Whether `version` is of a release before `release`. A build of one's own is not.
+[[nodiscard]] bool is_before(const std::string& version, const std::string& release);
+
 }  // namespace aspen::plan

@@ -180,6 +180,7 @@ def main():
                             (f"{USER}:{USER}", [f"/usr/local/bin/aspen-{name}"], None)),
                   f"{name}: user, entrypoint and command are {start}")
             check(set(config["ExposedPorts"]) == IMAGES[name][1], f"{name}: ports")
+            check(("ASPEN_LISTEN_HOST=*" in config["Env"]) == (name == "node"), f"{name}: Env")
             check_tree(name, root)
             check_programs(name, root)
             check_sbom(name, archive, root)

@@ -65,6 +65,7 @@ class Settings {
       const std::vector<std::string>& environment);
 
   [[nodiscard]] bool has_command() const noexcept { return has_command_; }
+  [[nodiscard]] bool is_given(std::string_view key) const { return given_.contains(key); }
   [[nodiscard]] bool is_flag(std::string_view key) const { return settings_.contains(key); }
   [[nodiscard]] std::string unknown_key(const std::string& key, const GivenValues& given) const;
 

@@ -10,6 +10,7 @@
 #include "node/base/text.h"
 #include "node/base/written_address.h"
 #include "node/server/config/config_flags.h"
+#include "node/server/config/exposure.h"
 #include "node/server/config/foreign_flags.h"
 
 namespace aspen::config {
@@ -226,17 +227,12 @@ Wrong check_initial_cluster(const Settings& settings, NodeConfig& config) {
   return std::nullopt;
 }
 
-// Without a name and a data directory the node is a cluster of one, on loopback.
+// Without a name and a data directory the node is a cluster of one.
 bool offer_standalone(Settings& settings) {
   if (!settings["name"].empty() || !settings["data-dir"].empty()) return false;
   if (!settings["initial-cluster"].empty()) return false;
-  for (const auto& [key, value] : {std::pair("name", "default"),
-                                   {"data-dir", "default.aspen"},
-                                   {"listen-client", "127.0.0.1:2379"},
-                                   {"listen-peer", "127.0.0.1:2380"},
-                                   {"listen-http", "127.0.0.1:2381"}}) {
-    settings.offer(key, {value, std::string("--") + key});
-  }
+  settings.offer("name", {"default", "--name"});
+  settings.offer("data-dir", {"default.aspen", "--data-dir"});
   Result<WrittenAddress> peer = parse_written_address(settings["listen-peer"]);
   if (!peer) return false;
   if (peer->everywhere()) peer->host = "127.0.0.1";
@@ -361,6 +357,7 @@ CommandLine parse_command_line(const std::vector<std::string>& arguments,
     if (!warned) return usage_error(warned.error());
     warnings.insert(warnings.end(), warned->begin(), warned->end());
   }
+  offer_listen_host(settings);
   NodeConfig config;
   const std::vector<std::string> ignored = etcd_variable_warnings(environment);
   // Somebody who configures it like etcd does not want a node with the defaults.
@@ -372,6 +369,7 @@ CommandLine parse_command_line(const std::vector<std::string>& arguments,
     for (const std::string& warning : ignored) wrong->append("\n").append(warning);
     return usage_error(*wrong);
   }
+  if (auto exposed = check_exposure(settings, config)) return usage_error(*exposed);
   warnings.insert(warnings.end(), ignored.begin(), ignored.end());
   const std::vector<std::string> doubts = doubtful_addresses(settings);
   warnings.insert(warnings.end(), doubts.begin(), doubts.end());

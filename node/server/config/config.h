@@ -44,9 +44,12 @@ struct NodeConfig {
   std::string name;
   bool may_rename = false;  // otherwise a data directory with another name is refused
   std::string data_dir;
-  std::string listen_client = ":2379";
-  std::string listen_peer = ":2380";
-  std::string listen_http = ":2381";
+  std::string listen_client = "127.0.0.1:2379";
+  std::string listen_peer = "127.0.0.1:2380";
+  std::string listen_http = "127.0.0.1:2381";
+  // No setting of aspen-node named the address, so the port is on loopback by default.
+  bool listen_client_implied = false;
+  bool listen_peer_implied = false;
   std::optional<Listeners> listeners{};  // replaces the three above
   // How this node believes to be reached. Compared with its entry of the membership at Init, and a
   // difference is warned of; at a later start the client address goes into that entry. Empty:

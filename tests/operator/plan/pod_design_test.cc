@@ -62,6 +62,20 @@ PodDesign after(const Json& before, const Json& wish) {
 }
 
 // Goal: an upgrade of the operator restarts no pod of the release before.
+TEST(PodDesignTest, PodsOpenTheirPortsAndOnlyDisabledTlsWaivesThePeerCredential) {
+  const auto variables = [](const Json& spec) {
+    const PodDesign design = draw_pods(decode(resource(spec)), newer_operator);
+    return design.pod.at("spec").at("containers").at(0).at("env").dump();
+  };
+  const Json disabled = {{"mode", "Disabled"}};
+  EXPECT_NE(variables({{"version", "0.6.0"}}).find("ASPEN_LISTEN_HOST"), std::string::npos);
+  EXPECT_EQ(variables({{"version", "0.6.0"}}).find("ASPEN_INSECURE_PEERS"), std::string::npos);
+  EXPECT_NE(variables({{"version", "0.6.0"}, {"tls", disabled}}).find("ASPEN_INSECURE_PEERS"),
+            std::string::npos);
+  EXPECT_EQ(variables({{"version", "0.5.0"}, {"tls", disabled}}),
+            variables({{"version", "0.5.0"}}));
+}
+
 TEST(EachRelease, KeepsItsPodsAndItsFileUnderANewerOperator) {
   for (const Json& made : all_releases()) {
     const api::Cluster cluster = decode(made.at("cluster"));

@@ -55,9 +55,9 @@ TEST(Config, TlsFilesAreTakenForBothPortsAndPlaintextIsTheDefault) {
 TEST(Config, DefaultsAreThoseOfTheContract) {
   const CommandLine line = parse({});
   ASSERT_TRUE(line.config.has_value()) << line.text;
-  EXPECT_EQ(line.config->listen_client, ":2379");
-  EXPECT_EQ(line.config->listen_peer, ":2380");
-  EXPECT_EQ(line.config->listen_http, ":2381");
+  EXPECT_EQ(line.config->listen_client, "127.0.0.1:2379");
+  EXPECT_EQ(line.config->listen_peer, "127.0.0.1:2380");
+  EXPECT_EQ(line.config->listen_http, "127.0.0.1:2381");
   EXPECT_EQ(line.config->election_timeout, seconds(1));
   EXPECT_EQ(line.config->heartbeat_interval, milliseconds(100));
   EXPECT_EQ(line.config->hang_after, seconds(60));
@@ -256,8 +256,8 @@ TEST(Config, HelpAndVersionAreNoErrors) {
 
 // etcd's way of writing addresses. What the scheme says has to be true.
 TEST(Config, AddressesMayBeUrls) {
-  const CommandLine plain =
-      parse({"--advertise-client=http://10.0.0.1:2379", "--listen-peer=:::1"});
+  const CommandLine plain = parse({"--advertise-client=http://10.0.0.1:2379", "--listen-peer=:::1",
+                                   "--listen-host=*", "--insecure-peers"});
   ASSERT_TRUE(plain.config.has_value()) << plain.text;
   EXPECT_EQ(plain.config->advertise_client, "10.0.0.1:2379");
   EXPECT_EQ(plain.config->listen_peer, "[::]:1");
@@ -275,7 +275,7 @@ TEST(Config, AddressesMayBeUrls) {
 }
 
 TEST(Config, AnAddressThatNobodyCanConnectToIsWarnedOf) {
-  const CommandLine line = parse({"--advertise-client=0.0.0.0:2379"});
+  const CommandLine line = parse({"--advertise-client=0.0.0.0:2379", "--listen-client=:2379"});
   ASSERT_TRUE(line.config.has_value()) << line.text;
   ASSERT_EQ(line.warnings.size(), 1U);
   EXPECT_NE(line.warnings[0].find("--advertise-client '0.0.0.0:2379'"), std::string::npos);
