@@ -138,8 +138,11 @@ std::unique_ptr<StartFailure> Assembly::Parts::open_state() {
 // applier's to report, and serves no data.
 std::unique_ptr<StartFailure> Assembly::Parts::start_security() {
   if (const auto stored = kv::read_auth(*state)) policy->publish(stored->policy);
+  token_secrets.emplace(TokenSecrets::Ports{files, clock, entropy, log}, config.data_dir,
+                        directory.identity().initialised());
   security = std::make_unique<SecurityParts>(
-      config, SecurityParts::Ports{*policy, clock, entropy, log, telemetry}, cpus);
+      config, SecurityParts::Ports{*policy, token_secrets->keys(), clock, entropy, log, telemetry},
+      cpus);
   return security->start();
 }
 
@@ -326,6 +329,7 @@ std::unique_ptr<StartFailure> Assembly::Parts::spawn_actors() {
   if (!spawned) return failure("node", spawned.error());
   node = *spawned;
   connect_handlers(memory, ClusterTargets{raft, node, log});
+  token_secrets->connect(memory, server);
   if (hooks != nullptr) guard_etcd_data();
   system->start();
   return nullptr;
@@ -403,7 +407,8 @@ void Assembly::Parts::make_pipeline() {
     };
   }
   backend = std::make_unique<ReplicaBackend>(
-      ReplicaBackend::Parts{clock, health, raft, node, entropy, &security->passwords()},
+      ReplicaBackend::Parts{clock, health, raft, node, entropy, &security->passwords(),
+                            &token_secrets->keys()},
       ReplicaBackend::Options{config.election_timeout, large_answers_memory(memory_limit()),
                               security->token_ttl(), etcd_reader, joins_by_itself(),
                               outgoing.get()});
@@ -529,8 +534,9 @@ bool Assembly::chosen_to_convert() const {
   return parts_->bootstrap != nullptr && parts_->bootstrap->chosen_to_convert();
 }
 
-void Assembly::migrate_permissions() {
+void Assembly::maintain() {
   Parts& parts = *parts_;
+  parts.token_secrets->poll();
   parts.permission_migration.poll(*parts.policy->current(), *parts.requests, parts.log);
 }
 

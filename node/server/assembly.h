@@ -44,7 +44,8 @@ class Assembly {
   [[nodiscard]] bool ready() const;
   [[nodiscard]] bool removed() const;
   [[nodiscard]] bool chosen_to_convert() const;  // see bootstrap.h
-  void migrate_permissions();                    // see permission_migration.h
+  // Call it periodically while ready(): see permission_migration.h and token_secrets.h.
+  void maintain();
 
  private:
   void hand_over();

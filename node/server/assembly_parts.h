@@ -41,6 +41,7 @@
 #include "node/server/permission_migration.h"
 #include "node/server/security_parts.h"
 #include "node/server/sizing.h"
+#include "node/server/token_secrets.h"
 #include "node/storage/data_directory/data_directory.h"
 #include "node/storage/rocksdb/rocksdb_state_store.h"
 
@@ -131,6 +132,7 @@ struct Assembly::Parts {
 #endif
   std::unique_ptr<MultiListenTransport> multi_transport;
   Transport* links = nullptr;  // the one of these that carries them
+  std::optional<TokenSecrets> token_secrets;
   cluster::NodeMemory memory;
   std::unique_ptr<ClusterPeers> peers;
   std::unique_ptr<actor::ThreadSystem> system;

@@ -51,7 +51,7 @@ Ending watch_node(Assembly& assembly, LogSink& log, const sigset_t& stop_signals
       return {};
     }
     if (assembly.chosen_to_convert()) return {exit_clean, true};
-    if (assembly.ready()) assembly.migrate_permissions();
+    if (assembly.ready()) assembly.maintain();
     if (!announced && assembly.ready()) {
       announced = true;
       log.info("node", "ready to serve client requests");

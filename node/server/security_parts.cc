@@ -81,6 +81,7 @@ pipeline::Security SecurityParts::for_pipeline() {
   if (auth.audit_level == "reads") level = pipeline::AuditLevel::reads;
   pipeline::Security made{&ports_.policy, &ports_.clock, oidc_.get(), &rates_,
                           audit_.get(),   level,         token_ttl(), auth.root_common_name};
+  made.token_keys = &ports_.token_keys;
   made.certificate_logins = auth.certificate_logins;
   made.password_logins = auth.password_logins;
   if (etcd_jwt_ != nullptr) {

@@ -22,6 +22,7 @@ class SecurityParts {
   // All outlive this.
   struct Ports {
     const auth::PolicyBoard& policy;
+    const pipeline::TokenKeys& token_keys;
     const Clock& clock;
     Entropy& entropy;
     LogSink& log;

@@ -87,6 +87,7 @@ inline constexpr CastType cast_digest = 9;         // whether members have the s
 inline constexpr CastType cast_users = 10;
 // A member's free disk space. Releases up to 0.4.0 ignore it.
 inline constexpr CastType cast_space = 11;
+inline constexpr CastType cast_token_secrets = 12;  // see node/api/pipeline/token_keys.h
 
 struct CastHead {
   CastType type = 0;

@@ -9,6 +9,7 @@
 #include "node/api/pipeline/known_policy.h"
 #include "node/api/pipeline/stages.h"
 #include "node/api/pipeline/token.h"
+#include "node/api/pipeline/token_keys.h"
 #include "node/api/pipeline/token_uses.h"
 #include "node/auth/errors.h"
 #include "node/base/limits.h"
@@ -49,8 +50,19 @@ Result<Login> bind_to_user(const Login& login, const auth::Policy& policy) {
   return Login{std::make_shared<auth::Caller>(caller), login.expires, login.auth_revision};
 }
 
+// A token that the policy's key signed during a rolling upgrade outlives the upgrade on the members
+// that have seen it, because a stream cannot change its token.
+bool outlasts_upgrade(const Security& security, TokenUses& uses, std::string_view token,
+                      const TokenClaims& claims) {
+  if (security.token_keys->policy_key_signs()) {
+    static_cast<void>(uses.extend(token, claims.expires, security.clock->wall()));
+    return true;
+  }
+  return uses.contains(token);
+}
+
 // A null caller: auth is disabled, so the token is ignored, as in etcd.
-Result<Login> verify_token(const Security& security, std::string_view token,
+Result<Login> verify_token(const Security& security, TokenUses& uses, std::string_view token,
                            const RequestContext& context) {
   if (const std::optional<ParsedToken> parsed = parse_token(token)) {
     const TokenClaims& claims = parsed->claims;
@@ -60,9 +72,12 @@ Result<Login> verify_token(const Security& security, std::string_view token,
     const bool probes = context.refreshed && is_status_probe(context.operation);
     if (behind && !probes && !confirmed(context)) return tl::unexpected(needs_refresh);
     if (!policy->enabled()) return Login{};
-    if (!parsed->is_signed_by(policy->settings().token_key)) {
-      return fail(Code::unauthenticated, "the token was not signed by this cluster");
-    }
+    const std::string& key = policy->settings().token_key;
+    const bool genuine =
+        security.token_keys != nullptr &&
+        (security.token_keys->verifies(*parsed, key) ||
+         (parsed->is_signed_by(key) && outlasts_upgrade(security, uses, token, claims)));
+    if (!genuine) return fail(Code::unauthenticated, "the token was not signed by this cluster");
     const auth::Caller caller{false, claims.user, claims.password_revision};
     return Login{std::make_shared<auth::Caller>(caller), claims.expires};
   }
@@ -85,7 +100,7 @@ Result<auth::CallerPtr> by_token(const Security& security, TokenUses& uses, Requ
                       known.token == token && !known.login.outdated() &&
                       known.token_key == context.policy->settings().token_key;
   if (!cached) {
-    Result<Login> login = verify_token(security, token, context);
+    Result<Login> login = verify_token(security, uses, token, context);
     if (!login) return tl::unexpected(login.error());
     if (login->caller == nullptr || context.policy == nullptr) return login->caller;
     const bool repeated = std::exchange(known.token, token) == token;

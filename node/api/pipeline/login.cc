@@ -4,6 +4,7 @@
 
 #include "node/api/pipeline/replica_backend.h"
 #include "node/api/pipeline/token.h"
+#include "node/api/pipeline/token_keys.h"
 #include "node/auth/errors.h"
 
 namespace aspen::pipeline {
@@ -30,7 +31,8 @@ void ReplicaBackend::dispatch(LogIn&& request, const RequestContext& context, Do
       ASPEN_ASSERT(user != nullptr);
       const TokenClaims claims{user->name, user->password_revision, policy->settings().version(),
                                parts_.clock.wall() + options_.token_ttl};
-      done(Reply<Token>{header, {sign_token(claims, policy->settings().token_key)}});
+      const std::string key = parts_.token_keys->signing_key(policy->settings().token_key);
+      done(Reply<Token>{header, {sign_token(claims, key)}});
     };
     parts_.passwords->verify({host, request.user, request.password,
                               user == nullptr ? std::string() : user->password_hash, deadline},

@@ -31,6 +31,7 @@ class ReplicaBackend final : public Backend {
     actor::Ref<replica::NodeProtocol> node;
     Entropy& entropy;
     PasswordHasher* passwords = nullptr;
+    const TokenKeys* token_keys = nullptr;  // needed with `passwords`
   };
   using MakeReader =
       std::function<std::shared_ptr<SnapshotReader>(std::shared_ptr<const replica::Checkpoint>)>;

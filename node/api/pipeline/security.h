@@ -19,6 +19,8 @@
 
 namespace aspen::pipeline {
 
+class TokenKeys;
+
 class PasswordHasher {
  public:
   struct Attempt {
@@ -85,6 +87,7 @@ struct Security {
   std::string root_common_name{};  // a client certificate with it has all rights
   bool password_logins = true;
   bool certificate_logins = true;  // the CN of a client certificate is a user
+  const TokenKeys* token_keys = nullptr;
 };
 
 }  // namespace aspen::pipeline

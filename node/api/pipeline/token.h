@@ -1,6 +1,6 @@
 // The tokens that a login with a password returns. A token names the user and the revision of the
-// password, and is signed with the cluster's key. So every member can verify it without a record of
-// the login, and only a new password or the user's deletion withdraws it.
+// password, and is signed with a key that all members have (token_keys.h). So each can verify it
+// without a record of the login, and only a new password or the user's deletion withdraws it.
 //
 // Pure.
 #pragma once

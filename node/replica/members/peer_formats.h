@@ -17,9 +17,13 @@
 
 namespace aspen::replica {
 
+// From this format on, members sign login tokens with secrets that no backup contains.
+inline constexpr std::uint8_t token_secrets_format = 10;
+
 // What a node with a replica announces. A new message or command takes a number above it.
 inline constexpr std::uint8_t announced_format =
-    std::max({wire::understood_format, wire::provenance_format, kv::newest_command_format});
+    std::max({wire::understood_format, wire::provenance_format, kv::newest_command_format,
+              token_secrets_format});
 static_assert(kv::newest_command_format != wire::understood_format,
               "one numbering: a peer that announces the number for messages may lack the command");
 

@@ -194,7 +194,7 @@ Result<void> DataDirectory::set_aside(const Identity& removed) {
   const Result<std::vector<std::string>> names = files.list(path_);
   if (!names) return tl::unexpected<Error>(names.error());
   ASPEN_ASSERT(contains(*names, identity_file));
-  for (const char* name : {plan_file, key_file, renamed_file, identity_file}) {
+  for (const char* name : {plan_file, key_file, token_secrets_file, renamed_file, identity_file}) {
     for (const std::string& directory : {aside, path_}) {
       if (Result<void> durable = files.sync_directory(directory); !durable) return durable;
     }

@@ -7,6 +7,7 @@ inline constexpr const char* lock_file = "LOCK";
 inline constexpr const char* identity_file = "identity";
 inline constexpr const char* plan_file = "init-plan";
 inline constexpr const char* key_file = "node-key";
+inline constexpr const char* token_secrets_file = "token-secrets";
 inline constexpr const char* renamed_file = "renamed-from";
 inline constexpr const char* log_folder = "log";
 inline constexpr const char* state_folder = "state";

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "node/base/limits.h"
 #include "node/history/revision_bump.h"
 #include "node/kv/audit.h"
+#include "node/kv/auth_state.h"
 #include "node/kv/floor.h"
 #include "node/kv/lineage.h"
 #include "node/kv/replication.h"
@@ -186,6 +188,23 @@ Result<Recovered> describe(const Identity& identity, const std::string& director
                    store->revision()};
 }
 
+// No token of the old cluster works on the new one, and the new one cannot sign for the old one.
+// The key's generation stays, by which a standby follows its primary's changes of the key.
+Result<void> renew_token_key(FileSystem& files, Entropy& entropy, const std::string& directory,
+                             StateStore& state) {
+  const Result<void> removed = files.remove(directory + "/" + token_secrets_file);
+  if (!removed && removed.error().code != Code::not_found) return removed;
+  const Result<kv::AuthState> users = kv::read_auth(state);
+  if (!users) return tl::unexpected(users.error());
+  auth::Update update{users->policy->settings()};
+  if (!update.settings.enabled) return {};
+  const std::size_t kept = update.settings.key_generation().size();
+  entropy.fill(std::as_writable_bytes(std::span(update.settings.token_key).subspan(kept)));
+  StateBatch batch;
+  kv::write_rows(update, batch);
+  return state.write(batch);
+}
+
 // The state with all of the log in it, of a cluster whose only member is `identity`. Repeated from
 // its start, it gives the same but for another identity and a higher revision.
 struct Founded {
@@ -211,6 +230,9 @@ Result<Founded> take_over(FileSystem& files, Entropy& entropy, const RecoverRequ
   }
   const Result<Member> member = own_member(held.identity, *store);
   if (!member) return tl::unexpected<Error>(member.error());
+  if (Result<void> renewed = renew_token_key(files, entropy, directory, **state); !renewed) {
+    return tl::unexpected<Error>(renewed.error());
+  }
   Identity identity = found_cluster(entropy, *member, request.cluster);
   kv::AppliedConfig config{store->applied(), Bytes(encode(identity.bootstrap))};
   if (Result<void> replaced = kv::replace_config(**state, config); !replaced) {
