@@ -235,9 +235,8 @@ bool is_allowed_container_url(std::string_view url) {
   const std::string host = plain_host(url);
   const std::string address = canonical_ip_address(host);
   if (host.empty() || address == "169.254.169.254" || address == "fd00:ec2::254") return false;
-  return url.starts_with("https://") || host == "localhost" || address.starts_with("127.") ||
-         address == "::1" || address == "169.254.170.2" || address == "169.254.170.23" ||
-         address == "fd00:ec2::23";
+  return url.starts_with("https://") || WrittenAddress{Scheme::none, host, ""}.loopback() ||
+         address == "169.254.170.2" || address == "169.254.170.23" || address == "fd00:ec2::23";
 }
 
 }  // namespace aspen::backup::s3

@@ -50,11 +50,7 @@ std::string system_ca_file(const std::vector<std::string>& environment) {
 }
 
 bool is_local_url(const Url& url) {
-  if (url.unix_socket()) return true;
-  const Result<WrittenAddress> address = parse_written_address(url.place);
-  if (!address) return false;
-  const std::string ip = canonical_ip_address(address->host);
-  return ip.starts_with("127.") || ip == "::1" || lower_case(address->host) == "localhost";
+  return url.unix_socket() || !is_beyond_loopback(url.place);
 }
 
 // etcd's flags and URLs decide about TLS, also where they are empty.
