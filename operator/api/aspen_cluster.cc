@@ -63,6 +63,12 @@ std::optional<Complaint> read_enums(const Json& spec, Spec& out) {
   } else if (!retention.empty() && retention != "Delete") {
     return "spec.storage.retention: '" + retention + "' is not one of Delete, Retain";
   }
+  const std::string when_deleted = text_of(child_of(spec, "storage"), "whenDeleted");
+  if (when_deleted == "Delete") {
+    out.storage.when_deleted = Retention::remove;
+  } else if (!when_deleted.empty() && when_deleted != "Retain") {
+    return "spec.storage.whenDeleted: '" + when_deleted + "' is not one of Delete, Retain";
+  }
   if (tls == "Disabled") {
     out.tls = TlsMode::disabled;
   } else if (!tls.empty() && tls != "Managed") {
@@ -251,6 +257,7 @@ std::optional<Complaint> read_spec(const Json& spec, Spec& out) {
   out.placement = read_placement(child_of(spec, "placement"));
   out.paused = flag_of(spec, "paused");
   out.hibernated = flag_of(spec, "hibernated");
+  out.deletion_protection = flag_of(spec, "deletionProtection");
   if (auto wrong = read_replace_after(spec, out)) return wrong;
   if (auto wrong = read_recovery(spec, out)) return wrong;
   if (auto wrong = read_extras(spec, out)) return wrong;

@@ -49,8 +49,9 @@ struct LogVolume {
 
 struct Storage {
   std::string size = "10Gi";
-  std::string class_name;  // empty: the default class
-  Retention retention = Retention::remove;
+  std::string class_name;                      // empty: the default class
+  Retention retention = Retention::remove;     // of the claims of removed members
+  Retention when_deleted = Retention::retain;  // of all claims and the CA, with the resource
   std::string grow_limit{};        // up to which volumes grow by themselves; empty: they do not
   std::optional<LogVolume> log{};  // nothing: it is with the data
   // Of the data claims and the log claims.
@@ -149,6 +150,7 @@ struct Spec {
   std::int64_t replace_after = 0;
   bool hibernated = false;  // no pods, and all data stays
   bool paused = false;      // by spec.paused or the annotation
+  bool deletion_protection = false;
 };
 
 enum class Truth : std::uint8_t { unknown, yes, no };

@@ -57,9 +57,11 @@ StandbyStatus decode_standby_status(const Json& status) {
   ASPEN_ASSERT(status.is_object());
   for (std::size_t role = 0; role < role_names.size(); ++role) {
     if (text_of(status, "role") != role_names[role]) continue;
+    std::optional<std::int64_t> lag;
+    if (status.contains("lagRevisions")) lag = number_of(status, "lagRevisions");
     return {static_cast<ClusterRole>(role),    number_of(status, "timeline"),
             text_of(status, "timelineId"),     text_of(status, "primaryId"),
-            text_of(status, "demotionToken"),  number_of(status, "lagRevisions"),
+            text_of(status, "demotionToken"),  lag,
             number_of(status, "lagSeconds"),   text_of(status, "message"),
             text_of(status, "refusedFailover")};
   }
@@ -76,7 +78,7 @@ Json encode(const StandbyStatus& status) {
           {"refusedFailover", unless_empty(status.refused_failover)},
           {"primaryId", unless_empty(status.primary_id)},
           {"demotionToken", unless_empty(status.demotion_token)},
-          {"lagRevisions", lags ? Json(status.lag_revisions) : Json()},
+          {"lagRevisions", lags && status.lag_revisions ? Json(*status.lag_revisions) : Json()},
           {"lagSeconds", lags ? Json(status.lag_seconds) : Json()},
           {"message", unless_empty(truncated(status.message, standby_message_max))}};
 }

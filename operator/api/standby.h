@@ -39,7 +39,7 @@ struct StandbyStatus {
   std::string timeline_id{};
   std::string primary_id{};
   std::string demotion_token{};
-  std::int64_t lag_revisions = 0;
+  std::optional<std::int64_t> lag_revisions{};  // nothing: unknown
   std::int64_t lag_seconds = 0;
   std::string message{};
   std::string refused_failover{};  // as in the specification; it must not take effect later

@@ -9,7 +9,7 @@
 #include "node/base/ids.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
-#include "operator/plan/children.h"
+#include "operator/plan/ownership.h"
 
 namespace aspen::control {
 
@@ -67,7 +67,7 @@ Json CaIssuer::certificate() const {
   return {
       {"apiVersion", api_version(resources::certificates)},
       {"kind", resources::certificates.kind},
-      {"metadata", plan::metadata_of(cluster_, name())},
+      {"metadata", plan::data_metadata(cluster_, name())},
       {"spec",
        {{"secretName", name()},
         {"secretTemplate",
@@ -143,7 +143,8 @@ std::string CaIssuer::obstacle(const ApiResult<Json>& found) const {
   if (found) {
     if (is_controlled_by(*found, cluster_.uid)) return {};
     if (is_orphan_of(*found, cluster_)) {
-      return confirm_owner(ports_.api, cluster_) ? "" : what + " is not adopted yet";
+      const bool adopts = plan::deletes_data(cluster_.spec) && !is_owned_by(*found, cluster_.uid);
+      return !adopts || confirm_owner(ports_.api, cluster_) ? "" : what + " is not adopted yet";
     }
     return what + " already exists and belongs to " + controller_of(*found) +
            ": delete or rename it";
@@ -164,7 +165,8 @@ Object CaIssuer::ask() {
   }
   const Json wanted = certificate();
   const std::uint64_t intent = checksum64(to_text(wanted));
-  const bool asked = live && has_controller(*live) &&
+  const bool asked = live &&
+                     is_owned_by(*live, cluster_.uid) == plan::deletes_data(cluster_.spec) &&
                      ports_.record.applied == AppliedChild{intent, state_of(*live)};
   if (!asked) live = ports_.api.apply(resources::certificates, wanted);
   if (!live) {

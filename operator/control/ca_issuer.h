@@ -31,6 +31,11 @@ struct IssuanceRecord {
   std::optional<SecretContent> ca;  // that CA
 };
 
+// Of the Certificate and its Secret.
+[[nodiscard]] inline std::string issued_ca_name(const api::Cluster& cluster) {
+  return cluster.name + "-issued-ca";
+}
+
 class CaIssuer {
  public:
   struct Ports {
@@ -52,7 +57,7 @@ class CaIssuer {
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
 
  private:
-  [[nodiscard]] std::string name() const { return cluster_.name + "-issued-ca"; }
+  [[nodiscard]] std::string name() const { return issued_ca_name(cluster_); }
   [[nodiscard]] std::string issuer() const;  // "ClusterIssuer company"
   [[nodiscard]] Json certificate() const;
   // The Certificate as it is then; null: it could not be written, and `trouble_` says why.

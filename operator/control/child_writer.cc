@@ -6,6 +6,7 @@
 #include "node/base/checksum.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
+#include "operator/control/secrets.h"
 #include "operator/plan/children.h"
 
 namespace aspen::control {
@@ -83,8 +84,13 @@ StepResult<Object> ChildWriter::find(const ApiResource& resource, const std::str
     }
     return object;
   }
-  if (is_orphan_of(*object, cluster_)) return adopt(resource, *object);
-  if (is_owned_by_another(*object, cluster_.uid) && controller_of(*object) == name_of(cluster_)) {
+  const bool orphan = is_orphan_of(*object, cluster_);
+  const bool is_ca =
+      resource == resources::secrets && name == secret_name(cluster_, SecretKind::authority);
+  if (orphan && !is_ca) return adopt(resource, *object);
+  const bool of_former = is_owned_by_another(*object, cluster_.uid);
+  if (orphan && !of_former) return object;
+  if (of_former && (orphan || controller_of(*object) == name_of(cluster_))) {
     return Obstacle::failed(what + " of a deleted cluster with the same name still exists");
   }
   return tl::unexpected<Obstacle>(Obstacle{

@@ -3,7 +3,7 @@
 // cluster at rest costs no write, and a change by somebody else is set right.
 //
 // An object of our name that somebody else controls is never written: the obstacle is `foreign`.
-// One with our labels and no controller is adopted.
+// One with our labels and no controller is adopted, except the CA: keep_data() sets its owners.
 //
 // Owner: the pass.
 #pragma once

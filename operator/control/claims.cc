@@ -7,10 +7,10 @@
 #include "node/base/checksum.h"
 #include "node/base/ids.h"
 #include "operator/api/quantity.h"
-#include "operator/control/child_writer.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/plan/children.h"
+#include "operator/plan/ownership.h"
 #include "operator/plan/volume_change.h"
 
 namespace aspen::control {
@@ -40,29 +40,30 @@ bool has_metadata(const Json& claim, const api::Storage& storage) {
              metadata_checksum(storage);
 }
 
+struct ClaimNotes {
+  std::string host;
+  std::string origin;
+};
+
 // Server-side apply removes the labels and annotations that the last apply had and this one lacks.
 StepResult<> mark_claim(ClusterApi& api, const api::Cluster& cluster, const Json& claim,
-                        const std::string& host) {
+                        const ClaimNotes& notes) {
   const api::Storage& storage = cluster.spec.storage;
-  const Json owners = plan::claim_owners(cluster);
-  const bool owned = is_owned_by(claim, cluster.uid);
-  const bool noted = host.empty() || observe_claim(claim).host == host;
+  const plan::Claim seen = observe_claim(claim);
+  const bool noted = (notes.host.empty() || seen.host == notes.host) && seen.origin == notes.origin;
   const bool labelled = cluster.spec.paused || has_metadata(claim, storage);
-  if (owned == !owners.empty() && noted && labelled) return {};
-  if (!owned && !owners.empty()) {
-    if (StepResult<> alive = confirm_owner(api, cluster); !alive) return alive;
-  }
+  if (noted && labelled) return {};
   const std::string name = text_field(claim, {"metadata", "name"});
   Json metadata = {{"name", name},
                    {"namespace", cluster.space},
-                   {"uid", text_field(claim, {"metadata", "uid"})},
-                   {"ownerReferences", owners}};
+                   {"uid", text_field(claim, {"metadata", "uid"})}};
   if (!storage.labels.empty()) metadata["labels"] = storage.labels;
   if (std::string checksum = metadata_checksum(storage); !checksum.empty()) {
     metadata["annotations"] = storage.annotations;
     metadata["annotations"][metadata_annotation] = std::move(checksum);
   }
-  if (!host.empty()) metadata["annotations"][plan::host_annotation] = host;
+  if (!notes.host.empty()) metadata["annotations"][plan::host_annotation] = notes.host;
+  if (!notes.origin.empty()) metadata["annotations"][plan::origin_annotation] = notes.origin;
   const ApiResult<Json> written = api.apply(
       resources::claims,
       {{"apiVersion", "v1"}, {"kind", "PersistentVolumeClaim"}, {"metadata", std::move(metadata)}});
@@ -279,13 +280,15 @@ StepResult<> mark_log_claim(ClusterApi& api, const plan::Facts& facts, int ordin
 // Labels of a Node may be gone for a while, its name is not.
 StepResult<> mark_claims(ClusterApi& api, const plan::Facts& facts) {
   StepResult<> all;
+  const std::string origin = plan::origin_of(facts);
   for (const auto& [ordinal, claim] : facts.claims) {
     if (!goes_on(all, mark_log_claim(api, facts, ordinal))) break;
     const Object object = api.seen(resources::claims, claim.name);
     // One that still goes with a cluster of this name that is gone was not to be kept.
     if (object == nullptr || claim.terminating || claim.of_former) continue;
     if (text_field(*object, {"metadata", "uid"}) != claim.uid) return Obstacle::outdated();
-    if (!goes_on(all, mark_claim(api, facts.cluster, *object, claim.host))) break;
+    const ClaimNotes notes{claim.host, claim.origin.empty() ? origin : claim.origin};
+    if (!goes_on(all, mark_claim(api, facts.cluster, *object, notes))) break;
   }
   return all;
 }

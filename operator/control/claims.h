@@ -1,5 +1,5 @@
-// The volumes of a cluster's pods. The StatefulSet's controller makes their claims; whom they go
-// with, where they were used and how large they are to be is written here.
+// The volumes of a cluster's pods. The StatefulSet's controller makes their claims; where their
+// data came from, where they were used and how large they are to be is written here.
 #pragma once
 
 #include <map>
@@ -30,7 +30,7 @@ namespace aspen::control {
 // enlarged by hand. What is in a volume has to fit into that of a member that replaces it.
 [[nodiscard]] std::string new_volume_size(const ClusterApi& api, const plan::Facts& facts);
 
-// On each claim: whether it ends with the cluster, the Node that its pod ran on, and the labels and
+// On each claim: the origin of its data, the Node that its pod ran on, and the labels and
 // annotations of spec.storage.
 [[nodiscard]] StepResult<> mark_claims(ClusterApi& api, const plan::Facts& facts);
 

@@ -4,6 +4,7 @@
 
 #include "node/base/assert.h"
 #include "node/base/checksum.h"
+#include "operator/control/data_keeper.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
 
@@ -105,7 +106,9 @@ StepResult<> ClusterCertificates::exchange(const plan::ExchangeAuthority& step) 
 std::optional<SecretContent> ClusterCertificates::known(SecretKind kind) const {
   if (const auto fresh = fresh_.find(kind); fresh != fresh_.end()) return fresh->second;
   const Object present = ports_.api.seen(resources::secrets, secret_name(cluster_, kind));
-  const bool ours = present != nullptr && is_controlled_by(*present, cluster_.uid);
+  const bool ours = present != nullptr &&
+                    (kind == SecretKind::authority ? is_kept_for(*present, cluster_)
+                                                   : is_controlled_by(*present, cluster_.uid));
   return ours ? read_secret(*present) : std::nullopt;
 }
 

@@ -39,7 +39,6 @@ void ClusterObserver::observe_claims(const Json& resource) {
   const std::string front = front_of_claims;
   for (const Object& object : api_.all_seen(resources::claims)) {
     plan::Claim claim = observe_claim(*object);
-    claim.goes_with_cluster = is_owned_by(*object, facts_.cluster.uid);
     claim.of_former = is_owned_by_another(*object, facts_.cluster.uid);
     claim.left_over = is_blank_claim(*object) && is_older(*object, resource);
     if (!claim.name.starts_with(front)) continue;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/base/assert.h"
+#include "operator/control/data_keeper.h"
 #include "operator/control/fields.h"
 #include "operator/control/observe.h"
 #include "operator/control/pass.h"
@@ -35,7 +36,9 @@ ReconcileResult ClusterReconciler::reconcile(const NamespacedName& key,
                     {{"cluster", to_string(key)}, {"why", cluster.error()}});
     ports_.events.record({EventType::warning, "SpecInvalid", "Reconcile", cluster.error(),
                           ObjectReference::of(*resource)});
-    return {false, never_mind};
+    ClusterApi api({ports_.api, ports_.caches, ports_.clock}, key, record.own_writes, stop);
+    const bool kept = ports_.leads() && keep_data_of_invalid(api, *resource).has_value();
+    return {!kept, never_mind};
   }
   if (cluster->deleting) {  // its objects follow it by their owner references
     metrics_.forget_cluster(key);

@@ -10,6 +10,7 @@
 #include "operator/control/fields.h"
 #include "operator/plan/backup_job.h"
 #include "operator/plan/children.h"
+#include "operator/plan/ownership.h"
 
 namespace aspen::control {
 
@@ -175,6 +176,7 @@ plan::Claim observe_claim(const Json& claim) {
   out.capacity = api::parse_quantity(capacity_of_claim(claim)).value_or(0);
   out.storage_class = text_field(claim, {"spec", "storageClassName"});
   out.restore = text_field(claim, {"metadata", "annotations", plan::restore_annotation});
+  out.origin = text_field(claim, {"metadata", "annotations", plan::origin_annotation});
   out.recovery = text_field(claim, {"metadata", "annotations", plan::recovery_annotation});
   for (const char* const annotation : {plan::host_annotation, selected_node}) {
     if (out.host.empty()) out.host = text_field(claim, {"metadata", "annotations", annotation});

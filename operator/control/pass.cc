@@ -6,6 +6,7 @@
 #include "node/base/assert.h"
 #include "operator/control/claims.h"
 #include "operator/control/cluster_observer.h"
+#include "operator/control/data_keeper.h"
 #include "operator/control/expansion.h"
 #include "operator/control/status_writer.h"
 #include "operator/control/step_taker.h"
@@ -107,7 +108,8 @@ bool Pass::displaced() {
 // to go or stay as its owner wished last.
 StepResult<> Pass::write_objects() {
   StepResult<> end;
-  bool done = settle(mark_claims(api_, facts_), end);
+  bool done = settle(keep_data(api_, facts_.cluster), end);
+  done = settle(mark_claims(api_, facts_), end) && done;
   if (!facts_.cluster.spec.paused) {
     done = settle(certificates_.issue(), end) && done;
     if (settle(grow_claims(api_, events_, facts_), end)) {

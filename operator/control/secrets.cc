@@ -10,6 +10,7 @@
 #include "operator/control/fields.h"
 #include "operator/plan/access.h"
 #include "operator/plan/children.h"
+#include "operator/plan/ownership.h"
 
 namespace aspen::control {
 
@@ -33,14 +34,16 @@ bool is_filled(const Json& secret) {
 Json secret_of(const api::Cluster& cluster, SecretKind kind, const KeyPair& pair,
                const std::string& authorities) {
   const bool leaf = kind != SecretKind::authority;
-  return {{"apiVersion", "v1"},
-          {"kind", "Secret"},
-          {"metadata", plan::metadata_of(cluster, secret_name(cluster, kind))},
-          {"type", leaf ? "kubernetes.io/tls" : "Opaque"},
-          {"data",
-           {{"ca.crt", encode_base64(authorities)},
-            {"tls.crt", encode_base64(pair.certificate)},
-            {"tls.key", encode_base64(pair.key)}}}};
+  const std::string name = secret_name(cluster, kind);
+  return {
+      {"apiVersion", "v1"},
+      {"kind", "Secret"},
+      {"metadata", leaf ? plan::metadata_of(cluster, name) : plan::data_metadata(cluster, name)},
+      {"type", leaf ? "kubernetes.io/tls" : "Opaque"},
+      {"data",
+       {{"ca.crt", encode_base64(authorities)},
+        {"tls.crt", encode_base64(pair.certificate)},
+        {"tls.key", encode_base64(pair.key)}}}};
 }
 
 CertificateRequest request_for(const api::Cluster& cluster, SecretKind kind, std::int64_t now) {

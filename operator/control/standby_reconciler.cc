@@ -42,8 +42,10 @@ class StandbyReconciler::StandbyPass {
     reconcile_follower(follows);
     api::StandbyStatus status = plan::standby_status(cluster_, *report);
     if (!changed) status.message = changed.error().message;
-    if (const std::string error = follows ? follower_error() : ""; !error.empty())
+    if (const std::string error = follows ? follower_error() : ""; !error.empty()) {
       status.message = error;
+      status.lag_revisions.reset();
+    }
     write_status(status);
     // Clients cannot write between a demotion and the promotion.
     if (!changed) return {jobs_.failed(), std::chrono::seconds(1)};

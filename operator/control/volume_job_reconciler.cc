@@ -6,6 +6,7 @@
 #include "operator/control/observe.h"
 #include "operator/plan/backup_job.h"
 #include "operator/plan/children.h"
+#include "operator/plan/ownership.h"
 
 namespace aspen::control {
 namespace {
@@ -50,6 +51,9 @@ class VolumeJobPass {
     const std::string state =
         text_field(*claim, {"metadata", "annotations", plan::restore_annotation});
     if (state.starts_with(plan::restore_done)) return delete_job(job);
+    const bool leaves =
+        observe_claim(*claim).terminating || is_owned_by_another(*claim, cluster_.uid);
+    if (leaves) return delete_job(job);
     if (state.empty() || (api_.seen(resources::jobs, job) == nullptr && may_have_data(name)))
       return;
     run_job(
@@ -94,9 +98,10 @@ class VolumeJobPass {
                 gone(api_.remove(resources::jobs, name, {text_field(*job, {"metadata", "uid"})})));
   }
 
-  void mark_claim(const VolumeJob& work, const std::string& state) {
+  void mark_claim(const VolumeJob& work, const std::string& state, const std::string& origin = {}) {
     if (state == work.state) return;
     Patch patch;
+    if (!origin.empty()) patch.body["metadata"]["annotations"][plan::origin_annotation] = origin;
     patch.body["metadata"]["annotations"][work.annotation] = state;
     jobs_.check(work.subject, api_.patch(resources::claims, work.claim, patch));
   }
@@ -124,7 +129,9 @@ class VolumeJobPass {
         succeeded ? plan::restore_done + (": " + seen->report) : "failed: " + why;
     // What a Job has written stays on the volume, even if the specification has changed since.
     const bool reportable = succeeded || (!outdated && !(runs && why.empty()));
-    if (reportable && after != work.state) return mark_claim(work, after);
+    const std::string origin =
+        succeeded ? text_field(*job, {"metadata", "annotations", plan::origin_annotation}) : "";
+    if (reportable && after != work.state) return mark_claim(work, after, origin);
     // The failure is recorded. The next Job may have a corrected spec, or find what was missing.
     if (!runs || outdated)
       jobs_.check(work.subject, gone(api_.remove(resources::jobs, name, {seen->uid})));

@@ -12,6 +12,7 @@
 #include "node/base/text.h"
 #include "operator/plan/children.h"
 #include "operator/plan/facts.h"
+#include "operator/plan/ownership.h"
 
 namespace aspen::plan {
 
@@ -210,7 +211,7 @@ Json restored_claim(const api::Cluster& cluster, const Defaults& defaults) {
   metadata["name"] = "data-" + pod_name(cluster, 0);
   metadata["namespace"] = cluster.space;
   metadata["annotations"] = {{restore_annotation, "wanted"}};
-  metadata["ownerReferences"] = claim_owners(cluster);
+  metadata["ownerReferences"] = data_owners(cluster);
   return claim;
 }
 
@@ -242,7 +243,9 @@ Json restore_job(const api::Cluster& cluster, const Defaults& defaults) {
   work.on_member_volume = true;
   Json pod = client_pod(cluster, work, defaults);
   give_access(wish.from, pod);
-  return job_on_volume(cluster, name, work.name, std::move(pod));
+  Json job = job_on_volume(cluster, name, work.name, std::move(pod));
+  job.at("metadata").at("annotations")[origin_annotation] = bootstrap_request(cluster);
+  return job;
 }
 
 std::string recovery_job_name(const api::Cluster& cluster) {

@@ -50,6 +50,7 @@ class Planner {
     for (Backup& backup : backups_) look_after(backup);
     start_next();
     summarise();
+    ask_for_takeover();
     let_go();
     plan_.running = running_;
     return std::move(plan_);
@@ -289,6 +290,39 @@ class Planner {
       record.restorable_until = std::max(record.restorable_until, saved->status.restorable_until);
     }
     record.restorable_until = std::max(record.restorable_until, facts_.changes.saved_until);
+  }
+
+  // The newest backup that a former cluster of this name left in spec.backup.to; null: none.
+  [[nodiscard]] const Backup* newest_inherited() const {
+    const std::string folder = place_of(facts_.cluster, spec().backup->to) + "/";
+    const Backup* newest = nullptr;
+    for (const Backup& backup : backups_) {
+      if (is_own(backup) || !backup.status.file.starts_with(folder)) continue;
+      if (newest == nullptr || backup.status.started_at > newest->status.started_at)
+        newest = &backup;
+    }
+    return newest;
+  }
+
+  // Until it takes over, a cluster reports the window of its own backups only, and deletes none of
+  // its predecessor's.
+  void ask_for_takeover() {
+    ASPEN_ASSERT(plan_.record.succeeded_at >= facts_.cluster.backups.succeeded_at);
+    const std::string& id = facts_.cluster.status.cluster_id;
+    if (!spec().backup || id.empty() || takes_over_backups(facts_.cluster)) return;
+    if (may_be_standby(facts_.cluster)) return;
+    const Backup* const inherited = newest_inherited();
+    const bool recovered = spec().recovery && spec().recovery->cluster_id != id;
+    if (inherited == nullptr && !recovered) return;
+    ASPEN_ASSERT(spec().backup->take_over != id);
+    if (inherited != nullptr && inherited->status.restorable_from != 0)
+      plan_.record.restorable_from = inherited->status.restorable_from;
+    if (!plan_.record.message.empty() || facts_.changes.lost_since != 0) return;
+    plan_.record.message =
+        "the backup location still belongs to the cluster that this one replaces, so that "
+        "cluster's backups never expire, and a failover goes unnoticed: set spec.backup.takeOver "
+        "to " +
+        id;
   }
 
   // Deletes the AspenBackups whose files retention has deleted, and old failures.

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <set>
 
 #include "node/base/assert.h"
@@ -124,6 +125,14 @@ Ruling choose_id(const View& view) {
   if (on_disks.empty()) {
     if (Ruling ask = ask_disks(view)) return ask;
     if (Ruling ask = ask_pods(view)) return ask;
+    const bool had_data = std::ranges::any_of(
+        view.facts().claims, [](const auto& each) { return !each.second.origin.empty(); });
+    if (view.spec().restore || (view.spec().etcd && had_data)) {
+      return stop("DataLost",
+                  "The volumes do not have the data of spec.bootstrap, and the operator creates no "
+                  "empty cluster in its place. Delete the AspenCluster and its PVCs, and apply it "
+                  "again");
+    }
   }
   Decision decision;
   decision.operation = "Bootstrap";

@@ -150,7 +150,7 @@ Child workload_of(const api::Cluster& cluster, const PodDesign& design, const Ex
                {"replicas", extent.replicas},
                {"podManagementPolicy", "Parallel"},
                {"updateStrategy", {{"type", "OnDelete"}}},
-               // Claims follow the cluster, not this object: see claim_owners.
+               // Claims follow the cluster, not this object: see data_owners.
                {"persistentVolumeClaimRetentionPolicy",
                 {{"whenDeleted", "Retain"}, {"whenScaled", "Retain"}}},
                {"selector", {{"matchLabels", selector_labels(cluster)}}},
@@ -180,15 +180,6 @@ Child bare_workload_of(const api::Cluster& cluster, const PodDesign& design, con
          {"spec", {{"containers", Json::array({node})}}}};
   ASPEN_ASSERT(bare.object.at("spec").at("replicas") == extent.replicas);
   return bare;
-}
-
-Json claim_owners(const api::Cluster& cluster) {
-  ASPEN_ASSERT(!cluster.uid.empty());
-  if (cluster.spec.storage.retention == api::Retention::retain) return Json::array();
-  return Json::array({{{"apiVersion", api::group_version},
-                       {"kind", api::kind},
-                       {"name", cluster.name},
-                       {"uid", cluster.uid}}});
 }
 
 std::vector<std::string> node_dns_names(const api::Cluster& cluster) {

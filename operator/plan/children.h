@@ -48,10 +48,6 @@ struct Extent {
 [[nodiscard]] Child bare_workload_of(const api::Cluster& cluster, const PodDesign& design,
                                      const Extent& extent);
 
-// Whom a claim goes with: the cluster itself if data is not to be kept. Not the StatefulSet, whose
-// end alone costs no data; and it controls nothing, as the StatefulSet's controller expects.
-[[nodiscard]] api::Json claim_owners(const api::Cluster& cluster);
-
 // What the certificate of the nodes has to have: any pod, the client Service, and what is asked
 // for.
 [[nodiscard]] std::vector<std::string> node_dns_names(const api::Cluster& cluster);

@@ -49,15 +49,15 @@ struct Claim {
   std::string uid;
   std::string version;  // of the resource
   bool terminating = false;
-  bool goes_with_cluster = false;  // it ends with the resource, its owner
-  bool of_former = false;          // it ends with a resource of this name that is gone
-  bool bound = true;               // it has a volume
-  bool left_over = false;          // it has none, and is older than the resource
-  std::string storage_class;       // empty: none, not even a default one
-  std::string refused;             // why it has no volume, as Kubernetes says
-  std::string host;                // the Node that its pod ran on last; empty: not known
-  std::string restore{};           // what became of filling it from a backup; empty: it is not
-  std::string recovery{};          // likewise, of making a new cluster of its data
+  bool of_former = false;     // it ends with a resource of this name that is gone
+  bool bound = true;          // it has a volume
+  bool left_over = false;     // it has none, and is older than the resource
+  std::string storage_class;  // empty: none, not even a default one
+  std::string refused;        // why it has no volume, as Kubernetes says
+  std::string host;           // the Node that its pod ran on last; empty: not known
+  std::string restore{};      // what became of filling it from a backup; empty: it is not
+  std::string origin{};       // the spec.bootstrap that its data began with; empty: none
+  std::string recovery{};     // likewise, of making a new cluster of its data
   // Only a new volume can have the size or the storage class that is asked for.
   bool outgrown = false;
   bool unproven = false;       // outgrown, but no probe has shown that the new volume can be had

@@ -263,8 +263,8 @@ Ruling settle(const View& view) {
     const int needed = view.pods_needed();
     ASPEN_ASSERT(needed >= view.spec().replicas);
     if (!workload || workload->replicas < needed) decision.step = view.scaled(needed);
-    if (view.resumes() || view.recovers()) {
-      decision.operation = view.recovers() ? "Recover" : "Resume";
+    if (view.resumes() || view.recovers() || view.starts_on_data()) {
+      decision.operation = view.recovers() ? "Recover" : view.resumes() ? "Resume" : "Bootstrap";
       if (view.recovers()) decision.subject = view.spec().recovery->survivor;
       decision.stage = "Starting";
       decision.message = "Waiting for the pods to start and elect a leader";

@@ -12,6 +12,7 @@ namespace aspen::plan {
 namespace {
 
 constexpr Mount source_mount{"source", "/etc/aspen/source"};
+constexpr std::int64_t lag_seconds_max = 300;
 
 bool has_source(const api::Cluster& cluster) {
   return cluster.spec.standby && cluster.spec.standby->source;
@@ -36,7 +37,6 @@ std::string refused_failover(const api::Cluster& cluster, const api::RoleReport&
 }
 
 std::string standby_advice(const api::Cluster& cluster, const api::RoleReport& report) {
-  constexpr std::int64_t lag_seconds_max = 300;
   const api::StandbySpec spec = cluster.spec.standby.value_or(api::StandbySpec());
   const ClusterRole role = shown_role(cluster, report);
   ASPEN_ASSERT(role == report.role || role == ClusterRole::copying);
@@ -59,7 +59,22 @@ std::string standby_advice(const api::Cluster& cluster, const api::RoleReport& r
   return report.lag_seconds > lag_seconds_max ? "the standby does not keep up: " + log : "";
 }
 
+// A standby that hears nothing of its source knows of no revision that it lacks.
+std::optional<std::int64_t> known_lag(const api::RoleReport& report) {
+  constexpr std::int64_t silent_seconds = 60;
+  const bool silent = report.role == ClusterRole::standby && report.lag_revisions == 0 &&
+                      report.lag_seconds > silent_seconds;
+  return silent ? std::nullopt : std::optional(report.lag_revisions);
+}
+
 }  // namespace
+
+bool is_stalled_standby(const api::Cluster& cluster) {
+  const api::StandbyStatus& status = cluster.standby;
+  const bool follows = status.role == ClusterRole::standby;
+  if ((!follows && status.role != ClusterRole::copying) || status.message.empty()) return false;
+  return !status.lag_revisions || (follows && status.lag_seconds > lag_seconds_max);
+}
 
 bool may_be_standby(const api::Cluster& cluster) {
   return cluster.standby.role ? is_standby(*cluster.standby.role) : has_source(cluster);
@@ -116,7 +131,7 @@ api::StandbyStatus standby_status(const api::Cluster& cluster, const api::RoleRe
           to_hex(report.timeline_id),
           is_new_standby(cluster, report) ? "" : to_hex(report.primary_id),
           role == ClusterRole::demoted ? report.demotion_token : "",
-          report.lag_revisions,
+          known_lag(report),
           report.lag_seconds,
           standby_advice(cluster, report),
           refused_failover(cluster, report)};

@@ -23,6 +23,8 @@ namespace aspen::plan {
 [[nodiscard]] std::string demotion_advice(const api::Cluster& cluster);
 // Whether status.backup gives that advice, and it still applies.
 [[nodiscard]] bool is_superseded(const api::Cluster& cluster);
+// Its follower fails, or has not caught up for minutes. status.standby.message says why.
+[[nodiscard]] bool is_stalled_standby(const api::Cluster& cluster);
 
 [[nodiscard]] std::optional<api::RoleChange> role_change(const api::Cluster& cluster,
                                                          const api::RoleReport& report);

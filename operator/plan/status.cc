@@ -288,6 +288,8 @@ void set_degraded(const View& view, const Decision& decision,
   } else if (const std::string missing = missing_voters(view, decision);
              !missing.empty() && !planned) {
     conditions.set("Degraded", Truth::yes, "VotersMissing", missing);
+  } else if (is_stalled_standby(view.cluster())) {
+    conditions.set("Degraded", Truth::yes, "StandbyStalled", view.cluster().standby.message);
   } else if (const std::string lacks = lasting_issuance(view); !lacks.empty()) {
     conditions.set("Degraded", Truth::yes, ca_not_issued, lacks);
   } else if (!view.spec().auth && last_enforced(view).value_or(false)) {
@@ -364,7 +366,8 @@ void set_awake(const View& view, const Decision& decision,
     conditions.set("Available", Truth::unknown, "NotObserved", decision.message);
   } else {
     const bool formed = view.cluster().status.is("Initialized");
-    const bool asked = decision.operation == "Hibernate" || decision.operation == "Resume";
+    const bool asked = decision.operation == "Hibernate" || decision.operation == "Resume" ||
+                       (decision.operation == "Bootstrap" && decision.stage == "Starting");
     conditions.set("Available", Truth::no,
                    asked    ? decision.operation
                    : formed ? "NoLeader"

@@ -6,6 +6,7 @@
 #include "node/base/assert.h"
 #include "node/base/text.h"
 #include "operator/api/json_text.h"
+#include "operator/plan/ownership.h"
 #include "operator/plan/rules.h"
 
 namespace aspen::plan {
@@ -195,6 +196,7 @@ Ruling await_takeover(const View& view) {
   const bool begun =
       !pending && (has_begun(cluster) || view.leader() != nullptr || view.facts().workload);
   if (!cluster.spec.etcd || begun) return std::nullopt;
+  if (!pending && is_bootstrapped(view.facts())) return std::nullopt;
   ASPEN_ASSERT(cluster.status.cluster_id.empty());
   ASPEN_ASSERT(!cluster.name.empty());
   Decision decision;

@@ -312,6 +312,15 @@ bool View::resumes() const {
   return since && facts_.now - *since < patience_seconds;
 }
 
+bool View::starts_on_data() const {
+  constexpr std::int64_t patience_seconds = 60;
+  const api::Condition* const available = cluster().status.condition("Available");
+  const api::Condition* const formed = cluster().status.condition("Initialized");
+  if (available == nullptr || formed == nullptr || formed->status != api::Truth::yes) return false;
+  return (available->reason == "NotInitialized" || available->reason == "Bootstrap") &&
+         facts_.now - formed->transition < patience_seconds;
+}
+
 std::vector<int> View::founders() const {
   std::vector<int> ordinals;
   const api::Condition* const condition = cluster().status.condition("Initialized");

@@ -85,6 +85,8 @@ class View {
   [[nodiscard]] bool asleep() const noexcept;
   // It was hibernated, and its pods have had little time to elect a leader again.
   [[nodiscard]] bool resumes() const;
+  // Its data was restored or found on the volumes a moment ago, and it has had no leader since.
+  [[nodiscard]] bool starts_on_data() const;
 
   // Whom an Init listed that was sent and whose end is not known; empty: none was sent. Only the
   // same Init goes on where it stopped, whatever is asked for by now.

@@ -146,20 +146,24 @@ class Rendering(unittest.TestCase):
                                "CustomResourceDefinition"))
 
     def test_deletion_protection_goes_with_the_definition_where_kubernetes_has_it(self):
-        policy, = kinds(render(), "ValidatingAdmissionPolicy")
-        binding, = kinds(render(), "ValidatingAdmissionPolicyBinding")
-        self.assertEqual(binding["spec"]["policyName"], policy["metadata"]["name"])
-        for document in (policy, binding):
+        policies = kinds(render(), "ValidatingAdmissionPolicy")
+        bindings = kinds(render(), "ValidatingAdmissionPolicyBinding")
+        self.assertEqual([binding["spec"]["policyName"] for binding in bindings],
+                         [policy["metadata"]["name"] for policy in policies])
+        for document in policies + bindings:
             self.assertEqual(document["metadata"]["annotations"]["helm.sh/resource-policy"], "keep")
-        rule, = policy["spec"]["matchConstraints"]["resourceRules"]
-        self.assertEqual((rule["resources"], rule["operations"]), (["aspenclusters"], ["DELETE"]))
+        rules = [rule for policy in policies
+                 for rule in policy["spec"]["matchConstraints"]["resourceRules"]]
+        self.assertEqual([rule["resources"] for rule in rules],
+                         [["aspenclusters"], ["namespaces"], ["persistentvolumeclaims", "secrets"]])
+        self.assertEqual([rule["operations"] for rule in rules], [["DELETE"]] * 3)
         for words in (["--set", "crds.enabled=false"], ["--kube-version", "1.29.4"]):
             self.assertFalse(kinds(render(*words), "ValidatingAdmissionPolicy"), words)
 
     def test_argo_cd_and_flux_never_prune_what_helm_keeps(self):
         kept = [document["metadata"]["annotations"] for document in render()
                 if "helm.sh/resource-policy" in document["metadata"].get("annotations", {})]
-        self.assertEqual(len(kept), 5)
+        self.assertEqual(len(kept), 9)
         for annotations in kept:
             self.assertEqual(annotations["argocd.argoproj.io/sync-options"],
                              "Prune=false,Delete=false")
@@ -420,6 +424,11 @@ class Sample(unittest.TestCase):
         self.assertEqual((sample["apiVersion"], sample["kind"]),
                          ("aspen.io/v1beta1", "AspenCluster"))
         self.assertEqual(sample["spec"]["replicas"], 3)
+
+    def test_the_production_sample_pins_the_version_of_the_chart(self):
+        sample = yaml.load((SOURCE / "charts/samples/production.yaml").read_text(), LOADER)
+        chart = yaml.load((CHART / "Chart.yaml").read_text(), LOADER)
+        self.assertEqual(sample["spec"]["version"], chart["appVersion"])
 
     def test_a_packaged_chart_holds_every_file(self):
         done = run("package", CHART, "--destination", os.environ.get("TMPDIR", "/tmp"))

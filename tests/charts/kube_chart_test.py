@@ -141,6 +141,7 @@ class Chart(unittest.TestCase):
         self.assertLess({pod["metadata"]["uid"] for pod in cluster.pods()}, pods)
         self.assertEqual(cluster.resource()["status"]["clusterId"], identity)
         kubectl("delete", "aspen", "demo", "-n", "watched", "--timeout=60s")
+        kube.delete_data("watched", "demo")
 
     def look_at_rights(self):
         for verb, resource, namespace in (
@@ -254,7 +255,10 @@ class Chart(unittest.TestCase):
         run([self.helm, "uninstall", "shop", "-n", "foreign", "--wait"])
         self.assertEqual(cluster.claim(0)["metadata"]["uid"], before[1])
         kubectl("delete", "aspen", "demo", "-n", "foreign", "--timeout=60s")
-        wait_for("the claim is deleted", lambda: cluster.claim(0) is None)
+        wait_for("the StatefulSet is deleted", lambda: not kubectl(
+            "get", "statefulset", "demo", "-n", "foreign", "--ignore-not-found"))
+        self.assertNotIn("deletionTimestamp", cluster.claim(0)["metadata"])
+        kube.delete_data("foreign", "demo")
 
     def test_as_a_dependency_the_definitions_come_from_the_parents_crds(self):
         """As docs/kubernetes/gitops.md says. The operator need not run for that."""

@@ -292,8 +292,16 @@ spec:
                       enum: [Delete, Retain]
                       default: Delete
                       description: >-
-                        What happens to the PersistentVolumeClaims when a member is removed or the cluster is
-                        deleted. Delete deletes them, and Retain keeps them.
+                        What happens to the PersistentVolumeClaims of a member that is removed, as in a
+                        scale-down. Delete deletes them, and Retain keeps them.
+                    whenDeleted:
+                      type: string
+                      enum: [Delete, Retain]
+                      default: Retain
+                      description: >-
+                        What happens to the PersistentVolumeClaims and the CA when this resource is deleted.
+                        Retain keeps them, and a new AspenCluster of the same name continues with them. Delete
+                        deletes them and all data.
                     labels:
                       type: object
                       maxProperties: 32
@@ -2763,8 +2771,8 @@ spec:
                 deletionProtection:
                   type: boolean
                   description: >-
-                    If true, the API server rejects the deletion of this resource. Requires the chart's
-                    ValidatingAdmissionPolicy and Kubernetes 1.30 or newer.
+                    If true, the API server rejects the deletion of this resource and of its namespace. Requires
+                    the chart's ValidatingAdmissionPolicies and Kubernetes 1.30 or newer.
                 paused:
                   type: boolean
                   description: >-
@@ -2891,7 +2899,9 @@ spec:
                     lagRevisions:
                       type: integer
                       format: int64
-                      description: Revisions that the source is known to have and this standby lacks.
+                      description: >-
+                        Revisions that the source is known to have and this standby lacks. Absent while the
+                        standby hears nothing from its source.
                     lagSeconds:
                       type: integer
                       format: int64

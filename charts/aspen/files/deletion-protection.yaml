@@ -1,4 +1,5 @@
-# Rejects the deletion of an AspenCluster that has spec.deletionProtection or is a Helm upgrade hook.
+# Rejects the deletion of an AspenCluster that has spec.deletionProtection or is a Helm upgrade hook,
+# and the deletion of a protected cluster's namespace.
 # The API server enforces this even if no operator runs. Requires Kubernetes 1.30 or newer.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -29,7 +30,7 @@ spec:
       cluster, disable the protection first: kubectl patch aspen " +
       oldObject.metadata.name + " -n " + oldObject.metadata.namespace +
       " --type merge -p '{\"spec\":{\"deletionProtection\":false}}'"
-  # Helm deletes an upgrade hook before it creates it again, which would empty the cluster. The
+  # Helm deletes an upgrade hook before it creates it again, which would stop the cluster. The
   # controllers of Kubernetes may delete it, so that its namespace can still be deleted.
   - expression: >-
       !has(oldObject.metadata.annotations) || !('helm.sh/hook' in oldObject.metadata.annotations) ||
@@ -39,7 +40,7 @@ spec:
       'system:serviceaccount:kube-system:generic-garbage-collector']
     reason: Forbidden
     message: >-
-      this cluster is a Helm hook, so every Helm upgrade would delete it and its data. Make it a
+      this cluster is a Helm hook, so every Helm upgrade would delete it and stop its pods. Make it a
       regular template (see docs/kubernetes/gitops.md). To delete it, first remove its
       helm.sh/hook annotation
 ---
@@ -57,3 +58,111 @@ metadata:
 spec:
   policyName: deletion-protection.aspen.io
   validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: namespace-protection.aspen.io
+  labels:
+    app.kubernetes.io/name: aspen
+    app.kubernetes.io/part-of: aspen
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+spec:
+  # With Fail, no namespace could be deleted while the API server does not know the CRD, as in the
+  # first seconds after its start. The next policy keeps the data then.
+  failurePolicy: Ignore
+  paramKind: {apiVersion: aspen.io/v1beta1, kind: AspenCluster}
+  matchConstraints:
+    resourceRules:
+    - apiGroups: ['']
+      apiVersions: [v1]
+      operations: [DELETE]
+      resources: [namespaces]
+  validations:
+  - expression: '!has(params.spec.deletionProtection) || !params.spec.deletionProtection'
+    reason: Forbidden
+    message: an AspenCluster in this namespace has spec.deletionProtection; set it to false first
+    messageExpression: >-
+      "cluster " + params.metadata.name + " in this namespace has spec.deletionProtection enabled. To
+      delete the namespace and the cluster's data, disable the protection first: kubectl patch aspen " +
+      params.metadata.name + " -n " + params.metadata.namespace +
+      " --type merge -p '{\"spec\":{\"deletionProtection\":false}}'"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: namespace-protection.aspen.io
+  labels:
+    app.kubernetes.io/name: aspen
+    app.kubernetes.io/part-of: aspen
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+spec:
+  policyName: namespace-protection.aspen.io
+  validationActions: [Deny]
+  # Every AspenCluster in the namespace of the request.
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: volume-protection.aspen.io
+  labels:
+    app.kubernetes.io/name: aspen
+    app.kubernetes.io/part-of: aspen
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+spec:
+  # Keeps the PVCs and the CA of a protected cluster in a namespace that is terminating nevertheless.
+  # The operator sets the label, which limits a failure of this policy to those objects.
+  failurePolicy: Fail
+  paramKind: {apiVersion: aspen.io/v1beta1, kind: AspenCluster}
+  matchConstraints:
+    objectSelector:
+      matchLabels: {aspen.io/protected: 'true'}
+    resourceRules:
+    - apiGroups: ['']
+      apiVersions: [v1]
+      operations: [DELETE]
+      resources: [persistentvolumeclaims, secrets]
+  validations:
+  - expression: >-
+      namespaceObject.status.phase != 'Terminating' ||
+      !has(params.spec.deletionProtection) || !params.spec.deletionProtection ||
+      !('aspen.io/cluster' in oldObject.metadata.labels) ||
+      oldObject.metadata.labels['aspen.io/cluster'] != params.metadata.name
+    reason: Forbidden
+    message: its AspenCluster has spec.deletionProtection; set it to false first
+    messageExpression: >-
+      "cluster " + params.metadata.name + " in this namespace has spec.deletionProtection enabled. To
+      delete the namespace and the cluster's data, disable the protection first: kubectl patch aspen " +
+      params.metadata.name + " -n " + params.metadata.namespace +
+      " --type merge -p '{\"spec\":{\"deletionProtection\":false}}'"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: volume-protection.aspen.io
+  labels:
+    app.kubernetes.io/name: aspen
+    app.kubernetes.io/part-of: aspen
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+spec:
+  policyName: volume-protection.aspen.io
+  validationActions: [Deny]
+  # Every AspenCluster in the namespace of the request.
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow

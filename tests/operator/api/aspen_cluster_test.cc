@@ -60,6 +60,7 @@ TEST(Spec, OfNothingHasTheDefaults) {
   EXPECT_EQ(spec.storage.size, "10Gi");
   EXPECT_EQ(spec.storage.class_name, "");
   EXPECT_EQ(spec.storage.retention, Retention::remove);
+  EXPECT_EQ(spec.storage.when_deleted, Retention::retain);
   EXPECT_EQ(spec.tls, TlsMode::managed);
   EXPECT_EQ(spec.placement.anti_affinity, AntiAffinity::preferred);
   EXPECT_EQ(spec.placement.tolerations, Json::array());
@@ -180,6 +181,7 @@ TEST(Spec, OfAnOlderSchemaIsRefusedByTheNameOfItsField) {
       {{{"replicas", 1.5}}, "spec.replicas: not a whole number"},
       {{{"replicas", nullptr}}, "spec.replicas: not a whole number"},
       {{{"storage", {{"retention", "Keep"}}}}, "not one of Delete, Retain"},
+      {{{"storage", {{"whenDeleted", "Keep"}}}}, "whenDeleted: 'Keep' is not one of"},
       {{{"tls", {{"mode", "On"}}}}, "not one of Managed, Disabled"},
       {{{"tls", {{"issuerRef", {{"kind", "Issuer"}}}}}}, "spec.tls.issuerRef.name: expected"},
       {{{"tls", {{"mode", "Disabled"}, {"issuerRef", {{"name", "a"}}}}}},

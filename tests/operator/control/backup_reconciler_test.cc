@@ -229,6 +229,21 @@ TEST_F(BackupReconcilerTest, TheRestoreJobOfAFormerClusterProvesNothing) {
   EXPECT_FALSE(has(world_.kube.get(resources::claims, {"blue", "data-c-0"}).dump(), "done"));
 }
 
+TEST_F(BackupReconcilerTest, AFinishedRestoreCountsOnlyForItsOwnRequest) {
+  const auto restore = [this](const char* name) {
+    world_.ask_for(1, {{"bootstrap", {{"backup", {{"from", backup_volume}, {"name", name}}}}}});
+    for (int i = 0; i < 2; ++i) reconcile();
+    static_cast<void>(world_.pass());
+  };
+  restore("one.db");
+  end_job("c-restore", "Complete", "{}");
+  restore("two.db");
+  EXPECT_EQ(world_.condition("Degraded").reason, "VolumesExist");
+  EXPECT_TRUE(world_.kube.get(resources::stateful_sets, world_.key).is_null());
+  restore("one.db");
+  EXPECT_FALSE(world_.kube.get(resources::stateful_sets, world_.key).is_null());
+}
+
 TEST_F(BackupReconcilerTest, ABackupWithoutItsClusterWaitsAndSaysSo) {
   world_.kube.put(resources::aspen_backups, {{"metadata", {{"namespace", "blue"}, {"name", "one"}}},
                                              {"spec", {{"cluster", "c"}, {"to", backup_volume}}}});

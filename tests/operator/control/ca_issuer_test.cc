@@ -72,7 +72,7 @@ TEST_F(Issuer, SignsTheFirstCa) {
   EXPECT_EQ(asked["spec"]["isCA"], true);
   EXPECT_EQ(asked["spec"]["issuerRef"],
             Json({{"name", "company"}, {"kind", "Issuer"}, {"group", "cert-manager.io"}}));
-  EXPECT_TRUE(is_controlled_by(asked, world_.cluster().uid));
+  EXPECT_FALSE(is_owned_by(asked, world_.cluster().uid)) << "it outlives the cluster, as its CA";
 
   const std::string ca = issuer_.sign();
   for (int i = 0; i < 10 && world_.nodes.changes.empty(); ++i) {
@@ -151,7 +151,6 @@ TEST_F(Issuer, KeepsTheKeyAndNameOfTheCaUntilAnotherIsAskedFor) {
   EXPECT_EQ(secret("c-ca").pair.key, key);
   world_.orphan_and_apply_again();
   exchange();
-  EXPECT_TRUE(is_controlled_by(issuer_.certificate(), world_.cluster().uid));
   EXPECT_EQ(issuer_.certificate()["spec"], asked);
   annotate("now");
   rest();
@@ -159,6 +158,20 @@ TEST_F(Issuer, KeepsTheKeyAndNameOfTheCaUntilAnotherIsAskedFor) {
   exchange();
   EXPECT_NE(secret("c-ca").pair.key, key);
   EXPECT_EQ(issuer_.certificate()["spec"]["privateKey"]["rotationPolicy"], "Never");
+}
+
+TEST_F(Issuer, ItsCertificateGoesWithTheClusterOnlyOnRequestEvenIfPaused) {
+  form();
+  Json spec = TextIssuer::wish();
+  spec["storage"]["whenDeleted"] = "Delete";
+  world_.ask_for(3, spec);
+  rest();
+  EXPECT_TRUE(is_owned_by(issuer_.certificate(), world_.cluster().uid));
+  spec.erase("storage");
+  spec["paused"] = true;
+  world_.ask_for(3, spec);
+  rest();
+  EXPECT_FALSE(is_owned_by(issuer_.certificate(), world_.cluster().uid));
 }
 
 TEST_F(Issuer, IsNotLookedAtInEachPass) {

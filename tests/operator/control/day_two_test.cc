@@ -63,7 +63,7 @@ TEST(SilentNodePass, RemovesTheLogWithTheData) {
   for (int i = 0; i < 3; ++i) put_node(world, i, i == 1 ? "Unknown" : "True", now - 600);
   world.set_waiting(1, "", "");
   world.nodes.reports.at(world.endpoint(0)).peers.front().active = false;
-  world.ask_for(3, {{"replaceAfter", "10m"}});
+  world.ask_for(3, {{"replaceAfter", "10m"}, {"storage", {{"whenDeleted", "Delete"}}}});
   static_cast<void>(world.pass());
   log = world.kube.get(resources::claims, {"blue", "log-c-1"});
   EXPECT_TRUE(is_owned_by(log, world.cluster().uid)) << log.dump();

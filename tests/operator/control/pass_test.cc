@@ -125,15 +125,6 @@ TEST(Pass, PausedChangesTheStatusAlone) {
   EXPECT_EQ(world.cluster().status.ready_members, "3/5");
 }
 
-// A paused cluster can be deleted, and what was asked for its data holds then.
-TEST(Pass, PausedDoesNotKeepDataFromBeingRetained) {
-  FormedWorld world(1);
-  world.ask_for(1, {{"storage", {{"retention", "Retain"}}}, {"paused", true}});
-  static_cast<void>(world.pass());
-  const Json claim = world.kube.get(resources::claims, {"blue", "data-c-0"});
-  EXPECT_TRUE(claim["metadata"].value("ownerReferences", Json::array()).empty());
-}
-
 TEST(Pass, ScalesPodsOnceAndAsksTheLeaderToAddThem) {
   FormedWorld world(3);
   world.ask_for(5);
@@ -320,29 +311,9 @@ TEST(Pass, ANewTemplateIsLookedAtBeforeTheClusterIsReadyAgain) {
 
 // ---- what follows from the specification alone
 
-// Goal: data goes with the cluster unless it is to be kept, and the StatefulSet has no say in it.
-TEST(Pass, ClaimsGoWithTheClusterUnlessTheyAreToBeRetained) {
-  FormedWorld world(3);
-  const auto owners = [&world](int ordinal) {
-    const Json claim =
-        world.kube.get(resources::claims, {"blue", "data-c-" + std::to_string(ordinal)});
-    return claim["metadata"].value("ownerReferences", Json::array());
-  };
-  for (int ordinal = 0; ordinal < 3; ++ordinal) {
-    ASSERT_EQ(owners(ordinal).size(), 1U);
-    EXPECT_EQ(owners(ordinal)[0]["uid"], world.cluster().uid);
-  }
-  world.ask_for(3, {{"storage", {{"retention", "Retain"}}}});
-  static_cast<void>(world.pass());
-  for (int ordinal = 0; ordinal < 3; ++ordinal) EXPECT_TRUE(owners(ordinal).empty());
-  world.kube.forget_calls();
-  for (int i = 0; i < 3; ++i) static_cast<void>(world.pass());
-  EXPECT_TRUE(world.kube.writes().empty());
-}
-
 TEST(Pass, AClaimThatWasMadeAnewSinceIsNotMadeByItsOwner) {
   FormedWorld world(1);
-  world.ask_for(1, {{"storage", {{"retention", "Retain"}}}});
+  world.ask_for(1, {{"storage", {{"whenDeleted", "Delete"}}}});
   world.look();
   world.kube.erase(resources::claims, {"blue", "data-c-0"});
   const auto outcome = world.pass_blindly();

@@ -565,7 +565,8 @@ TEST_F(WorkloadTest, OrphansAreAdoptedWithTheirDataTheirCaAndTheirPods) {
        {&resources::stateful_sets, &resources::claims, &resources::services,
         &resources::config_maps, &resources::secrets, &resources::disruption_budgets}) {
     for (const Json& each : world_.kube.all(*resource)) {
-      EXPECT_TRUE(is_owned_by(each, world_.cluster().uid)) << each["metadata"]["name"];
+      const bool kept = resource == &resources::claims || each["metadata"]["name"] == "c-ca";
+      EXPECT_NE(is_owned_by(each, world_.cluster().uid), kept) << each["metadata"]["name"];
     }
   }
   EXPECT_EQ(pods_ended() + claims_deleted() + world_.nodes.changes.size(), 0U);

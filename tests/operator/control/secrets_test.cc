@@ -47,11 +47,11 @@ TEST_F(Secrets, HaveTheNamesThatUsersRelyOn) {
   EXPECT_EQ(secret_name(cluster_, SecretKind::clients), "c-client-tls");
 }
 
-TEST_F(Secrets, BelongToTheClusterAndHoldThreeFiles) {
+TEST_F(Secrets, AllButTheCABelongToTheClusterAndHoldThreeFiles) {
   issue();
   for (const Json& secret : {ca_, nodes_, clients_}) {
     EXPECT_TRUE(text_field(secret, {"metadata", "labels", cluster_label}) == "c");
-    EXPECT_EQ(text_field(secret["metadata"]["ownerReferences"][0], {"uid"}), "u");
+    EXPECT_EQ(secret["metadata"]["ownerReferences"].size(), secret == ca_ ? 0U : 1U);
     ASSERT_TRUE(read_secret(secret));
     EXPECT_EQ(read_secret(secret)->authorities, read_secret(ca_)->pair.certificate);
   }

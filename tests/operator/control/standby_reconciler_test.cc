@@ -146,6 +146,21 @@ TEST_F(StandbyReconcilerTest, SaysWhyTheFollowersPodIsRefused) {
   world_.kube.put(resources::deployments, follower);
   EXPECT_EQ(declare({{"source", source_}}), Calls());
   EXPECT_EQ(world_.cluster().standby.message, "the follower cannot start: exceeded quota");
+  EXPECT_FALSE(world_.cluster().standby.lag_revisions);
+  static_cast<void>(world_.pass());
+  EXPECT_EQ(world_.condition("Degraded").reason, "StandbyStalled");
+}
+
+TEST_F(StandbyReconcilerTest, AStandbyThatHearsNothingOmitsItsLagAndIsDegraded) {
+  form();
+  become(ClusterRole::standby, 1, 50);
+  for (const std::int64_t lag : {0, 1000, 0}) {
+    world_.nodes.role.lag_seconds = lag;
+    EXPECT_EQ(declare({{"source", source_}}), Calls());
+    static_cast<void>(world_.pass());
+    EXPECT_EQ(world_.cluster().standby.lag_revisions.has_value(), lag == 0);
+    EXPECT_EQ(world_.condition("Degraded").reason, lag == 0 ? "AsExpected" : "StandbyStalled");
+  }
 }
 
 }  // namespace

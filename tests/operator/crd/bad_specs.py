@@ -106,6 +106,8 @@ AT_CREATION = [
      {"clientService": {"loadBalancerSourceRanges": ["10.0.0.0/8"]}}, "needs type LoadBalancer"),
     ("a class with a slash", {"storage": {"className": "a/b"}},
      "must be the name of a StorageClass"),
+    ("an unknown whenDeleted", {"storage": {"whenDeleted": "Orphan"}},
+     'supported values: "Delete", "Retain"'),
     ("an unknown retention", {"storage": {"retention": "Recycle"}},
      'supported values: "Delete", "Retain"'),
     ("an unknown mode of TLS", {"tls": {"mode": "Maybe"}},

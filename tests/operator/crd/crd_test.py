@@ -186,13 +186,17 @@ def accept_good_ones(server):
         path = f"{CLUSTERS}{STRICT}&dryRun=All"
         status, body = server.call("POST", path, cluster("a" * 40, spec))
         check(status == 201, f"{title}: {status} {body.get('message')}")
+    done = server.kubectl("apply", "--dry-run=server", "--validate=strict", "-f",
+                          os.path.join(SOURCE, "charts/samples"))
+    check(done.returncode == 0 and "aspen.io/production" in done.stdout and not done.stderr,
+          f"the samples: {done.stdout}{done.stderr}")
 
 
 def fill_in(server, version):
     status, made = server.call("POST", CLUSTERS + STRICT, cluster("c", {}))
     check(status == 201, f"a cluster of defaults: {made}")
     expected = {"replicas": 3, "version": version,
-                "storage": {"size": "10Gi", "retention": "Delete"},
+                "storage": {"size": "10Gi", "retention": "Delete", "whenDeleted": "Retain"},
                 "tls": {"mode": "Managed"}, "placement": {"antiAffinity": "Preferred"}}
     check(made.get("spec") == expected, f"defaults: {made.get('spec')}")
     check(made.get("status") == {"observedGeneration": 0}, f"status: {made.get('status')}")
@@ -342,6 +346,45 @@ def protect(server):
         check(status == 200, f"{name} without protection: {status} {body.get('message')}")
 
 
+def protect_namespace(server):
+    """Precondition: the policies are installed. No controller empties a terminating namespace."""
+    space = "/api/v1/namespaces/shop"
+    clusters = CLUSTERS.replace("default", "shop")
+
+    def deletes(path, expected):
+        """The API server learns of a CRD within 30 seconds, and of a resource at once."""
+        def answered():
+            status, body = server.call("DELETE", f"{path}?dryRun=All")
+            return status == expected and (status == 200 or "aspen db -n shop" in body["message"])
+        wait_until(answered, f"DELETE {path} gives {expected}", limit_s=90)
+
+    def set_protection(value):
+        merge(server, f"{clusters}/db", {"spec": {"deletionProtection": value}})
+
+    for name in ("shop", "empty"):
+        must(server.kubectl("create", "namespace", name))
+    for name in ("a", "db", "z"):
+        server.call("POST", clusters + STRICT, cluster(name, {"deletionProtection": name == "db"}))
+    data = [f"{space}/persistentvolumeclaims", f"{space}/secrets"]
+    metadata = {"name": "db", "labels": {"aspen.io/cluster": "db", "aspen.io/protected": "true"}}
+    claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+    for path, body in zip(data, ({"spec": claim}, {})):
+        check(server.call("POST", path, {"metadata": metadata, **body})[0] == 201, f"POST {path}")
+    deletes(space, 403)
+    deletes("/api/v1/namespaces/empty", 200)
+    deletes(f"{data[0]}/db", 200)  # as the operator does when it replaces or removes a member
+    set_protection(False)
+    deletes(space, 200)
+    check(server.call("DELETE", space)[0] == 200, "the namespace is not deleted")
+    set_protection(True)
+    for path in data:
+        deletes(path, 403)  # the namespace controller deletes collections
+        deletes(f"{path}/db", 403)
+    set_protection(False)
+    for path in data:
+        deletes(path, 200)
+
+
 def lower_size(server):
     """As far as the volumes have come, and no further."""
     def patch(path, body):
@@ -467,6 +510,7 @@ def main():
         lower_size(server)
         protect(server)
         protect_hooks(server)
+        protect_namespace(server)
         require_pod_permission(server)
 
 

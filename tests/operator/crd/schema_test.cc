@@ -72,6 +72,7 @@ TEST(Schema, FillsInWhatDecodingFillsIn) {
       {"status.observedGeneration", std::to_string(Status().observed_generation)},
       {"storage.size", spec.storage.size},
       {"storage.retention", spec.storage.retention == Retention::remove ? "Delete" : "Retain"},
+      {"storage.whenDeleted", spec.storage.when_deleted == Retention::remove ? "Delete" : "Retain"},
       {"tls.mode", spec.tls == TlsMode::managed ? "Managed" : "Disabled"},
       {"placement.antiAffinity",
        spec.placement.anti_affinity == AntiAffinity::preferred ? "Preferred" : "Required"},

@@ -113,6 +113,7 @@ def check_foreign_resources_survive(given):
     told(run(*QUICKSTART, "stop", *given), 0, "the CRDs are kept", "default/demo")
     check(process.wait(60) == 0, "stop ends the quickstart")
     kubectl("delete", "-n", "default", "-f", kube.SAMPLE)
+    kube.delete_data("default", "demo")
     told(run(*QUICKSTART, "stop", *given), 0, '"aspenclusters.aspen.io" deleted')
 
 

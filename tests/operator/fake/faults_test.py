@@ -98,7 +98,7 @@ def claims(world):
 
 
 def form(world, replicas=3):
-    world.make(NAME, replicas)
+    world.make(NAME, replicas, storage={"size": "1Gi", "whenDeleted": "Delete"})
     return world.wait_ready(NAME, replicas)
 
 

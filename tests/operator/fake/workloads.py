@@ -144,10 +144,14 @@ class Pod:
     def _start(self):
         program = self._program("aspen-node")
         arguments = [self._replace(each) for each in self.container.get("args", [])]
-        for name, port in (("client", 2379), ("peer", 2380), ("http", 2381)):
-            arguments.append(f"--listen-{name}={self.address}:{port}")
+        environment = self._environment()
+        if self.cluster.listen_flags:
+            for name, port in (("client", 2379), ("peer", 2380), ("http", 2381)):
+                arguments.append(f"--listen-{name}={self.address}:{port}")
+        else:
+            environment.setdefault("ASPEN_LISTEN_HOST", "*")  # as the image does
         with open(os.path.join(self.folder, "log"), "ab") as log:
-            self.process = subprocess.Popen([program, *arguments], env=self._environment(),
+            self.process = subprocess.Popen([program, *arguments], env=environment,
                                             stdout=log, stderr=log, cwd=self.folder)
 
     def _stop(self):
@@ -240,6 +244,7 @@ class Workloads:
         self.stopped = threading.Event()
         self.frozen = False         # nothing is started
         self.probe_seconds = 0.5
+        self.listen_flags = True    # False: a node listens as in its pod, on all addresses
         self.held = set()           # names of pods whose files stay as they are
         self.pods = {}              # uid: Pod
         self._addresses = itertools.count(1)

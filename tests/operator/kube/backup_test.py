@@ -143,11 +143,14 @@ def damage(folder, file):
 def begin_anew(cluster, folder, good, before, revision):
     """With another number of members."""
     kubectl("-n", NAMESPACE, "delete", "aspen", cluster.name, "--wait=true")
-    wait("its volumes are gone", lambda: not kube.get("persistentvolumeclaims",
-                                                      space=NAMESPACE)["items"], 120)
     bootstrap = {"backup": {"from": PLACE, "name": os.path.basename(good["status"]["file"])}}
     cluster.apply({"storage": STORAGE, "replicas": 1, "bootstrap": bootstrap,
                    "backup": {"to": PLACE}})
+    wait("the retained volumes hold up the restore", lambda: any(
+        each["reason"] == "VolumesExist"
+        for each in cluster.resource()["status"].get("conditions", [])), 120)
+    kubectl("-n", NAMESPACE, "delete", "pvc", "-l", f"aspen.io/cluster={cluster.name}",
+            "--wait=false")
     say(f"a new cluster is ready after {cluster.wait_ready(1, 240):.1f} s")
     files = cluster.credentials(folder)
     cluster.wait_serving(files, "get", "x")

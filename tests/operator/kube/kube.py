@@ -98,6 +98,12 @@ def delete_namespaces(*names):
         timeout=150, check=False)
 
 
+def delete_data(namespace, name):
+    """What a deleted cluster leaves: its claims and its CA."""
+    kubectl("-n", namespace, "delete", "pvc,secret", "-l", f"aspen.io/cluster={name}",
+            "--timeout=120s")
+
+
 def remove_definitions():
     """What stays when a release is uninstalled, and would belong to that one."""
     plurals = ("aspenclusters", "aspenbackups", "aspenclients")
@@ -105,9 +111,10 @@ def remove_definitions():
     # retry can take over a minute. A list initializes the cache.
     for plural in plurals:
         run(["kubectl", "get", "--raw", f"/apis/aspen.io/v1beta1/{plural}"], check=False)
+    policies = [f"{what}-protection.aspen.io" for what in ("deletion", "namespace", "volume")]
     for kind, *names in (("crd", *(f"{plural}.aspen.io" for plural in plurals)),
-                         ("validatingadmissionpolicybinding", "deletion-protection.aspen.io"),
-                         ("validatingadmissionpolicy", "deletion-protection.aspen.io")):
+                         ("validatingadmissionpolicybinding", *policies),
+                         ("validatingadmissionpolicy", *policies)):
         run(["kubectl", "delete", kind, *names, "--ignore-not-found", "--timeout=60s"], check=False)
 
 

@@ -15,7 +15,7 @@ HOSTNAME = "kubernetes.io/hostname"
 def make(cluster, name, spec, space=None):
     """Another cluster of one member."""
     other = Cluster(space or cluster.namespace, name)
-    other.apply({"replicas": 1, "storage": {"size": "256Mi"}, **spec})
+    other.apply({"replicas": 1, "storage": {"size": "256Mi", "whenDeleted": "Delete"}, **spec})
     return other
 
 
@@ -68,7 +68,8 @@ def part_names(cluster):
         label("of-a-cloud")
         kube.apply(objects)
         other = make(cluster, "named", {"storage": {"size": "1Gi",
-                                                    "className": "aspen-life-disks"}})
+                                                    "className": "aspen-life-disks",
+                                                    "whenDeleted": "Delete"}})
         took = other.wait_ready(1, 120)
         say(f"a Node with another label than its name: ready after {took:.1f} s")
         delete(other)
@@ -84,7 +85,7 @@ def part_refused(cluster):
     class does not keep the next cluster of that name from forming."""
     space = f"{cluster.namespace}-refused"
     kubectl("create", "namespace", space)
-    retained = {"size": "256Mi", "retention": "Retain"}
+    retained = {"size": "256Mi"}
     other = make(cluster, "refused", {"storage": {**retained, "className": "fsat"}}, space)
     condition = shows(other, "Degraded", "VolumeRefused", "data-refused-0")
     check("fsat" in condition["message"], f"the class is not named: {condition['message']}")
@@ -153,7 +154,7 @@ def part_foreign(cluster):
     kube.apply([{"apiVersion": "v1", "kind": "Service",
                  "metadata": {"name": "taken-client", "namespace": cluster.namespace},
                  "spec": {"ports": [{"port": 80}], "selector": {"app": "somebody"}}}])
-    other = make(cluster, "taken", {"storage": {"size": "256Mi", "retention": "Retain"}})
+    other = make(cluster, "taken", {"storage": {"size": "256Mi"}})
     condition = shows(other, "Ready", "OwnershipConflict", "taken-client")
     say(f"OwnershipConflict: {condition['message']}")
     service = other.get("services", "taken-client")
@@ -167,11 +168,11 @@ def part_foreign(cluster):
     claim = other.claim(0)
     check(claim is not None and "deletionTimestamp" not in claim["metadata"],
           "a retained volume went with its cluster")
-    other = make(cluster, "taken", {"storage": {"size": "256Mi", "retention": "Retain"}})
+    other = make(cluster, "taken", {"storage": {"size": "256Mi"}})
     again = other.wait_ready(1, 120)
     check(other.claim(0)["metadata"]["uid"] == uid, "the volume is another")
     check(other.resource()["status"]["clusterId"] == identity, "the cluster has another identity")
-    other.patch({"storage": {"size": "256Mi", "retention": "Delete"}})
+    other.patch({"storage": {"size": "256Mi", "whenDeleted": "Delete"}})
     say(f"the foreign object gone: ready after {took:.1f} s; deleted with its data retained and "
         f"made again: ready after {again:.1f} s")
 

@@ -12,7 +12,7 @@ from verdict import check, run_main, say, skip_without
 
 NAMESPACE = "aspen-upgrade"
 TAG = "released"
-RELEASE = "135ce28"
+RELEASE = "edc860c"
 PROGRAMS = ("aspen-node", "aspenctl", "aspen-operator")
 
 
@@ -56,6 +56,9 @@ def live(cluster, folder):
     before = uids(cluster)
     kube.helm_upgrade(NAMESPACE, "--reset-values")  # or the tag stays
     cluster.wait_ready(3, 120)
+    wait("the claims and the CA are retained", lambda: not any(
+        each["metadata"].get("ownerReferences")
+        for each in (*map(cluster.claim, range(3)), cluster.get("secrets", "shop-ca"))), 120)
     cluster.scale(4)
     writers.mark(f"the new operator scaled to 4 in {cluster.wait_ready(4, 300):.1f} s")
     cluster.scale(3)

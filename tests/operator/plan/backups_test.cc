@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "operator/plan/backup_job.h"
+#include "operator/plan/ownership.h"
 #include "operator/plan/standby.h"
 #include "operator/plan/takeover.h"
 #include "tests/operator/plan/sample.h"
@@ -328,6 +329,28 @@ TEST_F(BackupsTest, WhatGoesElsewhereIsKept) {
   EXPECT_NE(text.find(R"("secretRef":{"name":"who"})"), std::string::npos) << text;
 }
 
+TEST_F(BackupsTest, ARecoveredClusterAsksForTheTakeoverAndKeepsItsWindow) {
+  cluster_.status.cluster_id = "00000000000000b2";
+  cluster_.spec.recovery = api::RecoveryWish{"c-0", "00000000000000b1"};
+  const std::string advice = "set spec.backup.takeOver to 00000000000000b2";
+  EXPECT_TRUE(plan().record.message.ends_with(advice));
+  cluster_.spec.recovery.reset();
+  for (const int age : {2, 1}) {
+    Backup::Status& status = add(std::to_string(age), BackupPhase::succeeded, now_ - age).status;
+    status.cluster_id = age == 2 ? "00000000000000b1" : "00000000000000b2";
+    status.file = "/backups/blue/c/aspen.db";
+    status.restorable_from = now_ - age * hour;
+  }
+  EXPECT_TRUE(plan().record.message.ends_with(advice));
+  EXPECT_EQ(plan().record.restorable_from, now_ - 2 * hour);
+  cluster_.spec.backup->to.path = "elsewhere";
+  EXPECT_EQ(plan().record.message, "");
+  cluster_.spec.backup->to.path.clear();
+  cluster_.spec.backup->take_over = cluster_.status.cluster_id;
+  EXPECT_EQ(plan().record.message, "");
+  EXPECT_EQ(plan().record.restorable_from, now_ - hour);
+}
+
 // ---- a cluster that begins with a backup
 
 class RestoreTest : public testing::Test {
@@ -358,6 +381,7 @@ TEST_F(RestoreTest, NothingIsMadeBeforeTheDataIsThere) {
   EXPECT_EQ(name_of(failed.step), "Nothing");
   EXPECT_EQ(failed.status.condition("Degraded")->reason, "RestoreFailed");
   set_claim("done: {}");
+  facts_.claims[0].origin = bootstrap_request(facts_.cluster);
   // The disk is asked for its cluster.
   EXPECT_EQ(name_of(plan::plan(facts_).step), "SetReplicas");
 }

@@ -108,19 +108,10 @@ TEST(Workload, LeavesItToTheOperatorWhichPodRestarts) {
 TEST(Workload, NeverTakesClaimsAlongWithItself) {
   api::Cluster cluster = cluster_of(3);
   for (const api::Retention retention : {api::Retention::remove, api::Retention::retain}) {
-    cluster.spec.storage.retention = retention;
+    cluster.spec.storage.when_deleted = retention;
     const Json policy = workload(cluster)["spec"]["persistentVolumeClaimRetentionPolicy"];
     EXPECT_EQ(policy["whenDeleted"], "Retain");
   }
-}
-
-TEST(ClaimOwners, IsTheClusterUnlessDataIsKept) {
-  api::Cluster cluster = cluster_of(3);
-  ASSERT_EQ(claim_owners(cluster).size(), 1U);
-  EXPECT_EQ(claim_owners(cluster)[0]["uid"], "u");
-  EXPECT_FALSE(claim_owners(cluster)[0].contains("controller"));
-  cluster.spec.storage.retention = api::Retention::retain;
-  EXPECT_TRUE(claim_owners(cluster).empty());
 }
 
 // Goal: what makes the StatefulSet owns nothing that an apply later gives up, and starts no pod.

@@ -47,10 +47,11 @@ struct PodModel {
 struct ClaimModel {
   std::uint64_t uid = 0;
   bool terminating = false;
-  int host = -1;  // of a local volume
-  int zone = -1;  // of a zonal one
-  int last = -1;  // where its pod ran last
-  int size = 0;   // generations: those of new ones may be larger, and no volume can grow
+  bool owned = false;  // by the resource, so that it is deleted with it
+  int host = -1;       // of a local volume
+  int zone = -1;       // of a zonal one
+  int last = -1;       // where its pod ran last
+  int size = 0;        // generations: those of new ones may be larger, and no volume can grow
   std::string storage_class;
   bool moves = false;  // the operator is to give it another class
   std::optional<Disk> disk;

@@ -34,12 +34,13 @@ std::vector<Json> release_objects(const std::string& release) {
   return Json::parse(file).get<std::vector<Json>>();
 }
 
-// The operators of 794bb6d, a351925, 09a013e and 135ce28.
+// The operators of 794bb6d, a351925, 09a013e, 135ce28 and edc860c.
 std::vector<Json> all_releases() {
   std::vector<Json> all = release_objects("first");
   for (Json& made : release_objects("second")) all.push_back(std::move(made));
   for (Json& made : release_objects("third")) all.push_back(std::move(made));
   for (Json& made : release_objects("fourth")) all.push_back(std::move(made));
+  for (Json& made : release_objects("fifth")) all.push_back(std::move(made));
   return all;
 }
 

@@ -60,6 +60,7 @@ Result World::run() {
     arrive();
   }
   if (raft_.violation().empty() && dice_.percent(30)) lose_majority();
+  if (raft_.violation().empty() && dice_.percent(30)) delete_repeatedly();
   std::string violation = raft_.violation();
   if (!violation.empty()) violation += " (seed " + std::to_string(seed_) + ")" + describe();
   return {violation, counts_};

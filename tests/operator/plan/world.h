@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "operator/plan/ownership.h"
 #include "operator/plan/plan.h"
 #include "tests/operator/plan/kube_model.h"
 #include "tests/operator/plan/raft_model.h"
@@ -29,6 +30,7 @@ struct Counts {
   std::uint64_t recoveries = 0;     // of clusters that had lost their majority
   std::uint64_t exchanges = 0;      // of volumes, for another size or class
   std::uint64_t class_changes = 0;  // that were completed
+  std::uint64_t deletions = 0;      // of the resource, while it had data
   std::set<std::string> fields;     // of the spec, that were drawn
 };
 
@@ -45,6 +47,9 @@ class World {
 
   // Faults and changes for a while, then peace until the world is as specified.
   [[nodiscard]] Result run();
+
+  // The operator's rule for who owns claims and CA. A test replaces it by a mutant.
+  api::Json (*owners)(const api::Cluster&) = data_owners;
 
  private:
   // What the caches of the operator hold of Kubernetes; each kind is late by itself.
@@ -120,6 +125,13 @@ class World {
   void reconcile_role();
   void check_status(const Facts& facts, const api::Status& status);
 
+  // ---- deleting the resource and applying it again (world_deletion.cc)
+  // What a pass does for the claims that it sees and for the CA.
+  void write_owners(const Facts& facts);
+  void delete_and_apply();
+  // Several times in a row, and then until the world is as specified.
+  void delete_repeatedly();
+
   // ---- a lost majority (world_recovery.cc)
   void lose_majority();
   void choose_survivor();
@@ -156,6 +168,8 @@ class World {
   api::Json former_fields_ = api::Json::object();
   std::string rendered_;  // a checksum of the pods that they give
   bool child_refused_ = false;
+  bool ca_owned_ = false;      // by the resource
+  bool saw_deletion_ = false;  // the last pass saw storage.whenDeleted: Delete
   ClusterRole role_ = ClusterRole::primary;
 
   api::Cluster cluster_;

@@ -11,6 +11,7 @@ std::string World::revision() const {
 void World::heed() {
   const api::Condition* const degraded = cluster_.status.condition("Degraded");
   if (degraded == nullptr) return;
+  if (degraded->reason == "DataLost" && !raft_.formed()) cluster_.spec.restore.reset();
   if (degraded->message.find("Raise spec.replicas") != std::string::npos) {
     trace("replicas 3 by hand");
     cluster_.spec.replicas = std::max(cluster_.spec.replicas, 3);
@@ -265,16 +266,8 @@ void World::meddle() {
     trace("by hand: the claim of " + std::to_string(ordinal) + " is deleted");
     kube_.delete_claim(ordinal, claim->second.uid);
     last_loss_ = now_ + 20;  // the operator's caches are late
-  } else if (kind == 2 && late_.empty() && raft_.formed() && raft_.committed() > 0) {
-    // What is on its way to the former resource is told by its uid, which this world does not have.
-    trace("by hand: the resource is made anew over volumes that were kept");
-    cluster_.status = {};
-    cluster_.spec.storage.retention = api::Retention::retain;
-    cluster_.spec.replicas = static_cast<int>(dice_.between(1, 5));
-    ++cluster_.generation;
-    cluster_.standby = {};
-    kube_.end_workload();
-    required_.fill(newest_ + 1);
+  } else if (kind == 2) {
+    delete_and_apply();
   }
 }
 

@@ -221,6 +221,7 @@ void World::pass(Weather weather) {
   const bool rough = weather == Weather::rough;
   acted_ = true;  // unless it comes to a plan that has nothing to do
   reconcile_role();
+  write_owners(facts);
   if (!facts.cluster.spec.paused) write_children(facts);
   facts.cluster.spec.replicas = replicas_needed(facts);
   if (!facts.cluster.spec.paused) {

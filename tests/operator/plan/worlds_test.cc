@@ -37,15 +37,34 @@ TEST(Worlds, TakeEveryKindOfStepAndDrawEveryField) {
     sum.recoveries += result.counts.recoveries;
     sum.fields.insert(result.counts.fields.begin(), result.counts.fields.end());
     sum.class_changes += result.counts.class_changes;
+    sum.deletions += result.counts.deletions;
     sum.exchanges += result.counts.exchanges;
     for (std::size_t k = 0; k < sum.steps.size(); ++k) sum.steps[k] += result.counts.steps[k];
   }
   for (std::size_t k = 1; k < sum.steps.size(); ++k) EXPECT_GT(sum.steps[k], 0U) << "step " << k;
   EXPECT_GT(sum.recoveries, 10U);
   EXPECT_GT(sum.exchanges, 10U);
+  EXPECT_GT(sum.deletions, 100U);
   EXPECT_GT(sum.class_changes, 10U);
   for (const api::FieldSample& each : api::field_samples())
     EXPECT_TRUE(sum.fields.contains(each.path)) << each.path;
+}
+
+// Goal: the invariant of deletion notices the rule of 0.5.0, where storage.retention decided.
+TEST(Worlds, LoseDataIfTheResourceOwnsItsClaimsByDefault) {
+  int losses = 0;
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    World world(seed);
+    world.owners = [](const api::Cluster& cluster) {
+      api::Cluster released = cluster;
+      released.spec.storage.when_deleted = cluster.spec.storage.retention;
+      return data_owners(released);
+    };
+    const std::string violation = world.run().violation;
+    if (!violation.starts_with("deleting the resource loses acknowledged writes")) continue;
+    if (losses++ == 0) RecordProperty("first_seed", std::to_string(seed));
+  }
+  EXPECT_GT(losses, 0);
 }
 
 // Campaigns found these: a Node that answers again in the second in which its member goes, a

@@ -1,0 +1,120 @@
+#include "operator/plan/ownership.h"
+
+#include <gtest/gtest.h>
+
+#include "operator/plan/plan.h"
+#include "tests/operator/plan/sample.h"
+
+namespace aspen::plan {
+namespace {
+
+TEST(DataOwners, IsTheClusterOnlyIfDeletionIsAskedFor) {
+  api::Cluster cluster = Sample::asked_for(3).facts.cluster;
+  EXPECT_TRUE(data_owners(cluster).empty());
+  cluster.spec.storage.when_deleted = api::Retention::remove;
+  ASSERT_EQ(data_owners(cluster).size(), 1U);
+  EXPECT_EQ(data_owners(cluster)[0]["uid"], "u");
+  EXPECT_FALSE(data_owners(cluster)[0].contains("controller"));
+  cluster.spec.deletion_protection = true;
+  EXPECT_TRUE(data_owners(cluster).empty());
+}
+
+// A new resource on the volumes of a cluster that was restored. Its first claim is gone.
+class KeptVolumesTest : public testing::Test {
+ protected:
+  KeptVolumesTest() {
+    spec_.restore = api::RestoreWish{{{}, "volume", ""}, "one.db"};
+    keep();
+  }
+  void keep() {
+    facts_.claims[1] = bound_claim(facts_, 1);
+    facts_.claims[1].origin = bootstrap_request(facts_.cluster);
+  }
+  [[nodiscard]] std::string outcome() const {
+    const Plan made = plan(facts_);
+    return made.status.is("Degraded") ? made.status.condition("Degraded")->reason
+                                      : name_of(made.step);
+  }
+
+  Sample sample_ = Sample::asked_for(1);
+  Facts& facts_ = sample_.facts;
+  api::Spec& spec_ = facts_.cluster.spec;
+};
+
+TEST_F(KeptVolumesTest, TheSameRequestContinuesWithThem) {
+  EXPECT_EQ(facts_.claims[1].origin,
+            R"({"backup":"/backups/n/c","claim":"volume","name":"one.db"})")
+      << "claims store this text";
+  spec_.restore->from.encryption_secret = "another-key";
+  EXPECT_EQ(outcome(), "SetReplicas");
+}
+
+TEST_F(KeptVolumesTest, AnotherRequestIsRefused) {
+  const api::RestoreWish first = *spec_.restore;
+  std::vector<api::RestoreWish> others(6, first);
+  others[0].name = "two.db";
+  others[1].revision = 59;
+  others[2].until = "2031-04-01T12:30:00Z";
+  others[3].cluster_id = "00000000000000a1";
+  others[4].from.path = "elsewhere";
+  others[5].from.claim = "another";
+  facts_.claims[0] = facts_.claims[1];
+  facts_.claims[0].restore = "done: {}";
+  facts_.claims.erase(1);
+  for (const api::RestoreWish& other : others) {
+    spec_.restore = other;
+    EXPECT_EQ(outcome(), "VolumesExist") << bootstrap_request(facts_.cluster);
+  }
+}
+
+TEST_F(KeptVolumesTest, ThoseThatAreBeingDeletedProveNothing) {
+  facts_.claims[1].terminating = true;
+  EXPECT_EQ(outcome(), "VolumesExist");
+  keep();
+  facts_.claims[1].of_former = true;
+  EXPECT_EQ(outcome(), "VolumesExist");
+}
+
+TEST_F(KeptVolumesTest, EmptyOnesGiveNoEmptyCluster) {
+  sample_.set_workload(2);
+  for (const int ordinal : {0, 1}) sample_.add_empty(ordinal);
+  EXPECT_EQ(outcome(), "DataLost");
+  spec_.restore.reset();
+  spec_.etcd = api::TakeoverWish{{"https://etcd:2379"}, ""};
+  keep();
+  EXPECT_EQ(outcome(), "DataLost");
+}
+
+TEST_F(KeptVolumesTest, AFinishedMigrationIsRecordedAndNotRepeated) {
+  spec_.restore.reset();
+  spec_.etcd = api::TakeoverWish{{"https://b:2379", "https://a:2379"}, ""};
+  facts_.claims[1].origin.clear();
+  facts_.cluster.status.conditions.push_back({"Initialized", api::Truth::yes, "HasData", "", 1, 3});
+  facts_.cluster.takeover.phase = api::TakeoverPhase::following;
+  EXPECT_EQ(origin_of(facts_), "");
+  facts_.cluster.takeover.phase = api::TakeoverPhase::switched;
+  facts_.claims[1].origin = origin_of(facts_);
+  facts_.cluster.status = {};
+  facts_.cluster.takeover = {};
+  spec_.etcd->endpoints = {"https://a:2379", "https://b:2379"};
+  EXPECT_EQ(outcome(), "SetReplicas");
+  spec_.etcd->endpoints = {"https://c:2379"};
+  EXPECT_EQ(outcome(), "VolumesExist");
+}
+
+TEST_F(KeptVolumesTest, TheFirstElectionIsNoFaultUnlessItLasts) {
+  sample_.set_workload(2);
+  sample_.add_empty(0);
+  facts_.reports[0] = running_report(0);
+  for (int i = 0; i < 3; ++i) {
+    facts_.cluster.status = plan(facts_).status;
+    EXPECT_FALSE(facts_.cluster.status.is("Degraded"));
+    EXPECT_NE(facts_.cluster.status.condition("Available")->reason, "NoLeader");
+  }
+  EXPECT_EQ(facts_.cluster.status.operation.value().step, "Starting");
+  facts_.now += 60;
+  EXPECT_EQ(plan(facts_).status.condition("Available")->reason, "NoLeader");
+}
+
+}  // namespace
+}  // namespace aspen::plan
