@@ -24,6 +24,16 @@ std::string name_of(const api::Cluster& cluster) {
   return std::string(api::kind) + " " + cluster.name;
 }
 
+// A CA that has lost its labels has no owner to tell by, but the members' Secret trusts it.
+bool is_trusted_ca(const ClusterApi& api, const api::Cluster& cluster, const Json& ca) {
+  const Object nodes = api.seen(resources::secrets, secret_name(cluster, SecretKind::nodes));
+  if (nodes == nullptr || !is_controlled_by(*nodes, cluster.uid) || has_controller(ca))
+    return false;
+  const auto trusted = read_secret(*nodes);
+  const auto found = read_secret(ca);
+  return trusted && found && trusted->authorities == found->authorities;
+}
+
 }  // namespace
 
 std::string state_of(const Json& object) {
@@ -90,6 +100,12 @@ StepResult<Object> ChildWriter::find(const ApiResource& resource, const std::str
   if (orphan && !is_ca) return adopt(resource, *object);
   const bool of_former = is_owned_by_another(*object, cluster_.uid);
   if (orphan && !of_former) return object;
+  if (is_ca && !of_former && is_trusted_ca(api_, cluster_, *object)) {
+    Patch patch;
+    patch.body["metadata"]["labels"] = plan::labels_of(cluster_);
+    const ApiResult<Json> labelled = api_.patch(resource, name, patch);
+    return labelled ? Obstacle::outdated() : Obstacle::of(resource, name, labelled.error());
+  }
   if (of_former && (orphan || controller_of(*object) == name_of(cluster_))) {
     return Obstacle::failed(what + " of a deleted cluster with the same name still exists");
   }

@@ -130,7 +130,7 @@ TEST(Pass, AnAuthorityThatCannotBeUsedIsToldAndLeftAsItIs) {
 
 // A Secret of the cluster that had this name before is on its way out.
 TEST(Pass, ASecretOfAFormerClusterIsNotUsed) {
-  FormedWorld world(1);
+  FormedWorld world(1, {{"storage", {{"whenDeleted", "Delete"}}}});
   world.kube.erase(resources::aspen_clusters, world.key);
   world.ask_for(1);
   EXPECT_TRUE(world.pass().failed);
