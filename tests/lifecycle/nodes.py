@@ -23,7 +23,7 @@ SEGMENT = 16 * MIB
 DISK = 1024 * MIB
 SLOTS = range(5)  # the nodes that can be members
 SPARE = 5  # the node for copies of the cluster, which gets no load
-RELEASES = ("135ce28", "09a013e", "a351925", "794bb6d")  # newest first
+RELEASES = ("edc860c", "135ce28", "09a013e", "a351925", "794bb6d")  # newest first
 ETCD = os.environ.get("ASPEN_ETCD", "etcd")
 SLOW_SYNC = "libaspen_slow_sync.so"  # see tests/e2e/slow_sync.cc
 

@@ -136,7 +136,8 @@ def run(binary, programs, leader, checks):
 
 def main():
     binary = etcdctl.newest()
-    for release, *checks in (("135ce28", check_understood, check_users_and_large_requests),
+    for release, *checks in (("edc860c", check_understood, check_users_and_large_requests),
+                             ("135ce28", check_understood, check_users_and_large_requests),
                              ("09a013e", check_understood, check_users_and_large_requests),
                              ("a351925", check_understood, check_auth_refused, check_large_refused),
                              ("794bb6d", check_refused, check_auth_refused, check_large_refused)):

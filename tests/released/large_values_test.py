@@ -62,7 +62,7 @@ def run(release, folder):
 
 def main():
     etcdctl.newest()  # or the test is skipped
-    for release in ("794bb6d", "a351925", "09a013e", "135ce28"):
+    for release in ("794bb6d", "a351925", "09a013e", "135ce28", "edc860c"):
         with programs_of(release) as folder:
             say(f"large values, to and from {release}")
             run(release, folder)

@@ -12,7 +12,7 @@ from .members import SIGNALS
 class Roll_09a013e(Operation):
     """Goes back one release at a time, and forward again. Some members may skip the oldest."""
     needs = "releases"
-    depth = 2
+    depth = 3
 
     def possible(self, state):
         return not state.fenced
@@ -21,7 +21,7 @@ class Roll_09a013e(Operation):
         self.order = dice.sample(state.members, len(state.members))
         self.oldest, self.how = dice.choice((1, 2, len(self.order))), dice.choice(SIGNALS)
         claims = {*ALL_NODES, BACKUPS, BULK}
-        return claims if self.depth == 2 else {*claims, RIGHTS, HISTORY}
+        return claims if self.depth == 3 else {*claims, RIGHTS, HISTORY}
 
     def apply(self, run):
         path = [None, *RELEASES[: self.depth]]
@@ -31,7 +31,7 @@ class Roll_09a013e(Operation):
             self.move(run, i, older)
         # The oldest release has no JSON gateway for the load, so aspenctl writes through it.
         nodes, stamp = run.nodes, str(run.model.revisions.newest)
-        options = {"at": self.order[:1], "login": self.depth == 2}
+        options = {"at": self.order[:1], "login": self.depth == 3}
         nodes.retry_ctl("cluster", "transfer-leader", nodes.name(self.order[0]), **options)
         nodes.retry_ctl("put", "rolled", stamp, **options)
         for i, newer, _ in reversed(moves):
@@ -43,7 +43,7 @@ class Roll_09a013e(Operation):
         nodes = run.nodes
         nodes.stop([i], self.how)
         data = nodes.data_dir(i)
-        if release in RELEASES[1:] and os.path.exists(f"{data}/member/aspen"):
+        if release in RELEASES[2:] and os.path.exists(f"{data}/member/aspen"):
             execute("mv", "-T", "--backup=numbered", f"{data}/member/aspen", f"{data}/aspen")
         nodes.programs[i] = release and os.path.join(run.releases, release)
         nodes.start(i)
@@ -52,12 +52,12 @@ class Roll_09a013e(Operation):
 
 class Roll_a351925(Roll_09a013e):
     programs = ("aspen-node",)
-    depth = 3
+    depth = 4
 
     def possible(self, state):
         return not state.fenced and not state.rights.created and not state.following
 
 
 class Roll_794bb6d(Roll_a351925):
-    depth = 4
+    depth = 5
     before_leases = True
